@@ -1,4 +1,7 @@
 // House seats: blocking and releasing them in one performance or a whole series, and their list by reason.
+//
+// *House seats* are withheld from public sale, but the box office can sell them. `Api["Kept"]` is a group of seats that
+// are blocked for one reason, which the API calls `purpose`. On the map, a seat is its index in the hall.
 
 import { get, send } from "./api.js";
 import { action, formDialog, notify, problemBox, showMessage } from "./ask.js";
@@ -31,6 +34,7 @@ function askFor({ event, path, zone }, map, title, fields, verb, body, done, isF
       await send("POST", `${path}/${verb}`, body(formData), key);
       /** @type {Child[]} */
       const failures = [];
+      // "opened" means that the event has been fully created, not that it is on sale.
       for (const other of series.filter(({ event_id, state }) => event_id !== event.event_id && state === "opened")) {
         await send("POST", `/v1/events/${other.event_id}/${verb}`, body(formData), key).catch((error) =>
           failures.push(
@@ -118,7 +122,10 @@ export function blocking(page, map) {
     painter.repaint();
   }
 
-  /** @param {number} seat */
+  /**
+   * Toggles a seat. With Shift, it selects all free or blocked seats from the previous one to this one.
+   * @param {number} seat
+   */
   function pick(seat) {
     const from = isRange && chosen.has(last) ? last : seat;
     if (!chosen.delete(seat)) {
@@ -181,12 +188,14 @@ function list({ reasons, painter }, actions, around) {
  */
 function seatNames(text) {
   let row = "";
+  // Rewrites `Circle, Row B, Seats 1–4` as `Circle/B/1–4`.
   const slashed = text.replace(/(?<=[^/\s,])[,\s]+row\s+([^\s,;/]+)(?:[,\s]+seats?\s+|(?=\s*(?:[,;]|$)))/gi, "/$1/");
   return slashed
     .split(/[,，;；、]/)
     .map((name) => name.trim().replace(/\/$/, ""))
     .filter(Boolean)
     .map((name) => {
+      // A bare number or range belongs to the row that was named last.
       if (/^[\d\s–-]+$/.test(name)) return row + name;
       row = name.slice(0, name.lastIndexOf("/") + 1);
       return name;

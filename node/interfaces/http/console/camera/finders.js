@@ -1,4 +1,7 @@
 // Finds the three nested squares in the corners of QR codes, the finder patterns, in an image of dark marks.
+//
+// `marks` has 1 for a dark pixel and 0 for a light one. A *module* is one square of the code, and a *run* is a stretch
+// of pixels of one colour. A finder pattern is 7 modules wide. A `flaw` is a penalty: lower is better.
 
 /** @import { Grey, Point } from "./image.js" */
 /**
@@ -36,6 +39,7 @@ const distance = (a, b) => Math.hypot(a.x - b.x, a.y - b.y);
  * @param {number} e
  */
 function isFinderRatio(a, b, c, d, e) {
+  // One module in pixels. Each pair of runs may be off by half a module plus half a pixel.
   const unit = (a / 2 + b + c + d + e / 2) / 6;
   return (
     unit > 1.4 &&
@@ -64,6 +68,7 @@ function edges({ width, height, data }, from, ray, size) {
     const x = Math.round(from.x + ray.x * length);
     const y = Math.round(from.y + ray.y * length);
     const mark = x >= 0 && y >= 0 && x < width && y < height ? data[y * width + x] : 0;
+    // The edges lead to light (0), dark (1) and light again, so the count so far gives the colour to look for.
     if (mark === found.length % 2 && found.push(length - step / 2) === 3) return found;
   }
   return undefined;
@@ -132,6 +137,7 @@ function findPatterns(marks) {
   const finders = [];
   const starts = new Int32Array(width + 1);
   for (let y = 0, measurements = 0; y < height && measurements < MEASUREMENTS_MAX; y += 2) {
+    // Record where each run starts, dark ones at even indices. `count` advances whenever the colour changes.
     let count = 0;
     for (let x = 0; x < width; x++) {
       starts[count] = x;
@@ -151,6 +157,7 @@ function findPatterns(marks) {
       }
       const point = { x: (starts[at + 2] + starts[at + 3] - 1) / 2, y };
       const size = (starts[at + 5] - starts[at]) / 7;
+      // Confirm the horizontal match vertically before the costlier measurement in all directions.
       const upright = chord(marks, point, RAYS.length / 4, size);
       if (!upright) continue;
       measurements++;
@@ -182,6 +189,7 @@ function timingFlaw({ width, data }, a, b, third, modules) {
   let changes = 0;
   let last = 1;
   for (let along = 0; along <= 1; along += 1 / (3 * modules)) {
+    // The timing pattern runs 3 modules inside the line between the centres, scaled here for perspective.
     const inwards = ((3 / modules) * (a.size + (b.size - a.size) * along)) / Math.cbrt(a.size * third.size ** 2);
     const mark =
       data[
@@ -207,6 +215,7 @@ export function findCorners(marks) {
         const top = distance(a, b);
         const left = distance(a, c);
         const modules = span([a, b, c]);
+        // Both are 0 for a code seen head-on: a right isosceles triangle of equally large patterns.
         const skew = 1 - (2 * cross(a, b, c)) / (top ** 2 + left ** 2);
         const growth = Math.max(a.size, b.size, c.size) / Math.min(a.size, b.size, c.size) - 1;
         if (skew > 0.35 || growth > 1 || modules < 12 || modules > 100) continue;

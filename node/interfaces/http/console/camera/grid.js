@@ -1,4 +1,8 @@
 // Lays the grid of a QR code's modules over an image, for a ticket that may be tilted or bent, and samples it.
+//
+// A *module* is one dark or light square, and `side` is the code's width in modules. `corners` are the centres of the
+// three 7 × 7 finder patterns (top left, top right, bottom left), each 3 modules in from the edges. *Alignment
+// patterns* are the smaller 5 × 5 squares.
 
 import { cross } from "./finders.js";
 import { blur, brightness } from "./image.js";
@@ -20,6 +24,7 @@ const FOCUS_STEP = 6;
  */
 function perspective([a, b, c], depths, side) {
   return (column, row) => {
+    // The module's barycentric coordinates in the triangle of corners, weighted by depth to correct for perspective.
     const ofA = (side - 1 - column - row) * depths[0];
     const ofB = (column - 3) * depths[1];
     const ofC = (row - 3) * depths[2];
@@ -75,8 +80,10 @@ function findAlignment(image, grid, column, row, reach) {
       }
     }
     const covariance = ring - (8 * sum) / 25;
+    // Pearson's correlation with 8 light and 17 dark modules. Adding 1 avoids a division by zero in a blank area.
     return { covariance, correlation: covariance / Math.sqrt(((8 * 17) / 25) * (squares - (sum * sum) / 25 + 1)) };
   }
+  // Search in half modules, preferring nearer matches, then refine a good enough match in eighths.
   const rough = search(reach, 0.5, (x, y) => compare(x, y).correlation - 0.02 * Math.hypot(x, y));
   if (rough.score < 0.55) return { x: 0, y: 0 };
   const fine = search(0.375, 0.125, (x, y) => compare(rough.x + x, rough.y + y).covariance);
@@ -102,6 +109,7 @@ function bend(grid, lines, offsets) {
     const top = cell(row);
     const right = (column - lines[left]) / (lines[left + 1] - lines[left]);
     const down = (row - lines[top]) / (lines[top + 1] - lines[top]);
+    // Bilinear interpolation between the cell's four corners. Bit 0 of `corner` means right, and bit 1 means bottom.
     for (let corner = 0; corner < 4; corner++) {
       const { x, y } = offsets[top + (corner >> 1)][left + (corner & 1)];
       const weight = (corner & 1 ? right : 1 - right) * (corner >> 1 ? down : 1 - down);
@@ -130,6 +138,7 @@ function focus(image, grid, side) {
   const values = new Float32Array(49);
   for (const { left, top } of parts.sort((a, b) => a.rank - b.rank)) {
     /**
+     * Sums the squared differences between neighbours in a window of 7 × 7 modules.
      * @param {number} right
      * @param {number} down
      */
@@ -192,6 +201,7 @@ export function* grids(image, corners, version) {
   }
   yield flat;
   yield focus(image, flat, side);
+  // Such a small code has no further alignment patterns.
   if (lines.length === 2) return;
   const offsets = lines.map((row) =>
     lines.map((column) =>
@@ -208,6 +218,7 @@ export function* grids(image, corners, version) {
  * @param {number} side
  */
 export function* samples(image, grid, side) {
+  // A border of one module gives every module four neighbours. A module is dark if it is below the local mean.
   const width = side + 2;
   const data = new Uint8Array(width * width).map(
     (_, index) => brightness(image, grid((index % width) - 1, Math.floor(index / width) - 1)) + 0.5,

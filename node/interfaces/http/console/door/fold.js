@@ -33,7 +33,10 @@ const LETTERS = {
   "\u06a9": "\u0643",
 };
 
-/** @param {string} letter */
+/**
+ * Maps hiragana to katakana, which is 0x60 code points higher, and other letters by `LETTERS`.
+ * @param {string} letter
+ */
 const baseLetter = (letter) =>
   letter >= "ぁ" && letter <= "ゖ" ? String.fromCharCode(letter.charCodeAt(0) + 0x60) : (LETTERS[letter] ?? letter);
 
@@ -42,6 +45,7 @@ const baseLetter = (letter) =>
  * @param {string} text
  */
 export function spellings(text) {
+  // Printable ASCII needs no normalisation.
   if (!/[^ -~]/.test(text)) return [text.toLowerCase().replace(SEPARATORS, "")];
   const plain = text.replaceAll("´", "").normalize("NFKD").toLowerCase().replace(SEPARATORS, "");
   const passport = plain
@@ -65,6 +69,7 @@ export const mediumKey = (id) =>
   id
     .normalize("NFKC")
     .toLowerCase()
+    // Removes spaces and ASCII punctuation.
     .replace(/[ -/:-@[-`{-~]/g, "");
 
 /**
@@ -87,6 +92,7 @@ export function isSameName(one, other) {
 export function gateName(gate, doors) {
   if (doors.some((door) => isAtDoor(gate, door))) return gate;
   const text = gate.normalize("NFKC");
+  // Find the longest prefix that names a door. It must end at a word boundary or where a number begins.
   for (let at = text.length; at > 0; at--) {
     const front = text.slice(0, at);
     const rest = text.slice(at);

@@ -1,4 +1,9 @@
 // Decides a scan without a network. It gives the node's verdicts in the node's words; `door.test.mjs` compares the two.
+//
+// The *bundle* has the event's entry rules and public key. A *claim* is what the attendee presents: a code, a ticket
+// number or a *medium* (a wristband or card). A *proof* is the content of a verified code. In a ticket's ID, `place` is
+// its position in the order, `generation` rises with each reissue, and `print` is a fingerprint that tells it from a
+// ticket with the same number before the event was reset.
 
 import { sentence } from "../detail.js";
 import { barcodeKey, checkLetters, readCode, readNumber, ticketId } from "./codes.js";
@@ -14,6 +19,7 @@ export const NOT_FOUND = sentence("gate.missing", "ticket not found");
 const RETURNED = ["canceled", sentence("order.gone", "the ticket was returned, exchanged or resold")];
 
 /**
+ * Explains why a ticket is not listed. If its order is now empty or once included it, it was returned.
  * @param {string} id
  * @returns {Refusal}
  */
@@ -44,14 +50,18 @@ async function find(bundle, { by, text }, nowMs) {
       : { id: proof.id, type: bundle.types[proof.type] ?? "", place: "" };
     return ticket ? { ticket, proof } : missing(proof.id);
   }
+  // Not a valid code of ours: try a barcode imported from another system, then a typed number.
   const imported = byBarcode(await barcodeKey(text));
   if (imported === "returned") return RETURNED;
   if (imported) {
     const { number, print } = ticketId(imported.id);
+    // An imported barcode counts as generation 0, so a reissue revokes it. It is exempt from the rotating-code rule.
     return { ticket: imported, proof: { id: `${number}-0-${print}`, type: 0, isRotating: true } };
   }
+  // Here `proof` is the reason why the code could not be read.
   if (proof) return ["invalid", proof];
   const typed = readNumber(text);
+  // The five check letters are optional.
   if (!typed || ![0, 5].includes(typed.letters.length)) {
     return ["invalid", sentence("gate.number", "not a valid ticket number: enter one like 1042-3-KQFMB")];
   }
@@ -85,6 +95,7 @@ function check(bundle, { ticket, proof }, scan) {
       return ["invalid", sentence("gate.rotating", "only the rotating code is valid: ask for the mobile ticket")];
     }
   }
+  // A retry of a recorded scan passes again.
   if (ticket.scans?.some(({ scan_id }) => scan_id === scan.scan_id)) return undefined;
   if (ticket.is_blocked) {
     return [

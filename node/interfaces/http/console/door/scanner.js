@@ -1,4 +1,7 @@
 // The scanning screen: the verdict, the camera, and one field for codes, numbers and names.
+//
+// A *claim* is what an attendee presents: a code, a ticket number or a *medium* (a wristband or card). The *verdict*
+// says whether to admit them. A *document* is an ID document, and the *node* is the server.
 
 import { bar, button, fill, h, mutedText, refill, select } from "../dom.js";
 import { t } from "../text.js";
@@ -66,6 +69,7 @@ function matchList(onChoose, onClose) {
   function row(ticket) {
     const { id, type, place, holder, buyer } = ticket;
     const last = ticket.scans?.at(-1);
+    // Ignores the second click of a double click, which would scan the ticket again.
     const onclick = (/** @type {MouseEvent} */ event) => event.detail < 2 && onChoose(ticket);
     return h(
       "li",
@@ -91,6 +95,7 @@ function matchList(onChoose, onClose) {
    * @param {string} query
    */
   async function find(query, asksNode = false, typedMs = Date.now()) {
+    // A newer search replaces `current`, and this one's results are then not shown.
     const own = (current = { query, asksNode, typedMs });
     const found = query
       ? await search(query, asksNode, () => asksNode || own === current)
@@ -240,6 +245,7 @@ export function scanner(onChange, signal) {
   field.addEventListener("input", () => {
     clearTimeout(typing);
     typing = setTimeout(
+      // Text that starts with a digit is taken for a ticket number, so no name is searched for.
       () => matches.find(/^[\s#]*\d/.test(field.value) ? "" : field.value.trim().slice(0, NAME_MAX)).catch(() => {}),
       TYPING_MS,
     );

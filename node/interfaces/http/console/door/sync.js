@@ -1,4 +1,9 @@
 // Synchronises the phone with the node at intervals: it checks the pairing, uploads scans, and downloads changes.
+//
+// The *node* is the server, and `link` is the state of the connection to it. `device.show` is the chosen event, `list`
+// the phone's copy of its tickets, and the *bundle* its entry rules and public key. The journal's `entries` are this
+// phone's scans, which are *waiting* until uploaded. A paired phone has a `device.key`; a signed-in team member's has
+// none.
 
 import { t } from "../text.js";
 import {
@@ -91,6 +96,7 @@ export async function upload() {
       link.reportDueMs = 0;
       await markSent(batch);
     } catch (error) {
+      // Only an outage of the chosen event takes the phone offline. Scans of other events wait for the next attempt.
       if (isOutage(error) && eventId === device.show?.event_id) throw error;
       for (const entry of batch) refused.add(entry);
       problem = t("scanner.upload.failed", { why: message(error) });
@@ -116,6 +122,7 @@ async function download(eventId) {
     // The node prepares the next response while this one is stored.
     await storing;
     storing = applyUpdate(update);
+    // Tell the journal up to what time the list now includes the uploaded scans.
     if (!update.has_more) return storing.then(() => settle(askedMs - update.age_ms));
     announce();
   }

@@ -1,4 +1,7 @@
 // Edits of whole items: adding, moving, turning, copying and placing them around the stage.
+//
+// A *block* is an item that has seats, and its *marks* are the settings of single seats, by row and column. `PITCH` is
+// the usual distance between seats. `placing(item)` converts from an item's own coordinates to the hall's.
 
 /** @import { Block, Drawing, Item, Mark, Point } from "./drawing.js" */
 import { PITCH, REACH_MAX, folded, isBlock, nextId, sectionNames } from "./drawing.js";
@@ -91,6 +94,7 @@ export function turned(items, angle) {
 }
 
 /**
+ * Returns the item rotated to face a point.
  * @param {Item} item
  * @param {Point} target
  */
@@ -219,6 +223,7 @@ function flippedMarks(marks, countOf) {
 function flipped(item) {
   if (!isBlock(item)) return { ...item, corners: item.corners?.map(({ x, y }) => ({ x: -x, y })) };
   if (item.kind === "table") return item;
+  // `NUMBERINGS` maps each numbering scheme to its mirror image.
   const numbering = NUMBERINGS[item.numbering] ?? "";
   if (item.kind === "imported") {
     const lines = item.lines.map(({ label, seats }) => ({

@@ -1,10 +1,13 @@
 // The document that the hall editor works on and saves beside the plan. It is never changed in place, so undo keeps old
 // versions cheaply, and whatever is derived from an item can be cached by its identity.
+//
+// A *plan* is the seating file that events are made from. A *band* is a price category.
 
 /** Saved drawings must keep their meaning. A change that older editors would misread needs a new number. */
 export const FORMAT = 1;
 /** The usual distance between two seats, and the diameter of one. Both are the same in pretix plans. */
 export const [PITCH, SEAT_SIZE] = [25, 20];
+// `REACH_MAX` limits coordinates and sizes.
 export const [SEATS_MAX, ROWS_MAX, ROW_SEATS_MAX, TABLE_SEATS_MAX, REACH_MAX] = [200_000, 200, 200, 60, 100_000];
 export const COLOURS = ["#c2410c", "#2563eb", "#0f8a6a", "#9333ea", "#ca8a04", "#db2777", "#0891b2", "#65a30d"];
 

@@ -1,4 +1,7 @@
 // The hall editor's page: it puts the canvas, the toolbars and the inspector together, and asks what saving needs.
+//
+// The *drawing* is the editable document, and the *plan* is its export in the pretix seating format. A *finding* is a
+// likely mistake in the drawing. `fields.live` and `fields.watch` run their function again after each change.
 
 /** @import { Drawing } from "./drawing.js" */
 /** @import { Draft } from "./drafts.js" */
@@ -112,6 +115,7 @@ function reviewButton(view) {
  * @param {string} [then] The address to continue at.
  */
 function saveButton(view, saving, then) {
+  // Only an address inside the console is followed. It receives the saved hall's ID.
   const next = then?.startsWith("#/") ? then.split("?") : undefined;
   function proceed() {
     if (next && !saving.page.signal.aborted) {
@@ -264,6 +268,7 @@ export function editor(page, hall, { base, isRestored }) {
     status.className = `badge ${saving.isSaved ? "good" : "warn"}`;
     undo.ariaDisabled = String(!state.past.length);
     redo.ariaDisabled = String(!state.future.length);
+    // The organiser can be chosen only before the first save, by a user who does not belong to one.
     organiser.hidden = Boolean(page.session.organiser || saving.hall.version);
     const { seats, standing } = totals(state.drawing.items);
     Object.assign(use, {

@@ -1,5 +1,8 @@
 // Makes an imported plan editable. The server has normalised it, so its seats are in order and its aisles and stage are
 // stated.
+//
+// The plan is in the pretix seating format. Each *zone* becomes a *block* of seats. The `meaning` of a category is a
+// *mark*: a price band and seat attributes. A block stores marks only for seats that differ from its default.
 
 /** @import { Area, Band, Block, Drawing, Kept, Mark, Point } from "./drawing.js" */
 import { COLOURS, FORMAT, PITCH, newArea, newImported } from "./drawing.js";
@@ -24,6 +27,7 @@ const ATTRIBUTES = new Map([
   ["restricted view", { restricted: true }],
   ["blocked", { blocked: true }],
 ]);
+/** The fields that the editor does not use, but writes back when it saves the plan. */
 const KEPT = [
   "uuid",
   "zone_id",
@@ -78,6 +82,7 @@ function scaleOf({ zones }) {
     rows.flatMap(({ seats }) => seats.slice(1).map((seat, index) => distance(seat.position, seats[index].position))),
   );
   const sorted = Float64Array.from(gaps.filter(Boolean)).sort();
+  // The median distance between neighbours ignores aisles. A plan that is close to the usual distance is not scaled.
   const pitch = sorted[(sorted.length - 1) >> 1] ?? PITCH;
   return pitch >= PITCH * 0.88 && pitch <= PITCH * 1.4 ? 1 : PITCH / pitch;
 }
@@ -132,6 +137,7 @@ function readBlock(zone, scale, meaning) {
 function readArea(zone, area, scale, meaning) {
   const { rectangle, circle, polygon, text, rotation: angle = 0 } = area;
   const radius = area.ellipse?.radius ?? (circle && { x: circle.radius, y: circle.radius });
+  // The points that bound the shape. Plain text has none.
   const extent =
     (rectangle && [
       { x: 0, y: 0 },
@@ -146,6 +152,7 @@ function readArea(zone, area, scale, meaning) {
   const { x, y } = placing({ x: zone.position.x + area.position.x, y: zone.position.y + area.position.y, angle })(
     centre,
   );
+  // A standing area is labelled `Name [standing CAPACITY: CATEGORY]`. The name and the category are optional.
   const standing = /^(?:(.*) )?\[standing \s*(\d+)\s*(?:: (.*))?\]$/s.exec(text?.text ?? "");
   const kind = standing ? "standing" : area.stage ? "stage" : extent ? "shape" : "text";
   return newArea(kind, {
@@ -190,6 +197,7 @@ export function fromPlan(plan, unnamed) {
     if (known) return known;
     const read = readCategory(category);
     const name = read.name.trim() || unnamed;
+    // `push` returns the new length, which is the new band's ID.
     const band =
       bands.find((other) => other.name === name)?.id ??
       bands.push({ id: bands.length + 1, name, color: validColour(color) ?? COLOURS[bands.length % COLOURS.length] });

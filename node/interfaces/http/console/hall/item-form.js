@@ -1,4 +1,8 @@
 // The form for the selected items.
+//
+// An *item* of the hall drawing is a *block* of seats (rows, imported rows or a table) or an *area* (such as a stage, a
+// standing area or a picture). A *band* is a price category. A `Binding` reads and writes a field's value, and its
+// `set` may return an error text. Consecutive edits with the same `gesture` are one undo step.
 
 /** @import { Area, Block, Item, Rows } from "./drawing.js" */
 /** @import { Binding, Fields } from "./fields.js" */
@@ -48,7 +52,8 @@ const property = (state, name) => ({
 });
 
 /**
- * Each keystroke starts from the same blocks, so that the 2 of 26 loses nothing.
+ * Binds the number of seats per row. Each keystroke is applied to the blocks as they were before typing began.
+ * Otherwise, typing "26" would first cut the rows to 2 seats and lose the other seats' settings.
  * @param {State} state
  * @returns {Binding<number>}
  */
@@ -97,6 +102,7 @@ export function bandField(state, fields, present, set) {
 }
 
 /**
+ * Returns the field that lists aisles, each as the number of seats or rows before it.
  * @param {State} state
  * @param {Fields} fields
  * @param {"aisles" | "crossAisles"} name
@@ -173,6 +179,7 @@ const spacingFields = (state, fields) =>
  * @param {Block} block
  */
 function numberingFields(state, fields, block) {
+  // The empty scheme keeps the labels and numbers of an imported block.
   const kept = block.kind === "imported" ? [""] : [];
   const lettering = property(state, "lettering");
   const numbering = property(state, "numbering");
@@ -186,7 +193,7 @@ function numberingFields(state, fields, block) {
     },
   };
   /**
-   * Imported labels have no options.
+   * Hides a field while the scheme is empty, because it does not apply to imported labels.
    * @param {Binding<string>} scheme
    * @param {HTMLElement} element
    */
@@ -200,6 +207,7 @@ function numberingFields(state, fields, block) {
     return row
       ? t("hall.example", {
           row: row.label,
+          // A long row shows only its first and last 12 numbers.
           numbers: (numbers.length > 40 ? numbers.toSpliced(12, numbers.length - 24, "…") : numbers).join(" "),
         })
       : "";
@@ -240,6 +248,7 @@ function cornerField(state, fields) {
           .normalize("NFKC")
           .split(/[\s,;]+/)
           .map(Number);
+        // A polygon needs at least three x,y pairs. They are stored as fractions of the area's size.
         if (values.length < 6 || values.length % 2 || !values.every((value) => Math.abs(value) <= REACH_MAX)) {
           return t("hall.error.corners");
         }

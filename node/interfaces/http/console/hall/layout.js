@@ -1,4 +1,9 @@
 // Derives an item's seats from its parameters: where they are, what they are called, and which are adjacent.
+//
+// A *block* is an item that has seats. A *slot* is a seat's position in the block's own coordinates, and a *mark* says
+// how one seat differs from its block. A *place* is a slot with its mark applied, in the hall's coordinates, even if
+// the seat is removed. `aisle` means that an aisle follows the seat, `kept` has imported fields that are only passed
+// on, and `PITCH` is the usual distance between seats.
 
 /** @import { Block, Imported, Item, Kept, Mark, Point, Rows, SeatType, Table } from "./drawing.js" */
 import { PITCH, SEAT_SIZE, cached, isBlock } from "./drawing.js";
@@ -48,8 +53,10 @@ function gridSlots(block) {
   const radius = length / (block.curve * DEGREE);
   return Array.from({ length: block.rows }, (_, row) => {
     const depth = (row + AISLE * block.crossAisles.filter((after) => after <= row).length) * block.rowGap;
+    // Seats added on the left have negative columns. Subtracting from 0 avoids -0.
     const first = 0 - Math.trunc(row * block.growLeft);
     const end = block.seats + Math.trunc(row * block.growRight);
+    // Staggered rows shift by a quarter of a seat, left and right in turn.
     const stagger = block.stagger ? (row % 2) / 2 - 0.25 : 0;
     let passed = aisles.filter((after) => after <= first).length;
     const slots = [];
@@ -94,6 +101,7 @@ function tableSlots(table) {
   return Array.from({ length: table.seats }, (_, column) => {
     const turn = (2 * Math.PI * column) / table.seats;
     if (table.shape === "round") return { column, x: right * Math.sin(turn), y: -right * Math.cos(turn) };
+    // Half of the seats are on each long side. With the shape "ends", the last of each half is at the table's end.
     const side = column < half ? 1 : -1;
     const at = column % half;
     if (ends && at === half - 1) return { column, x: side * right, y: 0 };
@@ -191,6 +199,8 @@ function placesOf(block, row, slots) {
     }
     const nextMark = marks[next.column] ?? UNMARKED;
     const isShifted = (mark.dx ?? 0) !== (nextMark.dx ?? 0) || (mark.dy ?? 0) !== (nextMark.dy ?? 0);
+    // An explicit mark wins. Otherwise a removed neighbour counts as an aisle, and if the two seats were moved relative
+    // to each other, their distance decides.
     seat.aisle = mark.aisle ?? (next.removed || (isShifted ? distance(seat, next) > reach : seat.aisle));
   });
   return places;
@@ -254,6 +264,7 @@ export function resolve(items, seats) {
   return seats
     .map(({ item, row, column }) => {
       const places = rows.get(item)?.[row]?.places;
+      // A row's first column need not be 0.
       return places?.[column - places[0]?.column];
     })
     .filter((seat) => seat !== undefined);

@@ -1,4 +1,7 @@
 // Edits of single seats: price bands, wheelchair places, aisles, and adding or moving a seat.
+//
+// A *block* is an item that has seats: drawn rows, imported rows or a table. A *mark* says how one seat differs from
+// its block, and is stored by row and column. To *paint* a seat is to set its price band.
 
 /** @import { Block, Drawing, Imported, Mark, Point, Rows } from "./drawing.js" */
 /** @import { Seat, SeatRef } from "./layout.js" */
@@ -106,6 +109,7 @@ function neighbours(drawing, seat) {
 export function toggleWheelchair(drawing, seat, withCompanion = true) {
   const beside = neighbours(drawing, seat);
   if (seat.type === "wheelchair") {
+    // A companion seat stays if it is the only one beside another wheelchair place.
     const isNeeded = (/** @type {Seat} */ companion) =>
       neighbours(drawing, companion).some(
         (other) =>
@@ -162,7 +166,9 @@ export function extendRow(drawing, seat) {
   const line = block.lines[seat.row];
   const isAtStart = seat.column < (line.seats.length - 1) / 2;
   const [end, inner = { x: end.x - PITCH, y: end.y, number: "" }] = isAtStart ? line.seats : line.seats.toReversed();
+  // Continue the line of the last two seats. The distance is capped in case an aisle lies between them.
   const share = Math.min(1, (PITCH * 1.4) / distance(end, inner));
+  // A row of only odd or only even numbers stays so.
   const step = Math.abs(Number(end.number) - Number(inner.number)) === 2 ? 2 : 1;
   const number = unusedName(
     end.number,
@@ -174,6 +180,7 @@ export function extendRow(drawing, seat) {
     y: rounded(end.y + (end.y - inner.y) * share),
     number,
   };
+  // A seat added at the start moves every mark one column on. The new seat inherits its neighbour's band and offset.
   const old = block.marks[seat.row] ?? {};
   const marks = Object.fromEntries(
     Object.entries(old).map(([column, one]) => [Number(column) + Number(isAtStart), one]),
@@ -236,13 +243,16 @@ export function withRowLength(block, seats) {
   if (!isSymmetrical) return { ...block, seats };
   const added = seats - block.seats;
   const middle = Math.min(seats, block.seats) >> 1;
+  // Maps an old column to its new one, or to none if it is cut out of the middle.
   const moved = (/** @type {number} */ column) =>
     column < middle ? [column] : column + added < middle ? [] : [column + added];
+  // A central aisle stays central.
   const aisles = block.aisles
     .flatMap((after) => (Math.abs(2 * after - block.seats) <= 1 ? [seats >> 1] : moved(after)))
     .filter((after) => after > 0);
   const marks = Object.entries(block.marks).map(([row, line]) => {
     const kept = Object.entries(line).flatMap(([column, old]) => moved(Number(column)).map((to) => [to, old]));
+    // Inserted seats get the band of the seat that was in the middle.
     const band = line[middle]?.band;
     const painted = Array.from({ length: band === undefined ? 0 : added }, (_, index) => [middle + index, { band }]);
     return [row, Object.fromEntries([...kept, ...painted])];

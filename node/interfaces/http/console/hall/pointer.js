@@ -1,4 +1,7 @@
 // Editing by mouse, pen and finger.
+//
+// Pressing starts a *gesture*, chosen by the tool and by what is under the pointer. A drag calls its `move` and then
+// its `drop`; a release without a drag calls its `click`. Points are in the hall's coordinates unless called pixels.
 
 /** @import { Point } from "./drawing.js" */
 /** @import { Box } from "./geometry.js" */
@@ -60,6 +63,7 @@ function moving(view, from, held) {
   const others = drawing.items.filter((item) => !items.includes(item) && item.kind !== "picture");
   /** @type {Gesture["move"]} */
   const move = (to, { altKey }) => {
+    // On each axis, snap to another item if one is nearly in line, or else to the grid. Alt turns snapping off.
     const [right, down] = /** @type {const} */ (["x", "y"]).map((axis) => {
       const wanted = held[axis] + to[axis] - from[axis];
       view.guides[axis] = altKey
@@ -79,6 +83,7 @@ function moving(view, from, held) {
 }
 
 /**
+ * Starts a gesture of the selection tool: dragging a handle, moving items or selecting them.
  * @param {View} view
  * @param {Point} from
  * @param {PointerEvent} event
@@ -95,7 +100,9 @@ function onItems(view, from, event) {
   // The picture stays still under whatever is traced from it, unless it is selected.
   const loose = drawing.items.filter(({ kind }) => kind !== "picture");
   const top = itemAt(loose, from);
+  // Selected items win, so that they can be dragged from under others. The empty parts of their frames come last.
   const item = itemAt(items, from) ?? top ?? items.find((one) => contains(layoutOf(one).frame, toLocal(one, from)));
+  // A modifier key extends the selection.
   const kept = event.shiftKey || event.ctrlKey || event.metaKey ? items : [];
   if (!item) {
     const take = (/** @type {Box} */ box) =>
@@ -135,6 +142,7 @@ function seatBeforeGap(
 }
 
 /**
+ * Starts a gesture of a tool that works on seats.
  * @param {View} view
  * @param {Point} from
  * @param {PointerEvent} event
@@ -160,6 +168,7 @@ function onSeats(view, from, event) {
       state.edit(paintItems(drawing, area.kind === "standing" || area.kind === "table" ? [area] : [], state.band));
     }
   }
+  // A tool that `sweeps` applies to all seats in a dragged box or along the pointer's path. With others, a drag pans.
   if (!TOOLS[tool].sweeps) return { ...panning(view, from), click };
   if (state.reach === "box") return { ...boxing(view, from, (box) => apply(seatsIn(drawing.items, box))), click };
   let last = from;
@@ -198,6 +207,7 @@ export function followPointer(view, hover) {
     canvas.focus({ preventScroll: true });
     canvas.setPointerCapture(event.pointerId);
     pointers.set(event.pointerId, pixelOf(event));
+    // A second finger cancels the gesture and starts a pinch.
     if (pointers.size > 1) return finish(true);
     const begin = event.button || state.tool === "pan" ? panning : state.tool === "select" ? onItems : onSeats;
     state.cursor = undefined;

@@ -1,4 +1,7 @@
 // Paints a drawing while it is edited, with its picture, removed seats, selection and handles.
+//
+// Positions are in hall units unless they are called pixels. `view.scale` is CSS pixels per hall unit, and `PITCH` is
+// the usual distance between seats. A *band* is a price category, and a *block* is an item that has seats.
 
 /** @import { Area, Block, Item, Point } from "./drawing.js" */
 /** @import { Seat } from "./layout.js" */
@@ -31,6 +34,7 @@ export class Scene {
   #picture = { url: "", image: new Image() };
   /** @type {Record<string, string>} */
   #theme = {};
+  /** Canvas pixels per CSS pixel. */
   #ratio = 1;
   #fontSize = 0;
 
@@ -142,6 +146,7 @@ export class Scene {
 
   #grid() {
     const { pen, view } = this;
+    // The seat pitch, doubled or halved until the lines are 40 to 80 pixels apart.
     const step = PITCH * view.scale * 2 ** Math.ceil(Math.log2(40 / (PITCH * view.scale)));
     const origin = this.#pixel({ x: 0, y: 0 });
     Object.assign(pen, { fillStyle: this.#theme.line, globalAlpha: 0.55 });
@@ -183,6 +188,7 @@ export class Scene {
     if (item.kind !== "text") {
       this.#polygon(outline, colour || this.#theme.edge, item.kind === "shape" && !colour ? 0 : 0.25);
     }
+    // The font size follows the zoom. Stages and standing areas stay legible; other labels vanish when too small.
     const size = clamp(
       scale * (item.kind === "table" ? 15 : 22),
       item.kind === "stage" || item.kind === "standing" ? 11 : 0,
@@ -194,7 +200,7 @@ export class Scene {
   }
 
   /**
-   * Returns the seats in view.
+   * Paints the seats by stamping precomputed shapes into a pixel buffer, and returns those in view.
    * @param {Item[]} items
    */
   #seats(items) {
@@ -206,6 +212,7 @@ export class Scene {
     const origin = this.#pixel({ x: 0, y: 0 });
     const seen = view.visible(PITCH);
     const radius = Math.max(0.6, (SEAT_SIZE / 2) * scale);
+    // The shapes of an ordinary seat, one with a restricted view, a removed one, and the ring around a selected one.
     const disc = ring(radius);
     const hollow = ring(radius, radius * 0.68);
     const ghost = ring(radius * 0.7, radius * 0.7 - ratio);
@@ -257,6 +264,7 @@ export class Scene {
       }
     }
     if (state.tool !== "aisle") return;
+    // The aisle tool shows each aisle as a bar midway between its two seats.
     for (const { seats: row } of state.drawing.items.flatMap((item) => layoutOf(item).rows)) {
       row.forEach((seat, index) => {
         const next = seat.aisle && row[index + 1];
@@ -277,6 +285,7 @@ export class Scene {
     const { scale } = this.view;
     const seen = this.view.visible();
     for (const { label, seats } of layoutOf(block).rows) {
+      // A label goes about one seat beyond each end of the row, in line with the last two seats.
       for (const [end, inner] of [
         [seats[0], seats[1]],
         [seats[seats.length - 1], seats[seats.length - 2]],
@@ -289,6 +298,7 @@ export class Scene {
     }
   }
 
+  /** Labels each section, unless its label would cover an earlier one. */
   #sectionNames() {
     const { pen, view } = this;
     /** @type {import("./geometry.js").Box[]} */
@@ -300,11 +310,13 @@ export class Scene {
       const box = boxAround(blocks);
       if (!overlap(box, view.visible())) continue;
       const half = pen.measureText(block.section).width / 2 + 5;
+      // Labels stay horizontal, so the more a block is rotated, the more of the label's width has to clear it.
       const gap = PITCH / 2 + (12 + (half - 9) * Math.abs(Math.sin(block.angle * DEGREE))) / view.scale;
       const before =
         blocks.length === 1 && block.kind === "rows"
           ? placing(block)({ x: 0, y: -gap })
           : { x: centreOf(box).x, y: box.top - 12 / view.scale };
+      // Zoomed far out, the label covers the section's centre. Otherwise it is in front of the section or above it.
       const { x, y } = this.#pixel(size < 12 ? centreOf(box) : before);
       const plate = { left: x - half, right: x + half, top: y - 9, bottom: y + 9 };
       if (placed.some((other) => overlap(other, plate))) continue;
@@ -324,6 +336,7 @@ export class Scene {
     const { pen } = this;
     Object.assign(pen, { fillStyle: fill, strokeStyle: this.#theme.accent, lineWidth: 2 });
     pen.beginPath();
+    // 7 radians is more than a full circle.
     pen.arc(x, y, radius, 0, 7);
     pen.fill();
     pen.stroke();

@@ -1,5 +1,9 @@
 // Converts a drawing to the plan that events are made from. The plan states its aisles and its stage, so the server
 // need not infer them from positions and names.
+//
+// The plan is in the pretix seating format, where a section is a *zone* and a price band is a *category*. Seat
+// attributes and standing capacities are written into names, in brackets. A *block* is an item that has seats, and
+// `kept` has imported fields that are only passed on.
 
 /** @import { Area, Block, Drawing, Kept, Point } from "./drawing.js" */
 /** @import { Seat } from "./layout.js" */
@@ -12,7 +16,10 @@ const GREY = "#9aa1ac";
 
 /** @typedef {{label: string, seats: Seat[], kept?: Kept}} SoldRow */
 
-/** @param {Seat[]} seats */
+/**
+ * Reverses a row. `aisle` means an aisle after the seat, so each flag moves to the seat across that aisle.
+ * @param {Seat[]} seats
+ */
 const reversed = (seats) =>
   seats.map((seat, index) => ({ ...seat, aisle: seats[index - 1]?.aisle ?? false })).reverse();
 
@@ -41,7 +48,7 @@ function joined([first, ...rest]) {
 }
 
 /**
- * A row has two ends, but a table has none. Cuts it where no party can sit across anyway.
+ * Turns a table's ring of seats into a row. It starts where the kind of seat changes, so that like seats stay adjacent.
  * @param {Seat[]} seats
  */
 function opened(seats) {
@@ -168,6 +175,7 @@ export function toPlan(drawing) {
       seat_number: seat.number,
       position: position(seat),
       category: category(seat),
+      // A row's first seat always has the field, to show that aisles are stated. The others omit it when false.
       aisle_after: seat.aisle || (at ? undefined : false),
     });
   const zones = sectionsOf(drawing).map((blocks) => ({

@@ -1,4 +1,7 @@
 // The dialog of every import. The node checks the file after each choice, and nothing changes until it is confirmed.
+//
+// A *check* is a dry run on the server (the *node*). Its report counts the rows that would be `added`. The *query* has
+// the user's choices, such as the sheet and the mapping of columns.
 
 import { Problem, send, withQuery } from "../api.js";
 import { dialog, isUnknownOutcome, notify, problemBox, showMessage } from "../ask.js";
@@ -35,6 +38,7 @@ export function importDialog(page, kind, query) {
    * @returns {Job["check"]}
    */
   const post = (path) => (file, chosen) => send("POST", withQuery(path, { kind, ...chosen }), file);
+  // Leaving test mode discards what the other kinds import.
   const isTemporary = page.event.test_mode && !["house-seats", "promo-codes"].includes(kind);
   open({
     kind,
@@ -82,6 +86,7 @@ function open(job, first) {
   const caption = h("span", {}, h("strong", {}, t("import.choose")), h("small", {}, t("import.formats")));
   const example = button(
     [icon("download"), t("import.example")],
+    // The byte order mark makes spreadsheets read the file as UTF-8.
     () => saveFile(`${kind}.csv`, new Blob([`\ufeff${t(`import.${kind}.example`)}\n`])),
     "ghost small",
   );
@@ -164,7 +169,10 @@ function open(job, first) {
     }
   }
 
-  /** @param {Query} changes */
+  /**
+   * Applies changed choices, checks the file again and shows the report.
+   * @param {Query} changes
+   */
   async function change(changes) {
     const thisCheck = ++latestCheck;
     query = { ...query, ...changes };
@@ -220,10 +228,12 @@ function open(job, first) {
     try {
       if (isRetry) await checked(() => true);
       const result = await job.commit(file, query);
+      // A retry counts only the remaining rows, so the total comes from the original check.
       finish(isRetry ? report : result);
     } catch (error) {
       if (!root.isConnected) return showMessage(t(`import.${kind}.title`), problemBox(error, null, true));
       // Another check shows how a long import ended, or which row now conflicts with a sale.
+      // `isOpen`: rows may have been stored already. If none is left to add, the import succeeded.
       const isOpen = isRetry || isUnknownOutcome(error);
       const after = await checked(() => true).catch(() => null);
       if (isOpen && after && !after.added && !after.error_count) return finish(report);

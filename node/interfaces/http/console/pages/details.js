@@ -1,4 +1,7 @@
 // An event's details: its listing, rules and quotas, and postponing, cancelling or deleting it.
+//
+// The *listing* is what the shop shows about the event. The API's `fate` says whether it is postponed or cancelled.
+// `key` is a form's idempotency key, from which `stepKey` derives one for each further request.
 
 import { get, send, stepKey } from "../api.js";
 import { action, form, formDialog, notify, rethrowPartial, showMessage, submit } from "../ask.js";
@@ -60,6 +63,7 @@ function readNames(text) {
 }
 
 /**
+ * Returns a form that only event managers can edit, and that warns before unsaved changes are lost.
  * @param {Page} page
  * @param {Child} fields
  * @param {import("../ask.js").Submit} write
@@ -199,6 +203,7 @@ function listingCard(page) {
           },
         ]),
       );
+      // For an uploaded picture, `url-N` is the checkbox that keeps it.
       const media = filled(formData, "url").map((at) => {
         const upload = listing.media[Number(at)]?.upload;
         return {
@@ -232,6 +237,7 @@ function listingCard(page) {
         stepKey(key, 1),
       ).catch(rethrowPartial);
       if (warnings?.length) {
+        // Saving reloads the page, so the warnings wait until it has opened again.
         addEventListener(
           "opened",
           () =>
@@ -265,6 +271,7 @@ function rulesCard(page) {
   });
   const fields = [
     h("div", { class: "pair" }, hold, count("rules.limit", "limit", rules.buyer_limit, "rules.limit.hint")),
+    // A sales channel's quota: `floor` tickets are reserved for it, and it may sell at most `cap`.
     repeatable(
       /** @type {Partial<Api["Channel"]>[]} */ (rules.channels),
       {},
@@ -316,6 +323,7 @@ async function manageCard(page) {
     const [orders, total, currency] = ["orders", "total", "currency"].map(
       (name) => totals[columns.findIndex((column) => column.name === name)],
     );
+    // The report has a decimal such as "12.50", but `money` takes minor units.
     const [whole, part = ""] = String(total ?? 0).split(".");
     const sum = currency
       ? `, ${money(Number(whole + part), { currency: String(currency), decimals: part.length })}`

@@ -1,4 +1,8 @@
 // An event's live overview: counts, the live map by state, price, channel or time of sale, and charts.
+//
+// Each of `sales.runs` is an array for consecutive seats that were sold together, oldest first: `run[2]` is their
+// count, `run[3]` the sales channel and `run[4]` the time in milliseconds. `is_whole` says that no sale is missing from
+// them. *Room* and *queue* both mean the waiting room, and `beat` is the live stream's regular tick.
 
 import { get, getUnless, now, send, withQuery } from "../api.js";
 import { action, formDialog, notify, submit } from "../ask.js";
@@ -16,6 +20,7 @@ import { decimal, duration, number, t, time, timeElement } from "../text.js";
 
 /** The revenue report reads all orders, so it is not live. */
 const REVENUE_MS = 15000;
+/** The colour of seats that belong to no group of the legend, such as unsold ones. */
 const REST = "#9aa1ac";
 /** From sold first to sold last. */
 const HEAT = ["#c81d25", "#e8702a", "#d9a400", "#35a37f", "#3b7dd8"];
@@ -146,10 +151,14 @@ export async function open(page) {
   }
 
   let soFar = 0;
+  // The charts' points are [time, count].
   const sold = sales.is_whole ? sales.runs.map((run) => [run[4], (soFar += run[2])]) : [];
   /** @type {number[][]} */
   const waiting = [];
-  /** @param {number} at */
+  /**
+   * Labels the time axis, with the day once the chart spans more than 12 hours.
+   * @param {number} at
+   */
   const x = (at) => time(at, zone, now() - (sold[0]?.[0] ?? now()) > 43200000 ? "day" : "clock");
   const soldCurve = lineChart(t("places.sold"), { x });
   const waitingCurve = lineChart(t("queue.waiting"), { x });
@@ -215,6 +224,7 @@ export async function open(page) {
       if (queue && waiting.push([at, queue.waiting]) > 3600) waiting.shift();
       soldCurve.show([{ name: t("places.sold"), points: event.orders ? sold : [] }]);
       if (queue) waitingCurve.show([{ name: t("queue.waiting"), points: waiting }]);
+      // The live stream lacks channels and times of sale, so these views fetch them, at most every five seconds.
       if (["channel", "time"].includes(by.value) && sales.revision < event.revision && at - salesAt > 5000) {
         recolour().catch(() => {});
       }

@@ -1,4 +1,9 @@
 // The counter: the map and the quick choices that fill the cart, and the cart's lines.
+//
+// The *counter* is the box office. A *place* is a seat or one admission to a standing area. `cart.held` is the server's
+// temporary hold on the cart's places, and a *reservation* is a hold under a buyer's name, to be collected later.
+// *House seats* are blocked seats that staff may still sell; `Api["Kept"]` is a group blocked for one reason. The
+// *tariff* has the event's ticket types and prices.
 
 import { get } from "../api.js";
 import { notify, problemBox } from "../ask.js";
@@ -79,6 +84,7 @@ function placeLine(cart, types, place, at) {
 export async function open(page) {
   const { path, signal } = page;
   const tariff = await get(`${path}/tariff`, signal);
+  // An earlier sale or reservation has an unknown outcome. `settle` repeats its request before another can start.
   if (isPending(path)) {
     const { order, body } = await settle(path);
     if (order) return sold(page, tariff, order, body);
@@ -122,6 +128,7 @@ export async function open(page) {
   }
 
   /**
+   * Adds a clicked seat to the cart, or removes it if it is there already.
    * @param {number} seat
    * @returns {void}
    */
@@ -169,12 +176,14 @@ export async function open(page) {
     comp.disabled = reservation !== null;
     paying.show();
     if (error) refusedAt = Date.now();
+    // Restore the focus if its control was hidden or replaced. `quick[1]`, the button for two tickets, is the default.
     if (wasPaying && paying.element.hidden) (error ? errorBox : quick[1]).focus();
     if (focused >= 0) (controls()[focused] ?? quick[0]).focus();
     if (reservation) reserved.refresh();
     showLeft();
   }
 
+  /** Shows when the hold or reservation expires. */
   function showLeft() {
     const seconds = Math.max(0, Math.floor((cart.endsAt - Date.now()) / 1000));
     const clock = `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`;
@@ -189,7 +198,10 @@ export async function open(page) {
     choice.hidden = !["open", "announced"].includes(event.phase);
   }
 
-  /** @param {number} count */
+  /**
+   * Fills the cart with the best available places.
+   * @param {number} count
+   */
   const best = (count) => cart.fill({ quantity: count, ticket_type: allTypes.value, ...JSON.parse(where.value) });
   /** @param {number} count */
   const bestThenPay = (count) => {
@@ -197,6 +209,7 @@ export async function open(page) {
     paying.focus();
   };
 
+  // Each option's value is the JSON that `best` adds to its request: a price category or a standing area.
   const bands =
     hall.categories.length > 1 ? hall.categories.map(({ name }, category) => [JSON.stringify({ category }), name]) : [];
   const sources = [

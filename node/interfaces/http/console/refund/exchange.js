@@ -1,4 +1,7 @@
 // The dialog that exchanges tickets for other seats or another date.
+//
+// `Settlement` shows the server's *quote* of the price difference, and sends the confirmed exchange. `places` are the
+// positions in the order of the tickets to give back. A *hold* reserves the new seats in the meantime.
 
 import { get, now, send, withQuery } from "../api.js";
 import { dialog, form } from "../ask.js";
@@ -30,6 +33,7 @@ async function otherEvents({ event, signal }) {
   return events
     .filter(
       (other) =>
+        // "opened" means that the event has been fully created, not that it is on sale.
         other.event_id !== event.event_id && other.state === "opened" && !isOver(other) && !closed.has(other.event_id),
     )
     .filter((other) => other.organiser === event.organiser && other.test_mode === event.test_mode)
@@ -68,6 +72,7 @@ export async function exchange(view) {
   /** @type {import("./new-seats.js").NewSeats | undefined} */
   let seats;
   let queue = Promise.resolve();
+  /** The number of queued edits that have not started. */
   let waiting = 0;
   let abortController = new AbortController();
   let isOver = false;

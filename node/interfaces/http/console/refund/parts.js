@@ -1,4 +1,8 @@
 // What the dialogs of refunds and exchanges share: the tickets, the reason, and the money.
+//
+// A *quote* is the server's preview of the amounts. What was paid for the returned tickets splits into `credit` towards
+// new tickets, a `refund`, and what the organiser has `kept`. `at_counter` is the part of the refund that the clerk
+// pays out, and `due` is what the buyer still has to pay. `key` is an idempotency key.
 
 import { Problem } from "../api.js";
 import { isUnknownOutcome, problemBox, submit } from "../ask.js";
@@ -62,6 +66,7 @@ export function ticketChoice({ order, tariff }, onchange) {
       ),
     ),
     tickets,
+    // The tickets' positions in the order: ticket 1042-3 has position 3.
     places: () => tickets().map(({ number }) => Number(number.split("-")[1])),
   };
 }
@@ -84,6 +89,7 @@ export function ticketChoice({ order, tariff }, onchange) {
 export class Settlement {
   #lines = h("div", { "aria-live": "polite" });
   #payment = h("div", { class: "stack" });
+  /** Counts the requests for quotes, so that an outdated response is ignored. */
   #turn = 0;
   /** @type {string | undefined} The method that the clerk chose. An empty one leaves a refund to be collected. */
   #chosen;

@@ -1,4 +1,8 @@
 // The form below the cart: the payment with its change, the buyer, and the buttons that sell or reserve.
+//
+// `cart.held` is the server's hold on the seats, with their price. `cart.turn` resolves when the cart's queued changes
+// are done. `settle` sends a sale or reservation, or repeats the *pending* one, whose outcome is unknown. Amounts are
+// in minor units, and `balance` is that of the entered voucher.
 
 import { send } from "../api.js";
 import { form, problemBox, submit } from "../ask.js";
@@ -54,7 +58,7 @@ export function payment(page, tariff, cart, ondone) {
   );
   // An Enter that is still held down from the previous step must not sell.
   element.addEventListener("keydown", (event) => event.repeat && event.key === "Enter" && event.preventDefault());
-  /** The P or R that was pressed while the sale was under way. */
+  /** A print shortcut (P or R) that was pressed during the sale. It is replayed on the confirmation screen. */
   let printKey = "";
   element.addEventListener("keydown", (event) => {
     if (!element.ariaBusy || !/^[pr]$/i.test(event.key) || event.ctrlKey || event.metaKey) return;
@@ -93,7 +97,10 @@ export function payment(page, tariff, cart, ondone) {
     cart.change(() => ({ codes })).then(() => (code.value = cart.contents.codes.join(" ")));
   }
 
-  /** @param {KeyboardEvent} event */
+  /**
+   * Pressing C in the cash field switches to card payment.
+   * @param {KeyboardEvent} event
+   */
   function chooseCard(event) {
     if (event.key?.toLowerCase() !== "c" || event.ctrlKey || event.metaKey) return;
     event.preventDefault();
@@ -115,6 +122,7 @@ export function payment(page, tariff, cart, ondone) {
     // Nobody is charged a price that the button did not show, unless the clerk typed ahead with cash in hand.
     const isUnconfirmed = shown === undefined ? total && tendered === undefined : total !== shown;
     if (!held || isUnconfirmed) return;
+    // The negated comparison also rejects NaN.
     if (tendered !== undefined && !(tendered >= (total ?? 0))) {
       throw new Error(t("sell.tendered.bad", { amount: money(total ?? 0, tariff) }));
     }
@@ -158,6 +166,7 @@ export function payment(page, tariff, cart, ondone) {
       contents: { places, codes, complimentary },
     } = cart;
     element.hidden = !held && !cart.isChanging;
+    // The cart is empty or has another reservation, so the previous customer's details must go.
     if (element.hidden || reservation !== filledFor) {
       name.value = reservation?.name ?? "";
       email.value = reservation?.email ?? "";
@@ -176,6 +185,7 @@ export function payment(page, tariff, cart, ondone) {
     cashField.hidden = method.value !== "cash" || !tariff.currency;
     reserve.hidden = complimentary || reservation !== null;
     cash.placeholder = price ? plainAmount(total, price) : "";
+    // The change to hand back. It is NaN, and not shown, until both amounts are known.
     const due = (received() ?? NaN) - total;
     fill(
       change,

@@ -1,4 +1,7 @@
 // What an event or a series still needs, where to add it, and the button that puts it on sale.
+//
+// A *performance* is one event of a series. `facts` has the server's checklist for each performance, in the same order.
+// A *band* is a price category. A *scheduled* performance goes on sale automatically at a set time.
 
 import { get } from "../api.js";
 import { action, formDialog, submit } from "../ask.js";
@@ -80,6 +83,8 @@ function items(page, performances, facts) {
    */
   const toSettings = (label, tab) => link(t(label), settingsLink(tab, first), "button");
 
+  // The performances that lack something: any prices (`unpriced`), the price of a band (`gaps`), a payment provider
+  // (`unpaid`), email to buyers (`silent`) or a refund rule (`final`).
   const unpriced = where(({ currency }) => !currency);
   const gaps = where(({ unpriced_bands }) => unpriced_bands.length);
   const bands = [...new Set(facts.flatMap(({ unpriced_bands }) => unpriced_bands))];
@@ -194,7 +199,7 @@ const row = ({ name, icon: symbol, state, text, control }) =>
   );
 
 /**
- * Publishes and opens performances. If real ones lack anything, it asks first.
+ * Publishes performances and opens their sale. If anything required is missing, it asks first, except in test mode.
  * @param {Page} page
  * @param {Performance[]} performances
  * @param {import("./performances.js").Change} change
@@ -218,6 +223,7 @@ export async function putOnSale(
 }
 
 /**
+ * Returns the panel with the state of the sale, the button that starts it, and the link to the shop.
  * @param {Page} page
  * @param {Performance[]} performances
  * @param {Api["Checklist"][]} facts
@@ -228,6 +234,7 @@ function launch(page, performances, facts) {
     performances.findIndex(({ event_id }) => event_id === page.event?.event_id),
   );
   const { shop_url, preview_url, shop_is_public } = facts[shown];
+  // The performances that still need the button: unpublished, or neither on sale nor scheduled.
   const waiting = performances.filter(
     (one) => isUpcoming(one) && (one.listing.draft || !(one.phase === "open" || isScheduled(one))),
   );

@@ -1,4 +1,7 @@
 // Saves a change to one or several performances. All are checked first, and the user decides about conflicts.
+//
+// A *date* is one performance of a series. A *conflict* is an edited setting whose saved value differs from the one
+// that the edit started from. `OnConflict` keeps the saved value, overwrites it, or refuses the whole change.
 
 import { get, now } from "../api.js";
 import { action, dialog, formDialog, notify, rethrowPartial, submit } from "../ask.js";
@@ -49,6 +52,7 @@ export async function forEachDate(dates, work) {
   const results = [];
   for (let first = 0; first < dates.length; first += CALLS_MAX) {
     const calls = dates.slice(first, first + CALLS_MAX).map((date) => work(`/v1/events/${date.event_id}`, date));
+    // Let the whole batch finish before a failure is thrown, so that no request is still running afterwards.
     await Promise.allSettled(calls);
     results.push(...(await Promise.all(calls)));
   }
@@ -86,6 +90,7 @@ export const decide = (title, content, answers) =>
   });
 
 /**
+ * Shows the errors and conflicts, and asks how to continue with the performances that have no error.
  * @param {Page} page
  * @param {(Findings & {date: Entry})[]} found
  */
@@ -154,6 +159,7 @@ export async function saveDates(page, dates, inspect, write) {
   const found = all.filter(({ date, cancelled }) => !cancelled || isThis(page, date));
   const choice = found.some((one) => one.errors.length || one.conflicts.length) ? await review(page, found) : "refuse";
   if (!choice) return false;
+  // The choice applies only where the user saw conflicts. Elsewhere, one that has arisen since is refused.
   const valid = new Map(
     found.filter((one) => !one.errors.length).map((one) => [one.date, one.conflicts.length ? choice : "refuse"]),
   );
@@ -204,7 +210,10 @@ export function chooseDates(page, dates, save, options) {
       () => list.querySelectorAll("input").forEach((box, index) => (box.checked = isMeant(dates[index]))),
       "small",
     );
-  /** @param {Entry} date */
+  /**
+   * Returns the local start time as HH:MM.
+   * @param {Entry} date
+   */
   const clock = (date) => date.starts_at_local?.slice(11, 16) ?? "";
   const clocks = [...new Set(dates.map(clock))].filter(Boolean).sort();
   formDialog(

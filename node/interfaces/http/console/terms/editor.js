@@ -1,4 +1,8 @@
 // The page around the forms: their tabs, the live example, and the bar that saves them all.
+//
+// The forms edit an event's *terms*: its prices, policy and sales window. The *draft* is their unsaved copy, and its
+// *preview* is the server's validation with worked examples. `dates` are the performances of the event's series. The
+// "files" tab edits the same terms as text. The "room" tab, for the waiting room, is saved separately.
 
 import { get } from "../api.js";
 import { notify } from "../ask.js";
@@ -111,7 +115,11 @@ class Editor {
     return this.draft.preview?.errors ?? [];
   }
 
-  /** @param {Api["TermsError"]} error */
+  /**
+   * Returns the tab that shows an error. The "files" tab gets those without a form, and all file errors while it is
+   * open.
+   * @param {Api["TermsError"]} error
+   */
   tabOf({ path: [part, key] }) {
     if (part === "window") return part;
     return (this.tab !== "files" && Object.keys(TABS).find((tab) => TABS[tab].keys.includes(key))) || "files";
@@ -128,6 +136,7 @@ class Editor {
   async open(tab) {
     const { draft } = this;
     if (this.hasHalfDate()) return;
+    // The server converts between the forms and the text. `draft.typed` has the text that it has not parsed yet.
     if ([tab, this.tab].includes("files")) {
       await draft.refresh();
       if (draft.failure) return notify(t("terms.example.failed"));
@@ -144,6 +153,7 @@ class Editor {
     this.tab = tab;
     this.forms.hidden = tab === "room";
     this.room.hidden = tab !== "room";
+    // Give the example order a promo code, so that it shows a discount.
     if (tab === "codes" && !draft.order.code) {
       draft.order.code = draft.rows(["prices", "rule"]).find((rule) => rule.codes)?.codes[0] ?? "";
       draft.changed();

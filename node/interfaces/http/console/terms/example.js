@@ -1,4 +1,8 @@
 // The live example beside the forms. All its amounts, deadlines and verdicts come from the node.
+//
+// The *draft* is the unsaved copy of an event's prices and policy. The server (the *node*) applies it to an example
+// order, `draft.order`, and returns a price quote, refund amounts and the results of scans at the door. `minor` is an
+// amount in minor units, such as cents.
 
 import { now } from "../api.js";
 import { badge, callout, panel } from "../components.js";
@@ -35,6 +39,7 @@ const byName = (parts) => [
 ];
 
 /**
+ * Shows the example order's price breakdown. A ticket's `kind` is its type, `list` its list price, `off` its discounts.
  * @param {Draft} draft
  * @param {Examples} examples
  * @param {boolean} explains Whether to say why a discount without a code is missing.
@@ -51,6 +56,7 @@ function bill(draft, examples, explains = false) {
   const label = (kind) =>
     `${tickets.filter((one) => one.kind === kind).length} × ${nameOf(draft.types.find(({ id }) => id === kind) ?? { id: kind })}`;
   const isTaxAdded = draft.get(["prices", "tax", "included"]) === false;
+  // Discounts that did not apply. One that needs a code is mentioned only if the example order has that code.
   const skipped = quote.skipped.filter(({ rule: id }) => {
     const rule = draft.rows(["prices", "rule"]).find((one) => one.id === id) ?? {};
     return needsCode(rule)
@@ -83,12 +89,14 @@ function bill(draft, examples, explains = false) {
 function refunds(draft, examples) {
   const paid = bill(draft, examples);
   if (!examples.quote) return paid;
+  // A ticket type in the order that is never refunded.
   const final = draft.types.find(
     (type) => draft.count(type) && draft.get(["policy", "returns", "never"])?.includes(type.id),
   );
   if (!examples.refunds.length) {
     return [paid, callout("", final ? t("terms.example.final", { type: nameOf(final) }) : t("terms.example.never"))];
   }
+  // A refund that grows as the event approaches is probably a mistake.
   const isRising = examples.refunds.some((tier, index, all) => index > 0 && tier.amount > all[index - 1].amount);
   return [
     paid,
@@ -212,6 +220,7 @@ function orderFields(draft) {
   draft.addEventListener("preview", () => {
     band.value = order.category;
     code.value = order.code;
+    // Rebuilding the fields would interrupt the user's typing.
     if (counts.contains(document.activeElement)) return;
     fill(
       counts,

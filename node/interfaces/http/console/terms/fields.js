@@ -1,4 +1,7 @@
 // Controls that are bound to a setting of the draft, and the node's errors beside them.
+//
+// The *draft* is the unsaved copy of an event's terms: its prices and policy, which the server (the *node*) takes as
+// TOML files. A *path* is the keys that lead to a setting, a *table* is a TOML table, and a *row* is a table in a list.
 
 import { affix, iconButton } from "../components.js";
 import { button, h, select } from "../dom.js";
@@ -84,6 +87,7 @@ export class Fields {
   }
 
   /**
+   * Fills in the default options. `place` is the attribute by which `elementOf` finds the control.
    * @param {string} key
    * @param {Options} options
    */
@@ -182,6 +186,7 @@ export class Fields {
    */
   duration(key, options = {}) {
     const { label, value = "", set } = this.#bind(key, options);
+    // Splits a value such as "2 hours". The unit may be abbreviated, so only its first letter is compared.
     const [, count, written] = /^(.*?)\s*([a-z]*)$/.exec(value.toLowerCase()) ?? [];
     const chosen = UNITS.find((unit) => unit[0] === written[0]) ?? "minutes";
     const units = UNITS.filter((unit) => unit !== "seconds" || unit === chosen).map((unit) => [
@@ -230,6 +235,7 @@ export class Fields {
    */
   checks(key, choices, options = {}) {
     const { label, value = [], set, place } = this.#bind(key, options);
+    // Values that are not among the choices get a checkbox too, so that editing does not drop them.
     const others = /** @type {string[]} */ (value).filter((one) => choices.every(([known]) => known !== one));
     const all = [...choices, ...others.map((one) => [one, one])];
     const boxes = all.map(([one]) => h("input", { type: "checkbox", value: one, checked: value.includes(one) }));
@@ -343,11 +349,13 @@ export const addButton = (draft, list, label, make) =>
  */
 export function errorText({ message, path }, kind) {
   if (/ is missing$|^must be a non-empty/.test(message)) return t("terms.error.missing");
+  // These three settings are lists of ticket types.
   if (["types", "never", "of"].includes(path.at(-2) ?? "") && message.startsWith("unknown")) {
     return t("terms.error.type");
   }
   if (message.startsWith("`until` must be after")) return t("terms.error.period");
   if (message.startsWith("`before` counts back")) return t("terms.error.start");
+  // A message that begins by quoting the value says that its format is wrong.
   if (kind && message.startsWith('"')) return t(`terms.error.${kind}`);
   const text = detail(message).replace(
     /\b(pay_within|remind_before|keep_seats|grace|bank_name)\b/g,

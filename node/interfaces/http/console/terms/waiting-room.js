@@ -1,4 +1,8 @@
 // The form that enables or changes the waiting rooms of one or several performances.
+//
+// The API calls a waiting room a `queue`. Buyers can join from the `lobby` time, and are admitted from the `opens`
+// time, at most `pace` per minute. Each gets a *pass* that lasts `minutes` and buys up to `tickets`. `dates` are
+// performances.
 
 import { get, now, send } from "../api.js";
 import { rethrowPartial } from "../ask.js";
@@ -19,6 +23,7 @@ const CHANGEABLE = Object.entries({
   pace: "queue.pace.most",
   high_demand: "queue.high",
 });
+/** Half an hour: by default, buyers can join this long before the opening. */
 const LOBBY_MS = 1800000;
 
 /**
@@ -59,16 +64,19 @@ async function write(path, zone, { queue, settings }, formData) {
       pass_tickets: Number(formData.tickets),
     });
   }
+  // The request that sets the pace replaces these settings too, so they are sent back unchanged.
   const { paused, closed, at_the_desk_max: at_the_desk, hold_ms } = queue;
   const calls = [
     { keys: ["lobby", "opens"], call: () => send("PUT", `${path}/queue/times`, times) },
     { keys: ["pace"], call: () => send("PUT", `${path}/queue`, { paused, closed, at_the_desk, hold_ms, per_minute }) },
     { keys: ["high_demand"], call: () => send("PUT", `${path}/queue/options`, { high_demand }) },
   ].filter(({ keys }) => keys.some((key) => formData[key] !== settings[key]));
+  // A failure after the first call leaves the change partly saved, and is reported as such.
   for (const [at, { call }] of calls.entries()) await call().catch(at ? rethrowPartial : null);
 }
 
 /**
+ * Saves the settings that differ from `base`, the values that the form was opened with.
  * @param {Page} page
  * @param {Api["EventEntry"][]} dates
  * @param {Settings | null} base
@@ -76,7 +84,10 @@ async function write(path, zone, { queue, settings }, formData) {
  */
 function save(page, dates, base, formData) {
   const edited = CHANGEABLE.filter(([key]) => formData[key] !== base?.[key]);
-  /** @param {Settings | null} saved */
+  /**
+   * An edit conflicts if the performance's saved value is neither the form's original value nor the new one.
+   * @param {Settings | null} saved
+   */
   const conflicts = (saved) => edited.filter(([key]) => saved && ![base?.[key], formData[key]].includes(saved[key]));
   return saveDates(
     page,
@@ -102,12 +113,14 @@ function save(page, dates, base, formData) {
       const kept = onConflict === "overwrite" ? [] : conflicts(room.settings);
       if (kept.length && onConflict === "refuse") throw new Error(t("terms.conflict.again"));
       const changes = edited.filter((setting) => !kept.includes(setting)).map(([key]) => [key, formData[key]]);
+      // A new room takes the whole form. An existing one keeps its own settings, apart from the edits.
       return write(path, page.zone, room, { ...formData, ...room.settings, ...Object.fromEntries(changes) });
     },
   );
 }
 
 /**
+ * Shows the timeline of an example buyer at `position` in the queue.
  * @param {Page} page
  * @param {Settings} given
  * @param {number} position
@@ -130,6 +143,7 @@ const journey = ({ event, zone }, { lobby, opens, pace, minutes, tickets, high_d
       ),
     ],
   ]),
+  // Assumes that each buyer takes two tickets.
   2 * position > event.seats.free && callout("", t("terms.room.short", { seats: event.seats.free })),
   event.sale_opens_at && toLocalTime(event.sale_opens_at, zone) > opens && callout("warn", t("terms.room.window")),
 ];
@@ -145,6 +159,7 @@ export async function roomForm(page, dates, saved) {
   if (!queue && event.phase !== "announced") {
     return h("div", { class: "card" }, empty("users", t("queue.none"), t("queue.late")));
   }
+  // Without a scheduled sale, suggest the first full or half hour that is at least an hour away.
   const opensMs = Date.parse(event.sale_opens_at ?? "") || (Math.ceil(now() / LOBBY_MS) + 2) * LOBBY_MS;
   /** @type {Settings} */
   const first = settings ?? {
