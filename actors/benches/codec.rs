@@ -10,7 +10,7 @@ use std::hint::black_box;
 use std::time::Duration;
 
 use actors::Config;
-use actors::codec::answer::{At, put_done};
+use actors::codec::answer::{DecidedAt, put_done};
 use actors::codec::command::Scratch;
 use actors::codec::record::{Records, decode};
 use actors::faults::Faults;
@@ -60,7 +60,12 @@ fn formats(criterion: &mut Criterion) {
         bencher.iter(|| {
             out.clear();
             for call_id in 0..1000 {
-                put_done(call_id, At::default().log_index, black_box(&done), &mut out);
+                put_done(
+                    call_id,
+                    DecidedAt::default().log_index,
+                    black_box(&done),
+                    &mut out,
+                );
             }
             black_box(out.len())
         });
@@ -79,6 +84,7 @@ fn actor(criterion: &mut Criterion) {
         ..SaleRules::default()
     };
     let node = runtime.block_on(TestNode::start(Config::default(), Faults::default()));
+    // Event 1, with 2,000 rows of seats.
     let sale = runtime.block_on(node.open_sale(1, 2000, &rules));
     let mut group = criterion.benchmark_group("actor");
     group.throughput(Throughput::Elements(1000));
@@ -94,8 +100,9 @@ fn actor(criterion: &mut Criterion) {
                 }
                 hold += 500;
                 runtime.block_on(async {
+                    // Reset the sale every 20,000 holds, so that it never runs out of seats.
                     if hold % 20_000 < 500 {
-                        node.ask(&sale, Command::ReopenSale).await;
+                        node.execute(&sale, Command::ReopenSale).await;
                     }
                     let mut answers = node.submit(&sale, records, Duration::from_secs(10));
                     for _ in 0..1000 {

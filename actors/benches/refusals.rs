@@ -22,8 +22,8 @@ use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
 const CALLERS: u128 = 16;
-const CALLS: u128 = 64;
-const MEASURED: Duration = Duration::from_secs(2);
+const CALLS_PER_BATCH: u128 = 64;
+const MEASUREMENT_TIME: Duration = Duration::from_secs(2);
 /// The interval between the other buyers' commands.
 const PAUSE: Duration = Duration::from_millis(10);
 
@@ -58,11 +58,13 @@ async fn refused_per_s(load: OtherLoad) -> f64 {
         },
         ..SaleRules::default()
     };
+    // The venue is tiny, so it sells out at once.
     let sale = node.open_sale(1, 1, &rules).await;
     node.group.commit_ms.store(1, Ordering::SeqCst);
     let refused = Arc::new(AtomicU64::new(0));
     let (held, mut holds) = mpsc::unbounded_channel();
     let mut tasks = JoinSet::new();
+    // Each caller gets its own range of hold IDs.
     for caller in 1..=CALLERS {
         let (node, sale, refused) = (node.clone(), sale.clone(), refused.clone());
         tasks.spawn(request_seats(
@@ -73,6 +75,7 @@ async fn refused_per_s(load: OtherLoad) -> f64 {
             held.clone(),
         ));
     }
+    // Advance the node's manual clock in real time, so that holds expire.
     let clock = node.clone();
     tasks.spawn(async move {
         let started = Instant::now();
@@ -82,6 +85,7 @@ async fn refused_per_s(load: OtherLoad) -> f64 {
             clock.clock.0.store(now_ms, Ordering::SeqCst);
         }
     });
+    // Generate the other buyers' load.
     let others = node.clone();
     tasks.spawn(async move {
         for number in 1.. {
@@ -98,12 +102,13 @@ async fn refused_per_s(load: OtherLoad) -> f64 {
                     None => return,
                 },
             };
-            others.ask(&sale, command).await;
+            others.execute(&sale, command).await;
         }
     });
-    tokio::time::sleep(MEASURED / 4).await;
+    // Warm up, then measure.
+    tokio::time::sleep(MEASUREMENT_TIME / 4).await;
     let (started, before) = (Instant::now(), refused.load(Ordering::SeqCst));
-    tokio::time::sleep(MEASURED).await;
+    tokio::time::sleep(MEASUREMENT_TIME).await;
     (refused.load(Ordering::SeqCst) - before) as f64 / started.elapsed().as_secs_f64()
 }
 
@@ -115,11 +120,12 @@ async fn request_seats(
     refused: Arc<AtomicU64>,
     held: mpsc::UnboundedSender<HoldId>,
 ) {
-    for hold in (first..).step_by(CALLS as usize) {
+    for hold in (first..).step_by(CALLS_PER_BATCH as usize) {
         let mut records = Vec::new();
-        (0..CALLS).for_each(|number| put_record(node.key(), hold_one(hold + number), &mut records));
+        (0..CALLS_PER_BATCH)
+            .for_each(|number| put_record(node.key(), hold_one(hold + number), &mut records));
         let mut answers = node.submit(&sale, records, Duration::from_secs(5));
-        for _ in 0..CALLS {
+        for _ in 0..CALLS_PER_BATCH {
             match answers.next().await {
                 (number, Answer::Done { .. }) => {
                     let _ = held.send(HoldId(hold + u128::from(number)));

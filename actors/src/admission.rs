@@ -2,7 +2,10 @@
 //!
 //! Four times a second it samples the sale, asks `domain::waiting_room::pace` how many visitors to admit, applies the
 //! operator's rate limit and proposes `ReleaseVisitors`. It has no durable state: after a failover, its successor
-//! resumes at the rate recorded in the room, without a burst. It proposes nothing while the node's [`Halt`] is set.
+//! resumes at the rate recorded in the room, without a burst. It proposes nothing while the node's [`HaltSwitch`] is set.
+//!
+//! To *release* a visitor is to admit them, with a *pass* to hold seats. In the room's counters (`census`),
+//! `at_the_desk` counts admitted visitors who have not held seats yet.
 
 mod payments;
 
@@ -13,7 +16,7 @@ use std::time::Duration;
 
 use domain::command::{Command, Request};
 use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
-use domain::waiting_room::pace::{LoadSample, Pace};
+use domain::waiting_room::pace::{AdmissionPacer, LoadSample};
 use governor::middleware::NoOpMiddleware;
 use governor::state::{InMemoryState, NotKeyed};
 use governor::{Quota, RateLimiter};
@@ -29,15 +32,18 @@ use crate::metrics::SaleMetrics;
 use crate::payment_worker::ProvidersSlot;
 use crate::sale::{RoomSample, SaleHandle};
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{AdmissionRates as Flow, HaltSwitch as Halt};
+
 const TICK_INTERVAL: Duration = Duration::from_millis(250);
 /// How long to wait for the outcome of `ReleaseVisitors`. The next tick recomputes the number to admit.
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A shared switch that stops all admission on a node while visitors could not use their passes. It is not replicated.
 #[derive(Clone, Debug, Default)]
-pub struct Halt(Arc<AtomicBool>);
+pub struct HaltSwitch(Arc<AtomicBool>);
 
-impl Halt {
+impl HaltSwitch {
     pub fn set(&self, is_on: bool) {
         self.0.store(is_on, Ordering::Relaxed);
     }
@@ -49,7 +55,7 @@ impl Halt {
 
 /// The admission rates of a sale, published for reporting. All rates are per 1,000 seconds.
 #[derive(Debug, Default)]
-pub struct Flow {
+pub struct AdmissionRates {
     is_running: AtomicBool,
     is_halted: AtomicBool,
     /// The target rate. It is 0 if this node does not run admission, or deliberately admits nobody.
@@ -60,17 +66,17 @@ pub struct Flow {
     joined: AtomicU64,
     released: AtomicU64,
     sold: AtomicU64,
-    /// The current actor's counter; see [`Flow::looks_due`].
+    /// The current actor's counter; see [`AdmissionRates::pending_ticks`].
     ticks_due: Mutex<Arc<AtomicU64>>,
 }
 
-impl Flow {
+impl AdmissionRates {
     /// Returns whether an admission actor is running on this node and has sampled the sale.
-    pub fn is_steered(&self) -> bool {
+    pub fn is_controller_running(&self) -> bool {
         self.is_running.load(Ordering::Relaxed)
     }
 
-    /// Returns whether the last tick admitted nobody because of the node's [`Halt`].
+    /// Returns whether the last tick admitted nobody because of the node's [`HaltSwitch`].
     pub fn is_halted(&self) -> bool {
         self.is_halted.load(Ordering::Relaxed)
     }
@@ -96,7 +102,7 @@ impl Flow {
     }
 
     /// Returns the number of ticks that became due since the current one began. They are coalesced into one.
-    pub fn looks_due(&self) -> u64 {
+    pub fn pending_ticks(&self) -> u64 {
         self.tick_counter().load(Ordering::Relaxed)
     }
 
@@ -113,10 +119,10 @@ impl Flow {
             .unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn publish_pace(&self, pace: &Pace, is_halted: bool) {
+    fn publish_pace(&self, pace: &AdmissionPacer, is_halted: bool) {
         self.is_halted.store(is_halted, Ordering::Relaxed);
         self.is_running.store(true, Ordering::Relaxed);
-        self.target.store(pace.aim(), Ordering::Relaxed);
+        self.target.store(pace.effective_rate(), Ordering::Relaxed);
         self.capacity
             .store(pace.capacity().unwrap_or(0), Ordering::Relaxed);
     }
@@ -143,6 +149,16 @@ impl Flow {
             gauge.store(0, Ordering::Relaxed);
         }
         self.reset_ticks();
+    }
+
+    #[deprecated = "renamed to `is_controller_running`"]
+    pub fn is_steered(&self) -> bool {
+        self.is_controller_running()
+    }
+
+    #[deprecated = "renamed to `pending_ticks`"]
+    pub fn looks_due(&self) -> u64 {
+        self.pending_ticks()
     }
 }
 
@@ -179,8 +195,8 @@ struct State {
     sale: SaleHandle,
     clock: Arc<dyn Clock>,
     metrics: Arc<SaleMetrics>,
-    halt: Halt,
-    pace: Option<Pace>,
+    halt: HaltSwitch,
+    pace: Option<AdmissionPacer>,
     throttle: Throttle,
     payments: PaymentCeiling,
     rates: Rates,
@@ -195,14 +211,14 @@ pub(crate) async fn spawn(
     sale: SaleHandle,
     clock: Arc<dyn Clock>,
     metrics: Arc<SaleMetrics>,
-    halt: Halt,
+    halt: HaltSwitch,
     providers: ProvidersSlot,
     supervisor: ActorCell,
 ) -> Result<(), SpawnErr> {
     let state = State {
         throttle: Throttle::new(None, &clock),
         payments: PaymentCeiling::new(providers),
-        ticks_due: sale.flow().reset_ticks(),
+        ticks_due: sale.admission_rates().reset_ticks(),
         sale,
         clock,
         metrics,
@@ -253,7 +269,7 @@ impl Actor for Admission {
         _: ActorRef<Tick>,
         state: &mut State,
     ) -> Result<(), ActorProcessingErr> {
-        state.sale.flow().reset();
+        state.sale.admission_rates().reset();
         state
             .sale
             .shared
@@ -283,20 +299,22 @@ fn is_alive(admission: &ActorRef<Tick>) -> bool {
 }
 
 impl State {
+    /// Decides how many visitors to admit in this tick, publishes the rates, and proposes the admission.
     async fn admit(&mut self, sample: RoomSample) {
         let RoomSample {
             room,
             recent_rate,
             let_in_lately,
             plan,
-            passed,
+            passed: load,
         } = sample;
+        // The lower of the operator's limit and the payment providers' limit applies.
         let mut ceilings = plan.ceilings;
         let payable = self.payments.per_minute(&self.sale, &room).await;
         ceilings.per_minute = ceilings.per_minute.into_iter().chain(payable).min();
         let pace = self
             .pace
-            .get_or_insert_with(|| Pace::new(ceilings).resume(recent_rate));
+            .get_or_insert_with(|| AdmissionPacer::new(ceilings).resume(recent_rate));
         pace.set_ceilings(ceilings);
         self.throttle.set(plan.ceilings.per_minute, &self.clock);
         let census = room.census;
@@ -307,33 +325,34 @@ impl State {
             waiting: census.waiting,
             released: census.released,
             at_the_desk: census.at_the_desk,
-            used: &passed.used,
-            uses: passed.uses,
-            tickets: passed.tickets,
+            used: &load.used,
+            uses: load.uses,
+            tickets: load.tickets,
             // Available seats do not count if they are too few for every waiting party.
             free: if room.finds_enough {
                 room.free.into()
             } else {
                 0
             },
-            busy: thousandths(passed.busy, elapsed),
-            hold_p99_ms: passed.hold_p99_ms,
+            busy: thousandths(load.busy, elapsed),
+            hold_p99_ms: load.hold_p99_ms,
             pass_life_ms: plan.pass_life_ms,
             pass_tickets: plan.pass_tickets,
             let_in_lately,
         };
         let is_halted = self.halt.is_on();
+        // `up_to` is the total that should have been admitted. A halt stops the pace's clock, so that no burst follows.
         let up_to = if is_halted {
-            pace.stand_still(&input);
+            pace.sample_while_paused(&input);
             census.released
         } else {
             pace.sample(&input)
         };
-        self.sale.flow().publish_pace(pace, is_halted);
+        self.sale.admission_rates().publish_pace(pace, is_halted);
         let counts = [census.joined, census.released, room.sold.into()];
         self.rates.update(counts, elapsed);
-        self.sale.flow().publish_rates(&self.rates);
-        if room.is_paused || !room.lets_in() {
+        self.sale.admission_rates().publish_rates(&self.rates);
+        if room.is_paused || !room.is_admitting() {
             return;
         }
         let allowed = self.throttle.acquire(up_to.saturating_sub(census.released));
@@ -343,6 +362,7 @@ impl State {
     }
 
     async fn release(&self, up_to: u64) {
+        // Partner, channel and key 0 mark a command that the node itself issues.
         let request = Request {
             partner: PartnerId(0),
             channel: ChannelId(0),
@@ -358,7 +378,7 @@ impl State {
         let (release, reply) = Calls::one(records.into(), deadline);
         if self.sale.submit(release).is_ok() {
             // The outcome does not matter, because the next tick reads how many were admitted.
-            reply.by(deadline).await;
+            reply.wait_until(deadline).await;
         }
     }
 }
@@ -422,6 +442,7 @@ impl Throttle {
             (Some(limiter), _) => {
                 (0..wanted).take_while(|_| limiter.check().is_ok()).count() as u64
             }
+            // A limit of 0 has no limiter, and admits nobody.
             (None, Some(_)) => 0,
             (None, None) => wanted,
         }

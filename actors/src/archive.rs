@@ -7,12 +7,15 @@ use std::sync::{Arc, OnceLock};
 
 use domain::Sale;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::CachedSummary as Note;
+
 pub trait Archive: std::fmt::Debug + Send + Sync {
     /// Stores the bytes until the returned value is dropped. Blocks.
     fn put(&self, bytes: Vec<u8>) -> io::Result<Box<dyn ArchivedBytes>>;
 
     /// Summarises a sale for periodic scans, so that they need not load it. See `SaleHandle::read_or_note`.
-    fn note(&self, sale: &Sale, now_ms: u64) -> Note;
+    fn note(&self, sale: &Sale, now_ms: u64) -> CachedSummary;
 }
 
 pub trait ArchivedBytes: Send + Sync {
@@ -21,7 +24,7 @@ pub trait ArchivedBytes: Send + Sync {
 }
 
 /// A cached summary of an archived sale.
-pub struct Note {
+pub struct CachedSummary {
     pub content: Box<dyn Any + Send + Sync>,
     /// The Unix time at which the summary expires and must be recomputed.
     pub until_ms: u64,

@@ -2,13 +2,13 @@
 
 use std::sync::{Arc, OnceLock};
 
-use cluster::components::Lanes;
+use cluster::components::WorkerSpawner;
 use tokio::sync::{Mutex, oneshot};
 
 #[derive(Default)]
 pub(crate) struct Background {
     /// The node's background threads. If unset, work runs in ordinary Tokio tasks.
-    pub lanes: OnceLock<Arc<dyn Lanes>>,
+    pub lanes: OnceLock<Arc<dyn WorkerSpawner>>,
     serial: Arc<Mutex<()>>,
 }
 
@@ -21,7 +21,7 @@ impl Background {
     }
 
     /// Runs blocking work. Returns `None` if it panicked or was cancelled.
-    pub async fn work<T: Send + 'static>(
+    pub async fn run_blocking<T: Send + 'static>(
         &self,
         name: &str,
         work: impl FnOnce() -> T + Send + 'static,
@@ -33,7 +33,7 @@ impl Background {
     }
 
     /// Like `work`, but runs one job at a time on this node. A job is skipped if its caller gives up while it waits.
-    pub async fn work_serially<T: Send + 'static>(
+    pub async fn run_blocking_serially<T: Send + 'static>(
         &self,
         name: &str,
         work: impl FnOnce() -> T + Send + 'static,
@@ -43,6 +43,6 @@ impl Background {
             let _guard = guard;
             work()
         };
-        self.work(name, work).await
+        self.run_blocking(name, work).await
     }
 }

@@ -7,10 +7,13 @@ use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout_at};
 
 use crate::codec::answer::{self, Answer, AnswerDetail};
-use crate::trace::{Stage, Traced};
+use crate::trace::{CallTrace, Stage};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{AnswerReceiver as Answers, reply_channel as one_answer};
 
 /// A sink for answers: a session stream, a waiting unary call, or a peer's forwarding stream.
-pub trait Answers: Send + Sync + 'static {
+pub trait AnswerReceiver: Send + Sync + 'static {
     /// Accepts packed answers (`onsale.channel.v1.SessionResponse.packed`), each with its call ID. The sale actor calls
     /// this, so it must not block. The sink bounds its queue by limiting the number of outstanding calls.
     fn answer(&self, packed: Bytes, count: u32);
@@ -87,8 +90,8 @@ pub struct Calls {
     pub call_ids: CallIds,
     /// Calls that have not been proposed by this time fail with `DEADLINE_PASSED`.
     pub deadline: Instant,
-    pub answers: Arc<dyn Answers>,
-    pub trace: Option<Arc<Traced>>,
+    pub answers: Arc<dyn AnswerReceiver>,
+    pub trace: Option<Arc<CallTrace>>,
 }
 
 /// The pending answer to a single call.
@@ -98,7 +101,7 @@ type DetailedAnswer = (Answer, Option<AnswerDetail>);
 
 struct ReplySender(Mutex<Option<oneshot::Sender<DetailedAnswer>>>);
 
-impl Answers for ReplySender {
+impl AnswerReceiver for ReplySender {
     fn answer(&self, packed: Bytes, _count: u32) {
         let sender = self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
         let answer = answer::decode_detailed(&packed).next();
@@ -111,7 +114,7 @@ impl Answers for ReplySender {
 }
 
 /// Creates a channel for the answer to a single call.
-pub fn one_answer() -> (Arc<dyn Answers>, Reply) {
+pub fn reply_channel() -> (Arc<dyn AnswerReceiver>, Reply) {
     let (sender, receiver) = oneshot::channel();
     (
         Arc::new(ReplySender(Mutex::new(Some(sender)))),
@@ -121,12 +124,12 @@ pub fn one_answer() -> (Arc<dyn Answers>, Reply) {
 
 impl Reply {
     /// Waits for the answer. Returns `Answer::Unknown` if none arrives by the deadline.
-    pub async fn by(self, deadline: Instant) -> Answer {
-        self.detailed_by(deadline).await.0
+    pub async fn wait_until(self, deadline: Instant) -> Answer {
+        self.wait_detailed_until(deadline).await.0
     }
 
-    /// Like `by`, but also returns the answer's detail.
-    pub async fn detailed_by(self, deadline: Instant) -> (Answer, Option<AnswerDetail>) {
+    /// Like `wait_until`, but also returns the answer's detail.
+    pub async fn wait_detailed_until(self, deadline: Instant) -> (Answer, Option<AnswerDetail>) {
         match timeout_at(deadline, self.0).await {
             Ok(Ok(answer)) => answer,
             Ok(Err(_)) | Err(_) => (Answer::Unknown, None),
@@ -135,14 +138,19 @@ impl Reply {
 
     #[deprecated = "renamed to `detailed_by`"]
     pub async fn told_by(self, deadline: Instant) -> (Answer, Option<AnswerDetail>) {
-        self.detailed_by(deadline).await
+        self.wait_detailed_until(deadline).await
+    }
+
+    #[deprecated = "renamed to `wait_until`"]
+    pub async fn by(self, deadline: Instant) -> Answer {
+        self.wait_until(deadline).await
     }
 }
 
 impl Calls {
     /// Creates a batch of one command.
     pub fn one(records: Bytes, deadline: Instant) -> (Calls, Reply) {
-        let (answers, reply) = one_answer();
+        let (answers, reply) = reply_channel();
         let calls = Calls {
             records,
             call_ids: CallIds(Bytes::from_static(&[0; ID_LEN])),
@@ -154,9 +162,14 @@ impl Calls {
     }
 
     /// Records that the calls have reached `stage`, if they are traced.
-    pub fn reach(&self, stage: Stage) {
+    pub fn record_stage(&self, stage: Stage) {
         if let Some(traced) = &self.trace {
-            traced.reach(stage);
+            traced.record_stage(stage);
         }
+    }
+
+    #[deprecated = "renamed to `record_stage`"]
+    pub fn reach(&self, stage: Stage) {
+        self.record_stage(stage)
     }
 }

@@ -2,6 +2,9 @@
 //!
 //! It advances by the node's monotonic clock, and is slewed towards the nodes' wall clocks by at most 1 %. A wall clock
 //! that jumps therefore neither expires a hold nor revives one. The node steps it only to a time that is confirmed.
+//!
+//! After an unconfirmed jump, the node keeps counting from its old time, which is then *provisional*. A [`Gap`] is the
+//! step that ends that period. `planted(..)` switches on a deliberate bug for mutation tests.
 
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -33,7 +36,7 @@ pub trait Clock: Send + Sync + 'static {
 
     /// Offers a caller's time as confirmation of a provisional one. A sale does so if it must otherwise refuse the call.
     #[doc(hidden)]
-    fn hear_caller(&self, _caller_ms: u64) {}
+    fn observe_caller_time(&self, _caller_ms: u64) {}
 
     /// Returns the last confirmed gap, if `at_ms` lies in the provisional time before it.
     #[doc(hidden)]
@@ -48,6 +51,7 @@ pub trait Clock: Send + Sync + 'static {
 pub struct Gap {
     /// The start of the provisional time.
     pub since_ms: u64,
+    /// The time just before the step; `to_ms` is the time just after it.
     pub from_ms: u64,
     pub to_ms: u64,
 }
@@ -79,7 +83,7 @@ impl DisciplinedClock {
     }
 
     /// Steers the clock towards the median of a majority of the nodes' wall clocks, in Unix milliseconds.
-    pub fn follow(&self, median_ms: u64) {
+    pub fn steer_towards(&self, median_ms: u64) {
         let elapsed_ms = self.elapsed_ms();
         if let Ok(mut state) = self.state.lock() {
             state.follow(elapsed_ms, median_ms);
@@ -96,7 +100,7 @@ impl DisciplinedClock {
     }
 
     /// Records the latest wall time of any node, in Unix milliseconds.
-    pub fn hear(&self, latest_ms: u64) {
+    pub fn observe_latest(&self, latest_ms: u64) {
         let elapsed_ms = self.elapsed_ms();
         if let Ok(mut state) = self.state.lock() {
             state.hear(elapsed_ms, latest_ms);
@@ -105,6 +109,16 @@ impl DisciplinedClock {
 
     fn elapsed_ms(&self) -> u64 {
         u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX)
+    }
+
+    #[deprecated = "renamed to `steer_towards`"]
+    pub fn follow(&self, median_ms: u64) {
+        self.steer_towards(median_ms)
+    }
+
+    #[deprecated = "renamed to `observe_latest`"]
+    pub fn hear(&self, latest_ms: u64) {
+        self.observe_latest(latest_ms)
     }
 }
 
@@ -182,6 +196,7 @@ impl Discipline {
         self.now_ms(elapsed_ms).max(wall_max_ms)
     }
 
+    /// Records the latest wall time of any node.
     pub fn hear(&mut self, elapsed_ms: u64, latest_ms: u64) {
         (self.wall_max_ms, self.wall_max_at_ms) = (latest_ms, elapsed_ms);
     }
@@ -190,6 +205,7 @@ impl Discipline {
         (self.read_ms, self.read_at_ms, self.behind_ms) = (to_ms, elapsed_ms, 0);
     }
 
+    /// Steps to the first median, and slews towards each later one.
     pub fn follow(&mut self, elapsed_ms: u64, median_ms: u64) {
         let now_ms = self.now_ms(elapsed_ms);
         if !self.is_synced || planted(Bug::WallClockStamps) {
@@ -269,7 +285,7 @@ mod tests {
     #[test]
     fn clock_jumps_neither_open_the_room_nor_expire_passes_early() {
         use domain::ids::{ChannelId, PartnerId, VisitorId};
-        use domain::waiting_room::pace::Ceilings;
+        use domain::waiting_room::pace::AdmissionLimits;
         use domain::waiting_room::shuffle::Seed;
         use domain::waiting_room::{Arrival, LaneRules, Plan, WaitingRoom};
 
@@ -287,7 +303,7 @@ mod tests {
             waits_for_beacon: false,
             pass_life_ms: 600_000,
             pass_tickets: 4,
-            ceilings: Ceilings::default(),
+            ceilings: AdmissionLimits::default(),
             lanes: vec![public_lane],
         };
         let mut room = WaitingRoom::new(1, plan).expect("a valid plan");
@@ -314,13 +330,13 @@ mod tests {
             };
             clock.follow(elapsed_ms, NOW_MS + elapsed_ms + leap_ms);
             let now_ms = clock.now_ms(elapsed_ms);
-            room.pass_time(now_ms);
+            room.run_timers(now_ms);
             if room.is_open() && opened_ms.is_none() {
                 opened_ms = Some(elapsed_ms);
-                room.release(100, 100, now_ms, |_| {});
-                assert_eq!(room.census().at_the_desk, 100);
+                room.admit_up_to(100, 100, now_ms, |_| {});
+                assert_eq!(room.visitor_counts().at_the_desk, 100);
             }
-            if room.census().expired > 0 && ended_ms.is_none() {
+            if room.visitor_counts().expired > 0 && ended_ms.is_none() {
                 ended_ms = Some(elapsed_ms);
             }
         }

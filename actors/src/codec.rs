@@ -18,9 +18,9 @@ pub mod waiting_room;
 pub use crate::compat::in_codec::*;
 
 /// Reads little-endian fields off the front of a slice; `None` once it is too short.
-pub(crate) struct Fields<'a>(pub &'a [u8]);
+pub(crate) struct FieldReader<'a>(pub &'a [u8]);
 
-impl<'a> Fields<'a> {
+impl<'a> FieldReader<'a> {
     #[inline]
     pub fn take(&mut self, len: usize) -> Option<&'a [u8]> {
         let (front, rest) = self.0.split_at_checked(len)?;

@@ -14,6 +14,9 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::Reservation as Room;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::DroppedHoldEndings as Missed;
+
 #[derive(Clone, Debug)]
 pub enum FeedItem {
     Changes {
@@ -41,9 +44,9 @@ const MISSED_MAX: usize = 1 << 16;
 
 /// The most recent dropped changes that ended a hold. Unlike orders, they cannot be recovered from the sale's state.
 #[derive(Clone, Default)]
-pub struct Missed(Arc<Mutex<VecDeque<Fact>>>);
+pub struct DroppedHoldEndings(Arc<Mutex<VecDeque<Fact>>>);
 
-impl Missed {
+impl DroppedHoldEndings {
     pub fn keep(&self, changes: &[Change]) {
         let mut facts = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         for Change { fact, .. } in changes {
@@ -72,7 +75,7 @@ pub(crate) struct FeedSender {
     sender: Arc<std::sync::OnceLock<mpsc::Sender<FeedItem>>>,
     capacity: Arc<Semaphore>,
     gaps: Gaps,
-    pub missed: Missed,
+    pub missed: DroppedHoldEndings,
 }
 
 impl Default for FeedSender {
@@ -81,7 +84,7 @@ impl Default for FeedSender {
             sender: Arc::default(),
             capacity: Arc::new(Semaphore::new(CHANGES_MAX)),
             gaps: Gaps::default(),
-            missed: Missed::default(),
+            missed: DroppedHoldEndings::default(),
         }
     }
 }
@@ -93,6 +96,7 @@ impl FeedSender {
         self.sender.set(sender).ok().map(|()| receiver)
     }
 
+    /// Queues a sale's changes or, if there is no space, records a gap. Earlier gaps are reported first.
     pub fn offer(&self, sale: SaleId, changes: &[Change]) {
         let Some(sender) = self.sender.get() else {
             return;

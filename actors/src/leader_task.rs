@@ -55,7 +55,8 @@ impl LeaderTask {
         match self {
             LeaderTask::Admission => {
                 let (clock, metrics) = (Arc::clone(&context.clock), Arc::clone(&context.metrics));
-                let (halt, providers) = (context.halt.clone(), Arc::clone(&context.providers));
+                let (halt, providers) =
+                    (context.halt_switch.clone(), Arc::clone(&context.providers));
                 return admission::spawn(sale, clock, metrics, halt, providers, supervisor).await;
             }
             LeaderTask::Errands => {
@@ -99,6 +100,7 @@ impl LeaderTasks {
         let needed = leader_tasks.needed.load(Ordering::Acquire);
         for task in LeaderTask::ALL {
             let bit = task as u32;
+            // Setting the running bit claims the task, so that it is spawned only once.
             if needed & bit == 0 || leader_tasks.running.fetch_or(bit, Ordering::AcqRel) & bit != 0
             {
                 continue;

@@ -40,14 +40,14 @@ mod leader_task;
 mod mailbox;
 pub mod metrics;
 pub mod moves;
+pub mod normalization;
 pub mod outbox_worker;
 pub mod payment_worker;
-pub mod rush;
+pub mod peak_load;
 pub mod sale;
 pub mod sales;
 pub mod season_coordinator;
 pub mod size;
-pub mod spelling;
 pub mod trace;
 
 #[doc(hidden)]
@@ -55,3 +55,6 @@ pub use compat::*;
 pub use config::Config;
 pub use sale::SaleHandle;
 pub use sales::{SaleMachines, Sales};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{normalization as spelling, peak_load as rush};

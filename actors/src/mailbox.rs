@@ -52,7 +52,7 @@ struct Queues<M, N> {
     notes: VecDeque<N>,
     /// The total weight of the messages deferred since the last wake-up.
     deferred_weight: usize,
-    /// The weight that `try_add` queues before it wakes the actor. See `wait_for`.
+    /// The weight that `try_send_weighted` queues before it wakes the actor. See `set_wake_threshold`.
     awaited_weight: usize,
     /// Whether a sender is waiting for space.
     has_waiters: bool,
@@ -91,7 +91,7 @@ enum Wake {
     Now,
     /// After an idle period, or once the deferred messages weigh `DEFERRED_MAX`.
     Deferred(usize),
-    /// Once the weight passed to `wait_for` has been queued.
+    /// Once the weight passed to `set_wake_threshold` has been queued.
     WhenEnough(usize),
 }
 
@@ -127,12 +127,12 @@ impl<M, N> Mailbox<M, N> {
     }
 
     /// Like `try_send`, but does not wake the actor while it waits for more weight.
-    pub fn try_add(&self, message: M, weight: usize) -> Result<(), TrySendError<M>> {
+    pub fn try_send_weighted(&self, message: M, weight: usize) -> Result<(), TrySendError<M>> {
         self.push(message, false, Wake::WhenEnough(weight))
     }
 
-    /// Called by the actor: until its next `take`, `try_add` wakes it only once this weight has been added.
-    pub fn wait_for(&self, weight: usize) {
+    /// Called by the actor: until its next `take`, `try_send_weighted` wakes it only once this weight has been added.
+    pub fn set_wake_threshold(&self, weight: usize) {
         self.lock().awaited_weight = weight;
     }
 
@@ -190,10 +190,10 @@ impl<M, N> Mailbox<M, N> {
     }
 
     /// Queues a note, or drops it if the actor has stopped.
-    pub fn note(&self, note: N) {
+    pub fn send_note(&self, send_note: N) {
         let mut queues = self.lock();
         if !queues.is_closed {
-            queues.notes.push_back(note);
+            queues.notes.push_back(send_note);
             drop(queues);
             self.wake();
         }

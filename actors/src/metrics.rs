@@ -198,7 +198,7 @@ impl SaleMetrics {
         }
     }
 
-    pub(crate) fn observe_rush(&self, is_on: bool) {
+    pub(crate) fn observe_peak_load(&self, is_on: bool) {
         self.rush.set(is_on.into());
     }
 

@@ -40,6 +40,9 @@ use crate::Sales;
 pub use crate::compat::in_moves::*;
 pub use relist::RelistFailure;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::MoveStats as Moved;
+
 /// Access to the cluster map and to the leader of any group.
 #[async_trait]
 pub trait ClusterAccess: Send + Sync {
@@ -66,7 +69,7 @@ pub type Rewrite = Box<dyn FnOnce(&SaleImage) -> Result<Sale, String> + Send>;
 
 /// Statistics of a committed move.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Moved {
+pub struct MoveStats {
     pub from: GroupId,
     /// The time from proposing the fence until the target accepted commands, or `None` if it has not confirmed that
     /// yet.
@@ -144,6 +147,7 @@ impl Drop for MoveGuard {
 impl MoveGuard {
     /// Returns the map with everything that was committed before the call.
     async fn latest_map(&self) -> Result<Arc<Map>, MapFailure> {
+        // An empty addition to the audit log changes nothing, but is committed after all earlier changes.
         let no_op = Change::ExtendTrail(ExtendTrail::default());
         self.mover.cluster.change_map(no_op).await
     }

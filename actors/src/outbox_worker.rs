@@ -1,34 +1,38 @@
 //! The outbox worker of a sale. On the leader, it delivers notifications and sweeps the orders of a cancelled or
 //! postponed event.
 //!
-//! The sale stores the progress of both, so the next leader continues. Each destination has its own task, so one that
-//! is down delays no other.
+//! A *sweep* refunds or notifies the next batch of orders, and a `OutboxCursor` is a destination's progress through the
+//! outbox. The sale stores the progress of both, so the next leader continues. Each destination has its own task, so
+//! one that is down delays no other.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use domain::after_sale::Position;
+use domain::after_sale::OutboxCursor;
 use domain::command::{Command, Service};
 use tokio::task::JoinHandle;
 use tokio::time::sleep;
 
 use crate::leader_task::LeaderTask;
-pub use crate::payment_worker::record_with_key;
+pub use crate::payment_worker::propose_with_key;
 use crate::sale::SaleHandle;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{DeliveryRound as Round, propose as record, propose_with_key as record_with_key};
 
 /// The destinations that a node is configured with.
 #[async_trait]
 pub trait Destinations: Send + Sync {
-    /// Delivers the messages that are due at a position. A long delivery stores its progress with `record`, and is
+    /// Delivers the messages that are due at a position. A long delivery stores its progress with `propose`, and is
     /// dropped when this replica stops leading.
-    async fn deliver(&self, sale: &SaleHandle, from: Position) -> Round;
+    async fn deliver(&self, sale: &SaleHandle, from: OutboxCursor) -> DeliveryRound;
 }
 
 /// The result of one delivery attempt.
 #[derive(Debug, Default)]
-pub struct Round {
+pub struct DeliveryRound {
     /// The commands that record what was delivered.
     pub records: Vec<Service>,
     /// Set if the destination failed, to the minimum retry delay that it requested.
@@ -42,8 +46,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const BACK_OFF_MAX: Duration = Duration::from_secs(300);
 
 /// Proposes a command as the sale's leader, and returns whether it was decided.
-pub async fn record(sale: &SaleHandle, command: Command<'static>) -> bool {
-    crate::payment_worker::record(sale, command).await
+pub async fn propose(sale: &SaleHandle, command: Command<'static>) -> bool {
+    crate::payment_worker::propose(sale, command).await
 }
 
 /// Runs until the sale has nothing to deliver or sweep, or this replica no longer leads it.
@@ -69,7 +73,8 @@ pub(crate) async fn run(sale: SaleHandle, destinations: DestinationsSlot) {
                 tasks.entry(name).or_insert_with_key(spawn);
             }
         }
-        if !(is_sweep_due && record(&sale, Service::SweepOrders.into()).await) {
+        // After a successful sweep, continue with the next batch at once.
+        if !(is_sweep_due && propose(&sale, Service::SweepOrders.into()).await) {
             sleep(POLL_INTERVAL).await;
         }
     }
@@ -90,12 +95,12 @@ async fn drain(sale: SaleHandle, destinations: Arc<dyn Destinations>, name: Stri
         let Ok(Some(Some(position))) = read.await else {
             return;
         };
-        let Round {
+        let DeliveryRound {
             records,
             mut failed,
         } = destinations.deliver(&sale, position).await;
         for service in records {
-            if !record(&sale, service.into()).await {
+            if !propose(&sale, service.into()).await {
                 failed.get_or_insert_default();
                 break;
             }

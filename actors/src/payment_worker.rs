@@ -4,6 +4,9 @@
 //! Pending work is derived from the sale, so the worker has no durable state. After a failover the next one starts
 //! again, and providers recognise each payment and refund by its ID. Each provider has one lane each for polls,
 //! closings and refunds, so a backlog in one delays no other. [`Providers`] sets the pace.
+//!
+//! A `PaymentTask` is one request to a provider. A *step* is an order's poll, its closing, or all of its refunds, and a
+//! *lane* is a queue of steps with its own concurrency limit.
 
 mod schedule;
 
@@ -14,7 +17,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use domain::command::{Command, Request};
 use domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
-use domain::price::Word;
+use domain::price::ShortString;
 use domain::sale::PaymentTask;
 use domain::{Money, Sale};
 use futures::future::join_all;
@@ -29,6 +32,9 @@ use crate::codec::record;
 use crate::leader_task::LeaderTask;
 use crate::sale::SaleHandle;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{PaymentLookup as Terms, propose_with_key as record_with_key};
+
 /// The payment providers that a node is configured with.
 #[async_trait]
 pub trait Providers: Send + Sync {
@@ -38,7 +44,7 @@ pub trait Providers: Send + Sync {
         &self,
         sale: SaleId,
         due: &PaymentTask,
-        terms: Terms,
+        terms: PaymentLookup,
     ) -> Option<Vec<Command<'static>>>;
 
     /// Returns whether any provider of this sale has a rate limit.
@@ -51,7 +57,7 @@ pub trait Providers: Send + Sync {
     fn payments_per_minute(
         &self,
         _sale: SaleId,
-        _recent: &[Word],
+        _recent: &[ShortString],
         _is_admitting: bool,
     ) -> Option<u32> {
         None
@@ -60,29 +66,32 @@ pub trait Providers: Send + Sync {
 
 /// The details with which a provider can look up a payment.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Terms {
+pub struct PaymentLookup {
     /// The price or, for a refund, the amount of the original charge.
     pub money: Money,
     /// The log time at which the payment was started, Unix milliseconds.
     pub started_ms: u64,
-    /// For a partial refund, the log time at which it got its number; otherwise 0.
+    /// For a partial refund, the log time at which its current attempt was created; otherwise 0.
     pub numbered_ms: u64,
 }
 
-impl Terms {
-    fn new(sale: &Sale, due: &PaymentTask) -> Terms {
+impl PaymentLookup {
+    fn new(sale: &Sale, due: &PaymentTask) -> PaymentLookup {
         let Some(payment) = sale.payment(due.order()) else {
-            return Terms::default();
+            return PaymentLookup::default();
         };
+        // For a refund, find the charge (its `provider_of` is the provider that collected it), and then the partial refund.
         let refunded = payment.charges.iter().find(|charge| {
             matches!(due, PaymentTask::Refund { reference, provider, .. }
-                if *reference == charge.reference && *provider == payment.taker(charge))
+                if *reference == charge.reference && *provider == payment.provider_of(charge))
         });
-        let mut parts = refunded.into_iter().flat_map(|charge| charge.parts());
+        let mut parts = refunded
+            .into_iter()
+            .flat_map(|charge| charge.partial_refunds());
         let part = parts.find(
             |part| matches!(due, PaymentTask::Refund { number, .. } if *number == part.number),
         );
-        Terms {
+        PaymentLookup {
             money: refunded.map_or(payment.money, |charge| charge.money),
             started_ms: payment.asked_at_ms,
             numbered_ms: part.map_or(0, |part| part.numbered_ms),
@@ -102,7 +111,7 @@ const CONCURRENCY: usize = 32;
 const RECORD_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// One step for one order. It is never empty.
-type Job = Vec<(Terms, PaymentTask)>;
+type Job = Vec<(PaymentLookup, PaymentTask)>;
 
 #[derive(Default)]
 struct Lane {
@@ -130,7 +139,7 @@ pub(crate) async fn run(sale: SaleHandle, providers: ProvidersSlot) {
                     schedule.start(key);
                     lane.running += 1;
                     let task =
-                        tokio::spawn(settle(sale.clone(), Arc::clone(&providers), job, level));
+                        tokio::spawn(run_job(sale.clone(), Arc::clone(&providers), job, level));
                     running.push(task.map(move |result| (name, key, result.unwrap_or(false))));
                 }
             }
@@ -158,14 +167,14 @@ async fn refill(
     let read = sale.read_as_leader(move |sale, now_ms| {
         let before_ms = now_ms.saturating_sub(POLL_AFTER_MS);
         let ready = sale.payments_due(before_ms, usize::MAX, |order, step| {
-            schedule.is_ready((order, step), now)
+            schedule.mark_due_and_check_ready((order, step), now)
         });
         let job = |step: &[PaymentTask]| -> Job {
             step.iter()
-                .map(|due| (Terms::new(sale, due), due.clone()))
+                .map(|due| (PaymentLookup::new(sale, due), due.clone()))
                 .collect()
         };
-        let queues = schedule.queues(&ready, now).into_iter();
+        let queues = schedule.prune_and_queue(&ready, now).into_iter();
         let queues: Vec<(LaneName, VecDeque<Job>)> = queues
             .map(|(name, steps)| (name, steps.into_iter().map(job).collect()))
             .collect();
@@ -183,8 +192,9 @@ async fn refill(
     Some((schedule, level))
 }
 
+/// Makes a job's requests and records their results, skipping commands that are too new for the sale's log `level`.
 /// Returns whether the provider answered every request.
-async fn settle(sale: SaleHandle, providers: ProvidersSlot, job: Job, level: u32) -> bool {
+async fn run_job(sale: SaleHandle, providers: ProvidersSlot, job: Job, level: u32) -> bool {
     let Some(providers) = providers.get() else {
         return false;
     };
@@ -192,7 +202,7 @@ async fn settle(sale: SaleHandle, providers: ProvidersSlot, job: Job, level: u32
     let settled = job.into_iter().map(|(terms, due)| async move {
         for command in providers.settle(sale.id(), &due, terms).await? {
             // Stop at a failure. A later command may close the payment, and then this one would never be retried.
-            if command.level() <= level && !record(sale, command).await {
+            if command.level() <= level && !propose(sale, command).await {
                 break;
             }
         }
@@ -202,16 +212,17 @@ async fn settle(sale: SaleHandle, providers: ProvidersSlot, job: Job, level: u32
 }
 
 /// Proposes a command, and returns whether it was applied or rejected. If not, the work stays pending.
-pub(crate) async fn record(sale: &SaleHandle, command: Command<'static>) -> bool {
-    record_with_key(sale, IdempotencyKey(0), command).await
+pub(crate) async fn propose(sale: &SaleHandle, command: Command<'static>) -> bool {
+    propose_with_key(sale, IdempotencyKey(0), command).await
 }
 
 /// Like `record`, for a command whose outcome is remembered. The sale refuses those without a key.
-pub async fn record_with_key(
+pub async fn propose_with_key(
     sale: &SaleHandle,
     key: IdempotencyKey,
     command: Command<'static>,
 ) -> bool {
+    // Partner and channel 0 mark a command that the node itself issues.
     let request = Request {
         partner: PartnerId(0),
         channel: ChannelId(0),
@@ -227,7 +238,7 @@ pub async fn record_with_key(
     let (call, reply) = Calls::one(records.into(), deadline);
     sale.submit(call).is_ok()
         && matches!(
-            reply.by(deadline).await,
+            reply.wait_until(deadline).await,
             Answer::Done { .. } | Answer::Rejected { .. }
         )
 }

@@ -36,7 +36,7 @@ pub(crate) use apply::apply_part;
 pub(crate) use archive::ArchivedSale;
 pub use change_log::{ChangeFeed, WatchFailure, WatchedChange};
 pub use handle::{ReadFailure, SaleHandle};
-pub(crate) use journal::{Body, Frozen, JournalEntry};
+pub(crate) use journal::{Frozen, JournalEntry, StateImage};
 pub use load_meter::LoadSample;
 pub(crate) use message::{Creation, Delivery, DeliveryBody, SalePart};
 pub(crate) use owner::SaleContext;
@@ -45,7 +45,12 @@ pub(crate) use tail::{TailChunk, TailStart};
 pub use view::{
     Bookings, Exported, FreezeState, Remarks, SaleStats, SeatsView, SectionSeats, Summary,
 };
-pub use waiting_room::{Places, Proof, Published, RoomReport, RoomSample, RoomView};
+pub use waiting_room::{
+    Proof, PublishedEvidence, QueuePositions, RoomReport, RoomSample, RoomView,
+};
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::{LoadSample as Passed, RoomSample as RoomLook};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{PublishedEvidence as Published, QueuePositions as Places};

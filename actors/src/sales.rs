@@ -1,4 +1,7 @@
 //! All sales on a node: their registry, their groups' state machines, their supervisor and the timer that ticks them.
+//!
+//! A *rush* is a period of heavy load. A copy of a sale is *fenced* while a move to another group has stopped its
+//! writes, and *frozen* after a panic. The *log level* is the version of the replicated log's format.
 
 mod arrival;
 mod deleted;
@@ -12,8 +15,8 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, PoisonError, RwLock, Weak};
 
 use bytes::Bytes;
-use cluster::components::Lanes;
-use cluster::group::{Group, ProposeReply, Proposed};
+use cluster::components::WorkerSpawner;
+use cluster::group::{Group, ProposalOutcome, ProposeReply};
 use cluster::level::Level;
 use cluster::machine::{Machine, Machines};
 use cluster::types::GroupId;
@@ -33,11 +36,11 @@ use crate::codec::{rules, venue};
 pub use crate::compat::in_sales::*;
 use crate::config::Config;
 use crate::faults::Faults;
-use crate::feed::{FeedItem, FeedSender, Missed};
+use crate::feed::{DroppedHoldEndings, FeedItem, FeedSender};
 use crate::leader_task::LeaderTasks;
 use crate::metrics::SaleMetrics;
 use crate::payment_worker::Providers;
-use crate::rush::{Rush, RushDetector};
+use crate::peak_load::{PeakLoad, PeakLoadDetector};
 use crate::sale::SaleHandle;
 pub(crate) use arrival::encode_head;
 pub use machine::GroupSales;
@@ -110,8 +113,8 @@ impl Sales {
             metrics,
             feed: feed.clone(),
             active: Default::default(),
-            rush: Rush::default(),
-            halt: Default::default(),
+            peak_load: PeakLoad::default(),
+            halt_switch: Default::default(),
             faults,
             providers: Default::default(),
             destinations: Default::default(),
@@ -130,7 +133,7 @@ impl Sales {
             cluster_level: Default::default(),
             groups: Default::default(),
         });
-        tokio::spawn(tick(Arc::downgrade(&sales), sales.rush()));
+        tokio::spawn(tick(Arc::downgrade(&sales), sales.peak_load()));
         Ok(sales)
     }
 
@@ -165,22 +168,22 @@ impl Sales {
     }
 
     /// Sets the payment providers. As with the other setters, only the first call has an effect.
-    pub fn pay_through(&self, providers: Arc<dyn Providers>) {
+    pub fn set_payment_providers(&self, providers: Arc<dyn Providers>) {
         let _already_set = self.context.providers.set(providers);
     }
 
     /// Sets the destinations for notifications.
-    pub fn post_through(&self, destinations: Arc<dyn crate::outbox_worker::Destinations>) {
+    pub fn set_destinations(&self, destinations: Arc<dyn crate::outbox_worker::Destinations>) {
         let _already_set = self.context.destinations.set(destinations);
     }
 
     /// Sets the client with which a sale reaches the other events of a season ticket.
-    pub fn reach_through(&self, events: Arc<dyn crate::season_coordinator::Events>) {
+    pub fn set_events_client(&self, events: Arc<dyn crate::season_coordinator::SaleClient>) {
         let _already_set = self.context.events.set(events);
     }
 
     /// Sets the threads for long-running work, which otherwise runs in Tokio tasks.
-    pub fn work_in(&self, lanes: Arc<dyn Lanes>) {
+    pub fn set_background_threads(&self, lanes: Arc<dyn WorkerSpawner>) {
         let _already_set = self.background().lanes.set(lanes);
     }
 
@@ -202,7 +205,7 @@ impl Sales {
             if let Some(candidate) = sale.archive_candidate(starts_at_ms(sale.id())).await
                 && let Some(Some(archived)) = self
                     .background()
-                    .work("rest", move || candidate.store())
+                    .run_blocking("rest", move || candidate.store())
                     .await
             {
                 sale.offload(archived).await;
@@ -232,7 +235,7 @@ impl Sales {
     /// Returns whether this node's replica of a group has any copy of a sale, even a fenced or partial one.
     pub async fn has_copy(&self, group: GroupId, sale: SaleId) -> bool {
         match self.machine(group) {
-            Some(machine) => machine.copy(sale).await != CopyState::None,
+            Some(machine) => machine.copy_state(sale).await != CopyState::None,
             None => false,
         }
     }
@@ -241,7 +244,7 @@ impl Sales {
     pub async fn has_whole_copy(&self, sale: SaleId) -> bool {
         for machine in self.machines() {
             if !matches!(
-                machine.copy(sale).await,
+                machine.copy_state(sale).await,
                 CopyState::None | CopyState::Arriving(_)
             ) {
                 return true;
@@ -257,7 +260,7 @@ impl Sales {
         sale: SaleId,
         step: log::MoveStep,
     ) -> Option<proto::cluster::v1::TakeStepResponse> {
-        self.machine(group)?.take_step(sale, step).await
+        self.machine(group)?.propose_move_step(sale, step).await
     }
 
     /// Subscribes to the changes of all sales. Returns `None` if there is already a subscriber.
@@ -266,18 +269,18 @@ impl Sales {
     }
 
     /// Returns the buffer of hold endings that were dropped from the feed.
-    pub fn missed(&self) -> Missed {
+    pub fn dropped_hold_endings(&self) -> DroppedHoldEndings {
         self.feed.missed.clone()
     }
 
     /// Returns the switch that stops admission to all waiting rooms that this node leads.
-    pub fn halt(&self) -> crate::admission::Halt {
-        self.context.halt.clone()
+    pub fn halt_switch(&self) -> crate::admission::HaltSwitch {
+        self.context.halt_switch.clone()
     }
 
     /// Returns the signal for work that waits while this node is in a rush.
-    pub fn rush(&self) -> Rush {
-        self.context.rush.clone()
+    pub fn peak_load(&self) -> PeakLoad {
+        self.context.peak_load.clone()
     }
 
     /// Creates a sale on its group's leader, and waits until it exists. It is idempotent.
@@ -310,13 +313,13 @@ impl Sales {
         }
         let failure = match propose(group, entry).await {
             // Applying the entry has already sent the result.
-            Proposed::Committed { .. } => {
+            ProposalOutcome::Committed { .. } => {
                 return created.await.unwrap_or(Err(CreateFailure::Unknown));
             }
-            Proposed::NotLeader { .. } => CreateFailure::NotLeader,
-            Proposed::DiskFull => CreateFailure::DiskFull,
-            Proposed::TooLarge { bytes_max } => CreateFailure::TooLarge { bytes, bytes_max },
-            Proposed::Unknown => CreateFailure::Unknown,
+            ProposalOutcome::NotLeader { .. } => CreateFailure::NotLeader,
+            ProposalOutcome::DiskFull => CreateFailure::DiskFull,
+            ProposalOutcome::TooLarge { bytes_max } => CreateFailure::TooLarge { bytes, bytes_max },
+            ProposalOutcome::Unknown => CreateFailure::Unknown,
         };
         if let Ok(mut creating) = self.creating.lock() {
             creating.remove(&proposal);
@@ -325,23 +328,23 @@ impl Sales {
     }
 
     /// Proposes to unfreeze a sale.
-    pub async fn release(&self, sale: &SaleHandle) -> Proposed {
+    pub async fn unfreeze(&self, sale: &SaleHandle) -> ProposalOutcome {
         let body = log::part::Body::ReleaseSale(log::ReleaseSale {});
         let entry = self.entry(sale.id(), 0, body);
         propose(sale.shared.group.as_ref(), entry).await
     }
 
     /// Proposes to delete a sale. A sale that is in use survives, which the caller can detect with `get`.
-    pub async fn delete(&self, sale: &SaleHandle) -> Proposed {
+    pub async fn delete(&self, sale: &SaleHandle) -> ProposalOutcome {
         // Deletions and audit principals were introduced at the same log level.
-        let principal = cluster::author::byline(cluster::author::LEVEL).unwrap_or_default();
+        let principal = cluster::author::audit_record(cluster::author::LEVEL).unwrap_or_default();
         let delete = log::part::Body::DeleteSale(log::DeleteSale { byline: principal });
         let entry = self.entry(sale.id(), 0, delete);
         propose(sale.shared.group.as_ref(), entry).await
     }
 
     /// Returns the audit logs of a group's sales, including every acknowledged record. It works only on the leader.
-    pub async fn trails(
+    pub async fn audit_logs(
         &self,
         group: GroupId,
         scope: AuditScope,
@@ -363,7 +366,7 @@ impl Sales {
     }
 
     /// Records the cluster's new log level. The groups that this node leads are raised to it shortly afterwards.
-    pub fn follow_level(&self, cluster_level: Level) {
+    pub fn set_cluster_level(&self, cluster_level: Level) {
         self.cluster_level.raise(cluster_level);
     }
 
@@ -433,6 +436,61 @@ impl Sales {
     pub async fn put_to_rest(&self, starts_at_ms: impl Fn(SaleId) -> u64) {
         self.archive_all_finished(starts_at_ms).await
     }
+
+    #[deprecated = "renamed to `set_payment_providers`"]
+    pub fn pay_through(&self, providers: Arc<dyn Providers>) {
+        self.set_payment_providers(providers)
+    }
+
+    #[deprecated = "renamed to `set_destinations`"]
+    pub fn post_through(&self, destinations: Arc<dyn crate::outbox_worker::Destinations>) {
+        self.set_destinations(destinations)
+    }
+
+    #[deprecated = "renamed to `set_events_client`"]
+    pub fn reach_through(&self, events: Arc<dyn crate::season_coordinator::SaleClient>) {
+        self.set_events_client(events)
+    }
+
+    #[deprecated = "renamed to `set_background_threads`"]
+    pub fn work_in(&self, lanes: Arc<dyn WorkerSpawner>) {
+        self.set_background_threads(lanes)
+    }
+
+    #[deprecated = "renamed to `dropped_hold_endings`"]
+    pub fn missed(&self) -> DroppedHoldEndings {
+        self.dropped_hold_endings()
+    }
+
+    #[deprecated = "renamed to `halt_switch`"]
+    pub fn halt(&self) -> crate::admission::HaltSwitch {
+        self.halt_switch()
+    }
+
+    #[deprecated = "renamed to `peak_load`"]
+    pub fn rush(&self) -> PeakLoad {
+        self.peak_load()
+    }
+
+    #[deprecated = "renamed to `unfreeze`"]
+    pub async fn release(&self, sale: &SaleHandle) -> ProposalOutcome {
+        self.unfreeze(sale).await
+    }
+
+    #[deprecated = "renamed to `audit_logs`"]
+    pub async fn trails(
+        &self,
+        group: GroupId,
+        scope: AuditScope,
+        wanted: impl Fn(SaleId) -> bool,
+    ) -> Result<Vec<(SaleId, Arc<domain::audit_log::AuditLog>)>, crate::sale::ReadFailure> {
+        self.audit_logs(group, scope, wanted).await
+    }
+
+    #[deprecated = "renamed to `set_cluster_level`"]
+    pub fn follow_level(&self, cluster_level: Level) {
+        self.set_cluster_level(cluster_level)
+    }
 }
 
 /// The factory with which the cluster creates the state machine of each group on this node.
@@ -449,35 +507,37 @@ impl Machines for SaleMachines {
 }
 
 /// Proposes an entry in this node's current term.
-async fn propose(group: &dyn Group, entry: Bytes) -> Proposed {
+async fn propose(group: &dyn Group, entry: Bytes) -> ProposalOutcome {
     let (sender, receiver) = oneshot::channel();
     let reply: ProposeReply = Box::new(move |result| {
         let _ = sender.send(result);
     });
     match group.propose(group.leadership().term, entry, reply) {
-        Ok(()) => receiver.await.unwrap_or(Proposed::Unknown),
-        Err(_) => Proposed::NotLeader { leader: None },
+        Ok(()) => receiver.await.unwrap_or(ProposalOutcome::Unknown),
+        Err(_) => ProposalOutcome::NotLeader { leader: None },
     }
 }
 
 /// Drives the timers, deferred messages and leader tasks of the active sales, until the node stops.
-async fn tick(sales: std::sync::Weak<Sales>, rush: Rush) {
-    let mut detector = RushDetector::new(rush, Instant::now());
+async fn tick(sales: std::sync::Weak<Sales>, rush: PeakLoad) {
+    let mut detector = PeakLoadDetector::new(rush, Instant::now());
     let mut interval = tokio::time::interval(TICK);
     interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     let mut last_ms = 0;
+    // Under heavy load, flush only at the start of each cycle. Otherwise flush every `FLUSH_TICKS`.
     for number in (0..RUSH_FLUSH_TICKS).cycle() {
         let is_due = number % FLUSH_TICKS == 0;
         interval.tick().await;
         let Some(sales) = sales.upgrade() else { return };
         let now_ms = sales.context.clock.now_ms();
-        // After a step of the clock, every timer has to be set again.
+        // If the clock jumps by more than a second, fire every timer so that it is set again. `u64::MAX` means no
+        // timer, so `u64::MAX - 1` fires all others.
         let before_ms = std::mem::replace(&mut last_ms, now_ms);
-        let has_stepped = now_ms.abs_diff(before_ms) > 1_000;
-        let flushes = number == 0 || is_due && !sales.context.rush.is_on();
+        let has_jumped = now_ms.abs_diff(before_ms) > 1_000;
+        let flushes = number == 0 || is_due && !sales.context.peak_load.is_on();
         let mut lacking_tasks = Vec::new();
         sales.context.active.for_each(|sale| {
-            sale.tick(if has_stepped { u64::MAX - 1 } else { now_ms });
+            sale.tick(if has_jumped { u64::MAX - 1 } else { now_ms });
             if flushes {
                 sale.flush();
             }
@@ -488,7 +548,7 @@ async fn tick(sales: std::sync::Weak<Sales>, rush: Rush) {
         if is_due {
             sales.raise_groups();
             let is_rush = detector.sample(Instant::now());
-            sales.context.metrics.observe_rush(is_rush);
+            sales.context.metrics.observe_peak_load(is_rush);
         }
         for sale in lacking_tasks {
             LeaderTasks::spawn_missing(&sale, &sales.context, &sales.supervisor).await;

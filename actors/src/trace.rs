@@ -7,6 +7,9 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
 use tokio::time::Instant;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::CallTrace as Traced;
+
 /// A W3C Trace Context.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Context {
@@ -47,7 +50,7 @@ impl Stage {
 
 /// The trace of one caller's batch of calls on this node.
 #[derive(Debug)]
-pub struct Traced {
+pub struct CallTrace {
     context: Context,
     began: Instant,
     /// Nanoseconds from the start to each stage, or 0 if it was not reached. A batch that was split reaches a stage
@@ -58,9 +61,9 @@ pub struct Traced {
     commands: AtomicU64,
 }
 
-impl Traced {
-    pub fn begin(context: Context) -> Traced {
-        Traced {
+impl CallTrace {
+    pub fn begin(context: Context) -> CallTrace {
+        CallTrace {
             context,
             began: Instant::now(),
             reached: Default::default(),
@@ -77,7 +80,7 @@ impl Traced {
         self.began
     }
 
-    pub fn reach(&self, stage: Stage) {
+    pub fn record_stage(&self, stage: Stage) {
         self.reach_at(stage, Instant::now());
     }
 
@@ -87,7 +90,7 @@ impl Traced {
         self.reached[stage as usize].fetch_max(nanos, Ordering::Relaxed);
     }
 
-    pub fn reached(&self, stage: Stage) -> Option<Instant> {
+    pub fn reached_at(&self, stage: Stage) -> Option<Instant> {
         match self.reached[stage as usize].load(Ordering::Relaxed) {
             0 => None,
             nanos => Some(self.began + std::time::Duration::from_nanos(nanos)),
@@ -111,17 +114,30 @@ impl Traced {
     pub fn batch_commands(&self) -> Option<u64> {
         Some(self.commands.load(Ordering::Relaxed)).filter(|commands| *commands > 0)
     }
+
+    #[deprecated = "renamed to `record_stage`"]
+    pub fn reach(&self, stage: Stage) {
+        self.record_stage(stage)
+    }
+
+    #[deprecated = "renamed to `reached_at`"]
+    pub fn reached(&self, stage: Stage) -> Option<Instant> {
+        self.reached_at(stage)
+    }
 }
 
 /// The traced calls of one proposal. While it exists, the sale's deliveries record their commit time.
 pub(crate) struct TracedBatch {
-    calls: Vec<Arc<Traced>>,
+    calls: Vec<Arc<CallTrace>>,
     in_flight: Arc<AtomicUsize>,
 }
 
 impl TracedBatch {
     /// `None` when none of the batch's calls is traced.
-    pub fn new(calls: Vec<Arc<Traced>>, in_flight: &Arc<AtomicUsize>) -> Option<Box<TracedBatch>> {
+    pub fn new(
+        calls: Vec<Arc<CallTrace>>,
+        in_flight: &Arc<AtomicUsize>,
+    ) -> Option<Box<TracedBatch>> {
         if calls.is_empty() {
             return None;
         }
@@ -132,12 +148,12 @@ impl TracedBatch {
         }))
     }
 
-    pub fn reach(&self, stage: Stage) {
+    pub fn record_stage(&self, stage: Stage) {
         let now = Instant::now();
         self.calls.iter().for_each(|call| call.reach_at(stage, now));
     }
 
-    pub fn commit(&self, at: Option<Instant>, log_index: u64, commands: u32) {
+    pub fn record_commit(&self, at: Option<Instant>, log_index: u64, commands: u32) {
         self.calls
             .iter()
             .for_each(|call| call.commit(at, log_index, commands));

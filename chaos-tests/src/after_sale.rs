@@ -3,7 +3,9 @@
 //!
 //! Even seeds sell at flat prices, and the model predicts every refund to the cent. Odd seeds sell with discounts, and
 //! only the totals have to agree. A second replica is repeatedly restored from a snapshot, as after a leader change.
-//! Two seeds in five begin at log level 2 or 3, and are upgraded halfway.
+//! Two seeds in five begin at log level 2 or 3 (an older version of the sale's rules), and are upgraded halfway.
+//!
+//! A `Service` is an after-sale command. A *lease* assigns seats to a box office, which sells them offline.
 
 mod actions;
 mod provider;
@@ -82,9 +84,10 @@ pub fn run(seed: u64, steps: usize) -> Result<Report, String> {
             sim.check()?;
         }
     }
-    sim.service(Service::CancelEvent);
+    sim.apply_service(Service::CancelEvent);
     sim.check()?;
-    sim.service(Service::SweepOrders);
+    // Cancelling only marks the event. The sweep then cancels its orders.
+    sim.apply_service(Service::SweepOrders);
     for model in &mut sim.tickets {
         model.is_valid = false;
     }
@@ -148,6 +151,7 @@ impl Simulation {
 
     /// Encodes and decodes a command as the log would, and applies it to both replicas. Returns whether it succeeded.
     fn apply(&mut self, command: Command<'_>) -> bool {
+        // The key is laid out as a UUIDv7: timestamp, version and a unique number.
         let key = IdempotencyKey(u128::from(self.now_ms) << 80 | 7 << 76 | self.next_id());
         let (mut bytes, mut scratch) = (Vec::new(), Scratch::default());
         let request = Request {
@@ -161,8 +165,8 @@ impl Simulation {
         let request = record::decode(&bytes, &mut scratch).expect("the record was just encoded");
         let outcome = self.sale.apply(self.now_ms, &request, &mut Vec::new());
         let other = self.replica.apply(self.now_ms, &request, &mut Vec::new());
-        self.expect("the restored replica's outcome", &other, &outcome);
-        self.expect(
+        self.expect_eq("the restored replica's outcome", &other, &outcome);
+        self.expect_eq(
             "the restored replica's digest",
             self.replica.digest(),
             self.sale.digest(),
@@ -173,8 +177,8 @@ impl Simulation {
         succeeded
     }
 
-    fn service(&mut self, service: Service) -> bool {
-        self.apply(service.into())
+    fn apply_service(&mut self, apply_service: Service) -> bool {
+        self.apply(apply_service.into())
     }
 
     fn next_id(&mut self) -> u128 {
@@ -182,7 +186,8 @@ impl Simulation {
         self.last_id.into()
     }
 
-    fn expect<T: PartialEq + std::fmt::Debug>(&mut self, subject: &str, actual: T, expected: T) {
+    /// Records the first mismatch, which the next `check` returns.
+    fn expect_eq<T: PartialEq + std::fmt::Debug>(&mut self, subject: &str, actual: T, expected: T) {
         if actual != expected {
             self.failure.get_or_insert(format!(
                 "command {}: {subject} is {actual:?}, not {expected:?}",
@@ -218,7 +223,7 @@ impl Simulation {
     /// Compares the sale with the model, and then restores the second replica from its own snapshot.
     fn check(&mut self) -> Result<(), String> {
         let violations = invariants::check(&self.sale);
-        self.expect("the list of violations", violations, Vec::new());
+        self.expect_eq("the list of violations", violations, Vec::new());
         let valid = self.tickets.iter().filter(|it| it.is_valid);
         let valid = valid.map(|it| it.ticket).collect();
         let sold: Vec<Ticket> = self
@@ -227,10 +232,10 @@ impl Simulation {
             .filter_map(|order| self.sale.tickets(order.id).ok())
             .flatten()
             .collect();
-        self.expect("the list of valid tickets", sold, valid);
+        self.expect_eq("the list of valid tickets", sold, valid);
         self.check_revenue();
         let state = self.replica.export();
-        self.expect("the replica's hash", state.hash(), self.sale.full_hash());
+        self.expect_eq("the replica's hash", state.hash(), self.sale.full_hash());
         self.failure.take().map_or(Ok(()), Err)?;
         let decoded =
             chapters::read(&chapters::write(&state)).map_err(|error| error.to_string())?;

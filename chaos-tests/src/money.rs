@@ -17,7 +17,7 @@ use domain::command::{
 };
 use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
 use domain::outcome::Outcome;
-use domain::price::Word;
+use domain::price::ShortString;
 use domain::{ChargeDisposition, Feature, Money, Payment, Sale, Stage, invariants};
 use rand::{RngExt as _, SeedableRng as _};
 
@@ -60,13 +60,13 @@ struct Simulation {
     /// The debits that are pending at the provider.
     debits: BTreeMap<u128, Money>,
     /// The orders whose debit was reported while their hold was active, so that their seats must be kept.
-    promised: BTreeSet<u128>,
+    debits_holding_seats: BTreeSet<u128>,
     /// The money in the bank account for each order that is paid by transfer.
     transfers: BTreeMap<u128, i64>,
     /// The holds that buyers released, and the orders that they abandoned or cancelled.
     given_up: BTreeSet<u128>,
-    /// The payments that were seen in the state that the API calls `OVER`.
-    over: BTreeSet<u128>,
+    /// The payments that were seen to have ended, in the state that the API calls `OVER`.
+    ended_payments: BTreeSet<u128>,
     report: Report,
 }
 
@@ -88,10 +88,10 @@ pub fn run(seed: u64, steps: usize) -> Result<Report, Violation> {
         in_flight: Vec::new(),
         log: Vec::new(),
         debits: BTreeMap::new(),
-        promised: BTreeSet::new(),
+        debits_holding_seats: BTreeSet::new(),
         transfers: BTreeMap::new(),
         given_up: BTreeSet::new(),
-        over: BTreeSet::new(),
+        ended_payments: BTreeSet::new(),
         report: Report::default(),
     };
     sim.sale.raise_level(Feature::HIGHEST_LEVEL);
@@ -116,8 +116,9 @@ fn reference(text: &[u8]) -> PaymentReference {
     PaymentReference::new(text).unwrap_or_default()
 }
 
-fn word(text: &str) -> Word {
-    Word::new(text).unwrap_or_default()
+/// Converts a provider's name to `ShortString`, the domain's short identifier type.
+fn word(text: &str) -> ShortString {
+    ShortString::new(text).unwrap_or_default()
 }
 
 impl Simulation {
@@ -126,6 +127,7 @@ impl Simulation {
         let request = Request {
             partner: PARTNER,
             channel: ChannelId(1),
+            // A unique key in the UUIDv7 layout: timestamp, version 7 and a counter.
             key: IdempotencyKey(u128::from(self.now_ms) << 80 | 7 << 76 | u128::from(self.last_id)),
             hash: self.last_id,
             command,
@@ -149,6 +151,7 @@ impl Simulation {
         }
     }
 
+    /// Picks a started payment whose index is at least `from`.
     fn pick_started(&mut self, from: usize) -> Option<(u128, Money)> {
         let at = self
             .rng
@@ -161,17 +164,21 @@ impl Simulation {
         self.holds.get(at).copied().map(HoldId)
     }
 
+    /// Advances time and delivers due messages. Then takes one random action, and sometimes a second one on behalf of a
+    /// provider, the bank or staff. The ranges are percentages.
     fn step(&mut self) -> Result<(), Violation> {
         self.now_ms += self.rng.random_range(0..4_000);
         self.deliver_due()?;
         match self.rng.random_range(0..100) {
-            0..25 => self.hold(),
+            0..25 => self.place_hold(),
             25..50 => self.start_payment(),
             50..75 => self.pay(),
             75..85 => self.poll()?,
             85..93 => self.change_mind(),
             93..95 => _ = self.apply(Command::SetPrices(prices::list(self.now_ms as u8, 2))),
             95 => self.pay_unknown_order(),
+            // Time jumps by two minutes, longer than a hold lasts. With `SkipGap`, the jump is a confirmed clock
+            // correction, across which recent holds keep their remaining time.
             96 if self.last_id.is_multiple_of(4) => {
                 let (since_ms, to_ms) = (self.now_ms - 60_000, self.now_ms + 120_000);
                 self.apply(Service::SkipGap { since_ms, to_ms }.into());
@@ -185,13 +192,13 @@ impl Simulation {
             0..14 => self.outside_change(),
             14..16 => self.end_debit()?,
             16..19 => self.transfer(),
-            19..22 => self.resolve_stops()?,
+            19..22 => self.resolve_stopped_refunds()?,
             _ => {}
         }
         Ok(())
     }
 
-    fn hold(&mut self) {
+    fn place_hold(&mut self) {
         let hold = self.next_id();
         let quantity = self.rng.random_range(1..=3);
         let lines = match self.rng.random_range(0..4) {
@@ -297,13 +304,14 @@ impl Simulation {
     fn deliver(&mut self, order: u128, command: Command<'static>) -> Result<(), Violation> {
         let was_over = self.check_finality(order)?;
         let payment = self.sale.payment(OrderId(order));
+        // While an open payment still has its hold, a charge of the exact price must create the order.
         let waiting = payment.filter(|it| {
             it.is_open && self.sale.hold(it.hold).is_some() && !self.given_up.contains(&order)
         });
         let is_waiting = waiting.is_some();
-        let must_buy = matches!(&command, Command::RecordCharge { money, .. } if waiting.is_some_and(|it| it.money == *money));
+        let must_create_order = matches!(&command, Command::RecordCharge { money, .. } if waiting.is_some_and(|it| it.money == *money));
         if waiting.is_some_and(Payment::allows_slow) && command == slow::pending(order) {
-            self.promised.insert(order);
+            self.debits_holding_seats.insert(order);
         }
         let charges = |sale: &Sale| sale.payment(OrderId(order)).map(|it| it.charges.len());
         let (old_orders, old_charges) = (self.sale.counts().orders, charges(&self.sale));
@@ -320,15 +328,19 @@ impl Simulation {
         let is_balanced = self.sale.ledger().imbalance() == 0;
         self.require(is_balanced, order, "the ledger is unbalanced")?;
         let has_order = self.sale.order(OrderId(order)).is_some();
-        self.require(!must_buy || has_order, order, "paid in time, but no order")
+        self.require(
+            !must_create_order || has_order,
+            order,
+            "paid in time, but no order",
+        )
     }
 
     /// Checks that a payment that was over is still over. Returns whether it is over now.
     fn check_finality(&mut self, order: u128) -> Result<bool, Violation> {
         let payment = self.sale.payment(OrderId(order));
         let is_over = payment.is_some_and(|it| it.stage == Stage::Over && !it.is_open);
-        self.over.extend(is_over.then_some(order));
-        let is_stable = is_over == self.over.contains(&order);
+        self.ended_payments.extend(is_over.then_some(order));
+        let is_stable = is_over == self.ended_payments.contains(&order);
         self.require(is_stable, order, "a final state has changed")?;
         Ok(is_over)
     }
@@ -341,8 +353,8 @@ impl Simulation {
         };
         let order = OrderId(self.next_id());
         let payment = reference(PARTNER_PAYMENT);
-        let paid = self.started.iter().map(|(order, _)| OrderId(*order));
-        let paid: Vec<_> = paid
+        let orders = self.started.iter().map(|(order, _)| OrderId(*order));
+        let orders: Vec<_> = orders
             .chain(self.transfers.keys().copied().map(OrderId))
             .collect();
         match self.rng.random_range(0..5) {
@@ -366,11 +378,11 @@ impl Simulation {
             3 => {
                 if let Some(&(order, _)) = self.started.last() {
                     self.given_up.insert(order);
-                    self.apply(slow::note(order, PaymentNote::Abandoned));
+                    self.apply(slow::payment_note(order, PaymentNote::Abandoned));
                 }
             }
             _ => {
-                if let Some(order) = self.pick(&paid)
+                if let Some(order) = self.pick(&orders)
                     && let Outcome::Done(_) = self.apply(Command::CancelOrder { order })
                 {
                     self.given_up.insert(order.0);
@@ -393,6 +405,7 @@ impl Simulation {
         }
     }
 
+    /// Simulates a restart by encoding the sale as a snapshot and restoring it. The state must not change.
     fn restart(&mut self) -> Result<(), Violation> {
         let state = self.sale.export();
         let hash = state.hash();
@@ -423,7 +436,7 @@ impl Simulation {
             self.deliver_due()?;
             self.apply(Command::ExpireHolds);
             self.apply(Service::SweepOrders.into());
-            self.resolve_stops()?;
+            self.resolve_stopped_refunds()?;
             if !self.sale.has_payments_due() && self.in_flight.is_empty() {
                 return Ok(());
             }

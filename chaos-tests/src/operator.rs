@@ -158,6 +158,7 @@ impl Operator {
         )?;
         let shop = Arc::new(Shop::open(&fleet)?);
         let [mut buyer, buyers @ ..] = [(); 3].map(|()| Buyer::new(&shop, rng.random()));
+        // Create one person for each routine that may erase one, and one more who is never erased.
         let erasures = routines
             .iter()
             .filter(|it| matches!(it, Erase | RestoreEarlier));
@@ -179,10 +180,11 @@ impl Operator {
     }
 
     fn perform(&mut self, routine: Routine) -> Result<()> {
-        self.note(&format!("routine {routine}"));
+        self.count_case(&format!("routine {routine}"));
         self.crowd.start();
         self.crowd.burst()?;
         match routine {
+            // Each routine is a method in `maintenance`, `disasters` or `faults`.
             Routine::Drain => self.drain(),
             Routine::Promote => self.exchange_machine(),
             Routine::Replace => self.replace_disk(),
@@ -222,14 +224,15 @@ impl Operator {
         let node = self.any_member();
         let first = self.spawn_with_crash(node, args)?;
         self.fleet.finish(first).or_else(|_| {
-            self.fleet.until(&format!("`{args}` succeeds"), |fleet| {
-                match fleet.ctl(node, args) {
-                    Err(error) if done.is_some_and(|done| error.to_string().contains(done)) => {
-                        Ok(String::new())
+            self.fleet
+                .retry_until(&format!("`{args}` succeeds"), |fleet| {
+                    match fleet.ctl(node, args) {
+                        Err(error) if done.is_some_and(|done| error.to_string().contains(done)) => {
+                            Ok(String::new())
+                        }
+                        outcome => outcome,
                     }
-                    outcome => outcome,
-                }
-            })
+                })
         })
     }
 
@@ -258,19 +261,19 @@ impl Operator {
     fn sometimes(&mut self, probability: f64, variant: &str) -> bool {
         let happens = self.rng.random_bool(probability);
         if happens {
-            self.note(variant);
+            self.count_case(variant);
         }
         happens
     }
 
-    fn note(&mut self, label: &str) {
+    fn count_case(&mut self, label: &str) {
         self.fleet.log(&format!("# {label}"));
         *self.tally.entry(label.into()).or_default() += 1;
     }
 }
 
 /// Retries with backoff until an attempt succeeds. An outer error ends the wait immediately.
-fn until<T>(goal: &str, mut attempt: impl FnMut() -> Result<Result<T>>) -> Result<T> {
+fn retry_until<T>(goal: &str, mut attempt: impl FnMut() -> Result<Result<T>>) -> Result<T> {
     let started = Instant::now();
     loop {
         match attempt()? {

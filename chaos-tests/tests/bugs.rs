@@ -1,5 +1,6 @@
-//! Checks that the simulations detect deliberate bugs: layer 1 those in the domain, and layer 2 those in waiting rooms
-//! and payments. The other bugs take longer, and are left to `bin/bugs`.
+//! Checks that the simulations detect deliberate bugs. Layer 1, which simulates the domain alone, must find the
+//! domain's bugs. Layer 2, which simulates whole clusters, must find those in waiting rooms and payments. The other
+//! bugs take longer, and are left to `bin/bugs`.
 
 use std::path::Path;
 

@@ -10,11 +10,11 @@ const COMMANDS: usize = 200;
 
 /// Runs these seeds, and returns the counts of successful commands and of faults.
 fn run_all(seeds: impl Iterator<Item = u64>) -> (Successes, Counts) {
-    let (mut done, mut faults) = (Successes::default(), Counts::default());
+    let (mut successes, mut faults) = (Successes::default(), Counts::default());
     for seed in seeds {
         match run(seed, COMMANDS) {
             Ok(report) => {
-                done.add(&report.successes);
+                successes.add(&report.successes);
                 faults.add(&report.faults);
             }
             Err(failure) => panic!(
@@ -23,13 +23,13 @@ fn run_all(seeds: impl Iterator<Item = u64>) -> (Successes, Counts) {
             ),
         }
     }
-    (done, faults)
+    (successes, faults)
 }
 
 #[test]
 fn replicas_match_the_reference_on_the_seeds_of_this_commit() {
-    let (done, _) = run_all(crate::seeds::of_commit(500));
-    let total: u64 = done.iter().map(|(_, times)| times).sum();
+    let (successes, _) = run_all(crate::seeds::of_commit(500));
+    let total: u64 = successes.iter().map(|(_, times)| times).sum();
     assert!(total > 5_000, "only {total} commands were carried out");
 }
 
@@ -43,19 +43,19 @@ fn replicas_match_the_reference_on_many_seeds() {
         let joined = handles.into_iter().map(|thread| thread.join());
         joined.map(|result| result.expect("no violation")).collect()
     });
-    let (mut done, mut faults) = (Successes::default(), Counts::default());
+    let (mut successes, mut faults) = (Successes::default(), Counts::default());
     for (commands, counts) in results {
-        done.add(&commands);
+        successes.add(&commands);
         faults.add(&counts);
     }
-    let total: u64 = done.iter().map(|(_, times)| times).sum();
+    let total: u64 = successes.iter().map(|(_, times)| times).sum();
     assert!(total > SEEDS * 20, "only {total} commands were carried out");
     assert_eq!(faults.missing(), Vec::<&str>::new(), "never happened");
-    assert_eq!(done.missing(), Vec::<&str>::new(), "never carried out");
+    assert_eq!(successes.missing(), Vec::<&str>::new(), "never carried out");
 }
 
 /// Adds up the reports of some seeds. Fails with the shortest example of each kind of failure.
-fn sum_of(seeds: u64, run: impl Fn(u64) -> Result<money::Report, String>) -> money::Report {
+fn run_and_sum(seeds: u64, run: impl Fn(u64) -> Result<money::Report, String>) -> money::Report {
     let (mut report, mut failures) = (money::Report::new(), Vec::new());
     for seed in 0..seeds {
         match run(seed) {
@@ -66,6 +66,7 @@ fn sum_of(seeds: u64, run: impl Fn(u64) -> Result<money::Report, String>) -> mon
         }
     }
     let failed = failures.len();
+    // Messages that start alike, apart from their numbers, count as one kind of failure.
     let kind = |text: &str| String::from_iter(text.chars().filter(|it| !it.is_numeric()).take(40));
     failures.sort_by_key(|it| (kind(it), it.len()));
     failures.dedup_by_key(|it| kind(it));
@@ -85,8 +86,10 @@ fn charges_pay_or_are_refunded_or_unmatched_on_more_seeds() {
     check_payments(2_000);
 }
 
+/// Runs the payment simulation, and checks that each situation occurred often enough to count as tested. The first list
+/// has the common situations, and the second the rare ones.
 fn check_payments(seeds: u64) {
-    let report = sum_of(seeds, |seed| money::run(seed, 400));
+    let report = run_and_sum(seeds, |seed| money::run(seed, 400));
     for case in [
         "paid",
         "paid late",
@@ -176,7 +179,7 @@ fn after_sale_matches_a_naive_model_on_more_seeds() {
 }
 
 fn check_after_sale(seeds: u64) {
-    let report = sum_of(seeds, |seed| chaos_tests::after_sale::run(seed, 300));
+    let report = run_and_sum(seeds, |seed| chaos_tests::after_sale::run(seed, 300));
     for case in [
         "record_outside_refund",
         "reversal",

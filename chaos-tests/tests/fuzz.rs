@@ -49,7 +49,7 @@ fn every_request_type_has_a_fuzz_target() {
         "QueueLane",
         "ReinstatedSeats",
         "ReinstatedPrice",
-        "Lost",
+        "LostOperation",
     ];
     for (names, fuzzed, except) in [
         (

@@ -7,6 +7,8 @@ use chaos_tests::history::check::{Verdict, check};
 use chaos_tests::history::generate::{Options, generate};
 use chaos_tests::history::record::{Outcome, Record, read, write};
 
+/// Varies the options with the seed. Every 27 seeds cover all combinations of hold lifetime, rate of lost responses and
+/// percentage of retries. `finals` is the number of final-state records.
 fn options(seed: u64) -> Options {
     Options {
         seed,

@@ -30,6 +30,7 @@ fn load_tests_run_on_three_nodes() {
         let (mut cluster, target) = Cluster::start(executable, 3).await.expect("a cluster");
         let target = Rc::new(target);
 
+        // The load curve: offer a fifth of the measured capacity, and then four times as much.
         let factors = [0.2, 4.0];
         let mut reports = 0;
         let curve = curve::measure(&cluster, &target, SEED, seconds(1), &factors, &mut |_| {
@@ -56,6 +57,7 @@ fn load_tests_run_on_three_nodes() {
             );
         }
 
+        // The soak test: steady load, while the memory growth of each of the three nodes is measured.
         let soak = soak::measure(&cluster, &target, SEED, seconds(2), curve.capacity_per_s)
             .await
             .expect("a soak");
@@ -64,7 +66,8 @@ fn load_tests_run_on_three_nodes() {
             "{soak:?}"
         );
 
-        // A share of the measured capacity would overload a machine that has become busier since.
+        // The retry storm: kill the leader under load. The rate is fixed, because a share of the measured capacity
+        // would overload a machine that has become busier since.
         let per_s = CAPACITY_MIN_PER_S;
         let times = Phases {
             base_load: storm::BASE_LOAD,

@@ -30,11 +30,12 @@ const LOG_MAX: usize = 5;
 /// Log time at tick 0.
 const START_MS: u64 = 1_000;
 
+/// A command. The number identifies the buyer, 0 or 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Op {
     Place(u8),
     Confirm(u8),
-    /// The leader's sweep.
+    /// The leader's *sweep*, which expires overdue holds.
     Expire,
 }
 
@@ -158,6 +159,7 @@ fn apply(sale: &mut Sale, at: u8, key: u128, action: Action) -> Outcome {
         call: Call {
             partner: 1,
             channel: 1,
+            // An idempotency key is a UUIDv7, whose top 48 bits are its creation time.
             key: u128::from(START_MS) << 80 | (key + 1),
             hash: key as u64,
             action,
@@ -166,6 +168,7 @@ fn apply(sale: &mut Sale, at: u8, key: u128, action: Action) -> Outcome {
     sale.apply(input.at_ms, &input.call.request(), &mut Vec::new())
 }
 
+/// Returns an idempotency key that is distinct for each operation, and the same for its retries.
 fn key(op: Op) -> u128 {
     match op {
         Op::Expire => 0,
@@ -247,6 +250,7 @@ impl Model for SaleModel {
                 continue;
             }
             steps.push(Step::TimeOut(number));
+            // Only the leader that proposed an entry can answer it, so entries of earlier terms do not count.
             let is_answer = |(entry, _): &(Entry, Answer)| {
                 entry.term == state.term && Some(entry.op) == buyer.next_op(number)
             };
@@ -345,7 +349,7 @@ impl Model for SaleModel {
                     .iter()
                     .all(|(entry, _)| entry.at <= state.view.now)
             }),
-            Property::always("one key, one answer", |_, state: &State| {
+            Property::always("retries get the same answer", |_, state: &State| {
                 state.log.iter().all(|(entry, answer)| {
                     let same = |(other, reply): &(Entry, Answer)| {
                         other.op != entry.op || reply == answer || entry.op == Op::Expire
@@ -374,7 +378,7 @@ impl Model for SaleModel {
                     .any(|buyer| buyer.order == Some(Answer::TooLate))
             }),
             Property::sometimes(
-                "the second buyer gets what the first let go",
+                "the second buyer buys the seat after the first buyer's hold expires",
                 |_, state: &State| {
                     let first_held = matches!(state.buyers[0].hold, Some(Answer::Done(_)));
                     first_held && state.view.orders[1]

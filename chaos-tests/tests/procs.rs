@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use chaos_tests::procs::cluster::{self, Bootstrap, Plan};
 use chaos_tests::procs::facility::Facilities;
 use chaos_tests::procs::fault::Kind;
-use chaos_tests::procs::leftovers::ledger_dir;
+use chaos_tests::procs::leftovers::cleanup_dir;
 use chaos_tests::procs::released;
 use chaos_tests::procs::scenario::{self, Options};
 use chaos_tests::procs::summary::Outcome;
@@ -156,7 +156,8 @@ fn cleanup_removes_resources_of_a_killed_harness() {
         .stdout(Stdio::null())
         .spawn()
         .expect("the harness starts");
-    let name = ledger_dir().file_name().expect("it has a name").to_owned();
+    // The harness writes a cleanup record to `cleanup_dir` for each resource. Kill it once it has started a node.
+    let name = cleanup_dir().file_name().expect("it has a name").to_owned();
     let records_dir = work.path().join(&name);
     let deadline = Instant::now() + Duration::from_secs(60);
     while !read_all(&records_dir).contains("\"process\"") {
@@ -165,6 +166,7 @@ fn cleanup_removes_resources_of_a_killed_harness() {
     }
     harness.kill().expect("it can be killed");
     harness.wait().expect("it ends");
+    // A later cleanup must remove every record, mount and work directory.
     let output = procs(&["--cleanup"]).output().expect("it cleans up");
     let stdout = String::from_utf8_lossy(&output.stdout).into_owned();
     assert!(stdout.contains("things taken back"), "{stdout}");

@@ -1,5 +1,9 @@
 //! Tests re-applying a *recording*, the changes that a sale made after a restore point, to the restored sale. The
 //! random histories include returns, exchanges, resales, vouchers, disputes, leases and scans.
+//!
+//! `branch(seed, shared_steps, variant, more_steps)` builds a random sale. Sales of one seed share their first steps,
+//! and then diverge by variant: 1 is the recorded history, and 2 is what happens after the restore. In a merge's
+//! report, `unfit` has the orders that could not be re-applied, and `renumbered` those whose tickets got new codes.
 
 use std::collections::BTreeSet;
 
@@ -83,7 +87,7 @@ impl History {
 /// generation.
 fn view(sale: &Sale, id: OrderId) -> String {
     let tickets = sale.tickets(id).unwrap_or_default();
-    let stubs = Vec::from_iter(tickets.iter().map(|it| {
+    let ticket_records = Vec::from_iter(tickets.iter().map(|it| {
         let stub = sale
             .ticket_record(it.number)
             .map(|stub| (&stub.scans, stub.offer, stub.is_given));
@@ -95,7 +99,7 @@ fn view(sale: &Sale, id: OrderId) -> String {
         (
             sale.order(id),
             &tickets,
-            stubs,
+            ticket_records,
             total,
             sale.funds(id),
             sale.contact(id)
@@ -125,18 +129,18 @@ fn skipped_order_shifts_no_number_and_can_come_back_later() {
         let History {
             seed, base, last, ..
         } = &history;
-        let later: Vec<OrderId> = last
+        let changed_orders: Vec<OrderId> = last
             .orders()
             .map(|it| it.id)
             .filter(|id| base.order(*id) != last.order(*id))
             .collect();
-        let skipped = later[*seed as usize % later.len()];
+        let skipped = changed_orders[*seed as usize % changed_orders.len()];
         let choices = Choices {
             skipped: [skipped.0].into(),
             ..Choices::default()
         };
         let (sale, report) = history.merge(base, &choices);
-        for id in later {
+        for id in changed_orders {
             let is_excluded = id == skipped || report.unfit.contains_key(&id);
             restored += u64::from(!is_excluded);
             assert_eq!(
@@ -167,6 +171,7 @@ fn sales_since_the_restore_stay_and_codes_change_only_if_allowed() {
         );
         assert!(allows_new_codes || report.renumbered.is_empty());
         renumbered += report.renumbered.len();
+        // Orders that were placed after the restore are untouched.
         for id in current
             .orders()
             .map(|it| it.id)
@@ -174,6 +179,7 @@ fn sales_since_the_restore_stay_and_codes_change_only_if_allowed() {
         {
             assert_eq!(view(&sale, id), view(&current, id), "seed {seed}");
         }
+        // An order that only the recording has is either re-applied or reported as unfit.
         for id in last
             .orders()
             .map(|it| it.id)
@@ -189,6 +195,7 @@ fn sales_since_the_restore_stay_and_codes_change_only_if_allowed() {
                 restored += 1;
             }
         }
+        // The ledger is only appended to.
         let mut postings = current.ledger().postings().zip(sale.ledger().postings());
         assert!(
             postings.all(|(before, after)| before == after),
@@ -292,6 +299,7 @@ fn lost_ticket_secret_changes_codes_only_if_allowed() {
         assert_eq!(sale.ticket_secret(), secret);
         report
     };
+    // Ticket codes are derived from the secret, so they survive only if the restored sale has the recorded one.
     let report = merge(Some([1; 32]), false);
     assert!(report.unfit.is_empty() && report.renumbered.is_empty());
     for secret in [None, Some([2; 32])] {

@@ -1,5 +1,6 @@
-//! Whole clusters by seed: seeds that vary with the commit, the regression seeds, and the proof that a run depends on
-//! its seed alone. A test that needs certain faults to happen keeps fixed seeds. Each seed runs in its own process.
+//! Runs the whole-cluster simulation on seeds that vary with the commit and on the regression seeds, and checks that a
+//! run depends on its seed alone. A test that needs certain faults to happen keeps fixed seeds. Each seed runs in its
+//! own process.
 
 use std::process::{Command, Output};
 

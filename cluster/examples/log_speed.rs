@@ -6,8 +6,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use cluster::components::{Halt, Lanes};
-use cluster::disk::folder::FolderDisk;
+use cluster::components::{Halt, WorkerSpawner};
+use cluster::disk::folder::DirectoryDisk;
 use cluster::log::{Config, GroupLog, Log, LogMetrics};
 use cluster::types::{CommittedLeaderId, Entry, EntryPayload, LogId, Payload, Types};
 use futures::future::BoxFuture;
@@ -19,7 +19,7 @@ use tokio::task::JoinSet;
 /// Runs each of the log's workers on its own thread.
 struct Threads;
 
-impl Lanes for Threads {
+impl WorkerSpawner for Threads {
     fn run(&self, name: &str, future: BoxFuture<'static, ()>) {
         let worker = move || {
             tokio::runtime::Builder::new_current_thread()
@@ -100,7 +100,7 @@ async fn append_loop(mut store: GroupLog<TokioRuntime>, batch: u64, in_flight: u
 }
 
 async fn run(dir: &Path, load: &Load) -> Throughput {
-    let disk = Arc::new(FolderDisk::open(dir).expect("the directory opens"));
+    let disk = Arc::new(DirectoryDisk::open(dir).expect("the directory opens"));
     let metrics = LogMetrics::unregistered().expect("metrics");
     let log = Log::open(
         disk,

@@ -10,6 +10,9 @@ use proto::log::v1::Byline;
 
 use crate::level::{self, Level};
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{audit_record as byline, scope as within, with_organiser as concerning};
+
 /// The first log level at which entries may name their author.
 pub const LEVEL: Level = level::AUDIT_LOG;
 
@@ -50,25 +53,25 @@ impl Author {
 }
 
 /// Runs `work` on behalf of `author`. Spawned tasks do not inherit the author.
-pub async fn within<F: Future>(author: Option<Arc<Author>>, work: F) -> F::Output {
+pub async fn scope<F: Future>(author: Option<Arc<Author>>, work: F) -> F::Output {
     CURRENT.scope(author, work).await
 }
 
 /// Runs a proposal that concerns an organiser but no event, and tags its audit record so that the organiser can find
 /// it. Replicas store the record without decoding it, so this needs no new log level.
-pub async fn concerning<F: Future>(organiser: &str, proposal: F) -> F::Output {
-    let author = byline(LEVEL).map(|record| {
+pub async fn with_organiser<F: Future>(organiser: &str, proposal: F) -> F::Output {
+    let author = audit_record(LEVEL).map(|record| {
         Author::new(&Byline {
             organiser: organiser.into(),
             ..Byline::decode(record).unwrap_or_default()
         })
     });
-    within(author, proposal).await
+    scope(author, proposal).await
 }
 
 /// Returns the encoded audit record for an entry that is about to be proposed. Returns `None` if the task has no
 /// author, or the cluster has not reached [`LEVEL`].
-pub fn byline(cluster_level: Level) -> Option<Bytes> {
+pub fn audit_record(cluster_level: Level) -> Option<Bytes> {
     let author = CURRENT.try_with(Clone::clone).ok().flatten();
     let author = author.filter(|_| cluster_level >= LEVEL)?;
     author.set_recorded();

@@ -16,13 +16,19 @@ use crate::types::NodeId;
 
 pub use crate::production::production;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{
+    ClientIdentity as Certified, InboundConnection as Accepted, RaftScope as Scope,
+    WorkerSpawner as Lanes,
+};
+
 /// A bidirectional byte stream.
 pub trait Io: AsyncRead + AsyncWrite + Send + Unpin + 'static {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin + 'static> Io for T {}
 
 /// The identity that a client certificate has proved.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub enum Certified {
+pub enum ClientIdentity {
     /// The client presented no certificate, and must authenticate with a secret.
     #[default]
     Nobody,
@@ -32,22 +38,22 @@ pub enum Certified {
 }
 
 /// An inbound connection.
-pub struct Accepted {
+pub struct InboundConnection {
     pub io: Box<dyn Io>,
-    pub certified: Certified,
+    pub certified: ClientIdentity,
 }
 
-impl Accepted {
+impl InboundConnection {
     /// Wraps a connection that has no client certificate.
-    pub fn plain(io: impl Io) -> Accepted {
-        Accepted {
+    pub fn plain(io: impl Io) -> InboundConnection {
+        InboundConnection {
             io: Box::new(io),
-            certified: Certified::Nobody,
+            certified: ClientIdentity::Nobody,
         }
     }
 }
 
-impl AsyncRead for Accepted {
+impl AsyncRead for InboundConnection {
     fn poll_read(
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
@@ -57,7 +63,7 @@ impl AsyncRead for Accepted {
     }
 }
 
-impl AsyncWrite for Accepted {
+impl AsyncWrite for InboundConnection {
     fn poll_write(
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
@@ -88,7 +94,7 @@ impl AsyncWrite for Accepted {
 }
 
 /// A listener's stream of inbound connections.
-pub type Incoming = BoxStream<'static, io::Result<Accepted>>;
+pub type Incoming = BoxStream<'static, io::Result<InboundConnection>>;
 
 /// The transport between nodes. Production uses TCP, with TLS if certificates are configured.
 #[async_trait]
@@ -134,7 +140,7 @@ pub trait Halt: Send + Sync + 'static {
 }
 
 /// Runs background workers that may block: each on its own thread in production, and as a task in simulation.
-pub trait Lanes: Send + Sync + 'static {
+pub trait WorkerSpawner: Send + Sync + 'static {
     fn run(&self, name: &str, future: BoxFuture<'static, ()>);
 
     /// Like `run`, but at a lower CPU priority if the platform supports it. `niceness` ranges from 0 to 19.
@@ -146,7 +152,7 @@ pub trait Lanes: Send + Sync + 'static {
 
 /// Wraps every future that calls into Raft. The simulation installs the node's seeded randomness; production does
 /// nothing.
-pub trait Scope: Send + Sync + 'static {
+pub trait RaftScope: Send + Sync + 'static {
     fn enter<'a>(&self, future: BoxFuture<'a, ()>) -> BoxFuture<'a, ()>;
 }
 
@@ -158,8 +164,8 @@ pub struct Components {
     pub net: Arc<dyn Net>,
     pub wall: Arc<dyn WallClock>,
     pub halt: Arc<dyn Halt>,
-    pub lanes: Arc<dyn Lanes>,
-    pub scope: Arc<dyn Scope>,
+    pub lanes: Arc<dyn WorkerSpawner>,
+    pub scope: Arc<dyn RaftScope>,
     /// The random seed, which differs for each node and each start.
     pub seed: u64,
 }

@@ -102,7 +102,7 @@ impl Config {
         Duration::from_millis(self.election_max_ms)
     }
 
-    pub(crate) fn sync_max(&self) -> Duration {
+    pub(crate) fn sync_timeout(&self) -> Duration {
         Duration::from_millis(self.sync_max_ms.max(self.election_max_ms))
     }
 

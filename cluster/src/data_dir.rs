@@ -65,7 +65,7 @@ impl DataDir {
 
 /// The reason why a node refuses to start on its data directory.
 #[derive(Debug, thiserror::Error)]
-pub enum BadFolder {
+pub enum DataDirError {
     #[error("disk error: {0}")]
     Io(#[from] io::Error),
     #[error(
@@ -73,6 +73,7 @@ pub enum BadFolder {
          mounted, mount it and restart. If the data is lost, empty the whole data \
          directory, restart, and run `onsale ctl nodes replace {node}`"
     )]
+    // Only part of the directory exists: `gone` names the missing part, and `left` the remaining one.
     Half {
         gone: &'static str,
         left: &'static str,
@@ -102,13 +103,13 @@ impl Inspection {
     pub(crate) async fn read(
         components: &Components,
         node: NodeId,
-    ) -> Result<Inspection, BadFolder> {
+    ) -> Result<Inspection, DataDirError> {
         let logs = components.log_disk.list().await?;
         let snapshots = components.snapshot_disk.list().await?;
         let has_log = logs.iter().any(|name| log::is_segment_file(name));
         let has_snapshots = snapshots.iter().any(|name| name.ends_with(".snap"));
         let identity = match read(&*components.log_disk, IDENTITY_FILE).await? {
-            Some(text) => Some(parse(&text).map_err(BadFolder::Damaged)?),
+            Some(text) => Some(parse(&text).map_err(DataDirError::Damaged)?),
             None => None,
         };
         let incarnation = read(&*components.snapshot_disk, INCARNATION_FILE).await?;
@@ -119,7 +120,7 @@ impl Inspection {
                 "snapshot directory"
             };
             let gone = "log";
-            return Err(BadFolder::Half { gone, left, node });
+            return Err(DataDirError::Half { gone, left, node });
         }
         Ok(Inspection {
             node,
@@ -135,15 +136,17 @@ impl Inspection {
         self,
         components: &Components,
         is_used: bool,
-    ) -> Result<DataDir, BadFolder> {
+    ) -> Result<DataDir, DataDirError> {
         let node = self.node;
         let random_id = |purpose: &[u8]| xxh3_64_with_seed(purpose, components.seed).max(1);
         let run_id = random_id(b"run");
         let dir = match self.identity {
             Some(stored) => {
+                // A directory with an empty log has made no promises, so it may be reused. `planted` enables a
+                // deliberate bug in mutation tests.
                 let is_foreign = stored.id.node != node;
                 if is_used && is_foreign && !planted(Bug::OthersFolderTaken) {
-                    return Err(BadFolder::OtherNode {
+                    return Err(DataDirError::OtherNode {
                         found: stored.id.node,
                         configured: node,
                     });
@@ -151,7 +154,7 @@ impl Inspection {
                 let is_incomplete = self.snapshot_incarnation != Some(stored.id.incarnation);
                 if is_used && is_incomplete && !planted(Bug::HalfFolderTaken) {
                     let (gone, left) = ("snapshot directory", "log");
-                    return Err(BadFolder::Half { gone, left, node });
+                    return Err(DataDirError::Half { gone, left, node });
                 }
                 let incarnation = stored.id.incarnation;
                 DataDir {

@@ -7,9 +7,12 @@ use bytes::Bytes;
 
 use crate::types::{GroupId, NodeId, Term};
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::ProposalOutcome as Proposed;
+
 /// The outcome of a proposal. Its result is not reported here, but follows from applying the entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Proposed {
+pub enum ProposalOutcome {
     /// Committed at this index, and already delivered to the state machine.
     Committed { index: u64 },
     /// Never appended, so it certainly has no effect.
@@ -23,7 +26,7 @@ pub enum Proposed {
 }
 
 /// Called once with a proposal's outcome. It must not block.
-pub type ProposeReply = Box<dyn FnOnce(Proposed) + Send>;
+pub type ProposeReply = Box<dyn FnOnce(ProposalOutcome) + Send>;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BarrierFailure {

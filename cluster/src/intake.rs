@@ -25,18 +25,22 @@ pub fn lane_request(frame: &[u8]) -> Result<Vec<u8>, Unreadable> {
     let mut frame = pb::LaneRequest::decode(frame)?;
     frame.request = Some(match frame.request.take() {
         None => return Err(Malformed("the frame has no request").into()),
-        Some(Request::Append(append)) => Request::Append(wire::append(wire::read_append(append)?)),
-        Some(Request::Vote(ballot)) => Request::Vote(wire::ballot(&wire::read_ballot(ballot)?)),
+        Some(Request::Append(append)) => {
+            Request::Append(wire::encode_append(wire::decode_append(append)?))
+        }
+        Some(Request::Vote(ballot)) => {
+            Request::Vote(wire::encode_ballot(&wire::decode_ballot(ballot)?))
+        }
         Some(Request::PreVote(ballot)) => {
-            Request::PreVote(wire::ballot(&wire::read_ballot(ballot)?))
+            Request::PreVote(wire::encode_ballot(&wire::decode_ballot(ballot)?))
         }
         Some(Request::TransferLeader(transfer)) => {
-            let from = wire::read_vote(transfer.from)?;
-            let last = transfer.last_log_id.map(wire::read_log_id);
+            let from = wire::decode_vote(transfer.from)?;
+            let last = transfer.last_log_id.map(wire::decode_log_id);
             Request::TransferLeader(pb::TransferLeaderRequest {
-                from: Some(wire::vote(&from)),
+                from: Some(wire::encode_vote(&from)),
                 to: transfer.to,
-                last_log_id: last.as_ref().map(wire::log_id),
+                last_log_id: last.as_ref().map(wire::encode_log_id),
             })
         }
     });
@@ -49,15 +53,15 @@ pub fn lane_response(frame: &[u8]) -> Result<Vec<u8>, Unreadable> {
     let mut frame = pb::LaneResponse::decode(frame)?;
     frame.response = Some(match frame.response.take() {
         None => return Err(Malformed("the frame has no response").into()),
-        Some(Response::Append(append)) => {
-            Response::Append(wire::append_result(wire::read_append_result(append)?))
-        }
-        Some(Response::Vote(answer)) => {
-            Response::Vote(wire::ballot_result(&wire::read_ballot_result(answer)?))
-        }
-        Some(Response::PreVote(answer)) => {
-            Response::PreVote(wire::ballot_result(&wire::read_ballot_result(answer)?))
-        }
+        Some(Response::Append(append)) => Response::Append(wire::encode_append_result(
+            wire::decode_append_result(append)?,
+        )),
+        Some(Response::Vote(answer)) => Response::Vote(wire::encode_ballot_result(
+            &wire::decode_ballot_result(answer)?,
+        )),
+        Some(Response::PreVote(answer)) => Response::PreVote(wire::encode_ballot_result(
+            &wire::decode_ballot_result(answer)?,
+        )),
         Some(other @ (Response::TransferLeader(_) | Response::Refused(_))) => other,
     });
     Ok(frame.encode_to_vec())
@@ -70,13 +74,13 @@ pub fn snapshot_chunk(chunk: &[u8]) -> Result<Vec<u8>, Unreadable> {
         .header
         .as_mut()
         .ok_or(Malformed("the header is missing"))?;
-    header.vote = Some(wire::vote(&wire::read_vote(header.vote)?));
+    header.vote = Some(wire::encode_vote(&wire::decode_vote(header.vote)?));
     let membership = header
         .membership
         .take()
         .ok_or(Malformed("the membership is missing"))?;
-    let stored = wire::read_membership(membership)?;
-    header.membership = Some(wire::membership(
+    let stored = wire::decode_membership(membership)?;
+    header.membership = Some(wire::encode_membership(
         stored.log_id().as_ref(),
         stored.membership(),
     ));

@@ -10,6 +10,11 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use proto::log::v1::LogLevel;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{
+    UnsupportedLevel as LaterLevel, first_release as release, from_proto as read, to_proto as write,
+};
+
 /// A log level. A cluster's level never decreases.
 pub type Level = u32;
 
@@ -32,7 +37,7 @@ pub const SCHEDULES: Level = 3;
 pub const OPEN_ENDED_EVENTS: Level = 4;
 
 /// Returns the first release that supports `level`, which must not exceed [`HIGHEST`].
-pub const fn release(level: Level) -> &'static str {
+pub const fn first_release(level: Level) -> &'static str {
     match level {
         ..=FIRST => "0.1.0",
         2 => "0.2.0",
@@ -47,17 +52,17 @@ pub const fn release(level: Level) -> &'static str {
     "log level {level} is not supported by this version (the highest is {HIGHEST}): start \
      onsale {release} or later on this node"
 )]
-pub struct LaterLevel {
+pub struct UnsupportedLevel {
     pub level: Level,
     /// The first release that supports the level, as recorded by the node that raised it.
     pub release: String,
 }
 
 /// Decodes a level, where absent means the first. Fails if this version does not support it.
-pub fn read(stored: Option<&LogLevel>) -> Result<Level, LaterLevel> {
+pub fn from_proto(stored: Option<&LogLevel>) -> Result<Level, UnsupportedLevel> {
     match stored {
         None => Ok(FIRST),
-        Some(LogLevel { level, release }) if *level > HIGHEST => Err(LaterLevel {
+        Some(LogLevel { level, release }) if *level > HIGHEST => Err(UnsupportedLevel {
             level: *level,
             release: release.clone(),
         }),
@@ -66,10 +71,10 @@ pub fn read(stored: Option<&LogLevel>) -> Result<Level, LaterLevel> {
 }
 
 /// Encodes a level. The first is omitted, so that the first release sees no unknown field.
-pub fn write(level: Level) -> Option<LogLevel> {
+pub fn to_proto(level: Level) -> Option<LogLevel> {
     (level > FIRST).then(|| LogLevel {
         level,
-        release: release(level).to_owned(),
+        release: first_release(level).to_owned(),
     })
 }
 
@@ -94,9 +99,13 @@ mod tests {
     #[test]
     fn level_round_trips() {
         for level in FIRST..=HIGHEST {
-            assert_eq!(read(write(level).as_ref()), Ok(level));
+            assert_eq!(from_proto(to_proto(level).as_ref()), Ok(level));
         }
-        assert_eq!(write(FIRST), None, "the first release rejects this field");
+        assert_eq!(
+            to_proto(FIRST),
+            None,
+            "the first release rejects this field"
+        );
     }
 
     #[test]
@@ -105,7 +114,7 @@ mod tests {
             level: HIGHEST + 1,
             release: "9.8.7".into(),
         };
-        let error = read(Some(&later)).unwrap_err().to_string();
+        let error = from_proto(Some(&later)).unwrap_err().to_string();
         assert!(error.contains("start onsale 9.8.7 or later"), "{error}");
     }
 }

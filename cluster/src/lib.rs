@@ -44,12 +44,15 @@ pub mod types;
 mod wire;
 
 pub use config::{Config, Founder};
-pub use data_dir::BadFolder;
+pub use data_dir::DataDirError;
 pub use metrics::ClusterMetrics;
 pub use network::date::DateLayer;
 pub use network::peers::PeerChannel;
 pub use node::{Cluster, DigestStatus, Levels, RaiseFailure, StartCluster};
-pub use replica::{GroupStatus, HandOverRefused, ReplicaStartFailure, ReplicaState};
+pub use replica::{GroupStatus, ReplicaStartFailure, ReplicaState, TransferRefused};
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::DigestStatus as Standing;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{DataDirError as BadFolder, TransferRefused as HandOverRefused};

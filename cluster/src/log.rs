@@ -16,7 +16,7 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 
 use crate::bugs::{Bug, planted};
-use crate::components::{Halt, Lanes};
+use crate::components::{Halt, WorkerSpawner};
 use crate::disk::Disk;
 use crate::types::{Entry, GroupId, LogId, Vote};
 use files::FileManager;
@@ -130,7 +130,7 @@ impl Log {
         disk: Arc<dyn Disk>,
         config: Config,
         halt: Arc<dyn Halt>,
-        lanes: Arc<dyn Lanes>,
+        lanes: Arc<dyn WorkerSpawner>,
         metrics: LogMetrics,
     ) -> Result<Log, OpenError> {
         let Recovered {
@@ -141,6 +141,7 @@ impl Log {
             next_number,
             mark_file,
         } = recover(&*disk, config.segment_bytes).await?;
+        // A deliberate bug for mutation tests.
         if planted(Bug::VoteForgotten) {
             for group in groups.values_mut() {
                 group.meta.vote = None;
@@ -229,6 +230,7 @@ impl Log {
             return (None, Vec::new());
         };
         let meta = log.meta;
+        // Purged entries were committed too, and the commit position may be ahead of this node's log.
         let committed = meta.committed.max(meta.purged).min(meta.last);
         let index = |id: Option<LogId>| id.map_or(0, |id| id.index);
         let mut term_ends: Vec<LogId> = committed.into_iter().collect();
@@ -267,13 +269,16 @@ impl Log {
 
     /// Returns the groups whose live entries prevent removing the oldest segment, each with the total size of its live
     /// entries. Returns nothing if there is only one segment.
-    pub fn pinning(&self) -> Vec<(GroupId, u64)> {
+    pub fn groups_pinning_oldest_segment(&self) -> Vec<(GroupId, u64)> {
         let state = self.inner.shared.lock();
         if state.segments.len() < 2 {
             return Vec::new();
         }
         let bytes = |group| state.groups.get(&group).map_or(0, |state| state.bytes);
-        state.pins().map(|group| (group, bytes(group))).collect()
+        state
+            .pinning_groups()
+            .map(|group| (group, bytes(group)))
+            .collect()
     }
 
     /// Returns the size of a group's live entries in bytes.
@@ -289,7 +294,7 @@ impl Log {
 
     /// Returns the elapsed time of the write in progress, including its sync and any wait for a segment. Waiting for
     /// space on a full disk does not count.
-    pub fn writing_for(&self) -> Option<Duration> {
+    pub fn write_elapsed(&self) -> Option<Duration> {
         let state = self.inner.shared.lock();
         if state.full && state.wants_segment {
             return None;
@@ -310,7 +315,7 @@ impl Log {
     /// Drops all state of a group that has left this node, except its vote. That is raised to at least `vote`, which
     /// names the leader that removed the node. If the group returns, the node therefore neither follows an older leader
     /// nor votes twice in a term.
-    pub async fn forget(&self, group: GroupId, vote: Option<Vote>) -> io::Result<()> {
+    pub async fn remove_group(&self, group: GroupId, vote: Option<Vote>) -> io::Result<()> {
         let permit = self.permit().await?;
         let vote = {
             let mut state = self.inner.shared.lock();
@@ -369,6 +374,21 @@ impl Log {
         let failure = self.inner.shared.lock().failure.clone();
         failure.unwrap_or_else(state::Failure::closed).error()
     }
+
+    #[deprecated = "renamed to `groups_pinning_oldest_segment`"]
+    pub fn pinning(&self) -> Vec<(GroupId, u64)> {
+        self.groups_pinning_oldest_segment()
+    }
+
+    #[deprecated = "renamed to `write_elapsed`"]
+    pub fn writing_for(&self) -> Option<Duration> {
+        self.write_elapsed()
+    }
+
+    #[deprecated = "renamed to `remove_group`"]
+    pub async fn forget(&self, group: GroupId, vote: Option<Vote>) -> io::Result<()> {
+        self.remove_group(group, vote).await
+    }
 }
 
 /// Counts a worker's exit after it has released its resources, even if it panics.
@@ -381,7 +401,7 @@ impl Drop for ExitGuard {
 }
 
 fn spawn_worker(
-    lanes: &dyn Lanes,
+    lanes: &dyn WorkerSpawner,
     name: &str,
     shared: &Arc<Shared>,
     worker: impl Future<Output = ()> + Send + 'static,

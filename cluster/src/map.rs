@@ -45,7 +45,7 @@ use crate::types::{GroupId, NodeId};
 
 pub use assignment::{Assignment, MOVES_LEVEL, MOVES_MAX, Move, MoveStage, sale_index};
 pub use audit_log::RootAuditLog;
-pub use feature_flag::{BUCKETS, RELEASES_MAX};
+pub use feature_flag::{BUCKETS, FEATURE_FLAGS_MAX};
 pub use group::Placement;
 pub use hall::Halls;
 pub use invitation::Invitation;
@@ -59,11 +59,11 @@ pub use rejection::MapRejection;
 #[doc(hidden)]
 pub use rewind::{RewindReport, UndoneChanges};
 pub use sale::{SaleEntry, SaleState};
-pub use sites::{Description, Expelled, Fencing};
+pub use sites::{ExpelledDir, Fencing, NodeDescription};
 pub use snapshot::BadMapSnapshot;
-pub use till::Tills;
-pub use trust::{Trust, TrustPurpose};
-pub use unmatched_payment::{STRAYS_MAX, UnmatchedId, UnmatchedPayment};
+pub use till::CashSessions;
+pub use trust::{TrustPurpose, TrustedKey};
+pub use unmatched_payment::{UNMATCHED_PAYMENTS_MAX, UnmatchedId, UnmatchedPayment};
 pub use upload::Uploads;
 
 #[doc(hidden)] // Former names, kept for compatibility.
@@ -72,12 +72,18 @@ pub use self::{
     UnmatchedPayment as Stray,
 };
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{
+    CashSessions as Tills, ExpelledDir as Expelled, FEATURE_FLAGS_MAX as RELEASES_MAX,
+    NodeDescription as Description, TrustedKey as Trust, UNMATCHED_PAYMENTS_MAX as STRAYS_MAX,
+};
+
 /// One version of the map. Readers may hold it indefinitely.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Map {
     pub nodes: BTreeMap<NodeId, NodeEntry>,
     /// Only nodes that have a site or a zone, or are marked absent, have a description.
-    pub descriptions: BTreeMap<NodeId, Description>,
+    pub descriptions: BTreeMap<NodeId, NodeDescription>,
     /// The state of forced takeovers by a standby site.
     pub seizure: Fencing,
     pub groups: BTreeMap<GroupId, Placement>,
@@ -89,7 +95,7 @@ pub struct Map {
     /// The keys that sign waiting-room passes, oldest first.
     pub pass_keys: Vec<PassKey>,
     /// The keys whose tokens are accepted, by event and partner.
-    pub trusts: BTreeMap<(u64, u32), Trust>,
+    pub trusts: BTreeMap<(u64, u32), TrustedKey>,
     /// Payments that match no sale.
     pub strays: BTreeMap<UnmatchedId, UnmatchedPayment>,
     pub invitations: BTreeMap<String, Invitation>,
@@ -103,7 +109,7 @@ pub struct Map {
     pub series: BTreeMap<u64, PutSeriesMember>,
     pub uploads: Uploads,
     pub halls: Halls,
-    pub tills: Tills,
+    pub tills: CashSessions,
     /// By organiser.
     pub mail_servers: BTreeMap<String, PutMailServer>,
     /// By organiser.
@@ -178,7 +184,9 @@ impl Map {
 
     /// Raises the log level. A level that was already reached is ignored, so retries are safe.
     fn raise_level(&mut self, raise: &LogLevel) -> Result<(), MapRejection> {
-        let raised = level::read(Some(raise)).map_err(|_| MapRejection::BadValue)?;
+        let raised = level::from_proto(Some(raise)).map_err(|_| MapRejection::BadValue)?;
+        // A cluster that skips the level which introduced schedules must not have its existing sales close
+        // automatically.
         if self.log_level() < level::SCHEDULES && raised >= level::OPEN_ENDED_EVENTS {
             self.keep_sales_open_ended();
         }

@@ -182,7 +182,7 @@ impl ClusterMetrics {
     }
 
     /// Removes the gauges of a replica that has left this node, so that they do not stay stale. Counters remain.
-    pub(crate) fn forget(&self, group: GroupId) {
+    pub(crate) fn remove_group(&self, group: GroupId) {
         let label = group.to_string();
         for gauges in [
             &self.leader,

@@ -2,6 +2,9 @@
 //!
 //! Each peer has a *log* lane for pipelined appends, and a *control* lane for votes, heartbeats and leadership
 //! transfers, so that a congested log lane cannot cause an election. Each snapshot uses its own connection.
+//!
+//! Under load, appends are *paced*: one follower that the quorum does not need, the *spare*, gets fewer and larger
+//! ones.
 
 pub(crate) mod connection;
 pub(crate) mod date;
@@ -43,7 +46,7 @@ use crate::wire::{self, Append, AppendRefused, AppendResult, Ballot};
 
 use connection::LaneError;
 use heartbeat_acks::HeartbeatAcks;
-use pace::{Acknowledged, Paced, Spare};
+use pace::{Acknowledged, Paced, SpareFollower};
 use peers::{PeerLink, Peers};
 
 type Snapshot = openraft::Snapshot<crate::types::CommittedLeaderId, NodeId, Peer, SnapshotFile>;
@@ -51,7 +54,7 @@ type Snapshot = openraft::Snapshot<crate::types::CommittedLeaderId, NodeId, Peer
 /// Creates the clients for one group's remote replicas.
 pub(crate) struct Network<R> {
     group: GroupId,
-    spare: Spare,
+    spare: SpareFollower,
     acks: Arc<HeartbeatAcks>,
     peers: Arc<Peers>,
     metrics: GroupMetrics,
@@ -68,7 +71,7 @@ impl<R> Network<R> {
     ) -> Self {
         Network {
             group,
-            spare: Spare::new(is_always_busy),
+            spare: SpareFollower::new(is_always_busy),
             acks,
             peers,
             metrics,
@@ -119,7 +122,7 @@ pub(crate) struct Client<R> {
     group: GroupId,
     target: NodeId,
     kind: Kind,
-    spare: Spare,
+    spare: SpareFollower,
     acks: Arc<HeartbeatAcks>,
     link: Arc<PeerLink>,
     peers: Arc<Peers>,
@@ -137,8 +140,13 @@ impl<R: AsyncRuntime> Client<R> {
     }
 
     async fn append(&self, request: Append) -> Result<AppendResult, RPCError<Types<R>>> {
-        match self.call(Request::Append(wire::append(request))).await? {
-            Response::Append(response) => wire::read_append_result(response).map_err(network_error),
+        match self
+            .call(Request::Append(wire::encode_append(request)))
+            .await?
+        {
+            Response::Append(response) => {
+                wire::decode_append_result(response).map_err(network_error)
+            }
             _ => Err(network_error(wire::Malformed(
                 "unexpected response to an append request",
             ))),
@@ -148,6 +156,7 @@ impl<R: AsyncRuntime> Client<R> {
     async fn heartbeat(&self, request: Append) -> Result<AppendResult, RPCError<Types<R>>> {
         let (term, number) = (request.vote.leader_id.term, self.acks.next_number());
         let response = self.append(request).await?;
+        // Even a log conflict shows that the follower accepts this leader, which is all that a read needs.
         if !matches!(response, Err(AppendRefused::HigherVote(_))) {
             self.acks.record(self.target, term, number);
         }
@@ -159,14 +168,14 @@ impl<R: AsyncRuntime> Client<R> {
         request: VoteRequest<Types<R>>,
         wrap: fn(pb::VoteRequest) -> Request,
     ) -> Result<VoteResponse<Types<R>>, RPCError<Types<R>>> {
-        let request = wire::ballot(&Ballot {
+        let request = wire::encode_ballot(&Ballot {
             vote: request.vote,
             last_log_id: request.last_log_id,
             leadership_transfer: request.leadership_transfer,
         });
         match self.call(wrap(request)).await? {
             Response::Vote(response) | Response::PreVote(response) => {
-                let response = wire::read_ballot_result(response).map_err(network_error)?;
+                let response = wire::decode_ballot_result(response).map_err(network_error)?;
                 Ok(VoteResponse {
                     vote: response.vote,
                     vote_granted: response.granted,
@@ -283,9 +292,9 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Client<R> {
         _option: RPCOption,
     ) -> Result<openraft::raft::TransferLeaderResponse<Types<R>>, RPCError<Types<R>>> {
         let transfer = pb::TransferLeaderRequest {
-            from: Some(wire::vote(request.from_leader())),
+            from: Some(wire::encode_vote(request.from_leader())),
             to: *request.to_node_id(),
-            last_log_id: request.last_log_id().map(wire::log_id),
+            last_log_id: request.last_log_id().map(wire::encode_log_id),
         };
         match self.call(Request::TransferLeader(transfer)).await? {
             Response::TransferLeader(response) if response.accepted => Ok(Ok(())),
@@ -306,6 +315,7 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Client<R> {
     }
 }
 
+/// Converts a request to a form without the runtime's type parameter.
 fn untyped<R: AsyncRuntime>(request: AppendEntriesRequest<Types<R>>) -> Append {
     Append {
         vote: request.vote,

@@ -1,4 +1,7 @@
 //! A node's running cluster layer, and `Cluster`, the handle to it. Each submodule adds one responsibility to both.
+//!
+//! The *root group* replicates the cluster map. The *founders* are a new cluster's configured nodes. An *incarnation
+//! ID* identifies one data directory of a node, so a wiped node has a new one.
 
 mod absence;
 mod addresses;
@@ -61,12 +64,17 @@ pub use handshake::Exclusion;
 pub use history::LogPiece;
 pub use level::{Levels, RaiseFailure};
 pub use start::{StartCluster, StartFailure};
-pub use takeover::{Copy as StandbyCopy, ForcedTakeover, Loss, Survey, endangered};
+pub use takeover::{
+    AcceptedLoss, BestCopy as StandbyCopy, ForcedTakeover, SiteProgress, endangered,
+};
 
 pub use crate::machine::Machines;
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::{DigestStatus as Standing, Exclusion as Stranger, ForcedTakeover as Seized};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{AcceptedLoss as Loss, SiteProgress as Survey};
 
 /// A cheaply cloneable handle to the node, which runs until `shutdown`.
 #[derive(Clone)]
@@ -74,7 +82,7 @@ pub struct Cluster {
     inner: Arc<Node>,
 }
 
-type StartSale = Box<
+type StartSaleReplica = Box<
     dyn Fn(GroupId) -> BoxFuture<'static, Result<Arc<dyn Replica>, ReplicaStartFailure>>
         + Send
         + Sync,
@@ -91,17 +99,19 @@ pub(crate) struct Node {
     purge_delays: history::PurgeDelays,
     replicas: Arc<Replicas>,
     peers: Arc<Peers>,
-    published: Arc<SharedMap>,
-    changer: Arc<MapChanger>,
+    shared_map: Arc<SharedMap>,
+    map_changer: Arc<MapChanger>,
     gossip: gossip::Gossip,
     usage: Mutex<Vec<proto::cluster::v1::Usage>>,
     problems: Mutex<Option<proto::cluster::v1::ProblemReport>>,
-    check: Arc<CrossCheck>,
+    digest_check: Arc<CrossCheck>,
     pub(crate) erasures: erasures::Erasures,
     misaddressed: Arc<Misaddressed>,
     callers: Arc<Callers>,
+    /// The data directories that forced takeovers have expelled.
     fence: Arc<Fence>,
-    completeness: standby::Completeness,
+    /// Measures how far a standby's replicas lag.
+    completeness: standby::StandbyProgress,
     /// Held while this node takes a step of a forced takeover.
     takeover_step_lock: tokio::sync::Mutex<()>,
     /// Held while this node coordinates a forced takeover.
@@ -117,7 +127,7 @@ pub(crate) struct Node {
     /// The nodes that this root leader is replacing, with the incarnation IDs of their new data directories.
     replacing: Mutex<BTreeMap<NodeId, u64>>,
     /// Starts a replica of a sale group. The closure hides the async runtime's type.
-    start_sale: StartSale,
+    start_sale_replica: StartSaleReplica,
     stop: watch::Sender<bool>,
     tasks: Mutex<Vec<JoinHandle<()>>>,
 }
@@ -128,17 +138,17 @@ impl Cluster {
     }
 
     pub fn map(&self) -> Arc<Map> {
-        self.inner.published.map()
+        self.inner.shared_map.map()
     }
 
     /// Returns a cheap copy of this node's replica of the root audit log.
     pub fn audit_log(&self) -> crate::map::RootAuditLog {
-        self.inner.published.audit_log().clone()
+        self.inner.shared_map.audit_log().clone()
     }
 
     /// Subscribes to the map's version.
     pub fn map_version(&self) -> watch::Receiver<u64> {
-        self.inner.published.version()
+        self.inner.shared_map.version()
     }
 
     /// Returns the maximum size of a proposal on this node, and on others with the same configuration.
@@ -155,7 +165,7 @@ impl Cluster {
     /// returns one of its replicas, which can redirect the caller.
     pub fn leader(&self, id: GroupId) -> Option<NodeId> {
         self.inner.leader(id).or_else(|| {
-            let map = self.inner.published.map();
+            let map = self.inner.shared_map.map();
             let placement = map.groups.get(&id)?;
             let mut others = placement.replicas.iter().copied();
             let is_local = placement.replicas.contains(&self.node_id());
@@ -185,8 +195,8 @@ impl Cluster {
     }
 
     /// Returns the result of comparing each local replica's state digest with its group's, including stopped replicas.
-    pub fn standings(&self) -> BTreeMap<GroupId, DigestStatus> {
-        self.inner.check.statuses()
+    pub fn digest_statuses(&self) -> BTreeMap<GroupId, DigestStatus> {
+        self.inner.digest_check.statuses()
     }
 
     /// Returns whether the groups that this node leads refuse commands for lack of disk space.
@@ -197,7 +207,7 @@ impl Cluster {
 
     /// Returns the groups whose local replica was stopped because it diverged from the majority.
     pub fn stopped_groups(&self) -> Vec<GroupId> {
-        let statuses = self.standings().into_iter();
+        let statuses = self.digest_statuses().into_iter();
         statuses
             .filter(|(_, status)| status.is_stopped())
             .map(|(group, _)| group)
@@ -206,7 +216,7 @@ impl Cluster {
 
     /// Returns the groups whose local replica differs from another, without a majority to decide which is right.
     pub fn disputed_groups(&self) -> Vec<GroupId> {
-        let statuses = self.standings().into_iter();
+        let statuses = self.digest_statuses().into_iter();
         statuses
             .filter(|(_, status)| matches!(status, DigestStatus::Disputed { .. }))
             .map(|(group, _)| group)
@@ -220,7 +230,7 @@ impl Cluster {
 
     /// Returns whether the local map has reached the point at which this node became a member. A new node replays the
     /// root group's log from the start, and so passes through every earlier state, even a single-node cluster.
-    pub fn takes_part(&self) -> bool {
+    pub fn is_member(&self) -> bool {
         let inner = &self.inner;
         let root = inner.replicas.get(ROOT_GROUP);
         root.is_some_and(|root| {
@@ -268,9 +278,10 @@ impl Cluster {
         if !ready(ROOT_GROUP) || self.exclusion().is_some() {
             return false;
         }
-        let map = inner.published.map();
+        let map = inner.shared_map.map();
+        // A new cluster is not ready until its sale groups have been placed.
         let placed = !map.groups.is_empty() || inner.config.sale_groups == 0;
-        placed && map.holds(inner.config.node_id).all(ready)
+        placed && map.replicated_groups(inner.config.node_id).all(ready)
     }
 
     #[deprecated = "renamed to `audit_log`"]
@@ -281,6 +292,16 @@ impl Cluster {
     #[deprecated = "renamed to `exclusion`"]
     pub fn stranger(&self) -> Option<Exclusion> {
         self.exclusion()
+    }
+
+    #[deprecated = "renamed to `digest_statuses`"]
+    pub fn standings(&self) -> BTreeMap<GroupId, DigestStatus> {
+        self.digest_statuses()
+    }
+
+    #[deprecated = "renamed to `is_member`"]
+    pub fn takes_part(&self) -> bool {
+        self.is_member()
     }
 }
 
@@ -294,7 +315,7 @@ impl Node {
     }
 
     fn link(&self, node: NodeId) -> Option<Arc<PeerLink>> {
-        let map = self.published.map();
+        let map = self.shared_map.map();
         let address = map.nodes.get(&node).map(|entry| entry.peer_address.clone());
         let address = address.or_else(|| {
             // Until the map is first written, use the configured founders.
@@ -313,8 +334,8 @@ impl Node {
     }
 
     /// Returns the other nodes in the map.
-    fn others(&self) -> Vec<NodeId> {
-        let map = self.published.map();
+    fn other_nodes(&self) -> Vec<NodeId> {
+        let map = self.shared_map.map();
         let others = map.nodes.keys().copied();
         others.filter(|node| *node != self.config.node_id).collect()
     }

@@ -14,7 +14,7 @@ use crate::map::{Map, NodeState};
 use crate::types::{GroupId, NodeId};
 
 pub(crate) use members::{
-    MemberStep, Members, lacks_founders, sale_members, step as member_step, tolerated,
+    MemberStep, Members, lacks_founders, sale_members, step as member_step, tolerated_failures,
 };
 pub(crate) use repair::check_repair;
 pub(crate) use replicas::place_on;
@@ -25,7 +25,7 @@ pub(crate) const ROOT_VOTERS_MAX: usize = 5;
 
 /// What the root group's leader knows of the running cluster.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Observed {
+pub(crate) struct ObservedCluster {
     /// The nodes that have responded recently, including this one.
     pub(crate) alive: BTreeSet<NodeId>,
     /// The nodes whose disks are full, and which therefore refuse proposals for sales.
@@ -63,7 +63,12 @@ pub(crate) enum Step {
 
 /// Returns the next steps. New groups are placed all at once. Any other change is made one step at a time, and only
 /// after the previous step has taken effect.
-pub(crate) fn plan(map: &Map, observed: &Observed, sale_groups: u32, replicas: usize) -> Vec<Step> {
+pub(crate) fn plan(
+    map: &Map,
+    observed: &ObservedCluster,
+    sale_groups: u32,
+    replicas: usize,
+) -> Vec<Step> {
     let new = replicas::place_new(map, sale_groups, replicas);
     if !new.is_empty() {
         return new;
@@ -73,7 +78,7 @@ pub(crate) fn plan(map: &Map, observed: &Observed, sale_groups: u32, replicas: u
 }
 
 /// Returns the nodes that may hold replicas and vote.
-fn active(map: &Map) -> impl Iterator<Item = NodeId> + '_ {
+fn active_nodes(map: &Map) -> impl Iterator<Item = NodeId> + '_ {
     let active = map.nodes.values();
     active
         .filter(|node| node.state == NodeState::Active && !map.is_absent(node.id))

@@ -13,8 +13,13 @@ use rand::rngs::SysRng;
 use tokio::net::{TcpListener, TcpStream, lookup_host};
 use tokio_stream::wrappers::TcpListenerStream;
 
-use crate::components::{Accepted, Components, Halt, Incoming, Io, Lanes, Net, Scope, WallClock};
-use crate::disk::folder::FolderDisk;
+use crate::components::{
+    Components, Halt, InboundConnection, Incoming, Io, Net, RaftScope, WallClock, WorkerSpawner,
+};
+use crate::disk::folder::DirectoryDisk;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::SystemWallClock as SystemWall;
 
 /// Creates the production components, which store their data in `log` and `snapshots` under `data_dir`.
 pub fn production(data_dir: &Path) -> io::Result<Components> {
@@ -22,10 +27,10 @@ pub fn production(data_dir: &Path) -> io::Result<Components> {
     let snapshots = data_dir.join("snapshots");
     let seed = SysRng.try_next_u64().map_err(io::Error::other)?;
     Ok(Components {
-        log_disk: Arc::new(FolderDisk::open(&log)?),
-        snapshot_disk: Arc::new(FolderDisk::open(&snapshots)?),
+        log_disk: Arc::new(DirectoryDisk::open(&log)?),
+        snapshot_disk: Arc::new(DirectoryDisk::open(&snapshots)?),
         net: Arc::new(Tcp),
-        wall: Arc::new(SystemWall),
+        wall: Arc::new(SystemWallClock),
         halt: Arc::new(Abort),
         lanes: Arc::new(Threads),
         scope: Arc::new(NoScope),
@@ -50,15 +55,15 @@ impl Net for Tcp {
         let accepted = TcpListenerStream::new(listener).map(|accepted| {
             let stream = accepted?;
             stream.set_nodelay(true)?;
-            Ok(Accepted::plain(stream))
+            Ok(InboundConnection::plain(stream))
         });
         Ok(accepted.boxed())
     }
 }
 
-pub struct SystemWall;
+pub struct SystemWallClock;
 
-impl WallClock for SystemWall {
+impl WallClock for SystemWallClock {
     fn now_ms(&self) -> u64 {
         // A clock before 1970 is just another wrong clock, which the median of all nodes corrects.
         let since = SystemTime::now().duration_since(UNIX_EPOCH);
@@ -84,7 +89,7 @@ impl Halt for Abort {
 /// Runs each worker on its own thread, using the timers of the current runtime.
 pub struct Threads;
 
-impl Lanes for Threads {
+impl WorkerSpawner for Threads {
     fn run(&self, name: &str, future: BoxFuture<'static, ()>) {
         let runtime = tokio::runtime::Handle::current();
         let thread = std::thread::Builder::new().name(name.into());
@@ -98,7 +103,7 @@ impl Lanes for Threads {
         let niced = async move {
             // On Linux, a priority applies to this thread and those that it starts. If the call fails, the work runs at
             // normal priority.
-            let _refused = rustix::process::setpriority_process(None, niceness);
+            let _ignored = rustix::process::setpriority_process(None, niceness);
             future.await;
         };
         self.run(name, Box::pin(niced));
@@ -107,7 +112,7 @@ impl Lanes for Threads {
 
 pub struct NoScope;
 
-impl Scope for NoScope {
+impl RaftScope for NoScope {
     fn enter<'a>(&self, future: BoxFuture<'a, ()>) -> BoxFuture<'a, ()> {
         future
     }

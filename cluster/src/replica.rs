@@ -49,7 +49,7 @@ pub enum ReplicaStartFailure {
 
 /// The reason why a leadership transfer was refused.
 #[derive(Debug, thiserror::Error)]
-pub enum HandOverRefused {
+pub enum TransferRefused {
     #[error("this replica is not the leader")]
     NotLeader { leader: Option<NodeId> },
     #[error("node {0} is not a voter of the group")]
@@ -93,12 +93,12 @@ pub(crate) trait Replica: Send + Sync + 'static {
     /// Returns the newest membership's nodes.
     fn members(&self) -> BTreeMap<NodeId, Peer>;
     /// Returns the log ID of the newest committed membership.
-    fn members_at(&self) -> Option<LogId>;
+    fn membership_log_id(&self) -> Option<LogId>;
     /// Returns the number of committed entries that are unapplied or still in the state machine's queues.
     fn backlog(&self) -> u64;
     fn freshness(&self) -> &Freshness;
-    /// See `Machine::erased`.
-    fn erased(&self) -> u64;
+    /// Returns the log index of the latest erasure of personal data. See `Machine::last_erasure_index`.
+    fn last_erasure_index(&self) -> u64;
     /// Returns its machine, unless it has stopped.
     fn machine(&self) -> Option<Arc<dyn Machine>>;
     /// Returns the size of the entries applied since the newest snapshot.
@@ -107,7 +107,7 @@ pub(crate) trait Replica: Send + Sync + 'static {
     /// Returns the recent state digests.
     fn digests(&self) -> Arc<Digests>;
     /// Requests a digest of the current state.
-    async fn digest(&self);
+    async fn request_digest(&self);
 
     fn append_stream(
         &self,
@@ -136,7 +136,7 @@ pub(crate) trait Replica: Send + Sync + 'static {
     async fn set_voters(&self, voters: BTreeSet<NodeId>) -> Result<(), MembersFailure>;
     async fn remove_learners(&self, nodes: BTreeSet<NodeId>) -> Result<(), MembersFailure>;
     /// Starts transferring leadership to a voter that has caught up.
-    async fn transfer_to(&self, to: NodeId) -> Result<(), HandOverRefused>;
+    async fn transfer_to(&self, to: NodeId) -> Result<(), TransferRefused>;
     /// Begins a snapshot. The log that it covers is purged later, by `maintenance`.
     async fn take_snapshot(&self) -> Result<(), String>;
     /// Asks to purge entries up to `upto`, which a snapshot must cover. Call it repeatedly until they are gone.

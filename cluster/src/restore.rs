@@ -27,35 +27,41 @@ use crate::types::{
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::write_data_dir as make_folder;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::StandaloneRoot as LoneRoot;
+
 /// The file that distinguishes a restored data directory from one that has founded a cluster.
-pub(crate) const NOTE: Note = Note::Restored;
+pub(crate) const RESTORED_FILE: MetadataFile = MetadataFile::Restored;
 
 /// The file that stays non-empty until a start has confirmed that no expelled node is running.
-pub(crate) const UNCHECKED_NOTE: Note = Note::Unchecked;
+pub(crate) const UNCHECKED_FILE: MetadataFile = MetadataFile::Unchecked;
 
 /// The small files beside the snapshots. They describe one data directory, and are not in a backup.
 #[derive(Clone, Copy)]
-pub(crate) enum Note {
+pub(crate) enum MetadataFile {
     Restored,
     Unchecked,
+    /// The data directories of other nodes whose calls this node refuses.
     Expelled,
+    /// How far erased personal data has been removed from the files.
     Scrubbed,
+    /// A standby's replication progress.
     Complete,
     Clock,
 }
 
-impl Note {
+impl MetadataFile {
     /// The arms also declare what a restore does with each file.
     pub(crate) fn name(self) -> &'static str {
         match self {
             // Written by `write_data_dir`.
-            Note::Restored => "restored",
-            Note::Unchecked => "predecessors-unchecked",
-            Note::Expelled => "expelled",
+            MetadataFile::Restored => "restored",
+            MetadataFile::Unchecked => "predecessors-unchecked",
+            MetadataFile::Expelled => "expelled",
             // Dropped: the new directory has nothing to scrub, is not a standby, and checks its clock against the events.
-            Note::Scrubbed => "scrubbed",
-            Note::Complete => "complete",
-            Note::Clock => "clock",
+            MetadataFile::Scrubbed => "scrubbed",
+            MetadataFile::Complete => "complete",
+            MetadataFile::Clock => "clock",
         }
     }
 }
@@ -81,15 +87,15 @@ pub fn unpack_snapshot(group: GroupId, file: &[u8]) -> io::Result<(u64, Bytes)> 
 }
 
 /// The root group's state machine on its own, without Raft, for replaying a backup.
-pub struct LoneRoot(Arc<SharedMap>);
+pub struct StandaloneRoot(Arc<SharedMap>);
 
-impl Default for LoneRoot {
+impl Default for StandaloneRoot {
     fn default() -> Self {
-        LoneRoot(SharedMap::new(SharedLevel::default()))
+        StandaloneRoot(SharedMap::new(SharedLevel::default()))
     }
 }
 
-impl LoneRoot {
+impl StandaloneRoot {
     pub fn machine(&self) -> Arc<dyn Machine> {
         Arc::new(RootMachine::new(self.0.clone()))
     }
@@ -151,8 +157,9 @@ pub async fn write_data_dir(
         let snapshots = SnapshotStore::open(components, level).await?;
         let dir = inspection.claim(components, false).await;
         snapshots
-            .write_note(NOTE, format!("at index {index}\n"))
+            .write_metadata(RESTORED_FILE, format!("at index {index}\n"))
             .await?;
+        // Every group starts from a snapshot at `index` whose only member is this node.
         let peer = Peer {
             address: node.peer_address.clone(),
             life: dir.map_err(io::Error::other)?.id.incarnation,
@@ -166,9 +173,12 @@ pub async fn write_data_dir(
 
         map.nodes = BTreeMap::from([(id, node)]);
         map.descriptions.clear();
+        // `seizure` lists the expelled nodes. The fence makes this node refuse their calls.
         Fence::open(&snapshots).await?.extend(&map.seizure).await?;
         if !map.seizure.expelled.is_empty() {
-            snapshots.write_note(UNCHECKED_NOTE, "yes\n".into()).await?;
+            snapshots
+                .write_metadata(UNCHECKED_FILE, "yes\n".into())
+                .await?;
         }
         for placement in map.groups.values_mut() {
             // In epoch 1, the group would be initialised again.

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use futures::future::BoxFuture;
 use openraft_rt::deterministic_rng::DeterministicRng;
 
-use crate::components::Scope;
+use crate::components::RaftScope;
 
 /// Tokio with seeded randomness. Any call into Raft outside a [`SeededScope`] panics.
 pub type SeededRuntime = DeterministicRng<openraft::TokioRuntime>;
@@ -20,7 +20,7 @@ impl SeededScope {
     }
 }
 
-impl Scope for SeededScope {
+impl RaftScope for SeededScope {
     fn enter<'a>(&self, future: BoxFuture<'a, ()>) -> BoxFuture<'a, ()> {
         let seed = self.0.fetch_add(1, Ordering::Relaxed);
         Box::pin(SeededRuntime::scope(seed, future))

@@ -1,5 +1,5 @@
 //! Converts between Raft's types and their protobuf forms, for peer messages and snapshot files. `x` encodes and
-//! `read_x` decodes. Payload bytes are shared, never copied.
+//! `read_x` decodes. Payload bytes are shared, never copied. A member's `life` is its data directory's incarnation ID.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -44,15 +44,15 @@ pub struct BallotResult {
     pub granted: bool,
 }
 
-pub fn vote(vote: &Vote) -> pb::Vote {
+pub fn encode_vote(encode_vote: &Vote) -> pb::Vote {
     pb::Vote {
-        term: vote.leader_id.term,
-        node_id: vote.leader_id.voted_for,
-        committed: vote.committed,
+        term: encode_vote.leader_id.term,
+        node_id: encode_vote.leader_id.voted_for,
+        committed: encode_vote.committed,
     }
 }
 
-pub fn read_vote(vote: Option<pb::Vote>) -> Result<Vote, Malformed> {
+pub fn decode_vote(vote: Option<pb::Vote>) -> Result<Vote, Malformed> {
     let vote = vote.ok_or(Malformed("the vote is missing"))?;
     Ok(Vote {
         leader_id: LeaderId {
@@ -63,31 +63,31 @@ pub fn read_vote(vote: Option<pb::Vote>) -> Result<Vote, Malformed> {
     })
 }
 
-pub fn log_id(id: &LogId) -> pb::LogId {
+pub fn encode_log_id(id: &LogId) -> pb::LogId {
     pb::LogId {
         term: id.leader_id.term,
         index: id.index,
     }
 }
 
-pub fn read_log_id(id: pb::LogId) -> LogId {
+pub fn decode_log_id(id: pb::LogId) -> LogId {
     LogId {
         leader_id: CommittedLeaderId::new(id.term),
         index: id.index,
     }
 }
 
-pub fn membership(id: Option<&LogId>, membership: &Membership) -> pb::Membership {
+pub fn encode_membership(id: Option<&LogId>, encode_membership: &Membership) -> pb::Membership {
     pb::Membership {
-        log_id: id.map(log_id),
-        configs: membership
+        log_id: id.map(encode_log_id),
+        configs: encode_membership
             .get_joint_config()
             .iter()
             .map(|voters| pb::VoterSet {
                 node_ids: voters.iter().copied().collect(),
             })
             .collect(),
-        members: membership
+        members: encode_membership
             .nodes()
             .map(|(id, peer)| pb::Member {
                 node_id: *id,
@@ -98,7 +98,7 @@ pub fn membership(id: Option<&LogId>, membership: &Membership) -> pb::Membership
     }
 }
 
-pub fn read_membership(from: pb::Membership) -> Result<StoredMembership, Malformed> {
+pub fn decode_membership(from: pb::Membership) -> Result<StoredMembership, Malformed> {
     let configs: Vec<BTreeSet<u64>> = from
         .configs
         .into_iter()
@@ -115,7 +115,7 @@ pub fn read_membership(from: pb::Membership) -> Result<StoredMembership, Malform
             (member.node_id, peer)
         })
         .collect();
-    let log_id = from.log_id.map(read_log_id);
+    let log_id = from.log_id.map(decode_log_id);
     if configs.is_empty() && members.is_empty() {
         // An uninitialised group has openraft's empty membership.
         return Ok(StoredMembership::new(log_id, Membership::default()));
@@ -125,20 +125,20 @@ pub fn read_membership(from: pb::Membership) -> Result<StoredMembership, Malform
     Ok(StoredMembership::new(log_id, membership))
 }
 
-pub fn append(request: Append) -> pb::AppendRequest {
+pub fn encode_append(request: Append) -> pb::AppendRequest {
     pb::AppendRequest {
-        vote: Some(vote(&request.vote)),
-        prev_log_id: request.prev_log_id.as_ref().map(log_id),
-        leader_commit: request.leader_commit.as_ref().map(log_id),
+        vote: Some(encode_vote(&request.vote)),
+        prev_log_id: request.prev_log_id.as_ref().map(encode_log_id),
+        leader_commit: request.leader_commit.as_ref().map(encode_log_id),
         entries: request.entries.into_iter().map(entry).collect(),
     }
 }
 
-pub fn read_append(request: pb::AppendRequest) -> Result<Append, Malformed> {
+pub fn decode_append(request: pb::AppendRequest) -> Result<Append, Malformed> {
     Ok(Append {
-        vote: read_vote(request.vote)?,
-        prev_log_id: request.prev_log_id.map(read_log_id),
-        leader_commit: request.leader_commit.map(read_log_id),
+        vote: decode_vote(request.vote)?,
+        prev_log_id: request.prev_log_id.map(decode_log_id),
+        leader_commit: request.leader_commit.map(decode_log_id),
         entries: request
             .entries
             .into_iter()
@@ -155,7 +155,7 @@ fn entry(entry: Entry) -> pb::LogEntry {
         payload: Some(match entry.payload {
             EntryPayload::Blank => To::Blank(pb::Blank {}),
             EntryPayload::Normal(Payload(bytes)) => To::Application(bytes),
-            EntryPayload::Membership(members) => To::Membership(membership(None, &members)),
+            EntryPayload::Membership(members) => To::Membership(encode_membership(None, &members)),
         }),
     }
 }
@@ -166,7 +166,7 @@ fn read_entry(from: pb::LogEntry) -> Result<Entry, Malformed> {
         From::Blank(pb::Blank {}) => EntryPayload::Blank,
         From::Application(bytes) => EntryPayload::Normal(Payload(bytes)),
         From::Membership(members) => {
-            EntryPayload::Membership(read_membership(members)?.membership().clone())
+            EntryPayload::Membership(decode_membership(members)?.membership().clone())
         }
     };
     let log_id = LogId {
@@ -176,62 +176,62 @@ fn read_entry(from: pb::LogEntry) -> Result<Entry, Malformed> {
     Ok(Entry { log_id, payload })
 }
 
-pub fn append_result(outcome: AppendResult) -> pb::AppendResponse {
+pub fn encode_append_result(outcome: AppendResult) -> pb::AppendResponse {
     use pb::append_response::Outcome;
     pb::AppendResponse {
         outcome: Some(match outcome {
             Ok(matching) => Outcome::Accepted(pb::AppendAccepted {
-                matching: matching.as_ref().map(log_id),
+                matching: matching.as_ref().map(encode_log_id),
             }),
             Err(AppendRefused::Conflict(at)) => Outcome::Conflict(pb::AppendConflict {
-                conflict: Some(log_id(&at)),
+                conflict: Some(encode_log_id(&at)),
             }),
-            Err(AppendRefused::HigherVote(higher)) => Outcome::HigherVote(vote(&higher)),
+            Err(AppendRefused::HigherVote(higher)) => Outcome::HigherVote(encode_vote(&higher)),
         }),
     }
 }
 
-pub fn read_append_result(response: pb::AppendResponse) -> Result<AppendResult, Malformed> {
+pub fn decode_append_result(response: pb::AppendResponse) -> Result<AppendResult, Malformed> {
     use pb::append_response::Outcome;
     let outcome = response.outcome;
     Ok(match outcome.ok_or(Malformed("the outcome is missing"))? {
-        Outcome::Accepted(accepted) => Ok(accepted.matching.map(read_log_id)),
+        Outcome::Accepted(accepted) => Ok(accepted.matching.map(decode_log_id)),
         Outcome::Conflict(pb::AppendConflict { conflict }) => {
             let at = conflict.ok_or(Malformed("a conflict has no log position"))?;
-            Err(AppendRefused::Conflict(read_log_id(at)))
+            Err(AppendRefused::Conflict(decode_log_id(at)))
         }
-        Outcome::HigherVote(higher) => Err(AppendRefused::HigherVote(read_vote(Some(higher))?)),
+        Outcome::HigherVote(higher) => Err(AppendRefused::HigherVote(decode_vote(Some(higher))?)),
     })
 }
 
-pub fn ballot(request: &Ballot) -> pb::VoteRequest {
+pub fn encode_ballot(request: &Ballot) -> pb::VoteRequest {
     pb::VoteRequest {
-        vote: Some(vote(&request.vote)),
-        last_log_id: request.last_log_id.as_ref().map(log_id),
+        vote: Some(encode_vote(&request.vote)),
+        last_log_id: request.last_log_id.as_ref().map(encode_log_id),
         leadership_transfer: request.leadership_transfer,
     }
 }
 
-pub fn read_ballot(request: pb::VoteRequest) -> Result<Ballot, Malformed> {
+pub fn decode_ballot(request: pb::VoteRequest) -> Result<Ballot, Malformed> {
     Ok(Ballot {
-        vote: read_vote(request.vote)?,
-        last_log_id: request.last_log_id.map(read_log_id),
+        vote: decode_vote(request.vote)?,
+        last_log_id: request.last_log_id.map(decode_log_id),
         leadership_transfer: request.leadership_transfer,
     })
 }
 
-pub fn ballot_result(result: &BallotResult) -> pb::VoteResponse {
+pub fn encode_ballot_result(result: &BallotResult) -> pb::VoteResponse {
     pb::VoteResponse {
-        vote: Some(vote(&result.vote)),
-        last_log_id: result.last_log_id.as_ref().map(log_id),
+        vote: Some(encode_vote(&result.vote)),
+        last_log_id: result.last_log_id.as_ref().map(encode_log_id),
         granted: result.granted,
     }
 }
 
-pub fn read_ballot_result(result: pb::VoteResponse) -> Result<BallotResult, Malformed> {
+pub fn decode_ballot_result(result: pb::VoteResponse) -> Result<BallotResult, Malformed> {
     Ok(BallotResult {
-        vote: read_vote(result.vote)?,
-        last_log_id: result.last_log_id.map(read_log_id),
+        vote: decode_vote(result.vote)?,
+        last_log_id: result.last_log_id.map(decode_log_id),
         granted: result.granted,
     })
 }

@@ -13,7 +13,7 @@ use anyhow::{Context as _, ensure};
 use serde_json::{Value, json};
 use tools::load::venue;
 use tools::local::api::{self, NewEvent};
-use tools::local::{Local, metrics};
+use tools::local::{LocalCluster, metrics};
 
 use self::node::TIMEOUT;
 
@@ -48,11 +48,11 @@ fn measure(events: u32, sections: u32, rest_after_s: u32) -> anyhow::Result<Valu
     // Small caches keep their contents out of the measurement. Frequent snapshots let the restart begin from one.
     (settings.base.log.cache_mib, settings.base.index.cache_mib) = (4, 16);
     settings.base.raft.snapshot_after_mib = 1;
-    let mut local = Local::start(settings)?;
+    let mut local = LocalCluster::start(settings)?;
     let offloaded = if rest_after_s > 0 { events } else { 0 };
     let (api, empty_mb) = (local.api(), settled_mb(&local, 0)?);
     let plan = venue::plan("Arena", sections, 1_000);
-    let key = api.partner("finished")?.key;
+    let key = api.create_partner("finished")?.key;
     let mut event_id = 0;
     for number in 0..events {
         let event = NewEvent {
@@ -87,7 +87,7 @@ fn measure(events: u32, sections: u32, rest_after_s: u32) -> anyhow::Result<Valu
 ///
 /// The allocator releases freed pages only when it frees another one at least a second later. Reading the metrics
 /// triggers that.
-fn settled_mb(local: &Local, expected: u32) -> anyhow::Result<f64> {
+fn settled_mb(local: &LocalCluster, expected: u32) -> anyhow::Result<f64> {
     let deadline = Instant::now() + TIMEOUT;
     let (mut stable_since, mut stable_mb) = (Instant::now(), 0.0);
     loop {

@@ -63,6 +63,7 @@ impl Sale {
             });
         };
         let order = |hold: u128| Fact::OrderPlaced {
+            // Flipping one bit derives a distinct order ID from the hold's.
             order: OrderId(hold ^ 1 << 100),
             hold: HoldId(hold),
             buyer: BuyerId(0),
@@ -143,6 +144,7 @@ async fn run(orders: u64, directory: &Path) -> Result<f64, Box<dyn std::error::E
             break;
         }
     }
+    // The channel holds one tick, so these sends wait until the worker has processed the last batches.
     for _ in 0..3 {
         ticker.send(1).await?;
     }

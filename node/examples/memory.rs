@@ -12,7 +12,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 use serde_json::{Value, json};
 use tools::load::venue;
-use tools::local::Local;
+use tools::local::LocalCluster;
 use tools::local::api::NewEvent;
 
 /// The time allowed for background work after a request: archiving, snapshots and releasing memory.
@@ -32,7 +32,12 @@ fn measure() -> anyhow::Result<Value> {
     let empty = settled_mb(&local);
     let event = open_event(&local, "Stadium", &venue::plan("Stadium", 100, 1000))?;
     let on_sale = settled_mb(&local);
-    node::sell_out(&local, &local.api().partner("memory")?.key, event, SEATS)?;
+    node::sell_out(
+        &local,
+        &local.api().create_partner("memory")?.key,
+        event,
+        SEATS,
+    )?;
     let sold_out = settled_mb(&local);
     drop(local);
 
@@ -54,20 +59,20 @@ fn measure() -> anyhow::Result<Value> {
     }))
 }
 
-fn start() -> anyhow::Result<Local> {
+fn start() -> anyhow::Result<LocalCluster> {
     let mut settings = node::settings()?;
     if let Some(program) = std::env::args_os().nth(2) {
         settings.executable = program.into();
     }
-    Local::start(settings)
+    LocalCluster::start(settings)
 }
 
-fn settled_mb(local: &Local) -> f64 {
+fn settled_mb(local: &LocalCluster) -> f64 {
     std::thread::sleep(SETTLE);
     node::resident_mb(local)
 }
 
-fn open_event(local: &Local, name: &str, plan: &[u8]) -> anyhow::Result<u64> {
+fn open_event(local: &LocalCluster, name: &str, plan: &[u8]) -> anyhow::Result<u64> {
     let event = NewEvent {
         name,
         venue: "Memory",

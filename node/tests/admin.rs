@@ -47,7 +47,7 @@ mod upgrade;
 use std::sync::LazyLock;
 
 use onsale::config::Config;
-use tools::local::Local;
+use tools::local::LocalCluster;
 
 use crate::support::nodes::start;
 
@@ -56,7 +56,7 @@ const HALL: &str = include_str!("plans/hall.json");
 
 /// The cluster that tests share. Each group has one replica, so nodes must forward requests for the groups that they do
 /// not host. The nodes exit with this process.
-static CLUSTER: LazyLock<Local> = LazyLock::new(|| {
+static CLUSTER: LazyLock<LocalCluster> = LazyLock::new(|| {
     let mut base = Config::default();
     base.cluster.replicas = 1;
     base.http.body_mib = 2;

@@ -16,7 +16,7 @@ use tokio::task::JoinSet;
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Channel;
 use tools::load::connect::{self, Bearer, Tcp};
-use tools::load::keys::Keys;
+use tools::load::keys::IdGenerator;
 use tools::load::{Answer, Call, Client, Line, Run, venue};
 
 use crate::support::nodes::new_event;
@@ -41,7 +41,7 @@ fn everybody_gets_a_seat_while_there_is_one() {
     eprintln!("seed {SEED}; repeat with: cargo test --workspace bookers::");
     let local = crate::support::nodes::start(3, Config::default());
     let api = local.api();
-    let partner = api.partner("Bookers").unwrap();
+    let partner = api.create_partner("Bookers").unwrap();
     let plan = venue::plan("Eight thousand", 8, 1000);
     let event = api
         .open_event(&new_event("Bookers", "Eight thousand", 1800, &plan))
@@ -106,6 +106,7 @@ async fn sell(nodes: Vec<String>, key: &str, event: u64) {
             "{refusal:?}"
         );
         assert!(refusal.revision > 0, "a refusal names its revision");
+        // Look up the number of free seats after the last change at or before the refusal.
         let free = free_after
             .range(..=refusal.revision)
             .next_back()
@@ -120,7 +121,7 @@ async fn sell(nodes: Vec<String>, key: &str, event: u64) {
 struct Booker {
     event: u64,
     client: Client,
-    keys: Keys,
+    keys: IdGenerator,
     rng: StdRng,
     sold_out: watch::Receiver<bool>,
 }
@@ -152,7 +153,7 @@ impl Booker {
     }
 
     async fn book(&mut self, quantity: u16, outcome: &mut Outcome) -> bool {
-        let (hold, order) = (self.keys.make(), self.keys.make());
+        let (hold, order) = (self.keys.next_id(), self.keys.next_id());
         let line = Line::Best {
             quantity,
             category: None,

@@ -18,7 +18,7 @@ use tonic::Code;
 use tools::load::connect::{self, Bearer, MachineClock, Tcp};
 use tools::load::{Answer, Client, Line, venue};
 use tools::local::api::Api;
-use tools::local::{Local, certificates};
+use tools::local::{LocalCluster, certificates};
 
 use crate::support::nodes::new_event;
 use crate::support::partner::{confirm_call, hold_call, new_keys, new_runtime};
@@ -43,7 +43,7 @@ fn a_node_joins_and_another_leaves_while_the_sale_runs() {
         .map(|node| node.http_address.clone())
         .collect();
     let api = Api::new(staying, local.operator_key());
-    let partner = api.partner("Crowd").unwrap();
+    let partner = api.create_partner("Crowd").unwrap();
     let event = open_event(&api);
     let crowd = Crowd::start(
         Arc::new(Tcp),
@@ -84,13 +84,13 @@ fn a_node_joins_and_another_leaves_while_the_sale_runs() {
 fn cluster_switches_to_tls_during_a_sale() {
     let mut local = three_nodes();
     let api = local.api();
-    let partner = api.partner("Crowd").unwrap();
+    let partner = api.create_partner("Crowd").unwrap();
     let event = open_event(&api);
     let dir = tempfile::tempdir().unwrap();
     let mut tls_config = Config::default();
     tls_config.tls.folder = dir.path().to_owned();
     certificates(&tls_config, 1).unwrap();
-    let ca_cert = dir.path().join(tls::directory::NODES);
+    let ca_cert = dir.path().join(tls::directory::NODE_CA_FILE);
     let tls_net = tls::Client::new(Arc::new(Tcp), &ca_cert, None).unwrap();
     let tls_net: Arc<dyn Net> = Arc::new(tls_net);
     let net = Arc::new(TlsOrPlain(Arc::clone(&tls_net)));
@@ -132,13 +132,13 @@ fn cluster_switches_to_tls_during_a_sale() {
 
 /// Checks that a client certificate replaces an API key, both for a partner and for an operator's call that involves
 /// other nodes.
-fn assert_certificate_login(local: &Local, dir: &Path, key: &str, event: u64) {
+fn assert_certificate_login(local: &LocalCluster, dir: &Path, key: &str, event: u64) {
     let authorities = Authorities::read(dir).unwrap();
     let now_s = MachineClock.now_ms() / 1000;
     let id = |key: &str| key.split('_').nth(1).unwrap().to_owned();
-    let cert_dir = authorities.caller(&id(key), now_s).unwrap();
+    let cert_dir = authorities.issue_caller(&id(key), now_s).unwrap();
     let (certificate, tls_key) = (cert_dir.join(CALLER_CERTIFICATE), cert_dir.join(CALLER_KEY));
-    let ca_cert = dir.join(tls::directory::NODES);
+    let ca_cert = dir.join(tls::directory::NODE_CA_FILE);
     let net = tls::Client::new(Arc::new(Tcp), &ca_cert, Some((&certificate, &tls_key)));
     let net: Arc<dyn Net> = Arc::new(net.unwrap());
     let response = new_runtime().block_on(async {
@@ -165,7 +165,7 @@ fn assert_certificate_login(local: &Local, dir: &Path, key: &str, event: u64) {
     };
     let new_key = ctl(&["--key", local.operator_key(), "keys", "add", "--operator"]);
     let key_id = new_key["key_id"].as_str().unwrap();
-    let cert_dir = authorities.caller(key_id, now_s).unwrap();
+    let cert_dir = authorities.issue_caller(key_id, now_s).unwrap();
     let cert_dir = cert_dir.to_str().unwrap();
     // A node refuses the new key until its own copy of the map has it.
     wait("each node has answered for itself", || {
@@ -191,7 +191,7 @@ impl Net for TlsOrPlain {
     }
 }
 
-fn three_nodes() -> Local {
+fn three_nodes() -> LocalCluster {
     crate::support::nodes::start(3, Config::default())
 }
 
@@ -251,7 +251,7 @@ async fn buy(client: Client, event: u64, number: u64, sold: Sold, stop: Arc<Atom
     let mut keys = new_keys(number);
     while !stop.load(Ordering::Relaxed) {
         keys.tick(tokio::time::Instant::now());
-        let (hold, order) = (keys.make(), keys.make());
+        let (hold, order) = (keys.next_id(), keys.next_id());
         let place = hold_call(hold, 0, vec![Line::best(1)]);
         let confirm = confirm_call(hold, order, "crowd".to_owned());
         for (key, call) in [(hold, place), (order, confirm)] {

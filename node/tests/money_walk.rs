@@ -2,7 +2,7 @@
 //!
 //! The walk keeps its own record of what each buyer paid and got back, and compares it with the orders, reports,
 //! ledger, settlement and provider. It ends by cancelling its events and refunding all *kept* money: the part of a
-//! cancelled ticket's price that the organiser retained.
+//! cancelled ticket's price that the organiser retained. A *place* is a ticket's position in its order, from 1.
 
 mod audit;
 mod changes;
@@ -91,6 +91,7 @@ struct Walk<'a> {
     site: &'a Site,
     random: StdRng,
     events: [u64; 2],
+    /// Every price and refund must be a multiple of this many cents.
     price_step: i64,
     orders: Vec<Order>,
     /// What each buyer has paid by any means, less what the buyer's bank has taken back.
@@ -99,7 +100,9 @@ struct Walk<'a> {
     cash: i64,
     vouchers_sold: i64,
     vouchers_paid_out: i64,
+    /// The order IDs of season tickets.
     seasons: Vec<Bytes>,
+    /// The provider's IDs of the payments that were ever disputed.
     disputed: BTreeSet<String>,
     next_seat: u32,
 }
@@ -146,13 +149,14 @@ impl<'a> Walk<'a> {
             .collect();
         let order = self.pick(&recent)?;
         let mut places = order.places.clone().unwrap();
+        // Take one ticket for certain, and each other one with probability `share`.
         let (required, share) = (self.pick(&places)?, self.pick(&[0.0, 0.0, 0.5, 1.0])?);
         places.retain(|place| *place == required || self.random.random_bool(share));
         print!("buyer {}, {places:?} of {}: ", order.buyer, order.route());
         Ok((order, places))
     }
 
-    fn remove(&mut self, from: &Order, places: &[u32]) {
+    fn remove_tickets(&mut self, from: &Order, places: &[u32]) {
         let is_same = |order: &&mut Order| (order.event, &order.id) == (from.event, &from.id);
         let left = &mut self.orders.iter_mut().find(is_same).unwrap().places;
         left.as_mut()
@@ -169,6 +173,7 @@ impl Order {
 
 fn run(seeds: Range<u64>, steps: usize) {
     let site = Site::start();
+    // Repeat each step as often as its weight says.
     let weighted = STEPS.iter().flat_map(|step| vec![*step; step.1]);
     let weighted: Vec<_> = weighted.collect();
     let mut successes = BTreeMap::<&str, u32>::new();
@@ -188,7 +193,7 @@ fn run(seeds: Range<u64>, steps: usize) {
             }
         }
         walk.reconcile();
-        walk.wind_up();
+        walk.cancel_and_settle();
     }
     println!("{successes:?}");
     assert_eq!(successes.len(), STEPS.len(), "some step never succeeded");

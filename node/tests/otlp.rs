@@ -4,9 +4,9 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::production::SystemWall;
+use cluster::production::SystemWallClock;
 use onsale_engine::trace::otlp::Collector;
-use onsale_engine::trace::{Settings, Tracer, Value, Visit, context};
+use onsale_engine::trace::{ForwardedSpan, Settings, Tracer, Value, context};
 use opentelemetry_proto::tonic::collector::trace::v1::trace_service_server::{
     TraceService, TraceServiceServer,
 };
@@ -59,7 +59,7 @@ fn tracer(endpoint: &str) -> (Tracer, prometheus::Registry) {
         ratio: 0.0,
         calls_per_s: 100_000,
     };
-    let wall = Arc::new(SystemWall);
+    let wall = Arc::new(SystemWallClock);
     let tracer = Tracer::new(3, wall, 7, &settings, &registry).unwrap();
     let collector = Collector::start(endpoint, 3, tracer.metrics().clone()).unwrap();
     tracer.send_to(Arc::new(collector));
@@ -68,17 +68,19 @@ fn tracer(endpoint: &str) -> (Tracer, prometheus::Registry) {
 
 /// Traces one failed call that the gateway forwards to another node. It produces six spans.
 fn trace_call(tracer: &Tracer) {
-    let call = tracer.call("place_hold", Some(PARENT), || Some("shop=1"));
+    let call = tracer.start_call("place_hold", Some(PARENT), || Some("shop=1"));
     let call = call.unwrap();
-    let leg = call.leg(4711, 1, 0).unwrap();
+    // A leg is the gateway's span, here for event 4711 and to node 2. A visit is the receiving node's span.
+    let leg = call.start_attempt(4711, 1, 0).unwrap();
     leg.goes_to(2);
     let context = context::pack(leg.traced().context());
-    let visit = Visit::begin(tracer, &context, 4711, 1).unwrap();
+    let visit = ForwardedSpan::begin(tracer, &context, 4711, 1).unwrap();
     visit.answered();
     drop(visit);
     leg.answered();
     drop(leg);
-    call.note("rpc.grpc.status_code", Value::Number(14));
+    // Status 14 is UNAVAILABLE, and `true` marks the call as failed.
+    call.set_attribute("rpc.grpc.status_code", Value::Number(14));
     call.end(true);
 }
 
@@ -210,7 +212,7 @@ async fn flush_times_out_if_the_collector_does_not_respond() {
 async fn node_exports_its_last_spans_at_shutdown() {
     let (address, mut requests) = start_collector().await;
     let dir = tempfile::tempdir().unwrap();
-    let [peer, partner, http] = tools::local::ports::free(|_| false).unwrap();
+    let [peer, partner, http] = tools::local::ports::reserve(|_| false).unwrap();
     let http = format!("127.0.0.1:{http}");
     let config = format!(
         "[node]\nid = 1\ndata_dir = {:?}\npeer_address = \"127.0.0.1:{peer}\"\n\

@@ -29,6 +29,7 @@ fn rows() -> impl Strategy<Value = Vec<Row>> {
     prop::collection::vec(row, 0..6)
 }
 
+/// Writes a plan as JSON. Each zone has its rows, and optionally the capacity of a standing area.
 fn plan_text(zones: &[(Vec<Row>, Option<u32>)]) -> String {
     let categories: Vec<String> = CATEGORIES
         .iter()

@@ -2,7 +2,9 @@
 //! admitted. No queue position may be lost, duplicated or changed; a hold needs the visitor's own pass; a pass cannot
 //! be overspent; and the published evidence must verify.
 //!
-//! This is one test with two partners, `crowd` and `club`. Its steps are in the submodules.
+//! This is one test with two partners, `crowd` and `club`. Its steps are in the submodules. The *lobby* holds the
+//! visitors who join before the sale opens, a *pass* lets an admitted visitor hold seats, and the *evidence* lets
+//! anyone recompute the lobby's shuffle.
 
 mod floods;
 mod positions;
@@ -23,9 +25,9 @@ use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Channel;
 use tools::load::call::Id;
 use tools::load::connect::{self, Bearer, Tcp};
-use tools::load::keys::Keys;
-use tools::load::{Answer, Call, Client, Line, Visitors, venue};
-use tools::local::Local;
+use tools::load::keys::IdGenerator;
+use tools::load::{Answer, Call, Client, Line, WaitingRoomClient, venue};
+use tools::local::LocalCluster;
 use tools::local::api::{Api, time_in};
 
 use crate::support::nodes::new_event;
@@ -41,7 +43,7 @@ type Admission = AdmissionServiceClient<InterceptedService<Channel, Bearer>>;
 /// A partner's clients, and the IDs of its visitors.
 struct Partner {
     client: Client,
-    visitors: Visitors,
+    visitors: WaitingRoomClient,
     /// One client for each node, without retries.
     nodes: Vec<Admission>,
     /// A client for the first node.
@@ -50,7 +52,7 @@ struct Partner {
 }
 
 impl Partner {
-    fn new(local: &Local, key: &str, keys: &mut Keys, count: usize) -> Partner {
+    fn new(local: &LocalCluster, key: &str, keys: &mut IdGenerator, count: usize) -> Partner {
         let net: Arc<dyn Net> = Arc::new(Tcp);
         let nodes = local.partner_addresses();
         let bearer = Bearer::new(key).unwrap();
@@ -60,13 +62,13 @@ impl Partner {
         };
         Partner {
             client: Client::unary(&net, &nodes, bearer.clone()).unwrap(),
-            visitors: Visitors::new(&net, &nodes, bearer.clone()).unwrap(),
+            visitors: WaitingRoomClient::new(&net, &nodes, bearer.clone()).unwrap(),
             nodes: nodes.iter().map(admission).collect(),
             session: SessionServiceClient::with_interceptor(
                 connect::connect_lazily(&net, &nodes[0]).unwrap(),
                 bearer.clone(),
             ),
-            ids: (0..count).map(|_| keys.make()).collect(),
+            ids: (0..count).map(|_| keys.next_id()).collect(),
         }
     }
 
@@ -100,14 +102,14 @@ type HoldResult = Result<(), RejectionReason>;
 fn waiting_room_survives_leader_failures() {
     let mut local = crate::support::nodes::start(3, Config::default());
     let api = local.api();
-    let crowd_key = api.partner("Crowd").unwrap().key;
-    let club_info = api.partner("Club").unwrap();
+    let crowd_key = api.create_partner("Crowd").unwrap().key;
+    let club_info = api.create_partner("Club").unwrap();
     let plan = venue::plan("Hall", 10, 500);
     let event = api
         .create_event(&new_event("Night", "Hall", 1800, &plan))
         .unwrap()
         .event_id;
-    api.arm_queue(event, &room_settings())
+    api.enable_waiting_room(event, &room_settings())
         .expect("the waiting room is enabled");
 
     let runtime = tokio::runtime::Runtime::new().unwrap();
@@ -120,9 +122,10 @@ fn waiting_room_survives_leader_failures() {
         floods::check_address_flood(event, &crowd, &mut keys).await;
         session::check_calls(event, &crowd, &mut keys).await;
         let flood_joins = floods::check_device_flood(event, &crowd, &mut keys).await;
-        let without = crowd.hold(event, keys.make(), crowd.ids[0], "", 1).await;
+        let without = crowd.hold(event, keys.next_id(), crowd.ids[0], "", 1).await;
         assert_eq!(without, Err(RejectionReason::NotOnSale));
 
+        // Open the sale, and kill the leader while it admits visitors.
         crate::support::nodes::close_lobby(&api, event);
         let before = positions::await_shuffle(event, &crowd).await;
         let leader = leader(&local, &api, event);
@@ -151,7 +154,7 @@ fn waiting_room_survives_leader_failures() {
     let verdict = Evidence::verify(&file, None).expect("the evidence verifies");
     let in_lobby = CROWD + MEMBERS + floods::FLOOD + session::JOINED + flood_joins;
     assert_eq!(verdict.lobby as usize, in_lobby);
-    assert!(verdict.released > 0);
+    assert!(verdict.released > 0, "nobody was admitted");
     assert_eq!(verdict.removed, 1, "one visitor left");
     let queue = api.queue(event).unwrap();
     assert_eq!(queue.joined as usize, in_lobby + tokens::JOINED);
@@ -172,13 +175,14 @@ fn room_settings() -> ArmQueue {
         pass_life_s: 600,
         pass_tickets: PASS_TICKETS,
         per_minute: Some(6_000),
+        // No limit on the number of admitted visitors who are checking out at once.
         at_the_desk: None,
         hold_ms: 250,
         lanes: vec![lane(Some(1), 2), lane(None, 1)],
     }
 }
 
-fn leader(local: &Local, api: &Api, event: u64) -> usize {
+fn leader(local: &LocalCluster, api: &Api, event: u64) -> usize {
     let deadline = Instant::now() + TIMEOUT;
     loop {
         let leader = api.event(event).unwrap().leader;

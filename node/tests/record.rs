@@ -1,5 +1,8 @@
 //! Runs a released program and records its responses and data, which the compatibility tests replay against later
 //! versions. See `released/README.md`.
+//!
+//! A *script* is a `.jsonl` file of steps, which a `Player` runs against a node. A response is recorded as its *shape*:
+//! its fields and their types.
 
 // Without a test harness, the helpers of the tests in here are unused.
 #[allow(dead_code, unused_imports)]
@@ -116,6 +119,7 @@ fn record_calls() {
     write("metrics.txt", String::from_iter(lines.map(|it| it + "\n")));
 }
 
+/// Records the responses to buyers' links and codes, on each recorded data directory.
 fn record_links() {
     for (round, (name, ..)) in data::HISTORIES.into_iter().enumerate() {
         let mut fixture = Fixture::start_program(RELEASE, name, &program());
@@ -125,6 +129,7 @@ fn record_links() {
     }
 }
 
+/// Records how the release completes interrupted work, both at once and with its clock moved ahead.
 fn record_outcomes() {
     for round in 0..ROUNDS {
         let record = |program: &Path, script| {
@@ -171,6 +176,7 @@ fn play_all(player: &mut Player, steps: &mut [Step], inspect: impl Fn(&mut Step,
             if !step.crash_at.is_empty() {
                 crash::interrupt(player, step);
             } else if let Some(answer) = player.play(step) {
+                // `keep` names the parts of the response that later steps use.
                 for part in step.keep.values() {
                     let (name, body) = (step.name(), &answer.body);
                     assert!(answer.select(part).is_some(), "{name} lacks {part}: {body}");
@@ -197,6 +203,7 @@ fn check_coverage(steps: &[Step]) {
         methods.map(move |method| format!("{} {path}", method.to_uppercase()))
     });
     for operation in operations {
+        // A step calls the operation if all path segments match, where a `{parameter}` matches anything.
         let calls = |step: &Step| {
             let called = step.call.split('?').next().unwrap_or_default().split('/');
             let mut pairs = operation.split('/').zip(called.clone());

@@ -83,7 +83,7 @@ impl Driver {
         self.sale.apply(at_ms, &request, &mut self.changes)
     }
 
-    fn id(&self) -> u128 {
+    fn unique_id(&self) -> u128 {
         u128::from(self.sequence) << 64
             | u128::from(self.sequence.wrapping_mul(0xD6E8_FEB8_6659_FD93))
     }
@@ -96,7 +96,7 @@ impl Driver {
             accessible: false,
             split: false,
         }];
-        let hold = HoldId(self.id());
+        let hold = HoldId(self.unique_id());
         let place = PlaceHold {
             token: None,
             wishes: None,
@@ -217,7 +217,7 @@ fn operations(c: &mut Criterion) {
             }
             let seats = [SeatRef { section: 0, seat }];
             seat += 1;
-            let hold = HoldId(driver.id());
+            let hold = HoldId(driver.unique_id());
             let lines = [HoldLine::Seats { count: 1 }];
             let place = PlaceHold {
                 token: None,
@@ -250,6 +250,7 @@ fn refusals(c: &mut Criterion) {
         driver.confirm(hold);
     }
     group.bench_function("through_apply", |b| b.iter(|| black_box(driver.place(2))));
+    // `Sale::hopeless` is the leader's fast path, which rejects a hold that cannot succeed without a log entry.
     group.bench_function("hopeless", |b| {
         let lines = [HoldLine::BestAvailable {
             quantity: 2,
@@ -281,7 +282,7 @@ fn refusals(c: &mut Criterion) {
                 hash: 1,
                 command,
             };
-            black_box(driver.sale.hopeless(&request, now_ms))
+            black_box(driver.sale.early_rejection(&request, now_ms))
         });
     });
     group.finish();
@@ -323,6 +324,7 @@ fn prices(c: &mut Criterion) {
         stock: &[],
         are_rest: false,
     };
+    // Two tickets of each of the two types, which completes the bundle.
     let undiscounted = [0, 0, 1, 1].map(|kind| Ticket {
         kind,
         section: None,

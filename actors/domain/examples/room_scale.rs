@@ -15,7 +15,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Instant;
 
 use domain::ids::{ChannelId, PartnerId, VisitorId};
-use domain::room::pace::Ceilings;
+use domain::room::pace::AdmissionLimits;
 use domain::room::shuffle::{Seed, verify};
 use domain::room::{Arrival, LaneRules, Plan, Room};
 
@@ -86,7 +86,7 @@ fn main() {
         waits_for_beacon: false,
         pass_life_ms: 600_000,
         pass_tickets: 4,
-        ceilings: Ceilings::default(),
+        ceilings: AdmissionLimits::default(),
         lanes: vec![public_lane],
     };
     let before = ALLOCATED.load(Ordering::Relaxed);
@@ -110,20 +110,21 @@ fn main() {
         megabytes(peak),
         used as f64 / visitors as f64,
     );
-    println!("opening: {:.6} s", timed(|| room.pass_time(1_000_000)));
+    println!("opening: {:.6} s", timed(|| room.run_timers(1_000_000)));
     let mut sum = 0_u64;
-    measure("places told (the shuffle)", visitors, |visitor| {
+    measure("position lookups (the shuffle)", visitors, |visitor| {
         let status = room.status(id(visitor), PartnerId(1)).unwrap();
         sum = sum.wrapping_add(u64::from(status.number));
     });
+    // Each visitor has a different number, from 0 up.
     assert_eq!(sum, visitors * (visitors - 1) / 2);
     let mut released = 0;
-    measure("letting in", visitors, |visitor| {
-        room.release(visitor + 1, u32::MAX, 1_000_000 + visitor / 1_000, |_| {
+    measure("admissions", visitors, |visitor| {
+        room.admit_up_to(visitor + 1, u32::MAX, 1_000_000 + visitor / 1_000, |_| {
             released += 1
         });
     });
     assert_eq!(released, visitors);
-    let proof = || assert_eq!(verify(&room.evidence(), &room.lines()), Ok(()));
+    let proof = || assert_eq!(verify(&room.evidence(), &room.evidence_entries()), Ok(()));
     println!("verified: {:.3} s", timed(proof));
 }

@@ -56,6 +56,7 @@ fn venue(rows: i32) -> Venue {
 }
 
 fn apply(sale: &mut Sale, n: u64, command: Command<'_>) -> Outcome {
+    // A key is a UUIDv7, whose top 48 bits are a timestamp.
     let key = IdempotencyKey(u128::from(1_000_000 + n / 1_000) << 80 | u128::from(n + 1));
     let request = Request {
         partner: PartnerId(1),

@@ -6,6 +6,9 @@
 //! leaves. The *first fit* baseline takes the lowest-numbered adjacent seats. *Greedy nearest* takes those closest to
 //! the focal point, whatever gaps that leaves. An *orphan* is an available seat with no available neighbour. Orphans
 //! are counted when 95% of the seats are sold, because none remain at the end.
+//!
+//! Best-available seating is measured at log levels (rule versions) 1 and 2. Level 2 seats the pieces of a split party
+//! near each other.
 
 #![allow(
     clippy::disallowed_macros,
@@ -28,7 +31,7 @@ const ROWS: usize = 20;
 const SEATS: usize = 25;
 
 /// Forty blocks of 20 rows of 25 seats on an ellipse; an aisle after seat 12 in every other block.
-fn bowl() -> Venue {
+fn arena() -> Venue {
     let sections = (0..SECTIONS)
         .map(|section| {
             let rows = (0..ROWS)
@@ -198,7 +201,7 @@ impl SeatMap {
 
     /// Returns the start of `n` adjacent available seats: the nearest to the focal point if `nearest`, or else the
     /// first.
-    fn window(&self, n: usize, nearest: bool) -> Option<usize> {
+    fn find_adjacent(&self, n: usize, nearest: bool) -> Option<usize> {
         let mut best: Option<(u64, usize)> = None;
         for (first, end) in &self.stretches {
             for start in *first..(*end + 1).saturating_sub(n) {
@@ -239,7 +242,7 @@ fn baseline(venue: &Venue, seed: u64, nearest: bool) -> Report {
         let mut size = left;
         while left > 0 {
             size = size.min(left);
-            match map.window(size, nearest) {
+            match map.find_adjacent(size, nearest) {
                 Some(start) => {
                     map.taken[start..start + size].fill(true);
                     let distance = map.distance[start..start + size].iter().sum();
@@ -261,6 +264,7 @@ fn baseline(venue: &Venue, seed: u64, nearest: bool) -> Report {
 /// in one section.
 fn spread(venue: &Venue, runs: &[SeatRun]) -> u64 {
     let mut pieces: Vec<Vec<(i64, i64)>> = Vec::new();
+    // A run of seat numbers can cross an aisle or the end of a row, and is then several pieces.
     for run in runs {
         let SectionPlan::Seated { rows, .. } = &venue.sections[usize::from(run.section)] else {
             continue;
@@ -335,7 +339,7 @@ impl Client {
 
 /// Holds 60% of the seats at random, then prints how far apart the next 500 parties of eight sit.
 fn scattered(venue: &Venue, seed: u64, level: u32) {
-    let mut sale = Sale::new(venue, SaleRules::default(), seed).expect("the bowl is valid");
+    let mut sale = Sale::new(venue, SaleRules::default(), seed).expect("the arena is valid");
     sale.raise_level(level);
     let (mut client, mut rng) = (Client::default(), Rng(seed));
     client.apply(&mut sale, Command::OpenSale);
@@ -376,7 +380,7 @@ fn scattered(venue: &Venue, seed: u64, level: u32) {
 }
 
 fn best_available(venue: &Venue, seed: u64, level: u32) -> Report {
-    let mut sale = Sale::new(venue, SaleRules::default(), seed).expect("the bowl is valid");
+    let mut sale = Sale::new(venue, SaleRules::default(), seed).expect("the arena is valid");
     sale.raise_level(level);
     let mut map = SeatMap::new(venue);
     let mut rng = Rng(seed);
@@ -426,6 +430,7 @@ fn best_available(venue: &Venue, seed: u64, level: u32) -> Report {
         );
         elapsed_ns += started.elapsed().as_nanos();
         report.spread += spread(venue, done.seats.as_slice());
+        // Mirror the sale in the seat map, and measure the party's pieces. An aisle or a new row starts a new piece.
         let mut pieces = Vec::new();
         for run in done.seats.as_slice() {
             let first = usize::from(run.section) * ROWS * SEATS + run.first as usize;
@@ -443,6 +448,7 @@ fn best_available(venue: &Venue, seed: u64, level: u32) -> Report {
         map.record_gaps(&mut report);
     }
     report.ns_per_party = elapsed_ns / u128::from(report.parties.max(1));
+    // Cross-check the count against the sale's own bitmaps of sold seats.
     let sold: u32 = (0..SECTIONS as u16)
         .map(|section| match sale.planes(section) {
             Some(SectionPlanes::Seated { sold, .. }) => {
@@ -460,7 +466,7 @@ fn main() {
         .nth(1)
         .and_then(|seeds| seeds.parse().ok())
         .unwrap_or(3);
-    let venue = bowl();
+    let venue = arena();
     for seed in 1..=seeds {
         println!("seed {seed}, {} seats", SECTIONS * ROWS * SEATS);
         best_available(&venue, seed, 1).print("level 1");

@@ -2,6 +2,9 @@
 //!
 //! Rows are never removed individually from its tables, so their order is the same on every replica and after a
 //! restore. An *envelope* is an encrypted record of personal data in the sale's vault.
+//!
+//! An order's *case* is its after-sale record. A *log level* is a version of the replicated log's rules. The
+//! `level_2_*` indexes serve orders from before log level 3, which recorded less about refunds and invoices.
 
 mod case;
 mod debts;
@@ -16,19 +19,21 @@ mod ticket_records;
 mod undelivered;
 
 pub use crate::orders::Deal;
-pub use case::{Case, Fund, Lease, LeaseStage, Source};
+pub use case::{Case, Fund, FundSource, Lease, LeaseStage};
 pub use debts::{Creditor, DEBTS_MAX, Debt, VoucherLabel};
-pub use groups::{Gathering, Group, GroupStage};
+pub use groups::{Group, GroupMembership, GroupStage};
 pub use invoice::{
     Invoice, InvoiceAmounts, InvoiceItem, InvoiceKind, InvoiceLine, InvoicedOrder, TaxSubtotal,
 };
 pub use lineage::Lineage;
 pub use money::{OCCUPIED, OrderMoney, Premium, Reversal, ReversalReason};
-pub use outbox::{Anomaly, CodeChange, OutboxEntry, OutboxTopic, Position, SlowStage, Unusual};
-pub use rebooking::{Rebooked, Rebooking, TradeIn};
+pub use outbox::{
+    Anomaly, CodeChange, FlaggedOrder, OutboxCursor, OutboxEntry, OutboxTopic, SlowPaymentStage,
+};
+pub use rebooking::{RebookDecision, Rebooking, TradeIn};
 pub(crate) use state::AfterSaleImage;
 pub use state::AfterSaleState;
-pub use ticket_records::{Mark, Offer, TicketRecord};
+pub use ticket_records::{Offer, TicketIndexKey, TicketRecord};
 pub use undelivered::{CAUSE_MAX, FAILED_MAX, RETRYING_MAX, UndeliveredMessage};
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -41,8 +46,15 @@ use crate::id_table::IdTable;
 use crate::ids::OrderId;
 use crate::ledger::{CachedShares, Ledger};
 use crate::policy::Policy;
-use crate::recent::Recent;
+use crate::recent::RecentCache;
 use crate::schedule::{Schedule, Timetable};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{
+    FlaggedOrder as Unusual, FundSource as Source, GroupMembership as Gathering,
+    OutboxCursor as Position, RebookDecision as Rebooked, SlowPaymentStage as SlowStage,
+    TicketCounts as Tally, TicketIndexKey as Mark, hash_key as key_of,
+};
 
 /// The most rows in a table that is not bounded by the event's orders.
 pub(crate) const ROWS_MAX: usize = 1 << 20;
@@ -53,7 +65,7 @@ pub const TEXT_MAX: usize = 400;
 pub(crate) struct AfterSale {
     pub(crate) header: AfterSaleHeader,
     pub(crate) ledger: Ledger,
-    pub(crate) share_cache: Recent<CachedShares>,
+    pub(crate) share_cache: RecentCache<CachedShares>,
     pub(crate) cases: IdTable<Case>,
     pub(crate) ticket_records: ticket_records::TicketRecords,
     /// The amount left on each voucher.
@@ -67,20 +79,22 @@ pub(crate) struct AfterSale {
     pub(crate) level_2_postings: BTreeSet<(OrderId, u32)>,
     /// The order number and the index of each entry with `OutboxTopic::is_level_2_invoicing`. Derived from the outbox.
     pub(crate) level_2_invoicing: BTreeSet<(u32, u32)>,
-    /// The orders that the current command has marked, with the contact and the number of reversals that they had.
+    /// The orders that may need an invoice or a credit note after the current command, each with its contact and its
+    /// number of reversals from before that command.
     pub(crate) to_invoice: BTreeMap<OrderId, (Option<u32>, usize)>,
     /// The hash of each transfer, by its reference.
     pub(crate) transfers: IdTable<u128>,
-    /// The envelope of each reminder, by the number of its first one.
+    /// The current envelope number of each reminder subscription, keyed by the number of its first envelope.
     pub(crate) reminders: IdTable<u32>,
     /// The number of unfinished payments of each buyer.
     pub(crate) payment_tries: IdTable<u32>,
-    pub(crate) unusual: ChunkedVec<Unusual>,
+    /// The orders that are flagged for staff to review.
+    pub(crate) unusual: ChunkedVec<FlaggedOrder>,
     pub(crate) outbox: ChunkedVec<OutboxEntry>,
     /// The groups of buyers, by partner and name.
     pub(crate) groups: IdTable<Group>,
     /// The deadline and ID of every order that had to find a group, sorted by deadline.
-    pub(crate) gatherings: ChunkedVec<(u64, OrderId)>,
+    pub(crate) group_deadlines: ChunkedVec<(u64, OrderId)>,
     /// Derived from the newest policy.
     pub(crate) timetable: Timetable,
     /// Applies until a policy is set.
@@ -92,17 +106,21 @@ pub(crate) struct AfterSale {
 pub struct AfterSaleHeader {
     /// Each policy, with the number of the first order to which it applies.
     pub policies: Vec<(u32, Arc<Policy>)>,
+    /// Whether the event takes place as planned, or was postponed or cancelled.
     pub fate: EventStatus,
     /// The number of orders that have been notified of, or refunded for, a postponement or cancellation.
     pub swept: u32,
+    /// The number of reminders that have been queued.
     pub reminded: u32,
     /// The number of unusual orders that staff have reviewed.
     pub reviewed: u32,
-    pub positions: Vec<Position>,
+    /// Each notification destination's progress through the outbox.
+    pub positions: Vec<OutboxCursor>,
+    /// The orders that assign seats to offline box offices.
     pub leases: Vec<OrderId>,
     /// The ends of the settlement periods that are closed, Unix milliseconds.
     pub closed_ms: Vec<u64>,
-    pub tally: Tally,
+    pub tally: TicketCounts,
     /// The number of group-buying deadlines that have been processed.
     pub gathered: u32,
     /// `None` until the first `SetSchedule`.
@@ -133,7 +151,7 @@ pub enum EventStatus {
 
 /// Counts of tickets.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Tally {
+pub struct TicketCounts {
     pub entered: u32,
     pub returned: u32,
     pub exchanged: u32,
@@ -143,17 +161,17 @@ pub struct Tally {
 stored!(AfterSaleHeader: policies fate swept reminded reviewed positions leases closed_ms tally gathered;
     added 3: schedule default_email room_options waitlist_next_ms imports rebookings);
 stored!(EventStatus: 1 AsPlanned, 2 Postponed { starts_at_ms answer_until_ms orders at_ms }, 3 Cancelled);
-stored!(Tally: entered returned exchanged resold);
+stored!(TicketCounts: entered returned exchanged resold);
 
 /// Hashes a text into a table key.
-pub fn key_of(text: impl AsRef<[u8]>) -> u128 {
+pub fn hash_key(text: impl AsRef<[u8]>) -> u128 {
     let hash: [u8; 32] = Sha256::digest(text).into();
     u128::from_le_bytes(hash.first_chunk().copied().unwrap_or_default())
 }
 
 /// Returns the key of a voucher, however its code is typed. The code itself never enters the log.
 pub fn voucher_key(code: &str) -> u128 {
-    key_of(crate::check_in::folded(code))
+    hash_key(crate::check_in::normalize_name(code))
 }
 
 impl AfterSaleHeader {
@@ -186,6 +204,7 @@ impl AfterSale {
 
     /// Appends an entry to the outbox, if the event has a destination that may want it.
     pub(crate) fn notify(&mut self, level: u32, at_ms: u64, subject: u32, topic: OutboxTopic) {
+        // These topics are for integrations such as webhooks, so the default email to buyers never needs them.
         let is_for_systems = matches!(
             topic,
             OutboxTopic::Placed | OutboxTopic::PaymentChanged | OutboxTopic::Posting
@@ -217,7 +236,7 @@ impl AfterSale {
             .last()
             .is_some_and(|last| (last.order, last.why) == (order, why));
         if self.unusual.len() < ROWS_MAX && !is_listed {
-            self.unusual.push(Unusual { order, at_ms, why });
+            self.unusual.push(FlaggedOrder { order, at_ms, why });
         }
     }
 }

@@ -1,8 +1,13 @@
 //! Check-in rules: one function that both the sale and an offline scanner call.
 //!
 //! A scan is evaluated at its own timestamp, never at the time when it is processed.
+//!
+//! `planted(..)` enables a deliberate bug for mutation tests, and is always false in production.
 
 use crate::bugs::{Bug, planted};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{EntryViolation as Obstacle, TicketClass as Bearer, normalize_name as folded};
 
 const DAY_MS: i64 = 86_400_000;
 
@@ -68,7 +73,7 @@ pub enum Reason {
 
 /// A condition of an entry rule that a scan fails. Variants are ordered from the easiest to overcome to the hardest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Obstacle {
+pub enum EntryViolation {
     /// The scan is at the wrong door for the rule with this index.
     Door {
         way: usize,
@@ -94,7 +99,7 @@ pub enum Obstacle {
 
 /// The ticket type and section, which select the entry rules.
 #[derive(Clone, Copy, Debug)]
-pub struct Bearer<'a> {
+pub struct TicketClass<'a> {
     pub kind: &'a str,
     /// `None` matches every section. It is used for tickets sold after a scanner's offline bundle was built.
     pub section: Option<u16>,
@@ -133,31 +138,38 @@ impl Reason {
     }
 }
 
-impl Obstacle {
+impl EntryViolation {
     pub fn reason(self) -> Reason {
         match self {
-            Obstacle::Door { .. } | Obstacle::Pause { .. } | Obstacle::Weekday { .. } => {
-                Reason::Rules
+            EntryViolation::Door { .. }
+            | EntryViolation::Pause { .. }
+            | EntryViolation::Weekday { .. } => Reason::Rules,
+            EntryViolation::Early { .. } | EntryViolation::Late { .. } => Reason::InvalidTime,
+            EntryViolation::Inside | EntryViolation::UsedToday | EntryViolation::Used => {
+                Reason::AlreadyRedeemed
             }
-            Obstacle::Early { .. } | Obstacle::Late { .. } => Reason::InvalidTime,
-            Obstacle::Inside | Obstacle::UsedToday | Obstacle::Used => Reason::AlreadyRedeemed,
-            Obstacle::NoWay => Reason::Product,
+            EntryViolation::NoWay => Reason::Product,
         }
     }
 }
 
 impl Scan {
     /// Returns whether the scan used the ticket's valid code, and so counts as an entry or exit of its holder.
-    pub fn counts(&self) -> bool {
+    pub fn used_valid_code(&self) -> bool {
         matches!(self.fault, None | Some(Reason::Blocked))
     }
 
     pub fn is_entry(&self) -> bool {
-        !self.is_exit && self.counts()
+        !self.is_exit && self.used_valid_code()
     }
 
     pub fn is_same(&self, other: &Scan) -> bool {
         self.id == other.id && self.gate == other.gate
+    }
+
+    #[deprecated = "renamed to `used_valid_code`"]
+    pub fn counts(&self) -> bool {
+        self.used_valid_code()
     }
 }
 
@@ -166,10 +178,10 @@ impl CheckInPolicy {
     /// passing.
     pub fn evaluate(
         &self,
-        bearer: Bearer<'_>,
+        bearer: TicketClass<'_>,
         before: &[Scan],
         scan: &Scan,
-    ) -> Result<(), Obstacle> {
+    ) -> Result<(), EntryViolation> {
         if scan.is_exit {
             return Ok(());
         }
@@ -182,7 +194,7 @@ impl CheckInPolicy {
         } else {
             &self.ways
         };
-        let mut nearest = Obstacle::NoWay;
+        let mut nearest = EntryViolation::NoWay;
         for (index, rule) in rules.iter().enumerate().filter(|it| it.1.is_for(bearer)) {
             match self.worst_obstacle(index, rule, before, scan) {
                 None => return Ok(()),
@@ -192,13 +204,14 @@ impl CheckInPolicy {
         Err(nearest)
     }
 
+    /// Returns the hardest condition of a rule that the scan fails, or `None` if the rule admits it.
     fn worst_obstacle(
         &self,
         index: usize,
         rule: &EntryRule,
         before: &[Scan],
         scan: &Scan,
-    ) -> Option<Obstacle> {
+    ) -> Option<EntryViolation> {
         let (from_ms, until_ms, weekdays) = (rule.from_ms, rule.until_ms, rule.weekdays);
         let day = self.day(scan.at_ms);
         let entries = || before.iter().filter(|scan| scan.is_entry());
@@ -207,25 +220,25 @@ impl CheckInPolicy {
                 .rev()
                 .take_while(|entry| self.day(entry.at_ms) >= day)
         };
-        let last = before.iter().rfind(|scan| scan.counts());
+        let last = before.iter().rfind(|scan| scan.used_valid_code());
         let last_entry = entries().next_back();
         let next_ms = last_entry.map_or(0, |entry| entry.at_ms.saturating_add(rule.pause_ms));
         Some(if until_ms > 0 && scan.at_ms >= until_ms {
-            Obstacle::Late { until_ms }
+            EntryViolation::Late { until_ms }
         } else if rule.entries_max > 0 && entries().count() >= rule.entries_max as usize {
-            Obstacle::Used
+            EntryViolation::Used
         } else if !rule.is_on_day(day) {
-            Obstacle::Weekday { weekdays }
+            EntryViolation::Weekday { weekdays }
         } else if rule.per_day_max > 0 && today().count() >= rule.per_day_max as usize {
-            Obstacle::UsedToday
+            EntryViolation::UsedToday
         } else if rule.needs_exit && last.is_some_and(|last| !last.is_exit) {
-            Obstacle::Inside
+            EntryViolation::Inside
         } else if scan.at_ms < from_ms {
-            Obstacle::Early { from_ms }
+            EntryViolation::Early { from_ms }
         } else if rule.pause_ms > 0 && scan.at_ms < next_ms {
-            Obstacle::Pause { until_ms: next_ms }
+            EntryViolation::Pause { until_ms: next_ms }
         } else if !rule.is_at_gate(&scan.gate) {
-            Obstacle::Door { way: index }
+            EntryViolation::Door { way: index }
         } else {
             return None;
         })
@@ -234,12 +247,14 @@ impl CheckInPolicy {
     /// Returns whether a rule admits an unused ticket at a time, or at any later one.
     pub(crate) fn admits_from(&self, rule: &EntryRule, now_ms: u64) -> bool {
         let from_ms = now_ms.max(rule.from_ms);
+        // A rule without an end (0) always will. Otherwise an allowed weekday must fall before its end.
         rule.until_ms.checked_sub(1).is_none_or(|last_ms| {
             let mut days = (self.day(from_ms)..=self.day(last_ms)).take(7);
             from_ms <= last_ms && (rule.weekdays == 0 || days.any(|day| rule.is_on_day(day)))
         })
     }
 
+    /// Returns the event's local day at a time, in days since the Unix epoch.
     fn day(&self, at_ms: u64) -> i64 {
         let end = self.offsets.partition_point(|(from, _)| *from <= at_ms);
         let offset = self.offsets.get(end.saturating_sub(1));
@@ -248,7 +263,7 @@ impl CheckInPolicy {
     }
 
     /// Finds conflicts by replaying a ticket's scans in timestamp order, so the order of uploads does not matter.
-    pub fn conflicts(&self, bearer: Bearer<'_>, scans: &[Scan]) -> Vec<Conflict> {
+    pub fn conflicts(&self, bearer: TicketClass<'_>, scans: &[Scan]) -> Vec<Conflict> {
         // The sale itself checked every scan before the first offline one.
         let unchecked = scans
             .iter()
@@ -260,7 +275,7 @@ impl CheckInPolicy {
                 let before = scans.get(..at)?;
                 let refusal = self.evaluate(bearer, before, scan).err();
                 Some(Conflict {
-                    reason: scan.fault.or(refusal.map(Obstacle::reason))?,
+                    reason: scan.fault.or(refusal.map(EntryViolation::reason))?,
                     scan: scan.clone(),
                     earlier: before.iter().rfind(|scan| scan.is_entry()).cloned(),
                 })
@@ -269,13 +284,18 @@ impl CheckInPolicy {
     }
 
     #[deprecated = "renamed to `evaluate`"]
-    pub fn judge(&self, bearer: Bearer<'_>, before: &[Scan], scan: &Scan) -> Result<(), Obstacle> {
+    pub fn judge(
+        &self,
+        bearer: TicketClass<'_>,
+        before: &[Scan],
+        scan: &Scan,
+    ) -> Result<(), EntryViolation> {
         self.evaluate(bearer, before, scan)
     }
 }
 
 impl EntryRule {
-    fn is_for(&self, Bearer { kind, section }: Bearer<'_>) -> bool {
+    fn is_for(&self, TicketClass { kind, section }: TicketClass<'_>) -> bool {
         self.is_for_type(kind)
             && (self.sections.is_empty() || section.is_none_or(|it| self.sections.contains(&it)))
     }
@@ -304,7 +324,7 @@ impl EntryRule {
 
 /// Normalizes a name or a wristband ID for comparison: removes ASCII whitespace and punctuation, and lowercases Latin,
 /// Greek and Cyrillic letters. The table is hard-coded because Unicode's case mapping changes between versions.
-pub fn folded(text: &str) -> String {
+pub fn normalize_name(text: &str) -> String {
     let lowercase = |c: char| {
         let code = u32::from(c);
         let code = match code {

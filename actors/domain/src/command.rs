@@ -130,7 +130,7 @@ pub use crate::payment_reference::PaymentReference;
 pub use change_hold::ChangeHold;
 pub use exchange_at_counter::CounterExchange;
 pub use hold_at_counter::CounterCart;
-pub use kind::{About, AskedBy, Load, Retry, Seats};
+pub use kind::{CallerKind, CommandInfo, MetricCategory, Retry, SeatEffect};
 pub use make_deal::{DealQuote, MakeDeal, Payer, ResaleQuote};
 pub use note_payment::PaymentNote;
 pub use rebook::RebookStep;
@@ -150,12 +150,17 @@ use crate::features::Feature;
 use crate::ids::{ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef, VisitorId};
 use crate::orders::{ChargeName, Money, PriceList};
 use crate::outcome::{Done, SeatRuns};
-use crate::price::Word;
+use crate::price::ShortString;
 use crate::rejection::Rejection;
 use crate::rules::SaleRules;
 use crate::sale::Sale;
 use crate::waiting_room::Plan;
 use crate::waiting_room::merkle::Hash;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{
+    CallerKind as AskedBy, CommandInfo as About, MetricCategory as Load, SeatEffect as Seats,
+};
 
 /// A command with its caller and its idempotency key.
 #[derive(Clone, Debug, PartialEq)]
@@ -234,7 +239,7 @@ pub enum Command<'a> {
     StartPayment {
         hold: HoldId,
         order: OrderId,
-        provider: Word,
+        provider: ShortString,
     },
     /// Records money that a provider has collected; from log level 2 on.
     RecordCharge {
@@ -254,7 +259,7 @@ pub enum Command<'a> {
     /// Records that a provider has closed a payment without collecting anything; from log level 2 on.
     ClosePayment {
         order: OrderId,
-        provider: Word,
+        provider: ShortString,
     },
     /// Refunds a charge that matches no order; from log level 2 on.
     RefundCharge {

@@ -1,14 +1,14 @@
 //! A map from a 128-bit ID to a record, built from a slab and a seeded hash index. It stores holds, orders and buyers.
 //!
 //! A record keeps its slot until it is removed, and slots are reused. No decision may depend on slot order, because a
-//! restored sale fills the slots differently. The `warm` methods only prefetch memory.
+//! restored sale fills the slots differently. The `prefetch` methods only prefetch memory.
 
 use core::hint::black_box;
 
 use crate::chunked_vec::ChunkedVec;
 use crate::digest::hash_id;
+use crate::prefetch::CacheLines;
 use crate::tag_index::TagIndex;
-use crate::warm::CacheLines;
 
 /// The ID and record in each slot, or `None` if it is vacant.
 pub(crate) type Slab<V> = ChunkedVec<Option<(u128, V)>>;
@@ -39,16 +39,16 @@ impl<V: Clone> IdTable<V> {
     }
 
     #[inline]
-    pub(crate) fn warm(&self) {
-        black_box(*self.index.home(0));
+    pub(crate) fn prefetch(&self) {
+        black_box(*self.index.first_bucket_word(0));
         black_box(self.slab.last().map(Option::is_some));
         black_box(self.vacant.last().copied());
     }
 
     /// Prefetches the index entry of a record that is about to be looked up.
     #[inline]
-    pub(crate) fn warm_id<'a>(&'a self, id: u128, lines: &mut CacheLines<'a>) {
-        lines.add(self.index.home(hash_id(self.seed, id)));
+    pub(crate) fn prefetch_id<'a>(&'a self, id: u128, lines: &mut CacheLines<'a>) {
+        lines.add(self.index.first_bucket_word(hash_id(self.seed, id)));
     }
 
     /// Returns the slot that probably has this ID, without reading it, so that it can be prefetched.
@@ -60,7 +60,7 @@ impl<V: Clone> IdTable<V> {
 
     /// Prefetches the slots that the next `count` insertions will use.
     #[inline]
-    pub(crate) fn warm_vacant(&self, count: usize) {
+    pub(crate) fn prefetch_vacant(&self, count: usize) {
         let entries = self.vacant.iter().rev().take(count);
         let entries = entries.filter_map(|slot| self.slab.get(*slot as usize));
         black_box(entries.filter(|entry| entry.is_some()).count());
@@ -158,7 +158,7 @@ impl<V: Clone> IdTable<V> {
     }
 
     /// Iterates from newest to oldest, provided that no record was removed individually.
-    pub(crate) fn latest(&self) -> impl Iterator<Item = (u128, &V)> {
+    pub(crate) fn newest_first(&self) -> impl Iterator<Item = (u128, &V)> {
         let records = self.slab.iter().rev().flatten();
         records.map(|(id, value)| (*id, value))
     }

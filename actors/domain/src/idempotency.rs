@@ -12,6 +12,8 @@
 //! unconfirmed. Such a key is kept for 24 h from its own timestamp, and does not expire current keys.
 //!
 //! The table is two FIFO queues with one index over both. The queues are replicated state, and the index is derived.
+//!
+//! `planted(..)` enables a deliberate bug for mutation tests, and is always false in production.
 
 mod generations;
 mod records;
@@ -26,8 +28,8 @@ use crate::chunked_vec::ChunkedVec;
 use crate::features::Feature;
 use crate::ids::{IdempotencyKey, PartnerId};
 use crate::outcome::Outcome;
+use crate::prefetch::CacheLines;
 use crate::rejection::Rejection;
-use crate::warm::CacheLines;
 use generations::Generations;
 use slot::{Key, RejectionSlot, SuccessSlot};
 
@@ -65,7 +67,7 @@ pub(crate) struct Idempotency {
     /// The newest timestamp of an evicted key for each partner, sorted by partner.
     watermarks: Vec<Watermark>,
     /// Whether evicted rejections raise the watermark, as they do before log level 2.
-    marks_rejections: bool,
+    rejections_raise_watermark: bool,
     accepts_future_keys: bool,
 }
 
@@ -123,34 +125,38 @@ impl Idempotency {
             first_rejection: 0,
             index: Generations::default(),
             watermarks: Vec::new(),
-            marks_rejections: true,
+            rejections_raise_watermark: true,
             accepts_future_keys: false,
         }
     }
 
     /// See `Sale::raise_level`.
     pub(crate) fn raise_level(&mut self, level: u32) {
-        self.marks_rejections = !Feature::OldKeysStayUsable.is_active_at(level);
+        self.rejections_raise_watermark = !Feature::OldKeysStayUsable.is_active_at(level);
         self.accepts_future_keys = Feature::ProvisionalTime.is_active_at(level);
     }
 
     /// Prefetches both ends of the success queue.
     #[inline]
-    pub(crate) fn warm(&self) {
+    pub(crate) fn prefetch(&self) {
         black_box(self.successes.first().map(|slot| slot.at_ms));
         black_box(self.successes.last().map(|slot| slot.at_ms));
     }
 
     /// Prefetches the index entry of a key that is about to be looked up.
     #[inline]
-    pub(crate) fn warm_key<'a>(
+    pub(crate) fn prefetch_key<'a>(
         &'a self,
         partner: PartnerId,
         key: IdempotencyKey,
         lines: &mut CacheLines<'a>,
     ) {
         let hash = self.hash(Key::new(partner, key));
-        lines.add(self.index.for_time(key.made_at_ms()).home(hash));
+        lines.add(
+            self.index
+                .for_time(key.made_at_ms())
+                .first_bucket_word(hash),
+        );
     }
 
     #[inline]
@@ -230,6 +236,7 @@ impl Idempotency {
         {
             return true;
         }
+        // A full table has evicted keys up to its oldest entry. Otherwise only keys past the retention period are gone.
         match self.successes.first() {
             Some(oldest) if self.successes.len() >= self.successes_max => {
                 made_at_ms <= oldest.at_ms
@@ -308,6 +315,7 @@ impl Idempotency {
         let is_old = |at_ms: u64| at_ms.saturating_add(RETENTION_MS) <= now_ms;
         self.successes.first().is_some_and(|oldest| {
             let made_at_ms = oldest.key.made_at_ms();
+            // A key that was from the future when it was stored is kept until its own timestamp is old too.
             is_old(oldest.at_ms) && (!is_future(made_at_ms, oldest.at_ms) || is_old(made_at_ms))
         })
     }
@@ -346,7 +354,7 @@ impl Idempotency {
             let reference = rejection_reference(self.first_rejection);
             self.first_rejection = self.first_rejection.wrapping_add(1);
             self.unindex(key, reference);
-            if self.marks_rejections {
+            if self.rejections_raise_watermark {
                 self.raise_watermark(key);
             }
         }

@@ -4,7 +4,7 @@
 
 mod earned;
 
-pub use earned::{Earned, Earnings};
+pub use earned::{Earnings, EarningsLine};
 
 use std::sync::Arc;
 
@@ -167,6 +167,7 @@ impl SaleImage {
             room: self.room.clone(),
             purposes: self.seating.purposes().to_vec(),
             note: self.note.clone(),
+            // `trail`, `gate` and `office` are the released names of the audit log, ticket codes and after-sale state.
             trail: self.audit_log.iter().cloned().collect(),
             gate: self.ticket_codes.clone(),
             payments: self.payments(),

@@ -12,7 +12,7 @@
 
 use std::sync::Arc;
 
-use crate::after_sale::key_of;
+use crate::after_sale::hash_key;
 use crate::ids::{ChannelId, HoldId, OrderId, PartnerId, SaleId};
 use crate::outcome::SeatRun;
 use crate::payment_reference::PaymentReference;
@@ -123,7 +123,7 @@ stored!(Import: id event home heard_at_ms is_committed batches);
 /// Returns the hash under which another system's barcode is kept, which is never 0. It ignores case, and the leading
 /// zeros that spreadsheets and scanners drop.
 pub fn barcode_key(barcode: &str) -> u64 {
-    (key_of(barcode.trim().trim_start_matches('0').to_ascii_lowercase()) as u64).max(1)
+    (hash_key(barcode.trim().trim_start_matches('0').to_ascii_lowercase()) as u64).max(1)
 }
 
 impl ImportedOrder {

@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 
 use crate::order::OrderState;
 use crate::sale::Sale;
-use crate::violation::Claim;
+use crate::violation::InvariantReporter;
 use crate::waiting_room::WaitingRoom;
 use crate::waiting_room::shuffle::verify;
 
@@ -46,7 +46,7 @@ pub fn check_cheap(sale: &Sale) -> Option<Violation> {
     let due_ms = sale.next_due_ms();
     if sale.due_ms != due_ms {
         return Some(Violation {
-            invariant: "what is due next is known",
+            invariant: "the cached time of the next timer is correct",
             detail: format!("{due_ms}, not {}", sale.due_ms),
         });
     }
@@ -55,13 +55,17 @@ pub fn check_cheap(sale: &Sale) -> Option<Violation> {
 
 /// Checks that each order has its own seats, that they are sold exactly while it is paid, and that nothing else is
 /// sold.
-fn check_orders(sale: &Sale, claim: &mut Claim<'_>) {
+fn check_orders(sale: &Sale, claim: &mut InvariantReporter<'_>) {
     let mut numbers = BTreeSet::new();
     let mut cancelled = 0;
     for (number, (id, record)) in (0..).zip(sale.orders.records()) {
         if record.sold.index() != number {
             let detail = format!("{number} {record:?}");
-            claim("an order's number is that of its seats", false, detail);
+            claim(
+                "an order and its sold seats have the same index",
+                false,
+                detail,
+            );
         }
         let is_cancelled = record.state == OrderState::Cancelled;
         cancelled += usize::from(is_cancelled);
@@ -75,7 +79,7 @@ fn check_orders(sale: &Sale, claim: &mut Claim<'_>) {
     }
     let sold = sale.seating.sold_len();
     claim(
-        "what is sold has an order",
+        "all sold seats belong to an order",
         sold == numbers.len(),
         format!("{sold} {}", numbers.len()),
     );
@@ -86,15 +90,15 @@ fn check_orders(sale: &Sale, claim: &mut Claim<'_>) {
     );
 }
 
-fn check_payments(sale: &Sale, claim: &mut Claim<'_>) {
+fn check_payments(sale: &Sale, claim: &mut InvariantReporter<'_>) {
     claim(
-        "payments stand as their orders and holds do",
+        "each payment's stage matches its order or hold",
         sale.payments_are_consistent(),
         format!("{:?}", sale.payment_counts()),
     );
 }
 
-fn check_idempotency(sale: &Sale, claim: &mut Claim<'_>) {
+fn check_idempotency(sale: &Sale, claim: &mut InvariantReporter<'_>) {
     let image = sale.idempotency.image();
     let (successes, rejections) = (image.successes(), image.rejections());
     let watermarks = &image.watermarks;
@@ -120,13 +124,17 @@ fn check_idempotency(sale: &Sale, claim: &mut Claim<'_>) {
 }
 
 /// Checks that the waiting room's counters and derived data match its exported state.
-fn check_room(sale: &Sale, claim: &mut Claim<'_>) {
+fn check_room(sale: &Sale, claim: &mut InvariantReporter<'_>) {
     let Some(room) = &sale.room else { return };
     match WaitingRoom::restore(sale.hash_seed, room.export()) {
         Ok(restored) => claim(
-            "the room's counts are what its visitors add up to",
-            restored.census() == room.census(),
-            format!("{:?}, not {:?}", room.census(), restored.census()),
+            "the waiting room's counters match its visitors",
+            restored.visitor_counts() == room.visitor_counts(),
+            format!(
+                "{:?}, not {:?}",
+                room.visitor_counts(),
+                restored.visitor_counts()
+            ),
         ),
         Err(error) => claim("the room can be restored", false, format!("{error:?}")),
     }
@@ -137,9 +145,9 @@ fn check_room(sale: &Sale, claim: &mut Claim<'_>) {
         format!("{due:?}"),
     );
     if room.is_open() {
-        let verified = verify(&room.evidence(), &room.lines());
+        let verified = verify(&room.evidence(), &room.evidence_entries());
         claim(
-            "the room's sequence can be proved",
+            "the queue order matches the published evidence",
             verified.is_ok(),
             format!("{verified:?}"),
         );

@@ -5,9 +5,12 @@
 //! add-ons, tables and coaches therefore cannot change once anything is held or sold.
 
 use crate::bounds::ROWS_MAX;
-use crate::check_in::folded;
+use crate::check_in::normalize_name;
 use crate::ids::ChannelId;
-use crate::price::{ID_MAX, Word};
+use crate::price::{ID_MAX, ShortString};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{AddOn as Addition, CorporateChannel as Corporate};
 
 /// The most time slots of an event.
 pub const SLOTS_MAX: usize = 1_000;
@@ -20,13 +23,13 @@ pub const SEAT_LEGS_MAX: u32 = 100_000;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Inventory {
     pub passes: Vec<Pass>,
-    pub additions: Vec<Addition>,
+    pub additions: Vec<AddOn>,
     /// Sections whose rows are tables, each sold whole.
     pub tables: Vec<u16>,
     pub line: Option<Line>,
     pub slots: Vec<Slot>,
     pub batches: Vec<Batch>,
-    pub corporate: Vec<Corporate>,
+    pub corporate: Vec<CorporateChannel>,
 }
 
 /// A festival pass: a standing section whose tickets also take a place in other sections. Its own capacity limits the
@@ -41,7 +44,7 @@ pub struct Pass {
 /// An add-on, such as parking: a standing section that is sold only with other tickets, at most one per ticket. It does
 /// not count towards limits or quotas.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Addition {
+pub struct AddOn {
     pub section: u16,
     /// The sections of the qualifying tickets, or empty for any.
     pub with: Vec<u16>,
@@ -89,7 +92,7 @@ pub struct Batch {
 
 /// A channel for companies: its holds are longer and larger than the rules allow, and its buyers have no limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Corporate {
+pub struct CorporateChannel {
     pub channel: ChannelId,
     pub hold_ms: u32,
     pub tickets_max: u32,
@@ -97,11 +100,11 @@ pub struct Corporate {
 
 stored!(Inventory: passes additions tables line slots batches corporate);
 stored!(Pass: section includes);
-stored!(Addition: section with);
+stored!(AddOn: section with);
 stored!(Line: stops coaches fares; added 41: minutes);
 stored!(Slot: section starts_ms sold_until_ms);
 stored!(Batch: sections channels from_ms until_ms up_to);
-stored!(Corporate: channel hold_ms tickets_max);
+stored!(CorporateChannel: channel hold_ms tickets_max);
 
 impl Inventory {
     /// Checks the bounds that keep a hold cheap. `seating` checks whether the inventory fits the venue.
@@ -135,22 +138,26 @@ impl Inventory {
 impl Line {
     fn is_valid(&self) -> bool {
         let legs = self.stops.len().saturating_sub(1);
-        let mut names: Vec<String> = self.stops.iter().map(|stop| folded(stop)).collect();
+        let mut names: Vec<String> = self.stops.iter().map(|stop| normalize_name(stop)).collect();
         names.sort_unstable();
         (2..=STOPS_MAX).contains(&self.stops.len())
             && names.is_sorted_by(|a, b| a < b)
-            && (self.stops.iter()).all(|stop| stop.len() <= ID_MAX && !folded(stop).is_empty())
+            && (self.stops.iter()).all(|stop| stop.len() <= ID_MAX && !normalize_name(stop).is_empty())
             && !self.coaches.is_empty()
             && self.coaches.iter().all(|coach| coach.len() == legs)
+            // The fares form a triangle: each stop has one for every later stop.
             && self.fares.iter().map(Vec::len).eq((1..=legs).rev())
             && (self.minutes.is_empty() || self.minutes.len() == self.stops.len())
     }
 
     /// Finds a trip by the names of its stops, in any case and with any punctuation.
-    pub fn trip(&self, (from, to): &(Word, Word)) -> Option<Trip> {
-        let find = |name: &Word| {
-            let name = folded(name.as_str());
-            let at = self.stops.iter().position(|stop| folded(stop) == name)?;
+    pub fn trip(&self, (from, to): &(ShortString, ShortString)) -> Option<Trip> {
+        let find = |name: &ShortString| {
+            let name = normalize_name(name.as_str());
+            let at = self
+                .stops
+                .iter()
+                .position(|stop| normalize_name(stop) == name)?;
             u16::try_from(at).ok()
         };
         let (from, to) = (find(from)?, find(to)?);

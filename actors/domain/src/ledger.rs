@@ -2,12 +2,16 @@
 //!
 //! A command drafts legs from two sides, payments and tickets, and posts them together. Nothing forces the two to
 //! balance, so a posting that does not sum to zero reveals a bug.
+//!
+//! A charge's `lot` says how it is used: it pays for the order, is owed back, was refunded, or is unmatched. An
+//! *advance* is money that was refunded outside the sale and has not yet been offset against a refund that is owed. A
+//! *leg* is one account's amount in a posting.
 
 mod net_price;
 mod posted;
 mod shares;
 
-pub use posted::Posted;
+pub use posted::PostedShares;
 pub(crate) use shares::{CachedShares, Parties, Shares};
 
 use std::sync::Arc;
@@ -18,7 +22,10 @@ use crate::chunked_vec::ChunkedVec;
 use crate::digest::mix;
 use crate::ids::{OrderId, PartnerId};
 use crate::orders::{ChargeDisposition, DisputeStage, Payment};
-use crate::price::{Word, sum};
+use crate::price::{ShortString, sum};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::PostedShares as Posted;
 
 /// An ISO 4217 code.
 pub type Currency = [u8; 3];
@@ -111,7 +118,7 @@ stored!(Posting: at_ms cause order legs);
 /// A clone shares the postings, so reports can be computed outside the sale actor.
 #[derive(Clone, Debug, Default)]
 pub struct Ledger {
-    providers: Vec<Word>,
+    providers: Vec<ShortString>,
     postings: ChunkedVec<Posting>,
     /// Each account's `Leg::rank` and balance, sorted by rank. Derived from the postings.
     balances: Vec<(u64, Leg)>,
@@ -185,7 +192,7 @@ impl Posting {
 }
 
 impl Ledger {
-    pub(crate) fn new(providers: Vec<Word>, postings: Vec<Posting>) -> Ledger {
+    pub(crate) fn new(providers: Vec<ShortString>, postings: Vec<Posting>) -> Ledger {
         let mut ledger = Ledger::default();
         for name in providers {
             ledger.add_provider(name);
@@ -201,7 +208,7 @@ impl Ledger {
         self.digest
     }
 
-    pub fn providers(&self) -> &[Word] {
+    pub fn providers(&self) -> &[ShortString] {
         &self.providers
     }
 
@@ -247,7 +254,7 @@ impl Ledger {
     }
 
     /// Returns a provider's number, assigning one on first use.
-    pub(crate) fn provider(&mut self, name: Word) -> u32 {
+    pub(crate) fn provider(&mut self, name: ShortString) -> u32 {
         let found = self.providers.iter().position(|it| *it == name);
         let number = found.unwrap_or(self.providers.len());
         if found.is_none() {
@@ -256,7 +263,7 @@ impl Ledger {
         number as u32
     }
 
-    fn add_provider(&mut self, name: Word) {
+    fn add_provider(&mut self, name: ShortString) {
         let hash = xxh3_64_with_seed(name.as_str().as_bytes(), self.providers.len() as u64);
         self.digest = self.digest.wrapping_add(hash);
         self.providers.push(name);
@@ -277,7 +284,7 @@ impl Ledger {
     /// Drafts the current balances of a payment, multiplied by `sign`. The legs sum to the part that pays for tickets.
     pub(crate) fn draft_cash(&mut self, payment: &Payment, sign: i64) {
         for charge in &payment.charges {
-            let provider = self.provider(payment.taker(charge));
+            let provider = self.provider(payment.provider_of(charge));
             let mut leg = |account, debit: i64, credit: i64| {
                 let amount = debit.wrapping_sub(credit).wrapping_mul(sign);
                 self.draft(account, charge.money.currency, amount);
@@ -291,7 +298,7 @@ impl Ledger {
                 // The part of an advance that no future refund can offset was refunded twice, and is the organiser's
                 // loss.
                 let left = if charge.lot == ChargeDisposition::Pays {
-                    payment.left()
+                    payment.refundable()
                 } else {
                     0
                 };
@@ -301,14 +308,19 @@ impl Ledger {
             }
             // A bank transfer is refunded from the account that received it.
             if let manual @ 1.. = charge.refunded_manually()
-                && !payment.taker(charge).is(Payment::BANK_TRANSFER)
+                && !payment.provider_of(charge).is(Payment::BANK_TRANSFER)
             {
                 leg(at_provider, manual, 0);
                 leg(Account::Bank, 0, manual);
             }
             if let Some(dispute) = charge.dispute() {
-                leg(at_provider, charge.outside().reinstated, dispute.fee);
-                leg(Account::Organiser, 0, charge.outside().reinstated);
+                // `reinstated` is the money of a lost dispute that was won after all. It goes to the organiser.
+                leg(
+                    at_provider,
+                    charge.outside_refunds().reinstated,
+                    dispute.fee,
+                );
+                leg(Account::Organiser, 0, charge.outside_refunds().reinstated);
                 leg(Account::ProviderCost, dispute.fee, 0);
                 if dispute.stage != DisputeStage::Won {
                     leg(at_provider, 0, charge.disputed());
@@ -444,7 +456,10 @@ mod tests {
             order: OrderId(3 << 64 | 5),
             legs: Arc::clone(&legs),
         });
-        let ledger = Ledger::new(Vec::from_iter(Word::new("stripe")), postings.collect());
+        let ledger = Ledger::new(
+            Vec::from_iter(ShortString::new("stripe")),
+            postings.collect(),
+        );
         assert_eq!((legs.len(), ledger.postings_len()), (14, 10));
         assert_eq!(ledger.digest(), 0x632b_243f_2166_33ee);
     }

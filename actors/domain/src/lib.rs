@@ -76,6 +76,7 @@ mod orders;
 pub mod outcome;
 mod payment_reference;
 pub mod policy;
+mod prefetch;
 pub mod price;
 pub mod promo_codes;
 mod recent;
@@ -94,20 +95,25 @@ pub mod vault;
 pub mod venue;
 mod violation;
 pub mod waiting_room;
-mod warm;
 
 pub use command::PaymentNote;
 #[doc(hidden)]
 pub use compat::*;
 #[doc(hidden)]
 pub use features::Feature;
-pub use image::{Earned, Earnings, SaleImage};
-pub use orders::{BankTransfer, PaymentDetails, Wait, mod_97};
+pub use image::{Earnings, EarningsLine, SaleImage};
+pub use orders::{BankTransfer, PaymentDetails, WaitStage, mod_97};
 pub use orders::{
-    Charge, ChargeDisposition, ChargeHistory, ChargeName, Dispute, DisputeStage, FeedState,
-    Forfeit, Lapsed, Money, OrderMark, OrderUpdates, Outside, OutsideKind, OutsideRefund, Payment,
-    PriceList, PricesState, Refund, RefundStop, Stage,
+    Charge, ChargeDisposition, ChargeHistory, ChargeName, Dispute, DisputeStage, ExpiredHold,
+    FeedState, Forfeit, Money, OrderCursor, OrderUpdates, OutsideKind, OutsideRefund,
+    OutsideRefunds, Payment, PriceList, PricesState, Refund, RefundStop, Stage,
 };
 pub use sale::Sale;
 pub use seating::{Availability, Purpose, SectionPlanes};
 pub use ticket::{Reissued, Ticket, TicketCodes, TicketNumber};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{
+    EarningsLine as Earned, ExpiredHold as Lapsed, OrderCursor as OrderMark,
+    OutsideRefunds as Outside, WaitStage as Wait,
+};

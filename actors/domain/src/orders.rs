@@ -1,6 +1,8 @@
 //! Orders, their payments and their prices. An order's seats are in `seating`, under the number in its `OrderRecord`.
 //!
 //! As in `seating`, a check returns a value that only it can construct, and the change that follows consumes it.
+//!
+//! `planted(..)` enables a deliberate bug for mutation tests, and is always false in production.
 
 mod deal;
 mod feed;
@@ -12,16 +14,16 @@ mod shared_uses;
 
 pub use deal::Deal;
 pub(crate) use feed::Feed;
-pub use feed::{FeedState, OrderMark, OrderUpdates};
-pub use payments::{BankTransfer, PaymentDetails, Wait, mod_97};
+pub use feed::{FeedState, OrderCursor, OrderUpdates};
+pub use payments::{BankTransfer, PaymentDetails, WaitStage, mod_97};
 pub use payments::{
-    Charge, ChargeDisposition, ChargeHistory, ChargeName, Dispute, DisputeStage, Lapsed, Money,
-    Outside, OutsideKind, OutsideRefund, Payment, Refund, RefundStop, Stage,
+    Charge, ChargeDisposition, ChargeHistory, ChargeName, Dispute, DisputeStage, ExpiredHold,
+    Money, OutsideKind, OutsideRefund, OutsideRefunds, Payment, Refund, RefundStop, Stage,
 };
-pub(crate) use payments::{Payments, Verdict};
+pub(crate) use payments::{ChargeMatch, Payments};
 pub use price_list::PriceList;
+pub(crate) use prices::{BuyerLookup, NewPrice, PriceQuery, Prices, PricesImage};
 pub use prices::{Forfeit, PricesState};
-pub(crate) use prices::{NewPrice, Owners, PriceQuery, Prices, PricesImage};
 
 use std::sync::Arc;
 
@@ -31,10 +33,10 @@ use crate::id_table::{IdTable, Slab};
 use crate::ids::{HoldId, OrderId, PartnerId};
 use crate::order::{Order, OrderState};
 use crate::payment_reference::PaymentReference;
-use crate::price::{Price, Word};
+use crate::prefetch::CacheLines;
+use crate::price::{Price, ShortString};
 use crate::rejection::Rejection;
-use crate::seating::{Seating, Sold, SoldNumber};
-use crate::warm::CacheLines;
+use crate::seating::{Seating, SoldNumber, SoldSeats};
 use payments::NewPayment;
 
 /// An order without its seats.
@@ -70,12 +72,12 @@ pub(crate) struct NewOrder(OrderId);
 
 /// An order that has been checked to be cancellable.
 #[must_use]
-pub(crate) struct Cancellable {
+pub(crate) struct CancellableOrder {
     order: OrderId,
     sold: SoldNumber,
 }
 
-impl Cancellable {
+impl CancellableOrder {
     pub(crate) fn sold(&self) -> SoldNumber {
         self.sold
     }
@@ -94,16 +96,16 @@ impl Orders {
     }
 
     /// Prefetches the order table.
-    pub(crate) fn warm(&self) {
-        self.records.warm();
+    pub(crate) fn prefetch(&self) {
+        self.records.prefetch();
     }
 
     /// Prefetches the index entries of an order.
     #[inline]
-    pub(crate) fn warm_order<'a>(&'a self, order: OrderId, lines: &mut CacheLines<'a>) {
-        self.records.warm_id(order.0, lines);
+    pub(crate) fn prefetch_order<'a>(&'a self, order: OrderId, lines: &mut CacheLines<'a>) {
+        self.records.prefetch_id(order.0, lines);
         if let Some(payments) = &self.payments {
-            payments.table().warm_id(order.0, lines);
+            payments.table().prefetch_id(order.0, lines);
         }
     }
 
@@ -133,9 +135,9 @@ impl Orders {
     }
 
     /// Iterates from newest to oldest.
-    pub(crate) fn latest(&self) -> impl Iterator<Item = (OrderId, &OrderRecord)> {
+    pub(crate) fn newest_first(&self) -> impl Iterator<Item = (OrderId, &OrderRecord)> {
         self.records
-            .latest()
+            .newest_first()
             .map(|(id, record)| (OrderId(id), record))
     }
 
@@ -166,9 +168,9 @@ impl Orders {
         &self,
         order: OrderId,
         partner: PartnerId,
-    ) -> Result<Cancellable, Rejection> {
+    ) -> Result<CancellableOrder, Rejection> {
         let sold = self.check_paid(order, partner)?;
-        Ok(Cancellable { order, sold })
+        Ok(CancellableOrder { order, sold })
     }
 
     /// Checks that an order is the partner's and not cancelled, and returns the number of its seats in `seating`.
@@ -193,7 +195,7 @@ impl Orders {
 
     /// Returns the price of an order's current tickets according to its price list.
     pub(crate) fn price_of(&self, order: OrderId) -> Option<&Arc<Price>> {
-        self.prices()?.of_order(self.get(order)?.sold)
+        self.prices()?.order_price(self.get(order)?.sold)
     }
 
     pub(crate) fn prices_mut(&mut self) -> Option<&mut Prices> {
@@ -211,7 +213,7 @@ impl Orders {
         let lapsed = self.lapsed_versions();
         let records = &self.records;
         if let Some(prices) = &mut self.prices {
-            prices.drop_unused(&lapsed, &Owners { seating, records });
+            prices.drop_unused(&lapsed, &BuyerLookup { seating, records });
         }
     }
 
@@ -219,7 +221,7 @@ impl Orders {
     pub(crate) fn recount_prices(&mut self, seating: &Seating) {
         let records = &self.records;
         if let Some(prices) = &mut self.prices {
-            prices.recount(&Owners { seating, records });
+            prices.recount(&BuyerLookup { seating, records });
         }
     }
 
@@ -253,7 +255,7 @@ impl Orders {
         match &mut self.prices {
             None => self.prices = Some(Box::new(Prices::new(Arc::clone(list), hash_seed))),
             Some(prices) => {
-                if prices.put(Arc::clone(list)) {
+                if prices.push_version(Arc::clone(list)) {
                     self.recount_prices(seating);
                 }
             }
@@ -299,7 +301,7 @@ impl Orders {
     /// Returns the price of a hold, if it has one.
     pub(crate) fn owed_for(&self, hold: HoldId) -> Option<Money> {
         let prices = self.prices()?;
-        let price = prices.of_hold(hold)?;
+        let price = prices.hold_price(hold)?;
         let list = prices.list(price.version)?;
         Some(Money::new(&list.list.currency, price.total))
     }
@@ -313,7 +315,7 @@ impl Orders {
         &mut self,
         NewOrder(order): NewOrder,
         hold: &Hold,
-        provider: Word,
+        provider: ShortString,
         money: Money,
         deal: Option<Box<Deal>>,
         at_ms: u64,
@@ -333,10 +335,10 @@ impl Orders {
         order: OrderId,
         name: &ChargeName,
         money: Money,
-    ) -> Result<Verdict, Rejection> {
+    ) -> Result<ChargeMatch, Rejection> {
         match self.payments() {
             Some(payments) => payments.classify(order, name, money),
-            None => Ok(Verdict::Unused(ChargeDisposition::Unmatched)),
+            None => Ok(ChargeMatch::Unused(ChargeDisposition::Unmatched)),
         }
     }
 
@@ -354,7 +356,12 @@ impl Orders {
     }
 
     /// Closes an order's payment, unless the provider reports that it is still open.
-    pub(crate) fn close_unless(&mut self, is_open: bool, order: OrderId, provider: Word) {
+    pub(crate) fn close_payment_unless_open(
+        &mut self,
+        is_open: bool,
+        order: OrderId,
+        provider: ShortString,
+    ) {
         if !is_open && let Some(payments) = &mut self.payments {
             payments.close(order, provider);
         }
@@ -380,7 +387,7 @@ impl Orders {
     /// Marks the order as cancelled, and returns the number of its seats in `seating`.
     pub(crate) fn cancel(
         &mut self,
-        Cancellable { order, sold }: Cancellable,
+        CancellableOrder { order, sold }: CancellableOrder,
         seating: &Seating,
     ) -> SoldNumber {
         if let Some(record) = self.records.get_mut(order.0) {
@@ -411,7 +418,7 @@ impl Orders {
             // A season ticket's payment precedes its order. `check_seasons` covers it.
             _ if payment.is_for_season() => true,
             // Money that was retained, credited or lost outlives its order.
-            _ if payment.paying().is_some_and(|it| it.later.is_some()) => true,
+            _ if payment.paying_charge().is_some_and(|it| it.later.is_some()) => true,
             _ => (self.get(payment.order)).is_some_and(|record| record.state == OrderState::Paid),
         };
         payments.indexes_are_valid() && payments.inconsistent(pays).next().is_none()
@@ -447,7 +454,7 @@ impl Orders {
                 None => self.prices = Some(Box::new(Prices::new(list, hash_seed))),
                 Some(prices) => {
                     // Everything is recounted below.
-                    let _ = prices.put(list);
+                    let _ = prices.push_version(list);
                 }
             }
         }
@@ -469,7 +476,7 @@ impl Orders {
                 fits(places, price.tickets.len()) && prices.restore_order(id, record.sold, price)
             })
         });
-        prices.recount(&Owners { seating, records });
+        prices.recount(&BuyerLookup { seating, records });
         is_valid
     }
 
@@ -479,7 +486,7 @@ impl Orders {
         self.cancelled = 0;
         let records = &self.records;
         if let Some(prices) = &mut self.prices {
-            prices.clear_orders(&Owners { seating, records });
+            prices.clear_orders(&BuyerLookup { seating, records });
         }
         if let Some(payments) = &mut self.payments {
             payments.cancel_all(at_ms);
@@ -489,7 +496,7 @@ impl Orders {
 
     pub(crate) fn end_test_payments(&mut self, hash_seed: u64) {
         let old = self.payments.take();
-        let remaining = old.map(|old| Box::new(old.after_test(hash_seed)));
+        let remaining = old.map(|old| Box::new(old.retained_after_test_mode(hash_seed)));
         self.payments = remaining.filter(|it| it.all().next().is_some());
     }
 
@@ -500,7 +507,7 @@ impl Orders {
 }
 
 impl Order {
-    pub(crate) fn from_parts(id: OrderId, record: &OrderRecord, sold: &Sold) -> Order {
+    pub(crate) fn from_parts(id: OrderId, record: &OrderRecord, sold: &SoldSeats) -> Order {
         let OrderRecord {
             hold,
             partner,
@@ -509,7 +516,7 @@ impl Order {
             state,
             sold: _,
         } = record;
-        let Sold {
+        let SoldSeats {
             partner: _,
             buyer,
             channel,

@@ -14,6 +14,9 @@ use crate::ids::PartnerId;
 use crate::inventory::Inventory;
 use crate::price::{AMOUNT_MAX, TYPES_MAX, WHOLE_PPM};
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{AnomalyThresholds as Watch, GroupBuyingPolicy as Groups, ReturnPolicy as Returns};
+
 /// The most sellers and referral codes of one policy.
 pub const PARTNERS_MAX: usize = 1_000;
 
@@ -29,7 +32,8 @@ pub struct Policy {
     pub starts_at_ms: u64,
     pub entry: CheckInPolicy,
     /// `None` allows returns and exchanges at any time, at full value.
-    pub returns: Option<Returns>,
+    pub returns: Option<ReturnPolicy>,
+    /// Whether tickets may be given away or resold.
     pub handover: TransferPolicy,
     pub sellers: Vec<Seller>,
     pub referrals: Vec<Referral>,
@@ -46,9 +50,9 @@ pub struct Policy {
     pub remind_at_ms: u64,
     /// The opening that reminders announce.
     pub opens_at_ms: u64,
-    pub watch: Watch,
+    pub watch: AnomalyThresholds,
     pub inventory: Inventory,
-    pub groups: Option<Groups>,
+    pub groups: Option<GroupBuyingPolicy>,
     /// How long a pending debit keeps its seats. With 0, providers do not offer such methods.
     pub slow_payment_ms: u64,
     pub bank_transfer: Option<BankTransferPolicy>,
@@ -86,7 +90,7 @@ pub struct BankAccount {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Returns {
+pub struct ReturnPolicy {
     /// The refund tiers, earliest first. No returns are accepted after the last one.
     pub ladder: Vec<RefundTier>,
     /// Whether booking fees are refunded with their tickets.
@@ -164,7 +168,7 @@ pub struct Supplier {
 
 /// Group buying: an order with a ticket of these types is refunded unless enough buyers come together in time.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Groups {
+pub struct GroupBuyingPolicy {
     pub types: Vec<String>,
     pub buyers: u16,
     /// Counted from the order that founds the group.
@@ -173,7 +177,7 @@ pub struct Groups {
 
 /// The thresholds above which an order is flagged as unusual. 0 disables a threshold.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Watch {
+pub struct AnomalyThresholds {
     pub paying_max_ms: u64,
     /// Payments that one buyer may begin without finishing one.
     pub tries_max: u32,
@@ -186,15 +190,15 @@ stored!(Policy: source starts_at_ms entry returns handover sellers referrals sup
     statement_descriptor);
 stored!(BankTransferPolicy: account within_ms remind_before_ms grace_ms);
 stored!(BankAccount: holder iban bic bank_name);
-stored!(Groups: types buyers within_ms);
-stored!(Returns: ladder with_fees never exchange);
+stored!(GroupBuyingPolicy: types buyers within_ms);
+stored!(ReturnPolicy: ladder with_fees never exchange);
 stored!(RefundTier: before_ms share_ppm fee);
 stored!(TransferPolicy: 1 None, 2 Gift, 3 FaceValue, 4 Free);
 stored!(Seller: partner kind share_ppm per_ticket);
 stored!(SellerKind: 1 Site, 2 Reseller, 3 PointOfSale);
 stored!(Referral: code partner share_ppm);
 stored!(Supplier: partner sections share_ppm);
-stored!(Watch: paying_max_ms tries_max per_address_max);
+stored!(AnomalyThresholds: paying_max_ms tries_max per_address_max);
 
 impl Policy {
     /// Checks the bounds that keep the work of a command small.
@@ -210,6 +214,7 @@ impl Policy {
         let (entry_rules, transfer) = (&self.entry.ways, self.bank_transfer.as_ref());
         let rows = [
             tiers.len(),
+            // Each time slot has an entry rule of its own, which does not count towards the limit.
             entry_rules.len().saturating_sub(self.inventory.slots.len()),
             self.suppliers.len(),
             self.platform_pays.len(),
@@ -234,6 +239,7 @@ impl Policy {
 
     /// Returns whether a partner's buyers get only rotating codes. The box office and points of sale print tickets.
     pub fn is_rotating_only_for(&self, partner: PartnerId) -> bool {
+        // Partner 0 is the built-in box office.
         self.is_rotating_only
             && partner != PartnerId(0)
             && self

@@ -24,21 +24,28 @@ mod tax;
 
 #[doc(hidden)]
 pub use crate::compat::in_price::*;
-pub(crate) use carry::{Located, Unearned};
+pub(crate) use carry::{PriceWithSections, UnearnedDiscounts};
 pub use fee::{Fee, FeeLine, FeePer};
 pub use list::{
-    Audience, CATEGORIES_MAX, FEES_MAX, ID_MAX, Limits, List, TYPES_MAX, TicketType, Unpriced,
+    Audience, CATEGORIES_MAX, FEES_MAX, ID_MAX, Limits, List, PricingError, TYPES_MAX, TicketType,
 };
-pub use marks::Marks;
-pub use options::{PurchaseOptions, TicketChoice, Word};
+pub use marks::TicketFlags;
+pub use options::{PurchaseOptions, ShortString, TicketChoice};
 pub(crate) use order_price::apply_fare;
-pub use order_price::{Basket, Off, Paid, Price, Spot};
-pub(crate) use plain::{part_of, sum};
+pub use order_price::{AppliedDiscount, Basket, Price, PriceLocation, PricedTicket};
+pub(crate) use plain::{prorate, sum};
 pub(crate) use share::share;
-pub use tax::{Per, Round, Taxes};
+pub use tax::{TaxRounding, TaxRoundingLevel, Taxes};
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::{Audience as Who, RuleInputs as Given, TermsError as Fault};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{
+    AppliedDiscount as Off, PriceLocation as Spot, PricedTicket as Paid, PricingError as Unpriced,
+    RuleStock as Stock, ShortString as Word, TaxRounding as Round, TaxRoundingLevel as Per,
+    TicketFlags as Marks,
+};
 
 /// The largest amount in a price list. Thousands of them can be added without overflowing an `i64`.
 pub const AMOUNT_MAX: i64 = 1_000_000_000_000_000;
@@ -129,14 +136,14 @@ pub struct RuleInputs<'a> {
     /// The bit mask of the rules for which the buyer is eligible.
     pub open: u64,
     /// Stock of each rule. Rules beyond its end have no limit.
-    pub stock: &'a [Stock],
+    pub stock: &'a [RuleStock],
     /// Whether these tickets remain after a partial return. They then keep their early-bird tiers, and get no new ones.
     pub are_rest: bool,
 }
 
 /// The remaining availability of a rule.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Stock {
+pub struct RuleStock {
     /// The number of tickets already sold in its tier.
     pub sold: u32,
     /// The remaining budget, or `None` if it is unlimited.
@@ -197,11 +204,11 @@ pub struct Scratch {
     pub(crate) weights: Vec<i64>,
     pub(crate) shares: Vec<i64>,
     items: Vec<discount::Item>,
-    discounts: Vec<Off>,
+    discounts: Vec<AppliedDiscount>,
 }
 
 impl RuleInputs<'_> {
-    pub(crate) fn stock_of(&self, rule: u8) -> Stock {
+    pub(crate) fn stock_of(&self, rule: u8) -> RuleStock {
         let stock = self.stock.get(usize::from(rule));
         stock.copied().unwrap_or_default()
     }

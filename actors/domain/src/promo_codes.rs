@@ -1,6 +1,8 @@
 //! Promo codes. This file stores the codes that were added separately from the price list. `entered` describes the
 //! codes that a buyer typed, and `book` looks them up and counts their uses.
 //!
+//! A price list stores its discount rules in `List::limits`, and the eligibility conditions of a rule or type in `who`.
+//!
 //! Codes belong to a rule or ticket type by its ID, so they and their counts outlive a version of the list.
 
 mod book;
@@ -72,7 +74,7 @@ impl Target {
     }
 
     /// Returns the target's eligibility conditions in `list`, if they require a code.
-    pub fn who_in<'a>(&self, list: &'a List) -> Option<&'a Audience> {
+    pub fn audience_in<'a>(&self, list: &'a List) -> Option<&'a Audience> {
         list.code_targets()
             .find_map(|(kind, id, audience)| self.matches(kind, id).then_some(audience))
     }
@@ -82,6 +84,11 @@ impl Target {
         list.limits
             .iter()
             .all(|rule| rule.reopens || !self.matches(TargetKind::Rule, &rule.id))
+    }
+
+    #[deprecated = "renamed to `audience_in`"]
+    pub fn who_in<'a>(&self, list: &'a List) -> Option<&'a Audience> {
+        self.audience_in(list)
     }
 }
 

@@ -7,15 +7,15 @@ use std::collections::VecDeque;
 const CAPACITY: usize = 16;
 
 #[derive(Clone, Debug)]
-pub(crate) struct Recent<T>(VecDeque<T>);
+pub(crate) struct RecentCache<T>(VecDeque<T>);
 
-impl<T> Default for Recent<T> {
+impl<T> Default for RecentCache<T> {
     fn default() -> Self {
-        Recent(VecDeque::new())
+        RecentCache(VecDeque::new())
     }
 }
 
-impl<T> Recent<T> {
+impl<T> RecentCache<T> {
     #[inline]
     pub(crate) fn find(&self, predicate: impl Fn(&T) -> bool) -> Option<&T> {
         self.0.iter().find(|entry| predicate(entry))

@@ -10,9 +10,12 @@ mod pass_fault;
 
 pub use packed::Packed;
 pub use pass_fault::PassFault;
-pub use table::{About, Class, Fact, Retry};
+pub use table::{Class, DetailValue, RejectionInfo, Retry};
 
 use crate::ids::SeatRef;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{DetailValue as Fact, RejectionInfo as About};
 
 /// The phase a sale is in.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -40,20 +40,20 @@ pub use crate::compat::in_sale::*;
 pub use crate::seating::{ChannelLimits, Supply};
 pub use after_sale::AfterSaleCounts;
 pub use basket::{HeldTicket, HoldDetails};
-pub use groups::GroupNow;
+pub use groups::BuyingGroupView;
 pub(crate) use groups::group_key;
 pub use invoices::IssuedInvoice;
 pub(crate) use invoices::{apportion, with_tax};
 pub(crate) use on_sale::SaleAction;
 pub use order_history::{OrderEnding, OrderHistory};
 pub use payments::{PaymentCounts, PaymentTask, Step};
-pub(crate) use postings::draw;
-pub use prices::{Enquiry, Priced};
+pub(crate) use postings::withdraw_funds;
+pub use prices::{PriceWithList, QuoteQuery};
 pub use returns::{BuyerTerms, CounterQuote, DatedTier, ReturnQuote, TicketTerms};
 pub(crate) use returns::{Removal, Repricing};
 pub use revenue::{RevenueItem, RevenueLine};
-pub use views::{Counts, HoldNow};
-pub use warm::{Touches, Upcoming};
+pub use views::{Counts, HoldLookup};
+pub use warm::{PrefetchHint, PrefetchIds};
 
 use std::sync::Arc;
 
@@ -66,7 +66,7 @@ use crate::idempotency::Idempotency;
 use crate::ids::{Revision, SeatRef};
 use crate::orders::Orders;
 use crate::outcome::SeatRun;
-use crate::price::Spot;
+use crate::price::PriceLocation;
 use crate::rejection::Phase;
 use crate::rules::SaleRules;
 use crate::season::Seasons;
@@ -78,6 +78,12 @@ use crate::waiting_room::WaitingRoom;
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::PaymentTask as Due;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{
+    BuyingGroupView as GroupNow, HoldLookup as HoldNow, PrefetchHint as Upcoming,
+    PrefetchIds as Touches, PriceWithList as Priced, QuoteQuery as Enquiry,
+};
 
 #[derive(Clone, Debug)]
 pub struct Sale {
@@ -110,7 +116,7 @@ pub struct Sale {
     /// See `is_changing`.
     pub(crate) changing: bool,
     /// Reused by `price_of`; not part of the state.
-    pub(crate) pricing_buffers: (Vec<SeatRef>, Vec<Spot>),
+    pub(crate) pricing_buffers: (Vec<SeatRef>, Vec<PriceLocation>),
 }
 
 impl Sale {

@@ -1,8 +1,10 @@
 //! An event's dates, and an index of the times that its policy sets. `sale/schedule.rs` combines the two.
+//!
+//! `entry.ways` lists the policy's entry rules. A `TicketClass` is a ticket's type and section, which entry rules match on.
 
 use std::collections::BTreeMap;
 
-use crate::check_in::{Bearer, EntryRule};
+use crate::check_in::{EntryRule, TicketClass};
 use crate::inventory::Slot;
 use crate::policy::Policy;
 
@@ -133,7 +135,7 @@ impl Timetable {
     }
 
     /// Returns the time from which no gate admits a ticket. `policy` is the one that was indexed.
-    pub(crate) fn entry_ends_ms(&self, policy: &Policy, ticket: Bearer<'_>) -> Option<u64> {
+    pub(crate) fn entry_ends_ms(&self, policy: &Policy, ticket: TicketClass<'_>) -> Option<u64> {
         let Some(section) = ticket.section else {
             return self.gates_close_ms();
         };

@@ -40,10 +40,13 @@ use crate::rejection::{Packed, Rejection};
 use crate::sale::Sale;
 use crate::stored::Stored;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{PURCHASE_ROUND as PURCHASE, SeasonStatus as Standing};
+
 /// The maximum number of events in a season ticket.
 pub const EVENTS_MAX: usize = 64;
 /// The number of the purchase round.
-pub const PURCHASE: u32 = 0;
+pub const PURCHASE_ROUND: u32 = 0;
 
 /// One event's record of a season ticket.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -51,7 +54,7 @@ pub struct Season {
     pub terms: Terms,
     /// The other events. Only the first event stores them.
     pub others: Vec<SaleId>,
-    pub standing: Standing,
+    pub standing: SeasonStatus,
     /// The latest round that has reached this event.
     pub round: u32,
     pub stage: Stage,
@@ -75,7 +78,7 @@ pub struct Terms {
 
 /// The season ticket's status after the rounds that have been decided.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Standing {
+pub enum SeasonStatus {
     Unsold,
     Sold,
     Cancelled,
@@ -102,7 +105,7 @@ pub struct Refusal {
 // The encoding starts with an event ID, which is far too small to be mistaken for an extension marker.
 stored!(Season: terms others standing round stage refusal share kept; added 9: dispute);
 stored!(Terms: first partner hold payment);
-stored!(Standing: 1 Unsold, 2 Sold, 3 Cancelled);
+stored!(SeasonStatus: 1 Unsold, 2 Sold, 3 Cancelled);
 stored!(Stage: 1 Pinned { since_ms deadline_ms }, 2 Decided, 3 AtRest);
 stored!(Refusal: event why);
 stored!(Packed: reason section seat a b);
@@ -150,8 +153,8 @@ impl Season {
         Season {
             terms,
             others: Vec::new(),
-            standing: Standing::Unsold,
-            round: PURCHASE,
+            standing: SeasonStatus::Unsold,
+            round: PURCHASE_ROUND,
             stage: Stage::AtRest,
             refusal: None,
             share: None,
@@ -174,7 +177,7 @@ impl Season {
     }
 
     /// Returns whether this record belongs to the coordinating event.
-    pub fn is_first(&self) -> bool {
+    pub fn is_coordinator(&self) -> bool {
         !self.others.is_empty()
     }
 
@@ -182,15 +185,25 @@ impl Season {
         matches!(self.stage, Stage::Pinned { .. })
     }
 
-    pub fn is_at_rest(&self) -> bool {
+    pub fn is_idle(&self) -> bool {
         self.stage == Stage::AtRest
     }
 
     /// Returns the rejection that directs a caller to the first event.
-    fn redirect_to_first(&self) -> Rejection {
+    fn redirect_to_coordinator(&self) -> Rejection {
         Rejection::PartOfSeason {
             first_event_id: self.terms.first.0,
         }
+    }
+
+    #[deprecated = "renamed to `is_coordinator`"]
+    pub fn is_first(&self) -> bool {
+        self.is_coordinator()
+    }
+
+    #[deprecated = "renamed to `is_idle`"]
+    pub fn is_at_rest(&self) -> bool {
+        self.is_idle()
     }
 }
 
@@ -206,7 +219,7 @@ impl Sale {
             Some(season) if season.terms.partner != partner => {
                 Err(Rejection::OrderOfAnotherPartner)
             }
-            Some(season) if !season.is_first() => Err(season.redirect_to_first()),
+            Some(season) if !season.is_coordinator() => Err(season.redirect_to_coordinator()),
             Some(season) => Ok(season),
         }
     }

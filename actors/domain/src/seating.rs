@@ -3,6 +3,8 @@
 //!
 //! A check returns a value that only it can construct, and the change that follows consumes it. A command can therefore
 //! check several parts before it changes any. The command, not this module, emits the changes.
+//!
+//! To *warm* data is to prefetch it into the CPU cache.
 
 mod best_available;
 mod blocked;
@@ -32,12 +34,12 @@ pub use ended::{EndedHold, Ending};
 pub(crate) use image::SeatingImage;
 pub use on_sale::Availability;
 pub(crate) use on_sale::SaleContext;
-pub(crate) use pick::{ClosedCategories, Composed, Picked, Terms};
+pub(crate) use pick::{ClosedCategories, Picked, PickedTickets, Terms};
 pub use purposes::Purpose;
 pub use seats::SectionPlanes;
-pub(crate) use sold::{Sold, SoldNumber};
+pub(crate) use sold::{SoldNumber, SoldSeats};
 pub use supply::{ChannelLimits, Supply};
-pub(crate) use tickets::Weight;
+pub(crate) use tickets::LimitUsage;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -48,17 +50,17 @@ use crate::chunked_vec::ChunkedVec;
 use crate::features::Feature;
 use crate::id_table::IdTable;
 use crate::ids::{BuyerId, ChannelId, HoldId, PartnerId, SeatRef};
+use crate::prefetch::CacheLines;
 use crate::rejection::Rejection;
 use crate::rules::SaleRules;
 use crate::venue::{Venue, VenueError};
-use crate::warm::CacheLines;
 use deadlines::Deadlines;
 use ended::EndedHolds;
 pub(crate) use holds::{CheckedHold, HoldEntry};
 use limits::Usage;
 use pick::Scratch;
 use purposes::Purposes;
-use roles::Roles;
+use roles::SectionRoles;
 use seats::Seats;
 
 #[derive(Clone, Debug)]
@@ -68,12 +70,12 @@ pub(crate) struct Seating {
     level: u32,
     rules: SaleRules,
     /// Each section's role in passes, trips, tables and add-ons, or `None` if the event has none of these.
-    roles: Option<Arc<Roles>>,
+    roles: Option<Arc<SectionRoles>>,
     seats: Seats,
     holds: IdTable<HoldEntry>,
     deadlines: Deadlines,
     /// In order of sale, because individual entries are never removed.
-    sold: ChunkedVec<Sold>,
+    sold: ChunkedVec<SoldSeats>,
     /// The number of sold places beyond each ticket's first, such as the later legs of a trip. Derived.
     sold_extra: u32,
     /// Standing places that count as sold without an order. Derived from `Case::occupied`.
@@ -119,47 +121,47 @@ impl Seating {
         }
     }
 
-    /// See `Sale::warm`.
-    pub(crate) fn warm(&self) {
-        self.seats.warm();
-        self.holds.warm();
-        self.deadlines.warm();
-        self.usage.warm();
-        self.ended.warm();
+    /// See `Sale::prefetch`.
+    pub(crate) fn prefetch(&self) {
+        self.seats.prefetch();
+        self.holds.prefetch();
+        self.deadlines.prefetch();
+        self.usage.prefetch();
+        self.ended.prefetch();
     }
 
     /// See `Sale::warm_for`.
     #[inline]
-    pub(crate) fn warm_hold<'a>(&'a self, hold: HoldId, lines: &mut CacheLines<'a>) {
-        self.holds.warm_id(hold.0, lines);
+    pub(crate) fn prefetch_hold<'a>(&'a self, hold: HoldId, lines: &mut CacheLines<'a>) {
+        self.holds.prefetch_id(hold.0, lines);
     }
 
     /// See `Sale::warm_for`.
     #[inline]
-    pub(crate) fn warm_new_holds(&self, count: usize) {
-        self.holds.warm_vacant(count);
+    pub(crate) fn prefetch_new_holds(&self, count: usize) {
+        self.holds.prefetch_vacant(count);
     }
 
-    /// See `Sale::warm_seats`.
-    pub(crate) fn warm_seats(&self, seats: &[SeatRef]) {
+    /// See `Sale::prefetch_seats`.
+    pub(crate) fn prefetch_seats(&self, seats: &[SeatRef]) {
         // Best available fills one section at a time, so its rows are already cached.
         if seats
             .windows(2)
             .any(|pair| matches!(pair, [a, b] if a.section != b.section))
         {
-            self.seats.warm_seats(seats);
+            self.seats.prefetch_seats(seats);
         }
     }
 
     /// See `Sale::warm_for`.
     #[inline]
-    pub(crate) fn warm_buyer<'a>(
+    pub(crate) fn prefetch_buyer<'a>(
         &'a self,
         partner: PartnerId,
         buyer: BuyerId,
         lines: &mut CacheLines<'a>,
     ) {
-        self.usage.warm_buyer(partner, buyer, lines);
+        self.usage.prefetch_buyer(partner, buyer, lines);
     }
 
     /// See `Sale::raise_level`.
@@ -216,7 +218,7 @@ impl Seating {
         self.usage.of_channel(channel)
     }
 
-    /// See `Sale::oversold_seats`.
+    /// Counts the places that holds and orders claim beyond those marked as taken, and standing places above capacity.
     pub(crate) fn oversold_seats(&self) -> u64 {
         let taken = |state| u64::from(self.seats_in(state));
         let taken = taken(SeatState::Held).saturating_add(taken(SeatState::Sold));

@@ -6,12 +6,12 @@ use crate::command::Command;
 use crate::orders::OrderRecord;
 use crate::outcome::Outcome;
 use crate::rejection::Rejection;
-use crate::seating::{HoldEntry, Sold};
+use crate::seating::{HoldEntry, SoldSeats};
 
 const _: () = assert!(size_of::<Command<'_>>() <= 128);
 const _: () = assert!(size_of::<Outcome>() <= 40);
 const _: () = assert!(size_of::<Rejection>() <= 24);
 const _: () = assert!(size_of::<Change>() <= 80);
 const _: () = assert!(size_of::<HoldEntry>() <= 96);
-const _: () = assert!(size_of::<Sold>() <= 48);
+const _: () = assert!(size_of::<SoldSeats>() <= 48);
 const _: () = assert!(size_of::<OrderRecord>() <= 80);

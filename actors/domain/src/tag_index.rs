@@ -52,6 +52,7 @@ impl Bucket {
     /// Returns the occupied slots whose control byte matches the tag, with rare false positives.
     #[inline]
     fn candidates(&self, tag: u32) -> impl Iterator<Item = usize> + use<> {
+        // Matching bytes become zero, and the subtraction then sets their high bit.
         let diff = self.head ^ control_byte(tag).wrapping_mul(LOW_BITS);
         slots(diff.wrapping_sub(LOW_BITS) & !diff & HIGH_BITS)
     }
@@ -117,7 +118,7 @@ impl TagIndex {
 
     /// Returns a word of the bucket where a search for this hash begins. See `Sale::warm`.
     #[inline]
-    pub(crate) fn home(&self, hash: u64) -> &u64 {
+    pub(crate) fn first_bucket_word(&self, hash: u64) -> &u64 {
         let home = tag_of(hash) as usize & self.buckets.len().wrapping_sub(1);
         self.buckets.get(home).map_or(&0, |bucket| &bucket.head)
     }
@@ -152,6 +153,7 @@ impl TagIndex {
                 }
                 bucket.set_control(slot, 0);
                 self.len = self.len.saturating_sub(1);
+                // The buckets that this entry overflowed past no longer need to count it.
                 for at in self.probe(tag).take(distance) {
                     if let Some(bucket) = self.buckets.get_mut(at)
                         && bucket.overflows() < u8::MAX

@@ -25,10 +25,13 @@ use crate::rejection::Rejection;
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::VaultEntry as Kept;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{DisclosureKind as Reading, ENVELOPES_PER_COMMAND_MAX as AT_ONCE_MAX};
+
 /// The maximum number of envelopes over an event's lifetime.
 const ENVELOPES_MAX: u32 = 1 << 22;
 /// The maximum number of envelopes that one command can erase or refer to.
-pub const AT_ONCE_MAX: usize = 1_000;
+pub const ENVELOPES_PER_COMMAND_MAX: usize = 1_000;
 /// The maximum number of holders that can be named before payment. They must fit in one command.
 pub const CHECKOUT_HOLDERS_MAX: usize = 100;
 /// The number of wrong document numbers at which the lockout starts. Each further one doubles it.
@@ -133,7 +136,7 @@ pub enum Origin {
 
 /// The ways in which personal data is shown unmasked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Reading {
+pub enum DisclosureKind {
     Export,
     List,
     Order,
@@ -156,7 +159,7 @@ stored!(VaultEntry: envelope partner by_staff origin replaces at_ms counted miss
 stored!(Origin: 1 Order { order }, 2 Ticket { order place }, 3 Reminder { row }, 4 Checkout { order hold place group },
     5 Recipient { order place }, 6 Visitor { number is_waitlisted }, 10 Entrant { number }, 11 Waitlist { channel party },
     20 Note { order });
-stored!(Reading: 1 Export, 2 List, 3 Order, 4 Kit);
+stored!(DisclosureKind: 1 Export, 2 List, 3 Order, 4 Kit);
 
 impl Origin {
     pub fn purpose(self) -> Purpose {
@@ -202,12 +205,12 @@ impl Vault {
     }
 
     /// Returns the number of envelopes ever stored.
-    pub fn taken(&self) -> u32 {
+    pub fn total_stored(&self) -> u32 {
         self.entries.len() as u32
     }
 
     /// Returns the number of envelopes currently stored.
-    pub fn held(&self) -> u32 {
+    pub fn live_count(&self) -> u32 {
         self.by_purpose.len() as u32
     }
 
@@ -248,7 +251,7 @@ impl Vault {
     }
 
     /// Returns the time at which an envelope's retention ends. `ends_ms` is the end of the event.
-    pub fn until_ms(&self, entry: &VaultEntry, ends_ms: u64) -> u64 {
+    pub fn retained_until_ms(&self, entry: &VaultEntry, ends_ms: u64) -> u64 {
         let keep_ms = self.terms().of(entry.origin.purpose()).keep_ms();
         entry.at_ms.max(ends_ms).saturating_add(keep_ms)
     }
@@ -256,10 +259,11 @@ impl Vault {
     /// Returns the envelopes whose retention has ended.
     pub fn overdue(&self, ends_ms: u64, now_ms: u64) -> impl Iterator<Item = u32> {
         Purpose::ALL.into_iter().flat_map(move |purpose| {
+            // Envelopes are numbered in time order, so within one purpose the overdue ones come first.
             let all = self.by_purpose.range((purpose, 0)..=(purpose, u32::MAX));
             all.map(|(_, number)| *number).take_while(move |number| {
                 self.get(*number)
-                    .is_some_and(|entry| self.until_ms(entry, ends_ms) <= now_ms)
+                    .is_some_and(|entry| self.retained_until_ms(entry, ends_ms) <= now_ms)
             })
         })
     }
@@ -268,7 +272,7 @@ impl Vault {
         if !envelope.is_valid() {
             return Err(Rejection::NotSealed);
         }
-        if self.taken() >= ENVELOPES_MAX {
+        if self.total_stored() >= ENVELOPES_MAX {
             return Err(Rejection::TooMuchToKeep { max: ENVELOPES_MAX });
         }
         self.check_master(envelope.master)
@@ -280,7 +284,7 @@ impl Vault {
         envelopes: impl Iterator<Item = &'a Arc<Envelope>>,
     ) -> Result<(), Rejection> {
         let mut master = None;
-        for (number, envelope) in (self.taken()..).zip(envelopes) {
+        for (number, envelope) in (self.total_stored()..).zip(envelopes) {
             self.check_new(envelope)?;
             if number >= ENVELOPES_MAX {
                 return Err(Rejection::TooMuchToKeep { max: ENVELOPES_MAX });
@@ -337,13 +341,13 @@ impl Vault {
         }
     }
 
-    pub(crate) fn orders_to(&self, address: Tag) -> u32 {
+    pub(crate) fn order_count_for_address(&self, address: Tag) -> u32 {
         self.addressed.get(&address).copied().unwrap_or(0)
     }
 
     /// Adds an envelope, or a gap where one was erased. Returns its number.
     pub(crate) fn push(&mut self, entry: Option<VaultEntry>) -> u32 {
-        let number = self.taken();
+        let number = self.total_stored();
         if let Some(entry) = &entry {
             self.count_key(&entry.envelope, 1);
             let tags = entry.envelope.tags.indexed();
@@ -368,12 +372,12 @@ impl Vault {
 
     /// Removes envelopes with their keys and tags, as one erasure. Returns how many were there.
     pub(crate) fn erase(&mut self, numbers: &[u32]) -> u32 {
-        let before = self.held();
+        let before = self.live_count();
         for number in numbers {
             self.remove(*number);
         }
         self.header.erasures = self.header.erasures.saturating_add(1);
-        before.saturating_sub(self.held())
+        before.saturating_sub(self.live_count())
     }
 
     /// Removes an envelope with its key and tags. This alone does not count as an erasure.
@@ -391,7 +395,7 @@ impl Vault {
             _ => {}
         }
         for address in &entry.counted {
-            match self.orders_to(*address).saturating_sub(1) {
+            match self.order_count_for_address(*address).saturating_sub(1) {
                 0 => self.addressed.remove(address),
                 orders => self.addressed.insert(*address, orders),
             };
@@ -400,7 +404,7 @@ impl Vault {
     }
 
     #[doc(hidden)]
-    pub fn by_key(&self) -> &BTreeMap<u64, u32> {
+    pub fn counts_by_master_key(&self) -> &BTreeMap<u64, u32> {
         &self.by_key
     }
 
@@ -440,7 +444,7 @@ impl Vault {
 
     /// Returns `None` for a vault that was never used.
     pub(crate) fn image(&self) -> Option<Box<VaultImage>> {
-        let is_used = self.taken() > 0 || self.header != VaultHeader::default();
+        let is_used = self.total_stored() > 0 || self.header != VaultHeader::default();
         is_used.then(|| Box::new(VaultImage(self.header.clone(), self.entries.clone())))
     }
 
@@ -471,6 +475,21 @@ impl Vault {
     #[deprecated = "renamed to `header`"]
     pub fn ledger(&self) -> &VaultHeader {
         self.header()
+    }
+
+    #[deprecated = "renamed to `total_stored`"]
+    pub fn taken(&self) -> u32 {
+        self.total_stored()
+    }
+
+    #[deprecated = "renamed to `live_count`"]
+    pub fn held(&self) -> u32 {
+        self.live_count()
+    }
+
+    #[deprecated = "renamed to `retained_until_ms`"]
+    pub fn until_ms(&self, entry: &VaultEntry, ends_ms: u64) -> u64 {
+        self.retained_until_ms(entry, ends_ms)
     }
 }
 

@@ -8,4 +8,4 @@ pub struct Violation {
 }
 
 /// A callback that takes an invariant's name, whether it holds, and details to report if it does not.
-pub(crate) type Claim<'a> = dyn FnMut(&'static str, bool, String) + 'a;
+pub(crate) type InvariantReporter<'a> = dyn FnMut(&'static str, bool, String) + 'a;

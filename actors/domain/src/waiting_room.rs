@@ -36,16 +36,21 @@ use crate::bugs::{Bug, planted};
 use crate::ids::{ChannelId, PartnerId, VisitorId};
 use crate::rejection::PassFault;
 use external::TokenUsage;
-pub use external::{TOKEN_LIFE_MAX_MS, Token};
+pub use external::{TOKEN_TTL_MAX_MS, Token};
 pub use lane::LaneProgress;
 use lane::{Lane, Next};
 use merkle::Hash;
-use pace::Ceilings;
+use pace::AdmissionLimits;
 use passes::Pass;
 use shuffle::Seed;
-pub use status::{Status, Turn};
+pub use status::{QueueState, Status};
 pub use visitors::VisitorPhase;
 use visitors::{Visitor, Visitors};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{
+    QueueState as Turn, TOKEN_TTL_MAX_MS as TOKEN_LIFE_MAX_MS, VisitorCounts as Census,
+};
 
 pub const LANES_MAX: usize = 64;
 
@@ -66,7 +71,7 @@ pub struct Plan {
     /// The lifetime of a pass, and the number of tickets that it covers.
     pub pass_life_ms: u32,
     pub pass_tickets: u16,
-    pub ceilings: Ceilings,
+    pub ceilings: AdmissionLimits,
     /// A visitor joins the first lane that matches. At least one lane must match everyone.
     pub lanes: Vec<LaneRules>,
 }
@@ -161,7 +166,7 @@ pub enum RoomPhase {
 
 /// The number of visitors in each state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Census {
+pub struct VisitorCounts {
     /// All visitors who ever joined.
     pub joined: u64,
     pub waiting: u64,
@@ -189,19 +194,21 @@ pub struct WaitingRoom {
     tree: merkle::Tree,
     /// If set, the evidence lists aliases instead of visitor keys. `RoomOptions` stores it.
     alias_secret: Option<Hash>,
+    /// The effective seed, once the lobby has been shuffled.
     shuffled_by: Option<Seed>,
+    /// The public random value that is mixed into the seed, so that the operator cannot predict the order.
     beacon: Option<Hash>,
     removals: Vec<Removal>,
     /// Visitors in `removals` who left after their pass had ended. They still count as served or expired.
     departed: BTreeSet<u32>,
     /// Visitor numbers in order of admission.
-    released: Vec<u32>,
+    admitted_visitors: Vec<u32>,
     /// The active passes, by visitor number.
     passes: BTreeMap<u32, Pass>,
     /// The expiry time and visitor number of each pass, in order of issue.
     expiries: VecDeque<(u64, u32)>,
     external: TokenUsage,
-    census: Census,
+    visitor_counts: VisitorCounts,
 }
 
 impl WaitingRoom {
@@ -221,18 +228,18 @@ impl WaitingRoom {
             beacon: None,
             removals: Vec::new(),
             departed: BTreeSet::new(),
-            released: Vec::new(),
+            admitted_visitors: Vec::new(),
             passes: BTreeMap::new(),
             expiries: VecDeque::new(),
             external: TokenUsage::default(),
-            census: Census::default(),
+            visitor_counts: VisitorCounts::default(),
             plan,
         })
     }
 
     /// Sets whether visitor keys are scoped to their partner, so that equal keys from two partners are two visitors.
     /// Call this before anyone joins.
-    pub fn with_own_keys(mut self, own_keys: bool) -> WaitingRoom {
+    pub fn with_partner_scoped_keys(mut self, own_keys: bool) -> WaitingRoom {
         self.visitors.own_keys = own_keys;
         self
     }
@@ -247,7 +254,8 @@ impl WaitingRoom {
             return Err(Refusal::LobbyClosed);
         }
         let plan = self.plan.for_high_demand();
-        let mut room = WaitingRoom::new(hash_seed, plan)?.with_own_keys(self.visitors.own_keys);
+        let mut room =
+            WaitingRoom::new(hash_seed, plan)?.with_partner_scoped_keys(self.visitors.own_keys);
         room.alias_secret = Some(alias_secret);
         (room.is_paused, room.is_closed) = (self.is_paused, self.is_closed);
         Ok(room)
@@ -261,13 +269,13 @@ impl WaitingRoom {
         &self.plan
     }
 
-    pub fn census(&self) -> Census {
-        self.census
+    pub fn visitor_counts(&self) -> VisitorCounts {
+        self.visitor_counts
     }
 
     /// Returns the numbers of all admitted visitors, in order of admission.
-    pub fn released(&self) -> &[u32] {
-        &self.released
+    pub fn admitted_visitors(&self) -> &[u32] {
+        &self.admitted_visitors
     }
 
     pub fn phase(&self) -> RoomPhase {
@@ -302,12 +310,12 @@ impl WaitingRoom {
         self.is_closed = is_closed;
     }
 
-    pub fn set_ceilings(&mut self, ceilings: Ceilings) {
+    pub fn set_ceilings(&mut self, ceilings: AdmissionLimits) {
         self.plan.ceilings = ceilings;
     }
 
     /// Reschedules the lobby and the opening, unless the lobby has closed. Waiting visitors stay.
-    pub fn move_times(&mut self, lobby_at_ms: u64, open_at_ms: u64) -> Result<(), Refusal> {
+    pub fn reschedule(&mut self, lobby_at_ms: u64, open_at_ms: u64) -> Result<(), Refusal> {
         if self.phase != RoomPhase::Gathering {
             return Err(Refusal::LobbyClosed);
         }
@@ -341,7 +349,7 @@ impl WaitingRoom {
     }
 
     /// Closes the lobby and expires passes if they are due. The sale calls this before applying a command.
-    pub fn pass_time(&mut self, now_ms: u64) {
+    pub fn run_timers(&mut self, now_ms: u64) {
         if self.phase == RoomPhase::Gathering && now_ms >= self.plan.open_at_ms {
             self.lanes.iter_mut().for_each(Lane::close_lobby);
             if self.plan.waits_for_beacon {
@@ -415,12 +423,12 @@ impl WaitingRoom {
         self.visitors
             .push(visitor, joined_s.unwrap_or(u32::MAX), previous);
         if self.phase == RoomPhase::Gathering {
-            let listed = self.listed_as(number, arrival.visitor);
+            let listed = self.published_id(number, arrival.visitor);
             let leaf = shuffle::leaf(number, listed, lane, arrival.party.max(1));
             self.tree.push(leaf);
         }
-        self.census.joined = self.census.joined.saturating_add(1);
-        self.census.waiting = self.census.waiting.saturating_add(1);
+        self.visitor_counts.joined = self.visitor_counts.joined.saturating_add(1);
+        self.visitor_counts.waiting = self.visitor_counts.waiting.saturating_add(1);
         Ok(Joined {
             number,
             is_new: true,
@@ -428,18 +436,24 @@ impl WaitingRoom {
     }
 
     /// Returns whether any visitor can be admitted while `left` tickets remain.
-    pub fn may_let_in(&self, left: u32) -> bool {
+    pub fn can_admit(&self, left: u32) -> bool {
         left > 0 && self.lanes.iter().any(|lane| lane.may_admit(left))
     }
 
     /// Admits visitors until `up_to` have been admitted in total, or no waiting party fits in the `left` tickets. Calls
     /// `on_admit` for each. The target is cumulative, so repeating a call is harmless.
-    pub fn release(&mut self, up_to: u64, left: u32, now_ms: u64, mut on_admit: impl FnMut(u32)) {
+    pub fn admit_up_to(
+        &mut self,
+        up_to: u64,
+        left: u32,
+        now_ms: u64,
+        mut on_admit: impl FnMut(u32),
+    ) {
         if self.phase != RoomPhase::Open || self.is_paused || left == 0 {
             return;
         }
         let mut skips = SKIPS_MAX;
-        while self.census.released < up_to {
+        while self.visitor_counts.released < up_to {
             let Some(number) = self.next(left, &mut skips) else {
                 return;
             };
@@ -447,10 +461,10 @@ impl WaitingRoom {
             self.passes.insert(number, Pass { ends_ms, spent: 0 });
             self.expiries.push_back((ends_ms, number));
             self.visitors.set_phase(number, VisitorPhase::Admitted);
-            self.released.push(number);
-            self.census.released = self.census.released.saturating_add(1);
-            self.census.waiting = self.census.waiting.saturating_sub(1);
-            self.census.at_the_desk = self.census.at_the_desk.saturating_add(1);
+            self.admitted_visitors.push(number);
+            self.visitor_counts.released = self.visitor_counts.released.saturating_add(1);
+            self.visitor_counts.waiting = self.visitor_counts.waiting.saturating_sub(1);
+            self.visitor_counts.at_the_desk = self.visitor_counts.at_the_desk.saturating_add(1);
             on_admit(number);
         }
     }
@@ -464,7 +478,8 @@ impl WaitingRoom {
             let Some(next) = lane.find_next(left, &mut self.visitors, skips) else {
                 continue;
             };
-            total = total.saturating_add(lane.earn());
+            // Each eligible lane gains its weight in credit. The one with the most is served, and is charged the total.
+            total = total.saturating_add(lane.accrue_credit());
             chosen = match chosen {
                 Some((best, best_next)) if best.credit() >= lane.credit() => {
                     Some((best, best_next))
@@ -473,7 +488,7 @@ impl WaitingRoom {
             };
         }
         let (lane, next) = chosen?;
-        lane.pay(total);
+        lane.charge_credit(total);
         lane.take(next);
         Some(next.number)
     }
@@ -481,6 +496,7 @@ impl WaitingRoom {
     /// Shuffles the lobby, which fixes everyone's position.
     fn open(&mut self) {
         let seed = self.plan.seed.mixed_with(self.beacon.as_ref());
+        // A deliberate bug for mutation tests.
         #[cfg(feature = "bugs")]
         let seed = if planted(Bug::SeedOfReplica) {
             seed.mixed_with(Some(&crate::bugs::draw()))
@@ -509,6 +525,41 @@ impl WaitingRoom {
             Some(Reason::Rule(reason)) => Refusal::Removed { reason },
             Some(Reason::Left) | None => Refusal::UnknownVisitor,
         }
+    }
+
+    #[deprecated = "renamed to `with_partner_scoped_keys`"]
+    pub fn with_own_keys(self, own_keys: bool) -> WaitingRoom {
+        self.with_partner_scoped_keys(own_keys)
+    }
+
+    #[deprecated = "renamed to `visitor_counts`"]
+    pub fn census(&self) -> VisitorCounts {
+        self.visitor_counts()
+    }
+
+    #[deprecated = "renamed to `admitted_visitors`"]
+    pub fn released(&self) -> &[u32] {
+        self.admitted_visitors()
+    }
+
+    #[deprecated = "renamed to `reschedule`"]
+    pub fn move_times(&mut self, lobby_at_ms: u64, open_at_ms: u64) -> Result<(), Refusal> {
+        self.reschedule(lobby_at_ms, open_at_ms)
+    }
+
+    #[deprecated = "renamed to `run_timers`"]
+    pub fn pass_time(&mut self, now_ms: u64) {
+        self.run_timers(now_ms)
+    }
+
+    #[deprecated = "renamed to `can_admit`"]
+    pub fn may_let_in(&self, left: u32) -> bool {
+        self.can_admit(left)
+    }
+
+    #[deprecated = "renamed to `admit_up_to`"]
+    pub fn release(&mut self, up_to: u64, left: u32, now_ms: u64, on_admit: impl FnMut(u32)) {
+        self.admit_up_to(up_to, left, now_ms, on_admit)
     }
 }
 

@@ -1,4 +1,8 @@
 //! Tests a sale with a price list: the prices of holds, and what happens to their discounts when holds end.
+//!
+//! Amounts are in cents. A `Rule` is a discount. Its `Limits` say `who` may use it and how often, and `reopens` whether
+//! a cancelled order gives its use back. `Kind::First` is a *tier*: a special price for the first tickets sold. An
+//! `QuoteQuery` asks for a quote, with one `PriceLocation` per ticket. `ReopenSale` resets a sale in test mode.
 
 // The purity lints are meant for the library.
 #![allow(clippy::disallowed_macros)]
@@ -9,12 +13,12 @@ use domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, Place
 use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
 use domain::outcome::{Outcome, SeatRun, SeatRuns};
 use domain::price::{
-    Audience, Fee, FeePer, Kind, Limits, List, Per, Price, PurchaseOptions, Round, Rule, Skip,
-    Spot, Step, Taxes, Terms, TicketChoice, TicketType, Word,
+    Audience, Fee, FeePer, Kind, Limits, List, Price, PriceLocation, PurchaseOptions, Rule,
+    ShortString, Skip, Step, TaxRounding, TaxRoundingLevel, Taxes, Terms, TicketChoice, TicketType,
 };
 use domain::rejection::Rejection;
 use domain::rules::SaleRules;
-use domain::sale::Enquiry;
+use domain::sale::QuoteQuery;
 use domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
 use domain::{PriceList, Sale, invariants};
 
@@ -26,7 +30,7 @@ mod partial_release;
 const ADULT: u16 = 0;
 const CHILD: u16 = 1;
 /// A seat in the more expensive row.
-const FRONT: Spot = Spot {
+const FRONT: PriceLocation = PriceLocation {
     category: 0,
     section: Some(0),
 };
@@ -100,8 +104,8 @@ fn list(rules: Vec<(Rule, Limits)>) -> List {
         decimals: 2,
         taxes: Taxes {
             included: true,
-            per: Per::Rate,
-            round: Round::HalfUp,
+            per: TaxRoundingLevel::Rate,
+            round: TaxRounding::HalfUp,
         },
         types: vec![kind("Adult"), kind("child")],
         prices: vec![
@@ -219,9 +223,9 @@ impl TestEvent {
     }
 
     /// Returns the current total for `spots`, and the rules that were skipped.
-    fn quote(&self, spots: &[Spot], options: &PurchaseOptions) -> (i64, Vec<(u8, Skip)>) {
+    fn quote(&self, spots: &[PriceLocation], options: &PurchaseOptions) -> (i64, Vec<(u8, Skip)>) {
         let mut skipped = Vec::new();
-        let enquiry = Enquiry {
+        let enquiry = QuoteQuery {
             now_ms: self.now_ms,
             partner: self.partner,
             channel: ChannelId(3),
@@ -252,13 +256,13 @@ impl TestEvent {
     }
 }
 
-fn plain() -> PurchaseOptions {
+fn no_options() -> PurchaseOptions {
     PurchaseOptions::default()
 }
 
 fn types(counts: &[(&str, u16)]) -> PurchaseOptions {
     let choice = |(kind, count): &(&str, u16)| TicketChoice {
-        kind: Word::new(kind).unwrap(),
+        kind: ShortString::new(kind).unwrap(),
         count: *count,
     };
     PurchaseOptions {
@@ -269,7 +273,7 @@ fn types(counts: &[(&str, u16)]) -> PurchaseOptions {
 
 fn code(code: &str) -> PurchaseOptions {
     PurchaseOptions {
-        codes: vec![Word::new(code).unwrap()],
+        codes: vec![ShortString::new(code).unwrap()],
         ..PurchaseOptions::default()
     }
 }
@@ -294,7 +298,7 @@ fn paid(price: &Price) -> Vec<(u16, i64)> {
 #[test]
 fn each_seat_gets_its_requested_ticket_type() {
     let mut event = TestEvent::new(vec![]);
-    let all = event.hold(1, &[0, 1], &plain()).unwrap();
+    let all = event.hold(1, &[0, 1], &no_options()).unwrap();
     assert_eq!(paid(&all), [(ADULT, 6_000), (ADULT, 6_000)]);
     assert_eq!(all.total, 12_400);
 
@@ -327,6 +331,8 @@ fn each_seat_gets_its_requested_ticket_type() {
 fn pricing_rejection_holds_no_seats() {
     let mut event = TestEvent::new(vec![]);
     let mut changed = list(vec![]);
+    // Limit child tickets to one per order and to another channel, and stop selling adult tickets in the cheaper
+    // category.
     changed.types[1].most = 1;
     changed.types[1].who.channels = vec![9];
     changed.prices[1][0] = None;
@@ -347,7 +353,7 @@ fn pricing_rejection_holds_no_seats() {
     assert_eq!(reason, Rejection::UnknownCode { at: 0 });
     let cheap = PurchaseOptions {
         total_max: Some(6_199),
-        ..plain()
+        ..no_options()
     };
     let reason = rejection(&mut event, &[0], &cheap);
     assert_eq!(reason, Rejection::PriceAboveMaximum { total: 6_200 });
@@ -355,7 +361,7 @@ fn pricing_rejection_holds_no_seats() {
     event.set_prices(changed).unwrap();
     let reason = rejection(&mut event, &[0], &types(&[("child", 1)]));
     assert_eq!(reason, Rejection::TicketTypeForOthers { ticket_type: 1 });
-    let reason = rejection(&mut event, &[10], &plain());
+    let reason = rejection(&mut event, &[10], &no_options());
     let not_sold = Rejection::TicketTypeNotSoldHere {
         ticket_type: 0,
         category: 1,
@@ -412,18 +418,18 @@ fn early_tier_applies_until_it_sells_out() {
         price: 3_500,
     };
     let mut event = TestEvent::new(vec![(rule(tier), limits("early"))]);
-    let two = event.hold(1, &[0, 1], &plain()).unwrap();
-    let next = event.hold(2, &[2, 3], &plain()).unwrap();
+    let two = event.hold(1, &[0, 1], &no_options()).unwrap();
+    let next = event.hold(2, &[2, 3], &no_options()).unwrap();
     assert_eq!((two.total, next.total), (7_400, 3_500 + 6_000 + 400));
 
     // After a seat is released, the other keeps its tier price, and the next buyer gets the freed place in the tier.
     event.run(release_seat(1, 0, 0));
     assert_eq!(paid(&event.price(1)), [(ADULT, 3_500)]);
-    let third = event.hold(3, &[5], &plain()).unwrap();
+    let third = event.hold(3, &[5], &no_options()).unwrap();
     assert_eq!(third.total, 3_700);
     event.confirm(1);
     event.run(Command::ReopenSale);
-    let fresh = event.hold(4, &[0], &plain()).unwrap();
+    let fresh = event.hold(4, &[0], &no_options()).unwrap();
     assert_eq!(fresh.total, 3_700);
 }
 
@@ -432,7 +438,7 @@ fn group_discount_is_lost_when_the_group_shrinks() {
     let mut groups = rule(Kind::Percent { off_ppm: 100_000 });
     groups.min_count = 3;
     let mut event = TestEvent::new(vec![(groups, limits("groups"))]);
-    let three = event.hold(1, &[0, 1, 2], &plain()).unwrap();
+    let three = event.hold(1, &[0, 1, 2], &no_options()).unwrap();
     assert_eq!(three.total, 3 * 5_400 + 600);
     event.run(release_seat(1, 0, 1));
     assert_eq!(event.price(1).total, 2 * 6_000 + 400);
@@ -441,7 +447,7 @@ fn group_discount_is_lost_when_the_group_shrinks() {
 #[test]
 fn a_hold_keeps_its_price_when_the_list_changes() {
     let mut event = TestEvent::new(vec![]);
-    event.hold(1, &[0], &plain()).unwrap();
+    event.hold(1, &[0], &no_options()).unwrap();
     let mut raised = list(vec![]);
     raised.prices[0][0] = Some(9_000);
     event.set_prices(raised.clone()).unwrap();
@@ -451,7 +457,7 @@ fn a_hold_keeps_its_price_when_the_list_changes() {
     event.confirm(1);
     let order = event.sale.price_of_order(OrderId(1)).unwrap();
     assert_eq!((order.price.version, order.price.total), (1, 6_200));
-    assert_eq!(event.hold(2, &[1], &plain()).unwrap().total, 9_200);
+    assert_eq!(event.hold(2, &[1], &no_options()).unwrap().total, 9_200);
 }
 
 #[test]
@@ -460,9 +466,9 @@ fn earnings_are_reported_by_category_and_type() {
     event
         .hold(1, &[0, 1, 10], &types(&[("adult", 2), ("child", 1)]))
         .unwrap();
-    event.hold(2, &[2], &plain()).unwrap();
-    event.hold(3, &[3], &plain()).unwrap();
-    event.hold(4, &[4], &plain()).unwrap();
+    event.hold(2, &[2], &no_options()).unwrap();
+    event.hold(3, &[3], &no_options()).unwrap();
+    event.hold(4, &[4], &no_options()).unwrap();
     (1..=3).for_each(|hold| event.confirm(hold));
     event.run(Command::CancelOrder { order: OrderId(3) });
     let earnings = event.sale.image().earnings();
@@ -486,7 +492,7 @@ fn a_list_must_fit_the_event() {
     assert_eq!(event.set_prices(ragged), Err(Rejection::PricesInvalid));
     let mut foreign = list(vec![]);
     foreign.currency = "USD".into();
-    event.hold(1, &[0], &plain()).unwrap();
+    event.hold(1, &[0], &no_options()).unwrap();
     assert_eq!(
         event.set_prices(foreign.clone()),
         Err(Rejection::AnotherCurrency)
@@ -516,12 +522,12 @@ fn a_list_must_fit_the_event() {
         command,
     };
     unpriced.apply(1, &request(Command::OpenSale), &mut Vec::new());
-    let enquiry = Enquiry {
+    let enquiry = QuoteQuery {
         now_ms: 1,
         partner: PartnerId(1),
         channel: ChannelId(3),
         buyer: BuyerId(1),
-        wishes: &plain(),
+        wishes: &no_options(),
         spots: &[FRONT],
     };
     assert_eq!(unpriced.quote(&enquiry, |_| {}), Err(Rejection::NoPrices));
@@ -534,6 +540,7 @@ fn unused_price_lists_are_evicted() {
     let set_price = |event: &mut TestEvent, price: i64| {
         let mut list = list(vec![]);
         list.prices[0][0] = Some(price);
+        // The sale has room for only two lists of this size.
         let source = " ".repeat(6 << 20);
         let command = Command::SetPrices(Arc::new(PriceList { list, source }));
         event.apply(command)
@@ -541,13 +548,13 @@ fn unused_price_lists_are_evicted() {
     for price in 2..7 {
         assert!(matches!(set_price(&mut event, price), Outcome::Done(_)));
         if price == 2 {
-            event.hold(1, &[0], &plain()).unwrap();
+            event.hold(1, &[0], &no_options()).unwrap();
         }
     }
     assert_eq!(event.price(1).version, 2);
     assert!(event.sale.price_list_of(2).is_some());
     assert!(event.sale.price_list_of(3).is_none());
-    event.hold(2, &[1], &plain()).unwrap();
+    event.hold(2, &[1], &no_options()).unwrap();
     let full = Outcome::Rejected(Rejection::TooManyPriceLists);
     assert_eq!(set_price(&mut event, 8), full);
 }
@@ -571,7 +578,7 @@ fn best_available_prefers_seats_sold_for_the_ticket_type() {
     let any = best(CategoryChoice::Any);
     let family = event.place(1, &any, &[], &family).unwrap();
     assert_eq!(paid(&family), [(ADULT, 4_000), (CHILD, 2_000)]);
-    let two = event.place(2, &any, &[], &plain()).unwrap();
+    let two = event.place(2, &any, &[], &no_options()).unwrap();
     assert_eq!(paid(&two), [(ADULT, 6_000); 2]);
     let front = best(CategoryChoice::Exactly(0));
     let result = event.place(3, &front, &[], &types(&[("child", 2)]));
@@ -585,6 +592,7 @@ fn best_available_prefers_seats_sold_for_the_ticket_type() {
 #[test]
 fn retried_hold_returns_only_its_own_price() {
     let mut event = TestEvent::new(vec![]);
+    // Returns the total that a retry would report to `partner`, if the original answer had `count` seats.
     let total = |event: &TestEvent, partner, count| {
         let run = SeatRun {
             section: 0,
@@ -597,12 +605,14 @@ fn retried_hold_returns_only_its_own_price() {
             .reported_price(HoldId(1), PartnerId(partner), places);
         priced.map(|priced| priced.price.total)
     };
-    event.hold(1, &[0, 1], &plain()).unwrap();
+    event.hold(1, &[0, 1], &no_options()).unwrap();
     assert_eq!(total(&event, 1, 2), Some(12_400));
     assert_eq!(total(&event, 2, 2), None);
     assert_eq!(total(&event, 1, 3), None);
     event.confirm(1);
     assert_eq!(total(&event, 1, 2), Some(12_400));
-    event.hold(1, &[5], &plain()).expect("the id is free again");
+    event
+        .hold(1, &[5], &no_options())
+        .expect("the id is free again");
     assert_eq!(total(&event, 1, 2), None);
 }

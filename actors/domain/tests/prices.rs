@@ -1,6 +1,11 @@
 //! Checks the price calculation against the 25 orders in `prices/cases.json`, and with property tests.
 //!
 //! The expected results in that file were labelled by a model; see `prices/README.md`.
+//!
+//! `Terms` are the discount rules, with a rounding increment (`step`) and a minimum price (`floor`). Pricing reports
+//! each discount or skipped rule as a `Step`. A rule's `RuleStock` is its remaining availability (`is_had`: the buyer has
+//! used it up), and `open` is the bit mask of the rules that the buyer may use. *Corrected* terms use the current
+//! arithmetic, and others that of log level 2.
 
 // The purity lints are meant for the library. This test panics on a case that it cannot read.
 #![allow(clippy::disallowed_macros)]
@@ -8,8 +13,8 @@
 use std::collections::BTreeMap;
 
 use domain::price::{
-    Kind, Per, Round, Rule, RuleInputs, Scratch, Skip, Step, Stock, Taxes, Terms, TermsError,
-    Ticket, WHOLE_PPM,
+    Kind, Rule, RuleInputs, RuleStock, Scratch, Skip, Step, TaxRounding, TaxRoundingLevel, Taxes,
+    Terms, TermsError, Ticket, WHOLE_PPM,
 };
 use proptest::prelude::*;
 use serde_json::{Value, json};
@@ -32,7 +37,7 @@ struct Case<'a> {
     case: &'a Value,
     types: BTreeMap<String, u16>,
     terms: Terms,
-    stock: Vec<Stock>,
+    stock: Vec<RuleStock>,
 }
 
 impl Case<'_> {
@@ -94,7 +99,7 @@ impl Case<'_> {
         });
         let step = case["step"].as_i64().unwrap_or(1);
         let terms = Terms::new(step, number(case, "floor"), parsed.collect()).unwrap();
-        let stock = rules.iter().map(|rule| Stock {
+        let stock = rules.iter().map(|rule| RuleStock {
             sold: number(case, "sold") as u32,
             budget: rule["budget"].as_i64(),
             is_had: false,
@@ -139,14 +144,14 @@ impl Case<'_> {
         let taxes = &self.case["taxes"];
         let included = taxes["included"] == true;
         let round = if taxes["round"] == "down" {
-            Round::Down
+            TaxRounding::Down
         } else {
-            Round::HalfUp
+            TaxRounding::HalfUp
         };
         let per = if per == "ticket" {
-            Per::Ticket
+            TaxRoundingLevel::Ticket
         } else {
-            Per::Rate
+            TaxRoundingLevel::Rate
         };
         let tickets = self.case["tickets"].as_array().unwrap().iter();
         let priced: Vec<(i64, u32)> = prices
@@ -166,6 +171,7 @@ impl Case<'_> {
 
     /// Returns the further refund that is due for the `returned` tickets, if `refunded` has been paid already.
     fn refund(&self, total: i64, steps: &[Step], returned: &[Value], refunded: i64) -> i64 {
+        // Reprice the tickets that the buyer keeps, each marked with the rules that it originally got.
         let mut remaining = self.tickets();
         for step in steps {
             if let Step::Off { rule, ticket, .. } = *step {
@@ -267,8 +273,8 @@ impl Case<'_> {
 fn orders_cost_what_the_cases_expect() {
     let cases: Vec<Value> = serde_json::from_str(include_str!("prices/cases.json")).unwrap();
     for (case, is_corrected) in cases.iter().flat_map(|case| [(case, false), (case, true)]) {
-        let released = case.get("level_2").filter(|_| !is_corrected);
-        let mut expected = released.unwrap_or(&case["expect"]).clone();
+        let legacy_expected = case.get("level_2").filter(|_| !is_corrected);
+        let mut expected = legacy_expected.unwrap_or(&case["expect"]).clone();
         // The amount sent to a payment provider is not part of the price calculation.
         expected.as_object_mut().unwrap().remove("sent");
         let mut parsed = Case::new(case);
@@ -376,12 +382,14 @@ proptest! {
             return Ok(());
         };
         terms.set_corrected(is_corrected);
-        let stock: Vec<Stock> = budgets.iter().map(|budget| Stock { sold: 3, budget: *budget, is_had: false }).collect();
+        let stock: Vec<RuleStock> = budgets.iter().map(|budget| RuleStock { sold: 3, budget: *budget, is_had: false }).collect();
         let context = RuleInputs { now_ms: 1, open: u64::MAX, stock: &stock, are_rest: false };
         let mut tickets: Vec<Ticket> = lists
             .iter()
             .map(|(kind, price)| Ticket { kind: *kind, section: u16::try_from(price % 4).ok(), price: *price, rules: 0 })
             .collect();
+        // Replay the reported discounts on the list prices. For each rule, `reports` has 1 set if it applied, and 2 if
+        // it was skipped.
         let (mut left, mut spent, mut reports) = (lists.clone(), [0_i64; 8], [0_u8; 8]);
         terms.price(&context, &mut tickets, &mut Scratch::default(), |step| match step {
             Step::Off { rule, ticket, amount } => {

@@ -242,6 +242,7 @@ struct Runner {
 impl Runner {
     /// Executes one request, and returns its outcome as text.
     fn execute(&mut self, line: &str) -> String {
+        // Expand `repeat`, or give a new command an idempotency key and remember it.
         let line = if line.ends_with(" repeat") {
             let time = line.split_whitespace().next().expect("a time");
             format!("{time} {}", self.last_request)
@@ -260,6 +261,7 @@ impl Runner {
             self.last_request = request.clone();
             format!("{time} {request}")
         };
+        // Take out the time, the caller and the key. The remaining words are the command.
         let mut words: Vec<&str> = line.split_whitespace().collect();
         let at_ms = MIDNIGHT_MS + minutes(words.remove(0)) * 60_000;
         // In a `rules` request, `channel` belongs to the rules and does not identify the caller.
@@ -280,6 +282,7 @@ impl Runner {
         let key = if key == 0 {
             0
         } else {
+            // As in a UUIDv7, the top 48 bits are the key's creation time.
             u128::from(key_ms) << 80 | key
         };
         let hash = words

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use domain::Sale;
-use domain::price::Word;
+use domain::price::ShortString;
 use tokio::time::Instant;
 
 use crate::payment_worker::ProvidersSlot;
@@ -43,13 +43,14 @@ impl PaymentCeiling {
         let Ok(Some(recent)) = sale.read_as_leader(|sale, _| recent_providers(sale)).await else {
             return self.per_minute;
         };
+        // Count only the tickets sold since admission began (`released` is the number of visitors admitted).
         if room.census.released == 0 {
             self.sold_before = None;
         }
         let sold = u64::from(room.sold);
         let sold = sold.saturating_sub(*self.sold_before.get_or_insert(sold));
         let is_admitting =
-            room.census.waiting > 0 && room.free > 0 && room.lets_in() && !room.is_paused;
+            room.census.waiting > 0 && room.free > 0 && room.is_admitting() && !room.is_paused;
         self.per_minute = if recent.is_empty() && sold >= SOLD_WITHOUT_PROVIDER {
             None
         } else {
@@ -59,8 +60,9 @@ impl PaymentCeiling {
     }
 }
 
-fn recent_providers(sale: &Sale) -> Vec<Word> {
-    let indexes = (0..sale.payment_places()).rev().take(SAMPLE);
+/// Returns the provider of each recent payment, except those for which nothing is due.
+fn recent_providers(sale: &Sale) -> Vec<ShortString> {
+    let indexes = (0..sale.payment_slot_count()).rev().take(SAMPLE);
     let payments = indexes.filter_map(|index| sale.payment_at(index));
     payments
         .filter(|it| it.money.amount > 0)

@@ -11,7 +11,10 @@ use prost::Message as _;
 pub use proto::channel::v1::FailureReason;
 use proto::channel::v1::Payment;
 
-use super::Fields;
+use super::FieldReader;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::DecidedAt as At;
 
 /// Extra data that follows a successful answer.
 #[derive(Clone, Debug, PartialEq)]
@@ -34,7 +37,7 @@ pub struct Cost {
 
 /// The sale's revision and the log index at which a call was decided.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct At {
+pub struct DecidedAt {
     pub revision: Revision,
     pub log_index: u64,
 }
@@ -47,7 +50,7 @@ pub enum Answer {
         done: Done,
     },
     Rejected {
-        at: At,
+        at: DecidedAt,
         rejection: Rejection,
     },
     /// The call definitely had no effect.
@@ -69,7 +72,7 @@ const HEADER_LEN: usize = 24;
 /// Marks a successful answer that carries a payment. It uses the header byte that holds a rejection's retry hint.
 const PAYMENT: u8 = 1;
 
-fn put_header(out: &mut Vec<u8>, len: usize, status: u8, retry: u8, call_id: u32, at: At) {
+fn put_header(out: &mut Vec<u8>, len: usize, status: u8, retry: u8, call_id: u32, at: DecidedAt) {
     let mut bytes = [0; HEADER_LEN];
     // An answer lists at most the runs of one hold; the domain bounds those far below this.
     let len = u16::try_from(HEADER_LEN + len).unwrap_or(u16::MAX);
@@ -82,7 +85,8 @@ fn put_header(out: &mut Vec<u8>, len: usize, status: u8, retry: u8, call_id: u32
     out.extend_from_slice(&bytes);
 }
 
-/// The number of seat runs that fit in an answer's 16-bit length.
+/// The number of seat runs (8 bytes each) that fit in an answer's 16-bit length, after the deadline and count (10
+/// bytes).
 const RUNS_MAX: usize = (u16::MAX as usize - HEADER_LEN - 10) / 8;
 
 /// The maximum number of ticket prices in an answer, which leaves room for the seats.
@@ -93,6 +97,7 @@ pub fn put_priced(call_id: u32, log_index: u64, done: &Done, price: &Price, out:
     let start = out.len();
     put_done(call_id, log_index, done, out);
     let tickets = price.tickets.get(..TICKETS_MAX).unwrap_or(&price.tickets);
+    // The total, the tax and the ticket count take 18 bytes. If the price does not fit, it is left out.
     let len = out.len() - start + 18 + tickets.len() * 8;
     let Ok(len) = u16::try_from(len) else {
         return;
@@ -132,7 +137,7 @@ pub fn put_done(call_id: u32, log_index: u64, done: &Done, out: &mut Vec<u8>) {
     } = done;
     let runs = seats.as_slice();
     let runs = runs.get(..RUNS_MAX).unwrap_or(runs);
-    let at = At {
+    let at = DecidedAt {
         revision: *revision,
         log_index,
     };
@@ -151,7 +156,7 @@ pub fn put_done(call_id: u32, log_index: u64, done: &Done, out: &mut Vec<u8>) {
     }
 }
 
-pub fn put_rejected(call_id: u32, at: At, rejection: Rejection, out: &mut Vec<u8>) {
+pub fn put_rejected(call_id: u32, at: DecidedAt, rejection: Rejection, out: &mut Vec<u8>) {
     let retry = match rejection.retry() {
         Retry::Never => 0,
         Retry::Later => 1,
@@ -173,16 +178,16 @@ pub fn put_rejected(call_id: u32, at: At, rejection: Rejection, out: &mut Vec<u8
 }
 
 pub fn put_failed(call_id: u32, reason: FailureReason, retry_after_ms: u32, out: &mut Vec<u8>) {
-    put_header(out, 6, FAILED, 0, call_id, At::default());
+    put_header(out, 6, FAILED, 0, call_id, DecidedAt::default());
     out.extend_from_slice(&(reason as i32 as u16).to_le_bytes());
     out.extend_from_slice(&retry_after_ms.to_le_bytes());
 }
 
 pub fn put_unknown(call_id: u32, out: &mut Vec<u8>) {
-    put_header(out, 0, UNKNOWN, 0, call_id, At::default());
+    put_header(out, 0, UNKNOWN, 0, call_id, DecidedAt::default());
 }
 
-pub fn put_outcome(call_id: u32, at: At, outcome: &Outcome, out: &mut Vec<u8>) {
+pub fn put_outcome(call_id: u32, at: DecidedAt, outcome: &Outcome, out: &mut Vec<u8>) {
     match outcome {
         Outcome::Done(done) => put_done(call_id, at.log_index, done, out),
         Outcome::Rejected(rejection) => put_rejected(call_id, at, *rejection, out),
@@ -216,7 +221,7 @@ pub fn decode_detailed(
         let (answer, after) = rest.split_at_checked(len)?;
         rest = after;
         let has_payment = answer.get(3) == Some(&PAYMENT);
-        let mut fields = Fields(answer);
+        let mut fields = FieldReader(answer);
         let (call_id, answer) = decode_one(&mut fields)?;
         let detail = match answer {
             Answer::Done { .. } if has_payment => {
@@ -230,7 +235,7 @@ pub fn decode_detailed(
     })
 }
 
-fn decode_cost(fields: &mut Fields<'_>) -> Option<Cost> {
+fn decode_cost(fields: &mut FieldReader<'_>) -> Option<Cost> {
     let (total, tax) = (fields.u64()? as i64, fields.u64()? as i64);
     let tickets = (0..fields.u16()?).map(|_| Some(fields.u64()? as i64));
     Some(Cost {
@@ -240,12 +245,12 @@ fn decode_cost(fields: &mut Fields<'_>) -> Option<Cost> {
     })
 }
 
-fn decode_one(fields: &mut Fields<'_>) -> Option<(u32, Answer)> {
+fn decode_one(fields: &mut FieldReader<'_>) -> Option<(u32, Answer)> {
     let _len = fields.u16()?;
     let status = fields.u8()?;
     let _retry = fields.u8()?;
     let call_id = fields.u32()?;
-    let at = At {
+    let at = DecidedAt {
         revision: Revision(fields.u64()?),
         log_index: fields.u64()?,
     };
@@ -297,7 +302,7 @@ fn decode_one(fields: &mut Fields<'_>) -> Option<(u32, Answer)> {
 
 #[cfg(test)]
 mod tests {
-    use domain::price::Paid;
+    use domain::price::PricedTicket;
 
     use super::*;
 
@@ -308,7 +313,7 @@ mod tests {
             count: 4,
             first: 17,
         };
-        let at = At {
+        let at = DecidedAt {
             revision: Revision(9),
             log_index: 11,
         };
@@ -347,7 +352,7 @@ mod tests {
         for (call_id, answer) in answers.iter().enumerate() {
             encode(call_id as u32, answer, &mut packed);
         }
-        let paid = |price| Paid::new(0, price);
+        let paid = |price| PricedTicket::new(0, price);
         let price = Price {
             total: 10_400,
             tax: 700,

@@ -1,4 +1,8 @@
 //! Encodes and decodes the bodies of command records. Each kind of command has its own layout.
+//!
+//! IDs are 16 big-endian bytes, and other numbers are little-endian. A *log level* is a version of this format.
+//! `Service` commands bring their own encoding. The `*Room` commands control the waiting room, whose `at_the_desk`
+//! ceiling limits how many admitted visitors may shop at once.
 
 pub mod options;
 mod payments;
@@ -20,10 +24,10 @@ use domain::outcome::{SeatRun, SeatRuns};
 use domain::price::PurchaseOptions;
 use domain::stored::Stored as _;
 use domain::waiting_room::Token;
-use domain::waiting_room::pace::Ceilings;
+use domain::waiting_room::pace::AdmissionLimits;
 use prost::Message as _;
 
-use super::{Fields, prices, rules, waiting_room};
+use super::{FieldReader, prices, rules, waiting_room};
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::OPTIONS_LEVEL as SAYS_MORE;
@@ -83,7 +87,8 @@ pub fn encode_body(command: &Command<'_>, out: &mut Vec<u8>) -> Result<(), Malfo
         Command::PlaceHold(place_hold) => place_hold::encode(place_hold, out)?,
         Command::ChangeHold(change) => {
             out.push(change.by_post.into());
-            place_hold::encode(&change.ask(BuyerId(0)), out)?;
+            // A change is stored as the equivalent `PlaceHold` (`to_place_hold`), without a buyer.
+            place_hold::encode(&change.to_place_hold(BuyerId(0)), out)?;
         }
         Command::ExtendHold { hold, ttl_ms } => {
             out.extend_from_slice(&hold.0.to_be_bytes());
@@ -186,8 +191,8 @@ fn encode_purpose(purpose: &str, out: &mut Vec<u8>) -> Result<(), Malformed> {
     Ok(())
 }
 
-fn encode_ceilings(ceilings: &Ceilings, out: &mut Vec<u8>) {
-    let Ceilings {
+fn encode_ceilings(ceilings: &AdmissionLimits, out: &mut Vec<u8>) {
+    let AdmissionLimits {
         per_minute,
         at_the_desk,
         hold_ms,
@@ -198,9 +203,9 @@ fn encode_ceilings(ceilings: &Ceilings, out: &mut Vec<u8>) {
     out.extend_from_slice(&hold_ms.to_le_bytes());
 }
 
-fn decode_ceilings(fields: &mut Fields<'_>) -> Option<Ceilings> {
+fn decode_ceilings(fields: &mut FieldReader<'_>) -> Option<AdmissionLimits> {
     let ceiling = |value: u32| (value != NO_CEILING).then_some(value);
-    Some(Ceilings {
+    Some(AdmissionLimits {
         per_minute: ceiling(fields.u32()?),
         at_the_desk: ceiling(fields.u32()?),
         hold_ms: fields.u32()?,
@@ -233,10 +238,12 @@ fn put_run(run: SeatRun, out: &mut Vec<u8>) {
 pub fn may_be_packed(kind: CommandKind, body: &[u8]) -> bool {
     match kind {
         CommandKind::PlaceHold => place_hold::BODY_LENS.contains(&body.len()),
+        // A 16-bit length, a waiting-room pass of that length, and the hold.
         CommandKind::PlaceHoldWithPass => body
             .first_chunk()
             .and_then(|pass_len| (body.len() - 2).checked_sub(u16::from_le_bytes(*pass_len).into()))
             .is_some_and(|hold_len| place_hold::BODY_LENS.contains(&hold_len)),
+        // Two IDs, a length byte, and a nonempty payment reference.
         CommandKind::ConfirmHold => {
             (body.get(32)).is_some_and(|len| *len > 0 && body.len() == 33 + usize::from(*len))
         }
@@ -289,7 +296,7 @@ pub fn decode_body<'a>(
     body: &[u8],
     scratch: &'a mut Scratch,
 ) -> Result<Command<'a>, Malformed> {
-    let mut fields = Fields(body);
+    let mut fields = FieldReader(body);
     // The most frequent commands are built in the caller's stack frame, to avoid a copy.
     let command = match kind {
         CommandKind::PlaceHold | CommandKind::PlaceHoldWithPass => {
@@ -306,7 +313,7 @@ pub fn decode_body<'a>(
 }
 
 #[inline(always)]
-fn decode_confirmation<'a>(level: u8, fields: &mut Fields<'_>) -> Option<Command<'a>> {
+fn decode_confirmation<'a>(level: u8, fields: &mut FieldReader<'_>) -> Option<Command<'a>> {
     let hold = HoldId(fields.id()?);
     let order = OrderId(fields.id()?);
     let len = usize::from(fields.u8()?);
@@ -325,7 +332,7 @@ fn decode_confirmation<'a>(level: u8, fields: &mut Fields<'_>) -> Option<Command
 fn decode_fields<'a>(
     kind: CommandKind,
     level: u8,
-    fields: &mut Fields<'_>,
+    fields: &mut FieldReader<'_>,
     scratch: &'a mut Scratch,
 ) -> Option<Command<'a>> {
     Some(match kind {
@@ -366,7 +373,8 @@ fn decode_fields<'a>(
             let by_post = flag(fields)?;
             let hold = place_hold::decode(OPTIONS_LEVEL, fields, scratch)?;
             let change = ChangeHold::to(hold, by_post);
-            (change.ask(BuyerId(0)) == hold).then_some(Command::ChangeHold(change))?
+            // Reject fields that a change cannot carry, because they would not re-encode to the same bytes.
+            (change.to_place_hold(BuyerId(0)) == hold).then_some(Command::ChangeHold(change))?
         }
         CommandKind::ExtendHold => Command::ExtendHold {
             hold: HoldId(fields.id()?),
@@ -471,19 +479,19 @@ fn decode_fields<'a>(
     })
 }
 
-fn decode_ttl(fields: &mut Fields<'_>) -> Option<u32> {
+fn decode_ttl(fields: &mut FieldReader<'_>) -> Option<u32> {
     // Clamp a TTL that overflows in milliseconds to a value that still round-trips. No hold may last that long anyway.
     fields.u32().map(|ttl_s| ttl_s.min(TTL_MAX_S) * 1000)
 }
 
-fn decode_seat(fields: &mut Fields<'_>) -> Option<SeatRef> {
+fn decode_seat(fields: &mut FieldReader<'_>) -> Option<SeatRef> {
     Some(SeatRef {
         section: fields.u16()?,
         seat: fields.u32()?,
     })
 }
 
-fn decode_run(fields: &mut Fields<'_>) -> Option<SeatRun> {
+fn decode_run(fields: &mut FieldReader<'_>) -> Option<SeatRun> {
     let SeatRef { section, seat } = decode_seat(fields)?;
     Some(SeatRun {
         section,
@@ -492,7 +500,10 @@ fn decode_run(fields: &mut Fields<'_>) -> Option<SeatRun> {
     })
 }
 
-fn decode_seats<'a>(fields: &mut Fields<'_>, seats: &'a mut Vec<SeatRef>) -> Option<&'a [SeatRef]> {
+fn decode_seats<'a>(
+    fields: &mut FieldReader<'_>,
+    seats: &'a mut Vec<SeatRef>,
+) -> Option<&'a [SeatRef]> {
     let count = fields.u32()?;
     seats.clear();
     for _ in 0..count {
@@ -502,7 +513,7 @@ fn decode_seats<'a>(fields: &mut Fields<'_>, seats: &'a mut Vec<SeatRef>) -> Opt
 }
 
 /// Rejects an empty purpose.
-fn decode_purpose<'a>(fields: &mut Fields<'_>, text: &'a mut String) -> Option<&'a str> {
+fn decode_purpose<'a>(fields: &mut FieldReader<'_>, text: &'a mut String) -> Option<&'a str> {
     let len = usize::from(fields.u8().filter(|len| *len > 0)?);
     decode_text(fields.take(len)?, text)
 }

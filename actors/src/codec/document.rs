@@ -47,6 +47,7 @@ pub fn from_proto<'a>(
             .ok()
             .and_then(CommandKind::from_number)
             .ok_or(Malformed)?,
+        // A document needs no newer log format than its kind does.
         says_from: 0,
         partner: PartnerId(*partner),
         channel: ChannelId(u16::try_from(*channel).map_err(|_| Malformed)?),

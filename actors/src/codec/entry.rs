@@ -1,7 +1,7 @@
 //! Log entries that consist of commands, written and read without the generated types.
 //!
-//! With many active events, most parts have one or two commands, so their framing is a large share of the work. The
-//! bytes are exactly those of `onsale.log.v1.Entry`.
+//! An entry has one *part* for each sale's batch. With many active events, most parts have one or two commands, so
+//! their framing is a large share of the work. The bytes are exactly those of `onsale.log.v1.Entry`.
 
 use bytes::Bytes;
 use prost::encoding::{decode_varint, encode_varint, encoded_len_varint};

@@ -1,12 +1,15 @@
 //! Builds the payment status of an order as partners see it (`onsale.channel.v1.Payment`).
+//!
+//! A payment is `Over` once it can no longer yield tickets, and `is_open` while the provider may still collect money. A
+//! *deal* is an exchange, resale or voucher purchase, which may have its own deadline.
 
 use bytes::Bytes;
 use domain::hold::Hold;
 use domain::ids::{OrderId, PartnerId};
 use domain::order::{Order, OrderState};
 use domain::rejection::Rejection;
-use domain::sale::Priced;
-use domain::season::{PURCHASE, Season, Standing};
+use domain::sale::PriceWithList;
+use domain::season::{PURCHASE_ROUND, Season, SeasonStatus};
 use domain::{Charge, Sale, Stage};
 use proto::channel::v1::{BankTransfer, Payment, PaymentState};
 
@@ -28,6 +31,7 @@ pub fn status(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<Payment, R
     if payment.partner != partner {
         return Err(Rejection::UnknownPayment);
     }
+    // Sums one amount over the charges, ignoring bank transfers in a foreign currency.
     let sum = |part: fn(&Charge) -> i64| {
         payment
             .charges
@@ -41,6 +45,7 @@ pub fn status(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<Payment, R
     let deal_ends_ms = payment
         .deal_ends_ms()
         .filter(|_| payment.stage == Stage::Awaiting);
+    // The order has an after-sale record (`case`), and no valid tickets left.
     let is_cancelled = || sale.case(id).is_some() && sale.tickets(id).is_err();
     let hold = sale
         .hold(payment.hold)
@@ -88,6 +93,7 @@ pub fn status(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<Payment, R
         }),
         refund_due: sum(Charge::owed),
         refunded: sum(Charge::refunded),
+        // Part of a bank transfer that waits for the rest is not reported as unmatched.
         unmatched: sum(Charge::unmatched)
             - payment.instalments().map_or(0, |(_, money)| money.amount),
     })
@@ -99,16 +105,20 @@ fn season_state(season: Option<&Season>) -> PaymentState {
     let Some(season) = season else {
         return PaymentState::Over;
     };
+    // The events buy their parts in a two-phase commit. `standing` is its outcome so far; the season is *pinned* until
+    // the decision, and *at rest* once every event has acknowledged it.
     match season.standing {
-        Standing::Unsold if season.is_pinned() => PaymentState::Closing,
-        Standing::Sold if season.round == PURCHASE && !season.is_at_rest() => PaymentState::Closing,
-        Standing::Sold => PaymentState::Paid,
-        Standing::Unsold | Standing::Cancelled => PaymentState::Over,
+        SeasonStatus::Unsold if season.is_pinned() => PaymentState::Closing,
+        SeasonStatus::Sold if season.round == PURCHASE_ROUND && !season.is_idle() => {
+            PaymentState::Closing
+        }
+        SeasonStatus::Sold => PaymentState::Paid,
+        SeasonStatus::Unsold | SeasonStatus::Cancelled => PaymentState::Over,
     }
 }
 
 /// Builds the status of a free order, which has no stored payment.
-fn free_status(order: &Order, priced: &Priced) -> Result<Payment, Rejection> {
+fn free_status(order: &Order, priced: &PriceWithList) -> Result<Payment, Rejection> {
     if priced.price.total > 0 {
         return Err(Rejection::UnknownPayment);
     }

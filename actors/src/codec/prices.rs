@@ -1,17 +1,25 @@
 //! Converts price lists and locked prices to and from their stored forms. The sale validates a list's cross-references.
+//!
+//! Some stored names are terse. A list's `step` is its rounding increment, `floor` its minimum price, and `corrected`
+//! selects the current arithmetic. A ticket type's `most` is its maximum per order. A rule `misses_slot` if the event
+//! is outside its days or hours, `gives_rest` if it grants a partial discount when its budget runs low, and `reopens`
+//! if a return gives its use back.
+//!
+//! A *locked price* is the one that a hold or order keeps. Its `open` is the bit mask of the rules that the buyer could
+//! use, `off` lists its discounts, and `origin` links the orders that share one purchase's discounts.
 
 use std::sync::Arc;
 
 use domain::PriceList;
 use domain::price::{
-    AddOnSlots, Audience, Fee, FeePer, Kind, Limits, List, Off, Paid, Per, Price, Round, Rule,
-    Taxes, Terms, TicketType,
+    AddOnSlots, AppliedDiscount, Audience, Fee, FeePer, Kind, Limits, List, Price, PricedTicket,
+    Rule, TaxRounding, TaxRoundingLevel, Taxes, Terms, TicketType,
 };
 use domain::stored::Stored;
 use proto::log::v1 as log;
 use proto::log::v1::price_rule::Kind as RuleKind;
 
-use super::Fields;
+use super::FieldReader;
 
 const NOT_SOLD: i64 = -1;
 /// Set in a price's number of discounts if its promo codes follow.
@@ -43,8 +51,8 @@ pub fn to_proto(price_list: &PriceList) -> log::PriceList {
         currency: currency.clone(),
         decimals: u32::from(*decimals),
         tax_included: *included,
-        tax_per_ticket: *per == Per::Ticket,
-        tax_rounds_down: *round == Round::Down,
+        tax_per_ticket: *per == TaxRoundingLevel::Ticket,
+        tax_rounds_down: *round == TaxRounding::Down,
         step: terms.step(),
         floor: terms.floor(),
         corrected: terms.is_corrected(),
@@ -89,14 +97,14 @@ pub fn from_proto(stored: &log::PriceList) -> Option<PriceList> {
         taxes: Taxes {
             included: *tax_included,
             per: if *tax_per_ticket {
-                Per::Ticket
+                TaxRoundingLevel::Ticket
             } else {
-                Per::Rate
+                TaxRoundingLevel::Rate
             },
             round: if *tax_rounds_down {
-                Round::Down
+                TaxRounding::Down
             } else {
-                Round::HalfUp
+                TaxRounding::HalfUp
             },
         },
         types: types.iter().map(type_from_proto).collect::<Option<_>>()?,
@@ -438,7 +446,7 @@ pub(crate) fn put_price((id, price): (u128, &Price), out: &mut Vec<u8>) {
     if !codes.is_empty() {
         codes.put(out);
     }
-    for Off {
+    for AppliedDiscount {
         rule,
         ticket,
         amount,
@@ -450,7 +458,7 @@ pub(crate) fn put_price((id, price): (u128, &Price), out: &mut Vec<u8>) {
     }
 }
 
-pub(crate) fn price(fields: &mut Fields<'_>) -> Option<(u128, Arc<Price>)> {
+pub(crate) fn price(fields: &mut FieldReader<'_>) -> Option<(u128, Arc<Price>)> {
     let id = fields.id()?;
     let mut price = Price {
         version: fields.u32()?,
@@ -468,14 +476,14 @@ pub(crate) fn price(fields: &mut Fields<'_>) -> Option<(u128, Arc<Price>)> {
     for _ in 0..tickets {
         price
             .tickets
-            .push(Paid::unpack(fields.u16()?, fields.u64()? as i64));
+            .push(PricedTicket::unpack(fields.u16()?, fields.u64()? as i64));
     }
     let count = fields.u32()?;
     if count & HAS_CODES != 0 {
         price.codes = Stored::take(&mut fields.0)?;
     }
     for _ in 0..count & !HAS_CODES {
-        price.off.push(Off {
+        price.off.push(AppliedDiscount {
             rule: fields.u8()?,
             ticket: fields.u16()?,
             amount: fields.u64()? as i64,

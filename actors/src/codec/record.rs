@@ -6,7 +6,7 @@
 
 mod spelling;
 
-pub use self::spelling::{SPELLING_LEVEL, Spelling, respelled};
+pub use self::spelling::{NORMALIZATION_LEVEL, NormalizationTrailer, with_normalized_request};
 #[doc(hidden)]
 pub use crate::compat::in_codec_record::*;
 
@@ -15,12 +15,19 @@ use std::ops::Range;
 use domain::Feature;
 use domain::command::{Command, CommandKind, Request};
 use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
-use domain::sale::{Touches, Upcoming};
+use domain::sale::{PrefetchHint, PrefetchIds};
 use domain::waiting_room::Token;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-use super::Fields;
+use super::FieldReader;
 use super::command::{Malformed, Scratch, decode_body, encode_body};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{
+    NORMALIZATION_LEVEL as SPELLING_LEVEL, NormalizationTrailer as Spelling,
+    mark_pass_verified as note_pass, min_level_of as says_from, prefetch_hint as upcoming,
+    set_default_ttl as give_ttl, with_normalized_request as respelled,
+};
 
 /// Bytes before the body.
 pub const HEADER_LEN: usize = 26;
@@ -31,10 +38,10 @@ const HAS_PRINCIPAL: u8 = 128;
 /// Header flag: the hold specified no TTL, and the node has filled one in.
 const HAS_DEFAULT_TTL: u8 = 64;
 
-/// Header flag: a [`Spelling`] follows the body.
-const HAS_SPELLING: u8 = 32;
+/// Header flag: a [`NormalizationTrailer`] follows the body, because names or codes may differ from those that the caller typed.
+const HAS_NORMALIZATION: u8 = 32;
 
-const FLAGS: u8 = HAS_PRINCIPAL | HAS_DEFAULT_TTL | HAS_SPELLING;
+const FLAGS: u8 = HAS_PRINCIPAL | HAS_DEFAULT_TTL | HAS_NORMALIZATION;
 
 /// The first log level that allows header flags.
 const FLAGS_LEVEL: u8 = Feature::RecordMarks.level() as u8;
@@ -57,7 +64,7 @@ impl Header {
 }
 
 /// Returns the value of [`Header::says_from`] for a command.
-pub fn says_from(command: &Command<'_>) -> u8 {
+pub fn min_level_of(command: &Command<'_>) -> u8 {
     if command.level() > command.kind().about().level {
         command.level() as u8
     } else {
@@ -99,7 +106,7 @@ pub fn encode(request: &Request<'_>, out: &mut Vec<u8>) -> Result<(), Malformed>
     let start = out.len();
     let header = Header {
         kind: command.kind(),
-        says_from: says_from(command),
+        says_from: min_level_of(command),
         partner: *partner,
         channel: *channel,
         key: *key,
@@ -124,20 +131,21 @@ pub fn encode(request: &Request<'_>, out: &mut Vec<u8>) -> Result<(), Malformed>
 /// Splits a complete record into header and body. Returns `None` if it is truncated or of an unknown kind.
 #[inline(always)]
 pub fn split(record: &[u8]) -> Option<(Header, &[u8])> {
-    let mut fields = Fields(record);
+    let mut fields = FieldReader(record);
     let _len = fields.u16()?;
     let kind = CommandKind::from_number(fields.u8()?)?;
     let mut level = fields.u8()?;
     let partner = PartnerId(fields.u32()?);
     let channel = ChannelId(fields.u16()?);
     let key = IdempotencyKey(fields.id()?);
+    // Strip the trailers, the last one first. Each flag implies a minimum log level.
     if level & FLAGS != 0 {
         if level & HAS_PRINCIPAL != 0 {
             fields.0 = split_principal(fields.0)?.0;
         }
-        if level & HAS_SPELLING != 0 {
-            fields.0 = Spelling::split(fields.0)?.0;
-            level = (level & !FLAGS).max(SPELLING_LEVEL);
+        if level & HAS_NORMALIZATION != 0 {
+            fields.0 = NormalizationTrailer::split(fields.0)?.0;
+            level = (level & !FLAGS).max(NORMALIZATION_LEVEL);
         }
         level = (level & !FLAGS).max(FLAGS_LEVEL);
     }
@@ -189,7 +197,7 @@ pub fn kind_number(record: &[u8]) -> u8 {
 }
 
 /// Marks a `PLACE_HOLD` record as having a verified waiting-room pass.
-pub fn note_pass(record: &mut [u8]) {
+pub fn mark_pass_verified(record: &mut [u8]) {
     if let Some(at) = record
         .get_mut(2)
         .filter(|at| **at == CommandKind::PlaceHold as u8)
@@ -217,7 +225,7 @@ pub fn put_token(out: &mut Vec<u8>, start: usize, token: Token) {
 
 /// Returns the buyer from a `PLACE_HOLD` body as the partner sent it, without a token.
 pub fn buyer(body: &[u8]) -> Option<BuyerId> {
-    let mut fields = Fields(body);
+    let mut fields = FieldReader(body);
     let _hold = fields.id()?;
     fields.id().map(BuyerId)
 }
@@ -226,25 +234,27 @@ pub fn buyer(body: &[u8]) -> Option<BuyerId> {
 fn hold_offset(kind: CommandKind) -> Option<usize> {
     match kind {
         CommandKind::PlaceHold | CommandKind::PlaceHoldWithPass => Some(0),
+        // The token takes 10 bytes.
         CommandKind::PlaceHoldWithToken => Some(10),
         _ => None,
     }
 }
 
+/// Returns the position of a hold's TTL, which follows the hold and buyer IDs.
 fn ttl_range(kind: CommandKind) -> Option<Range<usize>> {
     hold_offset(kind).map(|at| at + 32..at + 36)
 }
 
 /// Returns a hold's buyer and requested TTL in seconds, or `None` if the command does not place a hold.
 pub fn hold_terms(kind: CommandKind, body: &[u8]) -> Option<(BuyerId, u32)> {
-    let mut fields = Fields(body.get(hold_offset(kind)?..)?);
+    let mut fields = FieldReader(body.get(hold_offset(kind)?..)?);
     let _hold = fields.id()?;
     Some((BuyerId(fields.id()?), fields.u32()?))
 }
 
 /// Sets the TTL of a hold that specifies none, and leaves other records unchanged. The hash covers only what the
 /// partner sent, so a retry may get a different default TTL, or none.
-pub fn give_ttl(record: &mut [u8], ttl_s: u32) {
+pub fn set_default_ttl(record: &mut [u8], ttl_s: u32) {
     let at = CommandKind::from_number(kind_number(record)).and_then(ttl_range);
     let ttl = at.and_then(|at| record.get_mut(HEADER_LEN..)?.get_mut(at));
     if let Some(ttl) = ttl.filter(|ttl| **ttl == [0; 4]) {
@@ -272,21 +282,21 @@ fn hash_seed(kind: CommandKind) -> u64 {
 
 /// Peeks at a record's IDs so that `Sale::warm_for` can prefetch. Only the most frequent commands are worth it.
 #[inline]
-pub fn upcoming(record: &[u8]) -> Option<Upcoming> {
+pub fn prefetch_hint(record: &[u8]) -> Option<PrefetchHint> {
     let (header, body) = split(record)?;
-    let mut fields = Fields(body);
+    let mut fields = FieldReader(body);
     let touches = match header.kind {
         CommandKind::PlaceHold | CommandKind::PlaceHoldWithPass => {
-            Touches::NewHold(HoldId(fields.id()?), BuyerId(fields.id()?))
+            PrefetchIds::NewHold(HoldId(fields.id()?), BuyerId(fields.id()?))
         }
         // A charge does not name its hold.
-        CommandKind::RecordCharge => Touches::NewOrder(HoldId(0), OrderId(fields.id()?)),
+        CommandKind::RecordCharge => PrefetchIds::NewOrder(HoldId(0), OrderId(fields.id()?)),
         CommandKind::ConfirmHold | CommandKind::StartPayment => {
-            Touches::NewOrder(HoldId(fields.id()?), OrderId(fields.id()?))
+            PrefetchIds::NewOrder(HoldId(fields.id()?), OrderId(fields.id()?))
         }
-        _ => Touches::Unknown,
+        _ => PrefetchIds::Unknown,
     };
-    Some(Upcoming {
+    Some(PrefetchHint {
         partner: header.partner,
         key: header.key,
         touches,
@@ -304,9 +314,10 @@ pub(crate) fn chosen_seat(record: &[u8]) -> Option<SeatRef> {
 #[inline(always)]
 pub fn decode<'a>(record: &'a [u8], scratch: &'a mut Scratch) -> Result<Request<'a>, Malformed> {
     let (header, body) = split(record).ok_or(Malformed)?;
+    // The hash identifies a retry, so it must cover what the caller sent, and not what the node changed.
     let mut original_hash = None;
-    if record[3] & HAS_SPELLING != 0 {
-        original_hash = Some(Spelling::of(record).ok_or(Malformed)?.hash);
+    if record[3] & HAS_NORMALIZATION != 0 {
+        original_hash = Some(NormalizationTrailer::of(record).ok_or(Malformed)?.hash);
     } else if record[3] & HAS_DEFAULT_TTL != 0 {
         original_hash = Some(hash_without_ttl(header.kind, body).ok_or(Malformed)?);
     }
@@ -340,9 +351,10 @@ fn read_hashed<'a>(
     } = header;
     let mut hash = original_hash.unwrap_or_else(|| xxh3_64_with_seed(body, hash_seed(kind)));
     let command = decode_body(kind, level, body, scratch)?;
+    // Some commands differ between retries, for example in their encryption. `canonical_bytes` is their canonical form.
     if let domain::command::Command::Service(service) = &command
         && original_hash.is_none()
-        && let Some(original) = service.as_asked()
+        && let Some(original) = service.canonical_bytes()
     {
         hash = xxh3_64_with_seed(&original, hash_seed(kind));
     }

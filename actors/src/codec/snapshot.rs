@@ -1,5 +1,9 @@
 //! Converts a sale's state to and from a snapshot. `chapters` is the current format and `legacy` the original one. This
 //! file encodes the rows that they share.
+//!
+//! Each `put_x` appends a row, and the function named after the row reads it. *Remembered* successes and rejections are
+//! the outcomes stored under idempotency keys. A partner's `Watermark` is the time up to which its keys may have been
+//! evicted. A section's *planes* are its bitmaps of held, sold and blocked seats.
 
 pub mod chapters;
 mod legacy;
@@ -21,11 +25,14 @@ use domain::state::{
 use domain::{Feature, Sale, SectionPlanes};
 use proto::log::v1 as log;
 
-use super::Fields;
+use super::FieldReader;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::SnapshotDecodeError as Unreadable;
 
 /// An error in decoding a sale's snapshot.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Unreadable {
+pub enum SnapshotDecodeError {
     #[error("the field {0} cannot be read")]
     Field(&'static str),
     #[error("the snapshot is inconsistent: {0}")]
@@ -58,15 +65,15 @@ pub fn write(state: &SaleState, level: Level) -> log::SaleSnapshot {
 pub fn read(
     contents: Option<&log::SaleContents>,
     chapters: &[log::Chapter],
-) -> Result<Sale, Unreadable> {
+) -> Result<Sale, SnapshotDecodeError> {
     match contents {
         Some(contents) => restore(contents),
         None => Sale::restore(chapters::read(chapters)?).map_err(inconsistent),
     }
 }
 
-fn inconsistent(error: StateError) -> Unreadable {
-    Unreadable::Inconsistent(error.to_string())
+fn inconsistent(error: StateError) -> SnapshotDecodeError {
+    SnapshotDecodeError::Inconsistent(error.to_string())
 }
 
 pub(super) fn pack<T>(items: &[T], put: fn(&T, &mut Vec<u8>)) -> Bytes {
@@ -75,8 +82,11 @@ pub(super) fn pack<T>(items: &[T], put: fn(&T, &mut Vec<u8>)) -> Bytes {
     out.into()
 }
 
-pub(super) fn unpack<T>(bytes: &[u8], read: fn(&mut Fields<'_>) -> Option<T>) -> Option<Vec<T>> {
-    let mut fields = Fields(bytes);
+pub(super) fn unpack<T>(
+    bytes: &[u8],
+    read: fn(&mut FieldReader<'_>) -> Option<T>,
+) -> Option<Vec<T>> {
+    let mut fields = FieldReader(bytes);
     let mut items = Vec::new();
     while !fields.is_empty() {
         items.push(read(&mut fields)?);
@@ -101,7 +111,7 @@ fn put_run(run: &SeatRun, out: &mut Vec<u8>) {
     out.extend_from_slice(&first.to_le_bytes());
 }
 
-fn runs(fields: &mut Fields<'_>) -> Option<SeatRuns> {
+fn runs(fields: &mut FieldReader<'_>) -> Option<SeatRuns> {
     match fields.u16()? {
         1 => Some(SeatRuns::One(run(fields)?)),
         count => {
@@ -113,7 +123,7 @@ fn runs(fields: &mut Fields<'_>) -> Option<SeatRuns> {
     }
 }
 
-fn run(fields: &mut Fields<'_>) -> Option<SeatRun> {
+fn run(fields: &mut FieldReader<'_>) -> Option<SeatRun> {
     Some(SeatRun {
         section: fields.u16()?,
         count: fields.u16()?,
@@ -140,7 +150,7 @@ fn put_hold(item: &Hold, out: &mut Vec<u8>) {
     put_runs(seats, out);
 }
 
-fn hold(fields: &mut Fields<'_>) -> Option<Hold> {
+fn hold(fields: &mut FieldReader<'_>) -> Option<Hold> {
     Some(Hold {
         id: HoldId(fields.id()?),
         buyer: BuyerId(fields.id()?),
@@ -179,7 +189,7 @@ fn put_order(item: &Order, out: &mut Vec<u8>) {
     put_runs(seats, out);
 }
 
-fn order(fields: &mut Fields<'_>) -> Option<Order> {
+fn order(fields: &mut FieldReader<'_>) -> Option<Order> {
     let id = OrderId(fields.id()?);
     let hold = HoldId(fields.id()?);
     let buyer = BuyerId(fields.id()?);
@@ -216,7 +226,7 @@ fn put_ended(item: &EndedHold, out: &mut Vec<u8>) {
     });
 }
 
-fn ended_hold(fields: &mut Fields<'_>) -> Option<EndedHold> {
+fn ended_hold(fields: &mut FieldReader<'_>) -> Option<EndedHold> {
     let hold = HoldId(fields.id()?);
     let ending = match fields.u8()? {
         1 => Ending::Confirmed,
@@ -249,7 +259,7 @@ fn put_success(item: &RememberedSuccess, out: &mut Vec<u8>) {
     put_runs(seats, out);
 }
 
-fn success(fields: &mut Fields<'_>) -> Option<RememberedSuccess> {
+fn success(fields: &mut FieldReader<'_>) -> Option<RememberedSuccess> {
     Some(RememberedSuccess {
         partner: PartnerId(fields.u32()?),
         key: IdempotencyKey(fields.id()?),
@@ -287,7 +297,7 @@ fn put_rejection(item: &RememberedRejection, out: &mut Vec<u8>) {
     out.extend_from_slice(&b.to_le_bytes());
 }
 
-fn remembered_rejection(fields: &mut Fields<'_>) -> Option<RememberedRejection> {
+fn remembered_rejection(fields: &mut FieldReader<'_>) -> Option<RememberedRejection> {
     let partner = PartnerId(fields.u32()?);
     let key = IdempotencyKey(fields.id()?);
     let request_hash = fields.u64()?;
@@ -315,7 +325,7 @@ fn put_watermark(item: &Watermark, out: &mut Vec<u8>) {
     out.extend_from_slice(&made_at_ms.to_le_bytes());
 }
 
-fn watermark(fields: &mut Fields<'_>) -> Option<Watermark> {
+fn watermark(fields: &mut FieldReader<'_>) -> Option<Watermark> {
     Some(Watermark {
         partner: PartnerId(fields.u32()?),
         made_at_ms: fields.u64()?,

@@ -3,7 +3,7 @@
 use domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
 use proto::log::v1 as log;
 
-use super::Fields;
+use super::FieldReader;
 
 pub fn to_proto(venue: &Venue) -> log::Venue {
     let Venue { sections } = venue;
@@ -77,7 +77,7 @@ fn section_from_proto(section: &log::VenueSection) -> Option<SectionPlan> {
             category: u16::try_from(*category).ok()?,
         });
     }
-    let mut fields = Fields(seats);
+    let mut fields = FieldReader(seats);
     let rows = rows
         .iter()
         .map(|count| {
@@ -94,7 +94,7 @@ fn section_from_proto(section: &log::VenueSection) -> Option<SectionPlan> {
     })
 }
 
-fn seat_from_fields(fields: &mut Fields<'_>) -> Option<SeatPlan> {
+fn seat_from_fields(fields: &mut FieldReader<'_>) -> Option<SeatPlan> {
     Some(SeatPlan {
         x: fields.i32()?,
         y: fields.i32()?,

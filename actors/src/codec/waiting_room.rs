@@ -1,14 +1,26 @@
 //! Converts a waiting room to and from its stored messages (`onsale.log.v1.RoomPlan` and `RoomContents`).
+//!
+//! Some stored names need explaining:
+//!
+//! - `beacon`: a public random value that is mixed into the shuffle.
+//! - `at_the_desk`: the limit on admitted visitors who have not held seats yet.
+//! - `own_keys`: whether visitor IDs are scoped to their partner.
+//! - `credits`: each lane's balance in the weighted round robin.
+//! - `released`: the join numbers of the admitted visitors, in order.
+//! - `outside`: the tickets taken with tokens from a partner's own waiting room.
+//! - `passed_with`: the tickets that were left when a party was skipped as too large.
 
 use bytes::Bytes;
 use domain::ids::{ChannelId, PartnerId, VisitorId};
-use domain::waiting_room::pace::Ceilings;
+use domain::waiting_room::pace::AdmissionLimits;
 use domain::waiting_room::shuffle::Seed;
-use domain::waiting_room::state::{OutsideState, PassState, RoomState, VisitorList, VisitorState};
+use domain::waiting_room::state::{
+    PassState, RoomState, TokenUsageState, VisitorList, VisitorState,
+};
 use domain::waiting_room::{LaneRules, Plan, Reason, Removal, RoomPhase, VisitorPhase};
 use proto::log::v1 as log;
 
-use super::Fields;
+use super::FieldReader;
 use super::snapshot::{pack, unpack};
 
 pub fn plan_to_proto(plan: &Plan) -> log::RoomPlan {
@@ -82,8 +94,8 @@ pub fn plan_from_proto(plan: &log::RoomPlan) -> Option<Plan> {
     })
 }
 
-fn ceilings_to_proto(ceilings: &Ceilings) -> log::RoomCeilings {
-    let Ceilings {
+fn ceilings_to_proto(ceilings: &AdmissionLimits) -> log::RoomCeilings {
+    let AdmissionLimits {
         per_minute,
         at_the_desk,
         hold_ms,
@@ -95,13 +107,13 @@ fn ceilings_to_proto(ceilings: &Ceilings) -> log::RoomCeilings {
     }
 }
 
-fn ceilings_from_proto(ceilings: &log::RoomCeilings) -> Ceilings {
+fn ceilings_from_proto(ceilings: &log::RoomCeilings) -> AdmissionLimits {
     let log::RoomCeilings {
         per_minute,
         at_the_desk,
         hold_ms,
     } = *ceilings;
-    Ceilings {
+    AdmissionLimits {
         per_minute,
         at_the_desk,
         hold_ms,
@@ -227,7 +239,7 @@ fn put_visitor(visitor: &VisitorState, out: &mut Vec<u8>) {
     out.extend_from_slice(&[*party, *passed_with]);
 }
 
-fn visitor(fields: &mut Fields<'_>) -> Option<VisitorState> {
+fn visitor(fields: &mut FieldReader<'_>) -> Option<VisitorState> {
     Some(VisitorState {
         visitor: VisitorId(fields.id()?),
         partner: PartnerId(fields.u32()?),
@@ -263,7 +275,7 @@ fn put_removal(removal: &Removal, out: &mut Vec<u8>) {
     out.extend_from_slice(&rule.to_le_bytes());
 }
 
-fn removal(fields: &mut Fields<'_>) -> Option<Removal> {
+fn removal(fields: &mut FieldReader<'_>) -> Option<Removal> {
     let (number, at_ms) = (fields.u32()?, fields.u64()?);
     let reason = match (fields.u8()?, fields.u32()?) {
         (0, 0) => Reason::Left,
@@ -288,8 +300,8 @@ fn put_pass(pass: &PassState, out: &mut Vec<u8>) {
     out.extend_from_slice(&spent.to_le_bytes());
 }
 
-fn put_outside(state: &OutsideState, out: &mut Vec<u8>) {
-    let OutsideState {
+fn put_outside(state: &TokenUsageState, out: &mut Vec<u8>) {
+    let TokenUsageState {
         partner,
         visitor,
         ends_ms,
@@ -301,8 +313,8 @@ fn put_outside(state: &OutsideState, out: &mut Vec<u8>) {
     out.extend_from_slice(&taken.to_le_bytes());
 }
 
-fn outside_state(fields: &mut Fields<'_>) -> Option<OutsideState> {
-    Some(OutsideState {
+fn outside_state(fields: &mut FieldReader<'_>) -> Option<TokenUsageState> {
+    Some(TokenUsageState {
         partner: PartnerId(fields.u32()?),
         visitor: VisitorId(fields.id()?),
         ends_ms: fields.u64()?,
@@ -310,7 +322,7 @@ fn outside_state(fields: &mut Fields<'_>) -> Option<OutsideState> {
     })
 }
 
-fn pass(fields: &mut Fields<'_>) -> Option<PassState> {
+fn pass(fields: &mut FieldReader<'_>) -> Option<PassState> {
     Some(PassState {
         number: fields.u32()?,
         ends_ms: fields.u64()?,
@@ -353,7 +365,7 @@ mod tests {
                 waits_for_beacon: true,
                 pass_life_ms: 3,
                 pass_tickets: 4,
-                ceilings: Ceilings {
+                ceilings: AdmissionLimits {
                     per_minute: Some(0),
                     at_the_desk: None,
                     hold_ms: 250,
@@ -389,7 +401,7 @@ mod tests {
                 ends_ms: u64::MAX,
                 spent: 3,
             }],
-            outside: vec![OutsideState {
+            outside: vec![TokenUsageState {
                 partner: PartnerId(1),
                 visitor: VisitorId(1 << 90),
                 ends_ms: 9,

@@ -1,3 +1,6 @@
+//! Tests the mailbox's capacity, ordering and wake-ups. *Notes* bypass the capacity. *Deferred* messages do not wake a
+//! recently woken actor until a flush, or until their total weight reaches a limit.
+
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -6,6 +9,7 @@ use tokio::time::timeout;
 
 use super::*;
 
+/// Takes the queued messages and notes.
 fn drain<N>(mailbox: &Mailbox<u32, N>) -> (Vec<u32>, Vec<N>) {
     let mut inbox = Inbox::default();
     mailbox.take(&mut inbox);
@@ -39,7 +43,7 @@ async fn actor_wakes_once_for_all_queued_messages() {
     let mailbox = Mailbox::<u32, &str>::new(8);
     assert!(mailbox.wait().now_or_never().is_none(), "nothing was sent");
     assert!(mailbox.try_send(1).is_ok());
-    mailbox.note("a tick");
+    mailbox.send_note("a tick");
     assert!(mailbox.send(2).await.is_ok());
     assert!(mailbox.wait().await);
     assert_eq!(drain(&mailbox), (vec![1, 2], vec!["a tick"]));
@@ -108,7 +112,7 @@ fn closed_mailbox_returns_the_message() {
     assert_eq!(mailbox.close().messages, [1]);
     assert!(matches!(waiting.now_or_never(), Some(Err(SendError(2)))));
     assert!(matches!(mailbox.try_send(3), Err(TrySendError::Closed(3))));
-    mailbox.note(());
+    mailbox.send_note(());
     assert_eq!(drain(&mailbox), (vec![], vec![]));
 }
 

@@ -1,6 +1,10 @@
 //! Drives the move of a sale on the source group's leader: copies an image, streams the commands applied since (the
 //! *tail*), stops writes (the *fence*), sends the rest and commits. Only the driver proposes the commit, so a move
 //! whose driver has gone can only be rolled back.
+//!
+//! A sale's moves are numbered from 1. In its `Assignment`, `moves` is the latest number, and `came_by` the move that
+//! brought it to its current group (0 if none). The *head* is the encoded image. The target reports `is_whole` once its
+//! copy is complete, and `Open` activates that copy.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,9 +19,9 @@ use proto::log::v1::move_step::Step;
 use proto::log::v1::{FenceSale, MovePiece, OpenArrival};
 use tokio::time::{Instant, timeout};
 
-use super::{MoveFailure, MoveGuard, Moved, Mover, Rewrite, STEP_TIMEOUT};
+use super::{MoveFailure, MoveGuard, MoveStats, Mover, Rewrite, STEP_TIMEOUT};
 use crate::SaleHandle;
-use crate::sale::{Body, TailChunk, TailStart};
+use crate::sale::{StateImage, TailChunk, TailStart};
 use crate::sales::{CopyState, encode_head};
 
 /// The maximum size of one entry in the target's log.
@@ -46,7 +50,7 @@ impl Mover {
         self: &Arc<Self>,
         sale: SaleId,
         to: GroupId,
-    ) -> Result<Moved, MoveFailure> {
+    ) -> Result<MoveStats, MoveFailure> {
         self.begin(sale, to).await?.spawn(None).await
     }
 
@@ -56,10 +60,11 @@ impl Mover {
         sale: SaleId,
         to: GroupId,
         rewrite: Rewrite,
-    ) -> Result<Moved, MoveFailure> {
+    ) -> Result<MoveStats, MoveFailure> {
         self.begin(sale, to).await?.spawn(Some(rewrite)).await
     }
 
+    /// Checks that the sale can be moved, and records the start of the move in the cluster map.
     async fn begin(self: &Arc<Self>, sale: SaleId, to: GroupId) -> Result<MoveDriver, MoveFailure> {
         let refuse = |reason: &str| MoveFailure::Refused(reason.to_owned());
         let busy = || refuse("its previous move has not finished: try again in a few seconds");
@@ -76,10 +81,13 @@ impl Mover {
         } else if to == from || !map.groups.contains_key(&to) {
             return Err(refuse("the target must be another sale group"));
         }
-        let machine = self.sales.machine(from).filter(|machine| machine.leads());
+        let machine = self
+            .sales
+            .machine(from)
+            .filter(|machine| machine.is_leader());
         let machine = machine.ok_or(MoveFailure::NotLeader(from))?;
         let guard = self.try_lock(from, sale).ok_or_else(busy)?;
-        let (handle, came_by) = match (machine.sale(sale).await, machine.copy(sale).await) {
+        let (handle, came_by) = match (machine.sale(sale).await, machine.copy_state(sale).await) {
             (Some(handle), CopyState::Active { came_by }) => (handle, came_by),
             (_, CopyState::None) => return Err(refuse("its group has no copy of it")),
             _ => return Err(busy()),
@@ -109,10 +117,11 @@ impl Mover {
         };
         match self
             .cluster
-            .change_map(assignment.replace(sale.0, &copying))
+            .change_map(assignment.change_to(sale.0, &copying))
             .await
         {
             Ok(_) => {}
+            // Another change to the assignment came first.
             Err(MapFailure::Rejected(MapRejection::EpochMoved)) => return Err(busy()),
             Err(failure) => return Err(MoveFailure::Map(failure)),
         }
@@ -129,19 +138,19 @@ impl Mover {
 }
 
 impl MoveDriver {
-    async fn spawn(self, rewrite: Option<Rewrite>) -> Result<Moved, MoveFailure> {
+    async fn spawn(self, rewrite: Option<Rewrite>) -> Result<MoveStats, MoveFailure> {
         let result = tokio::spawn(self.run(rewrite)).await;
         result.unwrap_or(Err(MoveFailure::Map(MapFailure::Unknown)))
     }
 
-    async fn run(mut self, rewrite: Option<Rewrite>) -> Result<Moved, MoveFailure> {
+    async fn run(mut self, rewrite: Option<Rewrite>) -> Result<MoveStats, MoveFailure> {
         let (sale, from, to) = (self.guard.sale.0, self.guard.group, self.to);
         let result = match rewrite {
             None => self.transfer().await,
             Some(rewrite) => self.transfer_rewritten(rewrite).await,
         };
         match &result {
-            Ok(Moved {
+            Ok(MoveStats {
                 pause,
                 copied_bytes,
                 ..
@@ -159,7 +168,7 @@ impl MoveDriver {
         result
     }
 
-    async fn transfer(&mut self) -> Result<Moved, MoveFailure> {
+    async fn transfer(&mut self) -> Result<MoveStats, MoveFailure> {
         let _keep_alive = self.precopy().await.map_err(MoveFailure::Undone)?;
         let (paused_at, precopied) = (Instant::now(), self.sent);
         let limit_ms = self.guard.mover.sales.config().move_pause_max_ms;
@@ -171,7 +180,7 @@ impl MoveDriver {
         self.finish(paused_at, precopied).await
     }
 
-    async fn transfer_rewritten(&mut self, rewrite: Rewrite) -> Result<Moved, MoveFailure> {
+    async fn transfer_rewritten(&mut self, rewrite: Rewrite) -> Result<MoveStats, MoveFailure> {
         let paused_at = Instant::now();
         self.copy_rewritten(rewrite)
             .await
@@ -179,6 +188,7 @@ impl MoveDriver {
         self.finish(paused_at, 0).await
     }
 
+    /// Fences the sale first, so that there is no tail, and sends its rewritten image.
     async fn copy_rewritten(&mut self, rewrite: Rewrite) -> Result<(), String> {
         self.fence().await?;
         let TailStart {
@@ -187,26 +197,33 @@ impl MoveDriver {
             keep_alive: _keep_alive,
         } = self.handle.begin_tail().await?;
         let rest = self.take_tail().await?;
+        // Only a fenced sale reports a final digest.
         if rest.last_digest.is_none() || !rest.parts.is_empty() {
             return Err("the sale could not be paused for the move".into());
         }
         let work = move || {
-            let Body::Live(image) = &part.body else {
+            let StateImage::Live(image) = &part.body else {
                 return Err("the sale cannot be read".to_owned());
             };
             let sale = rewrite(image)?;
-            part.body = Body::Live(Arc::new(sale.image()));
+            part.body = StateImage::Live(Arc::new(sale.image()));
             let head = encode_head(&part, level).ok_or("the sale could not be serialised")?;
             Ok((head, sale.digest(), part.body.has_vault()))
         };
-        let result = self.guard.mover.sales.background().work("move", work).await;
+        let result = self
+            .guard
+            .mover
+            .sales
+            .background()
+            .run_blocking("move", work)
+            .await;
         let (head, digest, has_vault) = result.ok_or("the rewrite was interrupted")??;
         self.has_vault = has_vault;
         self.send(head, Some(digest)).await
     }
 
     /// Commits the move and activates the target's copy. `precopied` bytes were sent before the pause.
-    async fn finish(&self, paused_at: Instant, precopied: u64) -> Result<Moved, MoveFailure> {
+    async fn finish(&self, paused_at: Instant, precopied: u64) -> Result<MoveStats, MoveFailure> {
         self.commit().await?;
         let open =
             self.guard
@@ -214,7 +231,7 @@ impl MoveDriver {
         let is_open = timeout(STEP_TIMEOUT, open)
             .await
             .is_ok_and(|response| response.is_whole);
-        Ok(Moved {
+        Ok(MoveStats {
             from: self.guard.group,
             pause: is_open.then(|| paused_at.elapsed()),
             copied_bytes: self.sent,
@@ -232,7 +249,13 @@ impl MoveDriver {
         } = self.handle.begin_tail().await?;
         self.has_vault = part.body.has_vault();
         let work = move || encode_head(&part, level);
-        let head = self.guard.mover.sales.background().work("move", work).await;
+        let head = self
+            .guard
+            .mover
+            .sales
+            .background()
+            .run_blocking("move", work)
+            .await;
         let head = head.flatten().ok_or("the sale could not be serialised")?;
         self.send(head, None).await?;
         let mut may_commit = false;
@@ -281,6 +304,7 @@ impl MoveDriver {
     async fn send(&mut self, bytes: Vec<u8>, mut last_digest: Option<u64>) -> Result<(), String> {
         let (mut rest, to) = (Bytes::from(bytes), self.to);
         while !rest.is_empty() || last_digest.is_some() {
+            // The assignment changes if a new leader has rolled the move back.
             if self
                 .guard
                 .mover
@@ -328,7 +352,7 @@ impl MoveDriver {
             moving: Some(Move { from, to, stage }),
             ..self.assignment.clone()
         };
-        let change = self.assignment.replace(self.guard.sale.0, &committed);
+        let change = self.assignment.change_to(self.guard.sale.0, &committed);
         match self.guard.mover.cluster.change_map(change).await {
             Ok(_) => Ok(()),
             Err(MapFailure::Unknown) => Err(MoveFailure::Map(MapFailure::Unknown)),

@@ -1,5 +1,9 @@
 //! Completes or rolls back the moves of sales, by comparing each group's copy with the cluster map. It runs on the
 //! group's leader and is stateless, so a new leader simply continues.
+//!
+//! A sale's moves are numbered from 1. In its `Assignment`, `moves` is the latest number, and `came_by` the move that
+//! brought it to its group. A *fence* stops writes to the source's copy. `Open` activates the target's copy, and
+//! reports `is_whole` if that copy is complete.
 
 use std::collections::BTreeSet;
 use std::sync::Weak;
@@ -32,8 +36,9 @@ pub(super) async fn run(mover: Weak<Mover>) {
         sleep(POLL_INTERVAL).await;
         let Some(mover) = mover.upgrade() else { return };
         let map = mover.cluster.map();
-        for machine in mover.sales.machines().iter().filter(|it| it.leads()) {
+        for machine in mover.sales.machines().iter().filter(|it| it.is_leader()) {
             let group = machine.group();
+            // Check the sales that have been moved according to either the map (`stays`) or the group.
             let assignments = map
                 .stays
                 .iter()
@@ -43,7 +48,7 @@ pub(super) async fn run(mover: Weak<Mover>) {
             for sale in sales {
                 if next_step(
                     group,
-                    machine.copy(sale).await,
+                    machine.copy_state(sale).await,
                     map.assignment(sale.0).as_ref(),
                 )
                 .is_some()
@@ -107,8 +112,9 @@ impl MoveGuard {
     async fn find_step(&self) -> Option<(NextStep, CopyState, Option<Assignment>)> {
         let machine = self.mover.sales.machine(self.group)?;
         let read_copy = || async {
-            if machine.prove().await {
-                Some(machine.copy(self.sale).await)
+            // `confirm_leadership` confirms leadership, so that the read is up to date.
+            if machine.confirm_leadership().await {
+                Some(machine.copy_state(self.sale).await)
             } else {
                 None
             }
@@ -136,6 +142,7 @@ impl MoveGuard {
             CopyState::Arrived(number) => (number, number),
             CopyState::None | CopyState::Arriving(_) => return None,
         };
+        // Ask the assigned group to activate its copy. If it has no complete one, claim the sale for this group.
         let open = self.remote_step(
             assignment.group,
             assignment.came_by,
@@ -159,12 +166,15 @@ impl MoveGuard {
             };
             return self.replace(assignment, claimed).await;
         }
+        // The assigned group has the sale, so this copy must go. An active one is fenced now, and discarded in a later
+        // step.
         if let CopyState::Active { came_by } = copy {
             let number = assignment.moves.max(last_move).max(1);
             return self
                 .propose(number, Step::Fence(FenceSale { came_by }))
                 .await;
         }
+        // Keep the copy for a while, so that backups that end at slightly different times still contain a complete one.
         if assignment.moving.map(|it| it.stage) == Some(MoveStage::Committed) {
             let keep_ms = self.mover.sales.config().move_keep_ms;
             sleep(Duration::from_millis(keep_ms)).await;
@@ -193,7 +203,7 @@ impl MoveGuard {
         let changed = self
             .mover
             .cluster
-            .change_map(assignment.replace(self.sale.0, &next));
+            .change_map(assignment.change_to(self.sale.0, &next));
         changed.await.ok().map(drop)
     }
 

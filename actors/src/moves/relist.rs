@@ -1,5 +1,9 @@
 //! Repairs the cluster map after a forced takeover, which may have truncated the groups' logs at different times. It
 //! runs on a node with a replica of every group. Once a sale is in the map again, `reconcile` reactivates it.
+//!
+//! A sale's moves between groups are numbered from 1. A complete copy (`WholeSale`) records the move that brought it
+//! (`came_by`) and the move that stopped its writes (`stopped_by`), each 0 if none. It `is_arrival` if it has not been
+//! activated yet. In the map, a sale is `Reserved` until its creation has finished.
 
 use std::cmp::Reverse;
 
@@ -132,7 +136,7 @@ impl Mover {
         };
         let changed = self
             .cluster
-            .change_map(assignment.replace(copy.sale_id, &next));
+            .change_map(assignment.change_to(copy.sale_id, &next));
         changed.await.map(drop)
     }
 }

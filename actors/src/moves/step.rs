@@ -3,6 +3,9 @@
 //! One rule covers both crashes and restores: the group assigned by the map owns the sale if it has a complete copy.
 //! Otherwise the map is changed to a group that has one. That can only happen after a restore from logs that end at
 //! different times.
+//!
+//! A copy is `Arriving` while incomplete, `Arrived` when complete but not yet active, and `Fenced` once a move has
+//! stopped its writes. The *driver* is the task that copies the sale.
 
 use cluster::map::{Assignment, MoveStage};
 use cluster::types::GroupId;
@@ -33,6 +36,7 @@ pub(super) fn next_step(
     copy: CopyState,
     assignment: Option<&Assignment>,
 ) -> Option<NextStep> {
+    // The map does not know the sale, so only an incomplete copy is safe to discard.
     let Some(assignment) = assignment else {
         return match copy {
             CopyState::Arriving(number) => Some(NextStep::Discard(number)),
@@ -52,6 +56,7 @@ pub(super) fn next_step(
             _ => None,
         };
     }
+    // The sale is assigned to another group. While it is being copied, that group's leader is in charge.
     match (copy, stage) {
         (_, Some(MoveStage::Copying)) => None,
         (CopyState::None, Some(MoveStage::Committed)) if assignment.moving?.from == group => {

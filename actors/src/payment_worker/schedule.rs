@@ -1,4 +1,10 @@
 //! Chooses the payment worker's next steps, and decides when a step is repeated.
+//!
+//! A *step* is work for one order at its payment provider: polling the payment (`Step::Ask`), closing it, or making its
+//! refunds. A step is *due* for as long as the sale lists it as pending, and *ready* once its retry delay has passed
+//! too. Ready steps are queued in *lanes*, one for each provider and kind of step.
+//!
+//! About once a second, the worker calls `mark_due_and_check_ready` for every due step, and then `prune_and_queue`.
 
 use std::cell::Cell;
 use std::collections::{BTreeMap, HashMap};
@@ -19,29 +25,34 @@ const DOUBLINGS_MAX: u32 = 5;
 const QUEUE_MAX: usize = 1_000;
 
 pub(super) type Key = (OrderId, Step);
-/// A provider and a kind of step.
+/// A provider's name and a kind of step: 0 for polls, 1 for closings and 2 for refunds.
 pub(super) type LaneName = (String, u8);
 
 pub(super) fn key(due: &PaymentTask) -> Key {
     (due.order(), due.step())
 }
 
+/// The history of each step that has been attempted.
 #[derive(Default)]
 pub(super) struct Schedule(HashMap<Key, Attempts>);
 
 #[derive(Default)]
 struct Attempts {
-    /// `None` while the step runs.
-    ended: Option<Instant>,
+    /// When the last attempt ended, or `None` while one is running.
+    last_ended: Option<Instant>,
+    /// The number of attempts that the provider has answered.
     answers: u32,
     /// Consecutive attempts without an answer.
     failures: u32,
+    /// Whether the step was marked as due since the last pruning. It is a `Cell` because a read-only filter sets it.
     is_due: Cell<bool>,
 }
 
 impl Attempts {
+    /// Returns the time to wait after the last attempt. An unanswered step is retried sooner, with exponential backoff.
     fn delay(&self) -> Duration {
         match self.failures {
+            // A deliberate bug for mutation tests: practically never repeat a step.
             _ if planted(Bug::AskedIsDone) => INTERVAL * 1_000,
             0 => INTERVAL * (1 << (self.answers / ANSWERS_PER_DOUBLING).min(DOUBLINGS_MAX)),
             failures => Duration::from_secs(1 << failures.min(DOUBLINGS_MAX)).min(INTERVAL),
@@ -51,23 +62,25 @@ impl Attempts {
 
 impl Schedule {
     /// Notes that a step is still due, and returns whether it may start.
-    pub fn is_ready(&self, key: Key, now: Instant) -> bool {
+    pub fn mark_due_and_check_ready(&self, key: Key, now: Instant) -> bool {
         self.0.get(&key).is_none_or(|attempts| {
             attempts.is_due.set(true);
             attempts
-                .ended
+                .last_ended
                 .is_some_and(|at| at + attempts.delay() <= now)
         })
     }
 
     /// Sorts the ready steps into lanes. The least recently tried come first, so a backlog starves none of them.
-    pub fn queues<'a>(
+    pub fn prune_and_queue<'a>(
         &mut self,
         ready: &'a [PaymentTask],
         now: Instant,
     ) -> BTreeMap<LaneName, Vec<&'a [PaymentTask]>> {
+        // Forget the steps that are no longer due, and clear the marks of the others. A step that is running or has
+        // just ended is kept, so that it cannot bypass its delay if it becomes due again.
         self.0
-            .retain(|_, it| it.is_due.take() || it.ended.is_none_or(|at| now < at + INTERVAL));
+            .retain(|_, it| it.is_due.take() || it.last_ended.is_none_or(|at| now < at + INTERVAL));
         let mut lanes: BTreeMap<_, Vec<&[PaymentTask]>> = BTreeMap::new();
         // All refunds of one order are one step.
         for step in ready.chunk_by(|a, b| key(a) == key(b)) {
@@ -82,7 +95,8 @@ impl Schedule {
                 .push(step);
         }
         let sorted = lanes.into_iter().map(|((provider, kind), mut steps)| {
-            steps.sort_by_cached_key(|step| self.0.get(&key(&step[0])).and_then(|it| it.ended));
+            steps
+                .sort_by_cached_key(|step| self.0.get(&key(&step[0])).and_then(|it| it.last_ended));
             steps.truncate(QUEUE_MAX);
             ((provider.to_owned(), kind), steps)
         });
@@ -90,12 +104,12 @@ impl Schedule {
     }
 
     pub fn start(&mut self, key: Key) {
-        self.0.entry(key).or_default().ended = None;
+        self.0.entry(key).or_default().last_ended = None;
     }
 
     pub fn end(&mut self, key: Key, is_answered: bool, now: Instant) {
         let attempts = self.0.entry(key).or_default();
-        attempts.ended = Some(now);
+        attempts.last_ended = Some(now);
         attempts.answers += u32::from(is_answered);
         attempts.failures = if is_answered {
             0
@@ -109,29 +123,33 @@ impl Schedule {
 mod tests {
     use super::*;
 
-    /// Runs `per_s` of `open` polls each second, and returns how often each ran.
-    fn attempts(open: usize, per_s: usize, seconds: u64, is_answered: bool) -> Vec<u32> {
+    /// Simulates `payments` pending payments, of which `per_s` can be polled each second. Returns how often each was
+    /// polled.
+    fn poll_counts(payments: usize, per_s: usize, seconds: u64, is_answered: bool) -> Vec<u32> {
         let (mut schedule, start, mut counts) =
-            (Schedule::default(), Instant::now(), vec![0; open]);
+            (Schedule::default(), Instant::now(), vec![0; payments]);
         for second in 0..seconds {
             let now = start + Duration::from_secs(second);
-            let due = (0..open as u128).map(|order| PaymentTask::Ask {
+            let due = (0..payments as u128).map(|order| PaymentTask::Ask {
                 order: OrderId(order),
                 provider: Default::default(),
                 is_over: false,
             });
-            let ready: Vec<_> = due.filter(|due| schedule.is_ready(key(due), now)).collect();
+            let ready: Vec<_> = due
+                .filter(|due| schedule.mark_due_and_check_ready(key(due), now))
+                .collect();
             for step in schedule
-                .queues(&ready, now)
+                .prune_and_queue(&ready, now)
                 .into_values()
                 .flatten()
                 .take(per_s)
             {
                 let key = key(&step[0]);
                 schedule.start(key);
-                assert!(!schedule.is_ready(key, now + INTERVAL * 100));
+                assert!(!schedule.mark_due_and_check_ready(key, now + INTERVAL * 100));
                 schedule.end(key, is_answered, now);
-                counts[key.0.0 as usize] += 1;
+                let (order, _) = key;
+                counts[order.0 as usize] += 1;
             }
         }
         counts
@@ -139,17 +157,18 @@ mod tests {
 
     #[test]
     fn every_payment_of_a_backlog_gets_its_turn() {
-        assert_eq!(attempts(1_500, 15, 200, true), [2; 1_500]);
+        assert_eq!(poll_counts(1_500, 15, 200, true), [2; 1_500]);
     }
 
     #[test]
     fn an_unanswered_step_is_repeated_sooner() {
-        assert_eq!(attempts(1, 1, 29, true), [1]);
-        assert_eq!(attempts(1, 1, 29, false), [4]);
+        assert_eq!(poll_counts(1, 1, 29, true), [1]);
+        // Unanswered polls run at 0, 2, 6 and 14 seconds.
+        assert_eq!(poll_counts(1, 1, 29, false), [4]);
     }
 
     #[test]
     fn a_step_that_stays_pending_for_a_day_is_repeated_less_often() {
-        assert!((100..150).contains(&attempts(1, 1, 86_400, true)[0]));
+        assert!((100..150).contains(&poll_counts(1, 1, 86_400, true)[0]));
     }
 }

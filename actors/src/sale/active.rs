@@ -21,7 +21,7 @@ impl ActiveSales {
     /// Visits the active sales, and removes those that have become idle.
     pub fn for_each(&self, mut visit: impl FnMut(&SaleHandle)) {
         self.lock().retain(|sale| {
-            let stays = sale.shared.stays_listed();
+            let stays = sale.shared.refresh_listing();
             if stays {
                 visit(sale);
             }
@@ -43,7 +43,8 @@ impl Shared {
             || self.leader_tasks.any_needed()
     }
 
-    fn stays_listed(&self) -> bool {
+    /// Returns whether the sale stays in the list, and clears `is_listed` if it has become idle.
+    fn refresh_listing(&self) -> bool {
         if self.mailbox.is_stopped() {
             return false;
         }

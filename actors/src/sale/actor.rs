@@ -1,4 +1,8 @@
 //! Runs a sale as a ractor actor: startup, shutdown, and the loop that handles its queued messages in *rounds*.
+//!
+//! The `Owner` holds the sale's state and handles each message. *Notes* are ticks and proposal results, which have
+//! their own queue. A sale is *frozen* after a panic in its logic, and *archived* once it has been offloaded from
+//! memory.
 
 use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -16,11 +20,11 @@ use tokio::time::Instant;
 use super::change_log::ChangeLog;
 use super::handle::{SaleHandle, Shared};
 use super::in_flight::InFlights;
-use super::journal::Body;
+use super::journal::StateImage;
 use super::message::{Creation, DeliveryBody, Message, Note};
 use super::owner::{Owner, SaleContext, State};
 use super::time::SaleTime;
-use crate::admission::Flow;
+use crate::admission::AdmissionRates;
 use crate::leader_task::LeaderTasks;
 use crate::mailbox::{Begin, Inbox, Mailbox};
 use crate::sales::level::GroupLevel;
@@ -36,7 +40,7 @@ pub(crate) struct SpawnArgs {
 
 pub(crate) enum Origin {
     Created(Box<Sale>),
-    Restored(Body),
+    Restored(StateImage),
     /// The sale has moved from another group. Includes its most recent changes there.
     Moved(Box<Sale>, Vec<Change>),
 }
@@ -115,10 +119,10 @@ pub(crate) async fn spawn(
         context.metrics.observe_frozen();
     }
     let capacity = change_log_capacity(&state, context.config.changes_kept);
-    let before = |first: &Change| Revision(first.revision.0.saturating_sub(1));
+    let previous_revision = |first: &Change| Revision(first.revision.0.saturating_sub(1));
     // Seeding the log lets watchers resume after a move.
     let (mut change_log, revisions) =
-        ChangeLog::new(recent.first().map_or(revision, before), capacity);
+        ChangeLog::new(recent.first().map_or(revision, previous_revision), capacity);
     change_log.push(&recent);
     let shared = Arc::new(Shared {
         id,
@@ -133,7 +137,7 @@ pub(crate) async fn spawn(
         latest_revision: revisions,
         watchers: AtomicUsize::new(0),
         leader_tasks: LeaderTasks::default(),
-        flow: Flow::default(),
+        admission_rates: AdmissionRates::default(),
         traced: Arc::default(),
     });
     let now_ms = state.now_ms();
@@ -164,7 +168,7 @@ pub(crate) async fn spawn(
         meter: Default::default(),
         keys_until_ms: 0,
         scratch: Default::default(),
-        speller: Default::default(),
+        normalizer: Default::default(),
         changes: Vec::new(),
     };
     // The actor is unnamed, because ractor's registry is global and simulated nodes share a process.
@@ -232,7 +236,7 @@ async fn run(mut worker: Worker) {
             tokio::task::yield_now().await;
         }
         if let Some(commands) = worker.owner.commands_awaited() {
-            shared.mailbox.wait_for(commands);
+            shared.mailbox.set_wake_threshold(commands);
         }
     }
 }
@@ -295,7 +299,10 @@ fn run_round(worker: &mut Worker) -> bool {
     }
     // Notes come last, because a proposal's result must be handled after its log entry.
     if inbox.messages.is_empty() {
-        inbox.notes.drain(..).for_each(|note| owner.note(note));
+        inbox
+            .notes
+            .drain(..)
+            .for_each(|note| owner.handle_note(note));
     }
     owner.finish_round();
     debug_assert!(owner.changes.is_empty());

@@ -3,6 +3,10 @@
 //! Panics in the domain logic are caught here. If one occurs during validation, nothing has changed, and the command is
 //! rejected as `Bug`. If one occurs during a state change, the sale is *frozen*: it fails all commands until an
 //! operator has it rebuilt from its last checkpoint and the journal of commands since.
+//!
+//! An entry has either a batch of *records* (encoded commands) or a *document* (one oversized command). A command's
+//! *principal* (`byline`) is the person who issued it. The *vault* holds personal data. `planted(..)` switches on a
+//! deliberate bug for mutation tests.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::Ordering;
@@ -25,7 +29,7 @@ use super::responder::{Caller, Responder};
 use super::view::FreezeState;
 use super::waiting_room::buyer_of;
 use crate::bugs::{Bug, planted};
-use crate::codec::answer::{At, FailureReason};
+use crate::codec::answer::{DecidedAt, FailureReason};
 use crate::codec::command::{Malformed, Scratch};
 use crate::codec::record::{self, Records};
 use crate::codec::{document, payment};
@@ -43,6 +47,8 @@ pub(super) enum Applied {
 const CHANGES_MAX: usize = 48;
 
 impl Owner {
+    /// Applies one committed entry. While the sale moves to another group, entries are also copied to the `tail` that
+    /// is sent there, and are skipped once the move has stopped writes (`is_fenced`).
     pub(super) fn deliver(&mut self, delivery: Delivery) {
         if self.is_fenced {
             return self.skip(&delivery);
@@ -60,18 +66,19 @@ impl Owner {
             committed_at,
         } = delivery;
         self.applied_index = index;
-        self.follow_level(level);
+        self.adopt_log_level(level);
         match body {
             DeliveryBody::Commands { count, records } => {
+                // Only the node that proposed the batch has callers to answer.
                 let callers = if proposer == self.context.proposer {
                     self.expiring = false;
-                    self.time_commit(at_ms);
+                    self.record_commit_latency(at_ms);
                     self.in_flight.take(proposal).map(|in_flight| {
                         if let Some(since) = in_flight.since {
                             self.meter.record_latency(count, since.elapsed());
                         }
                         if let Some(traced) = &in_flight.traced {
-                            traced.commit(committed_at, index, count);
+                            traced.record_commit(committed_at, index, count);
                         }
                         in_flight.callers
                     })
@@ -90,7 +97,7 @@ impl Owner {
             }
             DeliveryBody::Unfreeze => {
                 self.unfreeze();
-                self.follow_level(level);
+                self.adopt_log_level(level);
             }
         }
         self.time.advance_to(at_ms);
@@ -102,7 +109,7 @@ impl Owner {
 
     /// Raises the sale to the entry's log level. The journal restarts, because its commands were decided under the old
     /// rules. A frozen sale is raised when it is unfrozen.
-    fn follow_level(&mut self, level: Level) {
+    fn adopt_log_level(&mut self, level: Level) {
         if let State::Live { sale, journal } = &mut self.state
             && sale.level() != level
         {
@@ -126,11 +133,13 @@ impl Owner {
         if self.shared.watchers.load(Ordering::Relaxed) > 0 {
             self.change_log.wake();
         }
-        self.context.rush.count(self.changes.len());
+        self.context.peak_load.record_changes(self.changes.len());
         self.context.feed.offer(self.id, &self.changes);
         self.changes.clear();
     }
 
+    /// Applies a batch in order, answers its callers and journals it. Freezes the sale if a command panics while
+    /// changing it.
     fn apply_records(
         &mut self,
         index: u64,
@@ -149,6 +158,7 @@ impl Owner {
         let mut has_erased = false;
         let mut count = OutcomeCount::default();
         if let State::Live { sale, journal } = &mut self.state {
+            // The leader measures the use of waiting-room passes, to pace admission.
             let tracks_passes = self.term.is_some() && sale.room().is_some();
             // Only the node that answers counts a rejection, so that it is counted once per cluster.
             let has_callers = responder.has_callers();
@@ -183,7 +193,7 @@ impl Owner {
                             _ => false,
                         };
                         if !is_answered {
-                            let at = At {
+                            let at = DecidedAt {
                                 revision: sale.revision(),
                                 log_index: index,
                             };
@@ -206,6 +216,7 @@ impl Owner {
                     journal.add(at_ms, &records);
                     journal.checkpoint_if_full(sale);
                 }
+                // Journal only the commands before the panic.
                 Some((number, _)) => {
                     let applied_len: usize = Records::new(&records)
                         .take(*number as usize)
@@ -269,7 +280,7 @@ impl Owner {
                 self.context
                     .metrics
                     .observe_outcomes(count.done, count.rejected);
-                let at = At {
+                let at = DecidedAt {
                     revision: sale.revision(),
                     log_index: index,
                 };
@@ -419,7 +430,7 @@ fn apply_request(
         if principal.is_empty() {
             sale.apply(at_ms, request, changes)
         } else {
-            sale.apply_by(at_ms, request, principal, changes)
+            sale.apply_audited(at_ms, request, principal, changes)
         }
     }));
     match result {

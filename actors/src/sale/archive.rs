@@ -17,7 +17,7 @@ use super::message::{Creation, Message};
 use super::owner::{Owner, SaleContext, State};
 use super::responder::fail_calls;
 use super::view::{Remarks, SaleStats, Summary};
-use crate::archive::{ArchivedBytes, Note};
+use crate::archive::{ArchivedBytes, CachedSummary};
 use crate::codec::answer::FailureReason;
 use crate::codec::snapshot::{read, write};
 
@@ -39,7 +39,7 @@ pub(crate) struct ArchivedSale {
     pub(super) summary: Summary,
     pub(super) stats: SaleStats,
     pub(super) remarks: Remarks,
-    note: Mutex<Note>,
+    note: Mutex<CachedSummary>,
 }
 
 /// The summaries that stay in memory after a sale is archived.
@@ -48,7 +48,7 @@ struct Resident {
     summary: Summary,
     stats: SaleStats,
     remarks: Remarks,
-    note: Note,
+    note: CachedSummary,
 }
 
 /// A copy of a finished sale, to be written to the archive outside its actor.
@@ -68,9 +68,12 @@ impl Resident {
         if now_ms.saturating_sub(sale.now_ms()) < context.config.rest_after_ms {
             return None;
         }
+        // The event has a known end (not 0) that is long enough ago, and its sales window is not still open.
         let is_over = (1..now_ms.saturating_sub(OVER_AFTER_MS))
-            .contains(&sale.ends_ms(starts_at_ms))
+            .contains(&sale.retention_starts_ms(starts_at_ms))
             && sale.sale_closes_ms() <= Some(now_ms);
+        // No work or money may be outstanding. The last condition checks that the counts, which stay in memory, cannot
+        // change with time alone.
         let is_finished = (sale.phase() == Phase::Closed || is_over)
             && sale.next_deadline_ms().is_none()
             && !sale.has_debts()
@@ -179,12 +182,13 @@ impl SaleHandle {
     }
 
     /// Like `read_now`, for periodic scans of all sales. It does not keep a sale in memory. An archived sale is
-    /// answered from its cached [`Note`] if possible, and otherwise loaded temporarily.
-    pub async fn read_or_note<N: 'static, T: Send + 'static>(
+    /// answered from its cached [`CachedSummary`] if possible, and otherwise loaded temporarily.
+    pub async fn read_or_cached<N: 'static, T: Send + 'static>(
         &self,
         read: impl FnOnce(&Sale, u64) -> T + Send + 'static,
         read_note: impl FnOnce(&N) -> Option<T> + Send + 'static,
     ) -> Result<T, ReadFailure> {
+        // The inner `Err` is not a failure: it hands an archived sale back, to be read outside the actor.
         let inspect = move |owner: &mut Owner| {
             let now_ms = owner.now_ms();
             Ok::<_, ReadFailure>(match owner.archived() {
@@ -206,7 +210,7 @@ impl SaleHandle {
             *archived.note.lock().unwrap_or_else(PoisonError::into_inner) = note;
             Some(read(&sale, now_ms))
         };
-        let value = background.work_serially("load", load).await;
+        let value = background.run_blocking_serially("load", load).await;
         value.flatten().ok_or(ReadFailure::Stopped)
     }
 
@@ -215,7 +219,7 @@ impl SaleHandle {
         &self,
         read: impl FnOnce(&Sale) -> T + Send + 'static,
     ) -> Result<T, ReadFailure> {
-        self.read_or_note(|sale, _| read(sale), |(): &()| None)
+        self.read_or_cached(|sale, _| read(sale), |(): &()| None)
             .await
     }
 
@@ -234,6 +238,15 @@ impl SaleHandle {
                 return Ok((index, image));
             }
         }
+    }
+
+    #[deprecated = "renamed to `read_or_cached`"]
+    pub async fn read_or_note<N: 'static, T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&Sale, u64) -> T + Send + 'static,
+        read_note: impl FnOnce(&N) -> Option<T> + Send + 'static,
+    ) -> Result<T, ReadFailure> {
+        self.read_or_cached(read, read_note).await
     }
 }
 

@@ -1,13 +1,18 @@
 //! Collects waiting calls into batches and proposes them to the sale's Raft group. A batch is limited in commands and
 //! bytes, a few may be in flight at once, and there is no linger timer.
+//!
+//! `term` is set while this replica leads. A proposal is `stalled` if the group's queue was full, and must be retried
+//! before any other. A *rush* is a period of very high load. After a clock jump, the node keeps a *provisional* time
+//! until the jump is confirmed, and then steps over a [`Gap`]. `planted(..)` switches on a deliberate bug for mutation
+//! tests.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
-use cluster::group::Proposed;
+use cluster::group::ProposalOutcome;
 use domain::Feature;
-use domain::command::{Command, Request, Seats, Service};
+use domain::command::{Command, Request, SeatEffect, Service};
 use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
 use domain::outcome::Outcome;
 use domain::rejection::Rejection;
@@ -17,18 +22,18 @@ use tokio::time::Instant;
 
 use super::future_keys::AHEAD_OF_LOG_MAX_MS;
 use super::in_flight::InFlight;
-use super::message::{Import, Note};
+use super::message::{DocumentCall, Note};
 use super::owner::{Owner, State, Waiting};
 use super::responder::{Caller, Responder, split_calls};
 #[cfg(feature = "bugs")]
 use crate::bugs::{Bug, planted};
 use crate::calls::Calls;
 use crate::clock::Gap;
-use crate::codec::answer::{At, FailureReason, put_failed, put_rejected};
+use crate::codec::answer::{DecidedAt, FailureReason, put_failed, put_rejected};
 use crate::codec::document;
 use crate::codec::entry::CommandsPart;
 use crate::codec::record::{self, Records};
-use crate::trace::{Stage, Traced, TracedBatch};
+use crate::trace::{CallTrace, Stage, TracedBatch};
 
 /// A batch that is being filled. See [`InFlight`] for the fields.
 #[derive(Default)]
@@ -37,7 +42,7 @@ struct Batch {
     commands: usize,
     since: Option<Instant>,
     callers: Vec<Caller>,
-    traced: Vec<Arc<Traced>>,
+    traced: Vec<Arc<CallTrace>>,
     frees_seats: bool,
     seat_requests: usize,
 }
@@ -93,11 +98,12 @@ impl Owner {
         self.slow_commits >= Some(SLOW_COMMITS_MIN)
             && slots < config.in_flight
             && slots * config.batch_commands < config.queue_commands
-            && !self.context.rush.is_on()
+            && !self.context.peak_load.is_on()
     }
 
-    /// One fast commit shows that later delays come from load, which small batches would make worse.
-    pub(super) fn time_commit(&mut self, proposed_at_ms: u64) {
+    /// Counts slow commits to detect a distant quorum. One fast commit ends the count for this term: it shows that
+    /// later delays come from load, which small batches would make worse.
+    pub(super) fn record_commit_latency(&mut self, proposed_at_ms: u64) {
         if let Some(commits) = self.slow_commits {
             let is_slow = self.now_ms().saturating_sub(proposed_at_ms) >= SLOW_COMMIT_MS;
             self.slow_commits = is_slow.then_some(commits.saturating_add(1));
@@ -129,6 +135,7 @@ impl Owner {
         })
     }
 
+    /// Moves waiting calls into a batch until it is full, and fails those whose deadline has passed.
     fn fill_batch(&mut self) -> Batch {
         let config = &self.context.config;
         let (commands_max, bytes_max) = (config.batch_commands, config.batch_bytes);
@@ -169,6 +176,7 @@ impl Owner {
             } else {
                 calls
             };
+            // Calls that will probably be rejected are set aside (*parked*), to be answered without a log entry.
             let calls = if must_propose {
                 Some(calls)
             } else {
@@ -195,7 +203,7 @@ impl Owner {
         } = calls;
         batch.traced.extend(trace);
         // These rejections do not depend on the sale's revision, so they report none.
-        let at = At::default();
+        let at = DecidedAt::default();
         let level = self.level.get();
         let mut refused = Vec::new();
         let mut refused_count = 0;
@@ -221,8 +229,8 @@ impl Owner {
                 // The body was validated when the record was encoded.
                 Some((header, _)) => {
                     let seats = header.kind.about().seats;
-                    batch.frees_seats |= seats == Seats::Frees;
-                    batch.seat_requests += usize::from(seats == Seats::Takes);
+                    batch.frees_seats |= seats == SeatEffect::Frees;
+                    batch.seat_requests += usize::from(seats == SeatEffect::Takes);
                     false
                 }
                 None => {
@@ -290,8 +298,8 @@ impl Owner {
     }
 
     /// Proposes an oversized command as its own entry, ahead of any waiting calls. It is as large as many batches.
-    pub(super) fn propose_document(&mut self, import: Import) {
-        let Import {
+    pub(super) fn propose_document(&mut self, import: DocumentCall) {
+        let DocumentCall {
             document,
             mut caller,
         } = import;
@@ -315,7 +323,7 @@ impl Owner {
             && self.is_future_key(partner, key)
         {
             let outcome = Outcome::Rejected(Rejection::KeyFromFuture);
-            return Responder::new(vec![caller]).put(At::default(), &outcome);
+            return Responder::new(vec![caller]).put(DecidedAt::default(), &outcome);
         }
         let proposal = self.next_proposal;
         self.next_proposal += 1;
@@ -363,21 +371,21 @@ impl Owner {
             return in_flight.fail(FailureReason::NoLeader);
         };
         let (proposal, shared) = (in_flight.proposal, Arc::clone(&self.shared));
-        let reply = Box::new(move |result: Proposed| {
+        let reply = Box::new(move |result: ProposalOutcome| {
             let failure = match result {
                 // The callers are answered when the entry is applied.
-                Proposed::Committed { .. } => return,
-                Proposed::NotLeader { .. } => Some(FailureReason::NoLeader),
-                Proposed::DiskFull => Some(FailureReason::DiskFull),
-                Proposed::TooLarge { .. } => Some(FailureReason::BadRequest),
-                Proposed::Unknown => None,
+                ProposalOutcome::Committed { .. } => return,
+                ProposalOutcome::NotLeader { .. } => Some(FailureReason::NoLeader),
+                ProposalOutcome::DiskFull => Some(FailureReason::DiskFull),
+                ProposalOutcome::TooLarge { .. } => Some(FailureReason::BadRequest),
+                ProposalOutcome::Unknown => None,
             };
-            shared.mailbox.note(Note::Lost { proposal, failure });
+            shared.mailbox.send_note(Note::Lost { proposal, failure });
         });
         match self.group.propose(term, entry.clone(), reply) {
             Ok(()) => {
                 if let Some(traced) = &in_flight.traced {
-                    traced.reach(Stage::Proposed);
+                    traced.record_stage(Stage::Proposed);
                 }
                 self.in_flight.push(in_flight);
             }
@@ -435,6 +443,7 @@ impl Owner {
     }
 
     fn propose_internal(&mut self, command: Command<'_>) {
+        // Partner, channel and key 0 mark a command that the node itself issues.
         let request = Request {
             partner: PartnerId(0),
             channel: ChannelId(0),

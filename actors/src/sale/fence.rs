@@ -9,7 +9,8 @@ use crate::codec::answer::FailureReason;
 impl Owner {
     pub(super) fn fence(&mut self, is_fenced: bool) {
         self.is_fenced = is_fenced;
-        self.lead(self.group_term);
+        // Recompute leadership, because a fenced sale does not lead even if its group does.
+        self.set_leader_term(self.group_term);
         // Wake the watchers, so that their feeds end.
         self.change_log.wake();
     }

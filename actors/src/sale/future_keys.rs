@@ -28,14 +28,16 @@ impl Owner {
         let (clock, now_ms) = (&self.context.clock, self.now_ms());
         let until_ms = now_ms.max(clock.latest_ms()).saturating_add(AHEAD_MAX_MS);
         let log_limit_ms = now_ms.saturating_add(AHEAD_OF_LOG_MAX_MS);
+        // At older log levels the sale itself would refuse this key, so offer its time as evidence that our clock is
+        // behind.
         if key_ms > log_limit_ms && !Feature::ProvisionalTime.is_active_at(self.level.get()) {
-            clock.hear_caller(key_ms);
+            clock.observe_caller_time(key_ms);
         }
         // The cached limit never decreases, so a retry passes while its first attempt is in flight. It is capped by log
         // time, so a wrong clock has no lasting effect.
         self.keys_until_ms = self.keys_until_ms.max(until_ms.min(log_limit_ms));
         let is_known = match &self.state {
-            State::Live { sale, .. } => sale.remembers(partner, key),
+            State::Live { sale, .. } => sale.has_cached_outcome(partner, key),
             State::Frozen(_) | State::Archived(_) => false,
         };
         key_ms > until_ms && !is_known && !clock.may_be_slow()

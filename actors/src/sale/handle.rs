@@ -11,11 +11,11 @@ use tokio::sync::{oneshot, watch};
 use tokio::time::Instant;
 
 use super::active::ActiveSales;
-use super::message::{Delivery, DeliveryBody, Import, Message, Note, Read, SalePart};
+use super::message::{Delivery, DeliveryBody, DocumentCall, Message, Note, Read, SalePart};
 use super::owner::Owner;
 use super::responder::{Caller, fail_calls};
-use crate::admission::Flow;
-use crate::calls::{Answers, Calls};
+use crate::admission::AdmissionRates;
+use crate::calls::{AnswerReceiver, Calls};
 use crate::codec::answer::FailureReason;
 use crate::leader_task::LeaderTasks;
 use crate::mailbox::{Mailbox, TrySendError};
@@ -45,7 +45,7 @@ pub(crate) struct Shared {
     /// The number of open change feeds.
     pub watchers: AtomicUsize,
     pub leader_tasks: LeaderTasks,
-    pub flow: Flow,
+    pub admission_rates: AdmissionRates,
     /// The number of proposals in flight with traced calls. While there are any, deliveries record their commit time.
     pub traced: Arc<AtomicUsize>,
 }
@@ -78,7 +78,11 @@ impl SaleHandle {
             self.shared.queued.fetch_sub(commands, Ordering::AcqRel);
             return Err(calls);
         }
-        let Err(error) = self.shared.mailbox.try_add(Message::Calls(calls), commands) else {
+        let Err(error) = self
+            .shared
+            .mailbox
+            .try_send_weighted(Message::Calls(calls), commands)
+        else {
             return Ok(());
         };
         self.shared.queued.fetch_sub(commands, Ordering::AcqRel);
@@ -93,9 +97,14 @@ impl SaleHandle {
     }
 
     /// Proposes one command of any length. It is answered exactly once, with call ID 0.
-    pub fn import(&self, document: log::Document, answers: Arc<dyn Answers>, deadline: Instant) {
+    pub fn import(
+        &self,
+        document: log::Document,
+        answers: Arc<dyn AnswerReceiver>,
+        deadline: Instant,
+    ) {
         let caller = Caller::new(answers, [0].into_iter().collect(), deadline);
-        let import = Message::Document(Box::new(Import { document, caller }));
+        let import = Message::Document(Box::new(DocumentCall { document, caller }));
         let Err(error) = self.shared.mailbox.try_send(import) else {
             return;
         };
@@ -126,16 +135,17 @@ impl SaleHandle {
     }
 
     /// Returns the waiting room's admission rates.
-    pub fn flow(&self) -> &Flow {
-        &self.shared.flow
+    pub fn admission_rates(&self) -> &AdmissionRates {
+        &self.shared.admission_rates
     }
 
     /// Waits until leadership is confirmed and all previously committed entries have been delivered.
-    pub async fn prove(&self) -> Result<u64, ReadFailure> {
+    pub async fn read_barrier(&self) -> Result<u64, ReadFailure> {
         Ok(self.shared.group.read_barrier().await?)
     }
 
-    /// Queues a committed part. Commands that neither a caller nor a watcher awaits are applied later, in a batch.
+    /// Queues this sale's part of a committed log entry. Commands that neither a caller nor a watcher awaits are
+    /// applied later, in a batch.
     pub(crate) async fn deliver(
         &self,
         mut delivery: Delivery,
@@ -159,22 +169,26 @@ impl SaleHandle {
         queued.map_err(|_| ReadFailure::Stopped)
     }
 
-    pub(crate) async fn lead(&self, term: Option<Term>) -> Result<(), ReadFailure> {
+    /// Tells the actor the term in which this node leads, or `None` if it does not.
+    pub(crate) async fn set_leader_term(&self, term: Option<Term>) -> Result<(), ReadFailure> {
         self.send(Message::Lead(term)).await
     }
 
+    /// Stops or resumes the sale's activity, for a move to another group.
     pub(crate) async fn fence(&self, is_fenced: bool) -> Result<(), ReadFailure> {
         self.send(Message::Fence(is_fenced)).await
     }
 
     /// Requests the sale's part of a snapshot, taken after all earlier messages.
-    pub(crate) async fn barrier(&self) -> Result<oneshot::Receiver<SalePart>, ReadFailure> {
-        self.queue(Message::Inspect, Owner::part).await
+    pub(crate) async fn request_snapshot_part(
+        &self,
+    ) -> Result<oneshot::Receiver<SalePart>, ReadFailure> {
+        self.queue(Message::Inspect, Owner::snapshot_part).await
     }
 
-    /// Like `barrier`, but loads an archived sale first and waits for the result.
+    /// Like `request_snapshot_part`, but loads an archived sale first and waits for the result.
     pub(crate) async fn loaded_part(&self) -> Result<SalePart, ReadFailure> {
-        self.query(Owner::part).await
+        self.query(Owner::snapshot_part).await
     }
 
     /// Requests the sale's digest, taken after all earlier messages.
@@ -193,7 +207,7 @@ impl SaleHandle {
     pub(crate) fn tick(&self, now_ms: u64) {
         if self.shared.wake_at_ms.load(Ordering::Acquire) <= now_ms {
             self.shared.wake_at_ms.store(u64::MAX, Ordering::Release);
-            self.shared.mailbox.note(Note::Tick);
+            self.shared.mailbox.send_note(Note::Tick);
         }
     }
 
@@ -224,5 +238,15 @@ impl SaleHandle {
     async fn send(&self, message: Message) -> Result<(), ReadFailure> {
         let result = self.shared.mailbox.send(message).await;
         result.map_err(|_| ReadFailure::Stopped)
+    }
+
+    #[deprecated = "renamed to `admission_rates`"]
+    pub fn flow(&self) -> &AdmissionRates {
+        self.admission_rates()
+    }
+
+    #[deprecated = "renamed to `read_barrier`"]
+    pub async fn prove(&self) -> Result<u64, ReadFailure> {
+        self.read_barrier().await
     }
 }

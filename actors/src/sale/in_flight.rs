@@ -100,6 +100,7 @@ impl InFlight {
     /// Answers `Unknown` to the callers whose deadline has passed, because their commands may still commit.
     pub fn time_out(&mut self, now: Instant) {
         for caller in &mut self.callers {
+            // `planted(..)` switches on a deliberate bug for mutation tests.
             if caller.deadline <= now && planted(Bug::OverdueIsFailed) {
                 caller.answer_failed(FailureReason::DeadlinePassed, 0);
             } else if caller.deadline <= now {

@@ -17,42 +17,42 @@ use super::archive::ArchivedSale;
 use super::view::FreezeState;
 
 /// An immutable copy of a sale's state on this replica.
-pub(crate) enum Body {
+pub(crate) enum StateImage {
     Live(Arc<SaleImage>),
     Frozen(Frozen),
     Archived(Arc<ArchivedSale>),
 }
 
-impl Body {
+impl StateImage {
     pub fn is_frozen(&self) -> bool {
-        matches!(self, Body::Frozen(_))
+        matches!(self, StateImage::Frozen(_))
     }
 
     /// Returns whether the sale has ever stored personal data.
     pub fn has_vault(&self) -> bool {
         match self {
-            Body::Live(image) => image.has_vault(),
-            Body::Frozen(frozen) => frozen.checkpoint.has_vault(),
-            Body::Archived(archived) => archived.has_vault,
+            StateImage::Live(image) => image.has_vault(),
+            StateImage::Frozen(frozen) => frozen.checkpoint.has_vault(),
+            StateImage::Archived(archived) => archived.has_vault,
         }
     }
 
     /// Returns whether the sale may be deleted: it has no holds, orders or unsettled money, and is not on sale. A
     /// frozen sale never qualifies, because it may have sold more than its checkpoint shows.
     pub fn is_unused(&self) -> bool {
-        let Body::Live(image) = self else {
+        let StateImage::Live(image) = self else {
             return false;
         };
         let state = image.state();
         let is_on_sale = matches!(state.phase, Phase::Open | Phase::Paused);
         let mut payments = state.payments.iter();
+        // `office` is the after-sale state. A payment or season ticket is *at rest* when nothing about it is pending.
         let mut vouchers = state.office.iter().flat_map(|it| &it.vouchers);
-        let is_settled =
-            payments.all(Payment::is_at_rest) && vouchers.all(|(_, balance)| *balance == 0);
+        let is_settled = payments.all(Payment::is_closed_and_repaid)
+            && vouchers.all(|(_, balance)| *balance == 0);
         // Other events may still wait for this one's decision, or a buyer for the refund of its part.
         let mut seasons = state.seasons.iter().map(|(_, season)| season);
-        let is_settled =
-            is_settled && seasons.all(|it| it.is_at_rest() && it.unreported().is_none());
+        let is_settled = is_settled && seasons.all(|it| it.is_idle() && it.unreported().is_none());
         state.holds.is_empty() && state.orders.is_empty() && is_settled && !is_on_sale
     }
 }
@@ -79,7 +79,9 @@ pub(crate) struct Journal {
     chunks: Vec<Vec<u8>>,
     /// The total size of the chunks.
     len: usize,
+    /// The configured upper bound of `limit`.
     bytes_max: usize,
+    /// The size above which a new checkpoint is taken.
     limit: usize,
 }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use domain::Sale;
 use domain::ids::{BuyerId, PartnerId, Revision, VisitorId};
 use domain::outcome::Outcome;
-use domain::waiting_room::Turn;
+use domain::waiting_room::QueueState;
 
 /// The maximum number of pass uses per sample. It is more than a sale serves in a second.
 const USED_MAX: usize = 1 << 16;
@@ -26,7 +26,9 @@ pub(super) struct LoadMeter {
 /// A sample of the load that admitted visitors cause.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LoadSample {
+    /// The admission time of each visitor who first used their pass since the last sample.
     pub used: Vec<u64>,
+    /// The number of passes used, and of tickets held with them, since this node became the leader.
     pub uses: u64,
     pub tickets: u64,
     /// The 99th percentile of hold latency, or 0 without holds.
@@ -52,7 +54,7 @@ impl LoadMeter {
         let Some(status) = room.status(VisitorId(buyer.0), partner) else {
             return;
         };
-        let Turn::Admitted {
+        let QueueState::Admitted {
             ends_ms,
             tickets_left,
         } = status.turn
@@ -61,6 +63,7 @@ impl LoadMeter {
         };
         let (seats, plan) = (sale.counted_tickets(&done.seats), room.plan());
         self.tickets += u64::from(seats);
+        // This is the pass's first use if it had all its tickets before this hold.
         let is_first = u32::from(tickets_left) + seats == u32::from(plan.pass_tickets);
         if is_first {
             self.uses += 1;

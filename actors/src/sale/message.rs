@@ -11,7 +11,7 @@ use proto::log::v1 as log;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
-use super::journal::Body;
+use super::journal::StateImage;
 use super::owner::Owner;
 use super::responder::Caller;
 use crate::calls::Calls;
@@ -20,8 +20,8 @@ use crate::codec::answer::FailureReason;
 /// Rare contents are boxed, because every call and delivery is copied at the size of the largest.
 pub(crate) enum Message {
     Calls(Calls),
-    Document(Box<Import>),
-    /// A committed part for this sale.
+    Document(Box<DocumentCall>),
+    /// This sale's part of a committed log entry.
     Deliver(Delivery),
     /// The result of the leadership check for calls that are to be rejected without a log entry.
     Proved(Result<u64, BarrierFailure>),
@@ -66,7 +66,7 @@ pub(crate) enum DeliveryBody {
 }
 
 /// An oversized command to be proposed, and its caller.
-pub(crate) struct Import {
+pub(crate) struct DocumentCall {
     pub document: log::Document,
     pub caller: Caller,
 }
@@ -91,5 +91,5 @@ pub(crate) struct SalePart {
     pub sale: SaleId,
     pub applied_index: u64,
     pub creation: Arc<Creation>,
-    pub body: Body,
+    pub body: StateImage,
 }

@@ -18,10 +18,10 @@ use super::archive::ArchivedSale;
 use super::change_log::ChangeLog;
 use super::handle::Shared;
 use super::in_flight::{InFlight, InFlights};
-use super::journal::{Body, Frozen, Journal};
+use super::journal::{Frozen, Journal, StateImage};
 use super::load_meter::LoadMeter;
 use super::message::{Creation, Message, Note, SalePart};
-use super::refuse::Refusals;
+use super::refuse::ParkedCalls;
 use super::responder::fail_calls;
 use super::tail::Tail;
 use super::time::SaleTime;
@@ -34,11 +34,11 @@ use crate::config::Config;
 use crate::faults::Faults;
 use crate::feed::FeedSender;
 use crate::metrics::SaleMetrics;
+use crate::normalization::NameNormaliser;
 use crate::payment_worker;
-use crate::rush::Rush;
+use crate::peak_load::PeakLoad;
 use crate::sales::level::GroupLevel;
 use crate::size::Size;
-use crate::spelling::Speller;
 use crate::trace::Stage;
 
 /// The node-wide services that all sales share.
@@ -49,18 +49,22 @@ pub(crate) struct SaleContext {
     pub metrics: Arc<SaleMetrics>,
     pub feed: FeedSender,
     pub active: super::ActiveSales,
-    pub rush: Rush,
-    pub halt: crate::admission::Halt,
+    /// Whether the node is under such load that background work waits.
+    pub peak_load: PeakLoad,
+    /// Stops admission from all waiting rooms.
+    pub halt_switch: crate::admission::HaltSwitch,
     pub faults: Faults,
     pub providers: payment_worker::ProvidersSlot,
+    /// The services that deliver notifications.
     pub destinations: crate::outbox_worker::DestinationsSlot,
-    pub events: crate::season_coordinator::EventsSlot,
+    pub events: crate::season_coordinator::SaleClientSlot,
     pub archive: crate::archive::ArchiveSlot,
     pub background: Arc<crate::background::Background>,
     /// Identifies this node and incarnation in the entries that it proposes.
     pub proposer: u64,
 }
 
+/// The owner of one sale's state on this replica.
 pub(crate) struct Owner {
     pub(super) id: SaleId,
     pub(super) context: SaleContext,
@@ -76,7 +80,9 @@ pub(crate) struct Owner {
     pub(super) term: Option<Term>,
     /// The current term if this node leads the group. Unlike `term`, it stays set while the sale is fenced for a move.
     pub(super) group_term: Option<Term>,
+    /// Whether a move to another group has stopped the sale's activity.
     pub(super) is_fenced: bool,
+    /// During a move, the applied entries that have yet to be sent to the other group.
     pub(super) tail: Option<Box<Tail>>,
     /// Whether the sale's full state was used since it was last considered for archiving.
     pub(super) was_used: bool,
@@ -91,14 +97,16 @@ pub(crate) struct Owner {
     pub(super) slow_commits: Option<u8>,
     /// A batch and its encoded entry that must be proposed again, because the group's queue was full.
     pub(super) stalled: Option<(InFlight, Bytes)>,
-    pub(super) refusals: Refusals,
+    /// Calls that are set aside to be rejected without a log entry, once leadership has been confirmed (*proved*).
+    pub(super) refusals: ParkedCalls,
     /// Whether an `ExpireHolds` is in flight.
     pub(super) expiring: bool,
     pub(super) meter: LoadMeter,
     /// Idempotency keys up to this timestamp are accepted. See `future_keys`.
     pub(super) keys_until_ms: u64,
     pub(super) scratch: Scratch,
-    pub(super) speller: Speller,
+    /// Replaces the names and codes that callers typed with the sale's own spelling.
+    pub(super) normalizer: NameNormaliser,
     /// This round's unpublished changes, in a thread-local buffer that is borrowed for the round.
     pub(super) changes: Vec<Change>,
 }
@@ -113,6 +121,7 @@ pub(super) struct Waiting {
     pub must_propose: bool,
 }
 
+/// A sale is `Frozen` after a panic in its logic, and `Archived` once it is finished and offloaded from memory.
 pub(super) enum State {
     Live { sale: Box<Sale>, journal: Journal },
     Frozen(Box<Frozen>),
@@ -128,6 +137,7 @@ const DISK_FULL_RETRY_MS: u32 = 1_000;
 
 impl Owner {
     pub fn handle(&mut self, message: Message) {
+        // Other messages may read or replace the change log, so bring it up to date first.
         if !matches!(message, Message::Calls(_) | Message::Deliver(_)) {
             self.publish_changes();
         }
@@ -147,8 +157,8 @@ impl Owner {
             Message::Calls(calls) => self.enqueue(calls),
             Message::Document(import) => self.propose_document(*import),
             Message::Deliver(delivery) => self.deliver(delivery),
-            Message::Proved(proof) => self.on_proved(proof.is_ok()),
-            Message::Lead(term) => self.lead(term),
+            Message::Proved(proof) => self.on_barrier_result(proof.is_ok()),
+            Message::Lead(term) => self.set_leader_term(term),
             Message::Fence(is_fenced) => self.fence(is_fenced),
             Message::Restore { part, done } => {
                 self.restore(*part);
@@ -158,8 +168,8 @@ impl Owner {
         }
     }
 
-    pub fn note(&mut self, note: Note) {
-        match note {
+    pub fn handle_note(&mut self, handle_note: Note) {
+        match handle_note {
             Note::Lost { proposal, failure } => self.on_lost(proposal, failure),
             Note::Tick => self.on_tick(),
         }
@@ -169,10 +179,10 @@ impl Owner {
     pub fn finish_round(&mut self) {
         self.publish_changes();
         self.propose_batches();
-        self.prove_refusals();
+        self.start_refusal_barrier();
         self.schedule_tick();
-        let led_sale = self.term.and(self.live().ok());
-        self.shared.leader_tasks.update_needed(led_sale);
+        let sale_if_leader = self.term.and(self.live().ok());
+        self.shared.leader_tasks.update_needed(sale_if_leader);
         if self.shared.is_active() {
             self.context.active.add(&self.shared);
         }
@@ -184,12 +194,12 @@ impl Owner {
         } else if self.state.is_frozen() {
             self.fail_queued(calls, FailureReason::SaleFrozen);
         } else {
-            calls.reach(Stage::Taken);
+            calls.record_stage(Stage::Taken);
             if let State::Live { sale, .. } = &self.state
-                && self.may_respell()
-                && let Some(records) = self
-                    .speller
-                    .records(sale, &calls.records, &mut self.scratch)
+                && self.may_normalize()
+                && let Some(records) =
+                    self.normalizer
+                        .normalise_records(sale, &calls.records, &mut self.scratch)
             {
                 calls.records = records.into();
             }
@@ -202,7 +212,7 @@ impl Owner {
     }
 
     /// Uses the group's level, because the sale adopts a new one only with its next command.
-    pub(super) fn may_respell(&self) -> bool {
+    pub(super) fn may_normalize(&self) -> bool {
         Feature::AnySpelling.is_active_at(self.level.get())
     }
 
@@ -216,7 +226,8 @@ impl Owner {
         self.shared.queued.fetch_sub(commands, Ordering::AcqRel);
     }
 
-    pub(super) fn lead(&mut self, group_term: Option<Term>) {
+    /// Records a change of leadership. `group_term` is `None` if this node does not lead the group.
+    pub(super) fn set_leader_term(&mut self, group_term: Option<Term>) {
         self.group_term = group_term;
         let term = group_term.filter(|_| !self.is_fenced);
         if self.term == term {
@@ -362,18 +373,19 @@ impl Owner {
     }
 
     /// Returns the sale's part of a group snapshot.
-    pub(super) fn part(&mut self) -> SalePart {
+    pub(super) fn snapshot_part(&mut self) -> SalePart {
         let body = match &mut self.state {
             State::Live { sale, journal } => {
                 let image = Arc::new(sale.image());
                 journal.offer_checkpoint(&image);
-                Body::Live(image)
+                StateImage::Live(image)
             }
+            // `planted(..)` switches on a deliberate bug for mutation tests.
             State::Frozen(frozen) if planted(Bug::FrostNotInSnapshot) => {
-                Body::Live(Arc::clone(&frozen.checkpoint))
+                StateImage::Live(Arc::clone(&frozen.checkpoint))
             }
-            State::Frozen(frozen) => Body::Frozen((**frozen).clone()),
-            State::Archived(archived) => Body::Archived(Arc::clone(archived)),
+            State::Frozen(frozen) => StateImage::Frozen((**frozen).clone()),
+            State::Archived(archived) => StateImage::Archived(Arc::clone(archived)),
         };
         SalePart {
             sale: self.id,
@@ -425,7 +437,7 @@ impl Owner {
         let delta = i64::from(state.is_archived()) - i64::from(self.state.is_archived());
         self.context.metrics.observe_archived(delta);
         self.state = state;
-        self.speller = Speller::default();
+        self.normalizer = NameNormaliser::default();
         match (was_frozen, self.state.is_frozen()) {
             (false, true) => self.context.metrics.observe_frozen(),
             (true, false) => self.context.metrics.observe_unfrozen(),
@@ -481,11 +493,11 @@ impl State {
         }
     }
 
-    pub fn from_body(body: Body, journal_bytes: usize) -> State {
+    pub fn from_body(body: StateImage, journal_bytes: usize) -> State {
         match body {
-            Body::Frozen(frozen) => State::Frozen(Box::new(frozen)),
-            Body::Archived(archived) => State::Archived(archived),
-            Body::Live(image) => {
+            StateImage::Frozen(frozen) => State::Frozen(Box::new(frozen)),
+            StateImage::Archived(archived) => State::Archived(archived),
+            StateImage::Live(image) => {
                 // The image comes from a sale that was just restored and validated.
                 match Sale::restore(image.state()) {
                     Ok(sale) => State::live(sale, journal_bytes),

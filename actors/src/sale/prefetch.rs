@@ -1,4 +1,8 @@
 //! Prefetches the memory that the next commands need, by reading it early so that the cache misses overlap.
+//!
+//! The values are discarded; `black_box` only stops the compiler from removing the reads. The sale's `warm*` methods do
+//! the same for its own tables. `Owner` is the sale actor's state, and a *delivery* is the sale's share of a committed
+//! log entry.
 
 use std::collections::VecDeque;
 use std::hint::black_box;
@@ -27,7 +31,7 @@ impl Shared {
 }
 
 impl Owner {
-    /// Prefetches what every round reads.
+    /// Prefetches the fields that the actor reads each time it wakes.
     pub(super) fn prefetch(&self) {
         black_box((
             self.term,
@@ -42,7 +46,11 @@ impl Owner {
         ));
         black_box(self.in_flight.next_callers().len());
         if let State::Live { sale, .. } = &self.state {
-            black_box((sale.level(), sale.next_deadline_ms(), sale.free_to_admit()));
+            black_box((
+                sale.level(),
+                sale.next_deadline_ms(),
+                sale.available_admissions(),
+            ));
             black_box((sale.vault().header().erasures, sale.sale_closes_ms()));
             black_box(sale.policy().entry.ways.is_empty());
         }
@@ -69,7 +77,7 @@ impl Owner {
                 .next_callers()
                 .iter()
                 .for_each(Caller::prefetch);
-            sale.warm();
+            sale.prefetch();
             journal.prefetch();
             self.change_log.prefetch();
             let deliveries = queue.range(..messages).filter_map(commands_of);
@@ -98,13 +106,13 @@ pub(super) fn prefetch_next<'a>(sale: &Sale, records: impl Iterator<Item = &'a [
     let mut seats = [SeatRef::default(); PREFETCH_BATCH as usize];
     let (mut count, mut chosen) = (0, 0);
     for (slot, bytes) in upcoming.iter_mut().zip(records) {
-        *slot = record::upcoming(bytes);
+        *slot = record::prefetch_hint(bytes);
         count += 1;
         if let Some(seat) = record::chosen_seat(bytes) {
             seats[chosen] = seat;
             chosen += 1;
         }
     }
-    sale.warm_for(&upcoming[..count]);
-    sale.warm_seats(&seats[..chosen]);
+    sale.prefetch_for(&upcoming[..count]);
+    sale.prefetch_seats(&seats[..chosen]);
 }

@@ -1,5 +1,8 @@
 //! Reads of a sale on this replica. A read is a closure that the actor runs between two messages, so a new query needs
 //! no new message type.
+//!
+//! `Owner` is the actor's state. A sale is *frozen* after a panic, *archived* once it has finished and left memory, and
+//! *fenced* while a move to another group has stopped its writes.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -8,7 +11,7 @@ use bytes::Bytes;
 use domain::ids::{HoldId, OrderId, PartnerId, Revision, VisitorId};
 use domain::order::Order;
 use domain::price::PurchaseOptions;
-use domain::sale::HoldNow;
+use domain::sale::HoldLookup;
 use domain::{Earnings, Sale};
 
 use super::change_log::{ChangeFeed, WatchFailure, WatchedChange};
@@ -16,10 +19,10 @@ use super::handle::{ReadFailure, SaleHandle};
 use super::message::Message;
 use super::owner::{Owner, State};
 use super::view::{Bookings, Exported, Remarks, SaleStats, SeatsView, Summary, seats_view};
-use super::waiting_room::{Places, Proof, Published, RoomReport, RoomSample};
+use super::waiting_room::{Proof, PublishedEvidence, QueuePositions, RoomReport, RoomSample};
 
 impl SaleHandle {
-    /// Reads this replica's state, which may be slightly stale. Call `prove` first for a linearizable read.
+    /// Reads this replica's state, which may be slightly stale. Call `read_barrier` first for a linearizable read.
     pub async fn read<T: Send + 'static>(
         &self,
         read: impl FnOnce(&Sale) -> T + Send + 'static,
@@ -47,9 +50,12 @@ impl SaleHandle {
     ) -> Result<T, ReadFailure> {
         let query = move |owner: &mut Owner| {
             if let State::Live { sale, .. } = &owner.state
-                && owner.may_respell()
+                && owner.may_normalize()
             {
-                options = owner.speller.options(sale, &options).unwrap_or(options);
+                options = owner
+                    .normalizer
+                    .normalise_options(sale, &options)
+                    .unwrap_or(options);
             }
             let now_ms = owner.now_ms();
             owner.live().map(|sale| read(sale, now_ms, options))
@@ -72,6 +78,7 @@ impl SaleHandle {
         self.inspect(query).await?
     }
 
+    /// Runs a closure in the actor, after loading the sale if it is archived.
     pub(super) async fn query<T: Send + 'static>(
         &self,
         read: impl FnOnce(&mut Owner) -> T + Send + 'static,
@@ -80,7 +87,7 @@ impl SaleHandle {
         answer.await.map_err(|_| ReadFailure::Stopped)
     }
 
-    /// See `Message::Inspect`.
+    /// Like `query`, but neither loads an archived sale nor delays its archiving.
     pub(super) async fn inspect<T: Send + 'static>(
         &self,
         read: impl FnOnce(&mut Owner) -> T + Send + 'static,
@@ -90,8 +97,8 @@ impl SaleHandle {
     }
 
     /// Returns a hold, or how it ended.
-    pub async fn hold(&self, id: HoldId) -> Result<HoldNow, ReadFailure> {
-        self.read(move |sale| sale.hold_now(id)).await
+    pub async fn hold(&self, id: HoldId) -> Result<HoldLookup, ReadFailure> {
+        self.read(move |sale| sale.look_up_hold(id)).await
     }
 
     pub async fn order(&self, id: OrderId) -> Result<Option<Order>, ReadFailure> {
@@ -102,7 +109,7 @@ impl SaleHandle {
     /// was acknowledged before the call. Otherwise it may be slightly stale.
     pub async fn seats(&self, linearizable: bool) -> Result<SeatsView, ReadFailure> {
         if linearizable {
-            self.prove().await?;
+            self.read_barrier().await?;
         }
         self.query(|owner| Ok(seats_view(owner.live()?, owner.applied_index)))
             .await?
@@ -118,7 +125,7 @@ impl SaleHandle {
     }
 
     /// Returns the statistics for the node's gauges, or `None` if this replica does not lead or the sale is frozen.
-    pub async fn figures(&self) -> Result<Option<SaleStats>, ReadFailure> {
+    pub async fn leader_stats(&self) -> Result<Option<SaleStats>, ReadFailure> {
         self.inspect(|owner| owner.stats()).await
     }
 
@@ -153,11 +160,12 @@ impl SaleHandle {
     }
 
     /// Returns the visitors' queue positions, or `None` if the sale has no waiting room.
-    pub async fn places(
+    pub async fn queue_positions(
         &self,
         visitors: Vec<(VisitorId, PartnerId)>,
-    ) -> Result<Option<Places>, ReadFailure> {
-        self.query_room(move |owner| owner.places(&visitors)).await
+    ) -> Result<Option<QueuePositions>, ReadFailure> {
+        self.query_room(move |owner| owner.queue_positions(&visitors))
+            .await
     }
 
     /// The waiting room, if the sale has one.
@@ -166,10 +174,11 @@ impl SaleHandle {
     }
 
     /// Returns the public evidence with which the waiting room's order can be verified.
-    pub async fn published(&self) -> Result<Option<Published>, ReadFailure> {
-        self.query_room(|owner| owner.published()).await
+    pub async fn room_evidence(&self) -> Result<Option<PublishedEvidence>, ReadFailure> {
+        self.query_room(|owner| owner.room_evidence()).await
     }
 
+    /// Returns the Merkle proof of a visitor's entry in that evidence.
     pub async fn proof(
         &self,
         visitor: VisitorId,
@@ -207,10 +216,29 @@ impl SaleHandle {
         after: Revision,
     ) -> Result<Arc<[WatchedChange]>, WatchFailure> {
         let changes = self.inspect(move |owner| match owner.change_log.after(after) {
+            // A fenced copy gets no more changes, so end the feed once it has caught up.
             Ok(changes) if changes.is_empty() && owner.is_fenced => Err(WatchFailure::Stopped),
             changes => changes,
         });
         changes.await.map_err(|_| WatchFailure::Stopped)?
+    }
+
+    #[deprecated = "renamed to `leader_stats`"]
+    pub async fn figures(&self) -> Result<Option<SaleStats>, ReadFailure> {
+        self.leader_stats().await
+    }
+
+    #[deprecated = "renamed to `queue_positions`"]
+    pub async fn places(
+        &self,
+        visitors: Vec<(VisitorId, PartnerId)>,
+    ) -> Result<Option<QueuePositions>, ReadFailure> {
+        self.queue_positions(visitors).await
+    }
+
+    #[deprecated = "renamed to `room_evidence`"]
+    pub async fn published(&self) -> Result<Option<PublishedEvidence>, ReadFailure> {
+        self.room_evidence().await
     }
 }
 

@@ -13,7 +13,7 @@ use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
-use domain::command::{Command, Seats};
+use domain::command::{Command, SeatEffect};
 use domain::rejection::{Phase, Rejection};
 use tokio::time::Instant;
 
@@ -21,7 +21,7 @@ use super::message::Message;
 use super::owner::{Owner, State, Waiting};
 use crate::bugs::{Bug, planted};
 use crate::calls::Calls;
-use crate::codec::answer::{At, FailureReason, put_rejected};
+use crate::codec::answer::{DecidedAt, FailureReason, put_rejected};
 use crate::codec::command::Scratch;
 use crate::codec::record::{self, Records};
 use crate::faults::Faults;
@@ -35,14 +35,14 @@ const WAITS_MAX: u8 = 2;
 
 /// The parked calls. They count towards the sale's queue limit until they are answered.
 #[derive(Default)]
-pub(super) struct Refusals {
+pub(super) struct ParkedCalls {
     /// Calls that wait for the running barrier.
-    proving: VecDeque<Parked>,
-    /// Calls that will be parked again or proposed. It is empty except during `on_proved`.
+    awaiting_barrier: VecDeque<Parked>,
+    /// Calls that will be parked again or proposed. It is empty except during `on_barrier_result`.
     undecided: Vec<Parked>,
     /// Calls that wait for the next barrier, in order of arrival.
     arrived: VecDeque<Parked>,
-    is_proving: bool,
+    is_barrier_running: bool,
 }
 
 struct Parked {
@@ -62,14 +62,17 @@ enum Outlook {
     Good,
 }
 
-impl Refusals {
+impl ParkedCalls {
     fn is_empty(&self) -> bool {
-        self.arrived.is_empty() && self.proving.is_empty() && self.undecided.is_empty()
+        self.arrived.is_empty() && self.awaiting_barrier.is_empty() && self.undecided.is_empty()
     }
 
     /// Removes the most recently parked calls.
     pub fn pop(&mut self) -> Option<Calls> {
-        let last = self.arrived.pop_back().or_else(|| self.proving.pop_back());
+        let last = self
+            .arrived
+            .pop_back()
+            .or_else(|| self.awaiting_barrier.pop_back());
         let last = last.or_else(|| self.undecided.pop());
         last.map(|parked| parked.calls)
     }
@@ -104,11 +107,13 @@ impl Owner {
         if matches!(outlook, Outlook::Good) {
             return Some(calls);
         }
+        // Wait for the last proposal that can change the available seats, which may be the batch being filled.
         let after_proposal = if frees_seats || seat_requests > 0 {
             Some(self.next_proposal)
         } else {
             self.in_flight.last_affecting_seats()
         };
+        // A deliberate bug for mutation tests: it rejects without confirming leadership.
         if after_proposal.is_none() && planted(Bug::RefusedUnproved) {
             let mut packed = Vec::new();
             if self.refuse_all(&calls, Some(&mut packed)) {
@@ -118,12 +123,13 @@ impl Owner {
                 return None;
             }
         }
+        // Without a buffer, `refuse_all` only checks and answers nothing.
         let can_wait = match outlook {
             Outlook::Contended => only_requests_seats(&calls),
             _ => self.refuse_all(&calls, None),
         };
         if can_wait {
-            calls.reach(Stage::SetAside);
+            calls.record_stage(Stage::SetAside);
             self.refusals.arrived.push_back(Parked {
                 calls,
                 after_proposal,
@@ -135,12 +141,13 @@ impl Owner {
         }
     }
 
-    /// This check is cheap, so that a sale with seats left is not slowed down.
+    /// Estimates a new hold's chances cheaply, so that a sale with seats left is not slowed down. The last few seats
+    /// are contended if earlier requests may take them all, or if parked calls exist, which must not be overtaken.
     fn outlook(&self, seat_requests: usize) -> Outlook {
         let State::Live { sale, .. } = &self.state else {
             return Outlook::Good;
         };
-        let free = sale.free_to_admit();
+        let free = sale.available_admissions();
         if sale.phase_at(sale.now_ms()) != Phase::Open || free == 0 {
             Outlook::Hopeless
         } else if free <= FEW_SEATS
@@ -159,7 +166,7 @@ impl Owner {
         let State::Live { sale, .. } = &mut self.state else {
             return false;
         };
-        let at = At {
+        let at = DecidedAt {
             revision: sale.revision(),
             log_index: self.applied_index,
         };
@@ -181,21 +188,21 @@ impl Owner {
     }
 
     /// Starts a read barrier if parked calls are ready for one and none is running.
-    pub(super) fn prove_refusals(&mut self) {
-        if self.refusals.is_proving {
+    pub(super) fn start_refusal_barrier(&mut self) {
+        if self.refusals.is_barrier_running {
             return;
         }
         while let Some(parked) = self.refusals.arrived.front()
             && !parked.after_proposal.is_some_and(|it| self.is_pending(it))
         {
             self.refusals
-                .proving
+                .awaiting_barrier
                 .extend(self.refusals.arrived.pop_front());
         }
-        if self.refusals.proving.is_empty() {
+        if self.refusals.awaiting_barrier.is_empty() {
             return;
         }
-        self.refusals.is_proving = true;
+        self.refusals.is_barrier_running = true;
         let (group, shared) = (Arc::clone(&self.group), Arc::clone(&self.shared));
         tokio::spawn(async move {
             let proof = group.read_barrier().await;
@@ -211,22 +218,26 @@ impl Owner {
             || stalled.any(|(in_flight, _)| in_flight.proposal <= proposal)
     }
 
-    pub(super) fn on_proved(&mut self, proved: bool) {
-        self.refusals.is_proving = false;
+    /// Handles the barrier's result; `proved` says whether leadership was confirmed. Each waiting call is rejected,
+    /// parked again or proposed.
+    pub(super) fn on_barrier_result(&mut self, proved: bool) {
+        self.refusals.is_barrier_running = false;
         let may_refuse = proved && self.term.is_some();
         // Seats that are freed in the meantime must go to the earliest calls.
         let last_freeing = self.in_flight.last_that_frees();
         let free = match &self.state {
-            State::Live { sale, .. } => sale.free_to_admit() as usize,
+            State::Live { sale, .. } => sale.available_admissions() as usize,
             State::Frozen(_) | State::Archived(_) => 0,
         };
         let mut seat_requests = self.in_flight.seat_requests();
-        while let Some(Parked { calls, waits, .. }) = self.refusals.proving.pop_front() {
+        while let Some(Parked { calls, waits, .. }) = self.refusals.awaiting_barrier.pop_front() {
             let may_wait = may_refuse && waits < WAITS_MAX;
             let count = calls.call_ids.len();
+            // `Some` parks the calls again behind that proposal, and `None` proposes them.
             let after_proposal = if may_wait && last_freeing.is_some() {
                 last_freeing
             } else {
+                // Allow about 48 bytes for each encoded answer.
                 let mut packed = Vec::with_capacity(count * 48);
                 if may_refuse && self.refuse_all(&calls, Some(&mut packed)) {
                     self.leave_queue(count);
@@ -234,6 +245,7 @@ impl Owner {
                     calls.answers.answer(packed.into(), count as u32);
                     continue;
                 }
+                // The calls might succeed, but wait if earlier ones already request every free seat.
                 (may_wait && seat_requests >= free).then_some(self.next_proposal)
             };
             if after_proposal.is_none() {
@@ -271,7 +283,8 @@ impl Owner {
 /// Returns whether all calls request seats. Other commands must not be parked.
 fn only_requests_seats(calls: &Calls) -> bool {
     Records::new(&calls.records).all(|bytes| {
-        record::split(bytes).is_some_and(|(header, _)| header.kind.about().seats == Seats::Takes)
+        record::split(bytes)
+            .is_some_and(|(header, _)| header.kind.about().seats == SeatEffect::Takes)
     })
 }
 
@@ -290,7 +303,7 @@ fn certain_rejection(
     };
     let result = catch_unwind(AssertUnwindSafe(|| {
         faults.inject_in_check(request.key);
-        sale.hopeless(&request, now_ms)
+        sale.early_rejection(&request, now_ms)
     }));
     result.ok().flatten()
 }

@@ -7,9 +7,9 @@ use domain::price::Price;
 use proto::channel::v1::Payment;
 use tokio::time::Instant;
 
-use crate::calls::{Answers, CallIds, Calls};
+use crate::calls::{AnswerReceiver, CallIds, Calls};
 use crate::codec::answer::{
-    At, FailureReason, put_failed, put_outcome, put_payment, put_priced, put_unknown,
+    DecidedAt, FailureReason, put_failed, put_outcome, put_payment, put_priced, put_unknown,
 };
 use crate::codec::record::Records;
 
@@ -18,14 +18,14 @@ pub(crate) struct Caller {
     pub call_ids: CallIds,
     pub deadline: Instant,
     /// `None` once answered.
-    answers: Option<Arc<dyn Answers>>,
+    answers: Option<Arc<dyn AnswerReceiver>>,
 }
 
 /// The size of an answer with one run of seats.
 const ANSWER_LEN: usize = 42;
 
 impl Caller {
-    pub fn new(answers: Arc<dyn Answers>, call_ids: CallIds, deadline: Instant) -> Caller {
+    pub fn new(answers: Arc<dyn AnswerReceiver>, call_ids: CallIds, deadline: Instant) -> Caller {
         Caller {
             call_ids,
             deadline,
@@ -108,7 +108,7 @@ impl Responder {
         self.packed = Vec::with_capacity(calls * ANSWER_LEN);
     }
 
-    pub fn put(&mut self, at: At, outcome: &Outcome) {
+    pub fn put(&mut self, at: DecidedAt, outcome: &Outcome) {
         self.put_with(|call_id, packed| put_outcome(call_id, at, outcome, packed));
     }
 

@@ -37,8 +37,9 @@ pub(crate) struct TailStart {
 /// The entries recorded since the last `take_tail`.
 pub(crate) struct TailChunk {
     pub parts: Vec<u8>,
+    /// Whether the sale has ever stored personal data.
     pub has_vault: bool,
-    /// The sale's digest, once it is fenced.
+    /// The sale's final digest, once it is *fenced*: the move has stopped its writes.
     pub last_digest: Option<u64>,
 }
 
@@ -70,7 +71,7 @@ impl Owner {
             keep_alive: Arc::downgrade(&keep_alive),
         }));
         Ok(TailStart {
-            part: self.part(),
+            part: self.snapshot_part(),
             level,
             keep_alive,
         })
@@ -84,11 +85,12 @@ impl Owner {
         };
         Ok(TailChunk {
             parts,
-            has_vault: sale.vault().taken() > 0,
+            has_vault: sale.vault().total_stored() > 0,
             last_digest: self.is_fenced.then(|| sale.digest()),
         })
     }
 
+    /// Records a committed entry if a move is under way. The tail of an abandoned move is dropped.
     pub(super) fn add_to_tail(&mut self, delivery: &Delivery) {
         self.tail
             .take_if(|tail| tail.keep_alive.strong_count() == 0);

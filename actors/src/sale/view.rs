@@ -61,9 +61,11 @@ pub struct SaleStats {
     pub phase: Phase,
     pub counts: Counts,
     pub oversold_seats: u64,
+    /// Available seats whose neighbours are all taken.
     pub orphan_seats: u32,
     /// Seats held and sold by channel, sorted.
     pub channel_seats: Vec<(ChannelId, u32)>,
+    /// The counts of after-sale activity.
     pub office: domain::sale::AfterSaleCounts,
     pub payments: PaymentCounts,
     /// `None`: the sale has no waiting room.

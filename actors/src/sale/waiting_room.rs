@@ -5,8 +5,8 @@ use domain::command::{Command, Request};
 use domain::ids::{BuyerId, PartnerId, VisitorId};
 use domain::rejection::Phase;
 use domain::waiting_room::merkle::Hash;
-use domain::waiting_room::shuffle::{Evidence, Line};
-use domain::waiting_room::{Census, LaneRules, Plan, RoomPhase, Status, WaitingRoom};
+use domain::waiting_room::shuffle::{Evidence, EvidenceEntry};
+use domain::waiting_room::{LaneRules, Plan, RoomPhase, Status, VisitorCounts, WaitingRoom};
 
 use super::load_meter::LoadSample;
 use super::owner::{Owner, State};
@@ -25,7 +25,8 @@ pub struct RoomView {
     pub open_at_ms: u64,
     pub pass_life_ms: u32,
     pub pass_tickets: u16,
-    pub census: Census,
+    /// The numbers of visitors in each state.
+    pub census: VisitorCounts,
     pub free: u32,
     pub held: u32,
     pub sold: u32,
@@ -42,14 +43,19 @@ impl RoomView {
     }
 
     /// Returns whether visitors can be admitted: the lobby has been shuffled and the sale is open.
-    pub fn lets_in(&self) -> bool {
+    pub fn is_admitting(&self) -> bool {
         self.phase == RoomPhase::Open && self.sale_phase == Phase::Open
+    }
+
+    #[deprecated = "renamed to `is_admitting`"]
+    pub fn lets_in(&self) -> bool {
+        self.is_admitting()
     }
 }
 
 /// The queue status of some visitors, in the order of the request.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Places {
+pub struct QueuePositions {
     pub room: RoomView,
     /// `None` for a visitor who never joined.
     pub statuses: Vec<Option<Status>>,
@@ -67,10 +73,10 @@ pub struct RoomReport {
 
 /// The public evidence with which anyone can verify the order of admission.
 #[derive(Clone, Debug)]
-pub struct Published {
+pub struct PublishedEvidence {
     pub evidence: Evidence,
     /// Empty until the lobby has been shuffled.
-    pub lines: Vec<Line>,
+    pub lines: Vec<EvidenceEntry>,
 }
 
 /// A visitor's entry in the evidence, with its Merkle proof.
@@ -94,6 +100,7 @@ pub struct RoomSample {
     /// The number of recently admitted visitors.
     pub let_in_lately: u64,
     pub plan: Plan,
+    /// The sale's load since the previous sample.
     pub passed: LoadSample,
 }
 
@@ -114,12 +121,12 @@ impl RoomView {
             open_at_ms: plan.open_at_ms,
             pass_life_ms: plan.pass_life_ms,
             pass_tickets: plan.pass_tickets,
-            census: room.census(),
+            census: room.visitor_counts(),
             free,
             held: counts.held,
             sold: sale.tickets_sold(),
             later,
-            finds_enough: room.may_let_in(free),
+            finds_enough: room.can_admit(free),
         })
     }
 }
@@ -140,9 +147,12 @@ impl Owner {
         RoomView::new(self.room()?.0, self.applied_index, self.now_ms())
     }
 
-    pub(super) fn places(&self, visitors: &[(VisitorId, PartnerId)]) -> Option<Places> {
+    pub(super) fn queue_positions(
+        &self,
+        visitors: &[(VisitorId, PartnerId)],
+    ) -> Option<QueuePositions> {
         let (_, room) = self.room()?;
-        Some(Places {
+        Some(QueuePositions {
             room: self.room_view()?,
             statuses: visitors
                 .iter()
@@ -160,11 +170,11 @@ impl Owner {
         })
     }
 
-    pub(super) fn published(&self) -> Option<Published> {
+    pub(super) fn room_evidence(&self) -> Option<PublishedEvidence> {
         let (_, room) = self.room()?;
-        Some(Published {
+        Some(PublishedEvidence {
             evidence: room.evidence(),
-            lines: room.lines(),
+            lines: room.evidence_entries(),
         })
     }
 
@@ -175,7 +185,7 @@ impl Owner {
             number: status.number,
             status,
             path: room
-                .path(visitor, partner)
+                .inclusion_proof(visitor, partner)
                 .map_or(Vec::new(), |(_, path)| path),
             salt: room.salt(status.number),
             evidence: room.evidence(),
@@ -188,7 +198,7 @@ impl Owner {
         let room = self.room_view()?;
         let (sale, state) = self.room()?;
         let (plan, recent_rate) = (state.plan().clone(), state.recent_rate(sale.now_ms()));
-        let recently_admitted = state.let_in_lately(sale.now_ms());
+        let recently_admitted = state.recently_admitted(sale.now_ms());
         Some(RoomSample {
             room,
             recent_rate,

@@ -1,6 +1,9 @@
 //! Receives a sale that is moving to this group. Only the raw *pieces* are replicated state. Each replica rebuilds the
 //! sale from them in the background as they arrive, so that this delays neither the group's other sales nor the move's
 //! end.
+//!
+//! The pieces are chunks of one stream of length-delimited messages: the sale's image (the *head*), and then the log
+//! entries applied since. Only the last piece has a digest, which the rebuilt sale must match.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -23,10 +26,12 @@ use crate::sale::{Creation, SalePart, apply_part};
 /// The number of recent changes that are carried over, for watchers that are slightly behind.
 const CHANGES_KEPT: usize = 16_384;
 
-pub(super) struct Arrival {
+pub(super) struct IncomingMove {
     /// The number of the move.
     pub number: u32,
+    /// The number of bytes received.
     pub received: u64,
+    /// Whether the pieces contain personal data.
     pub has_vault: bool,
     pub is_complete: bool,
     /// The time of its last piece; 0 after a snapshot, which does not keep it.
@@ -59,14 +64,14 @@ pub(super) struct RebuiltSale {
 pub(crate) fn encode_head(part: &SalePart, level: Level) -> Option<Vec<u8>> {
     let head = log::GroupSnapshot {
         sales: vec![part_to_proto(part, level).ok()?],
-        log_level: level::write(level),
+        log_level: level::to_proto(level),
         ..log::GroupSnapshot::default()
     };
     Some(head.encode_length_delimited_to_vec())
 }
 
-impl Arrival {
-    pub fn begin(number: u32, sales: &Sales) -> Arrival {
+impl IncomingMove {
+    pub fn begin(number: u32, sales: &Sales) -> IncomingMove {
         let (pieces, incoming) = watch::channel(Vec::new());
         let (report, progress) = watch::channel(Ok(Applied::default()));
         let (done, rebuilt) = oneshot::channel();
@@ -78,7 +83,7 @@ impl Arrival {
                 Err(error) => drop(report.send_replace(Err(error))),
             }
         });
-        Arrival {
+        IncomingMove {
             number,
             received: 0,
             has_vault: false,
@@ -116,6 +121,7 @@ impl Arrival {
             is_complete: self.is_complete,
         };
         async move {
+            // Stop waiting when the builder reaches the goal or fails.
             let is_reached = |it: &Result<Applied, _>| !it.as_ref().is_ok_and(|it| *it < goal);
             match progress.wait_for(is_reached).await {
                 Ok(reached) => reached.clone().map(drop),
@@ -189,7 +195,8 @@ fn take_message(unread: &mut BytesMut) -> Option<Bytes> {
 impl RebuiltSale {
     fn read(message: Bytes) -> Result<RebuiltSale, String> {
         let head = log::GroupSnapshot::decode(message).map_err(|error| error.to_string())?;
-        let level = level::read(head.log_level.as_ref()).map_err(|error| error.to_string())?;
+        let level =
+            level::from_proto(head.log_level.as_ref()).map_err(|error| error.to_string())?;
         let [snapshot] = &head.sales[..] else {
             return Err("the copy does not start with exactly one sale".into());
         };

@@ -1,5 +1,9 @@
 //! The Raft state machine of a group of sales. It splits each committed entry into per-sale *parts*, and delivers them
 //! to the sales' actors. It also creates and deletes sales, and builds the group's snapshots and digests.
+//!
+//! In snapshot code, a *part* is instead one sale's captured state. `Copies` tracks moves between groups: `came_by` is
+//! the number of the move that brought a sale here, and `fenced_by` that of the move that has stopped its writes, or 0.
+//! The *log level* is the version of the log's format.
 
 pub(super) mod copies;
 mod forecast;
@@ -38,7 +42,7 @@ use crate::codec::entry::CommandsPart;
 use crate::codec::record::{Records, kind_number};
 use crate::codec::{rules, venue};
 use crate::sale::{
-    Body, Creation, Delivery, DeliveryBody, Origin, ReadFailure, SaleHandle, SpawnArgs, spawn,
+    Creation, Delivery, DeliveryBody, Origin, ReadFailure, SaleHandle, SpawnArgs, StateImage, spawn,
 };
 
 /// The sales of one replica of a group. Its registry is modified only in log order.
@@ -48,7 +52,7 @@ pub struct GroupSales {
     sales: Arc<Sales>,
     /// The log level as of the last delivered entry.
     level: GroupLevel,
-    leads: AtomicBool,
+    is_leader: AtomicBool,
     /// Whether a proposal to raise the level is in flight.
     raising: Arc<AtomicBool>,
     /// The index of the last entry that erased personal data.
@@ -98,7 +102,7 @@ impl GroupSales {
             handle,
             sales,
             level: GroupLevel::default(),
-            leads: AtomicBool::new(false),
+            is_leader: AtomicBool::new(false),
             raising: Arc::default(),
             erased_index: AtomicU64::new(0),
             has_moves: AtomicBool::new(false),
@@ -108,16 +112,17 @@ impl GroupSales {
 
     /// Proposes to raise the group to the cluster's log level, if this node leads it.
     pub(super) fn raise_level(&self, target: Level) {
-        let Some(raise) = level::write(target) else {
+        let Some(raise) = level::to_proto(target) else {
             return;
         };
         if self.level.get() >= target
-            || !self.leads.load(Ordering::Acquire)
+            || !self.is_leader.load(Ordering::Acquire)
             || self.raising.swap(true, Ordering::AcqRel)
         {
             return;
         }
         let body = log::part::Body::RaiseLevel(raise);
+        // The entry concerns no sale and has no caller, so both IDs are 0.
         let entry = self.sales.entry(SaleId(0), 0, body);
         let raising = Arc::clone(&self.raising);
         // If this fails, the next tick retries.
@@ -132,7 +137,7 @@ impl GroupSales {
         self.group
     }
 
-    /// See `Sales::trails`.
+    /// Returns the audit logs of the wanted sales, after confirming leadership.
     pub(super) async fn audit_logs(
         &self,
         scope: AuditScope,
@@ -145,6 +150,7 @@ impl GroupSales {
         let deleted = deleted.filter(|(id, _)| scope != AuditScope::Undeleted && wanted(*id));
         let mut audit_logs: Vec<_> = deleted.cloned().collect();
         let live = registry.sales.values().filter(|sale| wanted(sale.id()));
+        // Skip fenced copies, because the sale may have advanced in another group.
         let live = live.filter(|sale| registry.copies.get(sale.id()).fenced_by == 0);
         let live: Vec<SaleHandle> = live.cloned().collect();
         drop(registry);
@@ -183,7 +189,7 @@ impl GroupSales {
             Some(log::part::Body::ReleaseSale(log::ReleaseSale {})) => DeliveryBody::Unfreeze,
             Some(log::part::Body::RaiseLevel(raise)) => {
                 let raised =
-                    level::read(Some(&raise)).map_err(|error| MachineError::Unreadable {
+                    level::from_proto(Some(&raise)).map_err(|error| MachineError::Unreadable {
                         index,
                         why: error.to_string(),
                     })?;
@@ -205,7 +211,7 @@ impl GroupSales {
             }
             None => {
                 // This version does not know the kind of part. Skipping it would cause divergence, so stop.
-                let why = LATER_VERSION.to_owned();
+                let why = NEWER_VERSION_ERROR.to_owned();
                 return Err(MachineError::Unreadable { index, why });
             }
         };
@@ -257,6 +263,7 @@ impl GroupSales {
         Ok(())
     }
 
+    /// Fails on an unknown kind of command, and records the entry's index if it erases personal data.
     fn check_records(&self, index: u64, records: &[u8]) -> Result<(), MachineError> {
         if check_kinds(records).map_err(|why| MachineError::Unreadable { index, why })? {
             self.erased_index.store(index, Ordering::Release);
@@ -341,6 +348,7 @@ impl GroupSales {
             let audit_logs = handle.read(move |sale| sale.final_audit_log(at_ms, principal));
             let audit_logs = audit_logs.await.map_err(|_| MachineError::Stopped)?;
             registry.deleted.add(id, audit_logs);
+            // The vault holds personal data, which must now be removed from the log and snapshots too.
             if part.body.has_vault() {
                 self.erased_index.store(index, Ordering::Release);
             }
@@ -368,7 +376,7 @@ impl GroupSales {
             .await
             .map_err(|_| MachineError::Stopped)?;
         if registry.term.is_some() {
-            let result = handle.lead(registry.term).await;
+            let result = handle.set_leader_term(registry.term).await;
             result.map_err(|_| MachineError::Stopped)?;
         }
         registry.sales.insert(handle.id(), handle.clone());
@@ -377,7 +385,8 @@ impl GroupSales {
 }
 
 /// The error with which a replica stops at an entry that it does not understand.
-const LATER_VERSION: &str = "a later version of onsale wrote it: start that version on this node";
+const NEWER_VERSION_ERROR: &str =
+    "a later version of onsale wrote it: start that version on this node";
 
 /// Fails on a record of an unknown kind, because a replica that skipped it would diverge from those that applied it. A
 /// malformed record of a known kind is safe, because every version rejects it.
@@ -398,7 +407,7 @@ fn check_kind(number: u32) -> Result<(), String> {
     let kind = u8::try_from(number).ok().and_then(CommandKind::from_number);
     match kind {
         Some(_) => Ok(()),
-        None => Err(format!("a command of kind {number}: {LATER_VERSION}")),
+        None => Err(format!("a command of kind {number}: {NEWER_VERSION_ERROR}")),
     }
 }
 
@@ -425,7 +434,7 @@ impl Machine for GroupSales {
         let len = payload.len();
         let entry = log::Entry::decode(payload).map_err(|error| unreadable(error.to_string()))?;
         if has_unknown_fields(&entry, len) {
-            return Err(unreadable(LATER_VERSION.to_owned()));
+            return Err(unreadable(NEWER_VERSION_ERROR.to_owned()));
         }
         let mut registry = self.registry.lock().await;
         for part in entry.parts {
@@ -440,11 +449,16 @@ impl Machine for GroupSales {
         let registry = self.registry.lock().await;
         let (level, erased_index) = (self.level.get(), self.erased());
         let deleted = registry.deleted.clone();
-        let (moved, arrivals) = registry.copies.write();
+        let (moved, arrivals) = registry.copies.to_proto();
         let sales = Arc::clone(&self.sales);
+        // Queue a barrier in every actor while the registry is locked, so that all capture the same log position.
         let mut parts = Vec::with_capacity(registry.sales.len());
         for sale in registry.sales.values() {
-            parts.push(sale.barrier().await.map_err(|_| MachineError::Stopped)?);
+            parts.push(
+                sale.request_snapshot_part()
+                    .await
+                    .map_err(|_| MachineError::Stopped)?,
+            );
         }
         Ok(Box::pin(async move {
             let mut images = Vec::with_capacity(parts.len());
@@ -453,11 +467,11 @@ impl Machine for GroupSales {
             }
             let has_archived = images
                 .iter()
-                .any(|part| matches!(part.body, Body::Archived(_)));
+                .any(|part| matches!(part.body, StateImage::Archived(_)));
             let encode = move || {
                 let rest = log::GroupSnapshot {
                     sales: Vec::new(),
-                    log_level: level::write(level),
+                    log_level: level::to_proto(level),
                     retired: deleted.write(),
                     erased_index,
                     moved,
@@ -471,7 +485,7 @@ impl Machine for GroupSales {
                 return Ok(Box::new(encode) as Encode);
             }
             // Encode now, while an unreadable archive file can still be reported as an error.
-            let encoded = sales.background().work("snapshot", encode).await;
+            let encoded = sales.background().run_blocking("snapshot", encode).await;
             let bytes = encoded.ok_or(MachineError::Stopped)?.map_err(|error| {
                 tracing::error!(%error, "cannot read an archived sale");
                 MachineError::Stopped
@@ -490,7 +504,8 @@ impl Machine for GroupSales {
             moved,
             arrivals,
         } = log::GroupSnapshot::decode(snapshot).map_err(|error| bad(error.to_string()))?;
-        let level = level::read(log_level.as_ref()).map_err(|error| bad(error.to_string()))?;
+        let level =
+            level::from_proto(log_level.as_ref()).map_err(|error| bad(error.to_string()))?;
         let parts = sales
             .into_iter()
             .map(|sale| {
@@ -500,6 +515,7 @@ impl Machine for GroupSales {
         let deleted = DeletedSales::read(&deleted);
         let deleted =
             deleted.ok_or_else(|| bad("the audit logs of deleted sales are not valid".into()))?;
+        // Everything has been validated, so a bad snapshot cannot leave a partly restored state.
         let mut registry = self.registry.lock().await;
         registry.deleted = deleted;
         self.level.raise(level);
@@ -514,7 +530,7 @@ impl Machine for GroupSales {
         for id in removed {
             self.remove(&mut registry, id);
         }
-        registry.copies = Copies::read(&moved, arrivals, &self.sales);
+        registry.copies = Copies::from_proto(&moved, arrivals, &self.sales);
         let has_moves = !registry.copies.is_empty();
         self.has_moves.store(has_moves, Ordering::Release);
         for part in parts {
@@ -583,9 +599,9 @@ impl Machine for GroupSales {
     async fn lead(&self, term: Option<Term>) {
         let mut registry = self.registry.lock().await;
         registry.term = term;
-        self.leads.store(term.is_some(), Ordering::Release);
+        self.is_leader.store(term.is_some(), Ordering::Release);
         for sale in registry.sales.values() {
-            if sale.lead(term).await.is_err() {
+            if sale.set_leader_term(term).await.is_err() {
                 tracing::error!(
                     group = self.group,
                     sale = sale.id().0,

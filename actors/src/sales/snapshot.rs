@@ -1,4 +1,7 @@
 //! Encodes and decodes each sale's part of its group's snapshot.
+//!
+//! A *chapter* is a separately versioned section of a sale's state. A *frozen* sale has stopped after a panic, and is
+//! stored as its last checkpoint plus a journal of the commands since.
 
 use std::io;
 use std::sync::Arc;
@@ -9,10 +12,10 @@ use domain::ids::SaleId;
 use prost::Message as _;
 use proto::log::v1 as log;
 
-use crate::codec::snapshot::chapters::of_prices;
-use crate::codec::snapshot::{Unreadable, read, to_proto, write};
+use crate::codec::snapshot::chapters::encode_prices;
+use crate::codec::snapshot::{SnapshotDecodeError, read, to_proto, write};
 use crate::sale::{
-    ArchivedSale, Body, Creation, FreezeState, Frozen, JournalEntry, SaleContext, SalePart,
+    ArchivedSale, Creation, FreezeState, Frozen, JournalEntry, SaleContext, SalePart, StateImage,
 };
 
 /// The maximum overhead of an archived sale in a snapshot: its ID, index and length.
@@ -30,7 +33,7 @@ pub fn encode_sale(
         layout,
         contents: Some(to_proto(&exported.state)),
         frozen: None,
-        chapters: of_prices(&exported.state).into_iter().collect(),
+        chapters: encode_prices(&exported.state).into_iter().collect(),
     }
 }
 
@@ -41,8 +44,8 @@ pub(super) fn encode_group(
     rest: &log::GroupSnapshot,
 ) -> io::Result<Bytes> {
     let stored = parts.iter().map(|part| match &part.body {
-        Body::Archived(archived) => archived.len + FRAME_BYTES_MAX,
-        Body::Live(_) | Body::Frozen(_) => 0,
+        StateImage::Archived(archived) => archived.len + FRAME_BYTES_MAX,
+        StateImage::Live(_) | StateImage::Frozen(_) => 0,
     });
     let mut bytes = Vec::with_capacity(stored.sum());
     for part in parts {
@@ -67,15 +70,15 @@ pub(super) fn part_to_proto(part: &SalePart, level: Level) -> io::Result<log::Sa
         body,
     } = part;
     let (state, frozen) = match body {
-        Body::Live(image) => (image.state(), None),
-        Body::Archived(archived) => {
+        StateImage::Live(image) => (image.state(), None),
+        StateImage::Archived(archived) => {
             return Ok(log::SaleSnapshot {
                 sale_id: sale.0,
                 applied_index: *applied_index,
                 ..archived.snapshot()?
             });
         }
-        Body::Frozen(Frozen {
+        StateImage::Frozen(Frozen {
             freeze_state,
             checkpoint,
             journal,
@@ -114,7 +117,7 @@ pub(super) fn part_to_proto(part: &SalePart, level: Level) -> io::Result<log::Sa
 pub(super) fn part_from_proto(
     snapshot: log::SaleSnapshot,
     context: &SaleContext,
-) -> Result<SalePart, Unreadable> {
+) -> Result<SalePart, SnapshotDecodeError> {
     let sale = read(snapshot.contents.as_ref(), &snapshot.chapters)?;
     let live = snapshot.frozen.is_none().then_some(&sale);
     let archived = live.and_then(|sale| ArchivedSale::from_restored(sale, &snapshot, context));
@@ -130,13 +133,13 @@ pub(super) fn part_from_proto(
     let layout = Bytes::copy_from_slice(if archived.is_some() { &[] } else { &layout });
     let image = Arc::new(sale.image());
     let body = match frozen {
-        None => archived.map_or(Body::Live(image), Body::Archived),
+        None => archived.map_or(StateImage::Live(image), StateImage::Archived),
         Some(log::FrozenSale {
             log_index,
             command,
             why,
             journal,
-        }) => Body::Frozen(Frozen {
+        }) => StateImage::Frozen(Frozen {
             freeze_state: FreezeState {
                 log_index,
                 command,

@@ -1,13 +1,13 @@
 //! Tests an actor that panics outside the domain logic. Every caller is answered, the crash is counted, the group's
 //! replica stops, other groups keep selling, and a rebuilt replica recovers everything in the log.
 //!
-//! The panic is injected through an `Answers` sink, because that is caller code that runs inside the actor.
+//! The panic is injected through an `AnswerReceiver` sink, because that is caller code that runs inside the actor.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use actors::calls::{Answers, Calls};
+use actors::calls::{AnswerReceiver, Calls};
 use actors::codec::answer::{Answer, FailureReason};
 use actors::faults::Faults;
 use actors::sale::ReadFailure;
@@ -15,7 +15,7 @@ use actors::{Config, SaleHandle};
 use bytes::Bytes;
 use domain::ids::{HoldId, IdempotencyKey, SaleId};
 use domain::rules::SaleRules;
-use domain::sale::HoldNow;
+use domain::sale::HoldLookup;
 use tokio::time::Instant;
 
 use crate::solo::*;
@@ -27,7 +27,7 @@ const NO_LEADER: Answer = Answer::Failed {
 
 struct PanickingSink;
 
-impl Answers for PanickingSink {
+impl AnswerReceiver for PanickingSink {
     fn answer(&self, _: Bytes, _: u32) {
         panic!("injected crash");
     }
@@ -76,9 +76,10 @@ async fn crash_answers_every_caller_and_loses_no_committed_entry() {
     let other_group = node.add_group().await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
     let other = other_group.open_sale(2, 1, &SaleRules::default()).await;
-    assert_done(&node.ask(&sale, hold_one(1)).await);
+    assert_done(&node.execute(&sale, hold_one(1)).await);
 
-    node.commit(false);
+    // Pause commits, so that the crash finds one call in flight and one queued.
+    node.set_committing(false);
     let key = node.key();
     let long = Duration::from_secs(30);
     let mut in_flight = node.submit(&sale, record(key, 2), long);
@@ -91,15 +92,19 @@ async fn crash_answers_every_caller_and_loses_no_committed_entry() {
     assert_eq!(node.metric("onsale_sale_actors_failed_total"), 1.0);
     assert_eq!(in_flight.next().await.1, Answer::Unknown);
     assert_eq!(queued.next().await.1, NO_LEADER, "never proposed");
-    assert_eq!(node.ask(&sale, hold_one(4)).await, NO_LEADER, "afterwards");
+    assert_eq!(
+        node.execute(&sale, hold_one(4)).await,
+        NO_LEADER,
+        "afterwards"
+    );
     let read = sale.summary().await;
     assert_eq!(read.err(), Some(ReadFailure::Stopped));
 
-    node.commit(true);
+    node.set_committing(true);
     wait_for_stop(&node).await;
     assert_eq!(in_flight.try_next(), None, "answered once");
     assert_eq!(queued.try_next(), None, "answered once");
-    assert_done(&other_group.ask(&other, hold_one(1)).await);
+    assert_done(&other_group.execute(&other, hold_one(1)).await);
     assert_eq!(node.metric("onsale_sale_frozen"), 0.0);
 
     // Replay the log, as another node or a restart would.
@@ -111,9 +116,9 @@ async fn crash_answers_every_caller_and_loses_no_committed_entry() {
     let sale = rebuilt.sales.get(SaleId(1)).unwrap();
     for hold in [1, 2] {
         let status = sale.hold(HoldId(hold)).await.unwrap();
-        assert!(matches!(status, HoldNow::Held(_)), "{hold}: {status:?}");
+        assert!(matches!(status, HoldLookup::Held(_)), "{hold}: {status:?}");
     }
-    assert_done(&rebuilt.ask_with_key(&sale, key, hold_one(2)).await);
+    assert_done(&rebuilt.execute_with_key(&sale, key, hold_one(2)).await);
 }
 
 /// Calls no longer reach the crashed sale, so they cannot make the replica notice.

@@ -1,10 +1,13 @@
 //! Tests that archiving a finished sale is invisible outside its node.
+//!
+//! The metric `onsale_sale_resting` counts archived sales. A *note* is a cached value that answers periodic scans
+//! without loading the sale; the mock's note is its own creation time.
 
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use actors::archive::{Archive, ArchivedBytes, Note};
+use actors::archive::{Archive, ArchivedBytes, CachedSummary};
 use actors::codec::answer::Answer;
 use actors::faults::Faults;
 use actors::{Config, SaleHandle};
@@ -33,8 +36,8 @@ impl Archive for MockArchive {
         Ok(Box::new(MockBytes(bytes, Arc::clone(&self.0))))
     }
 
-    fn note(&self, _: &Sale, now_ms: u64) -> Note {
-        Note {
+    fn note(&self, _: &Sale, now_ms: u64) -> CachedSummary {
+        CachedSummary {
             content: Box::new(now_ms),
             until_ms: now_ms + DAY_MS,
         }
@@ -61,7 +64,7 @@ async fn sale_with_order(node: &TestNode, id: u64, is_closed: bool) -> SaleHandl
     let sale = node.open_sale(id, 2, &SaleRules::default()).await;
     let commands = [hold_one(1), confirm(1)].into_iter();
     for command in commands.chain(is_closed.then_some(Command::CloseSale)) {
-        let answer = node.ask(&sale, command).await;
+        let answer = node.execute(&sale, command).await;
         assert!(matches!(answer, Answer::Done { .. }));
     }
     sale
@@ -103,7 +106,7 @@ async fn only_finished_idle_sales_are_archived() {
 async fn archived_sale_gives_the_same_snapshot_digest_and_stats_without_loading() {
     for level in FIRST..=HIGHEST {
         let (node, _archive) = start().await;
-        node.sales.follow_level(level);
+        node.sales.set_cluster_level(level);
         tokio::time::sleep(std::time::Duration::from_secs(1)).await;
         let (sale, _open) = (
             sale_with_order(&node, 1, true).await,
@@ -113,7 +116,7 @@ async fn archived_sale_gives_the_same_snapshot_digest_and_stats_without_loading(
         let observe = async || {
             let views = (
                 sale.summary().await,
-                sale.figures().await,
+                sale.leader_stats().await,
                 sale.remarks().await,
             );
             (replica_state(&node).await, format!("{views:?}"))
@@ -123,6 +126,7 @@ async fn archived_sale_gives_the_same_snapshot_digest_and_stats_without_loading(
         assert_eq!(observe().await, before);
         assert_eq!(node.metric("onsale_sale_loads_total"), 0.0);
 
+        // A node that restores the snapshot archives the sale at once, and reaches the same state.
         let (restarted, _archive) = start().await;
         restarted.clock.0.fetch_add(DAY_MS, Ordering::SeqCst);
         restarted.machine.restore(before.0.0.clone()).await.unwrap();
@@ -137,23 +141,25 @@ async fn archived_sale_gives_the_same_snapshot_digest_and_stats_without_loading(
 async fn sale_archived_during_an_upgrade_agrees_with_replayed_and_restored_replicas() {
     let (node, _archive) = start().await;
     let raise = async |level| {
-        node.sales.follow_level(level);
+        node.sales.set_cluster_level(level);
         tokio::time::sleep(std::time::Duration::from_secs(1)).await;
     };
+    // Archive a sale with a ledger posting just below the log level at which the digest starts to cover the ledger.
     raise(Feature::LedgerDigest.level() - 1).await;
     let sale = node.open_sale(1, 2, &SaleRules::default()).await;
     node.sell_at_a_price(&sale, 1).await;
-    node.ask(&sale, Command::CloseSale).await;
+    node.execute(&sale, Command::CloseSale).await;
     node.clock.0.fetch_add(DAY_MS, Ordering::SeqCst);
     assert_eq!(run_archiver(&node, 0).await, 1.0);
     let checkpoint = async || (Some(replica_state(&node).await.0), node.group.log().len());
     let before = checkpoint().await;
     raise(HIGHEST).await;
     let after = checkpoint().await;
-    node.ask(&sale, Command::CancelOrder { order: OrderId(1) })
+    node.execute(&sale, Command::CancelOrder { order: OrderId(1) })
         .await;
     assert_eq!(sale.read(|sale| sale.ledger().postings_len()).await, Ok(2));
 
+    // Rebuild from the log alone, and from snapshots taken before and after the upgrade.
     for (snapshot, applied) in [(None, 0), before, after] {
         let (replica, _archive) = start().await;
         if let Some(snapshot) = snapshot {
@@ -176,8 +182,9 @@ async fn late_command_loads_the_sale_and_removes_it_from_the_archive() {
     let sale = sale_with_order(&node, 1, true).await;
     node.clock.0.fetch_add(DAY_MS, Ordering::SeqCst);
     assert_eq!(run_archiver(&node, 0).await, 1.0);
+    // Returns the note's creation time, or 0 if the sale had to be loaded.
     let read_note = async || {
-        sale.read_or_note(|_, _| 0, |at_ms: &u64| Some(*at_ms))
+        sale.read_or_cached(|_, _| 0, |at_ms: &u64| Some(*at_ms))
             .await
             .unwrap()
     };
@@ -194,7 +201,10 @@ async fn late_command_loads_the_sale_and_removes_it_from_the_archive() {
     assert_eq!(node.metric("onsale_sale_resting"), 1.0);
     assert_eq!(Arc::strong_count(&archive.0), 2);
     let cancel = Command::CancelOrder { order: OrderId(1) };
-    assert!(matches!(node.ask(&sale, cancel).await, Answer::Done { .. }));
+    assert!(matches!(
+        node.execute(&sale, cancel).await,
+        Answer::Done { .. }
+    ));
     assert_eq!(sale.summary().await.unwrap().counts.sold, 0);
     assert_eq!(run_archiver(&node, 0).await, 0.0);
     assert_eq!(Arc::strong_count(&archive.0), 1);
@@ -206,7 +216,7 @@ async fn archive_outage_fails_calls_but_not_the_replica() {
     let sale = sale_with_order(&node, 1, true).await;
     node.clock.0.fetch_add(DAY_MS, Ordering::SeqCst);
     assert_eq!(run_archiver(&node, 0).await, 1.0);
-    let cancel = || node.ask(&sale, Command::CancelOrder { order: OrderId(1) });
+    let cancel = || node.execute(&sale, Command::CancelOrder { order: OrderId(1) });
     archive.0.store(true, Ordering::SeqCst);
     assert!(sale.order(OrderId(1)).await.is_err() && sale.export().await.is_err());
     assert!(matches!(cancel().await, Answer::Failed { .. }));

@@ -1,4 +1,5 @@
-//! Each command with a principal leaves one audit record, which survives snapshots, freezing and deletion.
+//! Tests that each command with a *principal* (its author, stored as `byline`) leaves one audit record, which survives
+//! snapshots, freezing and deletion. Principals need version 2 of the log format, which `raise_log_level` enables.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,7 +18,7 @@ use prost::Message as _;
 use proto::log::v1::Byline;
 use tokio::time::Instant;
 
-use crate::levels::raise;
+use crate::levels::raise_log_level;
 use crate::solo::*;
 
 const TIMEOUT: Duration = Duration::from_secs(20);
@@ -37,7 +38,7 @@ async fn call_as(
 
 /// Returns the command kind, success and principal of each audit record in the group.
 async fn records(node: &TestNode) -> Vec<(u8, bool, String)> {
-    let sales = node.sales.trails(1, AuditScope::All, |_| true).await;
+    let sales = node.sales.audit_logs(1, AuditScope::All, |_| true).await;
     let sales = sales.unwrap();
     let records = sales
         .iter()
@@ -65,9 +66,9 @@ async fn a_command_and_its_record_are_one_entry_and_a_retry_adds_none() {
     let waits = matches!(early, Answer::Failed { reason, .. } if reason == FailureReason::NoLeader);
     assert!(waits, "the first release could not read it: {early:?}");
 
-    raise(&node).await;
-    node.ask(&sale, hold_one(1)).await;
-    node.ask(&sale, confirm(1)).await;
+    raise_log_level(&node).await;
+    node.execute(&sale, hold_one(1)).await;
+    node.execute(&sale, confirm(1)).await;
     assert_eq!(records(&node).await, [], "partner calls are not audited");
 
     let (key, entries) = (node.key(), node.group.log().len());
@@ -76,6 +77,7 @@ async fn a_command_and_its_record_are_one_entry_and_a_retry_adds_none() {
     assert_done(&call_as(&node, &sale, key, Command::PauseSale, "bo").await);
     call_as(&node, &sale, node.key(), Command::ReopenSale, "cem").await;
 
+    // A command that is submitted as a document, the form for oversized ones, is audited too.
     let request = Request {
         partner: PartnerId(0),
         channel: ChannelId(0),
@@ -103,13 +105,13 @@ async fn a_deleted_sale_leaves_its_records_in_the_group() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let empty = node.digest().await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
-    raise(&node).await;
+    raise_log_level(&node).await;
     call_as(&node, &sale, node.key(), Command::CloseSale, "anna").await;
     let bo = Byline {
         actor: "bo".into(),
         ..Byline::default()
     };
-    author::within(Some(Author::new(&bo)), node.sales.delete(&sale)).await;
+    author::scope(Some(Author::new(&bo)), node.sales.delete(&sale)).await;
     assert!(node.sales.get(SaleId(1)).is_none());
     let bo = String::from_utf8(bo.encode_to_vec()).expect("is text");
     let expected = [
@@ -117,7 +119,10 @@ async fn a_deleted_sale_leaves_its_records_in_the_group() {
         (DELETION, true, bo),
     ];
     assert_eq!(CommandKind::from_number(DELETION), None);
-    let undeleted = node.sales.trails(1, AuditScope::Undeleted, |_| true).await;
+    let undeleted = node
+        .sales
+        .audit_logs(1, AuditScope::Undeleted, |_| true)
+        .await;
     assert!(undeleted.unwrap().is_empty());
     assert_eq!(records(&node).await, expected);
     assert_eq!(records(&restored(&node).await).await, expected);
@@ -126,6 +131,7 @@ async fn a_deleted_sale_leaves_its_records_in_the_group() {
 
 #[tokio::test]
 async fn audit_records_survive_freezing() {
+    // The command with this UUIDv7 key panics, which freezes the sale until `unfreeze`.
     let poison = IdempotencyKey(u128::from(NOW_MS) << 80 | 7 << 76 | 0xdead);
     let faults = Faults {
         panic_in_change: Some(poison),
@@ -133,15 +139,18 @@ async fn audit_records_survive_freezing() {
     };
     let node = TestNode::start(Config::default(), faults).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
-    raise(&node).await;
+    raise_log_level(&node).await;
     call_as(&node, &sale, node.key(), hold_one(1), "anna").await;
     call_as(&node, &sale, poison, hold_one(2), "bo").await;
-    let all = node.sales.trails(1, AuditScope::All, |_| true).await;
+    let all = node.sales.audit_logs(1, AuditScope::All, |_| true).await;
     assert!(all.is_err(), "an incomplete audit log must not be returned");
     node.open_sale(2, 1, &SaleRules::default()).await;
-    let others = node.sales.trails(1, AuditScope::Unfrozen, |_| true).await;
+    let others = node
+        .sales
+        .audit_logs(1, AuditScope::Unfrozen, |_| true)
+        .await;
     assert!(others.unwrap().iter().map(|(id, _)| id.0).eq([2]));
-    node.sales.release(&sale).await;
+    node.sales.unfreeze(&sale).await;
     let expected = [(CommandKind::PlaceHold as u8, true, "anna".to_owned())];
     assert_eq!(records(&node).await, expected);
 }

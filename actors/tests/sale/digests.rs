@@ -12,6 +12,7 @@ use proto::log::v1 as log;
 
 use crate::solo::*;
 
+/// The UUIDv7 key of the command at which faults are injected.
 const FAULT_KEY: IdempotencyKey = IdempotencyKey((NOW_MS as u128) << 80 | 7 << 76 | 0xdead);
 
 /// Starts a replica with two sales and a fixed history, which includes a command with `FAULT_KEY`.
@@ -19,15 +20,15 @@ async fn replica(config: Config, faults: Faults) -> TestNode {
     let node = TestNode::start(config, faults).await;
     let idle = node.open_sale(2, 1, &SaleRules::default()).await;
     let sale = node.open_sale(1, 2, &SaleRules::default()).await;
-    node.ask(&idle, hold_one(1)).await;
-    node.ask(&sale, hold_one(2)).await;
-    node.ask_with_key(&sale, FAULT_KEY, hold_one(3)).await;
+    node.execute(&idle, hold_one(1)).await;
+    node.execute(&sale, hold_one(2)).await;
+    node.execute_with_key(&sale, FAULT_KEY, hold_one(3)).await;
     node
 }
 
 async fn place_another_hold(node: &TestNode) {
     let sale = node.sales.get(SaleId(1)).unwrap();
-    node.ask(&sale, hold_one(4)).await;
+    node.execute(&sale, hold_one(4)).await;
 }
 
 #[tokio::test]
@@ -85,7 +86,7 @@ async fn frozen_replicas_agree_with_each_other_but_not_with_a_healthy_one() {
 
     for node in [&left, &right] {
         let sale = node.sales.get(SaleId(1)).unwrap();
-        node.sales.release(&sale).await;
+        node.sales.unfreeze(&sale).await;
         place_another_hold(node).await;
         assert!(sale.summary().await.unwrap().frozen.is_none());
     }
@@ -97,7 +98,7 @@ async fn populated() -> (TestNode, log::GroupSnapshot) {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = node.open_sale(1, 3, &SaleRules::default()).await;
     for hold in 1..=6 {
-        node.ask(&sale, hold_one(hold)).await;
+        node.execute(&sale, hold_one(hold)).await;
     }
     let release = Command::ReleaseHold { hold: HoldId(1) };
     let seats = [SeatRef {
@@ -105,9 +106,9 @@ async fn populated() -> (TestNode, log::GroupSnapshot) {
         seat: 29,
     }];
     let block = Command::BlockSeats { seats: &seats };
-    let too_many: [HoldLine; 1] = [best(200)];
+    let too_many: [HoldLine; 1] = [best_available(200)];
     for command in [release, confirm(2), block, hold_lines(9, &too_many)] {
-        let answer = node.ask(&sale, command).await;
+        let answer = node.execute(&sale, command).await;
         let decided = matches!(answer, Answer::Done { .. } | Answer::Rejected { .. });
         assert!(decided, "{answer:?}");
     }

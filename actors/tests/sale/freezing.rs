@@ -14,6 +14,7 @@ use domain::vault::Envelope;
 
 use crate::solo::*;
 
+/// The UUIDv7 key of the command that panics.
 const POISON: IdempotencyKey = IdempotencyKey((NOW_MS as u128) << 80 | 7 << 76 | 0xdead);
 
 fn is_frozen(answer: &Answer) -> bool {
@@ -28,9 +29,9 @@ async fn a_panic_while_checking_is_rejected_as_a_bug_and_changes_nothing() {
     };
     let node = TestNode::start(Config::default(), faults).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
-    let answer = node.ask_with_key(&sale, POISON, hold_one(1)).await;
+    let answer = node.execute_with_key(&sale, POISON, hold_one(1)).await;
     assert_eq!(rejection(&answer), Some(Rejection::Bug), "{answer:?}");
-    assert_done(&node.ask(&sale, hold_one(2)).await);
+    assert_done(&node.execute(&sale, hold_one(2)).await);
     assert_eq!(sale.summary().await.unwrap().counts.held, 1);
 }
 
@@ -44,9 +45,10 @@ async fn panic_in_the_sold_out_fast_path_is_rejected_as_a_bug() {
     let node = TestNode::start(Config::default(), faults).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
     for hold in 1..=10 {
-        node.ask(&sale, hold_one(hold)).await;
+        node.execute(&sale, hold_one(hold)).await;
     }
-    let rejection = async |key, hold| match node.ask_with_key(&sale, key, hold_one(hold)).await {
+    let rejection = async |key, hold| match node.execute_with_key(&sale, key, hold_one(hold)).await
+    {
         Answer::Rejected { rejection, .. } => rejection,
         answer => panic!("{answer:?}"),
     };
@@ -73,7 +75,7 @@ async fn a_panic_while_changing_freezes_that_sale_alone_until_it_is_released() {
     let sale = node.open_sale(1, 10, &SaleRules::default()).await;
     let other = node.open_sale(2, 10, &SaleRules::default()).await;
     for hold in 1..=9 {
-        assert_done(&node.ask(&sale, hold_one(hold)).await);
+        assert_done(&node.execute(&sale, hold_one(hold)).await);
     }
     let before = sale.export().await.unwrap();
     let mut records = Vec::new();
@@ -88,7 +90,7 @@ async fn a_panic_while_changing_freezes_that_sale_alone_until_it_is_released() {
     assert!(is_frozen(&answers.next().await.1), "the one that broke it");
     assert!(is_frozen(&answers.next().await.1), "after it");
 
-    assert!(is_frozen(&node.ask(&sale, hold_one(13)).await));
+    assert!(is_frozen(&node.execute(&sale, hold_one(13)).await));
     assert_eq!(
         sale.seats(false).await.err(),
         Some(ReadFailure::Frozen),
@@ -98,10 +100,12 @@ async fn a_panic_while_changing_freezes_that_sale_alone_until_it_is_released() {
     let frozen_read = ReadFailure::Frozen;
     assert_eq!(sale.hold(HoldId(1)).await, Err(frozen_read));
     assert_eq!(sale.order(OrderId(1)).await, Err(frozen_read));
-    let places = sale.places(vec![(VisitorId(1), PartnerId(1))]).await;
+    let places = sale
+        .queue_positions(vec![(VisitorId(1), PartnerId(1))])
+        .await;
     assert_eq!(places.err(), Some(frozen_read));
     assert_eq!(sale.room().await.err(), Some(frozen_read));
-    assert_eq!(sale.published().await.err(), Some(frozen_read));
+    assert_eq!(sale.room_evidence().await.err(), Some(frozen_read));
     assert_eq!(
         sale.proof(VisitorId(1), PartnerId(1)).await.err(),
         Some(frozen_read)
@@ -109,7 +113,7 @@ async fn a_panic_while_changing_freezes_that_sale_alone_until_it_is_released() {
     let freeze_state = sale.summary().await.unwrap().frozen.expect("is frozen");
     assert_eq!(freeze_state.command, 1);
     assert!(
-        matches!(node.ask(&other, hold_one(1)).await, Answer::Done { .. }),
+        matches!(node.execute(&other, hold_one(1)).await, Answer::Done { .. }),
         "other sales are unaffected"
     );
 
@@ -122,8 +126,11 @@ async fn a_panic_while_changing_freezes_that_sale_alone_until_it_is_released() {
 
     for (node, sale) in [(&node, &sale), (&replica, &copy)] {
         assert_eq!(node.metric("onsale_sale_frozen"), 1.0);
-        let result = node.sales.release(sale).await;
-        assert!(matches!(result, cluster::group::Proposed::Committed { .. }));
+        let result = node.sales.unfreeze(sale).await;
+        assert!(matches!(
+            result,
+            cluster::group::ProposalOutcome::Committed { .. }
+        ));
         assert_eq!(sale.summary().await.unwrap().frozen, None);
         assert_eq!(node.metric("onsale_sale_frozen"), 0.0);
         assert_eq!(sale.summary().await.unwrap().counts.held, 10);
@@ -131,7 +138,7 @@ async fn a_panic_while_changing_freezes_that_sale_alone_until_it_is_released() {
     let state = sale.export().await.unwrap().state;
     assert_eq!(state, copy.export().await.unwrap().state);
     assert!(state.revision > before.state.revision);
-    assert_done(&node.ask(&sale, hold_one(14)).await);
+    assert_done(&node.execute(&sale, hold_one(14)).await);
 }
 
 #[tokio::test]
@@ -143,7 +150,8 @@ async fn freezing_right_after_an_erasure_retains_no_erased_data() {
     };
     let node = TestNode::start(Config::default(), faults).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
-    crate::levels::raise(&node).await;
+    crate::levels::raise_log_level(&node).await;
+    // An envelope is a buyer's encrypted personal data. Only its key matters here.
     let envelope = Envelope {
         master: 1,
         key: KEY.into(),
@@ -157,7 +165,7 @@ async fn freezing_right_after_an_erasure_retains_no_erased_data() {
         referral: String::new(),
     };
     for command in [hold_one(1), confirm(1), describe.into()] {
-        assert_done(&node.ask(&sale, command).await);
+        assert_done(&node.execute(&sale, command).await);
     }
     let has_key = async || {
         let snapshot = node.snapshot().await;
@@ -165,6 +173,7 @@ async fn freezing_right_after_an_erasure_retains_no_erased_data() {
     };
     assert!(has_key().await);
 
+    // Erase it and panic in one batch, so that the last checkpoint predates the erasure.
     let (erase, mut records) = (Service::EraseEnvelopes { numbers: vec![0] }, Vec::new());
     put_record(node.key(), erase.into(), &mut records);
     put_record(POISON, hold_one(2), &mut records);
@@ -172,7 +181,7 @@ async fn freezing_right_after_an_erasure_retains_no_erased_data() {
     assert_done(&answers.next().await.1);
     assert!(is_frozen(&answers.next().await.1));
     assert!(!has_key().await);
-    node.sales.release(&sale).await;
+    node.sales.unfreeze(&sale).await;
     let erased = sale.read(|sale| sale.vault().header().erased).await;
     assert_eq!(erased, Ok(1));
 }

@@ -17,7 +17,7 @@ async fn sale_is_active_only_until_its_hold_expires() {
     node.open_sale(2, 1, &SaleRules::default()).await;
     for hold in 1..=2 {
         assert!(node.sales.active().is_empty());
-        node.ask(&sale, hold_one(hold)).await;
+        node.execute(&sale, hold_one(hold)).await;
         assert_eq!(node.sales.active().len(), 1);
         node.clock.0.fetch_add(3_600_000, Ordering::SeqCst);
         sleep(Duration::from_secs(1)).await;

@@ -38,7 +38,7 @@ async fn fast_clock_does_not_lock_out_the_partners_other_servers() {
             assert_eq!(rejection(&answer), Some(Rejection::KeyFromFuture));
         }
     }
-    assert_done(&node.ask(&sale, hold_one(1)).await);
+    assert_done(&node.execute(&sale, hold_one(1)).await);
 }
 
 #[tokio::test]
@@ -46,7 +46,7 @@ async fn a_clock_some_seconds_ahead_does_no_harm() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
     let key = key_ahead(&node, 9_000);
-    assert_done(&node.ask_with_key(&sale, key, hold_one(1)).await);
+    assert_done(&node.execute_with_key(&sale, key, hold_one(1)).await);
 }
 
 /// An earlier leader accepted the key, so a retry must learn that the command was applied.
@@ -57,7 +57,8 @@ async fn retry_of_an_applied_command_succeeds_even_with_a_future_key() {
         TestNode::start(Config::default(), Faults::default()).await,
     );
     let sale = old_leader.open_sale(1, 1, &SaleRules::default()).await;
-    old_leader.ask(&sale, hold_one(1)).await;
+    old_leader.execute(&sale, hold_one(1)).await;
+    // Replay the log on another node, as if the hold's key had been three minutes ahead.
     let key = key_ahead(&old_leader, 180_000);
     let entries = old_leader.group.log().clone();
     let last = entries.len() - 1;
@@ -68,8 +69,8 @@ async fn retry_of_an_applied_command_succeeds_even_with_a_future_key() {
         node.machine.deliver(committed).await.unwrap();
     }
     let sale = node.sales.get(domain::ids::SaleId(1)).unwrap();
-    assert_done(&node.ask_with_key(&sale, key, hold_one(1)).await);
-    let other = node.ask_with_key(&sale, key_ahead(&node, 180_000), hold_one(2));
+    assert_done(&node.execute_with_key(&sale, key, hold_one(1)).await);
+    let other = node.execute_with_key(&sale, key_ahead(&node, 180_000), hold_one(2));
     assert_eq!(rejection(&other.await), Some(Rejection::KeyFromFuture));
 }
 
@@ -81,6 +82,7 @@ fn with_key(payload: &Bytes, key: IdempotencyKey) -> Bytes {
     };
     assert_eq!(Records::new(&commands.records).count(), 1);
     let mut records = commands.records.to_vec();
+    // The key occupies bytes 10..26 of the record's header.
     records[10..26].copy_from_slice(&key.0.to_be_bytes());
     commands.records = records.into();
     entry.encode_to_vec().into()

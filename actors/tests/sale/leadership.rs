@@ -20,10 +20,10 @@ fn no_leader(answer: &Answer) -> bool {
 async fn follower_answers_no_leader() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
-    node.lead(None).await;
-    assert!(no_leader(&node.ask(&sale, hold_one(1)).await));
-    node.lead(Some(2)).await;
-    assert_done(&node.ask(&sale, hold_one(1)).await);
+    node.set_leader_term(None).await;
+    assert!(no_leader(&node.execute(&sale, hold_one(1)).await));
+    node.set_leader_term(Some(2)).await;
+    assert_done(&node.execute(&sale, hold_one(1)).await);
 }
 
 #[tokio::test]
@@ -35,7 +35,7 @@ async fn losing_leadership_resolves_every_caller() {
     };
     let node = TestNode::start(config, Faults::default()).await;
     let sale = node.open_sale(1, 10, &SaleRules::default()).await;
-    node.commit(false);
+    node.set_committing(false);
     let mut records = Vec::new();
     for hold in 1..=20 {
         put_record(node.key(), hold_one(hold), &mut records);
@@ -46,8 +46,8 @@ async fn losing_leadership_resolves_every_caller() {
     }
     // One proposal's outcome is unknown, the other was not appended, and the remaining calls were still queued.
     node.group.lose_next.store(1, Ordering::SeqCst);
-    node.lead(None).await;
-    node.commit(true);
+    node.set_leader_term(None).await;
+    node.set_committing(true);
     let (mut unknown, mut failed) = (0, 0);
     for _ in 0..20 {
         match answers.next().await.1 {
@@ -64,16 +64,16 @@ async fn losing_leadership_resolves_every_caller() {
 async fn a_proposal_of_an_old_term_has_no_effect() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
-    node.commit(false);
+    node.set_committing(false);
     let mut records = Vec::new();
     put_record(node.key(), hold_one(1), &mut records);
     let mut answers = node.submit(&sale, records, Duration::from_secs(30));
     while sale.summary().await.unwrap().in_flight == 0 {
         tokio::task::yield_now().await;
     }
-    node.lead(None).await;
-    node.lead(Some(2)).await;
-    node.commit(true);
+    node.set_leader_term(None).await;
+    node.set_leader_term(Some(2)).await;
+    node.set_committing(true);
     assert!(no_leader(&answers.next().await.1));
     assert_eq!(sale.summary().await.unwrap().counts.free, 10);
 }
@@ -104,14 +104,14 @@ async fn assert_deadline_passed(node: &TestNode, mut answers: AnswerStream) {
 async fn call_in_flight_is_unknown_at_its_deadline() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
-    node.commit(false);
+    node.set_committing(false);
     let mut records = Vec::new();
     put_record(node.key(), hold_one(1), &mut records);
     let mut answers = node.submit(&sale, records, Duration::from_millis(50));
     let ticking = tick(&node);
     assert!(matches!(answers.next().await.1, Answer::Unknown));
     ticking.abort();
-    node.commit(true);
+    node.set_committing(true);
     while sale.summary().await.unwrap().counts.held == 0 {
         tokio::task::yield_now().await;
     }
@@ -122,7 +122,7 @@ async fn call_in_flight_is_unknown_at_its_deadline() {
 async fn call_behind_a_stuck_proposal_fails_at_its_deadline() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = node.open_sale(1, 2, &SaleRules::default()).await;
-    node.commit(false);
+    node.set_committing(false);
     let mut first = Vec::new();
     put_record(node.key(), hold_one(1), &mut first);
     let _stuck = node.submit(&sale, first, Duration::from_secs(30));
@@ -139,7 +139,7 @@ async fn call_behind_a_stuck_proposal_fails_at_its_deadline() {
 async fn call_blocked_by_a_full_group_queue_fails_at_its_deadline() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = node.open_sale(1, 2, &SaleRules::default()).await;
-    node.commit(false);
+    node.set_committing(false);
     // The mock group dequeues one proposal before it blocks, so the queue must be filled twice.
     for _ in 0..2 {
         let fill = || node.group.propose(1, Bytes::new(), Box::new(|_| {}));
@@ -158,10 +158,10 @@ async fn sold_out_call_is_proposed_after_one_failed_barrier() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
     for hold in 1..=10 {
-        node.ask(&sale, hold_one(hold)).await;
+        node.execute(&sale, hold_one(hold)).await;
     }
     node.group.leads.store(false, Ordering::SeqCst);
-    assert!(no_leader(&node.ask(&sale, hold_one(11)).await));
+    assert!(no_leader(&node.execute(&sale, hold_one(11)).await));
     let barriers = node.group.barriers.load(Ordering::SeqCst);
     assert_eq!(barriers, 1, "one proof was tried");
 }
@@ -174,12 +174,12 @@ async fn holds_expire_under_a_leader_whose_clock_is_behind() {
         ..SaleRules::default()
     };
     let sale = node.open_sale(1, 1, &rules).await;
-    node.ask(&sale, hold_one(1)).await;
+    node.execute(&sale, hold_one(1)).await;
     assert_eq!(sale.summary().await.unwrap().counts.held, 1);
     // The next leader's clock runs two hours behind the log.
-    node.lead(None).await;
+    node.set_leader_term(None).await;
     node.clock.0.fetch_sub(7_200_000, Ordering::SeqCst);
-    node.lead(Some(2)).await;
+    node.set_leader_term(Some(2)).await;
     let started = tokio::time::Instant::now();
     while sale.summary().await.unwrap().counts.held == 1 {
         assert!(started.elapsed() < Duration::from_secs(10), "it never ends");

@@ -1,5 +1,7 @@
 //! Tests a group's log level, the version of its log format. Until it is raised, the group behaves like the first
 //! release. Deletion and oversized commands need level 2, so they are tested here too.
+//!
+//! From level 2 on, a sale's snapshot consists of separately versioned sections, called *chapters*.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,7 +15,7 @@ use cluster::machine::MachineError;
 use domain::PriceList;
 use domain::command::{Command, Request};
 use domain::ids::{ChannelId, HoldId, OrderId, PartnerId, SaleId, SeatRef};
-use domain::price::{List, Word};
+use domain::price::{List, ShortString};
 use domain::rejection::Rejection;
 use domain::rules::SaleRules;
 use prost::Message as _;
@@ -31,8 +33,8 @@ fn has_raised(node: &TestNode) -> bool {
 }
 
 /// Raises the cluster to level 2, and waits until the group has logged that.
-pub async fn raise(node: &TestNode) {
-    node.sales.follow_level(2);
+pub async fn raise_log_level(node: &TestNode) {
+    node.sales.set_cluster_level(2);
     while !has_raised(node) {
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
@@ -52,7 +54,7 @@ async fn command_is_not_proposed_before_the_group_reaches_its_level() {
         note: "Doors at 18:30",
     };
     let entries = node.group.log().len();
-    let refused = node.ask(&sale, note.clone()).await;
+    let refused = node.execute(&sale, note.clone()).await;
     let no_leader = Answer::Failed {
         reason: FailureReason::NoLeader,
         retry_after_ms: 0,
@@ -60,8 +62,8 @@ async fn command_is_not_proposed_before_the_group_reaches_its_level() {
     assert_eq!(refused, no_leader, "the gateway tries again");
     assert_eq!(node.group.log().len(), entries, "nothing was proposed");
 
-    raise(&node).await;
-    assert_done(&node.ask(&sale, note).await);
+    raise_log_level(&node).await;
+    assert_done(&node.execute(&sale, note).await);
     assert_eq!(sale.remarks().await.unwrap().note, "Doors at 18:30");
 }
 
@@ -69,28 +71,28 @@ async fn command_is_not_proposed_before_the_group_reaches_its_level() {
 async fn only_an_unused_sale_can_be_deleted() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
-    raise(&node).await;
+    raise_log_level(&node).await;
     let try_delete = async || {
         node.sales.delete(&sale).await;
         node.sales.get(SaleId(1)).is_none()
     };
     assert!(!try_delete().await, "it is on sale");
-    assert_done(&node.ask(&sale, hold_one(1)).await);
-    node.ask(&sale, Command::CloseSale).await;
+    assert_done(&node.execute(&sale, hold_one(1)).await);
+    node.execute(&sale, Command::CloseSale).await;
     assert!(!try_delete().await, "somebody holds a seat");
-    node.ask(&sale, Command::ReleaseHold { hold: HoldId(1) })
+    node.execute(&sale, Command::ReleaseHold { hold: HoldId(1) })
         .await;
     assert!(try_delete().await);
 
     // Any order prevents deletion, even a cancelled one.
     let sold = node.open_sale(2, 1, &SaleRules::default()).await;
     for command in [hold_one(2), confirm(2), Command::CloseSale] {
-        assert_done(&node.ask(&sold, command).await);
+        assert_done(&node.execute(&sold, command).await);
     }
     node.sales.delete(&sold).await;
     assert!(node.sales.get(SaleId(2)).is_some(), "somebody paid");
     let cancel = Command::CancelOrder { order: OrderId(2) };
-    node.ask(&sold, cancel).await;
+    node.execute(&sold, cancel).await;
     node.sales.delete(&sold).await;
     assert!(node.sales.get(SaleId(2)).is_some(), "a refund may be owed");
 
@@ -109,12 +111,12 @@ async fn only_an_unused_sale_can_be_deleted() {
 async fn open_payment_prevents_deletion() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
-    raise(&node).await;
+    raise_log_level(&node).await;
     let prices = PriceList {
         list: List::plain(&[1_000; 4]),
         source: String::new(),
     };
-    let (order, provider) = (OrderId(1), Word::new("sandbox").expect("short"));
+    let (order, provider) = (OrderId(1), ShortString::new("sandbox").expect("short"));
     let start = Command::StartPayment {
         hold: HoldId(1),
         order,
@@ -129,12 +131,12 @@ async fn open_payment_prevents_deletion() {
         Command::CloseSale,
     ];
     for command in commands {
-        assert_done(&node.ask(&sale, command).await);
+        assert_done(&node.execute(&sale, command).await);
     }
     node.sales.delete(&sale).await;
     assert!(node.sales.get(SaleId(1)).is_some(), "it may have been paid");
     let close = Command::ClosePayment { order, provider };
-    node.ask(&sale, close).await;
+    node.execute(&sale, close).await;
     node.sales.delete(&sale).await;
     assert!(node.sales.get(SaleId(1)).is_none());
 }
@@ -143,18 +145,18 @@ async fn open_payment_prevents_deletion() {
 async fn snapshot_uses_the_legacy_format_until_the_level_rises() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
-    node.ask(&sale, hold_one(1)).await;
+    node.execute(&sale, hold_one(1)).await;
     let before = log::GroupSnapshot::decode(node.snapshot().await).expect("decodes");
     assert_eq!(before.log_level, None);
     assert!(before.sales[0].contents.is_some() && before.sales[0].chapters.is_empty());
 
-    raise(&node).await;
+    raise_log_level(&node).await;
     let blocked = seats(2);
     let block = Command::BlockSeatsFor {
         purpose: "camera",
         seats: &blocked[1..],
     };
-    assert_done(&node.ask(&sale, block).await);
+    assert_done(&node.execute(&sale, block).await);
     let bytes = node.snapshot().await;
     let after = log::GroupSnapshot::decode(bytes.clone()).expect("decodes");
     assert_eq!(after.log_level.unwrap().level, 2);
@@ -179,7 +181,7 @@ async fn snapshot_uses_the_legacy_format_until_the_level_rises() {
 async fn a_chapter_or_a_level_of_a_later_version_stops_the_restore() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     node.open_sale(1, 1, &SaleRules::default()).await;
-    raise(&node).await;
+    raise_log_level(&node).await;
     node.announce_sale(2, 1, &SaleRules::default()).await;
     let valid = log::GroupSnapshot::decode(node.snapshot().await).expect("decodes");
 
@@ -242,7 +244,7 @@ const STADIUM_ROWS: usize = 3_000;
 async fn a_stadium_is_blocked_in_one_call_and_a_retry_gets_the_same_answer() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = node.open_sale(1, STADIUM_ROWS, &SaleRules::default()).await;
-    raise(&node).await;
+    raise_log_level(&node).await;
     let all = seats(STADIUM_ROWS as u32 * 10);
     let request = Request {
         partner: PartnerId(0),
@@ -270,7 +272,7 @@ async fn a_stadium_is_blocked_in_one_call_and_a_retry_gets_the_same_answer() {
     let blocked = sale.remarks().await.unwrap();
     assert_eq!(blocked.blocked, all.len() as u32);
     assert_eq!(blocked.purposes[0].name, "rehearsal");
-    let refused = node.ask(&sale, hold_one(1)).await;
+    let refused = node.execute(&sale, hold_one(1)).await;
     let Answer::Rejected { rejection, .. } = refused else {
         panic!("{refused:?}");
     };
@@ -293,12 +295,13 @@ async fn voucher_with_a_balance_prevents_deletion() {
     use domain::command::{Service, Transfer};
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = node.announce_sale(1, 1, &SaleRules::default()).await;
-    raise(&node).await;
+    raise_log_level(&node).await;
     let prices = PriceList {
         list: List::plain(&[1_000; 4]),
         source: String::new(),
     };
-    node.ask(&sale, Command::SetPrices(prices.into())).await;
+    node.execute(&sale, Command::SetPrices(prices.into())).await;
+    // Sell a voucher, and then reverse the sale.
     for amount in [500_i64, -500] {
         let transfer = Transfer::VoucherSold {
             key: 1,
@@ -309,7 +312,7 @@ async fn voucher_with_a_balance_prevents_deletion() {
             transfer,
             amount,
         };
-        node.ask(&sale, record.into()).await;
+        node.execute(&sale, record.into()).await;
         node.sales.delete(&sale).await;
         assert_eq!(node.sales.get(SaleId(1)).is_some(), amount > 0);
     }

@@ -1,4 +1,8 @@
 //! Tests that moving a sale between groups leaves exactly one complete copy, wherever the move is interrupted.
+//!
+//! The sale starts in group 1, and the fixture places a hold at every step of a move. The source sends a copy in
+//! pieces, and *fences* the sale (stops its writes) for the last ones. The argument of `selling` says whether both
+//! groups share a node, and `wait_for_move` waits until the move has ended.
 
 mod harness;
 mod takeover;
@@ -40,6 +44,7 @@ async fn idempotency_keys_and_watchers_survive_a_move_and_a_move_back() {
             let new = fixture.routed_sale().expect("sells at once");
             assert_eq!(new.group(), to);
             assert_eq!(old.seats(true).await.err(), Some(ReadFailure::Stopped));
+            // The old copy's feed ends, and the new copy continues it without a gap.
             let end = loop {
                 match feed.next().await {
                     Ok(changes) => at = changes.last().unwrap().revision,
@@ -52,7 +57,13 @@ async fn idempotency_keys_and_watchers_survive_a_move_and_a_move_back() {
             assert_eq!(next[0].revision.0, at.0 + 1);
             let held = fixture.held.lock().unwrap().clone();
             fixture.assert_holds(&held).await;
-            let counts = fixture.settled().await.summary().await.unwrap().counts;
+            let counts = fixture
+                .wait_for_move()
+                .await
+                .summary()
+                .await
+                .unwrap()
+                .counts;
             assert_eq!(counts.held as usize, fixture.held.lock().unwrap().len());
         }
     }
@@ -63,12 +74,12 @@ async fn idempotency_keys_and_watchers_survive_a_move_and_a_move_back() {
 async fn sale_with_postings_keeps_its_digest_in_a_move() {
     let fixture = MoveFixture::selling(false).await;
     let (node, sale) = (&fixture.groups[0], fixture.routed_sale().unwrap());
-    node.ask(&sale, Command::ReleaseHold { hold: HoldId(1) })
+    node.execute(&sale, Command::ReleaseHold { hold: HoldId(1) })
         .await;
     node.sell_at_a_price(&sale, 900).await;
     let movers = fixture.movers();
     movers[0].move_sale(SALE, 2).await.expect("moves");
-    let moved = fixture.settled().await;
+    let moved = fixture.wait_for_move().await;
     assert_eq!(moved.read(|sale| sale.ledger().postings_len()).await, Ok(1));
 }
 
@@ -77,13 +88,14 @@ async fn sale_with_postings_keeps_its_digest_in_a_move() {
 #[tokio::test(start_paused = true)]
 async fn every_truncation_of_the_three_logs_recovers_to_one_sale() {
     let fixture = MoveFixture::selling(true).await;
-    let first = fixture.log_lengths();
+    // Record the log lengths, as `[source, target, map]`, before the move, once the target sells, and at the end.
+    let before_move = fixture.log_lengths();
     let movers = fixture.movers();
     movers[0].move_sale(SALE, 2).await.expect("moves");
-    let opened = fixture.log_lengths();
+    let at_activation = fixture.log_lengths();
     fixture.is_buying.store(false, Ordering::SeqCst);
     assert!(fixture.buy().await);
-    fixture.settled().await;
+    fixture.wait_for_move().await;
     let (last, held) = (fixture.log_lengths(), fixture.held.lock().unwrap().clone());
     let crashes: BTreeMap<_, _> = fixture
         .crash_points
@@ -93,34 +105,39 @@ async fn every_truncation_of_the_three_logs_recovers_to_one_sale() {
         .copied()
         .collect();
     assert!(crashes.len() > 10, "{crashes:?}");
-    let mut ends = [0, 0];
-    for source in first[0]..=last[0] {
-        for target in first[1]..=last[1] {
-            for maps in first[2]..=last[2] {
+    let mut final_owners = [0, 0];
+    for source in before_move[0]..=last[0] {
+        for target in before_move[1]..=last[1] {
+            for maps in before_move[2]..=last[2] {
                 let cut = [source, target, maps];
                 // This cannot occur, because the source keeps its copy until long after the target's is complete.
-                if source > opened[0] && target < opened[1] - 1 {
+                if source > at_activation[0] && target < at_activation[1] - 1 {
                     continue;
                 }
                 let is_one_node = (source + target + maps) % 2 == 0;
                 let mut restarted = fixture.restarted(is_one_node, cut).await;
                 if crashes.contains_key(&cut) {
                     // Also test replicas that missed the whole move so far, and catch up from a snapshot.
-                    let behind = fixture.restarted(!is_one_node, first).await;
+                    let behind = fixture.restarted(!is_one_node, before_move).await;
                     behind.install(&restarted).await;
                     restarted = behind;
                 }
                 let _movers = restarted.movers();
-                let sale = restarted.settled().await;
-                ends[sale.group() as usize - 1] += 1;
+                let sale = restarted.wait_for_move().await;
+                final_owners[sale.group() as usize - 1] += 1;
+                // A crash must keep every hold acknowledged by then. Other cuts guarantee only the hold from before the
+                // move.
                 let acknowledged = crashes.get(&cut).copied().unwrap_or(1);
                 restarted.assert_holds(&held[..acknowledged]).await;
                 assert!(restarted.buy().await, "{cut:?}");
             }
         }
     }
-    println!("cuts that end in the source and in the target: {ends:?}");
-    assert!(ends.iter().all(|count| *count > 10), "{ends:?}");
+    println!("cuts that end in the source and in the target: {final_owners:?}");
+    assert!(
+        final_owners.iter().all(|count| *count > 10),
+        "{final_owners:?}"
+    );
 }
 
 #[tokio::test(start_paused = true)]
@@ -131,14 +148,15 @@ async fn fenced_sale_fails_calls_and_cannot_be_deleted() {
         number: 1,
         step: Some(Step::Fence(FenceSale { came_by: 0 })),
     };
-    node.commit(false);
+    // Pause commits, so that a hold is proposed right behind the fence.
+    node.set_committing(false);
     let mut records = Vec::new();
     put_record(node.key(), hold_one(500), &mut records);
     let (_, mut answers) = tokio::join!(node.sales.take_step(1, SALE, fence), async {
         sleep(Duration::from_millis(1)).await;
         let answers = node.submit(&sale, records, Duration::from_secs(5));
         sleep(Duration::from_millis(1)).await;
-        node.commit(true);
+        node.set_committing(true);
         answers
     });
     let (_, answer) = answers.next().await;
@@ -148,7 +166,13 @@ async fn fenced_sale_fails_calls_and_cannot_be_deleted() {
     node.sales.delete(&sale).await;
     // The map knows no such move, so the fence is lifted.
     let _movers = fixture.movers();
-    let counts = fixture.settled().await.summary().await.unwrap().counts;
+    let counts = fixture
+        .wait_for_move()
+        .await
+        .summary()
+        .await
+        .unwrap()
+        .counts;
     assert_eq!(counts.held, 1);
 }
 
@@ -176,7 +200,7 @@ async fn move_is_rolled_back_if_the_target_stops_responding_during_the_pause() {
         MoveStage::Undone
     );
     *fixture.hook.lock().unwrap() = Box::new(|_| true);
-    assert_eq!(fixture.settled().await.group(), 1);
+    assert_eq!(fixture.wait_for_move().await.group(), 1);
     movers[0].move_sale(SALE, 2).await.expect("moves now");
     let held = fixture.held.lock().unwrap().clone();
     fixture.assert_holds(&held).await;
@@ -195,6 +219,7 @@ async fn a_second_move_and_a_removal_wait_for_the_first() {
         mover.move_sale(SALE, 1).await,
         Err(MoveFailure::Refused(_))
     ));
+    // A removal names the number of moves that it expects. `EpochMoved` is the map's conflict error.
     let remove = |moves| {
         fixture.change_map(Change::RemoveSale(RemoveSale {
             sale_id: SALE.0,
@@ -204,8 +229,9 @@ async fn a_second_move_and_a_removal_wait_for_the_first() {
     let is_refused =
         |removed| matches!(removed, Err(MapFailure::Rejected(MapRejection::EpochMoved)));
     assert!(is_refused(remove(1).await));
-    fixture.settled().await;
+    fixture.wait_for_move().await;
     assert!(is_refused(remove(0).await), "the move count is stale");
+    // Group 9 does not exist.
     assert!(matches!(
         mover.move_sale(SALE, 9).await,
         Err(MoveFailure::Refused(_))
@@ -223,19 +249,20 @@ async fn frozen_sale_cannot_be_moved() {
     node.group.commit_ms.store(10, Ordering::SeqCst);
     let (moved, _) = tokio::join!(mover.move_sale(SALE, 2), async {
         sleep(Duration::from_millis(5)).await;
-        node.ask_with_key(&sale, POISON, Command::PauseSale).await
+        node.execute_with_key(&sale, POISON, Command::PauseSale)
+            .await
     });
     assert!(
         matches!(&moved, Err(MoveFailure::Undone(reason)) if reason.contains("frozen")),
         "{moved:?}"
     );
-    assert_eq!(fixture.settled().await.group(), 1);
+    assert_eq!(fixture.wait_for_move().await.group(), 1);
     let retry = mover.move_sale(SALE, 2).await;
     assert!(
         matches!(&retry, Err(MoveFailure::Refused(reason)) if reason.contains("frozen")),
         "{retry:?}"
     );
-    node.sales.release(&sale).await;
+    node.sales.unfreeze(&sale).await;
     mover.move_sale(SALE, 2).await.expect("moves once unfrozen");
     let held = fixture.held.lock().unwrap().clone();
     fixture.assert_holds(&held).await;
@@ -249,7 +276,7 @@ async fn rewrite_keeps_every_hold_and_one_that_fails_changes_nothing() {
     assert!(
         matches!(failed.await, Err(MoveFailure::Undone(reason)) if reason == "it does not fit")
     );
-    assert_eq!(fixture.settled().await.group(), 1);
+    assert_eq!(fixture.wait_for_move().await.group(), 1);
 
     let rewrite = |image: &domain::SaleImage| {
         let mut state = image.state();
@@ -261,7 +288,7 @@ async fn rewrite_keeps_every_hold_and_one_that_fails_changes_nothing() {
         .await
         .unwrap();
     let note = fixture
-        .settled()
+        .wait_for_move()
         .await
         .read(|sale| sale.export().note)
         .await;

@@ -1,4 +1,6 @@
 //! Tests how a replica handles log entries that a newer version has written.
+//!
+//! The tests edit command records, which start with a two-byte length and then the command's kind, at index 2.
 
 use actors::Config;
 use actors::faults::Faults;
@@ -18,10 +20,10 @@ const UNKNOWN_KIND: u8 = 200;
 async fn sample_log() -> (TestNode, Vec<Committed>) {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
-    node.ask(&sale, hold_one(1)).await;
+    node.execute(&sale, hold_one(1)).await;
     let release = Command::ReleaseHold { hold: HoldId(1) };
-    node.ask(&sale, release).await;
-    node.ask(&sale, hold_one(2)).await;
+    node.execute(&sale, release).await;
+    node.execute(&sale, hold_one(2)).await;
     let log = node.group.log().clone();
     (node, log)
 }

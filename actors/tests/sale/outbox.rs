@@ -5,9 +5,9 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use actors::faults::Faults;
-use actors::outbox_worker::{Destinations, Round};
+use actors::outbox_worker::{DeliveryRound, Destinations};
 use actors::{Config, SaleHandle};
-use domain::after_sale::Position;
+use domain::after_sale::OutboxCursor;
 use domain::command::{Delivery, Service};
 use domain::policy::Policy;
 use domain::rules::SaleRules;
@@ -23,11 +23,11 @@ struct Receivers {
 
 #[async_trait::async_trait]
 impl Destinations for Receivers {
-    async fn deliver(&self, _: &SaleHandle, from: Position) -> Round {
+    async fn deliver(&self, _: &SaleHandle, from: OutboxCursor) -> DeliveryRound {
         let (destination, next) = (from.destination, from.next);
         if destination == "down" && Instant::now() < self.recovers_at {
             self.failures.fetch_add(1, Ordering::Relaxed);
-            return Round {
+            return DeliveryRound {
                 records: Vec::new(),
                 failed: Some(Duration::ZERO),
             };
@@ -38,7 +38,7 @@ impl Destinations for Receivers {
             next: next + 1,
             ..Delivery::default()
         };
-        Round {
+        DeliveryRound {
             records: vec![Service::RecordDelivery { delivery }],
             failed: None,
         }
@@ -52,9 +52,9 @@ async fn destination_that_is_down_gets_backoff_delays_no_other_and_catches_up() 
         recovers_at: Instant::now() + Duration::from_secs(86_400),
         failures: 0.into(),
     });
-    node.sales.post_through(Arc::clone(&receivers) as _);
+    node.sales.set_destinations(Arc::clone(&receivers) as _);
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
-    crate::levels::raise(&node).await;
+    crate::levels::raise_log_level(&node).await;
     let policy = Arc::new(Policy {
         destinations: vec!["down".into(), "up".into()],
         ..Policy::default()
@@ -66,8 +66,10 @@ async fn destination_that_is_down_gets_backoff_delays_no_other_and_catches_up() 
         hold_one(2),
         confirm(2),
     ] {
-        node.ask(&sale, command).await;
+        node.execute(&sale, command).await;
     }
+    // Each step is the minutes to wait, and the messages delivered to `down` and `up` by then. The outage lasts 1,440
+    // minutes.
     for (minutes, positions) in [(1, [0, 2]), (1_430, [0, 2]), (15, [2, 2])] {
         for _ in 0..minutes {
             advance(Duration::from_millis(59_900)).await;
@@ -83,5 +85,6 @@ async fn destination_that_is_down_gets_backoff_delays_no_other_and_catches_up() 
         });
         assert_eq!(read.await.unwrap(), positions);
     }
+    // Backoff limits a day's retries to about one every five minutes.
     assert!((200..320).contains(&receivers.failures.load(Ordering::Relaxed)));
 }

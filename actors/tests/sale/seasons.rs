@@ -1,5 +1,10 @@
 //! Tests the two-phase commit of season tickets: a ticket is sold in all of its events or in none, whichever leader
-//! crashes at whichever step. Event 0 coordinates each *round*, and first *pins* the hold in every other event.
+//! crashes at whichever step. The ticket has one *part*, an order, in each event. A *round* buys or cancels all parts.
+//! Event 0 coordinates it: it *pins* every hold so that it cannot change or expire, logs the decision, and has the
+//! other events apply it.
+//!
+//! The first argument of `apply` and `apply_ok` is the event. A crash plan pairs each crash with the number of the
+//! coordinator's command at which it occurs.
 
 mod paid;
 mod simulation;
@@ -9,9 +14,9 @@ use domain::command::{Command, Service};
 use domain::ids::{HoldId, OrderId, PartnerId, SaleId};
 use domain::order::OrderState::{Cancelled, Paid};
 use domain::outcome::{SeatRun, SeatRuns};
-use domain::price::Word;
+use domain::price::ShortString;
 use domain::rejection::Rejection;
-use domain::season::{DECIDE_WITHIN_MS, PINNED_MS, Refusal, Standing, StepReply};
+use domain::season::{DECIDE_WITHIN_MS, PINNED_MS, Refusal, SeasonStatus, StepReply};
 use domain::{Sale, TicketNumber};
 
 use self::simulation::{
@@ -43,7 +48,7 @@ fn single_and_double_crashes() -> Vec<Vec<(usize, Crash)>> {
 /// Starts a round twice with the same key, like a partner whose first answer was lost in a failover.
 fn begin(sim: &mut Simulation, command: Service, crashes: &[(usize, Crash)]) {
     let key = sim.key();
-    sim.plan(crashes);
+    sim.schedule_crashes(crashes);
     for _ in 0..2 {
         sim.fail_over(0);
         let result = sim.apply_as(0, PARTNER, key, command.clone().into());
@@ -133,7 +138,7 @@ fn purchase_is_atomic_despite_interference_with_a_hold_at_any_step() {
             let _result = sim.apply(event, confirm(HOLD, OrderId(99)));
         }),
         ("waits for a provider", |sim, event| {
-            let (order, provider) = (OrderId(99), Word::new("sandbox").expect("is short"));
+            let (order, provider) = (OrderId(99), ShortString::new("sandbox").expect("is short"));
             let start = Command::StartPayment {
                 hold: HOLD,
                 order,
@@ -160,6 +165,8 @@ fn purchase_is_atomic_despite_interference_with_a_hold_at_any_step() {
                 let mut sim = held.clone();
                 sim.interference = Some((at, event, interfere));
                 begin(&mut sim, buy(), &crashes);
+                // A round that is still pending after four steps may be waiting for the silent event, so let it time
+                // out.
                 if (0..4).all(|_| sim.step()) {
                     sim.advance(DECIDE_WITHIN_MS);
                     sim.step();
@@ -169,7 +176,8 @@ fn purchase_is_atomic_despite_interference_with_a_hold_at_any_step() {
                 sim.assert_replay_is_harmless();
                 sim.advance(TTL_MS);
 
-                let is_sold = sim.season().standing == Standing::Sold;
+                // Either every event sold both places or none did, and no hold is left.
+                let is_sold = sim.season().standing == SeasonStatus::Sold;
                 assert_eq!(is_sold, sim.season().refusal.is_none(), "{case}");
                 for sale in &sim.sales {
                     let part = sale.order(ORDER).filter(|order| order.hold == HOLD);
@@ -180,6 +188,7 @@ fn purchase_is_atomic_despite_interference_with_a_hold_at_any_step() {
                 outcomes.push(is_sold);
             }
         }
+        // Each interference must come too late in some cases and, except for the reset, abort the purchase in others.
         assert!(outcomes.contains(&true), "{name}: never sold");
         let is_harmless = name.contains("reset");
         assert_eq!(outcomes.contains(&false), !is_harmless, "{name}");
@@ -205,6 +214,7 @@ fn unresponsive_event_aborts_the_purchase_and_restores_hold_deadlines() {
     };
     assert_eq!(deadlines(&sim), [Some(PINNED_MS), Some(PINNED_MS), None]);
 
+    // The timeout unpins the holds. Only event 1's survives, because it was extended.
     sim.advance(1);
     sim.step();
     sim.step();
@@ -217,7 +227,7 @@ fn unresponsive_event_aborts_the_purchase_and_restores_hold_deadlines() {
     );
 
     // Event 2 is deleted before it responds.
-    let step = sim.sales[0].season_errand(ORDER).expect("is due");
+    let step = sim.sales[0].next_season_step(ORDER).expect("is due");
     let end = step.conclude(&[StepReply::Done, StepReply::Gone], sim.now_ms);
     sim.apply_ok(0, end.expect("nobody else waits"));
     assert!(!sim.sales[0].has_seasons_due());
@@ -227,6 +237,7 @@ fn unresponsive_event_aborts_the_purchase_and_restores_hold_deadlines() {
 fn pin_that_arrives_after_the_abort_has_no_effect() {
     let mut sim = Simulation::with_holds();
     sim.apply_ok(1, Command::ReleaseHold { hold: HOLD });
+    // Event 1 refuses, while command 1, the pin for event 2, is lost. It is delivered after the abort.
     begin(&mut sim, buy(), &[(1, Crash::ReceiverBefore)]);
     sim.finish();
     assert_eq!(sim.season().refusal, refusal(1, Rejection::HoldReleased));
@@ -246,6 +257,7 @@ fn first_logged_decision_wins_between_two_leaders() {
     let abort = refusal(1, Rejection::SeasonTimedOut);
     for (first, second, orders) in [(None, abort, Some(Paid)), (abort, None, None)] {
         let mut sim = Simulation::with_holds();
+        // The coordinator crashes just before it logs its decision. A decision without a refusal commits.
         begin(&mut sim, buy(), &[(EVENTS - 1, Crash::SenderBefore)]);
         sim.step();
         sim.apply_ok(0, decide(first));
@@ -263,6 +275,7 @@ fn ticket_scanned_during_a_cancellation_is_never_refunded() {
         for crashes in crashes_at(at) {
             let mut sim = bought.clone();
             let enter: Interference = |sim, event| _ = sim.apply(event, scan());
+            // The purchase has already used the first `COMMANDS` command numbers.
             sim.interference = Some((COMMANDS + at, event, enter));
             begin(&mut sim, CANCEL, &crashes);
             sim.finish();

@@ -11,7 +11,7 @@ use domain::command::{Command, PaymentReference};
 use domain::ids::{HoldId, OrderId, SaleId};
 use domain::rejection::Rejection;
 use domain::rules::SaleRules;
-use domain::sale::HoldNow;
+use domain::sale::HoldLookup;
 use prost::Message as _;
 use proto::log::v1 as log;
 use tokio::time::Instant;
@@ -58,13 +58,13 @@ async fn delivered_but_unapplied_entries_are_counted() {
 async fn a_seat_is_held_and_sold() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = node.open_sale(1, 2, &SaleRules::default()).await;
-    let Answer::Done { done, log_index } = node.ask(&sale, hold_one(1)).await else {
+    let Answer::Done { done, log_index } = node.execute(&sale, hold_one(1)).await else {
         panic!("held")
     };
     assert_eq!(done.seats.seats(), 1);
     assert_eq!(log_index, 3, "create, open, hold");
     assert_eq!(done.deadline_ms, NOW_MS + 30 * 60 * 1000);
-    let Answer::Done { done, .. } = node.ask(&sale, confirm(1)).await else {
+    let Answer::Done { done, .. } = node.execute(&sale, confirm(1)).await else {
         panic!("sold")
     };
     assert_eq!(done.seats.seats(), 1);
@@ -78,16 +78,16 @@ async fn a_retry_gets_the_first_answer() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = node.open_sale(1, 2, &SaleRules::default()).await;
     let key = node.key();
-    let first = node.ask_with_key(&sale, key, hold_one(1)).await;
+    let first = node.execute_with_key(&sale, key, hold_one(1)).await;
     let Answer::Done { done: first, .. } = first else {
         panic!("held")
     };
-    let retry = node.ask_with_key(&sale, key, hold_one(1)).await;
+    let retry = node.execute_with_key(&sale, key, hold_one(1)).await;
     let Answer::Done { done: retry, .. } = retry else {
         panic!("the same")
     };
     assert_eq!(first, retry);
-    let other = node.ask_with_key(&sale, key, hold_one(2)).await;
+    let other = node.execute_with_key(&sale, key, hold_one(2)).await;
     assert_eq!(rejection(&other), Some(Rejection::KeyReused), "{other:?}");
 }
 
@@ -131,6 +131,7 @@ async fn invalid_record_fails_without_affecting_its_batch() {
     put_record(node.key(), hold_one(1), &mut records);
     let mut bad = Vec::new();
     put_record(node.key(), hold_one(2), &mut bad);
+    // Byte 2 is the command's kind, and 200 is not a valid one.
     bad[2] = 200;
     records.extend_from_slice(&bad);
     put_record(node.key(), hold_one(3), &mut records);
@@ -153,9 +154,10 @@ async fn invalid_record_fails_without_affecting_its_batch() {
 async fn call_ids_that_repeat_do_not_mix_up_the_answers_of_others() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = node.open_sale(1, 3, &SaleRules::default()).await;
-    node.commit(false);
+    node.set_committing(false);
     let mut bad = Vec::new();
     put_record(node.key(), hold_one(99), &mut bad);
+    // Give this record an invalid kind. It shares call ID 7 with a valid one.
     bad[2] = 200;
     let mut records = Vec::new();
     put_record(node.key(), hold_one(1), &mut records);
@@ -174,7 +176,7 @@ async fn call_ids_that_repeat_do_not_mix_up_the_answers_of_others() {
     let mut second = Vec::new();
     put_record(node.key(), confirm(3), &mut second);
     let mut second = node.submit(&sale, second, Duration::from_secs(30));
-    node.commit(true);
+    node.set_committing(true);
     let mut done = Vec::new();
     for _ in 0..4 {
         match first.next().await {
@@ -199,12 +201,12 @@ async fn call_ids_that_repeat_do_not_mix_up_the_answers_of_others() {
 async fn sold_out_is_refused_without_an_entry_after_leadership_is_proved() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
-    let ten = [best(10)];
-    assert_done(&node.ask(&sale, hold_lines(1, &ten)).await);
-    assert_done(&node.ask(&sale, confirm(1)).await);
+    let ten = [best_available(10)];
+    assert_done(&node.execute(&sale, hold_lines(1, &ten)).await);
+    assert_done(&node.execute(&sale, confirm(1)).await);
     let entries = node.group.entries.load(Ordering::SeqCst);
     let barriers = node.group.barriers.load(Ordering::SeqCst);
-    let answer = node.ask(&sale, hold_one(2)).await;
+    let answer = node.execute(&sale, hold_one(2)).await;
     let Answer::Rejected {
         rejection: Rejection::SoldOut {
             free: 0, held: 0, ..
@@ -223,8 +225,8 @@ async fn sold_out_is_refused_without_an_entry_after_leadership_is_proved() {
 async fn hold_is_not_rejected_while_a_release_is_in_flight() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
-    let ten = [best(10)];
-    assert_done(&node.ask(&sale, hold_lines(1, &ten)).await);
+    let ten = [best_available(10)];
+    assert_done(&node.execute(&sale, hold_lines(1, &ten)).await);
     let mut records = Vec::new();
     let release = Command::ReleaseHold { hold: HoldId(1) };
     put_record(node.key(), release, &mut records);
@@ -241,16 +243,18 @@ async fn hold_is_not_rejected_while_a_release_is_in_flight() {
 async fn rejections_wait_for_a_pending_release_without_a_log_entry() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
-    node.ask(&sale, hold_lines(1, &[best(10)])).await;
+    node.execute(&sale, hold_lines(1, &[best_available(10)]))
+        .await;
     let entries = node.group.entries.load(Ordering::SeqCst);
-    node.commit(false);
+    node.set_committing(false);
+    // This hold does not exist, so the release frees nothing.
     let release = Command::ReleaseHold { hold: HoldId(77) };
     let others = (2..=20).map(hold_one);
     let mut callers: Vec<_> = std::iter::once(release)
         .chain(others)
         .map(|command| node.submit_one(&sale, command))
         .collect();
-    node.commit(true);
+    node.set_committing(true);
     for answers in &mut callers {
         let (_, answer) = answers.next().await;
         assert!(matches!(answer, Answer::Rejected { .. }), "{answer:?}");
@@ -263,17 +267,22 @@ async fn rejections_wait_for_a_pending_release_without_a_log_entry() {
 async fn retry_is_not_rejected_while_its_first_attempt_is_in_flight() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
-    node.ask(&sale, hold_lines(1, &[best(10)])).await;
-    node.commit(false);
+    node.execute(&sale, hold_lines(1, &[best_available(10)]))
+        .await;
+    node.set_committing(false);
     let mut attempt = Vec::new();
-    put_record(node.key(), hold_lines(2, &[best(10)]), &mut attempt);
+    put_record(
+        node.key(),
+        hold_lines(2, &[best_available(10)]),
+        &mut attempt,
+    );
     let mut both = Vec::new();
     let release = Command::ReleaseHold { hold: HoldId(1) };
     put_record(node.key(), release, &mut both);
     both.extend_from_slice(&attempt);
     let mut first = node.submit(&sale, both, Duration::from_secs(5));
     let mut retry = node.submit(&sale, attempt, Duration::from_secs(5));
-    node.commit(true);
+    node.set_committing(true);
     first.next().await;
     assert_done(&first.next().await.1);
     assert_done(&retry.next().await.1);
@@ -284,7 +293,7 @@ async fn parked_calls_are_served_in_order() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
     for hold in 1..=10 {
-        node.ask(&sale, hold_one(hold)).await;
+        node.execute(&sale, hold_one(hold)).await;
     }
     // All three calls are queued before the actor runs. The holds find the event sold out, and the release frees a seat
     // while they wait for the read barrier.
@@ -303,7 +312,7 @@ async fn one_free_seat_sends_one_caller_into_the_log() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
     for hold in 1..=10 {
-        node.ask(&sale, hold_one(hold)).await;
+        node.execute(&sale, hold_one(hold)).await;
     }
     let release = Command::ReleaseHold { hold: HoldId(1) };
     let mut callers: Vec<_> = (11..=30)
@@ -329,32 +338,32 @@ async fn hold_status_reports_how_it_ended() {
     };
     let sale = node.open_sale(1, 1, &rules).await;
     for hold in 1..=3 {
-        node.ask(&sale, hold_one(hold)).await;
+        node.execute(&sale, hold_one(hold)).await;
     }
     let status = async |hold| sale.hold(HoldId(hold)).await.unwrap();
-    assert!(matches!(status(1).await, HoldNow::Held(hold) if hold.id == HoldId(1)));
+    assert!(matches!(status(1).await, HoldLookup::Held(hold) if hold.id == HoldId(1)));
     let release = Command::ReleaseHold { hold: HoldId(1) };
-    node.ask(&sale, release).await;
-    node.ask(&sale, confirm(2)).await;
+    node.execute(&sale, release).await;
+    node.execute(&sale, confirm(2)).await;
     node.clock.0.fetch_add(1000, Ordering::SeqCst);
     while sale.summary().await.unwrap().counts.holds > 0 {
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
-    assert_eq!(status(1).await, HoldNow::Gone(Rejection::HoldReleased));
-    assert!(matches!(status(2).await, HoldNow::Ordered(order) if order.id == OrderId(2)));
-    assert_eq!(status(3).await, HoldNow::Gone(Rejection::HoldExpired));
-    assert_eq!(status(4).await, HoldNow::Gone(Rejection::UnknownHold));
+    assert_eq!(status(1).await, HoldLookup::Gone(Rejection::HoldReleased));
+    assert!(matches!(status(2).await, HoldLookup::Ordered(order) if order.id == OrderId(2)));
+    assert_eq!(status(3).await, HoldLookup::Gone(Rejection::HoldExpired));
+    assert_eq!(status(4).await, HoldLookup::Gone(Rejection::UnknownHold));
 
     // Reuse a hold ID for another order.
-    node.ask(&sale, hold_one(2)).await;
-    assert!(matches!(status(2).await, HoldNow::Held(_)));
+    node.execute(&sale, hold_one(2)).await;
+    assert!(matches!(status(2).await, HoldLookup::Held(_)));
     let command = Command::ConfirmHold {
         hold: HoldId(2),
         order: OrderId(5),
         payment: PaymentReference::new(b"paid").expect("short"),
     };
-    node.ask(&sale, command).await;
-    assert!(matches!(status(2).await, HoldNow::Ordered(order) if order.id == OrderId(5)));
+    node.execute(&sale, command).await;
+    assert!(matches!(status(2).await, HoldLookup::Ordered(order) if order.id == OrderId(5)));
 }
 
 #[tokio::test]
@@ -365,7 +374,7 @@ async fn a_hold_expires_by_the_clock_and_its_seats_come_back() {
         ..SaleRules::default()
     };
     let sale = node.open_sale(1, 1, &rules).await;
-    assert_done(&node.ask(&sale, hold_one(1)).await);
+    assert_done(&node.execute(&sale, hold_one(1)).await);
     let revision = sale.summary().await.unwrap().revision;
     let mut feed = sale.watch(revision).await.unwrap();
     node.clock.0.fetch_add(999, Ordering::SeqCst);
@@ -377,7 +386,7 @@ async fn a_hold_expires_by_the_clock_and_its_seats_come_back() {
     assert!(!expired.unwrap().is_empty());
     let summary = sale.summary().await.unwrap();
     assert_eq!((summary.counts.held, summary.counts.free), (0, 10));
-    let answer = node.ask(&sale, confirm(1)).await;
+    let answer = node.execute(&sale, confirm(1)).await;
     assert_eq!(rejection(&answer), Some(Rejection::HoldExpired));
 }
 
@@ -390,7 +399,7 @@ async fn full_queue_refuses_calls_and_expired_calls_are_not_proposed() {
     };
     let node = TestNode::start(config, Faults::default()).await;
     let sale = node.open_sale(1, 10, &SaleRules::default()).await;
-    node.commit(false);
+    node.set_committing(false);
     let mut records = Vec::new();
     put_record(node.key(), hold_one(1), &mut records);
     let mut first = node.submit(&sale, records, Duration::from_secs(30));
@@ -411,7 +420,7 @@ async fn full_queue_refuses_calls_and_expired_calls_are_not_proposed() {
         trace: None,
     };
     assert!(sale.submit(calls).is_err(), "the queue is full");
-    node.commit(true);
+    node.set_committing(true);
     assert_done(&first.next().await.1);
     for _ in 0..10 {
         let (_, answer) = late.next().await;
@@ -425,9 +434,9 @@ async fn a_snapshot_brings_a_replica_to_the_same_state() {
     let sale = node.open_sale(1, 5, &SaleRules::default()).await;
     node.open_sale(2, 5, &SaleRules::default()).await;
     for hold in 1..=7 {
-        assert_done(&node.ask(&sale, hold_one(hold)).await);
+        assert_done(&node.execute(&sale, hold_one(hold)).await);
     }
-    assert_done(&node.ask(&sale, confirm(3)).await);
+    assert_done(&node.execute(&sale, confirm(3)).await);
     let snapshot = node.snapshot().await;
     let other = TestNode::start(Config::default(), Faults::default()).await;
     other.open_sale(3, 1, &SaleRules::default()).await;

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use actors::calls::{Answers, Calls};
+use actors::calls::{AnswerReceiver, Calls};
 use actors::clock::Clock;
 use actors::codec::answer::{Answer, FailureReason, decode};
 use actors::codec::record;
@@ -14,7 +14,7 @@ use actors::metrics::SaleMetrics;
 use actors::{Config, SaleHandle, SaleMachines, Sales};
 use async_trait::async_trait;
 use bytes::Bytes;
-use cluster::group::{BarrierFailure, Group, Leadership, ProposeReply, Proposed};
+use cluster::group::{BarrierFailure, Group, Leadership, ProposalOutcome, ProposeReply};
 use cluster::machine::{Committed, Machine, Machines};
 use cluster::types::{GroupId, Term};
 use domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request};
@@ -112,11 +112,11 @@ async fn commit(
         }
         if group.lose_next.load(Ordering::SeqCst) > 0 {
             group.lose_next.fetch_sub(1, Ordering::SeqCst);
-            reply(Proposed::Unknown);
+            reply(ProposalOutcome::Unknown);
             continue;
         }
         if term != group.term.load(Ordering::SeqCst) || !group.leads.load(Ordering::SeqCst) {
-            reply(Proposed::NotLeader { leader: None });
+            reply(ProposalOutcome::NotLeader { leader: None });
             continue;
         }
         let index = group.entries.fetch_add(1, Ordering::SeqCst) + 1;
@@ -131,7 +131,7 @@ async fn commit(
             group.leads.store(false, Ordering::SeqCst);
             group.stopped.send_replace(true);
         }
-        reply(Proposed::Committed { index });
+        reply(ProposalOutcome::Committed { index });
     }
 }
 
@@ -218,11 +218,11 @@ impl TestNode {
     }
 
     /// Resumes or pauses commits.
-    pub fn commit(&self, on: bool) {
+    pub fn set_committing(&self, on: bool) {
         self.group.committing.send_replace(on);
     }
 
-    pub async fn lead(&self, term: Option<Term>) {
+    pub async fn set_leader_term(&self, term: Option<Term>) {
         self.group.leads.store(term.is_some(), Ordering::SeqCst);
         if let Some(term) = term {
             self.group.term.store(term, Ordering::SeqCst);
@@ -233,7 +233,7 @@ impl TestNode {
     /// Creates and opens a sale with `rows` rows of ten seats.
     pub async fn open_sale(&self, id: u64, rows: usize, rules: &SaleRules) -> SaleHandle {
         let sale = self.announce_sale(id, rows, rules).await;
-        assert_done(&self.ask(&sale, Command::OpenSale).await);
+        assert_done(&self.execute(&sale, Command::OpenSale).await);
         sale
     }
 
@@ -259,20 +259,22 @@ impl TestNode {
             hold_one(hold),
             confirm(hold),
         ] {
-            assert_done(&self.ask(sale, command).await);
+            assert_done(&self.execute(sale, command).await);
         }
     }
 
+    /// Returns a new UUIDv7 key: the time in the top 48 bits, then the version, and a counter.
     pub fn key(&self) -> IdempotencyKey {
         let number = self.next_id.fetch_add(1, Ordering::SeqCst);
         IdempotencyKey(u128::from(self.clock.now_ms()) << 80 | 7 << 76 | u128::from(number))
     }
 
-    pub async fn ask(&self, sale: &SaleHandle, command: Command<'_>) -> Answer {
-        self.ask_with_key(sale, self.key(), command).await
+    /// Submits a command with a new key, and waits for its answer.
+    pub async fn execute(&self, sale: &SaleHandle, command: Command<'_>) -> Answer {
+        self.execute_with_key(sale, self.key(), command).await
     }
 
-    pub async fn ask_with_key(
+    pub async fn execute_with_key(
         &self,
         sale: &SaleHandle,
         key: IdempotencyKey,
@@ -339,7 +341,7 @@ pub fn put_record(key: IdempotencyKey, command: Command<'_>, records: &mut Vec<u
 
 pub struct Collector(Mutex<mpsc::UnboundedSender<(u32, Answer)>>);
 
-impl Answers for Collector {
+impl AnswerReceiver for Collector {
     fn answer(&self, packed: Bytes, count: u32) {
         let answers: Vec<_> = decode(&packed).collect();
         assert_eq!(answers.len(), count as usize);
@@ -396,9 +398,9 @@ pub fn venue(rows: usize) -> Venue {
     }
 }
 
-const ONE_BEST: [HoldLine; 1] = [best(1)];
+const ONE_BEST: [HoldLine; 1] = [best_available(1)];
 
-pub const fn best(quantity: u16) -> HoldLine {
+pub const fn best_available(quantity: u16) -> HoldLine {
     HoldLine::BestAvailable {
         quantity,
         category: CategoryChoice::Any,

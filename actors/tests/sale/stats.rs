@@ -13,14 +13,14 @@ async fn a_reading_is_current_until_a_command_a_new_term_or_its_expiry() {
     let other = node.open_sale(2, 2, &SaleRules::default()).await;
     let reading = sale.read_stats().await.unwrap().unwrap();
     assert!(!reading.is_current(&other, NOW_MS));
-    node.ask(&other, hold_one(1)).await;
+    node.execute(&other, hold_one(1)).await;
     assert!(reading.is_current(&sale, NOW_MS + 60_000));
     assert!(!reading.is_current(&sale, NOW_MS + 600_000));
-    node.ask(&sale, hold_one(1)).await;
+    node.execute(&sale, hold_one(1)).await;
     assert!(!reading.is_current(&sale, NOW_MS));
 
     let reading = sale.read_stats().await.unwrap().unwrap();
     assert!(reading.is_current(&sale, NOW_MS));
-    node.lead(Some(9)).await;
+    node.set_leader_term(Some(9)).await;
     assert!(!reading.is_current(&sale, NOW_MS));
 }

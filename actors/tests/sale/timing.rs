@@ -1,4 +1,7 @@
 //! Tests the latency and backlog metrics of the sale actor and the admission actor.
+//!
+//! A *round* is one pass of the sale actor over its mailbox. A *look* is one tick of the admission actor, so
+//! `pending_ticks` counts its overdue ticks.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -8,7 +11,7 @@ use actors::{Config, SaleHandle};
 use domain::command::Command;
 use domain::ids::VisitorId;
 use domain::rules::SaleRules;
-use domain::waiting_room::pace::Ceilings;
+use domain::waiting_room::pace::AdmissionLimits;
 use domain::waiting_room::shuffle::Seed;
 use domain::waiting_room::{LaneRules, Plan};
 use tokio::time::sleep;
@@ -20,7 +23,7 @@ async fn one_round_of_eight_is_timed() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = node.open_sale(1, 10, &SaleRules::default()).await;
     for hold in 1..=40 {
-        node.ask(&sale, hold_one(hold)).await;
+        node.execute(&sale, hold_one(hold)).await;
     }
     // Each call takes one round to propose and one to apply. Reads and ticks add more.
     let timed = node.metric("onsale_sale_round_seconds");
@@ -40,7 +43,7 @@ async fn open_room(node: &TestNode) -> SaleHandle {
         waits_for_beacon: false,
         pass_life_ms: 600_000,
         pass_tickets: 4,
-        ceilings: Ceilings::default(),
+        ceilings: AdmissionLimits::default(),
         lanes: vec![LaneRules {
             channel: None,
             class: None,
@@ -54,7 +57,7 @@ async fn open_room(node: &TestNode) -> SaleHandle {
         party: 1,
     }));
     for command in commands {
-        assert_done(&node.ask(&sale, command).await);
+        assert_done(&node.execute(&sale, command).await);
     }
     node.clock.0.store(NOW_MS + 2_000, Ordering::SeqCst);
     sale
@@ -80,27 +83,27 @@ async fn admission_ticks_are_timed_and_coalesce_behind_a_slow_one() {
     while admitted(&sale).await == 0 {
         advance(&node, 20).await;
     }
-    assert_eq!(sale.flow().looks_due(), 0);
+    assert_eq!(sale.admission_rates().pending_ticks(), 0);
     assert!(node.metric("onsale_queue_look_seconds") >= 1.0);
 
     // With commits paused, the next tick blocks on its `ReleaseVisitors`.
-    node.commit(false);
+    node.set_committing(false);
     advance(&node, 1_500).await;
-    let due = sale.flow().looks_due();
+    let due = sale.admission_rates().pending_ticks();
     assert!((3..=6).contains(&due), "{due}");
 
     let before = node.metric("onsale_queue_look_seconds");
-    node.commit(true);
+    node.set_committing(true);
     advance(&node, 220).await;
     let ticks = node.metric("onsale_queue_look_seconds") - before;
     assert!((1.0..=3.0).contains(&ticks), "{ticks} ticks at once");
     while admitted(&sale).await < VISITORS as u64 {
         advance(&node, 100).await;
     }
-    assert_eq!(sale.flow().looks_due(), 0);
+    assert_eq!(sale.admission_rates().pending_ticks(), 0);
 
     // A follower does not tick.
-    node.lead(None).await;
+    node.set_leader_term(None).await;
     advance(&node, 1_000).await;
-    assert_eq!(sale.flow().looks_due(), 0);
+    assert_eq!(sale.admission_rates().pending_ticks(), 0);
 }

@@ -7,15 +7,15 @@ use actors::Config;
 use actors::calls::Calls;
 use actors::codec::answer::Answer;
 use actors::faults::Faults;
-use actors::trace::{Context, Stage, Traced};
+use actors::trace::{CallTrace, Context, Stage};
 use domain::rules::SaleRules;
 use tokio::time::Instant;
 
 use crate::solo::*;
 
-fn traced_hold(node: &TestNode, hold: u128) -> (Calls, AnswerStream, Arc<Traced>) {
+fn traced_hold(node: &TestNode, hold: u128) -> (Calls, AnswerStream, Arc<CallTrace>) {
     let (collector, answers) = AnswerStream::new();
-    let traced = Arc::new(Traced::begin(Context {
+    let traced = Arc::new(CallTrace::begin(Context {
         trace_id: 7,
         span_id: 8,
         state: "".into(),
@@ -42,11 +42,11 @@ async fn traced_call_reaches_each_stage_in_order() {
     let Answer::Done { log_index, .. } = answer else {
         panic!("{answer:?}")
     };
-    let at = |stage| traced.reached(stage).unwrap();
+    let at = |stage| traced.reached_at(stage).unwrap();
     assert!(traced.began() <= at(Stage::Taken));
     assert!(at(Stage::Taken) <= at(Stage::Proposed));
     assert!(at(Stage::Proposed) <= at(Stage::Committed));
-    assert_eq!(traced.reached(Stage::SetAside), None);
+    assert_eq!(traced.reached_at(Stage::SetAside), None);
     assert_eq!(traced.log_index(), Some(log_index));
     assert_eq!(traced.batch_commands(), Some(1));
 }
@@ -56,13 +56,13 @@ async fn sold_out_call_is_parked_and_never_proposed() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
     for hold in 1..=10 {
-        node.ask(&sale, hold_one(hold)).await;
+        node.execute(&sale, hold_one(hold)).await;
     }
     let (calls, mut answers, traced) = traced_hold(&node, 11);
     assert!(sale.submit(calls).is_ok());
     let answer = answers.next().await.1;
     assert!(matches!(answer, Answer::Rejected { .. }), "{answer:?}");
-    assert!(traced.reached(Stage::SetAside).is_some());
-    assert_eq!(traced.reached(Stage::Proposed), None);
+    assert!(traced.reached_at(Stage::SetAside).is_some());
+    assert_eq!(traced.reached_at(Stage::Proposed), None);
     assert_eq!(traced.log_index(), None);
 }

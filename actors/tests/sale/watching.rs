@@ -16,7 +16,7 @@ async fn watcher_sees_every_change_once_and_in_order() {
     let mut feed = sale.watch(Revision(0)).await.unwrap();
     let mut count = 0;
     for hold in 1..=20 {
-        assert_done(&node.ask(&sale, hold_one(hold)).await);
+        assert_done(&node.execute(&sale, hold_one(hold)).await);
         if hold % 5 == 0 {
             for change in feed.next().await.unwrap().iter().copied() {
                 count += 1;
@@ -37,7 +37,7 @@ async fn lagging_watcher_gets_compacted() {
     let sale = node.open_sale(1, 10, &SaleRules::default()).await;
     let mut feed = sale.watch(Revision(0)).await.unwrap();
     for hold in 1..=20 {
-        assert_done(&node.ask(&sale, hold_one(hold)).await);
+        assert_done(&node.execute(&sale, hold_one(hold)).await);
     }
     assert_eq!(feed.next().await.err(), Some(WatchFailure::Compacted));
     assert_eq!(
@@ -58,7 +58,7 @@ async fn node_feed_delivers_all_changes_to_its_one_reader() {
     let mut feed = node.sales.feed().expect("first reader");
     assert!(node.sales.feed().is_none(), "one reader");
     let sale = node.open_sale(1, 10, &SaleRules::default()).await;
-    assert_done(&node.ask(&sale, hold_one(1)).await);
+    assert_done(&node.execute(&sale, hold_one(1)).await);
     let mut last = Revision(0);
     while last < sale.summary().await.unwrap().revision {
         match feed.recv().await.unwrap() {

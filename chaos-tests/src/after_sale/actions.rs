@@ -1,6 +1,8 @@
 //! Random actions of buyers, gates, box offices and organisers. Each one checks its outcome against the model.
 //!
-//! A parameter named `at` or `old_ticket` is an index into the model's list of tickets.
+//! A parameter named `at` or `old_ticket` is an index into the model's list of tickets. A ticket's `place` is its
+//! position in its order, and its `generation` counts how often its code was reissued. A `Service` is an after-sale
+//! command, and an order's `case` is its after-sale record.
 
 use std::sync::Arc;
 
@@ -43,19 +45,20 @@ impl Simulation {
             56..66 => self.exchange(at),
             66..78 => self.transfer_or_resell(at),
             78..84 => self.process_refunds(),
-            84..88 => self.dispute(),
+            84..88 => self.advance_dispute(),
             88..95 => self.advance_lease(),
             95..97 => self.change_policy(),
-            97..100 => self.take_back(at),
+            97..100 => self.cancel_with_refund(at),
             _ if !self.sale.has(Feature::Reversals) => {}
-            100..103 => self.goodwill(at),
+            100..103 => self.refund_goodwill(at),
             103..105 => self.void(at),
             105..109 => self.refund_outside(),
-            109..111 => self.debit(),
+            109..111 => self.report_pending_debit(),
             _ => self.pay_debts(),
         }
     }
 
+    /// Sets the sample policy with a random refund percentage and without entry rules, and tops up the voucher.
     pub(super) fn change_policy(&mut self) {
         self.refund_percent = 10 * self.rng.random_range(0..=10);
         let lines = services::POLICY
@@ -69,7 +72,7 @@ impl Simulation {
         if self.sale.has(Feature::SlowPayments) {
             policy.slow_payment_ms = 300_000;
         }
-        self.service(Service::SetPolicy {
+        self.apply_service(Service::SetPolicy {
             policy: Arc::new(policy),
         });
         let reference = self.next_id().to_string();
@@ -77,14 +80,14 @@ impl Simulation {
             key: VOUCHER,
             provider: None,
         };
-        self.service(Service::RecordTransfer {
+        self.apply_service(Service::RecordTransfer {
             reference,
             transfer,
             amount: 700,
         });
     }
 
-    fn hold(&mut self, quantity: u16) -> HoldId {
+    fn place_hold(&mut self, quantity: u16) -> HoldId {
         let hold = HoldId(self.next_id());
         let best = HoldLine::BestAvailable {
             quantity,
@@ -116,9 +119,9 @@ impl Simulation {
 
     fn buy(&mut self) {
         let quantity = self.rng.random_range(1..=4);
-        let (hold, order) = (self.hold(quantity), OrderId(self.next_id()));
+        let (hold, order) = (self.place_hold(quantity), OrderId(self.next_id()));
         match self.rng.random_range(0..4) {
-            0 => return self.deal(hold, Deal::Voucher { key: VOUCHER }, None),
+            0 => return self.make_deal(hold, Deal::Voucher { key: VOUCHER }, None),
             1 => self.apply(Command::ConfirmHold {
                 hold,
                 order,
@@ -131,7 +134,7 @@ impl Simulation {
             }),
         };
         self.track_order(order, None);
-        self.service(Service::DescribeOrder {
+        self.apply_service(Service::DescribeOrder {
             order,
             contact: None,
             referral: "RADIO".into(),
@@ -139,7 +142,7 @@ impl Simulation {
     }
 
     /// Buys with a voucher, or makes an exchange or resale that replaces `old_ticket`.
-    fn deal(&mut self, hold: HoldId, deal: Deal, old_ticket: Option<usize>) {
+    fn make_deal(&mut self, hold: HoldId, make_deal: Deal, old_ticket: Option<usize>) {
         let order = OrderId(self.next_id());
         let payer = match self.rng.random_range(0..3) {
             0 => Payer::Partner {
@@ -151,16 +154,16 @@ impl Simulation {
             },
         };
         let was_allowed = old_ticket.is_none_or(|at| self.can_give_up(at));
-        if self.service(Service::MakeDeal {
+        if self.apply_service(Service::MakeDeal {
             ask: MakeDeal {
                 order,
                 hold,
                 buyer: BuyerId(order.0),
-                deal,
+                deal: make_deal,
                 payer,
             },
         }) {
-            self.expect("whether the old ticket was released", true, was_allowed);
+            self.expect_eq("whether the old ticket was released", true, was_allowed);
             self.track_order(order, old_ticket);
         }
     }
@@ -182,7 +185,7 @@ impl Simulation {
             }
         } else if let Some(at) = old_ticket {
             let is_unused = self.tickets[at].is_valid && !self.tickets[at].has_entered;
-            self.expect("whether the old ticket was usable", is_unused, true);
+            self.expect_eq("whether the old ticket was usable", is_unused, true);
             self.tickets[at].is_valid = false;
             if self.sale.has(Feature::ExchangesKeepTerms) {
                 // The new order keeps the refund terms of the old one.
@@ -194,6 +197,7 @@ impl Simulation {
                 let money = self.sale.case(order).and_then(|case| case.money.as_ref());
                 for model in new {
                     model.refund_percent = refund_percent;
+                    // After a goodwill refund, the model no longer knows what each ticket is worth.
                     model
                         .paid
                         .take_if(|_| money.is_some_and(|it| it.goodwill > 0));
@@ -220,6 +224,7 @@ impl Simulation {
         (ticket.order, ticket.number.place)
     }
 
+    /// Scans a ticket's current or previous code, online or offline. The scan may be uploaded twice.
     fn scan(&mut self, at: usize) {
         let ModelTicket {
             ticket,
@@ -244,31 +249,33 @@ impl Simulation {
             is_offline,
             ..Scan::default()
         };
+        // An offline scan of the previous code counts if it happened before the ticket was reissued.
         let was_admissible = is_valid
             && is_offline
             && generation < ticket.generation
             && at_ms < self.tickets[at].reissued_ms;
+        // An offline gate has already let the holder in, so it uses up even a ticket that is on offer or disputed.
         let is_used = is_admissible
             || was_admissible
             || is_valid && is_offline && generation == ticket.generation;
         let enters = (is_admissible || was_admissible) && !has_entered;
         let before = self.sale.conflicts(ticket.number).len();
         for _ in 0..self.rng.random_range(1..=2) {
-            let is_stored = self.service(Service::RecordScan {
+            let is_stored = self.apply_service(Service::RecordScan {
                 ticket: ticket.number,
                 generation,
                 scan: scan.clone(),
             });
-            self.expect("whether a scan is stored", is_stored, enters || is_offline);
+            self.expect_eq("whether a scan is stored", is_stored, enters || is_offline);
         }
         // The scan of a blocked ticket is a conflict itself, and may turn a later entry into one. An earlier entry may
         // do neither, so only a lower bound is known.
         let conflicts = self.sale.conflicts(ticket.number).len();
         if is_offline && !enters {
             let has_conflict = conflicts >= before.max(1);
-            self.expect("whether there is a conflict", has_conflict, true);
+            self.expect_eq("whether there is a conflict", has_conflict, true);
         } else {
-            self.expect("the number of conflicts", conflicts, before);
+            self.expect_eq("the number of conflicts", conflicts, before);
         }
         self.tickets[at].has_entered |= is_used;
         self.tickets[at].offer.take_if(|_| is_used);
@@ -282,6 +289,7 @@ impl Simulation {
             places: vec![place],
             refund_least: 0,
         };
+        // Adding 50 rounds to the nearest cent.
         let refund =
             |paid: i64| ((paid + premium).min(model.list_price) * model.refund_percent + 50) / 100;
         self.refund(at, service, self.can_give_up(at), model.paid.map(refund));
@@ -301,14 +309,14 @@ impl Simulation {
                 .map_or(0, |case| case.returned)
         };
         let before = returned(self);
-        let succeeded = self.service(service);
-        self.expect("whether a ticket is returned", succeeded, is_allowed);
+        let succeeded = self.apply_service(service);
+        self.expect_eq("whether a ticket is returned", succeeded, is_allowed);
         self.tickets[at].is_valid &= !succeeded;
         if succeeded
             && self.has_flat_prices
             && let Some(amount) = amount
         {
-            self.expect("the refund", returned(self) - before, amount);
+            self.expect_eq("the refund", returned(self) - before, amount);
         }
     }
 
@@ -322,9 +330,9 @@ impl Simulation {
         }];
         let (hold, deal) = match quantity {
             0 => (HoldId(self.next_id()), Deal::Move { old, places, seats }),
-            quantity => (self.hold(quantity), Deal::Exchange { old, places }),
+            quantity => (self.place_hold(quantity), Deal::Exchange { old, places }),
         };
-        self.deal(hold, deal, Some(at));
+        self.make_deal(hold, deal, Some(at));
     }
 
     fn transfer_or_resell(&mut self, at: usize) {
@@ -332,15 +340,18 @@ impl Simulation {
         if let Some(price) = model.offer.filter(|_| self.rng.random_bool(0.8)) {
             let hold = HoldId(self.next_id());
             let ticket = model.ticket.number;
-            return self.deal(hold, Deal::Resale { ticket, price }, Some(at));
+            return self.make_deal(hold, Deal::Resale { ticket, price }, Some(at));
         }
         let price = self
             .rng
             .random_bool(0.7)
             .then(|| 100 * self.rng.random_range(0..15));
-        let is_allowed =
-            self.can_give_up(at) && !self.sale.is_taken(model.ticket.number, self.now_ms);
-        let succeeded = self.service(match price {
+        // A ticket is "taken" while another buyer is paying for it.
+        let is_allowed = self.can_give_up(at)
+            && !self
+                .sale
+                .has_pending_resale(model.ticket.number, self.now_ms);
+        let succeeded = self.apply_service(match price {
             None => Service::GiveTicket {
                 order,
                 place,
@@ -352,7 +363,7 @@ impl Simulation {
                 price,
             },
         });
-        self.expect("whether a ticket changes hands", succeeded, is_allowed);
+        self.expect_eq("whether a ticket changes hands", succeeded, is_allowed);
         if succeeded {
             self.tickets[at].offer = price;
             self.tickets[at].ticket.generation += 1;
@@ -369,7 +380,7 @@ impl Simulation {
         }) = self.lease.take()
         else {
             let (order, until_ms) = (OrderId(self.next_id()), self.now_ms + 100_000);
-            self.service(Service::LeaseSeats {
+            self.apply_service(Service::LeaseSeats {
                 order,
                 seats: vec![SeatRun {
                     section: 1,
@@ -392,13 +403,14 @@ impl Simulation {
             vec![self.rng.random_range(0..4)]
         };
         reported.extend(&sold);
+        // When the lease ends, the tickets that were neither reported as sold nor scanned become invalid.
         let is_unsold = |model: &ModelTicket| {
             model.ticket.order == order
                 && !model.has_entered
                 && !reported.contains(&model.ticket.number.place)
         };
         let unreported = self.tickets.iter().filter(|model| is_unsold(model)).count() as u32;
-        let succeeded = self.service(if is_forced {
+        let succeeded = self.apply_service(if is_forced {
             Service::EndLease { order, unreported }
         } else {
             Service::ReportLease {
@@ -407,7 +419,7 @@ impl Simulation {
                 is_last,
             }
         });
-        self.expect(
+        self.expect_eq(
             "whether a lease is reported or ended",
             succeeded,
             !is_forced || self.now_ms >= until_ms,

@@ -4,11 +4,11 @@
 use std::collections::BTreeMap;
 
 use domain::Feature;
-use domain::after_sale::Source;
+use domain::after_sale::FundSource;
 use domain::command::{Command, PaymentNote, PaymentReference, Service};
 use domain::ids::OrderId;
 use domain::ledger::Account;
-use domain::price::Word;
+use domain::price::ShortString;
 use domain::sale::PaymentTask;
 use domain::{ChargeName, Dispute, DisputeStage, Money, OutsideKind, OutsideRefund, Payment};
 use rand::RngExt as _;
@@ -52,8 +52,8 @@ impl Charge {
     }
 }
 
-pub(super) fn name() -> Word {
-    Word::new("sandbox").unwrap_or_default()
+pub(super) fn name() -> ShortString {
+    ShortString::new("sandbox").unwrap_or_default()
 }
 
 fn charge_name() -> Box<ChargeName> {
@@ -67,7 +67,7 @@ impl Simulation {
     fn notify(&mut self, webhook: impl Into<Command<'static>>) {
         let webhook: Command<'static> = webhook.into();
         let is_accepted = self.apply(webhook.clone()) && self.apply(webhook);
-        self.expect("whether a webhook is accepted", is_accepted, true);
+        self.expect_eq("whether a webhook is accepted", is_accepted, true);
     }
 
     pub(super) fn pay(&mut self) {
@@ -96,7 +96,7 @@ impl Simulation {
     }
 
     /// Reports a pending direct debit for the newest checkout.
-    pub(super) fn debit(&mut self) {
+    pub(super) fn report_pending_debit(&mut self) {
         if let Some(&Checkout { order, .. }) = self.provider.checkouts.last() {
             self.notify(Service::NotePayment {
                 order,
@@ -113,7 +113,7 @@ impl Simulation {
             return;
         };
         let is_reversal = charge.dispute.is_none() && self.rng.random_bool(0.4);
-        let refundable = self.sale.payment(order).map_or(0, Payment::left);
+        let refundable = self.sale.payment(order).map_or(0, Payment::refundable);
         let (amount, kind) = if is_reversal {
             (charge.remaining(), OutsideKind::Reversal)
         } else {
@@ -125,6 +125,8 @@ impl Simulation {
         charge.refunded_outside += amount;
         charge.is_reversed |= is_reversal;
         *self.report.entry("reversal").or_default() += u64::from(is_reversal);
+        // This also affects the `heirs`, the orders that the payment has funded through exchanges. The model can no
+        // longer predict their refunds, and a reversal voids their tickets unless nothing was left to refund.
         let mut related = vec![order];
         related.extend(self.sale.case(order).into_iter().flat_map(|it| &it.heirs));
         for model in &mut self.tickets {
@@ -149,7 +151,7 @@ impl Simulation {
     /// Records manual refunds in place of those that the provider has refused, or that have failed too often.
     fn refund_manually(&mut self) {
         for order in Vec::from_iter(self.sale.stopped_payments().map(|it| it.order)) {
-            let succeeded = self.service(Service::RecordManualRefund {
+            let succeeded = self.apply_service(Service::RecordManualRefund {
                 order,
                 charge: *charge_name(),
                 amount: 0,
@@ -158,7 +160,7 @@ impl Simulation {
                 force: false,
             });
             let is_allowed = !self.provider.charges[&order].is_disputed();
-            self.expect(
+            self.expect_eq(
                 "whether a refund by hand is recorded",
                 succeeded,
                 is_allowed,
@@ -166,6 +168,7 @@ impl Simulation {
         }
     }
 
+    /// Returns whether the charge of the order `payment` funds `order` or its resale premium, as after an exchange.
     fn pays_for(&self, payment: OrderId, order: OrderId) -> bool {
         let money = self.sale.case(order).and_then(|it| it.money.as_ref());
         let premium = money.and_then(|it| Some(it.premium?.fund));
@@ -173,7 +176,7 @@ impl Simulation {
             .funds(order)
             .into_iter()
             .chain(premium.filter(|it| it.amount > 0))
-            .any(|fund| fund.source == Source::Payment { order: payment })
+            .any(|fund| fund.source == FundSource::Payment { order: payment })
     }
 
     pub(super) fn is_disputed(&self, order: OrderId) -> bool {
@@ -219,7 +222,7 @@ impl Simulation {
                 let charge = self.provider.charges.get_mut(&order).expect("a paid order");
                 let is_new = charge.refunds.insert(number, money.amount).is_none()
                     && charge.remaining() >= 0;
-                self.expect("whether a refund is new and covered", is_new, true);
+                self.expect_eq("whether a refund is new and covered", is_new, true);
                 self.notify(Command::RecordRefund {
                     order,
                     charge: charge_name(),
@@ -231,7 +234,7 @@ impl Simulation {
     }
 
     /// Resolves the open dispute, or opens one if there is none.
-    pub(super) fn dispute(&mut self) {
+    pub(super) fn advance_dispute(&mut self) {
         let mut charges = self.provider.charges.iter();
         let open = charges.clone().find(|(_, charge)| charge.is_disputed());
         let Some((&order, charge)) = open.or_else(|| {
@@ -254,6 +257,7 @@ impl Simulation {
             dispute.amount /= 5;
             *self.report.entry("dispute settled in part").or_default() += 1;
         }
+        // A lost dispute voids every ticket that the charge has paid for.
         for at in 0..self.tickets.len() {
             self.tickets[at].is_valid &= dispute.stage != DisputeStage::Lost
                 || !self.pays_for(order, self.tickets[at].ticket.order);
@@ -276,7 +280,7 @@ impl Simulation {
     /// which must match the provider's own records.
     pub(super) fn settle_all(&mut self) {
         if self.provider.charges.values().any(Charge::is_disputed) {
-            self.dispute();
+            self.advance_dispute();
         }
         self.process_refunds();
         self.refund_manually();
@@ -292,7 +296,7 @@ impl Simulation {
             .ledger()
             .balances()
             .filter(|leg| leg.account.provider().is_some());
-        self.expect(
+        self.expect_eq(
             "the provider's balance",
             booked.map(|leg| (leg.account, leg.amount)).collect(),
             Vec::from_iter(expected),

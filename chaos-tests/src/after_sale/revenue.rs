@@ -18,6 +18,7 @@ impl Simulation {
                 *sums.entry((line.at_ms, line.item)).or_default() += line.amount;
             });
         sums.retain(|_, sum| *sum != 0);
+        // Sales net of refunds must equal the shares that are distributed to taxes, fees and recipients.
         let (mut tickets, mut unexplained) = (0, 0);
         for ((_, item), sum) in &sums {
             match item {
@@ -30,8 +31,8 @@ impl Simulation {
             }
         }
         let valid = self.tickets.iter().filter(|model| model.is_valid).count();
-        self.expect("the number of reported tickets", tickets, valid as i64);
-        self.expect("the revenue that is on no account", unexplained, 0_i64);
+        self.expect_eq("the number of reported tickets", tickets, valid as i64);
+        self.expect_eq("the revenue that is on no account", unexplained, 0_i64);
 
         let before = |end_ms: u64| {
             let mut past = sums.clone();
@@ -40,7 +41,7 @@ impl Simulation {
         };
         // The revenue of a past period must never change.
         if let Some((end_ms, reported)) = self.past_revenue.take() {
-            self.expect("the revenue of the past", before(end_ms), reported);
+            self.expect_eq("the revenue of the past", before(end_ms), reported);
         }
         let now_ms = self.sale.now_ms();
         self.past_revenue = self

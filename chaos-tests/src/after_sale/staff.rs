@@ -1,6 +1,7 @@
 //! Refunds, cancellations and payouts by staff. Each one checks its outcome against the model.
 //!
-//! A parameter named `at` is an index into the model's list of tickets.
+//! A parameter named `at` is an index into the model's list of tickets, and `place` is a ticket's position in its
+//! order. A *leased* order holds the seats that a box office sells offline.
 
 use domain::Feature;
 use domain::command::Service;
@@ -23,7 +24,8 @@ impl Simulation {
         }
     }
 
-    pub(super) fn take_back(&mut self, at: usize) {
+    /// Cancels a ticket with a full refund, whatever the return policy says.
+    pub(super) fn cancel_with_refund(&mut self, at: usize) {
         let ((order, place), model) = (self.order_and_place(at), self.tickets[at]);
         let premium = self.refundable_premium(order);
         let service = Service::TakeBack {
@@ -36,6 +38,7 @@ impl Simulation {
         self.refund(at, service, is_allowed, amount);
     }
 
+    /// Cancels a ticket without a refund.
     pub(super) fn void(&mut self, at: usize) {
         let (order, place) = self.order_and_place(at);
         let service = Service::VoidTickets {
@@ -46,22 +49,24 @@ impl Simulation {
         self.refund(at, service, is_allowed, Some(0));
     }
 
-    pub(super) fn goodwill(&mut self, at: usize) {
+    /// Refunds an amount while the tickets stay valid. The amount is small, the maximum, or too much.
+    pub(super) fn refund_goodwill(&mut self, at: usize) {
         let (order, _) = self.order_and_place(at);
         let max = self.sale.refundable(order).unwrap_or(0);
         let amount = [100, max, max + 100][self.rng.random_range(0..3)];
-        let succeeded = self.service(Service::RefundAmount { order, amount });
+        let succeeded = self.apply_service(Service::RefundAmount { order, amount });
         let is_allowed = (1..=max).contains(&amount);
-        self.expect("whether an amount is refunded", succeeded, is_allowed);
+        self.expect_eq("whether an amount is refunded", succeeded, is_allowed);
         if succeeded {
             let remaining = self.sale.refundable(order);
-            self.expect("the refundable amount", remaining, Ok(max - amount));
+            self.expect_eq("the refundable amount", remaining, Ok(max - amount));
             for model in &mut self.tickets {
                 model.paid.take_if(|_| model.ticket.order == order);
             }
         }
     }
 
+    /// Settles everything that the sale owes. Repeating the command must fail.
     pub(super) fn pay_debts(&mut self) {
         let debts: Vec<_> = self
             .sale
@@ -70,9 +75,12 @@ impl Simulation {
             .collect();
         if !debts.is_empty() {
             let settle = Service::SettleDebts { debts };
-            let outcomes = [self.service(settle.clone()), self.service(settle)];
-            self.expect("whether debts are settled twice", outcomes, [true, false]);
+            let outcomes = [
+                self.apply_service(settle.clone()),
+                self.apply_service(settle),
+            ];
+            self.expect_eq("whether debts are settled twice", outcomes, [true, false]);
         }
-        self.expect("whether debts are left", self.sale.has_debts(), false);
+        self.expect_eq("whether debts are left", self.sale.has_debts(), false);
     }
 }

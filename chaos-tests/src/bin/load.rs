@@ -1,5 +1,8 @@
 //! Runs the load tests against real nodes, and prints a JSON report.
 //!
+//! The *curve* measures goodput and latency at multiples of the cluster's capacity. A *storm* checks that the cluster
+//! recovers from retries after a trigger, such as a killed leader. The *soak* test runs a steady load for a long time.
+//!
 //! When its first argument is `serve`, this program runs as a node.
 
 use std::path::PathBuf;

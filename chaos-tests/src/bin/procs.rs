@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use chaos_tests::history::record;
 use chaos_tests::procs::cluster::{self, Bootstrap, Plan};
-use chaos_tests::procs::facility::{Facilities, Need};
+use chaos_tests::procs::facility::{Facilities, Requirement};
 use chaos_tests::procs::scenario::{self, Options, Scenario};
 use chaos_tests::procs::summary::{Outcome, Summary};
 use chaos_tests::procs::{BoxError, error_chain, leftovers, released};
@@ -102,7 +102,7 @@ fn run(args: &Args) -> Result<bool, BoxError> {
     println!("procs: the node is {}", options.plan.binary.display());
     let facilities =
         Facilities::probe(&options.plan.work_dir, options.plan.second_binary.is_some())?;
-    if let Some(reason) = facilities.lacks(Need::Namespaces) {
+    if let Some(reason) = facilities.unavailable_reason(Requirement::Namespaces) {
         println!("procs: {reason}: nodes stand on loopback, buyers come through a proxy");
     }
     let mut summary = Summary::default();
@@ -168,7 +168,7 @@ fn options(args: &Args) -> Result<Options, BoxError> {
 fn needs_old_binary(name: &str) -> bool {
     let scenario = scenario::by_name(name);
     let mut faults = scenario.iter().flat_map(|scenario| scenario.faults);
-    faults.any(|(kind, _)| kind.need() == Need::SecondBinary)
+    faults.any(|(kind, _)| kind.requirement() == Requirement::SecondBinary)
 }
 
 /// Returns the older binary. Building it takes minutes, so it is built only if an explicitly named scenario needs it.

@@ -307,7 +307,7 @@ fn build_plan(args: &Args, seed: u64) -> Plan {
     let mut plan = if args.power_cuts {
         Plan::power_cuts(seed)
     } else if args.rush {
-        Plan::rush(seed)
+        Plan::coupon_race(seed)
     } else if args.repairs {
         Plan::repairs(seed)
     } else if plan_arguments(args).is_empty() {

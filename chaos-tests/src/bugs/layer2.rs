@@ -81,23 +81,24 @@ impl Bug {
         }
     }
 
+    /// Returns the conditions that expose this bug. Each variant is described in its own crate's `bugs` module.
     fn conditions(self) -> Conditions {
         use Replication::*;
         match self {
             Bug::Domain(bug) => match bug {
                 Domain::PlacesRepeated => {
-                    Conditions::Tuned(&[Kind::KillNode, Kind::KillLeader], tune::queued)
+                    Conditions::Tuned(&[Kind::KillNode, Kind::KillLeader], tune::waiting_rooms)
                 }
                 Domain::PassedOverUntold | Domain::PassedOverNeedlessly => {
-                    Conditions::Tuned(&[Kind::KillLeader], tune::scarce)
+                    Conditions::Tuned(&[Kind::KillLeader], tune::scarce_tickets)
                 }
                 Domain::PauseNotInSnapshot | Domain::TokenUnspent | Domain::RemovalUntold => {
-                    Conditions::Tuned(&[Kind::KillLeader], tune::operated)
+                    Conditions::Tuned(&[Kind::KillLeader], tune::rooms_with_operator)
                 }
                 _ if Domain::OF_MONEY.contains(&bug) => {
                     Conditions::Tuned(&[Kind::KillLeader], tune::paying)
                 }
-                _ => Conditions::Tuned(&[Kind::KillLeader], tune::queued),
+                _ => Conditions::Tuned(&[Kind::KillLeader], tune::waiting_rooms),
             },
             Bug::Replication(bug) => match bug {
                 AckBeforeQuorum => Conditions::Faults(&[Kind::PartitionHalves, Kind::KillLeader]),
@@ -116,10 +117,10 @@ impl Bug {
                 InstalledUnsynced => Conditions::Faults(&[Kind::PowerCutOne, Kind::PowerCutAll]),
                 DifferenceUnheeded => Conditions::Faults(&[Kind::ReplicaDiffers]),
                 StandsAsAnother | LeaveUnnoted => {
-                    Conditions::Tuned(&[Kind::DrainAndPromote], tune::grown)
+                    Conditions::Tuned(&[Kind::DrainAndPromote], tune::grown_from_one_node)
                 }
                 NameUnchecked | FoundedAlone => {
-                    Conditions::Tuned(&[Kind::EmptyDisk], tune::founded)
+                    Conditions::Tuned(&[Kind::EmptyDisk], tune::founded_together)
                 }
                 OthersFolderTaken => Conditions::Faults(&[Kind::CopiedDataDir]),
                 HalfFolderTaken => Conditions::Faults(&[Kind::PartialDataDir]),
@@ -132,7 +133,7 @@ impl Bug {
                 }
                 Actors::DedupByNode => Conditions::Tuned(
                     &[Kind::KillLeader, Kind::LeaderTransfer, Kind::DuplicateCall],
-                    tune::repeated,
+                    tune::repeated_calls,
                 ),
                 Actors::RefusedUnproved => {
                     Conditions::Tuned(&[Kind::LeaderDeposed], tune::sold_out)
@@ -147,12 +148,14 @@ impl Bug {
                 }
             },
             Bug::Gateway(bug) => match bug {
-                Gateway::OrderUnproved => Conditions::Tuned(&[Kind::LeaderDeposed], tune::deposed),
+                Gateway::OrderUnproved => {
+                    Conditions::Tuned(&[Kind::LeaderDeposed], tune::deposed_leader)
+                }
                 Gateway::PlaceUnproved | Gateway::ClaimUnproved => {
                     Conditions::Tuned(&[Kind::LeaderDeposed], tune::stale_rooms)
                 }
                 Gateway::SentIsNeverSent | Gateway::DoubtForgotten => {
-                    Conditions::Tuned(&[Kind::KillLeader], tune::unanswered)
+                    Conditions::Tuned(&[Kind::KillLeader], tune::unanswered_calls)
                 }
                 Gateway::AnswerUnchecked
                 | Gateway::ChallengeOfNode

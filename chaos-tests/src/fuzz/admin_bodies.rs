@@ -193,10 +193,10 @@ pub fn run(data: &[u8]) {
             request.checked().map(drop)
         }),
         26 => check(read::<requests::TakeBack>(&body), |request| {
-            requests::places("places", &request.places).map(drop)
+            requests::ticket_indexes("places", &request.places).map(drop)
         }),
         27 => check(read::<requests::ReportLease>(&body), |request| {
-            requests::places("sold", &request.sold).map(drop)
+            requests::ticket_indexes("sold", &request.sold).map(drop)
         }),
         28 => check(read::<requests::TakeLease>(&body), |it| {
             it.until_ms(1).and(it.runs(&SeatMap::default())).map(drop)
@@ -205,11 +205,11 @@ pub fn run(data: &[u8]) {
             request.bounds().map(drop)
         }),
         30 => check(read::<requests::BookTransfer>(&body), |request| {
-            let euro = prices::Currency::of("EUR").expect("a valid currency");
+            let euro = prices::Currency::from_code("EUR").expect("a valid currency");
             request.into_service(&euro, None, None).map(drop)
         }),
         31 => check(read::<requests::Postpone>(&body), |request| {
-            requests::instant("starts_at", &request.starts_at).map(drop)
+            requests::parse_unix_ms("starts_at", &request.starts_at).map(drop)
         }),
         32 => check(read::<requests::CancelEvent>(&body), |_| Ok(())),
         33 => check(read::<requests::EndLease>(&body), |_| Ok(())),
@@ -244,15 +244,15 @@ pub fn run(data: &[u8]) {
             request.into_person().map(drop)
         }),
         45 => check(read::<requests::OnePlace>(&body), |request| {
-            requests::places("place", request.place.as_slice()).map(drop)
+            requests::ticket_indexes("place", request.place.as_slice()).map(drop)
         }),
         46 => check(read::<requests::Rehearsal>(&body), |_| Ok(())),
         47 => check(read::<requests::ChangePrivacy>(&body), |request| {
-            assert!(request.onto(Default::default())?.is_sound());
+            assert!(request.apply_to(Default::default())?.is_sound());
             Ok(())
         }),
         48 => check(read::<requests::SubjectQuery>(&body), |request| {
-            request.wanted().map(drop)
+            request.criterion().map(drop)
         }),
         49 => check(read::<requests::ErasureQuery>(&body), |request| {
             request.indexes().map(drop)
@@ -271,7 +271,7 @@ pub fn run(data: &[u8]) {
             request.checked().map(drop)
         }),
         55 => check(read::<requests::SetRelease>(&body), |request| {
-            assert!(request.onto(None, [0; 16])?.buckets <= 10_000);
+            assert!(request.apply_to(None, [0; 16])?.buckets <= 10_000);
             Ok(())
         }),
         56 => check(read::<requests::Recover>(&body), |_| Ok(())),
@@ -336,8 +336,8 @@ fn check_text(body: &Bytes) {
     };
     let _ = requests::id("id", text);
     let _ = onsale_auth::key::parse(text);
-    if let Some(ms) = timestamp::read(text) {
-        assert_eq!(timestamp::read(&timestamp::show(ms)), Some(ms), "{text}");
+    if let Some(ms) = timestamp::parse(text) {
+        assert_eq!(timestamp::parse(&timestamp::format(ms)), Some(ms), "{text}");
     }
 }
 
@@ -369,6 +369,7 @@ pub const WORDS: &[&str] = &[
 ];
 
 pub fn corpus() -> Vec<Vec<u8>> {
+    // Each number is an index into `BODIES`.
     let inputs: [(u8, &str); 38] = [
         (2, r#"{"hold_ttl_s":600,"hold_lifetime_max_s":7200}"#),
         (

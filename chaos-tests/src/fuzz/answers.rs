@@ -1,10 +1,11 @@
-//! Fuzzes packed answers. Three decoders must agree: the codec, the gateway's header scan and a partner's client.
+//! Fuzzes *packed answers*, the compact binary responses to commands. Three decoders must agree: the codec, the
+//! gateway's header scan and a partner's client.
 
-use actors::codec::answer::{self, Answer, At};
+use actors::codec::answer::{self, Answer, DecidedAt};
 use domain::ids::Revision;
 use domain::outcome::{Done, SeatRun, SeatRuns};
 use domain::rejection::{Packed, Rejection};
-use onsale_engine::answers::heads;
+use onsale_engine::answers::iter_packed;
 use proto::channel::v1::FailureReason;
 use tools::load::packed::{Answers, Outcome};
 
@@ -18,7 +19,7 @@ pub fn run(data: &[u8]) {
     let reread: Vec<(u32, Answer)> = answer::decode(&encoded).collect();
     assert_eq!(reread, decoded);
     // The gateway reads only the headers, so it may continue past an answer that the codec rejects.
-    let scanned: Vec<u32> = heads(data).map(|head| head.call_id).collect();
+    let scanned: Vec<u32> = iter_packed(data).map(|head| head.call_id).collect();
     let call_ids: Vec<u32> = decoded.iter().map(|(call_id, _)| *call_id).collect();
     assert!(
         scanned.starts_with(&call_ids),
@@ -75,7 +76,7 @@ pub fn corpus() -> Vec<Vec<u8>> {
         },
         Answer::Unknown,
     ];
-    let at = At {
+    let at = DecidedAt {
         revision: Revision(4),
         log_index: 5,
     };

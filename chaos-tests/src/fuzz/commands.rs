@@ -22,6 +22,7 @@ pub fn run(data: &[u8]) {
     let violations = invariants::check(&sale);
     assert_eq!(violations, [], "after the last command");
     assert_restores(&sale);
+    // Also decode the input as a bare command body, whose first byte is the kind. That must not panic.
     if let Some((number, body)) = data.split_first()
         && let Some(kind) = CommandKind::from_number(*number)
     {

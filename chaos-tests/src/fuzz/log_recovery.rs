@@ -2,13 +2,16 @@
 //!
 //! If the log refuses to open, the files must be unchanged. If it opens, every entry must be readable, both now and
 //! after a restart, and the log must not halt the node.
+//!
+//! A segment file is a header sector followed by batches of frames. Their checksums form a chain, and each sector ends
+//! with a *stamp* derived from its position. The *mark* file records the last batch that was synced.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use cluster::components::{Halt, Lanes};
+use cluster::components::{Halt, WorkerSpawner};
 use cluster::disk::memory::MemoryDisk;
 use cluster::log::{Config, Log, LogMetrics};
 use cluster::types::{Entry, GroupId};
@@ -123,7 +126,7 @@ impl Halt for Halted {
 
 struct TokioLanes;
 
-impl Lanes for TokioLanes {
+impl WorkerSpawner for TokioLanes {
     fn run(&self, _name: &str, future: BoxFuture<'static, ()>) {
         tokio::spawn(future);
     }
@@ -134,11 +137,13 @@ impl Lanes for TokioLanes {
 fn repair_files(files: &mut BTreeMap<u64, Vec<u8>>) {
     let mut chain = 0;
     let mut sequence = None;
+    // The chained checksum after each batch, by sequence number. The mark must repeat one of them.
     let mut chains = BTreeMap::new();
     for (number, bytes) in files.range_mut(1..) {
         if bytes.len() < SECTOR {
             continue;
         }
+        // The segment header has the segment's number, its length and a checksum.
         let len = bytes.len() as u64;
         bytes[8..16].copy_from_slice(&number.to_le_bytes());
         bytes[16..24].copy_from_slice(&len.to_le_bytes());
@@ -171,6 +176,7 @@ fn fix_batch(
     if !bytes.get(..SECTOR)?.starts_with(b"BTSH") {
         return None;
     }
+    // The batch header has the sequence number at byte 8, the length at 16, and the previous checksum at 20.
     let len = u32_at(bytes, 16) as usize;
     let sectors = (BATCH_HEADER + len).div_ceil(DATA);
     let raw = bytes.get_mut(..sectors * SECTOR)?;
@@ -187,6 +193,7 @@ fn fix_batch(
     data[8..16].copy_from_slice(&current.to_le_bytes());
     data[20..24].copy_from_slice(&chain.to_le_bytes());
     *chain = put_crc(&mut data, BATCH_HEADER - 4, 0);
+    // Each frame header has its body's length at byte 0 and checksum at 12, and ends with the chained checksum.
     let end = BATCH_HEADER + len;
     let mut at = BATCH_HEADER;
     while at + FRAME_HEADER <= end {
@@ -197,6 +204,7 @@ fn fix_batch(
         *chain = put_crc(&mut data[at..], FRAME_HEADER - 4, *chain);
         at = body_end;
     }
+    // Write the data back into its sectors, each with its stamp.
     for (at, (sector, data)) in raw
         .chunks_exact_mut(SECTOR)
         .zip(data.chunks_exact(DATA))

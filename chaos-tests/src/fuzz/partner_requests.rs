@@ -5,15 +5,16 @@ use std::fmt::Debug;
 
 use actors::codec::command::Scratch;
 use actors::codec::record::{self, Records};
-use domain::command::{AskedBy, Request, Retry};
+use domain::command::{CallerKind, Request, Retry};
 use domain::ids::{ChannelId, PartnerId};
-use onsale_grpc::records::{Stamp, ToRecord};
+use onsale_grpc::records::{CallerIdentity, ToRecord};
 use prost::Message;
 use proto::channel::v1 as pb;
 use proto::channel::v1::hold_line::Line;
 use proto::channel::v1::session_call::Call;
 
-pub const STAMP: Stamp = Stamp {
+/// The authenticated caller, which the gateway writes into every record.
+pub const STAMP: CallerIdentity = CallerIdentity {
     partner: PartnerId(3),
     channel: ChannelId(4),
 };
@@ -176,7 +177,7 @@ fn to_record(request: &dyn ToRecord) {
 fn check(record: &[u8]) {
     let (header, _) = record::split(record).expect("a header");
     let about = header.kind.about();
-    assert_eq!(about.asked_by, AskedBy::Partner, "{:?}", header.kind);
+    assert_eq!(about.asked_by, CallerKind::Partner, "{:?}", header.kind);
     assert_eq!(header.partner, STAMP.partner);
     assert_eq!(header.channel, STAMP.channel);
     let needs_key = about.retry == Retry::Remembered;

@@ -96,6 +96,8 @@ fn check_signed(header: &[u8], claims: &[u8]) {
     let (Ok(header), Ok(claims)) = (read(header), read(claims)) else {
         return;
     };
+    // The claims are `evt` (event), `sub` (visitor), `ptr` (partner), `chn` (channel), `max` (tickets) and `cls`
+    // (priority class). Only a partner's token may name the algorithm `Ed25519`.
     let number = |name: &str| claims[name].as_u64();
     assert!(header["alg"] == "EdDSA" || pass.is_err() && header["alg"] == "Ed25519");
     assert_eq!(number("evt"), Some(EVENT.0));
@@ -127,8 +129,9 @@ fn check_signed(header: &[u8], claims: &[u8]) {
 /// Returns the priority class in which the token's bearer joins, or `None` if the token is rejected.
 fn join_class(token: &str) -> Option<u32> {
     let policy = JoinPolicy::of(&Keys, EVENT, PARTNER);
-    assert!(policy.asks());
-    policy.enter(VISITOR, token, CLASS, NOW_MS).ok()
+    // The policy must require a token, or the result would prove nothing.
+    assert!(policy.requires_token());
+    policy.verify_join(VISITOR, token, CLASS, NOW_MS).ok()
 }
 
 fn valid_pass() -> String {

@@ -3,7 +3,7 @@
 
 use actors::codec::command::Scratch;
 use actors::codec::record::{self, Records};
-use actors::codec::snapshot::{Unreadable, restore, to_proto};
+use actors::codec::snapshot::{SnapshotDecodeError, restore, to_proto};
 use domain::invariants;
 use prost::Message;
 use proto::log::v1 as log;
@@ -29,7 +29,7 @@ pub fn run(data: &[u8]) {
 pub fn restore_and_apply(mut contents: log::SaleContents, records: &[u8]) {
     let mut sale = match restore(&contents) {
         Ok(sale) => sale,
-        Err(Unreadable::Hash { restored, .. }) => {
+        Err(SnapshotDecodeError::Hash { restored, .. }) => {
             contents.full_hash = restored;
             restore(&contents).expect("only the hash was wrong")
         }

@@ -10,10 +10,10 @@ use domain::ids::{
     BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef, VisitorId,
 };
 use domain::outcome::{SeatRun, SeatRuns};
-use domain::price::{PurchaseOptions, TicketChoice, Word};
+use domain::price::{PurchaseOptions, ShortString, TicketChoice};
 use domain::rules::{ChannelRules, SaleRules};
 use domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
-use domain::waiting_room::pace::Ceilings;
+use domain::waiting_room::pace::AdmissionLimits;
 use domain::waiting_room::shuffle::Seed;
 use domain::waiting_room::{LaneRules, Plan, Token};
 use domain::{Money, Sale};
@@ -104,7 +104,8 @@ const fn seat(seat: u32) -> SeatRef {
     SeatRef { section: 0, seat }
 }
 
-fn place(hold: u128, token: Option<Token>) -> Command<'static> {
+/// Returns a hold command. Hold 1 has chosen seats and standing places; all others take the best available seats.
+fn place_hold(hold: u128, token: Option<Token>) -> Command<'static> {
     let (lines, seats, sections): (_, &[_], &[_]) = match hold {
         1 => (LINES, CHOSEN, &[]),
         _ => (BEST, &[], &[0]),
@@ -124,7 +125,7 @@ fn place(hold: u128, token: Option<Token>) -> Command<'static> {
 /// Returns a hold with ticket types, a promo code, a membership and a maximum total.
 fn hold_with_options() -> Command<'static> {
     static OPTIONS: LazyLock<PurchaseOptions> = LazyLock::new(|| {
-        let word = |text| Word::new(text).unwrap_or_default();
+        let word = |text| ShortString::new(text).unwrap_or_default();
         let choice = |kind, count| TicketChoice {
             kind: word(kind),
             count,
@@ -137,7 +138,7 @@ fn hold_with_options() -> Command<'static> {
             total_max: Some(9_000),
         }
     });
-    match place(6, None) {
+    match place_hold(6, None) {
         Command::PlaceHold(place) => Command::PlaceHold(PlaceHold {
             wishes: Some(&OPTIONS),
             ..place
@@ -163,8 +164,9 @@ fn room_plan() -> Plan {
         waits_for_beacon: true,
         pass_life_ms: 600_000,
         pass_tickets: 4,
-        ceilings: Ceilings {
+        ceilings: AdmissionLimits {
             per_minute: Some(600),
+            // No limit on the number of visitors who are checking out at once.
             at_the_desk: None,
             hold_ms: 60_000,
         },
@@ -177,7 +179,7 @@ fn room_plan() -> Plan {
 }
 
 /// Returns the samples of one kind, each with a rank. Most samples succeed when all are applied in order of rank.
-fn of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
+fn samples_of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
     let visitor = VisitorId(5);
     let purpose = "sponsor";
     let provider = services::charge().provider;
@@ -185,10 +187,10 @@ fn of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
         CommandKind::OpenSale => vec![(0, Command::OpenSale)],
         CommandKind::BlockSeats => vec![(1, Command::BlockSeats { seats: BLOCKED })],
         CommandKind::PlaceHold => vec![
-            (2, place(1, None)),
-            (3, place(2, None)),
-            (4, place(3, None)),
-            (16, place(4, None)),
+            (2, place_hold(1, None)),
+            (3, place_hold(2, None)),
+            (4, place_hold(3, None)),
+            (16, place_hold(4, None)),
             (31, hold_with_options()),
         ],
         CommandKind::ChangeHold => {
@@ -286,7 +288,7 @@ fn of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
         // The sale has no waiting room, so the following samples only exercise the encoding.
         CommandKind::PlaceHoldWithToken => {
             let (ends_ms, tickets) = (START_MS + 60_000, 4);
-            vec![(21, place(5, Some(Token { ends_ms, tickets })))]
+            vec![(21, place_hold(5, Some(Token { ends_ms, tickets })))]
         }
         CommandKind::OpenRoom => vec![(22, Command::OpenRoom(Box::new(room_plan())))],
         CommandKind::MoveRoom => {
@@ -334,6 +336,7 @@ fn of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
             vec![(28, removal)]
         }
         domain::service_kinds!() => {
+            // The after-sale commands follow all others, in the order of these lists.
             let all = (31..).zip(
                 services::all()
                     .into_iter()
@@ -362,7 +365,7 @@ fn of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
 /// Calls `visit` with every kind of command, in an order in which most of them succeed.
 pub fn commands(visit: &mut dyn FnMut(Request<'_>)) {
     let kinds = CommandKind::ALL.iter();
-    let mut samples: Vec<_> = kinds.flat_map(|kind| of_kind(*kind)).collect();
+    let mut samples: Vec<_> = kinds.flat_map(|kind| samples_of_kind(*kind)).collect();
     samples.sort_by_key(|(rank, _)| *rank);
     for (number, (_, command)) in (1..).zip(samples) {
         let needs_key = command.kind().about().retry == Retry::Remembered;

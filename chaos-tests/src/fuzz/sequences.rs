@@ -89,6 +89,7 @@ impl Decoder<'_> {
     }
 
     fn commit(&mut self, reader: &mut Reader<'_>) -> LogEntry {
+        // Time usually advances by milliseconds, but sometimes jumps ahead or goes back.
         self.at_ms = match reader.u8() {
             0 => self.at_ms + DAY_MS,
             1 => self.at_ms.saturating_sub(60_000),
@@ -108,6 +109,7 @@ impl Decoder<'_> {
     /// With `reuse`, takes the idempotency key from that many calls ago.
     fn entry(&mut self, partner: u32, action: Action, reuse: Option<usize>) -> LogEntry {
         let number = self.keys.len();
+        // The key is laid out as a UUIDv7: timestamp, version, variant and a unique number.
         let fresh = u128::from(self.at_ms) << 80 | 7 << 76 | 2 << 62 | number as u128;
         let earlier = reuse.and_then(|ago| self.keys.iter().rev().nth(ago).copied());
         let key = earlier.unwrap_or(fresh);
@@ -168,7 +170,7 @@ impl Decoder<'_> {
             },
             92..108 => Action::Cancel { order: id(reader) },
             108..116 => Action::Expire,
-            _ => Action::Place(Box::new(self.place(reader))),
+            _ => Action::Place(Box::new(self.hold_request(reader))),
         }
     }
 
@@ -182,8 +184,8 @@ impl Decoder<'_> {
         SeatRuns::from_slice(&runs)
     }
 
-    fn place(&self, reader: &mut Reader<'_>) -> HoldRequest {
-        let mut place = HoldRequest {
+    fn hold_request(&self, reader: &mut Reader<'_>) -> HoldRequest {
+        let mut request = HoldRequest {
             hold: 1 + u128::from(reader.below(ID_RANGE)),
             buyer: 1 + u128::from(reader.below(ID_RANGE / 2)),
             ttl_ms: match reader.u8() {
@@ -195,22 +197,22 @@ impl Decoder<'_> {
             sections: Vec::new(),
         };
         for _ in 0..=reader.u8() % 3 {
-            let line = self.line(reader, &mut place);
-            place.lines.push(line);
+            let line = self.line(reader, &mut request);
+            request.lines.push(line);
         }
         if reader.u8() == 0 {
             // Make the list of seats inconsistent with the lines.
-            place.seats.pop();
+            request.seats.pop();
         }
-        place
+        request
     }
 
-    fn line(&self, reader: &mut Reader<'_>, place: &mut HoldRequest) -> HoldLine {
+    fn line(&self, reader: &mut Reader<'_>, request: &mut HoldRequest) -> HoldLine {
         match reader.u8() % 4 {
             0 => {
                 let chosen = self.seats(reader);
                 let count = chosen.len() as u16;
-                place.seats.extend(chosen);
+                request.seats.extend(chosen);
                 HoldLine::Seats { count }
             }
             1 => HoldLine::General {
@@ -220,7 +222,7 @@ impl Decoder<'_> {
             _ => {
                 let count = reader.u8() % 3;
                 let sections = (0..count).map(|_| self.section(reader));
-                place.sections.extend(sections);
+                request.sections.extend(sections);
                 HoldLine::BestAvailable {
                     quantity: reader.below(9) as u16,
                     category: match reader.u8() % 3 {

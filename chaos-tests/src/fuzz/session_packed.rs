@@ -4,10 +4,10 @@
 use std::sync::Arc;
 
 use actors::codec::record::{self, Records};
-use domain::command::AskedBy;
+use domain::command::CallerKind;
 use onsale_grpc::records::{NoPassKeys, Splitter, count};
 use tools::load::call::{Call, Line};
-use tools::load::packed::{Answers, Head, Writer};
+use tools::load::packed::{Answers, CallHeader, Writer};
 
 use super::partner_requests::STAMP;
 use super::reader::Reader;
@@ -24,7 +24,7 @@ pub fn run(data: &[u8]) {
 }
 
 fn check_message(splitter: &mut Splitter, packed: &[u8], capacity: usize) {
-    let accepted = splitter.packed(packed, capacity, 50);
+    let accepted = splitter.collect_packed(packed, capacity, 50);
     let mut routed = 0;
     for sale in splitter.take_sales() {
         let mut records = Records::new(&sale.records);
@@ -32,7 +32,7 @@ fn check_message(splitter: &mut Splitter, packed: &[u8], capacity: usize) {
         for record in records.by_ref() {
             record_count += 1;
             let (header, _) = record::split(record).expect("a header");
-            assert_eq!(header.kind.about().asked_by, AskedBy::Partner);
+            assert_eq!(header.kind.about().asked_by, CallerKind::Partner);
             assert_eq!(header.partner, STAMP.partner);
             assert_eq!(header.channel, STAMP.channel);
             assert_eq!(record[3], 0);
@@ -92,7 +92,7 @@ pub fn corpus() -> Vec<Vec<u8>> {
     ];
     for (call_id, call) in (0..).zip(&calls) {
         for event in 1..4 {
-            let head = Head {
+            let head = CallHeader {
                 call_id,
                 event,
                 key: id(9),

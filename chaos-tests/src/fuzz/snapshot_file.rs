@@ -47,6 +47,8 @@ fn repair_checksums(file: &mut [u8]) {
         bytes[..len].copy_from_slice(&header[at..at + len]);
         usize::try_from(u64::from_le_bytes(bytes)).unwrap_or(usize::MAX)
     };
+    // The header has the lengths of the metadata (byte 14) and compressed state (18), the state's hash (34), and its
+    // own checksum (42).
     let meta_end = HEADER.saturating_add(number(14, 4)).min(file.len());
     let end = meta_end.saturating_add(number(18, 8)).min(file.len());
     let hash = xxh3_64(&file[meta_end..end]);

@@ -74,6 +74,7 @@ pub fn check(records: &[Record]) -> (Verdict, Tally) {
             Some(setup) => check_sale(setup, &ops, &finals),
             None => Verdict::Illegal("no `house` record".to_owned()),
         };
+        // The first illegal sale decides the verdict, and takes precedence over undecided ones.
         match (&verdict, result) {
             (Verdict::Illegal(_), _) | (_, Verdict::Legal) => {}
             (_, Verdict::Illegal(reason)) => {
@@ -123,6 +124,8 @@ fn replay(
     let mut next_path: Option<Vec<Step>> = None;
     while at < items.len() {
         let item = &items[at];
+        // Fill the gap before this item: after backtracking with the next untried path, and otherwise with the most
+        // likely one, saving the alternatives as a branch.
         let result = match next_path.take() {
             Some(path) => gaps::apply(&mut state, &path, pending),
             None => gaps::explain(&mut state, item, pending, effort, &mut gave_up).and_then(
@@ -165,6 +168,7 @@ fn replay(
             }
         }
     }
+    // A mismatch proves the history illegal only if no explanation was left untried.
     match (at == items.len(), first_mismatch, gave_up) {
         (true, ..) => Verdict::Legal,
         (false, Some(reason), false) => Verdict::Illegal(reason),

@@ -125,6 +125,7 @@ pub fn generate(options: &Options) -> Vec<Record> {
 
 impl Generator {
     fn run(&mut self) {
+        // Open the sale at time 1, under a client number that no buyer uses.
         let open = Op {
             client: u32::MAX - 2,
             ..self.op(0, Call::Govern, None)
@@ -225,6 +226,7 @@ impl Generator {
         let seats = self.options.rows * self.options.seats_in_row;
         let first = self.rng.random_range(0..seats);
         let count = self.rng.random_range(1..=3).min(seats - first);
+        // If lost calls may go without a retry, always choose seats, so that the checker knows what such a call held.
         let picks_seats = self.options.retried < 100 || self.rng.random_bool(0.3);
         let chosen = picks_seats.then(|| vec![Run(0, first, count as u16)]);
         self.op(now, Call::Place { hold }, chosen)
@@ -305,6 +307,7 @@ impl Generator {
             }
             self.ops.push(op);
             let next = returned + self.rng.random_range(1..20);
+            // The call at time 1 opened the sale, and has no client that continues.
             if now > 1 {
                 self.schedule(next, client, Event::Invoke { retry: None });
             }

@@ -16,6 +16,7 @@ use crate::layer1::entry::{Action, Call};
 use crate::layer1::faults::{Counts, Fault};
 use crate::layer1::plan::{FaultRates, Plan, Workload, rules};
 
+// The partner ID of each kind of caller. `RUSH` is the ordinary buyers, who take the best seats and pay.
 pub const RUSH: u32 = 1;
 pub const FAMILIES: u32 = 2;
 pub const HOARDERS: u32 = 3;
@@ -39,7 +40,7 @@ pub struct Crowd {
     /// The number of seats in each section, or `None` for general admission.
     sections: Vec<Option<u32>>,
     pub now_ms: u64,
-    number: u64,
+    call_count: u64,
     queue: CallQueue,
     holds: Vec<u128>,
     /// Recent order IDs, each with its partner.
@@ -64,7 +65,7 @@ impl Crowd {
             venue: plan.venue.clone(),
             sections: plan.venue.sections.iter().map(seats).collect(),
             now_ms: START_MS,
-            number: 0,
+            call_count: 0,
             queue: CallQueue::default(),
             holds: Vec::new(),
             orders: Vec::new(),
@@ -78,7 +79,7 @@ impl Crowd {
     }
 
     pub fn next_call(&mut self) -> Call {
-        if self.number == 0 {
+        if self.call_count == 0 {
             return self.call(STAFF, Action::Open);
         }
         if self.chance(self.rates.idle_day) {
@@ -132,7 +133,7 @@ impl Crowd {
             }
             1 => {
                 self.fault_counts.count(Fault::KeyFromFuture);
-                call.key = key(self.now_ms + 3 * 3_600_000, self.number);
+                call.key = key(self.now_ms + 3 * 3_600_000, self.call_count);
             }
             _ if !self.keys.is_empty() => {
                 self.fault_counts.count(Fault::KeyReused);
@@ -145,24 +146,25 @@ impl Crowd {
 
     /// Creates a call with a new idempotency key.
     fn call(&mut self, partner: u32, action: Action) -> Call {
-        self.number += 1;
+        self.call_count += 1;
         let call = Call {
             partner,
             channel: channel_of(partner),
-            key: key(self.now_ms, self.number),
-            hash: self.number,
+            key: key(self.now_ms, self.call_count),
+            hash: self.call_count,
             action,
         };
         let recent = (partner, call.key);
-        remember(&mut self.keys, recent, self.number);
+        remember(&mut self.keys, recent, self.call_count);
         call
     }
 
     fn fresh_id(&mut self) -> u128 {
         // The high bits are random, so that IDs do not sort by time.
-        u128::from(self.rng.random::<u64>()) << 64 | u128::from(self.number + 1)
+        u128::from(self.rng.random::<u64>()) << 64 | u128::from(self.call_count + 1)
     }
 
+    /// Returns the first call of a new caller, whose kind is drawn from the workload's shares.
     fn arrival(&mut self) -> Call {
         let mut roll = self.rng.random_range(0..100_u32);
         for (share, partner) in [
@@ -177,15 +179,15 @@ impl Crowd {
                 return match partner {
                     STAFF => self.staff_call(),
                     BOTS if self.rng.random_range(0..3) == 0 => self.dubious_call(),
-                    buyer => self.place(buyer),
+                    buyer => self.place_hold(buyer),
                 };
             }
             roll -= share;
         }
-        self.place(RUSH)
+        self.place_hold(RUSH)
     }
 
-    fn place(&mut self, partner: u32) -> Call {
+    fn place_hold(&mut self, partner: u32) -> Call {
         let hold = if self.holds.is_empty() || self.rng.random_range(0..40) > 0 {
             self.fresh_id()
         } else {
@@ -193,7 +195,7 @@ impl Crowd {
         };
         let place = self.hold_request(partner, hold);
         let call = self.call(partner, Action::Place(Box::new(place)));
-        remember(&mut self.holds, hold, self.number);
+        remember(&mut self.holds, hold, self.call_count);
         if self.chance(self.rates.reordered) {
             // The payment's callback overtakes the hold.
             let order = self.fresh_id();
@@ -258,7 +260,7 @@ impl Crowd {
         let action = match self.rng.random_range(0..16) {
             0..=2 => Action::Block(self.chosen_seats(4)),
             3 | 4 => Action::Unblock(self.chosen_seats(2)),
-            5 => self.house_seats(),
+            5 => self.purpose_action(),
             6 => Action::Pause,
             7..=9 => Action::Resume,
             10 => Action::Open,
@@ -282,7 +284,7 @@ impl Crowd {
     }
 
     /// Blocks or unblocks seats for a sponsor or a camera, or sets a note about them.
-    fn house_seats(&mut self) -> Action {
+    fn purpose_action(&mut self) -> Action {
         let purpose = ["sponsor", "camera"][self.rng.random_range(0..2)].to_owned();
         match self.rng.random_range(0..4) {
             0 | 1 => Action::BlockFor {
@@ -300,9 +302,9 @@ impl Crowd {
             Outcome::Done(done) => done,
             Outcome::Rejected(Rejection::SoldOut {
                 next_deadline_ms, ..
-            }) => return self.wait_for_returns(*next_deadline_ms),
+            }) => return self.on_sold_out(*next_deadline_ms),
             Outcome::Rejected(Rejection::ChannelQuota { .. }) => {
-                return self.wait_for_returns(self.now_ms);
+                return self.on_sold_out(self.now_ms);
             }
             Outcome::Rejected(_) => return,
         };
@@ -323,7 +325,7 @@ impl Crowd {
     }
 
     /// Reacts to a sell-out: sometimes waits for holds to expire, cancels an order or reopens the sale.
-    fn wait_for_returns(&mut self, next_deadline_ms: u64) {
+    fn on_sold_out(&mut self, next_deadline_ms: u64) {
         match self.rng.random_range(0..32) {
             0 if next_deadline_ms < self.now_ms + DAY_MS => {
                 self.now_ms = self.now_ms.max(next_deadline_ms);
@@ -418,7 +420,7 @@ impl Crowd {
     }
 
     fn on_paid(&mut self, partner: u32, order: u128) {
-        remember(&mut self.orders, (partner, order), self.number);
+        remember(&mut self.orders, (partner, order), self.call_count);
         let cancel_percent = match partner {
             RESELLERS => 40,
             HOARDERS => 30,

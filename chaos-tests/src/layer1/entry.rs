@@ -216,6 +216,7 @@ impl fmt::Display for LogEntry {
             hash,
             action,
         } = &self.call;
+        // The key is a UUIDv7, with the timestamp in its top 48 bits.
         let (key_ms, number) = (key >> 80, key & u128::from(u64::MAX));
         write!(
             f,

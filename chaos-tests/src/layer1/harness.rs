@@ -63,12 +63,13 @@ struct Expected {
     /// The index of the event that committed the entry.
     event: usize,
     digest: u64,
+    /// The end of this entry's changes in `Harness::changes`. They start where the previous entry's end.
     changes_end: usize,
 }
 
 pub struct Harness {
     seed: u64,
-    blank: Sale,
+    empty_sale: Sale,
     reference: Reference,
     replicas: Vec<Replica>,
     leader: usize,
@@ -105,7 +106,7 @@ impl Harness {
             scratch: Vec::new(),
             acknowledged: HashMap::new(),
             applied: 0,
-            blank,
+            empty_sale: blank,
         })
     }
 
@@ -202,6 +203,7 @@ impl Harness {
             match committed.call.action {
                 Action::Confirm { order, .. } => _ = self.acknowledged.insert(order, true),
                 Action::Cancel { order } => _ = self.acknowledged.insert(order, false),
+                // Reopening a test sale deletes all its orders.
                 Action::Reopen => self.acknowledged.clear(),
                 _ => {}
             }
@@ -263,7 +265,7 @@ impl Harness {
             replica.snapshot = None;
         }
         (replica.applied, replica.sale) = match &replica.snapshot {
-            None => (0, self.blank.clone()),
+            None => (0, self.empty_sale.clone()),
             Some((applied, state)) => (*applied, restore(state.clone(), number)?),
         };
         Ok(())

@@ -207,7 +207,7 @@ fn workload(rng: &mut Rng) -> Workload {
 fn fault_rates(rng: &mut Rng, commands: usize) -> FaultRates {
     // A snapshot holds every idempotency key so far, so its cost grows with the run. Scale the rate so that long runs
     // take and restore no more snapshots than short ones.
-    let costly = (1_000_000 / commands.max(100)) as u32;
+    let snapshot_rate_scale = (1_000_000 / commands.max(100)) as u32;
     let mut rate = |max: u32| {
         if rng.random_bool(0.5) {
             rng.random_range(1..=max.max(1))
@@ -216,9 +216,9 @@ fn fault_rates(rng: &mut Rng, commands: usize) -> FaultRates {
         }
     };
     FaultRates {
-        crash: rate(costly / 40),
-        snapshot: rate(costly / 40),
-        install: rate(costly / 80),
+        crash: rate(snapshot_rate_scale / 40),
+        snapshot: rate(snapshot_rate_scale / 40),
+        install: rate(snapshot_rate_scale / 80),
         lag: rate(5_000),
         leader_change: rate(200),
         clock_jump: rate(100),

@@ -42,6 +42,7 @@ pub fn list(number: u8, categories: u16) -> Arc<PriceList> {
         .collect();
     let mut list = List::plain(&prices);
     let lucky_per_buyer = number.is_multiple_of(4).then_some(1);
+    // One entry for each rule above: unlimited, with a budget of money, and with a limited number of uses.
     list.limits = vec![
         limits("early", None, None, None),
         limits("friends", Some(1_000), None, Some(2)),

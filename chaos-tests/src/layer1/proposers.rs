@@ -50,7 +50,7 @@ impl Proposers {
     }
 
     /// Returns the timestamp of the next command. The leader changes only between batches.
-    pub fn stamp(&mut self, true_ms: u64, faults: &mut Counts) -> u64 {
+    pub fn next_timestamp_ms(&mut self, true_ms: u64, faults: &mut Counts) -> u64 {
         if self.left_in_batch > 0 {
             self.left_in_batch -= 1;
             return self.stamp_ms;

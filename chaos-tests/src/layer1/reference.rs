@@ -2,6 +2,9 @@
 //!
 //! It shares types with the domain, but no decision logic, and predicts every response exactly, including the choice of
 //! seats. Every search scans all seats, which is fast enough because the simulated venues are small.
+//!
+//! A *run* is a range of adjacent seats. The *revision* counts changes: one for each run that changes state, and one
+//! for each change of a hold, an order or the phase.
 
 mod keys;
 mod limits;
@@ -174,9 +177,9 @@ impl Reference {
             ),
             Action::Reopen => self.reopen(),
             Action::SetRules(rules) => self.set_rules(rules),
-            Action::Block(seats) => self.mark(seats, State::Free, State::Blocked),
+            Action::Block(seats) => self.change_blocking(seats, State::Free, State::Blocked),
             Action::Unblock(seats) => {
-                let outcome = self.mark(seats, State::Blocked, State::Free)?;
+                let outcome = self.change_blocking(seats, State::Blocked, State::Free)?;
                 self.clear_purposes(seats);
                 Ok(outcome)
             }
@@ -185,7 +188,7 @@ impl Reference {
             Action::SetNote(note) => Ok(self.set_note(note)),
             // Prices do not affect who gets which seat, except through `higher_total`.
             Action::SetPrices { .. } => Ok(self.done(0, SeatRuns::default())),
-            Action::Place(place) => self.place(call, place),
+            Action::Place(place) => self.request(call, place),
             Action::Extend { hold, ttl_ms } => self.extend(call, *hold, *ttl_ms),
             Action::Release { hold } => self.release(call, *hold),
             Action::ReleaseSeats { hold, seats } => {
@@ -386,6 +389,7 @@ impl Reference {
         Ok(self.done(0, runs))
     }
 
+    /// Resets a sale in test mode: deletes all orders, frees their seats and opens the sale again.
     fn reopen(&mut self) -> Result<Outcome, Rejection> {
         if !self.rules.test_mode {
             return Err(Rejection::OnlyInTestMode);
@@ -409,13 +413,19 @@ impl Reference {
             self.totals[State::Sold as usize] -= seats;
             self.totals[State::Free as usize] += seats;
         }
+        // The reset takes one revision, and a change of phase another.
         self.revision += 1 + u64::from(self.phase != Phase::Open);
         self.phase = Phase::Open;
         Ok(self.done(0, SeatRuns::default()))
     }
 
     /// Blocks or unblocks seats.
-    fn mark(&mut self, seats: &[SeatRef], from: State, to: State) -> Result<Outcome, Rejection> {
+    fn change_blocking(
+        &mut self,
+        seats: &[SeatRef],
+        from: State,
+        to: State,
+    ) -> Result<Outcome, Rejection> {
         if seats.is_empty() {
             return Err(Rejection::EmptyHold);
         }

@@ -117,18 +117,21 @@ pub fn panic_text(panic: &(dyn std::any::Any + Send)) -> String {
     format!("panicked: {}", text.unwrap_or("no message"))
 }
 
+/// Commits calls and injects faults until the log has the planned length. `Crowd` generates the clients' calls,
+/// `Proposers` models leader changes and lost messages, and `Harness` applies each event and checks the replicas.
 fn simulate(plan: &Plan, harness: &mut Harness) -> Result<Report, Violation> {
-    let stream = |number: u64| Rng::seed_from_u64(plan.seed.wrapping_mul(8).wrapping_add(number));
-    let mut crowd = Crowd::new(plan, stream(1));
-    let mut proposers = Proposers::new(plan, stream(2));
+    let rng_stream =
+        |number: u64| Rng::seed_from_u64(plan.seed.wrapping_mul(8).wrapping_add(number));
+    let mut crowd = Crowd::new(plan, rng_stream(1));
+    let mut proposers = Proposers::new(plan, rng_stream(2));
     let mut injector = Injector {
-        rng: stream(3),
+        rng: rng_stream(3),
         resume_at: vec![0; plan.replicas],
     };
     let mut faults = Counts::default();
     let mut report = Report::default();
     while harness.len() < plan.commands {
-        let mut at_ms = proposers.stamp(crowd.now_ms, &mut faults);
+        let mut at_ms = proposers.next_timestamp_ms(crowd.now_ms, &mut faults);
         if proposers.leader != harness.leader() {
             harness.step(Event::Lead {
                 replica: proposers.leader,
@@ -141,8 +144,8 @@ fn simulate(plan: &Plan, harness: &mut Harness) -> Result<Report, Violation> {
             // Stamp the command at the deadline or just before it, to expose off-by-one errors.
             at_ms = due_ms - injector.rng.random_range(0..2);
         }
-        let sweeps = due_ms.is_some() && injector.rng.random_range(0..3) == 0;
-        let (call, delivery) = if sweeps {
+        let expires_holds = due_ms.is_some() && injector.rng.random_range(0..3) == 0;
+        let (call, delivery) = if expires_holds {
             (expiry(), Delivery::Answered)
         } else {
             (crowd.next_call(), proposers.delivery(&mut faults))

@@ -28,6 +28,7 @@ pub fn shrink(failure: &Failure, budget: Duration) -> (Vec<Event>, Violation) {
                 None => from = end,
             }
         }
+        // Halve the chunk after each pass. Stop when not even a single event can be removed.
         match (chunk, shrunk) {
             (1, false) => break,
             (1, true) => {}

@@ -10,8 +10,8 @@ use futures::FutureExt as _;
 use rand::RngExt as _;
 use tokio::time::Instant;
 use tools::load::connect::{self, Bearer};
-use tools::load::keys::Keys;
-use tools::load::packed::{Answers, Head, Outcome, Packed, Writer};
+use tools::load::keys::IdGenerator;
+use tools::load::packed::{Answers, CallHeader, Outcome, Packed, Writer};
 use tools::load::session::Stream;
 use tools::load::slab::Slab;
 
@@ -62,7 +62,7 @@ pub struct Shared {
 }
 
 impl Shared {
-    fn us(&self, at: Instant) -> u64 {
+    fn elapsed_us(&self, at: Instant) -> u64 {
         at.saturating_duration_since(self.started).as_micros() as u64
     }
 }
@@ -77,7 +77,7 @@ pub struct Connection {
     target: Rc<Target>,
     shared: Rc<Shared>,
     pace: Pace,
-    keys: Keys,
+    keys: IdGenerator,
     rng: Rng,
     pending: Slab<Visitor>,
     /// The visitors who are backing off, by due time and a unique number.
@@ -102,7 +102,7 @@ impl Connection {
         target: Rc<Target>,
         shared: Rc<Shared>,
         pace: Pace,
-        keys: Keys,
+        keys: IdGenerator,
         rng: Rng,
     ) -> Connection {
         Connection {
@@ -128,9 +128,10 @@ impl Connection {
         while Instant::now() < deadline {
             match self.connect().await {
                 Some(stream) => {
-                    if self.serve(stream, deadline).await? {
+                    if self.drive_stream(stream, deadline).await? {
                         return Ok(());
                     }
+                    // The stream broke, so the outcome of every call in flight is unknown.
                     for visitor in self.pending.drain() {
                         self.count(&visitor, |counts| counts.unknown += 1);
                         self.back_off(visitor, Duration::ZERO);
@@ -157,7 +158,7 @@ impl Connection {
         let visitor = Visitor {
             arrived_us,
             attempts: 0,
-            key: self.keys.make(),
+            key: self.keys.next_id(),
         };
         self.count(&visitor, |counts| counts.offered += 1);
         visitor
@@ -176,7 +177,11 @@ impl Connection {
     }
 
     /// Returns `true` when the run is over, and `false` if the connection broke.
-    async fn serve(&mut self, mut stream: Stream, deadline: Instant) -> anyhow::Result<bool> {
+    async fn drive_stream(
+        &mut self,
+        mut stream: Stream,
+        deadline: Instant,
+    ) -> anyhow::Result<bool> {
         loop {
             self.now = Instant::now();
             self.keys.tick(self.now);
@@ -215,7 +220,7 @@ impl Connection {
             self.call(visitor, stream);
         }
         if self.now < self.shared.end {
-            for arrived_us in self.arrivals() {
+            for arrived_us in self.take_arrivals() {
                 let visitor = self.new_visitor(arrived_us);
                 self.call(visitor, stream);
             }
@@ -223,21 +228,22 @@ impl Connection {
         self.flush(stream);
     }
 
-    fn arrivals(&mut self) -> Vec<u64> {
-        let now_us = self.shared.us(self.now);
+    /// Returns the arrival times of the new visitors, each of whom adds to the retry budget in an open loop.
+    fn take_arrivals(&mut self) -> Vec<u64> {
+        let now_us = self.shared.elapsed_us(self.now);
         match &mut self.pace {
             Pace::Open(arrivals) => {
                 // Visitors who may retry are tracked individually. Runs with retries offer less load.
-                let room = match self.shared.retries {
+                let free_slots = match self.shared.retries {
                     None => OUTSTANDING - self.pending.len(),
                     Some(_) => usize::MAX,
                 };
-                let times: Vec<u64> = arrivals.due(now_us).take(room).collect();
-                if times.len() == room {
-                    let others = arrivals.skip(now_us);
+                let times: Vec<u64> = arrivals.due(now_us).take(free_slots).collect();
+                if times.len() == free_slots {
+                    let turned_away = arrivals.skip(now_us);
                     self.shared.tally.count(now_us, |counts| {
-                        counts.offered += others;
-                        counts.not_taken += others;
+                        counts.offered += turned_away;
+                        counts.not_taken += turned_away;
                     });
                 }
                 let budget = self.shared.retries.map_or(0.0, |retries| retries.budget);
@@ -253,7 +259,7 @@ impl Connection {
 
     /// Handles arrivals while no node is reachable.
     fn turn_away(&mut self) {
-        for arrived_us in self.arrivals() {
+        for arrived_us in self.take_arrivals() {
             let visitor = self.new_visitor(arrived_us);
             self.drop_call(visitor);
         }
@@ -264,7 +270,7 @@ impl Connection {
         match self.pending.insert(visitor) {
             Err(visitor) => self.drop_call(visitor),
             Ok(call_id) => {
-                let head = Head {
+                let head = CallHeader {
                     call_id,
                     event: self.target.event,
                     key,
@@ -305,13 +311,13 @@ impl Connection {
         let Some(visitor) = self.pending.remove(answer.call_id) else {
             return;
         };
-        let now_us = self.shared.us(self.now);
+        let now_us = self.shared.elapsed_us(self.now);
         let tally = &self.shared.tally;
         match answer.outcome {
             Outcome::Done { .. } => {
                 let waited_us = now_us.saturating_sub(visitor.arrived_us);
                 if Duration::from_micros(waited_us) <= self.shared.timeout {
-                    tally.served(visitor.arrived_us, now_us)
+                    tally.record_served(visitor.arrived_us, now_us)
                 } else {
                     tally.count(visitor.arrived_us, |counts| counts.late += 1)
                 }
@@ -341,7 +347,7 @@ impl Connection {
             .mul_f64(self.rng.random_range(0.5..1.5));
         let due = self.now + delay;
         let until_us = visitor.arrived_us + patience.as_micros() as u64;
-        if self.tokens < 1.0 || self.shared.us(due) > until_us {
+        if self.tokens < 1.0 || self.shared.elapsed_us(due) > until_us {
             self.count(&visitor, |counts| counts.gave_up += 1);
             return;
         }

@@ -9,14 +9,14 @@ use cluster::components::{Net, WallClock};
 use tools::load::call::Line;
 use tools::load::connect::{Bearer, MachineClock, Tcp};
 use tools::local::api::{self, Api, NewEvent};
-use tools::local::{Local, Profile, Settings};
+use tools::local::{LocalCluster, Profile, Settings};
 
 /// Enough places for all visitors who arrive during a hold's lifetime of just over a second.
 const PLACES: u32 = 400_000;
 
 /// The node processes, and a client for their HTTP API.
 pub struct Cluster {
-    pub local: Local,
+    pub local: LocalCluster,
     pub api: Api,
 }
 
@@ -36,14 +36,14 @@ impl Cluster {
     /// `executable` must accept `serve --config FILE`.
     pub async fn start(executable: &Path, nodes: usize) -> anyhow::Result<(Cluster, Target)> {
         pin(Cores::Nodes);
-        let mut settings = Settings::of_this_program(nodes, Profile::Default)?;
+        let mut settings = Settings::for_current_exe(nodes, Profile::Default)?;
         settings.executable = PathBuf::from(executable);
-        let local = Local::started(settings).await?;
+        let local = LocalCluster::start_async(settings).await?;
         pin(Cores::Load);
         let api = local.api();
         let (key, event, group) = {
             let api = api.clone();
-            api::unblock(move || {
+            api::run_blocking(move || {
                 let plan = plan();
                 let event = api.open_event(&NewEvent {
                     name: "Load",
@@ -53,7 +53,7 @@ impl Cluster {
                     plan: plan.as_bytes(),
                     dedupe: false,
                 })?;
-                Ok((api.partner("load")?.key, event.event_id, event.group))
+                Ok((api.create_partner("load")?.key, event.event_id, event.group))
             })
             .await?
         };
@@ -100,12 +100,12 @@ fn plan() -> String {
 }
 
 /// Waits until a group has a stable leader, and returns that node's index.
-pub async fn leader(local: &Local, api: &Api, group: u32) -> anyhow::Result<usize> {
+pub async fn leader(local: &LocalCluster, api: &Api, group: u32) -> anyhow::Result<usize> {
     let until = Instant::now() + Duration::from_secs(30);
     let mut previous = None;
     while Instant::now() < until {
         let api = api.clone();
-        let groups = api::unblock(move || api.groups()).await?;
+        let groups = api::run_blocking(move || api.groups()).await?;
         let info = groups.iter().find(|listed| listed.group_id == group);
         let leader = info.and_then(|info| info.leader);
         if leader.is_some() && leader == previous {

@@ -7,7 +7,7 @@ use anyhow::{Context as _, bail};
 use rand::SeedableRng as _;
 use tokio::task::{JoinSet, LocalSet};
 use tokio::time::Instant;
-use tools::load::keys::Keys;
+use tools::load::keys::IdGenerator;
 
 use super::arrivals::{Arrivals, Step};
 use super::connection::{Connection, Pace, Retries, Shared};
@@ -67,7 +67,7 @@ pub async fn run<T>(
             )),
         };
         // Idempotency keys must differ between runs and connections.
-        let keys = Keys::new(seed ^ target.wall.now_ms() << 16, &target.wall);
+        let keys = IdGenerator::new(seed ^ target.wall.now_ms() << 16, &target.wall);
         let client = Connection::new(Rc::clone(target), Rc::clone(&shared), pace, keys, rng);
         tasks.spawn_local_on(client.run(), &set);
     }

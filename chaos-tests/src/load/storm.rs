@@ -51,6 +51,7 @@ pub struct Storm {
     /// The time from the end of the trigger until the last second with low goodput. It is only reported, because even
     /// without a storm a brief pause, such as a slow sync, shifts responses into the next second.
     pub even_s: Option<f64>,
+    /// The longest acceptable recovery time.
     pub within_s: f64,
     /// The goodput in each second of the run.
     pub each_s: Vec<u64>,
@@ -80,7 +81,7 @@ pub async fn measure(
         duration: time,
         per_s: offered_per_s * factor,
     };
-    let during = match trigger {
+    let trigger_factor = match trigger {
         Trigger::LeaderKilled | Trigger::Nothing => 1.0,
         Trigger::Overload => OVERLOAD / phases.base_load,
     };
@@ -88,7 +89,7 @@ pub async fn measure(
         seed,
         steps: vec![
             step(phases.before, 1.0),
-            step(phases.trigger, during),
+            step(phases.trigger, trigger_factor),
             step(phases.after, 1.0),
         ],
         closed: None,
@@ -123,12 +124,13 @@ pub async fn measure(
         .map(goodput)
         .fold(f64::INFINITY, f64::min);
     let counts_at = |from: u64| tally.sum(from..from + WINDOW_US);
+    // `at_once` counts the visitors who were served within a second.
     let is_slow = |from: &u64| {
         let counts = counts_at(*from);
         (counts.at_once as f64) < RECOVERED * counts.offered as f64
     };
     // Arrivals fluctuate, so a window need not serve more visitors than arrived in it.
-    let is_uneven = |from: &u64| {
+    let has_low_goodput = |from: &u64| {
         let arrivals_per_s = counts_at(*from).offered as f64 * 1e6 / WINDOW_US as f64;
         goodput(*from) < RECOVERED * before_per_s.min(arrivals_per_s)
     };
@@ -142,7 +144,7 @@ pub async fn measure(
         Some(from) => Some((from + WINDOW_US - trigger_end) as f64 / 1e6),
     };
     let recovered_s = recovery_s(windows(trigger_end).filter(is_slow).last());
-    let even_s = recovery_s(windows(trigger_end).filter(is_uneven).last());
+    let even_s = recovery_s(windows(trigger_end).filter(has_low_goodput).last());
     Ok(Storm {
         trigger,
         seed,

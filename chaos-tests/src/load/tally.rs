@@ -98,7 +98,7 @@ impl Tally {
     }
 
     /// Records that a visitor was served.
-    pub fn served(&self, arrived_us: u64, now_us: u64) {
+    pub fn record_served(&self, arrived_us: u64, now_us: u64) {
         let at_once = now_us.saturating_sub(arrived_us) <= AT_ONCE_US;
         self.count(arrived_us, |counts| {
             counts.served += 1;
@@ -149,7 +149,7 @@ mod tests {
         let tally = Tally::new(0..SLOT_US * 2).unwrap();
         for arrived_us in [0, SLOT_US, SLOT_US * 2] {
             tally.count(arrived_us, |counts| counts.offered += 1);
-            tally.served(arrived_us, arrived_us + SLOT_US);
+            tally.record_served(arrived_us, arrived_us + SLOT_US);
         }
         assert_eq!(tally.sum(0..SLOT_US * 2).served, 2);
         assert_eq!(tally.sum(0..SLOT_US * 3).offered, 3);
@@ -161,8 +161,8 @@ mod tests {
     #[test]
     fn at_once_excludes_waits_over_a_second() {
         let tally = Tally::new(0..1).unwrap();
-        tally.served(7, 7 + AT_ONCE_US);
-        tally.served(7, 8 + AT_ONCE_US);
+        tally.record_served(7, 7 + AT_ONCE_US);
+        tally.record_served(7, 8 + AT_ONCE_US);
         let counts = tally.sum(0..SLOT_US);
         assert_eq!((counts.served, counts.at_once), (2, 1));
     }

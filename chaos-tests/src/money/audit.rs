@@ -1,4 +1,7 @@
 //! Compares a fully settled sale with the records of the providers and the bank.
+//!
+//! An *outside* refund is one that was made at the provider, without a request from the sale. An *unmatched* charge is
+//! money that belongs to no order and waits for staff.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -56,6 +59,8 @@ impl Simulation {
             .map_or(0, |it| it.price.total)
     }
 
+    /// Checks every charge and transfer, that every paid order is backed by money, and that the ledger's balances equal
+    /// those computed from the external records.
     pub(super) fn compare(&mut self) -> Result<(), Violation> {
         self.check_invariants()?;
         let (mut expected, mut paying) = (Balances::default(), BTreeSet::new());
@@ -80,7 +85,7 @@ impl Simulation {
                 || self.total(id) == 0;
             self.require(is_covered || !self.is_paid(id), id, "nobody has paid")?;
         }
-        let ledger = self.ledger();
+        let ledger = self.ledger_balances();
         if ledger == expected {
             Ok(())
         } else {
@@ -97,9 +102,11 @@ impl Simulation {
         expected: &mut Balances,
     ) -> Result<bool, Violation> {
         let (order, provider, name) = (key.order, key.provider, key.reference.as_slice());
+        // References are unique only within one provider. `provider_of` is the provider that took the charge.
         let charge = self.sale.payment(OrderId(order)).and_then(|payment| {
             let mut charges = payment.charges.iter();
-            charges.find(|it| it.reference.as_bytes() == name && payment.taker(it).is(provider))
+            charges
+                .find(|it| it.reference.as_bytes() == name && payment.provider_of(it).is(provider))
         });
         let Some(charge) = charge else {
             // The webhook may have been lost, and the sale polls only for payments that it started.
@@ -107,36 +114,48 @@ impl Simulation {
             self.require(!is_polled, order, "a charge is unknown")?;
             return Ok(false);
         };
+        // The amount that the buyer has paid and not got back.
         let net = record.balance - record.paid_manually;
-        let is_lost = record.has_dispute(DisputeStage::Lost);
-        let outside: i64 = record.outside.iter().map(|it| it.amount).sum();
+        let is_dispute_lost = record.has_dispute(DisputeStage::Lost);
+        let refunded_outside: i64 = record.outside.iter().map(|it| it.amount).sum();
+        // `lot` is the sale's decision about what the charge is used for.
         let has_bought = charge.lot == ChargeDisposition::Pays;
         let pays = has_bought && self.is_paid(order);
-        let is_unmatched = charge.lot == ChargeDisposition::Unmatched && !is_lost;
+        let is_unmatched = charge.lot == ChargeDisposition::Unmatched && !is_dispute_lost;
         if pays {
+            // The order names this charge, has its price, and can refund exactly the money that is left.
             let placed = self.sale.order(OrderId(order));
             let is_linked = placed.is_some_and(|it| it.payment.as_bytes() == name);
             let is_price = self.started.contains(&(order, record.money))
-                && (outside > 0 || record.money == Money::new("EUR", self.total(order)));
+                && (refunded_outside > 0 || record.money == Money::new("EUR", self.total(order)));
             self.require(is_linked && is_price, order, "the wrong charge pays")?;
-            self.require(net > 0 && !is_lost, order, "tickets outlive their money")?;
+            self.require(
+                net > 0 && !is_dispute_lost,
+                order,
+                "tickets valid but unpaid",
+            )?;
             let is_right = self.sale.refundable(OrderId(order)) == Ok(net)
-                && net >= record.money.amount - outside;
+                && net >= record.money.amount - refunded_outside;
             self.require(is_right, order, "the refundable amount is wrong")?;
         } else if is_unmatched {
             let is_right = net > 0 && net == charge.unmatched();
             self.require(is_right, order, "the wrong amount is listed")?;
         } else {
+            // The buyer has no tickets, so all money must be back. If tickets were revoked without a lost dispute or a
+            // cancellation, the only valid reason is a full outside refund.
             self.require(net == 0, order, &format!("the buyer is short of {net}"))?;
-            let is_revoked = has_bought && !is_lost && !self.given_up.contains(&order);
-            let is_explained = !is_revoked || outside >= record.money.amount;
+            let is_revoked = has_bought && !is_dispute_lost && !self.given_up.contains(&order);
+            let is_explained = !is_revoked || refunded_outside >= record.money.amount;
             self.require(is_explained, order, "tickets ended without a reason")?;
             self.count("ended by an outside refund", is_revoked);
         }
         self.count("paid", pays);
-        self.count("partial outside refund", pays && outside > 0);
+        self.count("partial outside refund", pays && refunded_outside > 0);
         self.count("unmatched", is_unmatched);
-        self.count("refunded", record.refunds.values().any(|it| it.1));
+        self.count(
+            "refunded",
+            record.refunds.values().any(|(_, is_done)| *is_done),
+        );
 
         let (currency, fee) = (record.money.currency, record.dispute.map_or(0, |it| it.fee));
         expected.add(provider, currency, record.balance - fee);
@@ -146,7 +165,7 @@ impl Simulation {
         Ok(pays)
     }
 
-    fn ledger(&self) -> Balances {
+    fn ledger_balances(&self) -> Balances {
         let (ledger, mut sums) = (self.sale.ledger(), Balances::default());
         for leg in ledger.balances() {
             let account = match leg.account {

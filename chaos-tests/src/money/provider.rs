@@ -1,4 +1,7 @@
 //! A model of the payment providers' records: charges, requested refunds, refunds made in a dashboard, and disputes.
+//!
+//! A *fact* is one command that reports part of a record to the sale. An *outside* refund is one that the sale did not
+//! request. A *stopped* refund was refused permanently, and waits for staff.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -34,6 +37,7 @@ pub(super) struct Charge {
     pub balance: i64,
     /// The amount of each refund by its number, and whether it succeeded.
     pub refunds: BTreeMap<u16, (i64, bool)>,
+    /// The numbers of the refunds that were refused permanently.
     refused: BTreeSet<u16>,
     /// The time limit for refunds has passed.
     is_too_old: bool,
@@ -53,12 +57,12 @@ impl Charge {
         let (order, money) = (OrderId(key.order), self.money);
         let mut facts = vec![Command::RecordCharge {
             order,
-            charge: Box::new(name(key)),
+            charge: Box::new(charge_name(key)),
             money,
             is_open,
         }];
         for (&number, &(_, is_done)) in &self.refunds {
-            let charge = Box::new(name(key));
+            let charge = Box::new(charge_name(key));
             facts.push(Command::RecordRefund {
                 order,
                 charge,
@@ -69,14 +73,14 @@ impl Charge {
         for refund in self.outside.iter().cloned() {
             facts.push(Command::from(Service::RecordOutsideRefund {
                 order,
-                charge: name(key),
+                charge: charge_name(key),
                 refund,
             }));
         }
         if let Some(dispute) = self.dispute {
             facts.push(Command::from(Service::RecordDispute {
                 order,
-                charge: name(key),
+                charge: charge_name(key),
                 dispute,
             }));
         }
@@ -94,7 +98,7 @@ impl Charge {
     }
 }
 
-fn name(key: &ChargeKey) -> ChargeName {
+fn charge_name(key: &ChargeKey) -> ChargeName {
     ChargeName {
         provider: word(key.provider),
         reference: reference(&key.reference),
@@ -102,7 +106,7 @@ fn name(key: &ChargeKey) -> ChargeName {
 }
 
 fn refusal(key: &ChargeKey, number: u16, is_permanent: bool) -> Vec<Command<'static>> {
-    let (order, charge) = (OrderId(key.order), name(key));
+    let (order, charge) = (OrderId(key.order), charge_name(key));
     let (reason, request_id) = ("refused".into(), "req_1".into());
     vec![if is_permanent {
         Service::StopRefund {
@@ -145,7 +149,7 @@ impl Simulation {
         if self.rng.random_bool(0.75) {
             self.closed.insert((order, provider));
         }
-        self.send(order, &self.status(order, provider), was_closed);
+        self.send_webhook(order, &self.status(order, provider), was_closed);
     }
 
     fn charges_of(
@@ -172,7 +176,12 @@ impl Simulation {
     }
 
     /// Sends a webhook up to three times, mostly soon. It may be lost if polling would make up for it.
-    pub(super) fn send(&mut self, order: u128, facts: &[Command<'static>], must_arrive: bool) {
+    pub(super) fn send_webhook(
+        &mut self,
+        order: u128,
+        facts: &[Command<'static>],
+        must_arrive: bool,
+    ) {
         for _ in 0..self.rng.random_range(u8::from(must_arrive)..4) {
             let within_ms = match self.rng.random_range(0..8) {
                 0 => 24 * 3_600_000,
@@ -194,10 +203,11 @@ impl Simulation {
         let facts = record.facts(key, true);
         self.charges.insert(key.clone(), record);
         if self.rng.random() {
-            return self.send(key.order, &facts, true);
+            return self.send_webhook(key.order, &facts, true);
         }
         for fact in facts.iter().filter(|fact| !old_facts.contains(fact)) {
-            self.send(key.order, &[facts[0].clone(), fact.clone()], true);
+            // Each webhook also repeats the charge itself, which is the first fact.
+            self.send_webhook(key.order, &[facts[0].clone(), fact.clone()], true);
         }
     }
 
@@ -210,14 +220,15 @@ impl Simulation {
     /// response.
     pub(super) fn poll(&mut self) -> Result<(), Violation> {
         self.apply(Service::SweepOrders.into());
-        let mut steps = self.sale.payments_due(self.now_ms, 50, |_, _| true);
+        let mut tasks = self.sale.payments_due(self.now_ms, 50, |_, _| true);
         let limit = self.rng.random_range(0..30);
-        self.count("rate limit", steps.len() > limit);
-        steps.truncate(limit);
-        for due in steps {
+        self.count("rate limit", tasks.len() > limit);
+        tasks.truncate(limit);
+        for due in tasks {
             let provider = PROVIDERS.into_iter().find(|it| due.provider().is(it));
             let (order, provider) = (due.order().0, provider.unwrap_or(Payment::BANK_TRANSFER));
             let answer = match due {
+                // `Ask` is a status query. With `is_over`, it also tells the provider to close the payment.
                 PaymentTask::Ask { .. } if self.debits.contains_key(&order) => {
                     vec![super::slow::pending(order)]
                 }
@@ -244,6 +255,7 @@ impl Simulation {
         Ok(())
     }
 
+    /// Handles a refund request as the provider would. Returns the response, which is empty if it gets lost.
     fn refund(
         &mut self,
         key: &ChargeKey,
@@ -258,6 +270,7 @@ impl Simulation {
             self.require(first == amount, key.order, "a refund's amount has changed")?;
             return Ok(record.facts(key, true));
         }
+        // The sale may request an impossible refund only while the message that would tell it so is in flight.
         let is_futile =
             amount > record.balance - record.paid_manually || record.refused.contains(&number);
         self.require(
@@ -292,6 +305,7 @@ impl Simulation {
         };
         // A buyer who was refunded manually would be refunded twice, which the sale cannot prevent.
         let has_money = record.balance > 0 && record.paid_manually == 0;
+        // Overshoot and clamp, so that a third of the changes take the whole balance.
         let max = record.balance * 3 / 2 + 1;
         let amount = self.rng.random_range(1..=max).min(record.balance);
         match self.rng.random_range(0..8) {
@@ -318,7 +332,9 @@ impl Simulation {
                 }
             }
             _ => {
-                if let Some((amount, is_done)) = record.refunds.values_mut().find(|it| it.1) {
+                if let Some((amount, is_done)) =
+                    record.refunds.values_mut().find(|(_, is_done)| *is_done)
+                {
                     *is_done = false;
                     record.balance += *amount;
                     self.count("refund failed later", true);
@@ -330,6 +346,7 @@ impl Simulation {
 
     fn resolve_dispute(&mut self, record: &mut Charge) {
         let Some(opened) = record.dispute else { return };
+        // The amount that the buyer wins: nothing, a fifth or everything.
         let amount = [0, opened.amount / 5, opened.amount][self.rng.random_range(0..3)];
         record.balance += opened.amount - amount;
         record.dispute = Some(if amount == 0 {
@@ -363,21 +380,24 @@ impl Simulation {
     }
 
     /// Acts as staff, who retry each stopped refund or pay it manually from their bank account.
-    pub(super) fn resolve_stops(&mut self) -> Result<(), Violation> {
+    pub(super) fn resolve_stopped_refunds(&mut self) -> Result<(), Violation> {
         let stopped = self.sale.stopped_payments();
         let quiet = stopped.filter(|it| self.is_quiet(it.order.0));
         for payment in Vec::from_iter(quiet.cloned()) {
             for stored in payment.charges.iter().filter(|it| !it.is_disputed()) {
-                let amount: i64 = stored.stopped().map(|(refund, _)| refund.amount).sum();
+                let amount: i64 = stored
+                    .stopped_refunds()
+                    .map(|(refund, _)| refund.amount)
+                    .sum();
                 if amount == 0 {
                     continue;
                 }
                 let provider = PROVIDERS
                     .into_iter()
-                    .find(|it| payment.taker(stored).is(it));
+                    .find(|it| payment.provider_of(stored).is(it));
                 let provider = provider.unwrap_or(Payment::BANK_TRANSFER);
                 let key = ChargeKey::new(payment.order.0, provider, stored.reference.as_bytes());
-                let (order, charge) = (payment.order, name(&key));
+                let (order, charge) = (payment.order, charge_name(&key));
                 if self.rng.random() {
                     self.count("refund retried", true);
                     self.deliver(order.0, Service::RetryRefund { order, charge }.into())?;
@@ -399,6 +419,7 @@ impl Simulation {
                     at_provider: false,
                     force: false,
                 };
+                // Deliver it twice, because a repetition must have no effect.
                 self.deliver(order.0, record.clone().into())?;
                 self.deliver(order.0, record.into())?;
             }

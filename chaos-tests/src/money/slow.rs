@@ -26,25 +26,25 @@ pub(super) fn policy() -> Arc<Policy> {
     })
 }
 
-pub(super) fn note(order: u128, note: PaymentNote) -> Command<'static> {
+pub(super) fn payment_note(order: u128, payment_note: PaymentNote) -> Command<'static> {
     let (order, provider) = (OrderId(order), word(PROVIDERS[0]));
     Service::NotePayment {
         order,
         provider,
-        note,
+        note: payment_note,
     }
     .into()
 }
 
 pub(super) fn pending(order: u128) -> Command<'static> {
-    note(order, PaymentNote::Pending)
+    payment_note(order, PaymentNote::Pending)
 }
 
 impl Simulation {
     pub(super) fn start_debit(&mut self, order: u128, money: Money) {
         if !self.closed.contains(&(order, PROVIDERS[0])) {
             self.debits.insert(order, money);
-            self.send(order, &[pending(order)], false);
+            self.send_webhook(order, &[pending(order)], false);
         }
     }
 
@@ -54,8 +54,9 @@ impl Simulation {
             return Ok(());
         };
         self.apply(Command::ExpireHolds);
+        // The guarantee lapses once another charge has arrived, or the buyer has released the hold.
         let payment = self.sale.payment(OrderId(order)).filter(|it| {
-            self.promised.contains(&order)
+            self.debits_holding_seats.contains(&order)
                 && it.charges.is_empty()
                 && !self.given_up.contains(&it.hold.0)
         });
@@ -73,8 +74,11 @@ impl Simulation {
             self.count("debit bounced", true);
             self.closed.insert((order, PROVIDERS[0]));
             let mut facts = self.status(order, PROVIDERS[0]);
-            facts.insert(0, note(order, PaymentNote::refused("insufficient funds")));
-            self.send(order, &facts, false);
+            facts.insert(
+                0,
+                payment_note(order, PaymentNote::refused("insufficient funds")),
+            );
+            self.send_webhook(order, &facts, false);
         }
         Ok(())
     }
@@ -99,6 +103,6 @@ impl Simulation {
             money: Money::new("EUR", amount),
             is_open: true,
         };
-        self.send(order, &[booking], true);
+        self.send_webhook(order, &[booking], true);
     }
 }

@@ -1,5 +1,8 @@
 //! Checks the cluster against what was acknowledged to buyers, and against the provider's statement. The checks are the
 //! same for every routine.
+//!
+//! Each step of a purchase is a `Fact`: it did not happen, it is certain, or a disaster has left it as `Maybe`. A
+//! season ticket is *torn* if a forced takeover left it in only some of its events. Most checks excuse such a purchase.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,7 +25,7 @@ impl Operator {
     pub(super) fn audit(&mut self) -> Result<()> {
         self.fleet.log("audit");
         let shop = self.shop.clone();
-        for purchase in self.purchases().filter(|it| !it.may_be_torn) {
+        for purchase in self.purchases().filter(|it| !it.may_be_partial) {
             resolve_uncertain(&shop, purchase)?;
             check_tickets(&shop, purchase)?;
         }
@@ -31,7 +34,7 @@ impl Operator {
         check_seats(&shop, &purchases)?;
         // Refunds reach the provider after they are acknowledged.
         self.fleet
-            .until("the money matches the provider's", |fleet| {
+            .retry_until("the money matches the provider's", |fleet| {
                 check_money(fleet, &shop, &purchases)
             })?;
         for email in self.people.iter().chain(&self.erased) {
@@ -59,16 +62,18 @@ impl Operator {
                     !is_valid || seats.insert((ticket.event, ticket.seat.clone())),
                     "a seat has two valid tickets: {ticket:?}"
                 );
+                // Buyers scan only their first ticket. The gate must recognise exactly the valid tickets, and report
+                // one as used exactly if its earlier scan was acknowledged. An uncertain scan allows either.
                 let scan = if index == 0 { purchase.scan } else { Fact::No };
                 let is_right = is_valid == purchase.valid_tickets().any(|it| it == ticket)
                     && (scan == Fact::Maybe || was_used == scan.is_certain());
                 ensure!(
-                    is_right || purchase.may_be_torn,
+                    is_right || purchase.may_be_partial,
                     "the gate answers {refusal:?} to ticket {}: {purchase:?}",
                     ticket.number
                 );
             }
-            let is_checked = purchase.order.is_certain() && !purchase.may_be_torn;
+            let is_checked = purchase.order.is_certain() && !purchase.may_be_partial;
             for (label, applies) in [
                 ("checked orders", is_checked),
                 (
@@ -91,20 +96,20 @@ impl Operator {
                 ),
                 (
                     "excused: season tickets cut by a forced takeover",
-                    purchase.may_be_torn,
+                    purchase.may_be_partial,
                 ),
             ] {
                 *tally.entry(label.into()).or_default() += usize::from(applies);
             }
         }
         self.tally = tally;
-        self.fleet.until("all erasures are complete", |_| {
+        self.fleet.retry_until("all erasures are complete", |_| {
             let erasure = shop.http("/v1/erasures", None)?;
             ensure!(erasure["is_complete"] == true, "{erasure}");
             Ok(())
         })?;
         for node in MACHINES {
-            let log = std::fs::read_to_string(self.fleet.data(node).with_extension("log"));
+            let log = std::fs::read_to_string(self.fleet.data_dir(node).with_extension("log"));
             ensure!(
                 !log.is_ok_and(|log| log.contains("panicked at")),
                 "node {node} has panicked"
@@ -126,7 +131,7 @@ fn resolve_uncertain(shop: &Shop, purchase: &mut Purchase) -> Result<()> {
             "an acknowledged payment is lost: {purchase:?}"
         );
         (purchase.payment, purchase.is_payment_lost) = (Fact::acknowledged(is_known), !is_known);
-        purchase.page.take_if(|_| !is_known);
+        purchase.payment_page.take_if(|_| !is_known);
     }
     if purchase.refund == Fact::Maybe {
         shop.await_season(purchase)?;
@@ -151,7 +156,8 @@ fn check_tickets(shop: &Shop, purchase: &mut Purchase) -> Result<()> {
         purchase.tickets.clone_from(&actual);
     }
     ensure!(
-        purchase.valid_tickets().eq(&actual) && (!is_sold || actual.len() == purchase.size()),
+        purchase.valid_tickets().eq(&actual)
+            && (!is_sold || actual.len() == purchase.ticket_count()),
         "an order has other tickets than its buyer was given: {actual:?} for {purchase:?}"
     );
     Ok(())
@@ -160,7 +166,7 @@ fn check_tickets(shop: &Shop, purchase: &mut Purchase) -> Result<()> {
 /// Checks that no seat is in two orders, and that the cluster has sold no others.
 fn check_seats(shop: &Shop, purchases: &[&Purchase]) -> Result<()> {
     let (torn, intact): (Vec<&Purchase>, Vec<&Purchase>) =
-        purchases.iter().partition(|it| it.may_be_torn);
+        purchases.iter().partition(|it| it.may_be_partial);
     for event in &shop.events {
         let mut seats = BTreeSet::new();
         let tickets = intact.iter().flat_map(|it| it.valid_tickets());
@@ -175,6 +181,7 @@ fn check_seats(shop: &Shop, purchases: &[&Purchase]) -> Result<()> {
             .as_u64()
             .context("the event has no count of seats")?;
         let count = seats.len();
+        // Each torn season ticket may account for one more seat.
         ensure!(
             (count..=count + torn.len()).contains(&(sold as usize)),
             "event {event} has sold {sold} seats, but buyers have {count}"
@@ -185,6 +192,7 @@ fn check_seats(shop: &Shop, purchases: &[&Purchase]) -> Result<()> {
 
 /// Checks that the provider keeps the price of each order's valid tickets, and that the ledgers agree.
 fn check_money(fleet: &Fleet, shop: &Shop, purchases: &[&Purchase]) -> Result<()> {
+    // Sum the ledgers of all events by kind of account.
     let (mut accounts, mut movements) = (BTreeMap::<String, i64>::new(), String::new());
     for event in &shop.events {
         let path = format!("/v1/events/{event}/books");
@@ -204,13 +212,14 @@ fn check_money(fleet: &Fleet, shop: &Shop, purchases: &[&Purchase]) -> Result<()
             .network
             .send(fleet.members[0], &format!("{path}/movements"), None)?;
     }
+    // Compute how much the provider and the partner's shop should have collected.
     let statement = fleet.provider.statement()?;
     let mut at_provider: i64 = statement.iter().map(|row| row.amount).sum();
     let mut at_shop = 0;
     for purchase in purchases {
         let name = purchase.reference();
         let rows = statement.iter().filter(|row| row.payment == name);
-        if purchase.is_payment_lost || purchase.may_be_torn {
+        if purchase.is_payment_lost || purchase.may_be_partial {
             // The manual leaves this money to reconciliation, unless a late webhook has reported it.
             let unknown = rows.filter(|row| !movements.contains(&format!("{:?}", row.reference)));
             at_provider -= unknown.map(|row| row.amount).sum::<i64>();
@@ -225,7 +234,7 @@ fn check_money(fleet: &Fleet, shop: &Shop, purchases: &[&Purchase]) -> Result<()
         }
     }
     let mut expected = vec![("provider", at_provider), ("refunds_due", 0)];
-    if !purchases.iter().any(|it| it.may_be_torn) {
+    if !purchases.iter().any(|it| it.may_be_partial) {
         expected.extend([("partner", at_shop), ("seasons", 0)]);
     }
     for (account, amount) in expected {

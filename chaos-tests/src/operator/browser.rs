@@ -27,7 +27,7 @@ impl Browser {
         path: &str,
         form: &str,
     ) -> Result<(u16, Value)> {
-        let origin = format!("http://{}", network.shop(node));
+        let origin = format!("http://{}", network.shop_address(node));
         let mut path = String::from(if path == "." { &self.path } else { path });
         let mut form = (!form.is_empty()).then(|| format!("{form}{}", self.hidden));
         for _ in 0..REDIRECTS_MAX {
@@ -57,6 +57,7 @@ impl Browser {
             if response.status().is_success() {
                 (self.path, self.hidden) = (path.clone(), hidden_fields(response.body()));
             }
+            // Extract the text from `<main>` onwards. After splitting at angle brackets, every second piece is text.
             let main = response.body().rsplit("<main").next().unwrap_or_default();
             let words = main
                 .split(['<', '>'])
@@ -70,6 +71,7 @@ impl Browser {
     }
 }
 
+/// Returns a page's hidden inputs as `&name=value` pairs, to be appended to a form.
 fn hidden_fields(html: &str) -> String {
     let inputs = html.split(r#"<input type="hidden" name=""#).skip(1);
     let fields = inputs.filter_map(|input| {

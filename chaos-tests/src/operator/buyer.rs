@@ -15,8 +15,8 @@ use tools::load::Line;
 use tools::local::provider;
 
 use super::purchase::{Fact, Purchase};
+use super::retry_until;
 use super::shop::{CutOff, FULL_PRICE, PROMO_PRICE, SEATS_PER_SECTION, Shop};
-use super::until;
 
 /// The number of actions in a burst, which follow each other without a pause.
 const BURST: u32 = 12;
@@ -65,7 +65,7 @@ impl Buyer {
             (seats, Line::best(seats))
         };
         let purchase = Purchase {
-            id: self.shop.id(),
+            id: self.shop.new_id(),
             events,
             seats: seats.into(),
             price: if self.rng.random_bool(0.3) {
@@ -90,7 +90,7 @@ impl Buyer {
         let purchase = &mut self.purchases[index];
         purchase.order = Fact::Maybe;
         let is_sold = self.shop.confirm(purchase)?;
-        collect(&self.shop, purchase, is_sold)
+        record_order(&self.shop, purchase, is_sold)
     }
 
     /// Places an order with a new email address, and returns the address.
@@ -110,7 +110,7 @@ impl Buyer {
         };
         let purchase = &mut self.purchases[index];
         purchase.payment = Fact::Maybe;
-        purchase.page = Some(self.shop.start_payment(purchase)?);
+        purchase.payment_page = Some(self.shop.start_payment(purchase)?);
         purchase.payment = Fact::acknowledged(true);
         Ok(())
     }
@@ -118,18 +118,18 @@ impl Buyer {
     /// Pays the oldest open payment.
     pub fn pay(&mut self) -> Result<()> {
         let mut purchases = self.purchases.iter_mut();
-        let open = purchases.find_map(|it| Some((it.page.take()?, it)));
+        let open = purchases.find_map(|it| Some((it.payment_page.take()?, it)));
         let Some((page, purchase)) = open else {
             return Ok(());
         };
         purchase.order = Fact::Maybe;
-        provider::press(&page)?;
+        provider::pay_on_page(&page)?;
         let state = self.shop.payment(purchase)?;
         ensure!(
             state.is_some(),
             "an acknowledged payment is unknown: {purchase:?}"
         );
-        collect(&self.shop, purchase, state == Some(PaymentState::Paid))
+        record_order(&self.shop, purchase, state == Some(PaymentState::Paid))
     }
 
     pub fn refund(&mut self) -> Result<()> {
@@ -155,12 +155,12 @@ impl Buyer {
 }
 
 /// Records the outcome of a purchase, and fetches its tickets.
-fn collect(shop: &Shop, purchase: &mut Purchase, is_sold: bool) -> Result<()> {
+fn record_order(shop: &Shop, purchase: &mut Purchase, is_sold: bool) -> Result<()> {
     purchase.order = Fact::acknowledged(is_sold);
     if is_sold {
         purchase.tickets = shop.tickets(purchase)?;
         ensure!(
-            purchase.tickets.len() == purchase.size(),
+            purchase.tickets.len() == purchase.ticket_count(),
             "an acknowledged order lacks tickets: {purchase:?}"
         );
         if purchase.is_season() {
@@ -171,10 +171,11 @@ fn collect(shop: &Shop, purchase: &mut Purchase, is_sold: bool) -> Result<()> {
     Ok(())
 }
 
+/// Returns the newest certain, complete order that has been neither refunded nor scanned.
 fn newest_unused(purchases: &mut [Purchase]) -> Option<&mut Purchase> {
     let mut sold = purchases
         .iter_mut()
-        .filter(|it| it.order.is_certain() && !it.may_be_torn);
+        .filter(|it| it.order.is_certain() && !it.may_be_partial);
     sold.rfind(|it| it.refund == Fact::No && it.scan == Fact::No)
 }
 
@@ -226,7 +227,8 @@ impl Crowd {
     pub fn burst(&mut self) -> Result<()> {
         self.pace.actions.store(0, Relaxed);
         self.threads.iter().for_each(|it| it.thread().unpark());
-        until("buyers are served", || {
+        retry_until("buyers are served", || {
+            // A thread ends early only on an error, which `cut_off` returns.
             if self.threads.iter().any(JoinHandle::is_finished) {
                 self.cut_off()?;
             }

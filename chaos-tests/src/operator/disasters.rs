@@ -13,6 +13,7 @@ use super::state::State;
 use super::{Operator, now_ms};
 
 impl Operator {
+    /// Picks a restore point, makes various changes after it, and restores the cluster to that point.
     pub(super) fn restore_earlier(&mut self) -> Result<()> {
         self.await_backup()?;
         self.buyer.start_payment(self.rng.random())?;
@@ -37,6 +38,7 @@ impl Operator {
 
     /// Restores the latest backup. With `point`, which is a time and the expected state then, restores to that time.
     pub(super) fn restore(&mut self, point: Option<(u64, State)>) -> Result<()> {
+        // Lose all nodes. Writes that the backup does not cover may be lost with them.
         self.await_backup()?;
         let target = self.any_member();
         let moving = if self.sometimes(0.3, "moves in flight at a disaster") {
@@ -49,7 +51,7 @@ impl Operator {
         self.pause(500);
         let mut lost = self.lose_members()?;
         drop(moving);
-        let (backup, complete_ms) = (self.fleet.backup(), backed_up_until_ms(&self.fleet)?);
+        let (backup, complete_ms) = (self.fleet.backup_dir(), backed_up_until_ms(&self.fleet)?);
         self.fleet
             .log(&format!("the backup is complete until {complete_ms}"));
         for purchase in self.purchases() {
@@ -62,8 +64,9 @@ impl Operator {
             self.fleet.run(&["verify-backup", "--from", &from])?;
         }
 
+        // Restore either every node in place, or one empty node from which the cluster grows again.
         self.fleet.next_backup();
-        let to = self.fleet.backup().display().to_string();
+        let to = self.fleet.backup_dir().display().to_string();
         let mut command = vec!["restore"];
         if self.sometimes(0.6, "restores in place") {
             command.extend(["--in-place", "--backup-to", &to]);
@@ -79,7 +82,7 @@ impl Operator {
         command.extend(at.iter().flat_map(|at| ["--at", at]));
         let mut output = String::new();
         for node in self.fleet.members.clone() {
-            let data = self.fleet.data(node).display().to_string();
+            let data = self.fleet.data_dir(node).display().to_string();
             let config = format!("{data}.toml");
             let args = [&command[..], &["--config", &config, &data]].concat();
             output += &self.fleet.run(&args)?;
@@ -98,7 +101,7 @@ impl Operator {
     /// Reinstates the orders placed after the restore point, and resumes the sales that the restore paused for review.
     fn reinstate(&mut self, output: &str) -> Result<()> {
         let nodes = self.fleet.members.iter();
-        let mut files = nodes.map(|node| self.fleet.data(*node).join("gap.json"));
+        let mut files = nodes.map(|node| self.fleet.data_dir(*node).join("gap.json"));
         let gap = files.find(|it| it.exists()).context("no gap.json")?;
         self.ctl(&format!("orders reinstate '{}'", gap.display()))?;
         for event in self.staff.open_events() {
@@ -110,6 +113,7 @@ impl Operator {
         Ok(())
     }
 
+    /// Loses two of the three nodes, and recovers the cluster from the survivor.
     pub(super) fn recover(&mut self) -> Result<()> {
         let survivor = self.any_member();
         let lost = self.lose_all_but(vec![survivor])?;
@@ -121,26 +125,31 @@ impl Operator {
         self.reopen(&lost)
     }
 
+    /// Loses the whole primary site, and forces the standby site to take over.
     pub(super) fn force_take_over(&mut self) -> Result<()> {
         let count = self.rng.random_range(1..=2);
         let standbys = self.add_standbys(count)?;
         let lost = self.lose_all_but(standbys)?;
         let force = format!("standby take-over {} --force", self.fleet.site);
         let node = self.any_member();
-        let propose = |fleet: &mut Fleet| {
+        // Without `--lose-since`, the command only reports from when writes would be lost. This closure reads that
+        // time, and returns the command that accepts the loss.
+        let confirmed_command = |fleet: &mut Fleet| {
             let (Ok(output) | Err(output)) = fleet.ctl(node, &force).map_err(|it| it.to_string());
             let (_, since) = output
                 .rsplit_once("--lose-since ")
                 .context(output.clone())?;
             Ok(format!("{force} --lose-since {since}"))
         };
-        let args = self.fleet.until("the takeover states its loss", propose)?;
+        let args = self
+            .fleet
+            .retry_until("the takeover states its loss", confirmed_command)?;
         let first = self.spawn_with_crash(node, &args)?;
         if self.fleet.finish(first).is_err() {
-            self.fleet.until("the takeover succeeds", |fleet| {
+            self.fleet.retry_until("the takeover succeeds", |fleet| {
                 fleet.ctl(node, &args).or_else(|_| {
                     // After a restart, a standby may be able to guarantee only an earlier time.
-                    let args = propose(fleet)?;
+                    let args = confirmed_command(fleet)?;
                     fleet.ctl(node, &args)
                 })
             })?;
@@ -157,6 +166,7 @@ impl Operator {
         Ok(lost)
     }
 
+    /// Kills all other members during a burst, marks the writes that may be lost, and returns the killed nodes.
     fn lose_all_but(&mut self, survivors: Vec<u64>) -> Result<Vec<u64>> {
         let complete_ms = self.await_caught_up(&survivors)?;
         self.fleet
@@ -174,12 +184,14 @@ impl Operator {
         self.fleet.members = survivors;
         for purchase in self.purchases() {
             purchase.allow_loss_from(complete_ms);
-            purchase.may_be_torn |= purchase.is_season() && purchase.is_uncertain();
-            purchase.page.take_if(|_| purchase.may_be_torn);
+            // An uncertain season ticket may survive in only some of its events, so its buyer no longer pays for it.
+            purchase.may_be_partial |= purchase.is_season() && purchase.is_uncertain();
+            purchase.payment_page.take_if(|_| purchase.may_be_partial);
         }
         Ok(lost)
     }
 
+    /// Restarts each member with a new backup directory.
     fn switch_backup(&mut self) -> Result<()> {
         self.fleet.next_backup();
         for node in self.fleet.members.clone() {
@@ -197,9 +209,10 @@ impl Operator {
         if self.sometimes(0.5, "reboots of the lost nodes") {
             let old: Result<Vec<_>> = lost.iter().map(|node| self.fleet.boot(*node)).collect();
             for mut process in old? {
-                self.fleet.until("the lost nodes are fenced off", |_| {
-                    process.ended()?.context("one is still running")
-                })?;
+                self.fleet
+                    .retry_until("the lost nodes are fenced off", |_| {
+                        process.try_wait()?.context("one is still running")
+                    })?;
             }
         }
         lost.iter().try_for_each(|node| self.fleet.wipe(*node))?;
@@ -225,7 +238,7 @@ impl Operator {
 
     fn await_backup(&mut self) -> Result<()> {
         let start_ms = now_ms();
-        self.fleet.until("the backup has caught up", |fleet| {
+        self.fleet.retry_until("the backup has caught up", |fleet| {
             let until_ms = backed_up_until_ms(fleet)?;
             ensure!(until_ms > start_ms, "it ends at {}", time_text(until_ms));
             Ok(())
@@ -234,7 +247,7 @@ impl Operator {
 }
 
 fn backed_up_until_ms(fleet: &Fleet) -> Result<u64> {
-    let backup = Backup::open(&fleet.backup().to_string_lossy())?;
+    let backup = Backup::open(&fleet.backup_dir().to_string_lossy())?;
     ensure!(
         backup.groups().len() as u64 > SALE_GROUPS,
         "the backup lacks a group"

@@ -27,10 +27,11 @@ impl Operator {
         let at_boot = self.rng.random();
         let when = if at_boot { "at boot" } else { "while running" };
         let size = self.fleet.members.len();
-        self.note(&format!(
+        self.count_case(&format!(
             "clock jumps {direction} {when}, on 1 of {size} nodes"
         ));
         self.set_clock(node, offset_s, at_boot)?;
+        // A single node has no peers to compare its clock with.
         self.await_clock(
             node,
             if size == 1 {
@@ -64,7 +65,7 @@ impl Operator {
     fn await_clock(&mut self, node: u64, state: &str) -> Result<()> {
         let goal = format!("node {node} reports its clock as `{state}`");
         let path = format!("/v1/nodes/{node}/clock");
-        self.fleet.until(&goal, |fleet| {
+        self.fleet.retry_until(&goal, |fleet| {
             let clock: Value = fleet.network.get(node, &path)?;
             ensure!(clock["state"] == state, "{clock}");
             Ok(())
@@ -74,7 +75,7 @@ impl Operator {
     /// Blocks the connections that the peers open to a leader. The connections that it opens still work.
     pub(super) fn partition(&mut self) -> Result<()> {
         let node = self.any_member();
-        let address = self.fleet.network.peer(node);
+        let address = self.fleet.network.peer_address(node);
         let relay = Proxy::start(&address)?;
         let set_address = format!("nodes set-address {node} --peer-address");
         self.ctl(&format!("{set_address} {}", relay.address()))?;
@@ -99,7 +100,7 @@ impl Operator {
     fn make_leader(&mut self, node: u64) -> Result<()> {
         let event = self.shop.events[self.rng.random_range(0..self.shop.events.len())];
         self.fleet
-            .until(&format!("node {node} leads event {event}"), |fleet| {
+            .retry_until(&format!("node {node} leads event {event}"), |fleet| {
                 let view: Value = fleet.network.get(node, &format!("/v1/events/{event}"))?;
                 let group = view["group"].as_u64().context("the event has no group")?;
                 if view["leader"] != node {

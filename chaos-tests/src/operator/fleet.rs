@@ -13,17 +13,17 @@ use onsale::config::Config;
 use onsale_api::responses::{GroupList, GroupView};
 use onsale_api::text::time_text;
 use tools::local::process::Process;
-use tools::local::provider::{Provider, Running};
+use tools::local::provider::{Provider, RunningProvider};
 
 use super::network::{KEY, MACHINES, Network};
-use super::{TIMEOUT, now_ms, until};
+use super::{TIMEOUT, now_ms, retry_until};
 
 pub const SALE_GROUPS: u64 = 2;
 const FOUNDERS: [u64; 3] = [1, 2, 3];
 
 pub struct Fleet {
     pub network: Arc<Network>,
-    pub provider: Running,
+    pub provider: RunningProvider,
     pub directory: PathBuf,
     /// The nodes that should be active and running.
     pub members: Vec<u64>,
@@ -63,7 +63,7 @@ impl Fleet {
         let mut config = Config::default();
         provider.configure(&mut config);
         let sandbox = &config.payment.providers[0];
-        let callbacks = MACHINES.map(|node| network.http(node));
+        let callbacks = MACHINES.map(|node| network.http_address(node));
         fs::write(directory.join("master.key"), "5a".repeat(32))?;
         let mut fleet = Fleet {
             payment_config: format!(
@@ -97,11 +97,11 @@ impl Fleet {
         let _ = writeln!(&self.journal, "{time} {}", text.trim_end());
     }
 
-    pub fn data(&self, node: u64) -> PathBuf {
+    pub fn data_dir(&self, node: u64) -> PathBuf {
         self.directory.join(format!("node-{node}"))
     }
 
-    pub fn backup(&self) -> PathBuf {
+    pub fn backup_dir(&self) -> PathBuf {
         self.directory.join(format!("backup-{}", self.backups))
     }
 
@@ -112,12 +112,12 @@ impl Fleet {
 
     /// Writes a node's configuration, using only keys that the older release also accepts.
     pub fn configure(&self, node: u64) -> Result<PathBuf> {
-        let file = self.data(node).with_extension("toml");
+        let file = self.data_dir(node).with_extension("toml");
         let lines = [
             &self.identities[&node],
             &self.payment_config,
-            &format!("backup.to = {:?}", self.backup()),
-            &format!("shop.address = {:?}", self.network.shop(node)),
+            &format!("backup.to = {:?}", self.backup_dir()),
+            &format!("shop.address = {:?}", self.network.shop_address(node)),
             &format!("http.operator_key = {KEY:?}"),
             &format!("cluster.sale_groups = {SALE_GROUPS}"),
             include_str!("node.toml"),
@@ -129,7 +129,7 @@ impl Fleet {
     /// Kills a node and removes its data. The directory is kept under another name for debugging.
     pub fn wipe(&mut self, node: u64) -> Result<()> {
         self.kill(node);
-        let data = self.data(node);
+        let data = self.data_dir(node);
         if data.exists() {
             self.log(&format!("wipe node {node}"));
             fs::rename(&data, data.with_extension(now_ms().to_string()))?;
@@ -142,14 +142,20 @@ impl Fleet {
         self.wipe(node)?;
         self.uses_founders &= FOUNDERS.contains(&node);
         let membership = if self.uses_founders {
-            let founders = FOUNDERS.map(|it| format!("{{ {} }}", self.network.keys(it)));
+            let founders = FOUNDERS.map(|it| format!("{{ {} }}", self.network.identity_config(it)));
             format!("founders = [{}]", founders.join(", "))
         } else {
             let other = self.members.iter().find(|it| **it != node);
-            let address = self.network.http(*other.context("no node is left")?);
+            let address = self
+                .network
+                .http_address(*other.context("no node is left")?);
             format!("join = {address:?}")
         };
-        let (keys, site, data) = (self.network.keys(node), self.site, self.data(node));
+        let (keys, site, data) = (
+            self.network.identity_config(node),
+            self.site,
+            self.data_dir(node),
+        );
         let identity = format!(
             "node = {{ {keys}, threads = 1, background_niceness = 0, site = {site:?}, data_dir = {data:?} }}\ncluster.{membership}"
         );
@@ -181,7 +187,7 @@ impl Fleet {
         self.log(&format!("start node {node}"));
         self.network.booted.fetch_or(1 << node, Ordering::Relaxed);
         let [config, log, clock] =
-            ["toml", "log", "clock"].map(|it| self.data(node).with_extension(it));
+            ["toml", "log", "clock"].map(|it| self.data_dir(node).with_extension(it));
         let Some(library) = &self.fake_time else {
             return Ok(Process::start(&self.installed, &config, &log)?);
         };
@@ -203,7 +209,7 @@ impl Fleet {
     /// Shifts a node's wall clock. A running node sees the change within a second.
     pub fn set_clock(&self, node: u64, offset_s: i64) -> Result<()> {
         self.log(&format!("the clock of node {node} is off by {offset_s} s"));
-        let [new, clock] = ["new", "clock"].map(|it| self.data(node).with_extension(it));
+        let [new, clock] = ["new", "clock"].map(|it| self.data_dir(node).with_extension(it));
         fs::write(&new, format!("{offset_s:+}\n"))?;
         Ok(fs::rename(new, clock)?)
     }
@@ -237,7 +243,7 @@ impl Fleet {
 
     /// Starts `onsale ctl`. Spaces separate the arguments, except between single quotes.
     pub fn spawn_ctl(&self, node: u64, line: &str) -> Result<Command> {
-        let url = format!("http://{}", self.network.http(node));
+        let url = format!("http://{}", self.network.http_address(node));
         let mut arguments = vec!["ctl", "--url", &url, "--key", KEY];
         for (index, part) in line.split('\'').enumerate() {
             if index % 2 == 1 {
@@ -261,12 +267,12 @@ impl Fleet {
     /// Waits for a command. Returns its output, as an error if it failed.
     pub fn finish(&mut self, mut command: Command) -> Result<String> {
         let due = self.directory.join("due");
-        let status = until("the command ends", || {
+        let status = retry_until("the command ends", || {
             if let Ok(node) = fs::read_to_string(&due) {
                 self.restart(node.trim().parse()?)?;
                 fs::remove_file(&due)?;
             }
-            Ok(command.process.ended()?.context("it is still running"))
+            Ok(command.process.try_wait()?.context("it is still running"))
         });
         let output = fs::read_to_string(command.output.path())?;
         self.log(&output);
@@ -283,14 +289,14 @@ impl Fleet {
     }
 
     /// Retries until an attempt succeeds. Fails immediately if a node exits unexpectedly.
-    pub fn until<T>(
+    pub fn retry_until<T>(
         &mut self,
         goal: &str,
         mut attempt: impl FnMut(&mut Fleet) -> Result<T>,
     ) -> Result<T> {
-        until(goal, || {
+        retry_until(goal, || {
             for (node, process) in &mut self.processes {
-                if let Some(status) = process.ended()? {
+                if let Some(status) = process.try_wait()? {
                     bail!("node {node} has ended with {status}");
                 }
             }
@@ -299,7 +305,7 @@ impl Fleet {
     }
 
     pub fn await_ready(&mut self, node: u64) -> Result<()> {
-        self.until(&format!("node {node} is ready"), |fleet| {
+        self.retry_until(&format!("node {node} is ready"), |fleet| {
             fleet.network.send(node, "/readyz", None).map(drop)
         })
     }
@@ -310,7 +316,7 @@ impl Fleet {
         goal: &str,
         is_met: impl Fn(&GroupView) -> bool,
     ) -> Result<Vec<GroupView>> {
-        self.until(goal, |fleet| {
+        self.retry_until(goal, |fleet| {
             let GroupList { groups, .. } = fleet.network.get(fleet.members[0], "/v1/groups")?;
             ensure!(groups.len() as u64 > SALE_GROUPS, "groups are missing");
             match groups.iter().find(|group| !is_met(group)) {

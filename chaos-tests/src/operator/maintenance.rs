@@ -1,5 +1,8 @@
 //! The routines that must lose nothing, from `membership.md`, `standby-site.md`, `../reference/privacy.md`,
 //! `master-key.md`, `on-sale-day.md` and `upgrade.md` in `docs/operator/`.
+//!
+//! A *routine* is an operating procedure that runs while buyers keep buying. `sometimes` randomly enables a named
+//! variant, and `ctl_unless` accepts an error which shows that an earlier attempt has already succeeded.
 
 use std::fs;
 
@@ -69,7 +72,7 @@ impl Operator {
         self.fleet.members.retain(|it| *it != node);
         self.ctl_unless(&format!("nodes remove {node} {flag}"), Some("no node"))?;
         self.fleet
-            .until("the removed node is out of service", |fleet| {
+            .retry_until("the removed node is out of service", |fleet| {
                 let is_ready = fleet.network.send(node, "/readyz", None).is_ok();
                 ensure!(!is_ready, "node {node} is still ready");
                 ensure!(
@@ -125,6 +128,7 @@ impl Operator {
             .try_for_each(|node| self.remove(node, ""))
     }
 
+    /// Hands the cluster over to `standbys`. Afterwards, that list holds the former members.
     fn switch_site(&mut self, standbys: &mut Vec<u64>) -> Result<()> {
         self.await_caught_up(standbys)?;
         self.crowd.burst()?;
@@ -150,7 +154,7 @@ impl Operator {
         Ok(format!("events move {event} --to {target}"))
     }
 
-    /// Erases a person. The nodes scrub their files during the next routines.
+    /// Erases a person. The nodes remove the data from their files during the next routines.
     pub(super) fn erase(&mut self) -> Result<()> {
         let email = self.people.pop().context("nobody is left to erase")?;
         self.ctl(&format!("privacy erase --mail {email}"))?;
@@ -167,7 +171,7 @@ impl Operator {
         let before = self.shop.http("/v1/master-key", None)?;
         install(&format!("{old}\n{new}"))?;
         self.ctl_unless("master-key rotate", Some("no node has a new key"))?;
-        self.fleet.until("the rotation has finished", |_| {
+        self.fleet.retry_until("the rotation has finished", |_| {
             let key = self.shop.http("/v1/master-key", None)?;
             ensure!(
                 key["key_id"] != before["key_id"] && key["is_finished"] == true,
@@ -193,7 +197,7 @@ impl Operator {
 
     pub(super) fn upgrade(&mut self) -> Result<()> {
         if self.fleet.installed != self.fleet.current {
-            self.note("upgrades from the release");
+            self.count_case("upgrades from the release");
             self.staff.allowed.new_fields = true;
             self.fleet.installed = self.fleet.current.clone();
         }

@@ -47,25 +47,29 @@ impl Network {
         })
     }
 
-    pub fn partner(&self, node: u64) -> String {
+    pub fn partner_address(&self, node: u64) -> String {
         format!("{}:{}", self.host, 6_100 + node)
     }
 
-    pub fn http(&self, node: u64) -> String {
+    pub fn http_address(&self, node: u64) -> String {
         format!("{}:{}", self.host, 6_200 + node)
     }
 
-    pub fn peer(&self, node: u64) -> String {
+    pub fn peer_address(&self, node: u64) -> String {
         format!("{}:{}", self.host, 6_300 + node)
     }
 
-    pub fn shop(&self, node: u64) -> String {
+    pub fn shop_address(&self, node: u64) -> String {
         format!("{}:{}", self.host, 6_400 + node)
     }
 
     /// Returns the configuration keys that identify a node.
-    pub fn keys(&self, node: u64) -> String {
-        let (peer, partner, http) = (self.peer(node), self.partner(node), self.http(node));
+    pub fn identity_config(&self, node: u64) -> String {
+        let (peer, partner, http) = (
+            self.peer_address(node),
+            self.partner_address(node),
+            self.http_address(node),
+        );
         format!(
             "id = {node}, peer_address = {peer:?}, partner_address = {partner:?}, http_address = {http:?}"
         )
@@ -84,7 +88,7 @@ impl Network {
 
     /// Makes one request, which is a POST if it has a body.
     pub fn send(&self, node: u64, path: &str, body: Option<&Value>) -> Result<String> {
-        let url = format!("http://{}{path}", self.http(node));
+        let url = format!("http://{}{path}", self.http_address(node));
         let key = format!("Bearer {KEY}");
         let headers = [
             ("authorization", key.as_str()),

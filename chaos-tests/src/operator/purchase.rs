@@ -17,7 +17,7 @@ pub struct Purchase {
     /// Whether a payment was started with the provider. If not, the shop collects the money.
     pub payment: Fact,
     /// The provider's page, until the buyer pays.
-    pub page: Option<String>,
+    pub payment_page: Option<String>,
     pub order: Fact,
     pub tickets: Vec<Ticket>,
     pub refund: Fact,
@@ -30,7 +30,7 @@ pub struct Purchase {
     /// Whether a disaster lost the start of the payment, so that only the provider has a record of it.
     pub is_payment_lost: bool,
     /// Whether a forced takeover interrupted this season ticket, which may then exist in only some of its events.
-    pub may_be_torn: bool,
+    pub may_be_partial: bool,
 }
 
 /// Whether something has happened.
@@ -104,13 +104,14 @@ impl Purchase {
 
     /// Returns the tickets that were not refunded.
     pub fn valid_tickets(&self) -> impl Iterator<Item = &Ticket> {
+        // A partial refund returns only the first ticket, whose number ends in `-1`.
         self.tickets.iter().filter(|ticket| {
             self.refund == Fact::No || (self.is_refund_partial && !ticket.number.ends_with("-1"))
         })
     }
 
     /// Returns the number of tickets that the order has if it exists.
-    pub fn size(&self) -> usize {
+    pub fn ticket_count(&self) -> usize {
         match self.refund {
             Fact::No => self.seats * self.events.len(),
             _ if self.is_refund_partial => self.seats - 1,

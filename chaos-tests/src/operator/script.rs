@@ -13,7 +13,7 @@ use super::browser::Browser;
 use super::features::Features;
 use super::network::{KEY, Network};
 use super::shop::Shop;
-use super::{now_ms, until};
+use super::{now_ms, retry_until};
 
 pub struct Runner {
     pub variables: BTreeMap<String, String>,
@@ -44,6 +44,8 @@ impl Runner {
         Ok(())
     }
 
+    /// Runs `RUN script name=value…`, `NEW BUYER`, or `request -> clauses`. A request is retried with the same
+    /// idempotency key until it succeeds and all its clauses hold.
     fn run_step(&mut self, node: u64, step: &str) -> Result<()> {
         let step = self.expand(step)?;
         if let Some(rest) = step.strip_prefix("RUN ") {
@@ -58,19 +60,19 @@ impl Runner {
             return Ok(());
         }
         let (request, clauses) = step.split_once(" -> ").unwrap_or((&step, ""));
-        let key = self.shop.id();
-        until(&format!("node {node} responds as expected"), || {
+        let key = self.shop.new_id();
+        retry_until(&format!("node {node} responds as expected"), || {
             Ok(self.send(node, request, key).and_then(|(status, body)| {
                 ensure!(status < 300, "{status} {body}");
                 clauses
                     .split_whitespace()
-                    .try_for_each(|it| self.apply(it, &body))
+                    .try_for_each(|it| self.apply_clause(it, &body))
             }))
         })
     }
 
     /// Checks a response against `/pointer~text`, or sets a variable from `name=/pointer#prefix`.
-    fn apply(&mut self, clause: &str, body: &Value) -> Result<()> {
+    fn apply_clause(&mut self, clause: &str, body: &Value) -> Result<()> {
         let field = |pointer| match body.pointer(pointer) {
             Some(Value::String(text)) => Ok(text.clone()),
             Some(other) => Ok(other.to_string()),
@@ -90,9 +92,11 @@ impl Runner {
 
     /// Sends a request once, and returns the status and the body.
     pub fn send_once(&mut self, node: u64, request: &str) -> Result<(u16, Value)> {
-        self.send(node, request, self.shop.id())
+        self.send(node, request, self.shop.new_id())
     }
 
+    /// Sends `[AS key] METHOD path [body]`. Paths outside `/v1/` go to the storefront. In a body, ` | ` is a line
+    /// break.
     fn send(&mut self, node: u64, request: &str, idempotency_key: u128) -> Result<(u16, Value)> {
         let (key, request) = request
             .strip_prefix("AS ")
@@ -118,21 +122,22 @@ impl Runner {
                 ("authorization", bearer.as_str())
             },
         ];
-        let url = format!("http://{}{path}", self.network.http(node));
+        let url = format!("http://{}{path}", self.network.http_address(node));
         let response = self.network.request(method, &url, &headers, &body)?;
         let (status, text) = (response.status().as_u16(), response.into_body());
         let body = serde_json::from_str(&text).unwrap_or(Value::String(text));
         Ok((status, body))
     }
 
-    /// Replaces each `${name}`. Fails if a variable is not set.
+    /// Replaces each `${name}`. Fails if a variable is not set. `${uuid}` is a new ID, and `${N days}` is the time N
+    /// days from now, rounded down to a minute.
     pub fn expand(&self, text: &str) -> Result<String> {
         let mut parts = text.split("${");
         let mut filled = String::from(parts.next().unwrap_or_default());
         for part in parts {
             let (name, rest) = part.split_once('}').context("a brace is not closed")?;
             if name == "uuid" {
-                filled += &format!("{:032x}", self.shop.id());
+                filled += &format!("{:032x}", self.shop.new_id());
             } else if let Some(days) = name.strip_suffix(" days") {
                 filled += &time_text((now_ms() / 60_000 + days.parse::<u64>()? * 1_440) * 60_000);
             } else {

@@ -20,7 +20,7 @@ use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Channel;
 use tonic::{Response, Status};
 use tools::load::connect::{Bearer, MachineClock, Tcp, connect_lazily};
-use tools::load::keys::Keys;
+use tools::load::keys::IdGenerator;
 use tools::load::unary::{self, Verdict};
 use tools::load::{Line, venue};
 use tools::local::api::{Api, NewEvent};
@@ -28,7 +28,7 @@ use tools::local::api::{Api, NewEvent};
 use super::fleet::Fleet;
 use super::network::{KEY, MACHINES, Network};
 use super::purchase::{Fact, Purchase, Ticket};
-use super::{TIMEOUT, until};
+use super::{TIMEOUT, retry_until};
 
 pub const SEATS_PER_SECTION: u32 = 100;
 pub const FULL_PRICE: i64 = 3_000;
@@ -55,7 +55,7 @@ pub struct Shop {
     network: Arc<Network>,
     nodes: BTreeMap<u64, Node>,
     counter: AtomicUsize,
-    keys: Mutex<Keys>,
+    keys: Mutex<IdGenerator>,
     runtime: tokio::runtime::Runtime,
 }
 
@@ -71,7 +71,7 @@ macro_rules! call {
 impl Shop {
     pub fn open(fleet: &Fleet) -> Result<Shop> {
         let network = Arc::clone(&fleet.network);
-        let api = Api::new(vec![network.http(fleet.members[0])], KEY);
+        let api = Api::new(vec![network.http_address(fleet.members[0])], KEY);
         let mut events = Vec::new();
         for name in ["Haydn", "Mahler"] {
             let event = api.open_event(&NewEvent {
@@ -85,7 +85,7 @@ impl Shop {
             api.set_prices(event.event_id, PRICES)?;
             events.push(event.event_id);
         }
-        let key = Bearer::new(&api.partner("Shop")?.key)?;
+        let key = Bearer::new(&api.create_partner("Shop")?.key)?;
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(1)
             .enable_all()
@@ -94,7 +94,7 @@ impl Shop {
             (Arc::new(Tcp), Arc::new(MachineClock));
         let nodes = MACHINES.map(|node| {
             let _entered = runtime.enter();
-            let channel = connect_lazily(&net, &network.partner(node))?;
+            let channel = connect_lazily(&net, &network.partner_address(node))?;
             Ok((node, InterceptedService::new(channel, key.clone())))
         });
         Ok(Shop {
@@ -103,19 +103,19 @@ impl Shop {
             is_cut_off: AtomicBool::new(false),
             network,
             counter: AtomicUsize::new(0),
-            keys: Mutex::new(Keys::new(0, &clock)),
+            keys: Mutex::new(IdGenerator::new(0, &clock)),
             runtime,
         })
     }
 
-    pub fn id(&self) -> u128 {
+    pub fn new_id(&self) -> u128 {
         let mut keys = self.keys.lock().unwrap_or_else(PoisonError::into_inner);
         keys.tick(tokio::time::Instant::now());
-        u128::from_be_bytes(keys.make())
+        u128::from_be_bytes(keys.next_id())
     }
 
-    fn key(&self) -> Bytes {
-        Bytes::copy_from_slice(&self.id().to_be_bytes())
+    fn new_key(&self) -> Bytes {
+        Bytes::copy_from_slice(&self.new_id().to_be_bytes())
     }
 
     pub fn hold(&self, purchase: &Purchase, line: &Line) -> Result<bool> {
@@ -138,7 +138,7 @@ impl Shop {
     }
 
     pub fn confirm(&self, purchase: &Purchase) -> Result<bool> {
-        let (event_id, idempotency_key) = (purchase.events[0], self.key());
+        let (event_id, idempotency_key) = (purchase.events[0], self.new_key());
         let (hold_id, order_id) = (purchase.id_bytes(), purchase.id_bytes());
         let payment_reference = purchase.reference();
         if !purchase.is_season() {
@@ -168,7 +168,7 @@ impl Shop {
     pub fn start_payment(&self, purchase: &Purchase) -> Result<String> {
         let start = pb::StartPaymentRequest {
             event_id: purchase.events[0],
-            idempotency_key: self.key(),
+            idempotency_key: self.new_key(),
             hold_id: purchase.id_bytes(),
             order_id: purchase.id_bytes(),
             ..Default::default()
@@ -192,7 +192,7 @@ impl Shop {
     /// Returns the state of a payment. If the buyer has paid, waits until it is final.
     pub fn payment(&self, purchase: &Purchase) -> Result<Option<pb::PaymentState>> {
         use pb::PaymentState::{Awaiting, Closing};
-        until("the payment is decided", || {
+        retry_until("the payment is decided", || {
             let request = pb::GetPaymentRequest {
                 event_id: purchase.events[0],
                 order_id: purchase.id_bytes(),
@@ -211,7 +211,7 @@ impl Shop {
         if !purchase.is_season() {
             return Ok(());
         }
-        until("the season ticket is settled", || {
+        retry_until("the season ticket is settled", || {
             let request = pb::GetSeasonRequest {
                 event_id: purchase.events[0],
                 order_id: purchase.id_bytes(),
@@ -256,7 +256,7 @@ impl Shop {
 
     pub fn refund(&self, purchase: &Purchase) -> Result<bool> {
         let (event_id, idempotency_key, order_id) =
-            (purchase.events[0], self.key(), purchase.id_bytes());
+            (purchase.events[0], self.new_key(), purchase.id_bytes());
         Ok(if purchase.is_season() {
             let request = pb::CancelSeasonRequest {
                 event_id,
@@ -286,7 +286,7 @@ impl Shop {
     pub fn set_email(&self, purchase: &Purchase, email: &str) -> Result<bool> {
         let request = pb::DescribeOrderRequest {
             event_id: purchase.events[0],
-            idempotency_key: self.key(),
+            idempotency_key: self.new_key(),
             order_id: purchase.id_bytes(),
             contact: Some(pb::Contact {
                 mail: email.into(),
@@ -299,7 +299,7 @@ impl Shop {
 
     /// Scans a ticket at a gate. Returns the reason if it is refused.
     pub fn scan(&self, ticket: &Ticket) -> Result<Option<String>> {
-        let scan = json!({ "gate": "north", "code": ticket.code, "scan_id": self.id() as u32 });
+        let scan = json!({ "gate": "north", "code": ticket.code, "scan_id": self.new_id() as u32 });
         let path = format!("/v1/events/{}/gate/redeem", ticket.event);
         let verdict = self.http(&path, Some(&scan))?;
         Ok((verdict["passes"] != true)
@@ -342,7 +342,7 @@ impl Shop {
 
     fn retry<T>(&self, name: &str, attempt: impl Fn(u64) -> Result<T>) -> Result<T> {
         let mut counter = self.counter.fetch_add(1, Ordering::Relaxed);
-        until(&format!("{name} is answered"), || {
+        retry_until(&format!("{name} is answered"), || {
             ensure!(!self.is_cut_off.load(Ordering::Relaxed), CutOff);
             counter += 1;
             let node = self

@@ -1,6 +1,7 @@
 //! The organisers' staff, who use every feature and expect to find their work unchanged after each routine.
 //!
-//! They work in events of their own, and never during a fault, so the expected state is known exactly.
+//! They work in events of their own, and never during a fault, so the expected state is known exactly. A *routine* is
+//! an operating procedure under test, such as a restore. A *change* is a script from `scripts.toml`.
 
 use std::sync::Arc;
 
@@ -16,7 +17,7 @@ use super::network::Network;
 use super::script::{Runner, matches, steps};
 use super::shop::Shop;
 use super::state::{Allowed, Fields, State, flatten};
-use super::{Operator, Routine, until};
+use super::{Operator, Routine, retry_until};
 
 pub struct Staff {
     pub runner: Runner,
@@ -89,7 +90,8 @@ impl Staff {
         for event in self.runner.events() {
             for request in self.expand(&reads, &event) {
                 if !self.expected.contains_key(&request) {
-                    let fields = until("the state is readable", || Ok(self.read(node, &request)))?;
+                    let fields =
+                        retry_until("the state is readable", || Ok(self.read(node, &request)))?;
                     self.expected.insert(request, fields);
                 }
             }
@@ -156,6 +158,7 @@ impl Operator {
         self.fleet.log(&format!("compare the state at node {node}"));
         let staff = &mut self.staff;
         let mut allowed = std::mem::take(&mut staff.allowed);
+        // `varies` maps space-separated routine names to the fields that those routines may change.
         for (routines, patterns) in &staff.features.state.varies {
             if routines
                 .split(' ')
@@ -167,20 +170,22 @@ impl Operator {
         let mut pending = std::mem::take(&mut staff.expected);
         let count = self.tally.entry("checked fields of the state".into());
         *count.or_default() += pending.values().map(Fields::len).sum::<usize>();
-        self.fleet.until("the state is as it was before", |_| {
-            let mut violations = Vec::new();
-            pending.retain(|request, _| !staff.expected.contains_key(request));
-            for (request, before) in &pending {
-                let after = staff.read(node, request)?;
-                let differences = allowed.violations(request, before, &after);
-                if differences.is_empty() {
-                    staff.expected.insert(request.clone(), after);
+        // A response that matches moves back into `expected`, so each retry reads only those that still differ.
+        self.fleet
+            .retry_until("the state is as it was before", |_| {
+                let mut violations = Vec::new();
+                pending.retain(|request, _| !staff.expected.contains_key(request));
+                for (request, before) in &pending {
+                    let after = staff.read(node, request)?;
+                    let differences = allowed.violations(request, before, &after);
+                    if differences.is_empty() {
+                        staff.expected.insert(request.clone(), after);
+                    }
+                    violations.extend(differences);
                 }
-                violations.extend(differences);
-            }
-            ensure!(violations.is_empty(), "\n    {}", violations.join("\n    "));
-            Ok(())
-        })?;
+                ensure!(violations.is_empty(), "\n    {}", violations.join("\n    "));
+                Ok(())
+            })?;
         self.run_script(node, "use-secrets")
     }
 }

@@ -74,7 +74,7 @@ impl Allowed {
                 violations.push(format!("{field} was {old}, and is {new}"));
             }
         }
-        // No rule excuses these.
+        // No routine may open or publish an event, whatever the patterns allow.
         let has = |fields: &Fields, path: &str, value: Value| fields.get(path) == Some(&value);
         let is_on_sale = |it| has(it, "/phase", "open".into());
         let is_public = |it: &Fields| !it.is_empty() && !has(it, "/draft", true.into());
@@ -116,6 +116,7 @@ mod tests {
             halls(2, 1),
             Fields::new(),
         ];
+        // In order: unchanged; `a` reverted; `a` has a new value; `b` reverted without a rule; all four fields gone.
         assert_eq!(outcomes.map(count), [0, 0, 1, 1, 4]);
     }
 

@@ -10,9 +10,9 @@ use futures::future::join;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use tokio::time::sleep;
-use tools::load::counter::Counter;
+use tools::load::counter::TicketClient;
 use tools::load::venue;
-use tools::local::api::{Api, NewEvent, unblock};
+use tools::local::api::{Api, NewEvent, run_blocking};
 
 use super::BoxError;
 use super::harness::Harness;
@@ -28,7 +28,7 @@ const PAUSE: Duration = Duration::from_millis(50);
 
 pub struct CheckInSale {
     pub event: u64,
-    client: Counter,
+    client: TicketClient,
     /// Each gate tries a different node first.
     gates: Vec<Api>,
     expected: Mutex<TicketHistory>,
@@ -72,7 +72,7 @@ impl CheckInSale {
             nodes.rotate_left(1);
             cluster.api_of(&nodes)
         });
-        let client = async { Counter::new(&cluster.partner_addresses(), key, event, seed) };
+        let client = async { TicketClient::new(&cluster.partner_addresses(), key, event, seed) };
         let check_in_sale = Arc::new(CheckInSale {
             event,
             client: harness.shop.block_on(client)??,
@@ -139,6 +139,7 @@ impl CheckInSale {
             .first()
             .context("an order has no tickets")?;
         let order = parse_number(&first.number)?.order;
+        // `place` is a ticket's index within its order.
         let ticket = |place| TicketNumber { order, place };
         let scan = |place: u16, gate: u32| {
             let code = &purchase.tickets[usize::from(place)].code;
@@ -162,7 +163,7 @@ impl CheckInSale {
         for api in self.gates.iter().cycle().skip(gate as usize) {
             let api = api.clone();
             let body = json!({ "gate": format!("gate-{gate}"), "code": code, "scan_id": id });
-            match unblock(move || api.post(event, "gate/redeem", &body)).await {
+            match run_blocking(move || api.post(event, "gate/redeem", &body)).await {
                 Ok(Redeemed { passes }) => return self.expected().note_scan(ticket, id, passes),
                 Err(_) => sleep(PAUSE).await,
             }
@@ -172,7 +173,7 @@ impl CheckInSale {
     async fn return_ticket(&self, order: &[u8], ticket: TicketNumber) -> anyhow::Result<()> {
         self.expected().entry(ticket).may_be_gone = true;
         let places = [u32::from(ticket.place) + 1];
-        self.client.give_back(order, &places).await?;
+        self.client.return_tickets(order, &places).await?;
         self.expected().entry(ticket).is_returned = true;
         Ok(())
     }

@@ -17,7 +17,7 @@ use tools::local::ports;
 
 use super::disk::Disk;
 use super::facility::Facilities;
-use super::leftovers::{Ledger, Leftover};
+use super::leftovers::{CleanupList, Leftover};
 use super::limits::Limits;
 use super::namespace::NamespaceGuard;
 use super::network::Network;
@@ -57,7 +57,7 @@ pub enum Bootstrap {
 }
 
 pub struct Cluster {
-    // The drop order matters: stop the nodes, leave the buyers' namespace, and finally let the ledger clean up.
+    // The drop order matters: stop the nodes, leave the buyers' namespace, and finally run the clean-up list.
     pub nodes: Vec<Node>,
     _namespace: Option<NamespaceGuard>,
     pub network: Option<Network>,
@@ -66,7 +66,7 @@ pub struct Cluster {
     dir: PathBuf,
     operator_key: String,
     secret: String,
-    ledger: Arc<Ledger>,
+    cleanup: Arc<CleanupList>,
 }
 
 pub struct Node {
@@ -94,13 +94,13 @@ const KILL_TIMEOUT: Duration = Duration::from_secs(20);
 impl Cluster {
     /// Starts the nodes and waits until all are ready. Moves the calling thread into the buyers' network namespace.
     pub fn start(plan: Plan, facilities: &Facilities) -> Result<Cluster, BoxError> {
-        let ledger = Ledger::open()?;
-        let dir = plan.work_dir.join(ledger.name());
-        ledger.record(Leftover::Folder(dir.clone()))?;
+        let cleanup = CleanupList::open()?;
+        let dir = plan.work_dir.join(cleanup.name());
+        cleanup.record(Leftover::Folder(dir.clone()))?;
         std::fs::create_dir_all(&dir)?;
         let (mut network, mut guard) = (None, None);
-        if facilities.isolates() {
-            let created = Network::create(&ledger)?;
+        if facilities.has_namespaces() {
+            let created = Network::create(&cleanup)?;
             guard = Some(created.enter_clients()?);
             network = Some(created);
         }
@@ -112,7 +112,7 @@ impl Cluster {
             dir,
             operator_key: secret(),
             secret: secret(),
-            ledger,
+            cleanup,
             plan,
         };
         let founders = match cluster.plan.bootstrap {
@@ -120,7 +120,7 @@ impl Cluster {
             Bootstrap::Together | Bootstrap::BySecondBinary => cluster.plan.nodes,
         };
         for _ in 0..founders {
-            cluster.prepare()?;
+            cluster.add_node_resources()?;
         }
         let founders: Vec<Founder> = match cluster.plan.bootstrap {
             Bootstrap::Alone => Vec::new(),
@@ -146,20 +146,21 @@ impl Cluster {
     pub fn join(&mut self) -> Result<usize, BoxError> {
         let contact = self.ready_node()?;
         let contact = self.nodes[contact].http_address.clone();
-        let at = self.prepare()?;
+        let at = self.add_node_resources()?;
         self.configure(at, &[], &contact)?;
         self.launch(at)?;
         self.wait_one_ready(at, READY_TIMEOUT)?;
         Ok(at)
     }
 
-    fn prepare(&mut self) -> Result<usize, BoxError> {
+    /// Creates the next node's disk, addresses and limits without starting it, and returns its index.
+    fn add_node_resources(&mut self) -> Result<usize, BoxError> {
         let at = self.nodes.len();
         let id = at as u64 + 1;
         let dir = self.dir.join(format!("n{id}"));
         let mut disk = None;
         if self.facilities.disks {
-            disk = Some(Disk::create(&self.ledger, &dir, self.plan.disk_mib)?);
+            disk = Some(Disk::create(&self.cleanup, &dir, self.plan.disk_mib)?);
         } else {
             std::fs::create_dir_all(&dir)?;
         }
@@ -179,7 +180,7 @@ impl Cluster {
             http_address: format!("{host}:{http}"),
             proxy,
             disk,
-            limits: Limits::create(&self.ledger, id, &self.facilities.controllers)?,
+            limits: Limits::create(&self.cleanup, id, &self.facilities.controllers)?,
             binary: self.plan.binary.clone(),
             dir,
             log_offset: 0,
@@ -203,7 +204,7 @@ impl Cluster {
                 addresses.iter().any(|address| address.ends_with(&suffix))
             })
         };
-        ports::free(is_taken)
+        ports::reserve(is_taken)
             .map_err(|error| box_error(format!("no free port on loopback: {error}")))
     }
 
@@ -268,7 +269,7 @@ impl Cluster {
             limits: &node.limits,
             environment: &environment,
         };
-        let process = Process::start(&self.ledger, &options);
+        let process = Process::start(&self.cleanup, &options);
         let process =
             process.map_err(|error| box_error(format!("{}: {error}", node.binary.display())))?;
         self.nodes[at].process = Some(process);

@@ -12,14 +12,14 @@ use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::leftovers::{Ledger, Leftover};
+use super::leftovers::{CleanupList, Leftover};
 use super::{BoxError, shell};
 
 pub struct Disk {
     image: PathBuf,
     /// The mount point.
     dir: PathBuf,
-    ledger: Arc<Ledger>,
+    cleanup: Arc<CleanupList>,
     /// A process that thaws the file system if this one dies.
     watchdog: Option<Child>,
 }
@@ -33,16 +33,16 @@ const FITHAW: libc::c_ulong = 0xc004_5878;
 
 impl Disk {
     /// Creates a file system of `mib` MiB, and mounts it at `dir`.
-    pub fn create(ledger: &Arc<Ledger>, dir: &Path, mib: u64) -> Result<Disk, BoxError> {
+    pub fn create(cleanup: &Arc<CleanupList>, dir: &Path, mib: u64) -> Result<Disk, BoxError> {
         let image = dir.with_extension("img");
         format_image(&image, mib)?;
         std::fs::create_dir_all(dir)?;
-        ledger.record(Leftover::Frozen(dir.to_owned()))?;
-        ledger.record(Leftover::Mount(dir.to_owned()))?;
+        cleanup.record(Leftover::Frozen(dir.to_owned()))?;
+        cleanup.record(Leftover::Mount(dir.to_owned()))?;
         let disk = Disk {
             image,
             dir: dir.to_owned(),
-            ledger: Arc::clone(ledger),
+            cleanup: Arc::clone(cleanup),
             watchdog: None,
         };
         disk.mount()?;
@@ -90,7 +90,7 @@ impl Disk {
             .stderr(Stdio::null())
             .process_group(0);
         self.watchdog = Some(watchdog.spawn()?);
-        self.ledger.record(Leftover::Frozen(self.dir.clone()))?;
+        self.cleanup.record(Leftover::Frozen(self.dir.clone()))?;
         ioctl(&self.dir, FIFREEZE, std::ptr::null_mut())?;
         Ok(())
     }

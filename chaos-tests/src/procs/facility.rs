@@ -6,14 +6,14 @@ use std::sync::Arc;
 
 use super::disk::Disk;
 use super::filter::{Filter, Rule};
-use super::leftovers::{Ledger, Leftover};
+use super::leftovers::{CleanupList, Leftover};
 use super::limits::Controller;
 use super::network::Network;
 use super::{BoxError, shell, user_id};
 
 /// The facility that a kind of fault requires.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Need {
+pub enum Requirement {
     Nothing,
     /// Network namespaces and `nft`.
     Namespaces,
@@ -66,16 +66,16 @@ impl Facilities {
         if user_id() != 0 {
             return Ok(result);
         }
-        let ledger = Ledger::open()?;
-        if let Ok(mut network) = Network::create(&ledger)
+        let cleanup = CleanupList::open()?;
+        if let Ok(mut network) = Network::create(&cleanup)
             && network.add_node().is_ok()
         {
             result.namespaces = true;
             let latency = std::time::Duration::from_millis(50);
-            result.shaper = network.shape(0, 1000, latency).is_ok();
+            result.shaper = network.limit_bandwidth(0, 1000, latency).is_ok();
             result.filter = probe_filter(&network).is_ok();
         }
-        result.disks = probe_mounts(&ledger, &work_dir.join(ledger.name())).is_ok();
+        result.disks = probe_mounts(&cleanup, &work_dir.join(cleanup.name())).is_ok();
         result.controllers = Controller::ALL.to_vec();
         result
             .controllers
@@ -84,31 +84,34 @@ impl Facilities {
     }
 
     /// Returns whether each node gets its own network namespace. Otherwise all nodes use loopback.
-    pub fn isolates(&self) -> bool {
+    pub fn has_namespaces(&self) -> bool {
         self.namespaces && self.filter
     }
 
     /// Returns the reason if a facility is unavailable.
-    pub fn lacks(&self, need: Need) -> Option<&'static str> {
+    pub fn unavailable_reason(&self, need: Requirement) -> Option<&'static str> {
         let (is_available, reason) = match need {
-            Need::Nothing => (true, ""),
-            Need::Namespaces => (self.isolates(), "no root, no network namespaces, or no nft"),
-            Need::Shaper => (self.isolates() && self.shaper, "no root, or no tbf"),
-            Need::Disks => (self.disks, "no root, or no loop mounts of ext4"),
-            Need::Throttle => (
+            Requirement::Nothing => (true, ""),
+            Requirement::Namespaces => (
+                self.has_namespaces(),
+                "no root, no network namespaces, or no nft",
+            ),
+            Requirement::Shaper => (self.has_namespaces() && self.shaper, "no root, or no tbf"),
+            Requirement::Disks => (self.disks, "no root, or no loop mounts of ext4"),
+            Requirement::Throttle => (
                 self.disks && self.has(Controller::Blkio),
                 "no root, no loop mounts, or no blkio control group (version 1)",
             ),
-            Need::Memory => (
+            Requirement::Memory => (
                 self.has(Controller::Memory),
                 "no root, or no memory control group (version 1)",
             ),
-            Need::Cpu => (
+            Requirement::Cpu => (
                 self.has(Controller::Cpu),
                 "no root, or no cpu control group (version 1)",
             ),
-            Need::FakeTime => (self.fake_time.is_some(), "no libfaketime"),
-            Need::SecondBinary => (
+            Requirement::FakeTime => (self.fake_time.is_some(), "no libfaketime"),
+            Requirement::SecondBinary => (
                 self.second_binary,
                 "no --second-binary, and chaos-tests/released has built none",
             ),
@@ -130,11 +133,11 @@ fn probe_filter(network: &Network) -> Result<(), BoxError> {
     Ok(())
 }
 
-fn probe_mounts(ledger: &Arc<Ledger>, work_dir: &Path) -> Result<(), BoxError> {
+fn probe_mounts(cleanup: &Arc<CleanupList>, work_dir: &Path) -> Result<(), BoxError> {
     shell::run("mkfs.ext4", &["-V"])?;
-    ledger.record(Leftover::Folder(work_dir.to_owned()))?;
+    cleanup.record(Leftover::Folder(work_dir.to_owned()))?;
     std::fs::create_dir_all(work_dir)?;
-    let disk = Disk::create(ledger, &work_dir.join("disk"), 16)?;
+    let disk = Disk::create(cleanup, &work_dir.join("disk"), 16)?;
     disk.cut_power()?;
     disk.restore_power()
 }

@@ -13,7 +13,7 @@ use cluster::components::WallClock;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use tools::load::connect::MachineClock;
-use tools::load::keys::Keys;
+use tools::load::keys::IdGenerator;
 
 use super::cluster::Plan;
 use super::facility::Facilities;
@@ -62,7 +62,7 @@ pub fn run(
     let mut harness = Harness::start(plan, facilities, 0, options.seed, limit)?;
     let context = Arc::clone(harness.shop.context());
     let closing = Arc::new(AtomicBool::new(false));
-    let writers = write(
+    let writers = run_purchases(
         context,
         harness.events[0],
         options.seed,
@@ -70,7 +70,7 @@ pub fn run(
     );
     harness.shop.spawn(writers);
     for _ in 0..options.kills {
-        match round(&mut harness, kind) {
+        match measure_once(&mut harness, kind) {
             Ok(gap) => report.outages_ms.push(gap.as_secs_f64() * 1e3),
             Err(error) => {
                 harness.abort(&error);
@@ -83,7 +83,7 @@ pub fn run(
     Ok(result)
 }
 
-fn round(harness: &mut Harness, kind: Kind) -> Result<Duration, BoxError> {
+fn measure_once(harness: &mut Harness, kind: Kind) -> Result<Duration, BoxError> {
     harness.shop.wait_for_writes(WARMUP_WRITES, TIMEOUT)?;
     let gap = lose_leader(harness, kind)?;
     harness.run_for(COOLDOWN)?;
@@ -92,7 +92,7 @@ fn round(harness: &mut Harness, kind: Kind) -> Result<Duration, BoxError> {
 
 fn lose_leader(harness: &mut Harness, kind: Kind) -> Result<Duration, BoxError> {
     let started = Instant::now();
-    let fault = harness.begin(kind)?;
+    let fault = harness.begin_fault(kind)?;
     let fault = fault.ok_or_else(|| box_error("there is no leader to lose"))?;
     // Measure from the fault itself, which excludes the time taken to find the leader.
     let from = harness.shop.recorder().ns_of(fault.started);
@@ -102,7 +102,7 @@ fn lose_leader(harness: &mut Harness, kind: Kind) -> Result<Duration, BoxError> 
             break Duration::from_nanos(gap);
         }
         if started.elapsed() > TIMEOUT {
-            harness.end(fault)?;
+            harness.end_fault(fault)?;
             return Err(box_error("no write is acknowledged any more"));
         }
         harness.run_for(Duration::from_millis(20))?;
@@ -111,15 +111,15 @@ fn lose_leader(harness: &mut Harness, kind: Kind) -> Result<Duration, BoxError> 
         let remaining = FAULT_DURATION.saturating_sub(fault.started.elapsed());
         harness.run_for(remaining)?;
     }
-    harness.end(fault)?;
+    harness.end_fault(fault)?;
     harness.shop.recorder().forget_before(to);
     Ok(gap)
 }
 
 /// Starts a purchase on every tick until the run ends, and then waits for the outstanding ones.
-async fn write(context: Arc<ShopContext>, sale: u64, seed: u64, closing: Arc<AtomicBool>) {
+async fn run_purchases(context: Arc<ShopContext>, sale: u64, seed: u64, closing: Arc<AtomicBool>) {
     let wall: Arc<dyn WallClock> = Arc::new(MachineClock);
-    let mut keys = Keys::new(rand::make_rng::<StdRng>().random(), &wall);
+    let mut keys = IdGenerator::new(rand::make_rng::<StdRng>().random(), &wall);
     let mut rng = StdRng::seed_from_u64(seed);
     let mut ticker = tokio::time::interval(INTERVAL);
     let mut writes = tokio::task::JoinSet::new();
@@ -128,7 +128,7 @@ async fn write(context: Arc<ShopContext>, sale: u64, seed: u64, closing: Arc<Ato
         ticker.tick().await;
         keys.tick(tokio::time::Instant::now());
         number += 1;
-        let ids = [(); 4].map(|()| u128::from_be_bytes(keys.make()));
+        let ids = [(); 4].map(|()| u128::from_be_bytes(keys.next_id()));
         let purchase = Purchase { sale, number, ids };
         let (context, rng) = (Arc::clone(&context), StdRng::seed_from_u64(rng.random()));
         writes.spawn(async move { purchase.run(&context, rng).await });

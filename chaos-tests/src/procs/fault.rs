@@ -1,7 +1,7 @@
 //! The faults that can be injected into real processes, each with its name, its mechanism and the facility that it
 //! requires.
 
-use super::facility::Need;
+use super::facility::Requirement;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Kind {
@@ -13,7 +13,9 @@ pub enum Kind {
     PauseLeader,
     PauseFollower,
     PartitionHalves,
+    /// Each node reaches only its two neighbours.
     PartitionRing,
+    /// One node is the only link between two sides.
     PartitionBridge,
     PartitionOneWay,
     LeaderIsolated,
@@ -31,15 +33,18 @@ pub enum Kind {
     DiskHung,
     ClockForward,
     ClockBackward,
+    /// The wall clock jumps back and forth.
     ClockStrobe,
     MemoryLimit,
     CpuQuota,
     RollingRestart,
     LeaderTransfer,
+    /// A new node joins, and an old one is drained and removed.
     JoinDrain,
     LostDisk,
     TwoVersions,
     Upgrade,
+    /// The founding node is drained, restarted and promoted again, as for an OS patch.
     Patching,
 }
 
@@ -50,7 +55,9 @@ pub enum Mechanism {
     Pause,
     /// Firewall rules. Healing one such fault removes the rules of all of them.
     Filter,
+    /// A forwarder that delays, duplicates or reorders frames.
     Relay,
+    /// A bandwidth limit.
     Shaper,
     PowerCut,
     DiskFull,
@@ -182,7 +189,7 @@ impl Kind {
         }
     }
 
-    pub fn need(self) -> Need {
+    pub fn requirement(self) -> Requirement {
         match self {
             Kind::KillLeader
             | Kind::KillFollower
@@ -196,7 +203,7 @@ impl Kind {
             | Kind::JoinDrain
             | Kind::ClientsCutOff
             | Kind::LostDisk
-            | Kind::Patching => Need::Nothing,
+            | Kind::Patching => Requirement::Nothing,
             Kind::PartitionHalves
             | Kind::PartitionRing
             | Kind::PartitionBridge
@@ -206,14 +213,16 @@ impl Kind {
             | Kind::PacketLoss
             | Kind::Delay
             | Kind::Duplicate
-            | Kind::Reorder => Need::Namespaces,
-            Kind::Bandwidth => Need::Shaper,
-            Kind::PowerCutOne | Kind::PowerCutAll | Kind::DiskFull | Kind::DiskHung => Need::Disks,
-            Kind::DiskSlow => Need::Throttle,
-            Kind::ClockForward | Kind::ClockBackward | Kind::ClockStrobe => Need::FakeTime,
-            Kind::MemoryLimit => Need::Memory,
-            Kind::CpuQuota => Need::Cpu,
-            Kind::TwoVersions | Kind::Upgrade => Need::SecondBinary,
+            | Kind::Reorder => Requirement::Namespaces,
+            Kind::Bandwidth => Requirement::Shaper,
+            Kind::PowerCutOne | Kind::PowerCutAll | Kind::DiskFull | Kind::DiskHung => {
+                Requirement::Disks
+            }
+            Kind::DiskSlow => Requirement::Throttle,
+            Kind::ClockForward | Kind::ClockBackward | Kind::ClockStrobe => Requirement::FakeTime,
+            Kind::MemoryLimit => Requirement::Memory,
+            Kind::CpuQuota => Requirement::Cpu,
+            Kind::TwoVersions | Kind::Upgrade => Requirement::SecondBinary,
         }
     }
 }

@@ -69,7 +69,7 @@ impl Harness {
     ) -> Result<Harness, BoxError> {
         let cluster = Cluster::start(plan, facilities)?;
         let api = cluster.api();
-        let partner = api.partner("Crowd")?;
+        let partner = api.create_partner("Crowd")?;
         let (mut events, mut groups, mut openings) = (Vec::new(), Vec::new(), Vec::new());
         for name in ["First", "Second"] {
             let (event, group, op) = open_event(&api, name)?;
@@ -125,11 +125,11 @@ impl Harness {
 
     /// Injects one fault, and ends it after `time`.
     pub fn inject(&mut self, kind: Kind, time: Duration) -> Result<(), BoxError> {
-        let Some(active) = self.begin(kind)? else {
+        let Some(active) = self.begin_fault(kind)? else {
             return Err(box_error(format!("{} cannot begin", kind.name())));
         };
         let result = self.run_for(time);
-        self.end(active)?;
+        self.end_fault(active)?;
         result
     }
 
@@ -157,7 +157,7 @@ impl Harness {
         let api = self.cluster.api_of(&self.healthy());
         loop {
             let leader = api
-                .event_now(self.events[0])
+                .event_without_retry(self.events[0])
                 .ok()
                 .and_then(|event| event.leader);
             if let Some(id) = leader {
@@ -217,7 +217,7 @@ impl Harness {
     /// counts are reported even if that fails.
     pub fn finish(mut self, active: Vec<ActiveFault>) -> RunResult {
         for fault in active {
-            if let Err(error) = self.end(fault) {
+            if let Err(error) = self.end_fault(fault) {
                 self.abort(&error);
             }
         }
@@ -294,6 +294,7 @@ fn open_event(api: &Api, name: &str) -> Result<(u64, u32, Op), BoxError> {
         sale: event.event_id,
         client: u32::MAX,
         key: Id(u128::from(event.event_id)),
+        // `Govern` stands for an operator's command in the history.
         call: Call::Govern,
         asked: None,
         ttl_ms: None,

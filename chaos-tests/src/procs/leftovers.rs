@@ -1,8 +1,8 @@
 //! Tracks and cleans up the system resources that a run creates: namespaces, mounts, cgroups, directories and
 //! processes.
 //!
-//! Each resource is recorded in a file, the *ledger*, before it is created. A run cleans up when it ends. If it is
-//! killed, the next run or `procs --cleanup` does so instead. Only recorded resources are touched, and a process is
+//! Each resource is recorded in a file, the *cleanup list*, before it is created. A run cleans up when it ends. If it
+//! is killed, the next run or `procs --cleanup` does so instead. Only recorded resources are touched, and a process is
 //! killed only if its start time shows that its PID has not been reused.
 
 use std::fs::{self, File};
@@ -25,6 +25,7 @@ pub enum Leftover {
     Frozen(PathBuf),
     Process {
         pid: i32,
+        /// The process's start time, in ticks since boot.
         began: u64,
     },
     Mount(PathBuf),
@@ -33,7 +34,7 @@ pub enum Leftover {
     Folder(PathBuf),
 }
 
-/// The first line of a ledger: the PID and start time of the process that writes it.
+/// The first line of a cleanup list: the PID and start time of the process that writes it.
 #[derive(Serialize, Deserialize)]
 struct Owner {
     pid: i32,
@@ -41,9 +42,10 @@ struct Owner {
 }
 
 /// The record of one cluster's resources. Dropping it cleans them up.
-pub struct Ledger {
+pub struct CleanupList {
     path: PathBuf,
     name: String,
+    /// The list's file, which ends in `.ledger`, and a copy of its entries.
     state: Mutex<(File, Vec<Leftover>)>,
 }
 
@@ -51,19 +53,19 @@ pub struct Ledger {
 const TIMEOUT: Duration = Duration::from_secs(10);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-impl Ledger {
-    /// Creates a ledger with a name that is unique on this machine.
-    pub fn open() -> io::Result<Arc<Ledger>> {
+impl CleanupList {
+    /// Creates a list with a name that is unique on this machine.
+    pub fn open() -> io::Result<Arc<CleanupList>> {
         static NUMBER: AtomicU64 = AtomicU64::new(0);
         let pid = std::process::id() as i32;
         let number = NUMBER.fetch_add(1, Ordering::Relaxed);
         let name = format!("onsale-{pid}-{number}");
-        let path = owned_ledger_dir()?.join(format!("{name}.ledger"));
+        let path = owned_cleanup_dir()?.join(format!("{name}.ledger"));
         let mut file = File::create(&path)?;
         let began = start_time(pid).unwrap_or(0);
         writeln!(file, "{}", serde_json::to_string(&Owner { pid, began })?)?;
         file.sync_data()?;
-        Ok(Arc::new(Ledger {
+        Ok(Arc::new(CleanupList {
             path,
             name,
             state: Mutex::new((file, Vec::new())),
@@ -83,12 +85,12 @@ impl Ledger {
     }
 }
 
-impl Drop for Ledger {
+impl Drop for CleanupList {
     fn drop(&mut self) {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         let left = clean_up(&mut state.1);
         for resource in &left {
-            eprintln!("procs: cannot take back {resource}; try `procs --cleanup`");
+            eprintln!("procs: cannot clean up {resource}; try `procs --cleanup`");
         }
         if left.is_empty() {
             // If the file remains, the next run merely finds nothing to clean up.
@@ -97,10 +99,10 @@ impl Drop for Ledger {
     }
 }
 
-/// Cleans up after runs that were killed. Returns one message per ledger.
+/// Cleans up after runs that were killed. Returns one message per list.
 pub fn sweep() -> io::Result<Vec<String>> {
     let mut messages = Vec::new();
-    for entry in fs::read_dir(owned_ledger_dir()?)? {
+    for entry in fs::read_dir(owned_cleanup_dir()?)? {
         let path = entry?.path();
         if path.extension().is_some_and(|it| it == "ledger") {
             messages.extend(sweep_one(&path)?);
@@ -109,6 +111,7 @@ pub fn sweep() -> io::Result<Vec<String>> {
     Ok(messages)
 }
 
+/// Cleans up the resources in one list, unless its owner is still running.
 fn sweep_one(path: &Path) -> io::Result<Option<String>> {
     let mut lines = BufReader::new(File::open(path)?).lines();
     let first = lines.next().transpose()?.unwrap_or_default();
@@ -201,8 +204,8 @@ fn try_remove(leftover: &Leftover) -> bool {
     }
 }
 
-/// Returns the directory of the current user's ledgers. Other users may read it.
-pub fn ledger_dir() -> PathBuf {
+/// Returns the directory of the current user's cleanup lists. Other users may read it.
+pub fn cleanup_dir() -> PathBuf {
     let name = match user_id() {
         0 => "onsale-procs".to_owned(),
         user => format!("onsale-procs-{user}"),
@@ -210,9 +213,9 @@ pub fn ledger_dir() -> PathBuf {
     std::env::temp_dir().join(name)
 }
 
-/// Creates the ledger directory and checks its owner, so that another user's ledger is never acted on.
-fn owned_ledger_dir() -> io::Result<PathBuf> {
-    let dir = ledger_dir();
+/// Creates that directory and checks its owner, so that another user's list is never acted on.
+fn owned_cleanup_dir() -> io::Result<PathBuf> {
+    let dir = cleanup_dir();
     fs::create_dir_all(&dir)?;
     let metadata = fs::symlink_metadata(&dir)?;
     if metadata.is_dir() && metadata.uid() == user_id() {

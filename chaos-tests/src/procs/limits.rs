@@ -5,7 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use super::leftovers::{Ledger, Leftover};
+use super::leftovers::{CleanupList, Leftover};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Controller {
@@ -43,15 +43,15 @@ pub struct Limits {
 
 impl Limits {
     pub fn create(
-        ledger: &Arc<Ledger>,
+        cleanup: &Arc<CleanupList>,
         node: u64,
         controllers: &[Controller],
     ) -> io::Result<Limits> {
         let mut groups = Vec::new();
         for controller in controllers {
-            let name = format!("{}-n{node}", ledger.name());
+            let name = format!("{}-n{node}", cleanup.name());
             let group = controller.dir().join(name);
-            ledger.record(Leftover::Cgroup(group.clone()))?;
+            cleanup.record(Leftover::Cgroup(group.clone()))?;
             fs::create_dir(&group)?;
             groups.push((*controller, group));
         }

@@ -10,7 +10,7 @@ use rand::{RngExt as _, SeedableRng as _};
 
 use super::BoxError;
 use super::cluster::Plan;
-use super::facility::{Facilities, Need};
+use super::facility::{Facilities, Requirement};
 use super::fault::{Kind, Mechanism};
 use super::harness::{Harness, RunResult};
 use super::nemesis::ActiveFault;
@@ -52,9 +52,9 @@ fn can_overlap(a: Kind, b: Kind) -> bool {
 fn kinds(facilities: &Facilities, nodes: usize) -> Vec<Kind> {
     let mut kinds = Kind::ALL.to_vec();
     kinds.retain(|kind| {
-        facilities.lacks(kind.need()).is_none()
+        facilities.unavailable_reason(kind.requirement()).is_none()
             && (*kind != Kind::PartitionRing || nodes >= RING_NODES_MIN)
-            && kind.need() != Need::FakeTime
+            && kind.requirement() != Requirement::FakeTime
             && !matches!(
                 kind,
                 Kind::JoinDrain | Kind::LostDisk | Kind::Upgrade | Kind::Patching
@@ -116,7 +116,7 @@ fn step(
         |(fault, duration): &(ActiveFault, Duration)| fault.started.elapsed() >= *duration;
     while let Some(index) = active.iter().position(is_over) {
         let (fault, _) = active.swap_remove(index);
-        harness.end(fault)?;
+        harness.end_fault(fault)?;
     }
     let fits = |next: Kind| {
         active
@@ -128,7 +128,7 @@ fn step(
     {
         chosen.insert(kind);
         let duration = Duration::from_millis(rng.random_range(200..3_000));
-        match harness.begin(kind)? {
+        match harness.begin_fault(kind)? {
             Some(fault) => {
                 println!("      {} for {} ms", kind.name(), duration.as_millis());
                 active.push((fault, duration));

@@ -7,7 +7,7 @@ use std::os::unix::process::CommandExt as _;
 use std::process::Command;
 use std::sync::Arc;
 
-use super::leftovers::{Ledger, Leftover};
+use super::leftovers::{CleanupList, Leftover};
 use super::{BoxError, shell};
 
 pub struct Namespace {
@@ -16,9 +16,9 @@ pub struct Namespace {
 }
 
 impl Namespace {
-    pub fn create(ledger: &Arc<Ledger>, suffix: &str) -> Result<Namespace, BoxError> {
-        let name = format!("{}-{suffix}", ledger.name());
-        ledger.record(Leftover::Namespace(name.clone()))?;
+    pub fn create(cleanup: &Arc<CleanupList>, suffix: &str) -> Result<Namespace, BoxError> {
+        let name = format!("{}-{suffix}", cleanup.name());
+        cleanup.record(Leftover::Namespace(name.clone()))?;
         shell::run("ip", &["netns", "add", &name])?;
         let file = File::open(format!("/run/netns/{name}"))?;
         let namespace = Namespace { name, file };

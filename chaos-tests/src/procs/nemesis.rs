@@ -1,5 +1,5 @@
-//! Injects and heals faults, like a Jepsen nemesis. The caller must pass every `ActiveFault` to `end`; a dropped one
-//! lasts until the whole cluster is healed.
+//! Injects and heals faults, like a Jepsen nemesis. The caller must pass every `ActiveFault` to `end_fault`; a dropped
+//! one lasts until the whole cluster is healed.
 
 mod clocks;
 mod disks;
@@ -34,7 +34,7 @@ pub const FAULT_MAX: Duration = Duration::from_secs(20);
 
 impl Harness {
     /// Injects a fault into nodes that no other fault affects. Returns `None` if there are no suitable nodes.
-    pub fn begin(&mut self, kind: Kind) -> Result<Option<ActiveFault>, BoxError> {
+    pub fn begin_fault(&mut self, kind: Kind) -> Result<Option<ActiveFault>, BoxError> {
         let Some(nodes) = self.choose(kind)? else {
             return Ok(None);
         };
@@ -51,7 +51,7 @@ impl Harness {
             Mechanism::Pause => self.pause(&active),
             Mechanism::Filter => self.add_filters(&active)?,
             Mechanism::Relay => self.impair_link(&active)?,
-            Mechanism::Shaper => self.shape(&active)?,
+            Mechanism::Shaper => self.limit_bandwidth(&active)?,
             Mechanism::PowerCut => self.cut_power(&active)?,
             Mechanism::DiskFull => self.fill_disk(&active)?,
             Mechanism::DiskSlow => active.baseline = self.throttle_disk(&active)?,
@@ -71,13 +71,13 @@ impl Harness {
     }
 
     /// Heals a fault, and counts it if it had an effect.
-    pub fn end(&mut self, active: ActiveFault) -> Result<(), BoxError> {
+    pub fn end_fault(&mut self, active: ActiveFault) -> Result<(), BoxError> {
         let count = match active.kind.mechanism() {
             Mechanism::Kill | Mechanism::PowerCut => self.restart_nodes(&active)?,
             Mechanism::Pause => self.resume(&active),
             Mechanism::Filter => self.remove_filters(&active)?,
             Mechanism::Relay => self.restore_link(&active)?,
-            Mechanism::Shaper => self.unshape(&active)?,
+            Mechanism::Shaper => self.unlimit_bandwidth(&active)?,
             Mechanism::DiskFull => self.empty_disk(&active)?,
             Mechanism::DiskSlow => self.unthrottle_disk(&active)?,
             Mechanism::DiskHung => self.thaw_disk(&active)?,
@@ -85,7 +85,7 @@ impl Harness {
             Mechanism::Memory => self.unlimit_memory(&active)?,
             Mechanism::Cpu => self.unlimit_cpu(&active)?,
             Mechanism::TwoVersions => self.unmix_versions(&active)?,
-            // These run to completion in `begin`.
+            // These run to completion in `begin_fault`.
             Mechanism::RollingRestart
             | Mechanism::LeaderTransfer
             | Mechanism::JoinDrain

@@ -6,13 +6,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::filter::{Filter, Rule};
-use super::leftovers::Ledger;
+use super::leftovers::CleanupList;
 use super::namespace::{Namespace, NamespaceGuard};
 use super::relay::{Impairment, Relay, RelayStats};
 use super::{BoxError, box_error};
 
 pub struct Network {
-    ledger: Arc<Ledger>,
+    cleanup: Arc<CleanupList>,
     bridge: Namespace,
     /// The namespace of the buyers and the harness.
     clients: Namespace,
@@ -27,12 +27,12 @@ pub struct Network {
 const CLIENTS: Ipv4Addr = Ipv4Addr::new(10, 77, 0, 100);
 
 impl Network {
-    pub fn create(ledger: &Arc<Ledger>) -> Result<Network, BoxError> {
-        let bridge = Namespace::create(ledger, "bridge")?;
+    pub fn create(cleanup: &Arc<CleanupList>) -> Result<Network, BoxError> {
+        let bridge = Namespace::create(cleanup, "bridge")?;
         bridge.ip("link add br0 type bridge forward_delay 0 stp_state 0\nlink set br0 up")?;
-        let clients = Namespace::create(ledger, "clients")?;
+        let clients = Namespace::create(cleanup, "clients")?;
         let network = Network {
-            ledger: Arc::clone(ledger),
+            cleanup: Arc::clone(cleanup),
             bridge,
             clients,
             nodes: Vec::new(),
@@ -47,7 +47,7 @@ impl Network {
     /// Creates the namespace of the next node, and returns its address.
     pub fn add_node(&mut self) -> Result<Ipv4Addr, BoxError> {
         let index = self.nodes.len();
-        let netns = Namespace::create(&self.ledger, &format!("n{}", index + 1))?;
+        let netns = Namespace::create(&self.cleanup, &format!("n{}", index + 1))?;
         let address = Self::address(index);
         self.attach(&netns, &port(index), address)?;
         self.nodes.push(netns);
@@ -120,6 +120,7 @@ impl Network {
         impairment: Impairment,
         seed: u64,
     ) -> Result<(), BoxError> {
+        // The new path is: the node's port, the relay, `far`, its veth peer `near`, and the bridge.
         let (port, near, far) = (port(index), format!("near{index}"), format!("far{index}"));
         self.bridge.ip(&format!(
             "link add {near} type veth peer name {far}\nlink set {near} master br0 up\n\
@@ -144,7 +145,12 @@ impl Network {
     }
 
     /// Limits a node to `kbit` kilobits per second in each direction. Packets wait for at most `queue`.
-    pub fn shape(&mut self, index: usize, kbit: u32, queue: Duration) -> Result<(), BoxError> {
+    pub fn limit_bandwidth(
+        &mut self,
+        index: usize,
+        kbit: u32,
+        queue: Duration,
+    ) -> Result<(), BoxError> {
         let (rate, latency) = (format!("{kbit}kbit"), format!("{}ms", queue.as_millis()));
         let port = port(index);
         self.shaped.push(index);
@@ -157,7 +163,7 @@ impl Network {
     }
 
     /// Lifts the bandwidth limit, and returns how many packets it delayed or dropped.
-    pub fn unshape(&mut self, index: usize) -> Result<u64, BoxError> {
+    pub fn unlimit_bandwidth(&mut self, index: usize) -> Result<u64, BoxError> {
         self.shaped.retain(|shaped| *shaped != index);
         let port = port(index);
         let mut packets = 0;
@@ -176,7 +182,7 @@ impl Network {
                 self.stop_relay(index)?;
             }
             if self.shaped.contains(&index) {
-                self.unshape(index)?;
+                self.unlimit_bandwidth(index)?;
             }
         }
         Ok(())

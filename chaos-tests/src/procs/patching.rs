@@ -84,7 +84,10 @@ impl RevisionMonitor {
         for event in &harness.events {
             let now = harness.cluster.api().event(*event)?.revision;
             harness.wait("every node shows the same revision", |_| {
-                let shows = |api: &Api| api.event_now(*event).is_ok_and(|it| it.revision >= now);
+                let shows = |api: &Api| {
+                    api.event_without_retry(*event)
+                        .is_ok_and(|it| it.revision >= now)
+                };
                 Ok(self.nodes.iter().all(shows))
             })?;
             self.shared.floors().insert(*event, now);
@@ -108,7 +111,7 @@ impl Shared {
                 let floors = self.floors().clone();
                 for (event, floor) in floors {
                     // A node that restarts does not answer.
-                    if let Ok(sale) = api.event_now(event)
+                    if let Ok(sale) = api.event_without_retry(event)
                         && sale.revision < floor
                     {
                         violations.push(format!(

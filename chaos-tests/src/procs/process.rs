@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use tools::local::process::child_command;
 
-use super::leftovers::{self, Ledger, Leftover};
+use super::leftovers::{self, CleanupList, Leftover};
 use super::limits::Limits;
 use super::namespace;
 
@@ -29,7 +29,7 @@ pub struct LaunchOptions<'a> {
 
 impl Process {
     /// Runs `PROGRAM serve --config FILE`, and appends its output to the log.
-    pub fn start(ledger: &Arc<Ledger>, options: &LaunchOptions<'_>) -> io::Result<Process> {
+    pub fn start(cleanup: &Arc<CleanupList>, options: &LaunchOptions<'_>) -> io::Result<Process> {
         let cgroup_files = options.limits.procs_files()?;
         let mut command = child_command(options.program, &[], options.log)?;
         command.args(["serve", "--config"]).arg(options.config);
@@ -50,7 +50,7 @@ impl Process {
         let child = command.spawn()?;
         let pid = child.id() as i32;
         if let Some(start_time) = leftovers::start_time(pid) {
-            ledger.record(Leftover::Process {
+            cleanup.record(Leftover::Process {
                 pid,
                 began: start_time,
             })?;

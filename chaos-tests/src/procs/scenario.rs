@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use super::cluster::{Bootstrap, Plan};
-use super::facility::{Facilities, Need};
+use super::facility::{Facilities, Requirement};
 use super::fault::Kind;
 use super::harness::{Harness, RunResult};
 use super::summary::{Outcome, Report};
@@ -53,6 +53,7 @@ macro_rules! scenarios {
     };
 }
 
+// Each row has a name, the number of nodes, a description, and the faults with their durations in milliseconds.
 scenarios! {
     "kill_leader", 3, "kill -9 of the leader", [(KillLeader, 1000), (KillLeader, 200)];
     "kill_follower", 3, "kill -9 of a follower", [(KillFollower, 1000), (KillFollower, 200)];
@@ -65,15 +66,15 @@ scenarios! {
         (PauseLeader, 1500), (PauseLeader, 4000),
     ];
     "pause_follower", 3, "a follower stops and catches up", [(PauseFollower, 3000)];
-    "partition_halves", 5, "the nodes fall into two parts", [
+    "partition_halves", 5, "the cluster splits into two halves", [
         (PartitionHalves, 2500), (PartitionHalves, 2500),
     ];
     "partition_ring", 5, "each node reaches its two neighbours only", [(PartitionRing, 3000)];
     "partition_bridge", 5, "two parts with one node between them", [(PartitionBridge, 3000)];
-    "partition_one_way", 3, "the leader speaks and does not hear, or hears and does not speak", [
+    "partition_one_way", 3, "the leader can only send, or only receive", [
         (PartitionOneWay, 2500), (PartitionOneWay, 2500),
     ];
-    "leader_isolated", 3, "the leader reaches nobody, buyers reach it", [
+    "leader_isolated", 3, "the leader is cut off from its peers, but not from buyers", [
         (LeaderIsolated, 2500), (LeaderIsolated, 400),
     ];
     "clients_cut_off", 3, "buyers do not reach the leader, nodes do", [(ClientsCutOff, 2500)];
@@ -97,15 +98,15 @@ scenarios! {
     "disk_hung", 3, "the leader's disk hangs", [(DiskHung, 3000)];
     "clock_forward", 3, "the leader's wall clock is two hours ahead", [(ClockForward, 3000)];
     "clock_backward", 3, "the leader's wall clock is two hours behind", [(ClockBackward, 3000)];
-    "clock_strobe", 3, "the leader's wall clock jumps to and fro", [(ClockStrobe, 500)];
-    "memory_limit", 3, "a node is ended by the kernel for want of memory", [(MemoryLimit, 500)];
+    "clock_strobe", 3, "the leader's wall clock jumps back and forth", [(ClockStrobe, 500)];
+    "memory_limit", 3, "the kernel kills a node that is out of memory", [(MemoryLimit, 500)];
     "cpu_quota", 3, "the leader gets 8 % of a processor", [(CpuQuota, 5000)];
     "rolling_restart", 3, "SIGTERM to one node after the other", [(RollingRestart, 0)];
     "leader_transfer", 3, "leadership moves by the API", [
         (LeaderTransfer, 0), (LeaderTransfer, 0), (LeaderTransfer, 0), (LeaderTransfer, 0),
     ];
     "join_drain", 3, "a node joins, another is drained and removed", [(JoinDrain, 0)];
-    "lost_disk", 3, "a disk is lost with all that is on it, and the node is taken back", [
+    "lost_disk", 3, "a node loses its whole disk, and rejoins", [
         (LostDisk, 0),
     ];
     "patching", 4, "the node that founded the cluster alone is drained, restarted and promoted, ten times", [
@@ -115,7 +116,7 @@ scenarios! {
         (TwoVersions, 2000),
     ];
     "upgrade", 3, "all nodes go from another version to this one, for good", [(Upgrade, 0)];
-    "failover", 5, "the leader is killed again and again; write to write", [(KillLeader, 0)];
+    "failover", 5, "the leader is killed repeatedly, and write gaps are measured", [(KillLeader, 0)];
     "failover_paused", 5, "the leader is stopped again and again", [(PauseLeader, 0)];
     "failover_isolated", 5, "the leader is isolated again and again", [(LeaderIsolated, 0)];
     "failover_hung", 5, "the leader's disk hangs again and again", [(DiskHung, 0)];
@@ -130,7 +131,7 @@ impl Scenario {
     /// Returns why this machine cannot run the scenario, if it cannot.
     pub fn skip_reason(&self, facilities: &Facilities) -> Option<&'static str> {
         let mut kinds = self.faults.iter().map(|(kind, _)| *kind);
-        kinds.find_map(|kind| facilities.lacks(kind.need()))
+        kinds.find_map(|kind| facilities.unavailable_reason(kind.requirement()))
     }
 
     /// Runs the scenario, and records any failure in the report.
@@ -200,18 +201,22 @@ impl Scenario {
     }
 
     fn plan(&self, options: &Options) -> Plan {
-        let needs = |need| self.faults.iter().any(|(kind, _)| kind.need() == need);
+        let needs = |need| {
+            self.faults
+                .iter()
+                .any(|(kind, _)| kind.requirement() == need)
+        };
         let mixes_versions = self.name == "mix" && options.plan.second_binary.is_some();
         let founded = if self.has(Kind::Patching) {
             Bootstrap::Alone
-        } else if needs(Need::SecondBinary) || mixes_versions {
+        } else if needs(Requirement::SecondBinary) || mixes_versions {
             Bootstrap::BySecondBinary
         } else {
             Bootstrap::Together
         };
         Plan {
             nodes: options.nodes.unwrap_or(self.nodes),
-            fake_clocks: needs(Need::FakeTime),
+            fake_clocks: needs(Requirement::FakeTime),
             disk_mib: if self.has(Kind::DiskFull) {
                 SMALL_DISK_MIB
             } else {

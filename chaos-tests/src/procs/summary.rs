@@ -75,6 +75,7 @@ pub struct Report {
     pub oversold: u64,
     pub operations: usize,
     pub unanswered: usize,
+    /// The reason why the history checker could not reach a verdict, if so.
     pub undecided: Option<String>,
     /// The gaps between successful writes across each change of leader.
     pub outages_ms: Vec<f64>,
@@ -115,7 +116,7 @@ impl Report {
         (self.entered, self.returned) = (verdict.entered, verdict.returned);
         self.unanswered = verdict.unanswered;
         if let Some(reason) = &verdict.undecided {
-            self.fail(format!("the judge is undecided: {reason}"));
+            self.fail(format!("the history checker is undecided: {reason}"));
         }
         self.undecided = verdict.undecided;
         if self.acknowledged == 0 {

@@ -1,5 +1,7 @@
 //! Checks the final state of a run: audits every replica's snapshot, reads back every acknowledged order, and runs the
 //! history checker on the recorded calls.
+//!
+//! A section's *planes* are its bitmaps of held, sold and blocked seats, or its counts for general admission.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -257,13 +259,14 @@ fn audit_replicas(
     let uncancelled = event_orders
         .clone()
         .filter(|(_, acked)| !acked.cancel_tried);
+    // A `Told` is an order as it was acknowledged to its buyer.
     let expected: Vec<Told> = uncancelled
         .map(|((_, order), acked)| Told {
             order: order.0.to_be_bytes(),
             seats: acked.seats.iter().map(to_load).collect(),
         })
         .collect();
-    let standing: BTreeMap<u16, u32> = match dumps.first() {
+    let standing_capacities: BTreeMap<u16, u32> = match dumps.first() {
         Some(dump) => dump
             .state
             .planes
@@ -274,7 +277,7 @@ fn audit_replicas(
         None => BTreeMap::new(),
     };
     let replicas: Vec<Replica> = dumps.iter().map(|dump| dump.replica.clone()).collect();
-    let findings = audit::audit(&expected, &replicas, &standing);
+    let findings = audit::audit(&expected, &replicas, &standing_capacities);
     verdict.oversold += findings.oversold;
     verdict.lost += findings.lost_orders;
     if !findings.replicas_agree {

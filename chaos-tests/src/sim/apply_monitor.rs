@@ -31,6 +31,7 @@ struct State {
     violations: Vec<String>,
     /// The last index in each snapshot, by its group and hash.
     snapshots: BTreeMap<(GroupId, u64), u64>,
+    /// The period whose entries a forced takeover may lose. It is set when the first site, `WEST`, is lost.
     lost_ms: Option<RangeInclusive<u64>>,
 }
 
@@ -84,6 +85,7 @@ impl ApplyMonitor {
         }
     }
 
+    /// Compares an entry with what other replicas applied at its index. `last` is the previous index on this replica.
     fn check_entry(&self, host: &str, now_ms: u64, entry: &Committed, last: u64) {
         let mut state = self.lock();
         let digest = xxh3_64(&entry.payload);
@@ -96,6 +98,7 @@ impl ApplyMonitor {
             ));
         }
         if let Some(lost_ms) = state.lost_ms.clone() {
+            // The lost site's history has ended, so whatever its nodes still apply is irrelevant.
             if WEST.nodes.iter().any(|id| host_name(*id) == host) {
                 return;
             }
@@ -229,6 +232,7 @@ impl Machine for MonitoredMachine {
 
     async fn restore(&self, snapshot: Bytes) -> Result<(), MachineError> {
         self.event("restore", format_args!("{} B", snapshot.len()));
+        // Resume from the snapshot's last index, so that the entries it covers do not count as skipped.
         let key = (self.group, xxh3_64(&snapshot));
         let restored = self.monitor.lock().snapshots.get(&key).copied();
         let last = restored.unwrap_or(0).max(*self.last());

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use async_trait::async_trait;
-use cluster::components::{Accepted, Halt, Incoming, Io, Lanes, Net, WallClock};
+use cluster::components::{Halt, InboundConnection, Incoming, Io, Net, WallClock, WorkerSpawner};
 use futures::future::BoxFuture;
 use futures::stream::StreamExt as _;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
@@ -51,7 +51,7 @@ impl Net for SimNet {
                 let stream = accepted.and_then(|(stream, from)| {
                     net.trace
                         .event(&net.host, "accepted", format_args!("{from} at {local}"));
-                    Ok(Accepted::plain(net.traced(stream, &local)?))
+                    Ok(InboundConnection::plain(net.traced(stream, &local)?))
                 });
                 Some((stream, (listener, net, local)))
             },
@@ -131,7 +131,7 @@ impl AsyncWrite for TracedStream {
 /// Runs blocking writers as tasks instead of threads, because the simulated disk sleeps instead of blocking.
 pub struct TaskLanes;
 
-impl Lanes for TaskLanes {
+impl WorkerSpawner for TaskLanes {
     fn run(&self, _: &str, future: BoxFuture<'static, ()>) {
         tokio::spawn(future);
     }

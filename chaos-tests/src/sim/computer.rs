@@ -46,7 +46,7 @@ pub struct Computer {
     pub log_disk: MemoryDisk,
     pub snapshot_disk: MemoryDisk,
     now: SimTime,
-    /// Whether the faulty RAM was replaced, so that later processes no longer skip the command with `skip_key`.
+    /// Whether the simulated faulty RAM, which makes a replica skip one command and diverge, has been replaced.
     has_new_memory: AtomicBool,
     /// Whether later processes are configured to join a cluster instead of founding one.
     joins: AtomicBool,
@@ -142,7 +142,7 @@ impl Computer {
         self.joins.store(true, Ordering::Relaxed);
     }
 
-    pub fn joins(&self) -> bool {
+    pub fn is_configured_to_join(&self) -> bool {
         self.joins.load(Ordering::Relaxed)
     }
 

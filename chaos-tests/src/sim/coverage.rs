@@ -4,8 +4,10 @@
 use super::counts::{self, kinds};
 
 kinds! {
-    /// An operator action or a noteworthy outcome.
+    /// An operator action or a noteworthy outcome, with the name that reports use for it.
     Activity:
+    // The operator's actions on a waiting room. `Move` changes its opening time, and `Beacon` publishes the public
+    // random value for its shuffle.
     Pause = "pause_room",
     Resume = "resume_room",
     Close = "close_room",

@@ -17,6 +17,7 @@ kinds! {
     PartitionOneWay = "partition_one_way",
     LeaderInMinority = "leader_in_minority",
     ClientsCutOff = "clients_cut_off",
+    // A node's links stall. With `SwizzleClog`, they recover one by one in random order.
     LinksHeld = "links_held",
     SwizzleClog = "swizzle_clog",
     MessageLoss = "message_loss",
@@ -48,8 +49,11 @@ kinds! {
     MembershipChange = "membership_change",
     SnapshotInterrupted = "snapshot_interrupted",
     DuplicateCall = "duplicate_call",
+    // A leader is replaced, and does not learn of it.
     LeaderDeposed = "leader_deposed",
+    // A command panics on every replica.
     PoisonPill = "poison_pill",
+    // One replica skips a command, and so diverges.
     ReplicaDiffers = "replica_differs",
     DrainAndPromote = "drain_and_promote",
     EmptyDisk = "empty_disk",

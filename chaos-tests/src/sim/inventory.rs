@@ -54,6 +54,7 @@ pub fn policy(plan: &Plan) -> Policy {
         starts_ms: sold_until_ms(plan, section),
         sold_until_ms: sold_until_ms(plan, section),
     });
+    // This `Line` is a railway line. Elsewhere in this file, a `Line` is one item of a hold request.
     let line = inventory::Line {
         stops: STOPS.map(String::from).into(),
         coaches: vec![sections(LEGS)],
@@ -174,6 +175,7 @@ fn is_complete(line: &Line, runs: &[Run]) -> bool {
         seats.extend(run.first..run.first + run.count);
         seats.sort_unstable();
     }
+    // Every expected section, and no other, must have the same `quantity` seats.
     let first = places.values().next();
     places.keys().eq(&sections)
         && (places.values()).all(|seats| seats.len() == quantity as usize && Some(seats) == first)
@@ -193,6 +195,7 @@ mod tests {
             });
             is_complete(line, &runs.collect::<Vec<_>>())
         };
+        // Each tuple is `(section, first seat, count)`. The pass in section 8 covers the days in sections 5 and 6.
         let (section, legs, quantity) = (8, 1..3, 2);
         let pass = Line::Places { section, quantity };
         assert!(has(&pass, &[(5, 0, 2), (6, 0, 2), (8, 0, 2)]));

@@ -57,6 +57,7 @@ pub struct Nemesis {
     maintenance: Option<Maintenance>,
     /// While the cluster grows, only faults that one or two nodes can survive are injected.
     is_growing: bool,
+    /// The faults in the sales' own logic: commands that panic, and replicas that diverge.
     logic: LogicFaults,
     moves: moves::Moves,
     /// Nodes that have left the cluster permanently.
@@ -166,6 +167,7 @@ impl Nemesis {
         if sim.elapsed() < self.next_at || !(is_idle || self.plan.overlaps) {
             return;
         }
+        // Past the planned end, hurry through the faults that have not occurred yet.
         let is_late = sim.elapsed() > self.until;
         let pause_max = if is_late { 600 } else { self.plan.fault_gap_ms };
         let pause = self.rng.random_range(200..=pause_max);
@@ -303,7 +305,8 @@ impl Nemesis {
         let mut counts = self.counts.clone();
         for computer in sim.computers.values() {
             for disk in [&computer.log_disk, &computer.snapshot_disk] {
-                let stats = disk.happened();
+                let stats = disk.fault_counts();
+                // Unsynced sectors that survive a power cut are torn writes. Those that do not are lost writes.
                 counts.add(Kind::TornWrites, stats.sectors_arrived);
                 let lost = stats.sectors_lost + stats.names_lost;
                 counts.add(Kind::LostWrites, lost);
@@ -396,6 +399,7 @@ impl Nemesis {
             let handle = sim.handle(id);
             handle.is_some_and(|handle| handle.cluster.ready())
         };
+        // Stop tracking the nodes that are up and ready at their deadline. Any other overdue node is replaced.
         self.corrupted
             .retain(|id, until| !sim.is_up(*id) || *until > now || !is_ready(*id));
         let late = self.corrupted.iter().find(|(_, until)| **until <= now);
@@ -454,7 +458,7 @@ impl Nemesis {
     }
 
     fn random_node(&mut self, sim: &Simulator) -> Option<NodeId> {
-        self.choose(&sim.up())
+        self.choose(&sim.running_nodes())
     }
 
     /// Returns a random node that leads a group, which may be the root group.
@@ -468,7 +472,7 @@ impl Nemesis {
                     .any(|group| handle.cluster.leader(group) == Some(*id))
             })
         };
-        let leaders: Vec<NodeId> = sim.up().into_iter().filter(leads).collect();
+        let leaders: Vec<NodeId> = sim.running_nodes().into_iter().filter(leads).collect();
         self.choose(&leaders)
     }
 

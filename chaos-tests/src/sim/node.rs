@@ -46,9 +46,10 @@ impl NodeProcess {
         let incarnation = computer.mark_starting();
         let host = computer.name.clone();
         if computer.has_new_memory() {
+            // Stop skipping the command that simulates faulty RAM.
             settings.faults.passed_over = None;
         }
-        if computer.joins() {
+        if computer.is_configured_to_join() {
             settings.cluster.founders.clear();
         }
         trace.event(&host, "start", format_args!("incarnation {incarnation}"));
@@ -111,7 +112,11 @@ impl NodeProcess {
 /// Feeds the outcomes of holds to the waiting room's risk scoring, as a real node does.
 fn follow_holds(engine: &Engine) {
     if let Some(feed) = engine.sales.feed() {
-        let (missed, rush) = (engine.sales.missed(), engine.sales.rush());
+        // `missed` tracks the changes that the feed has dropped, and `rush` says whether the node is under peak load.
+        let (missed, rush) = (
+            engine.sales.dropped_hold_endings(),
+            engine.sales.peak_load(),
+        );
         tokio::spawn(follow(
             Arc::clone(&engine.risk),
             feed,

@@ -40,6 +40,7 @@ pub struct Plan {
     pub replicas: usize,
     pub sale_groups: u32,
     pub sales: u64,
+    /// The venue's rows of ten seats, and its standing places.
     pub rows: usize,
     pub standing: u32,
     /// The number of concurrent buyers.
@@ -53,6 +54,7 @@ pub struct Plan {
     pub tick: Duration,
     /// The minimum and maximum message latency.
     pub latency: (Duration, Duration),
+    /// Whether hosts run in random order within each tick.
     pub random_order: bool,
     pub timers: RaftTimers,
     pub keep_entries: u64,
@@ -89,10 +91,10 @@ pub struct Plan {
     /// The number of concurrent buyers who pay at the provider.
     pub payers: usize,
     /// Whether the only workload is a race for one coupon through all nodes.
-    pub is_rush: bool,
+    pub is_coupon_race: bool,
     /// Whether nodes are in three zones, and lose their replicas after being unresponsive for a second.
     pub repairs: bool,
-    /// Whether there is a `THEATRE` event. Requires payments.
+    /// Whether there is a `THEATRE` event, which exercises scans, returns and exchanges. Requires payments.
     pub theatre: bool,
     /// Whether that event is cancelled during the fault phase.
     pub cancels_theatre: bool,
@@ -212,7 +214,7 @@ impl Plan {
             scarce: bots_rng.random_bool(0.5),
             has_prices: prices_rng.random_range(0..3) == 0,
             payers: prices_rng.random_range(3..=10),
-            is_rush: false,
+            is_coupon_race: false,
             repairs: false,
             theatre: theatre_rng.random_bool(0.5),
             cancels_theatre: theatre_rng.random_bool(0.5),
@@ -231,7 +233,7 @@ impl Plan {
     }
 
     /// Draws passes, trips and slots for one run in three, and takeovers for one in three of those with three founders.
-    /// `draw` leaves both out, so that regression seeds and the searches for deliberate bugs keep their runs.
+    /// `from_seed` leaves both out, so that regression seeds and the searches for deliberate bugs keep their runs.
     pub fn with_drawn_extras(mut self) -> Plan {
         let mut rng = StdRng::seed_from_u64(self.seed ^ EXTRAS_SEED);
         self.has_inventory = rng.random_range(0..3) == 0;
@@ -342,7 +344,7 @@ impl Plan {
     }
 
     /// Plans a run without faults, in which buyers on five nodes race for one coupon's budget.
-    pub fn rush(seed: u64) -> Plan {
+    pub fn coupon_race(seed: u64) -> Plan {
         Plan {
             nodes: 5,
             solo_time: None,
@@ -357,7 +359,7 @@ impl Plan {
             faults: Vec::new(),
             fault_phase: Duration::from_secs(15),
             payers: 40,
-            is_rush: true,
+            is_coupon_race: true,
             theatre: false,
             ..Plan::from_seed(seed)
         }
@@ -473,6 +475,7 @@ impl Plan {
         if self.has_operators() {
             activities.extend([Pause, Resume, Close, Reopen, Move, Remove]);
             let mut rooms = self.room_ids();
+            // A beacon is a public random value that is mixed into the room's shuffle.
             if rooms.any(|sale| room::draw(self, sale).waits_for_beacon) {
                 activities.push(Beacon);
             }
@@ -486,7 +489,7 @@ impl Plan {
         if self.is_scarce() {
             activities.extend([SkipParty, AdmitSkipped]);
         }
-        if self.is_rush {
+        if self.is_coupon_race {
             activities.extend([Discount, DiscountUsedUp]);
         } else if self.has_payments() {
             activities.extend(Activity::PAYMENTS);
@@ -508,6 +511,7 @@ impl Plan {
         self.rooms > 0 && self.scarce && !self.detects_bots()
     }
 
+    /// Shrinks the venue if the plan calls for scarce tickets.
     fn fit_venue(self) -> Plan {
         let (rows, standing) = if self.is_scarce() {
             SCARCE
@@ -648,6 +652,7 @@ impl Plan {
                 ..actors::Config::default()
             },
             partner_address: partner_address(id),
+            // A command with the first key panics on every replica. Only this node skips one with the second.
             faults: LogicFaults {
                 panic_in_change: Some(POISON_KEY),
                 passed_over: Some(skip_key(id)),

@@ -218,7 +218,7 @@ impl Procedure {
         if self.reply.is_some() || self.retry_at > now {
             return;
         }
-        let mut others = sim.up();
+        let mut others = sim.running_nodes();
         others.retain(|id| !self.targets.contains(id));
         if others.is_empty() {
             return;
@@ -262,7 +262,10 @@ fn is_drained(sim: &Simulator, node: NodeId) -> bool {
 
 /// Returns why the cluster has not settled: a running node is not ready, or a group lacks voters.
 fn unsettled_reason(sim: &Simulator) -> Option<String> {
-    let handles = sim.up().into_iter().filter_map(|id| sim.handle(id));
+    let handles = sim
+        .running_nodes()
+        .into_iter()
+        .filter_map(|id| sim.handle(id));
     // A replaced node becomes ready only when all its groups have accepted its new directory.
     let not_ready = handles
         .map(|handle| handle.cluster)
@@ -276,7 +279,10 @@ fn unsettled_reason(sim: &Simulator) -> Option<String> {
 
 /// Describes a group unless its leader has the expected number of voters and no membership change in progress.
 pub fn incomplete_reason(sim: &Simulator, group: GroupId) -> Option<String> {
-    let handles = sim.up().into_iter().filter_map(|id| sim.handle(id));
+    let handles = sim
+        .running_nodes()
+        .into_iter()
+        .filter_map(|id| sim.handle(id));
     let clusters: Vec<Cluster> = handles.map(|handle| handle.cluster).collect();
     let maps = clusters.iter().map(|cluster| cluster.map());
     let Some(map) = maps.max_by_key(|map| map.version) else {
@@ -327,12 +333,13 @@ async fn execute(handle: NodeHandle, monitor: ApplyMonitor, step: Step) -> Resul
             }
         },
         Step::Replace(node) => replace(cluster, node).await,
-        Step::StandBy(node) => cluster.stand_by(node).await,
+        Step::StandBy(node) => cluster.make_standby(node).await,
         Step::CatchUp => match sites::complete_until_ms(&handle).await? {
             0 => return Err("the standbys have not caught up".into()),
             _ => Ok(()),
         },
         Step::TakeOver(site) => match cluster.switch_site(site.name).await {
+            // Keep retrying: `advance` finishes this step once the site is actually selling.
             Ok(()) => return Err("the groups have not followed the map yet".into()),
             failed => failed,
         },

@@ -14,10 +14,10 @@ use std::time::Duration;
 
 use cluster::types::NodeId;
 use ledger::ProviderLedger;
-use onsale_engine::forward::Forward;
+use onsale_engine::forward::HttpForwarder;
 use onsale_engine::providers::{PaymentConfig, ProviderConfig};
 use payments::PaymentId;
-use payments::sandbox::{AskRefund, Charge, PaymentRequest, RefundState};
+use payments::sandbox::{Charge, CreateRefund, PaymentRequest, RefundState};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use tokio::time::sleep;
@@ -47,11 +47,11 @@ pub struct Provider {
 struct Inner {
     trace: Trace,
     now: SimTime,
-    bank: Mutex<Bank>,
+    bank: Mutex<ProviderState>,
 }
 
 /// The provider's mutable state.
-struct Bank {
+struct ProviderState {
     ledger: ProviderLedger,
     rng: StdRng,
     /// Future events, by due time in milliseconds and sequence number.
@@ -81,7 +81,7 @@ enum Event {
     /// A refund changes to its final state.
     Refund {
         id: PaymentId,
-        request: AskRefund,
+        request: CreateRefund,
         state: RefundState,
     },
     /// A debit fails.
@@ -118,7 +118,7 @@ pub fn config() -> PaymentConfig {
 
 impl Provider {
     pub fn new(plan: &Plan, trace: &Trace, now: &SimTime) -> Provider {
-        let mut bank = Bank {
+        let mut bank = ProviderState {
             ledger: ProviderLedger::default(),
             rng: StdRng::seed_from_u64(plan.seed ^ SEED),
             queue: BTreeMap::new(),
@@ -130,7 +130,7 @@ impl Provider {
             in_flight: 0,
             coverage: Counts::default(),
         };
-        if !plan.is_rush {
+        if !plan.is_coupon_race {
             bank.schedule(now.ms(), 3_000..15_000, Event::OutageStart);
             bank.schedule(now.ms(), 3_000..15_000, Event::UnmatchedCharge);
         }
@@ -150,7 +150,7 @@ impl Provider {
             host: HOST.to_owned(),
             computer: None,
         });
-        let forward = Forward::new(Arc::clone(&net) as _);
+        let forward = HttpForwarder::new(Arc::clone(&net) as _);
         let provider = self.clone();
         tokio::spawn(async move {
             http::serve(&net, ADDRESS, move |request| {
@@ -211,6 +211,7 @@ impl Provider {
         if !bank.ledger.accepts(id) || START_MS + now_ms >= request.until_s * 1_000 {
             return PayResult::Closed;
         }
+        // A quarter of the payments are direct debits, which clear or bounce seconds later.
         if id.event != THEATRE && bank.rng.random_bool(0.25) && bank.ledger.start_debit(id) {
             bank.notify(now_ms, id);
             let (amount, currency) = (request.amount, request.currency);
@@ -226,6 +227,7 @@ impl Provider {
             bank.schedule(now_ms, 1_000..11_000, end);
             return PayResult::Paid;
         }
+        // Otherwise charge the buyer: sometimes too little, in the wrong currency, twice or late.
         let (amount, currency) = match bank.rng.random_range(0..20) {
             0 => (request.amount - 1, request.currency),
             1 => (request.amount, "CHF".to_owned()),
@@ -270,7 +272,7 @@ impl Provider {
         due.into_values().collect()
     }
 
-    fn handle_event(&self, event: Event, forward: &Forward) {
+    fn handle_event(&self, event: Event, forward: &HttpForwarder) {
         let now_ms = self.inner.now.ms();
         let mut bank = self.bank();
         match event {
@@ -351,13 +353,13 @@ impl Provider {
         self.inner.trace.event(HOST, kind, detail);
     }
 
-    fn bank(&self) -> MutexGuard<'_, Bank> {
+    fn bank(&self) -> MutexGuard<'_, ProviderState> {
         let bank = &self.inner.bank;
         bank.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl Bank {
+impl ProviderState {
     /// Schedules an event after a random delay.
     fn schedule(&mut self, now_ms: u64, delay_ms: std::ops::Range<u64>, event: Event) {
         let at_ms = now_ms + self.rng.random_range(delay_ms);
@@ -413,7 +415,9 @@ mod tests {
         };
         let providers = Providers::from(&config());
         let provider = providers.find(HOST).expect("configured");
-        let (_, commands) = provider.read(headers, &body, START_MS).expect("valid");
+        let (_, commands) = provider
+            .read_sandbox_webhook(headers, &body, START_MS)
+            .expect("valid");
         let open = commands.iter().filter_map(|command| match command {
             Command::RecordCharge { is_open, .. } => Some(*is_open),
             _ => None,

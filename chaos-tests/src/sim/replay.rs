@@ -3,6 +3,10 @@
 //!
 //! The replay also checks every admission from a waiting room: parties are admitted whole and in queue order, and a
 //! skipped party goes first once enough tickets are available.
+//!
+//! A *poison pill* is an injected command that panics and freezes its sale. The waiting room calls admitting a visitor
+//! *releasing* them. A `EvidenceEntry` is a visitor's queue entry: `place` is its position, `party` the number of tickets
+//! wanted, `released_as` its rank among all admissions, and `passed_with` is set if the party was ever skipped.
 
 mod money;
 mod moves;
@@ -17,7 +21,7 @@ use cluster::types::GroupId;
 use domain::Sale;
 use domain::command::Command;
 use domain::waiting_room::VisitorPhase;
-use domain::waiting_room::shuffle::Line;
+use domain::waiting_room::shuffle::EvidenceEntry;
 use prost::Message as _;
 use proto::log::v1 as log;
 use proto::log::v1::part::Body;
@@ -34,7 +38,7 @@ pub struct Replay {
     frozen: BTreeSet<u64>,
     /// Each sale's applied index when its replicas were inspected. Later entries are ignored.
     last_index: BTreeMap<u64, u64>,
-    /// The current log level.
+    /// The current log level, which is the version of the log's commands and rules.
     level: u32,
     pub coverage: Counts,
     violations: Vec<String>,
@@ -174,6 +178,7 @@ struct BatchResult {
     has_pill: bool,
 }
 
+/// Applies a batch of commands. Counts the outcomes of payments, and checks each admission of visitors.
 fn apply(sale: &mut Sale, at_ms: u64, records: &[u8], coverage: &mut Counts) -> BatchResult {
     let mut scratch = Scratch::default();
     let mut changes = Vec::new();
@@ -190,20 +195,20 @@ fn apply(sale: &mut Sale, at_ms: u64, records: &[u8], coverage: &mut Counts) -> 
             Command::ReleaseVisitors { up_to } => Some(up_to),
             _ => None,
         };
-        let before = sale.room().map(|room| room.census().released);
+        let admitted_before = sale.room().map(|room| room.visitor_counts().released);
         let money = money::ChargeBefore::capture(sale, at_ms, &request.command);
         changes.clear();
         match record::principal(bytes) {
             [] => sale.apply(at_ms, &request, &mut changes),
-            principal => sale.apply_by(at_ms, &request, principal, &mut changes),
+            principal => sale.apply_audited(at_ms, &request, principal, &mut changes),
         };
         let activity = money.and_then(|before| before.classify(sale));
         activity
             .into_iter()
             .for_each(|activity| coverage.add(activity, 1));
-        let room = sale.room().zip(before);
+        let room = sale.room().zip(admitted_before);
         if let (Some((room, before)), Some(up_to)) = (room, up_to)
-            && room.census().released > before
+            && room.visitor_counts().released > before
         {
             let visitors = room.export().visitors;
             let waiting: Vec<bool> = visitors
@@ -213,10 +218,10 @@ fn apply(sale: &mut Sale, at_ms: u64, records: &[u8], coverage: &mut Counts) -> 
             // Admitting visitors takes no seats, so this count also held before the command.
             let free = sale.counts().free;
             let checker = AdmissionCheck {
-                lines: &room.lines(),
+                lines: &room.evidence_entries(),
                 waiting: &waiting,
                 free,
-                before,
+                admitted_before: before,
             };
             result.violations.extend(checker.check(up_to, coverage));
         }
@@ -227,25 +232,25 @@ fn apply(sale: &mut Sale, at_ms: u64, records: &[u8], coverage: &mut Counts) -> 
 /// Checks the admissions of one `ReleaseVisitors` command.
 struct AdmissionCheck<'a> {
     /// The queue entries of all visitors, by number.
-    lines: &'a [Line],
+    lines: &'a [EvidenceEntry],
     /// Whether each visitor is still waiting after the command.
     waiting: &'a [bool],
     /// The number of available places.
     free: u32,
     /// The number of admissions before the command.
-    before: u64,
+    admitted_before: u64,
 }
 
 impl AdmissionCheck<'_> {
     fn check(&self, up_to: u64, coverage: &mut Counts) -> Option<String> {
-        let mut admitted: Vec<(u64, &Line)> = self
+        let mut admitted: Vec<(u64, &EvidenceEntry)> = self
             .lines
             .iter()
             .filter_map(|line| Some((line.released_as?, line)))
-            .filter(|(rank, _)| *rank >= self.before)
+            .filter(|(rank, _)| *rank >= self.admitted_before)
             .collect();
         admitted.sort_unstable_by_key(|(rank, _)| *rank);
-        let total = self.before + admitted.len() as u64;
+        let total = self.admitted_before + admitted.len() as u64;
         if total > up_to {
             return Some(format!("{total} were admitted, but the limit is {up_to}"));
         }
@@ -254,7 +259,12 @@ impl AdmissionCheck<'_> {
             .find_map(|(rank, line)| self.check_party(*rank, line, coverage))
     }
 
-    fn check_party(&self, rank: u64, line: &Line, coverage: &mut Counts) -> Option<String> {
+    fn check_party(
+        &self,
+        rank: u64,
+        line: &EvidenceEntry,
+        coverage: &mut Counts,
+    ) -> Option<String> {
         let free = self.free;
         if u32::from(line.party) > free {
             return Some(format!("{line:?} was admitted with only {free} left"));
@@ -268,6 +278,7 @@ impl AdmissionCheck<'_> {
                 let is_later = other.released_as.is_some_and(|other| other > rank);
                 other.lane == line.lane && (**waiting || is_later)
             });
+        // A party that was further ahead may be skipped only if it wanted more tickets than were left.
         let (mut skipped, mut behind) = (0, 0);
         for (other, _) in others {
             if other.place > line.place {
@@ -293,8 +304,13 @@ mod tests {
 
     use super::*;
 
-    fn line(place: u32, party: u8, passed_with: Option<u8>, released_as: Option<u64>) -> Line {
-        Line {
+    fn line(
+        place: u32,
+        party: u8,
+        passed_with: Option<u8>,
+        released_as: Option<u64>,
+    ) -> EvidenceEntry {
+        EvidenceEntry {
             visitor: VisitorId(u128::from(place)),
             lane: 0,
             place,
@@ -304,7 +320,14 @@ mod tests {
         }
     }
 
-    fn check(lines: &[Line], free: u32, before: u64, up_to: u64) -> (Option<String>, Counts) {
+    /// Checks a command that raises the number of admissions from `before` to at most `up_to`, with `free` tickets
+    /// left.
+    fn check(
+        lines: &[EvidenceEntry],
+        free: u32,
+        before: u64,
+        up_to: u64,
+    ) -> (Option<String>, Counts) {
         let waiting: Vec<bool> = lines
             .iter()
             .map(|line| line.released_as.is_none())
@@ -314,7 +337,7 @@ mod tests {
             lines,
             waiting: &waiting,
             free,
-            before,
+            admitted_before: before,
         };
         (checker.check(up_to, &mut coverage), coverage)
     }

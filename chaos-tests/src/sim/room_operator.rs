@@ -111,7 +111,7 @@ impl RoomOperator {
     }
 
     fn random_node(&mut self, sim: &Simulator) -> Option<NodeId> {
-        let up = sim.up();
+        let up = sim.running_nodes();
         (!up.is_empty()).then(|| up[self.rng.random_range(0..up.len())])
     }
 }

@@ -141,7 +141,7 @@ impl Runner {
         let result = self.run_phases(sim, plan, &shop);
         let history = shop.history();
         self.commands = history.calls;
-        self.done = history.done_since(0);
+        self.done = history.acknowledged_since(0);
         self.faults.add(Kind::DuplicateCall, history.duplicates);
         self.coverage.merge(&history.coverage);
         self.coverage.merge(&history.tickets.coverage());
@@ -173,7 +173,11 @@ impl Runner {
 
     /// Counts the repairs by their records in the audit log.
     fn count_repairs(&mut self, sim: &Simulator) {
-        let Some(handle) = sim.up().into_iter().find_map(|id| sim.handle(id)) else {
+        let Some(handle) = sim
+            .running_nodes()
+            .into_iter()
+            .find_map(|id| sim.handle(id))
+        else {
             return;
         };
         let audit_log = handle.cluster.audit_log();
@@ -196,7 +200,7 @@ impl Runner {
         shop: &Shop,
     ) -> Result<(), String> {
         let settled = self.settle(sim, plan);
-        self.audit(sim, shop)?;
+        self.read_final_state(sim, shop)?;
         if let Some(lost_ms) = sim.monitor.lost_ms() {
             sim.trace
                 .event("fault", "may lose", format_args!("{lost_ms:?}"));
@@ -247,6 +251,7 @@ impl Runner {
         if plan.has_second_site() {
             add_standbys(sim, plan, shop)?;
         }
+        // Inject faults, and continue into overtime while a planned fault or action has not occurred.
         let faults_end = sim.elapsed() + plan.fault_phase;
         nemesis.set_end(faults_end);
         operator.set_end(faults_end);
@@ -260,6 +265,7 @@ impl Runner {
             operator.tick(sim);
             sim.step()?;
         }
+        // Heal everything, and wait until all nodes are ready.
         nemesis.heal(sim);
         operator.end();
         let restored = sim.run_until(plan.election_limit() + RECOVERY_TIMEOUT, |sim| {
@@ -278,8 +284,9 @@ impl Runner {
             }
             return Err(message);
         }
+        // The healed cluster must acknowledge writes, and its waiting rooms must admit visitors.
         nemesis.forbid_exits(sim);
-        shop.heal(sim.up());
+        shop.heal(sim.running_nodes());
         let healed_ms = sim.now.ms();
         // If every sale has a waiting room, all buyers may have to wait for the passes of no-shows to expire.
         let timeout = if plan.rooms < plan.sales {
@@ -289,7 +296,7 @@ impl Runner {
         };
         let is_live = sim.run_until(plan.election_limit() + timeout, |sim| {
             operator.tick(sim);
-            shop.history().done_since(healed_ms) > 0 && sim.now.ms() > healed_ms + 4_000
+            shop.history().acknowledged_since(healed_ms) > 0 && sim.now.ms() > healed_ms + 4_000
         })?;
         if !is_live {
             return Err("the healed cluster makes no progress".into());
@@ -300,9 +307,10 @@ impl Runner {
             operator.unfinished().is_none()
         })?;
         if let (false, Some(sale)) = (is_finished, operator.unfinished()) {
-            return Err(format!("the operator of sale {sale} has no answer"));
+            return Err(format!("a room command for sale {sale} timed out"));
         }
         self.await_admissions(sim, plan)?;
+        // Stop the clients, and let their last holds and payments end.
         shop.close();
         let timeout = (plan.call_timeout + Duration::from_secs(3)) * 24;
         if !sim.run_until(timeout, |_| shop.active_clients() == 0)? {
@@ -322,7 +330,7 @@ impl Runner {
         let deadline = sim.elapsed() + PAYMENTS_TIMEOUT;
         loop {
             let mut due = BTreeSet::new();
-            for id in sim.up() {
+            for id in sim.running_nodes() {
                 let states = sim.run_on(id, CALL_TIMEOUT, inspect)?.unwrap_or_default();
                 let money = states.iter().filter_map(|replica| {
                     let is_due = replica.money.as_ref()?.is_due;
@@ -345,33 +353,33 @@ impl Runner {
 
     /// Checks that every waiting room opens, and admits a visitor if enough tickets are left for one.
     fn await_admissions(&mut self, sim: &mut Simulator, plan: &Plan) -> Result<(), String> {
-        let mut first: BTreeMap<u64, u64> = BTreeMap::new();
+        let mut initially_admitted: BTreeMap<u64, u64> = BTreeMap::new();
         let deadline = sim.elapsed() + plan.fault_phase + plan.election_limit() + ADMISSION_TIMEOUT;
         loop {
-            let mut idle: BTreeMap<u64, String> = plan
+            let mut stalled: BTreeMap<u64, String> = plan
                 .room_ids()
                 .map(|sale| (sale, "is not open".into()))
                 .collect();
-            for id in sim.up() {
+            for id in sim.running_nodes() {
                 let states = sim.run_on(id, CALL_TIMEOUT, inspect)?.unwrap_or_default();
                 for Replica { sale, room, .. } in states {
                     let Some(room) = room.filter(|room| room.is_open) else {
                         continue;
                     };
-                    let released = room.census.released;
-                    let before = *first.entry(sale).or_insert(released);
-                    if released > before || room.is_drained() {
-                        idle.remove(&sale);
-                    } else if let Some(reason) = idle.get_mut(&sale) {
+                    let admitted = room.census.released;
+                    let before = *initially_admitted.entry(sale).or_insert(admitted);
+                    if admitted > before || room.is_drained() {
+                        stalled.remove(&sale);
+                    } else if let Some(reason) = stalled.get_mut(&sale) {
                         *reason = format!("has {} free for {:?}", room.free, room.census);
                     }
                 }
             }
-            if idle.is_empty() {
+            if stalled.is_empty() {
                 return Ok(());
             }
             if sim.elapsed() > deadline {
-                return Err(format!("waiting rooms let nobody in: {idle:?}"));
+                return Err(format!("waiting rooms let nobody in: {stalled:?}"));
             }
             sim.run_for(POLL_INTERVAL)?;
         }
@@ -382,7 +390,7 @@ impl Runner {
         let deadline = sim.elapsed() + SETTLE_TIMEOUT;
         loop {
             let mut replicas = Vec::new();
-            for id in sim.up() {
+            for id in sim.running_nodes() {
                 let states = sim.run_on(id, CALL_TIMEOUT, inspect)?;
                 let states = states.ok_or_else(|| format!("n{id} did not report its state"))?;
                 replicas.extend(states);
@@ -397,7 +405,8 @@ impl Runner {
         }
     }
 
-    fn audit(&mut self, sim: &mut Simulator, shop: &Shop) -> Result<(), String> {
+    /// Has the clients' host read all orders and seat maps into the history.
+    fn read_final_state(&mut self, sim: &mut Simulator, shop: &Shop) -> Result<(), String> {
         let auditor = shop.clone();
         let (done, mut receiver) = tokio::sync::oneshot::channel();
         shop.spawn_job(Box::pin(async move {
@@ -413,7 +422,7 @@ impl Runner {
             Err(_) => false,
         })?;
         result.unwrap_or_else(|| {
-            let up = sim.up();
+            let up = sim.running_nodes();
             let handles = up.iter().filter_map(|id| sim.handle(*id));
             let states: Vec<_> = handles.map(|handle| handle.cluster.status()).collect();
             Err(format!("the audit timed out: {states:?}"))
@@ -476,7 +485,7 @@ fn all_ready(sim: &Simulator) -> bool {
 }
 
 fn not_ready(sim: &Simulator) -> Vec<NodeId> {
-    let mut up = sim.up();
+    let mut up = sim.running_nodes();
     up.retain(|id| {
         let handle = sim.handle(*id);
         !handle.is_some_and(|handle| handle.cluster.ready())

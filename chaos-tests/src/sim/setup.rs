@@ -7,7 +7,7 @@ pub mod room;
 use std::sync::Arc;
 use std::time::Duration;
 
-use actors::calls::{Answers, Calls};
+use actors::calls::{AnswerReceiver, Calls};
 use actors::codec::answer::{Answer, decode};
 use actors::codec::record;
 use bytes::Bytes;
@@ -47,7 +47,7 @@ pub fn set_up(sim: &mut Simulator, plan: &Arc<Plan>) -> Result<ApiKeys, String> 
     }
     let groups = plan.sale_groups as usize;
     let ready = sim.run_until(STARTUP_TIMEOUT, |sim| {
-        let ids = sim.up();
+        let ids = sim.running_nodes();
         ids.iter().all(|id| {
             let handle = sim.handle(*id);
             handle.is_some_and(|handle| {
@@ -58,6 +58,7 @@ pub fn set_up(sim: &mut Simulator, plan: &Arc<Plan>) -> Result<ApiKeys, String> 
     if !ready {
         return Err("the cluster does not come up".into());
     }
+    // Fixed bytes stand in for randomness. The club is a second partner, which only brings waiting-room visitors.
     let shop = key::make([7; 36]);
     let mut api_keys = ApiKeys {
         shop: shop.text.clone(),
@@ -147,7 +148,7 @@ fn create_sale(
     if sale == THEATRE || plan.priced_ids().any(|id| id == sale) {
         let list = prices::list(plan, sale)?;
         put_terms(sim, sale, || Command::SetPrices(Arc::clone(&list)))?;
-        if sale != THEATRE && !plan.is_rush {
+        if sale != THEATRE && !plan.is_coupon_race {
             put_terms(sim, sale, || {
                 // Some simulated debits take longer than this limit.
                 let policy = Arc::new(domain::policy::Policy {
@@ -241,12 +242,13 @@ pub async fn submit(
     command: Command<'_>,
 ) -> Option<Decision> {
     struct ReplySink(mpsc::Sender<Bytes>);
-    impl Answers for ReplySink {
+    impl AnswerReceiver for ReplySink {
         fn answer(&self, packed: Bytes, _: u32) {
             // The caller may have stopped waiting.
             self.0.try_send(packed).ok();
         }
     }
+    // Partner 0 and channel 0 stand for the organiser.
     let request = Request {
         partner: PartnerId(0),
         channel: ChannelId(0),

@@ -107,7 +107,7 @@ impl Shop {
         }
         let payers = if plan.has_payments() { plan.payers } else { 0 };
         for number in 0..payers as u64 {
-            if plan.is_rush {
+            if plan.is_coupon_race {
                 self.spawn_client(|shop| async move { coupon_race::run(&shop, number).await });
             } else {
                 self.spawn_client(|shop| async move { payer::run(&shop, number).await });
@@ -208,6 +208,7 @@ impl Shop {
     }
 
     /// Returns a new UUIDv7 with the true simulated time.
+    // Clients use these as idempotency keys, and as the IDs of holds, orders and visitors.
     pub fn key(&self) -> u128 {
         let number = self.inner.keys.fetch_add(1, Ordering::Relaxed);
         key(self.inner.now.ms(), number)

@@ -156,7 +156,7 @@ impl Simulator {
         self.computers.contains_key(&id) && !self.down.contains_key(&id)
     }
 
-    pub fn up(&self) -> Vec<NodeId> {
+    pub fn running_nodes(&self) -> Vec<NodeId> {
         let ids = self.computers.keys().copied();
         ids.filter(|id| self.is_up(*id)).collect()
     }

@@ -1,9 +1,12 @@
+//! A *site* is a data centre. In a *takeover* the standby site becomes the active one. A forced takeover proceeds
+//! without the old site, so it loses what had not been replicated yet.
+//!
 //! Defines the two sites of a run with takeovers, and the takeover calls that `procedure` makes.
 
 use std::collections::BTreeSet;
 
 use cluster::ReplicaState;
-use cluster::node::Loss;
+use cluster::node::AcceptedLoss;
 use cluster::types::{NodeId, ROOT_GROUP};
 
 use super::apply_monitor::ApplyMonitor;
@@ -32,19 +35,22 @@ impl Site {
     pub fn is_active(self, sim: &Simulator) -> bool {
         let handles = self.nodes.iter().filter_map(|id| sim.handle(*id));
         let statuses = handles.flat_map(|handle| handle.cluster.status());
-        let led = statuses.filter(|status| {
+        // `settled` means that no membership change is in progress.
+        let leaders = statuses.filter(|status| {
             status.state == ReplicaState::Leader
                 && status.settled
                 && status.voters.iter().eq(&self.nodes)
         });
-        let led: BTreeSet<_> = led.map(|status| status.group).collect();
-        led.into_iter().eq(ROOT_GROUP..=sim.plan().sale_groups)
+        let led_groups: BTreeSet<_> = leaders.map(|status| status.group).collect();
+        led_groups
+            .into_iter()
+            .eq(ROOT_GROUP..=sim.plan().sale_groups)
     }
 }
 
 /// Returns the time from which a forced takeover may lose orders, in Unix milliseconds, or 0 if that is unknown.
 pub async fn complete_until_ms(handle: &NodeHandle) -> Result<u64, String> {
-    let survey = handle.cluster.survey(Some(EAST.name)).await;
+    let survey = handle.cluster.site_progress(Some(EAST.name)).await;
     if survey.nodes != EAST.nodes || !survey.silent.is_empty() || !survey.missing.is_empty() {
         return Err(format!("the second site is incomplete: {survey:?}"));
     }
@@ -58,7 +64,7 @@ pub async fn force_takeover(handle: &NodeHandle, monitor: &ApplyMonitor) -> anyh
         .await
         .map_err(anyhow::Error::msg)?;
     monitor.accept_loss(since_ms.saturating_sub(START_MS));
-    let loss = Loss {
+    let loss = AcceptedLoss {
         since_ms,
         sales: BTreeSet::new(),
     };
@@ -67,6 +73,7 @@ pub async fn force_takeover(handle: &NodeHandle, monitor: &ApplyMonitor) -> anyh
         .force_takeover(EAST.name, &loss, &BTreeSet::new())
         .await?
     {
+        // The recovered cluster map may lack sales that exist in a group, so add them.
         handle.mover.relist().await?;
         cluster.finish_takeover(&takeover).await?;
     }

@@ -201,6 +201,8 @@ fn check_orders(history: &History, errors: &mut Vec<String>) {
     }
 }
 
+/// Checks one order against the `call` that confirmed it, and the outcome of its cancellation, if one was tried. `view`
+/// is the final read: `None` if none was made, and `Some(None)` if the order does not exist.
 fn order_error(
     call: &CallRecord,
     view: Option<&Option<OrderView>>,
@@ -235,6 +237,7 @@ fn order_error(
 fn check_seats(history: &History, errors: &mut Vec<String>) {
     for (sale, view) in &history.seats {
         let mut seats = BTreeSet::new();
+        // Standing places have no seat numbers, so they are recounted per section, starting from zero.
         let mut standing = view.sold_standing.clone();
         standing.values_mut().for_each(|sold| *sold = 0);
         for ((_, order), read) in history.orders.range((*sale, 0)..=(*sale, u128::MAX)) {

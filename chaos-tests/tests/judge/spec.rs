@@ -2,6 +2,10 @@
 //! history checker.
 //!
 //! Each step is deterministic, because callers choose their seats and every write's response includes the log time.
+//!
+//! A *run* is a range of adjacent seats. The *revision* counts changes: one for each call or expiry, plus one for each
+//! run whose state it changes. `Call::Govern` is an administrative call that touches no seat, and `op.asked` lists the
+//! seats that a call requested.
 
 use std::collections::BTreeMap;
 
@@ -25,6 +29,7 @@ enum HoldEnd {
 #[derive(Clone, Debug)]
 pub struct Spec {
     revision: u64,
+    /// The log index of the latest write.
     index: u64,
     now_ms: u64,
     seats: Vec<Seat>,
@@ -166,6 +171,7 @@ impl Spec {
         self.revision == revision && !due
     }
 
+    /// Returns whether the current state warrants rejecting `call` for `reason`. `Id(0)` stands in for an absent ID.
     fn is_justified(&self, call: Call, reason: &Reason) -> bool {
         let (hold, order) = match call {
             Call::Place { hold } | Call::Extend { hold } | Call::Release { hold } => (hold, Id(0)),
@@ -216,6 +222,7 @@ impl SequentialSpec for Spec {
                     Call::Govern | Call::Extend { .. } => 1,
                     _ => done.runs.len() as u64 + 1,
                 };
+                // Any gap between the current revision and the one just before this call must be due to expired holds.
                 let Some(before) = done.revision.checked_sub(revisions) else {
                     return false;
                 };
@@ -233,6 +240,7 @@ impl SequentialSpec for Spec {
                     && self.advance(rejected.revision, rejected.at_ms)
                     && self.is_justified(op.call, &rejected.reason)
             }
+            // A read must show exactly the held and sold seats at its revision.
             Outcome::Seen(view) => {
                 if view.index < self.index || !self.advance(view.revision, None) {
                     return false;

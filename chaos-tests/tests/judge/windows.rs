@@ -61,6 +61,7 @@ fn closing_call(records: &[Record], seed: u64) -> Record {
     }
     let is_lossy = seed.is_multiple_of(2);
     let end = end.unwrap_or(0);
+    // An administrative call, which touches no seat, with a client and a key that no other call has.
     Record::Op(Op {
         sale: 1,
         client: u32::MAX - 1,
@@ -83,6 +84,7 @@ fn closing_call(records: &[Record], seed: u64) -> Record {
 }
 
 fn is_linearizable(records: &[Record]) -> bool {
+    // `Record::House` describes the venue.
     let seats = records.iter().find_map(|record| match record {
         Record::House(house) => match house.sections[..] {
             [SectionSize::Seats(seats)] => Some(seats as usize),

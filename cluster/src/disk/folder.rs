@@ -14,10 +14,13 @@ use rustix::fs::{Advice, FallocateFlags, FlockOperation};
 use super::direct::Appender;
 use super::{Disk, File};
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::DirectoryDisk as FolderDisk;
+
 const LOCK: &str = "lock";
 
 /// An exclusively locked directory. No other process can open it until this one releases it.
-pub struct FolderDisk {
+pub struct DirectoryDisk {
     path: PathBuf,
     /// The lock is held for as long as this file is open.
     _lock: fs::File,
@@ -25,9 +28,9 @@ pub struct FolderDisk {
     dir: fs::File,
 }
 
-impl FolderDisk {
+impl DirectoryDisk {
     /// Opens the directory, creating it if necessary. Fails with `WouldBlock` if another process holds the lock.
-    pub fn open(path: &Path) -> io::Result<FolderDisk> {
+    pub fn open(path: &Path) -> io::Result<DirectoryDisk> {
         create_dir_durably(path)?;
         let lock = fs::OpenOptions::new()
             .create(true)
@@ -35,7 +38,7 @@ impl FolderDisk {
             .write(true)
             .open(path.join(LOCK))?;
         rustix::fs::flock(&lock, FlockOperation::NonBlockingLockExclusive)?;
-        Ok(FolderDisk {
+        Ok(DirectoryDisk {
             path: path.to_owned(),
             _lock: lock,
             dir: fs::File::open(path)?,
@@ -74,7 +77,7 @@ fn create_dir_durably(path: &Path) -> io::Result<()> {
 }
 
 #[async_trait]
-impl Disk for FolderDisk {
+impl Disk for DirectoryDisk {
     async fn create(&self, name: &str) -> io::Result<Arc<dyn File>> {
         let file = fs::OpenOptions::new()
             .create_new(true)

@@ -135,7 +135,7 @@ impl MemoryDisk {
     }
 
     /// Returns how often each fault has occurred.
-    pub fn happened(&self) -> FaultCounts {
+    pub fn fault_counts(&self) -> FaultCounts {
         self.lock().counts
     }
 
@@ -223,6 +223,11 @@ impl MemoryDisk {
 
     fn lock(&self) -> MutexGuard<'_, Medium> {
         lock(&self.medium)
+    }
+
+    #[deprecated = "renamed to `fault_counts`"]
+    pub fn happened(&self) -> FaultCounts {
+        self.fault_counts()
     }
 }
 

@@ -1,8 +1,8 @@
 //! The buffer in which the writer assembles one write: consecutive frames, with a stamp at the end of each sector (see
 //! `format.rs`). Payloads are copied only once, into this buffer.
 
-use super::format::{BATCH_HEADER, BatchHeader, DATA, FRAME_HEADER, FrameHeader, Kind};
-use super::format::{SECTOR, STAMP, stamp};
+use super::format::{BATCH_HEADER, BatchHeader, FRAME_HEADER, FrameHeader, Kind, SECTOR_DATA_LEN};
+use super::format::{SECTOR, STAMP_LEN, stamp};
 use crate::types::GroupId;
 
 #[derive(Default)]
@@ -36,7 +36,7 @@ impl Batch {
     }
 
     /// Adds a frame, and returns its offset in the batch.
-    pub fn frame(
+    pub fn push_frame(
         &mut self,
         kind: Kind,
         group: GroupId,
@@ -64,7 +64,7 @@ impl Batch {
 
     /// Returns the size on disk of a batch with `len` bytes of frames.
     pub fn file_len_of(len: usize) -> usize {
-        (BATCH_HEADER + len).div_ceil(DATA) * SECTOR
+        (BATCH_HEADER + len).div_ceil(SECTOR_DATA_LEN) * SECTOR
     }
 
     /// Returns the total size of the frames so far.
@@ -92,14 +92,15 @@ impl Batch {
         self.bytes.resize(self.file_len(), 0);
         for (at, sector) in self.bytes.chunks_exact_mut(SECTOR).enumerate() {
             let stamp = stamp(self.segment, self.sequence, at);
-            sector[DATA..].copy_from_slice(&stamp.to_le_bytes());
+            sector[SECTOR_DATA_LEN..].copy_from_slice(&stamp.to_le_bytes());
         }
         (&self.bytes, chain)
     }
 
+    /// Appends data, leaving room for the stamp at the end of each sector.
     fn put(&mut self, mut bytes: &[u8]) {
         loop {
-            let room = DATA - self.bytes.len() % SECTOR;
+            let room = SECTOR_DATA_LEN - self.bytes.len() % SECTOR;
             if bytes.len() < room {
                 self.bytes.extend_from_slice(bytes);
                 return;
@@ -107,19 +108,20 @@ impl Batch {
             let (head, tail) = bytes.split_at(room);
             self.bytes.extend_from_slice(head);
             // Reserve the stamp now, so that the buffer never ends inside one.
-            self.bytes.extend_from_slice(&[0; STAMP]);
+            self.bytes.extend_from_slice(&[0; STAMP_LEN]);
             bytes = tail;
         }
     }
 
+    /// Overwrites data from offset `at` on, skipping the stamps.
     fn patch(&mut self, mut at: usize, mut bytes: &[u8]) {
         while !bytes.is_empty() {
-            let take = (DATA - at % SECTOR).min(bytes.len());
+            let take = (SECTOR_DATA_LEN - at % SECTOR).min(bytes.len());
             self.bytes[at..at + take].copy_from_slice(&bytes[..take]);
             bytes = &bytes[take..];
             at += take;
-            if at % SECTOR == DATA {
-                at += STAMP;
+            if at % SECTOR == SECTOR_DATA_LEN {
+                at += STAMP_LEN;
             }
         }
     }

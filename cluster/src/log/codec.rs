@@ -48,6 +48,7 @@ impl GroupMeta {
     }
 }
 
+// The flags in the first byte of an encoded `GroupMeta`.
 const VOTE: u8 = 1;
 const VOTE_COMMITTED: u8 = 2;
 const COMMITTED: u8 = 4;
@@ -98,6 +99,7 @@ fn encode_membership(membership: &Membership<NodeId, Peer>) -> Vec<u8> {
     let members = membership.nodes().map(|(node_id, peer)| wire::Member {
         node_id: *node_id,
         peer_address: peer.address.clone(),
+        // The incarnation ID of the node's data directory.
         life: peer.life,
     });
     wire::Membership {
@@ -154,6 +156,8 @@ pub fn decode_vote(term: u64, body: &[u8]) -> Option<Vote> {
     Some(vote)
 }
 
+/// Encodes the flags, padded to 8 bytes, and four pairs of `u64`: the vote's term and node, and the term and index of
+/// `committed`, `purged` and `last`.
 pub fn encode_meta(meta: &GroupMeta) -> [u8; META_LEN] {
     let GroupMeta {
         vote,

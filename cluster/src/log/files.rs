@@ -1,5 +1,7 @@
 //! The worker that keeps file management off the append path. It prepares the next segment in advance, writes the
 //! acknowledgement mark, and removes obsolete segments.
+//!
+//! The *mark* records how much of the log has been synced, so that recovery can detect a lost end.
 
 use std::io;
 use std::sync::Arc;
@@ -56,6 +58,7 @@ impl FileManager {
                 }
                 () = prepared.closed(), if retry_at.is_some() => break,
                 () = until(retry_at), if retry_at.is_some() => retry_at = None,
+                // Delay the mark, so that one write covers many syncs.
                 () = shared.changed.notified(), if mark_at.is_none() => {
                     self.remove().await.map_err(|e| ("removing a segment", e))?;
                     mark_at = Some(Instant::now() + self.mark_after);

@@ -27,9 +27,9 @@ use crc32fast::Hasher;
 use crate::types::GroupId;
 
 pub const SECTOR: usize = 512;
-pub const STAMP: usize = 4;
+pub const STAMP_LEN: usize = 4;
 /// Bytes of data in a sector.
-pub const DATA: usize = SECTOR - STAMP;
+pub const SECTOR_DATA_LEN: usize = SECTOR - STAMP_LEN;
 pub const BATCH_HEADER: usize = 28;
 pub const FRAME_HEADER: usize = 36;
 
@@ -205,7 +205,7 @@ impl BatchHeader {
 
     /// Returns the number of sectors that the batch occupies.
     pub fn sectors(&self) -> usize {
-        (BATCH_HEADER + self.len as usize).div_ceil(DATA)
+        (BATCH_HEADER + self.len as usize).div_ceil(SECTOR_DATA_LEN)
     }
 }
 
@@ -239,20 +239,20 @@ fn mix(value: u64) -> u64 {
 /// Returns the file offset at which `len` bytes of data that start at `offset` end, allowing for stamps.
 pub fn end_of(offset: u64, len: usize) -> u64 {
     let in_sector = offset as usize % SECTOR;
-    let sectors_passed = (in_sector + len) / DATA;
-    offset + (len + sectors_passed * STAMP) as u64
+    let sectors_passed = (in_sector + len) / SECTOR_DATA_LEN;
+    offset + (len + sectors_passed * STAMP_LEN) as u64
 }
 
 /// Copies `len` bytes of data out of raw sectors, from `offset` on, leaving out the stamps.
-pub fn unstamp(raw: &[u8], mut offset: usize, mut len: usize, out: &mut Vec<u8>) {
+pub fn copy_without_stamps(raw: &[u8], mut offset: usize, mut len: usize, out: &mut Vec<u8>) {
     out.reserve(len);
     while len > 0 {
-        let take = (DATA - offset % SECTOR).min(len);
+        let take = (SECTOR_DATA_LEN - offset % SECTOR).min(len);
         out.extend_from_slice(&raw[offset..offset + take]);
         len -= take;
         offset += take;
-        if offset % SECTOR == DATA {
-            offset += STAMP;
+        if offset % SECTOR == SECTOR_DATA_LEN {
+            offset += STAMP_LEN;
         }
     }
 }

@@ -76,6 +76,7 @@ impl MarkFile {
         if !is_intact {
             return Ok(Err("a file has the wrong length"));
         }
+        // Copies 0 and 1 are the primary's sectors, and copy 2 is the secondary.
         let copies: Vec<_> = bytes.chunks(SECTOR).map(decode).collect();
         let is_damaged = |copies: &[Result<_, ()>]| copies.iter().any(Result::is_err);
         if is_damaged(&copies[..2]) && is_damaged(&copies[2..]) {
@@ -122,6 +123,7 @@ impl MarkFile {
         }
         if self.damaged {
             tracing::warn!("rewriting a damaged copy of the log's acknowledgement mark");
+            // Writes alternate, so two of them replace both copies.
             self.write(last).await?;
             self.write(last).await?;
             self.damaged = false;

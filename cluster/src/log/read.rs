@@ -8,7 +8,7 @@ use bytes::Bytes;
 use tokio::sync::mpsc;
 
 use super::codec::decode_entry;
-use super::format::{FRAME_HEADER, FrameHeader, SECTOR, crc, end_of, unstamp};
+use super::format::{FRAME_HEADER, FrameHeader, SECTOR, copy_without_stamps, crc, end_of};
 use super::request::{EntryRef, Read};
 use super::state::Shared;
 use crate::types::{Entry, GroupId};
@@ -80,7 +80,7 @@ async fn read_run(group: GroupId, run: &[EntryRef], entries: &mut Vec<Entry>) ->
         }
         let at = data.len();
         let len = FRAME_HEADER + entry.location.len as usize;
-        unstamp(
+        copy_without_stamps(
             &raw,
             (entry.location.offset - from) as usize,
             len,

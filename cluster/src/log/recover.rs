@@ -4,6 +4,9 @@
 //! by the acknowledgement mark. Any other deviation is corruption. Batches after the mark are rewritten and synced
 //! before they are trusted, because a failed sync in the previous process leaves pages that look clean but are not on
 //! disk.
+//!
+//! The *mark* is a separate file that names the last batch known to be synced. `planted` enables a deliberate bug in
+//! mutation tests, and is otherwise false.
 
 use std::collections::BTreeMap;
 
@@ -230,7 +233,7 @@ async fn read_segments(
                         return Err(corrupt(number, from, "a batch follows a torn batch"));
                     }
                     log.replay
-                        .batch(number, from, &frames, &mut highest, at == 0)?;
+                        .apply_batch(number, from, &frames, &mut highest, at == 0)?;
                     if batch.sequence == mark.sequence && batch.chain != mark.chain {
                         let reason = "the batch does not match the acknowledgement mark";
                         return Err(corrupt(number, from, reason));
@@ -263,6 +266,7 @@ async fn read_segments(
             log.replay.trim(&mut log.used);
         }
     }
+    // Finally, check the log as a whole.
     let number = log.used.keys().last().copied().unwrap_or(oldest);
     if log.last.sequence < mark.sequence && !planted(Bug::TruncatedAtDamage) {
         let reason = "acknowledged batches are missing at the end";

@@ -26,7 +26,7 @@ struct ReplayedGroup {
 impl Replay {
     /// Replays the batch at offset `from` of segment `number`. `highest` collects each group's highest index in the
     /// segment, and `is_oldest` says that no earlier segment exists.
-    pub fn batch(
+    pub fn apply_batch(
         &mut self,
         number: u64,
         from: u64,
@@ -46,6 +46,8 @@ impl Replay {
         Ok(())
     }
 
+    /// Reads the metadata of all groups with which each segment begins. The oldest segment's is the initial state, and
+    /// later ones must match what has been replayed.
     fn checkpoint(
         &mut self,
         frames: &mut std::slice::Iter<'_, Frame>,

@@ -10,10 +10,10 @@ use crate::disk::File;
 use crate::types::{Entry, GroupId, LogId, Vote};
 
 /// Called once, when the request is durable or the log has failed. It must not block.
-pub type Done = Box<dyn FnOnce(io::Result<()>) + Send>;
+pub type CompletionCallback = Box<dyn FnOnce(io::Result<()>) + Send>;
 
 /// Returns a completion callback, and the receiver of its result.
-pub fn completion() -> (Done, oneshot::Receiver<io::Result<()>>) {
+pub fn completion() -> (CompletionCallback, oneshot::Receiver<io::Result<()>>) {
     let (sender, receiver) = oneshot::channel();
     // The caller may have stopped waiting.
     let done = move |result| drop(sender.send(result));
@@ -26,17 +26,17 @@ pub enum Request {
         /// The first entry's serial number. The other entries have consecutive ones.
         serial: u64,
         entries: Vec<Entry>,
-        done: Done,
+        done: CompletionCallback,
     },
     Vote {
         group: GroupId,
         vote: Vote,
-        done: Done,
+        done: CompletionCallback,
     },
     TruncateAfter {
         group: GroupId,
         after: Option<LogId>,
-        done: Done,
+        done: CompletionCallback,
     },
     Purge {
         group: GroupId,
@@ -46,18 +46,18 @@ pub enum Request {
         group: GroupId,
         /// The only state of the group that is retained.
         vote: Option<Vote>,
-        done: Done,
+        done: CompletionCallback,
     },
     /// Starts a new segment before the current one is full.
     Rotate {
-        done: Done,
+        done: CompletionCallback,
     },
     Close,
 }
 
 impl Request {
     /// Returns the request's completion callback, if it has one.
-    pub fn into_done(self) -> Option<Done> {
+    pub fn into_done(self) -> Option<CompletionCallback> {
         match self {
             Request::Append { done, .. }
             | Request::Vote { done, .. }

@@ -1,11 +1,14 @@
 //! Parses the batches of one segment for recovery, and distinguishes a torn write from corruption. It does not
 //! interpret the frames.
+//!
+//! Each written sector ends with a *stamp* that identifies its batch and position. A `Mark` is a batch's sequence
+//! number and last checksum, which seeds the next batch's checksums (the *chain*).
 
 use bytes::Bytes;
 
 use super::format::{
-    BATCH_HEADER, BatchHeader, COUNT_MAX, DATA, FRAME_HEADER, FrameHeader, SECTOR, end_of, is_zero,
-    segment_header, stamp, u32_at, unstamp,
+    BATCH_HEADER, BatchHeader, COUNT_MAX, FRAME_HEADER, FrameHeader, SECTOR, SECTOR_DATA_LEN,
+    copy_without_stamps, end_of, is_zero, segment_header, stamp, u32_at,
 };
 use super::mark::Mark;
 use super::{OpenError, corrupt};
@@ -115,9 +118,9 @@ impl<'a> Scanner<'a> {
     /// Reads a batch whose sectors are all present, so any error is corruption.
     fn batch(&mut self, header: BatchHeader) -> Result<Scanned, OpenError> {
         let len = BATCH_HEADER + header.len as usize;
-        let padded_len = header.sectors() * DATA;
+        let padded_len = header.sectors() * SECTOR_DATA_LEN;
         let mut data = Vec::new();
-        unstamp(self.bytes, self.offset, padded_len, &mut data);
+        copy_without_stamps(self.bytes, self.offset, padded_len, &mut data);
         if !is_zero(&data[len..]) {
             return Err(self.corrupt("the padding of a batch is damaged"));
         }
@@ -184,7 +187,7 @@ impl<'a> Scanner<'a> {
         let sector = self.bytes.get(from..from + SECTOR)?;
         Some(if is_zero(sector) {
             Sector::Empty
-        } else if u32_at(sector, DATA) == stamp(self.number, sequence, at) {
+        } else if u32_at(sector, SECTOR_DATA_LEN) == stamp(self.number, sequence, at) {
             Sector::Stamped
         } else {
             Sector::Damaged

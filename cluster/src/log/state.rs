@@ -1,5 +1,7 @@
 //! The log's in-memory state, which its workers and handles share under one briefly held lock. It has each group's
 //! metadata, entry locations and cached entries, the segments in use, and any failure. This module does no I/O.
+//!
+//! An entry is *live* until it is purged or truncated, and *pins* its segment file against removal.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
@@ -98,6 +100,7 @@ pub struct State {
     pub obsolete: VecDeque<u64>,
     /// The index up to which each group is durably purged.
     pub purged: BTreeMap<GroupId, u64>,
+    /// The last batch that was synced.
     pub acknowledged: Mark,
     pub failure: Option<Failure>,
     /// The start of the write in progress.
@@ -280,7 +283,7 @@ impl State {
     /// Queues the oldest segments for removal, up to the first with a live entry. Returns whether it queued any.
     pub fn release_segments(&mut self) -> bool {
         let mut released = false;
-        while self.segments.len() > 1 && self.pins().next().is_none() {
+        while self.segments.len() > 1 && self.pinning_groups().next().is_none() {
             if let Some((number, _)) = self.segments.pop_first() {
                 self.obsolete.push_back(number);
                 released = true;
@@ -290,7 +293,7 @@ impl State {
     }
 
     /// Returns the groups with live entries in the oldest segment.
-    pub fn pins(&self) -> impl Iterator<Item = GroupId> + '_ {
+    pub fn pinning_groups(&self) -> impl Iterator<Item = GroupId> + '_ {
         let oldest = self.segments.values().next();
         let groups = oldest.into_iter().flat_map(|used| &used.highest);
         groups
@@ -322,6 +325,7 @@ impl State {
             });
             // Truncated and purged entries have already left the cache.
             if let Some((state, slot)) = live {
+                // An entry without a location is not synced yet, so the cache has its only readable copy.
                 if self.cached_bytes <= bytes_max || slot.location.is_none() {
                     return;
                 }
@@ -419,6 +423,7 @@ impl GroupState {
     pub fn purge(&mut self, upto: LogId) -> usize {
         let mut freed = 0;
         while !self.slots.is_empty() && self.first() <= upto.index {
+            // The cache holds only the newest entries, so it may not include this one.
             let cached_from = self.next() - self.cached.len() as u64;
             if cached_from == self.first()
                 && let Some(entry) = self.cached.pop_front()

@@ -1,6 +1,8 @@
 //! The log's single writer, which implements group commit. All requests that arrive during a sync share the next write
 //! and sync, and are then acknowledged together. The first error is fatal: waiting requests fail, the node halts, and
 //! nothing is retried.
+//!
+//! `planted` enables a deliberate bug in mutation tests, and is otherwise false.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
@@ -14,7 +16,7 @@ use super::codec::{GroupMeta, VOTE_LEN, encode_meta, encode_vote, entry_body, lo
 use super::format::{FRAME_HEADER, Kind, SECTOR};
 use super::mark::Mark;
 use super::recover::Position;
-use super::request::{Done, Request};
+use super::request::{CompletionCallback, Request};
 use super::segment::Segment;
 use super::state::{Failure, Location, SegmentUse, Shared};
 use crate::bugs::{Bug, planted};
@@ -65,7 +67,7 @@ enum Effect {
 struct Write {
     batch: Batch,
     effects: Vec<Effect>,
-    done: Vec<Done>,
+    done: Vec<CompletionCallback>,
 }
 
 impl Writer {
@@ -131,6 +133,7 @@ impl Writer {
                 return Err(("writing", error));
             }
         }
+        // Fill the batch with as many requests as fit.
         let mut closed = false;
         while let Some(request) = pending.pop_front() {
             if matches!(request, Request::Close) {
@@ -174,6 +177,7 @@ impl Writer {
         for done in write.done.drain(..) {
             done(Ok(()));
         }
+        // If this write crossed a multiple of `UNCACHE_STEP`, drop everything before that from the page cache.
         let remainder = self.position.offset % UNCACHE_STEP;
         if remainder < len as u64 {
             let end = self.position.offset - remainder;
@@ -195,16 +199,19 @@ impl Writer {
         Ok(())
     }
 
+    /// Starts a batch. A segment's first batch repeats every group's metadata, so that older segments can be removed.
     fn begin(&self, write: &mut Write) {
         let number = self.position.segment.number;
         let Mark { sequence, chain } = self.position.last;
         write.batch.begin(number, sequence + 1, chain);
         if self.position.unused {
             let groups = self.meta.len() as u64;
-            write.batch.frame(Kind::Checkpoint, 0, groups, 0, &[]);
+            write.batch.push_frame(Kind::Checkpoint, 0, groups, 0, &[]);
             for (group, meta) in &self.meta {
                 let body = encode_meta(meta);
-                write.batch.frame(Kind::GroupState, *group, 0, 0, &body);
+                write
+                    .batch
+                    .push_frame(Kind::GroupState, *group, 0, 0, &body);
             }
         }
     }
@@ -249,7 +256,7 @@ impl Writer {
                     None => (Kind::TruncateAll, log_id(0, 0)),
                 };
                 let batch = &mut write.batch;
-                batch.frame(kind, group, id.index, *id.leader_id, &[]);
+                batch.push_frame(kind, group, id.index, *id.leader_id, &[]);
                 self.meta.entry(group).or_default().truncate_after(after);
                 self.shared.lock().dequeue_truncation(group);
                 write.effects.push(Effect::Truncated(group, after));
@@ -257,12 +264,12 @@ impl Writer {
             }
             Request::Purge { group, upto } => {
                 let batch = &mut write.batch;
-                batch.frame(Kind::Purge, group, upto.index, *upto.leader_id, &[]);
+                batch.push_frame(Kind::Purge, group, upto.index, *upto.leader_id, &[]);
                 self.meta.entry(group).or_default().purge(upto);
                 write.effects.push(Effect::Purged(group, upto));
             }
             Request::Forget { group, vote, done } => {
-                write.batch.frame(Kind::Forget, group, 0, 0, &[]);
+                write.batch.push_frame(Kind::Forget, group, 0, 0, &[]);
                 self.meta.remove(&group);
                 // Both frames share a write, so a power failure cannot separate them.
                 if let Some(vote) = vote {
@@ -271,6 +278,7 @@ impl Writer {
                 write.effects.push(Effect::Forgotten(group));
                 write.done.push(done);
             }
+            // A rotation must come first in its write. `write` has then switched segments, unless none was prepared.
             Request::Rotate { done } if !write.effects.is_empty() || !write.done.is_empty() => {
                 return Some(Request::Rotate { done });
             }
@@ -288,7 +296,7 @@ impl Writer {
 
     fn put_vote(&mut self, write: &mut Write, group: GroupId, vote: &Vote) {
         let (term, body) = (vote.leader_id.term, encode_vote(vote));
-        write.batch.frame(Kind::Vote, group, 0, term, &body);
+        write.batch.push_frame(Kind::Vote, group, 0, term, &body);
         self.meta.entry(group).or_default().vote = Some(*vote);
     }
 
@@ -298,7 +306,7 @@ impl Writer {
         group: GroupId,
         serial: u64,
         mut entries: Vec<crate::types::Entry>,
-        done: Done,
+        done: CompletionCallback,
     ) -> Option<Request> {
         let mut last = None;
         for (position, entry) in entries.iter().enumerate() {
@@ -317,7 +325,7 @@ impl Writer {
             }
             let id = entry.log_id;
             let term = *id.leader_id;
-            let at = write.batch.frame(kind, group, id.index, term, &body);
+            let at = write.batch.push_frame(kind, group, id.index, term, &body);
             write.effects.push(Effect::Stored {
                 group,
                 index: id.index,
@@ -344,12 +352,13 @@ impl Writer {
         for (group, meta) in &mut self.meta {
             let committed = state.committed_on_disk(*group);
             let written = meta.last.map(|last| last.index);
+            // Never record a commit position beyond the entries that have been written.
             if let Some(id) = committed.filter(|id| Some(id.index) <= written)
                 && meta.committed != Some(id)
             {
                 let term = *id.leader_id;
                 let batch = &mut write.batch;
-                batch.frame(Kind::Committed, *group, id.index, term, &[]);
+                batch.push_frame(Kind::Committed, *group, id.index, term, &[]);
                 meta.committed = Some(id);
             }
         }
@@ -416,7 +425,7 @@ impl Writer {
         operation: &str,
         error: &io::Error,
         pending: VecDeque<Request>,
-        done: Vec<Done>,
+        done: Vec<CompletionCallback>,
     ) {
         let failure = self.shared.fail(operation, error);
         for done in done {

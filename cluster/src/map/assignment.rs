@@ -30,7 +30,8 @@ pub struct Assignment {
     pub moves: u32,
     /// The latest move, until both groups have cleaned up after it.
     pub moving: Option<Move>,
-    /// The groups that once held a copy, each with the log index up to which its files must be scrubbed to erase it.
+    /// The groups that once held a copy, each with the log index up to which its log and snapshots must be removed to
+    /// erase that copy.
     pub traces: BTreeMap<GroupId, u64>,
 }
 
@@ -61,7 +62,7 @@ impl Assignment {
     }
 
     /// Returns a compare-and-swap change that replaces this assignment with `next`.
-    pub fn replace(&self, sale_id: u64, next: &Assignment) -> pb::map_change::Change {
+    pub fn change_to(&self, sale_id: u64, next: &Assignment) -> pb::map_change::Change {
         pb::map_change::Change::MoveSale(pb::MoveSale {
             sale_id,
             expected: Some(self.to_proto()),
@@ -132,12 +133,19 @@ impl Assignment {
     /// Returns whether the move numbers are in range, and the group matches the stage of the move.
     fn is_valid(&self) -> bool {
         let matches_stage = self.moving.is_none_or(|Move { from, to, stage }| {
+            // The sale belongs to the target, and counts as brought by the latest move, exactly if that move is
+            // committed.
             let is_committed = stage == MoveStage::Committed;
             from != to
                 && self.group == if is_committed { to } else { from }
                 && is_committed == (self.came_by == self.moves)
         });
         matches_stage && self.came_by <= self.moves && (1..=MOVES_MAX).contains(&self.moves)
+    }
+
+    #[deprecated = "renamed to `change_to`"]
+    pub fn replace(&self, sale_id: u64, next: &Assignment) -> pb::map_change::Change {
+        self.change_to(sale_id, next)
     }
 }
 
@@ -165,6 +173,7 @@ impl Map {
                 sale_id: sale.sale_id,
                 group_id: current.group,
                 came_by: current.came_by,
+                // The number of the last move that was committed or undone.
                 decided: current.moves - u32::from(is_undecided),
             })
         });
@@ -174,6 +183,7 @@ impl Map {
         }
     }
 
+    /// Applies a compare-and-swap. `EpochMoved` means that the assignment has changed since the proposer read it.
     pub(super) fn move_sale(&mut self, change: &pb::MoveSale) -> Result<(), MapRejection> {
         let stored = self
             .assignment(change.sale_id)

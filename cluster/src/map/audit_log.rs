@@ -59,6 +59,7 @@ impl RootAuditLog {
 
     /// Appends the audit data of a change that the map has accepted or rejected.
     pub fn apply(&mut self, change: MapChange, outcome: Result<(), MapRejection>) {
+        // Timestamps never decrease, even if the proposers' clocks differ.
         let last = self.len.checked_sub(1).and_then(|last| self.get(last));
         let at_ms = change.at_ms.max(last.map_or(0, |last| last.at_ms));
         if let Some(mut record) = change.record {
@@ -86,6 +87,7 @@ impl RootAuditLog {
                 }
             }
             Some(Change::PutAuditKey(put)) => {
+                // The first key is permanent, so that earlier signatures stay verifiable.
                 self.secret = self.secret.or(put.secret.as_ref().try_into().ok());
             }
             _ => {}
@@ -138,6 +140,7 @@ impl RootAuditLog {
 /// Drafts the audit record for a change, if the current task acts for a person. It includes only the change's name and
 /// the ID of its subject, because the rest may be secret.
 pub(crate) fn draft(change: &Change, level: Level) -> Option<AuditRecord> {
+    // A sale ID of 0 means none. `ExtendTrail` appends tree heads, which are records themselves.
     let (subject, sale_id) = match change {
         Change::ExtendTrail(extend) if !extend.seals.is_empty() => return None,
         Change::PutNode(put) => (format!("node {}", put.node_id), 0),
@@ -157,8 +160,8 @@ pub(crate) fn draft(change: &Change, level: Level) -> Option<AuditRecord> {
         Change::DescribeSale(describe) => (String::new(), describe.sale_id),
         Change::PutListing(put) => (String::new(), put.sale_id),
         Change::PutSeriesMember(put) => (format!("series {}", put.series_id), put.sale_id),
-        Change::PutBrake(put) => (super::overrides::subject(put), 0),
-        Change::PutRelease(put) => (super::feature_flag::subject(put), 0),
+        Change::PutBrake(put) => (super::overrides::audit_subject(put), 0),
+        Change::PutRelease(put) => (super::feature_flag::audit_subject(put), 0),
         Change::AppendToTill(till) => (format!("till {}", till.id), 0),
         Change::PutHall(put) => (format!("hall {}", put.id), 0),
         Change::RemoveHall(remove) => (format!("hall {}", remove.id), 0),
@@ -182,7 +185,7 @@ pub(crate) fn draft(change: &Change, level: Level) -> Option<AuditRecord> {
         _ => (String::new(), 0),
     };
     Some(AuditRecord {
-        byline: author::byline(level)?,
+        byline: author::audit_record(level)?,
         change: match change {
             Change::ExtendTrail(_) => String::new(),
             // `name` would format the whole file.
@@ -235,7 +238,7 @@ mod tests {
         let revoke = Change::RevokeKey(RevokeKey::default());
         assert_eq!(draft(&revoke, author::LEVEL), None, "there is no author");
         let drafts = async { [level::FIRST, author::LEVEL].map(|level| draft(&revoke, level)) };
-        let [early, later] = author::within(Some(author), drafts).await;
+        let [early, later] = author::scope(Some(author), drafts).await;
         assert_eq!(early, None);
         assert_eq!(later.unwrap().change, "revoke_key");
     }
@@ -253,6 +256,7 @@ mod tests {
             log.apply(change, Err(MapRejection::UnknownKey));
         }
         let last = log.get(CHUNK).unwrap();
+        // The time stays at its maximum, and 11 is the wire number of `UnknownKey`.
         assert_eq!((last.at_ms, last.rejection), (CHUNK as u64, 11));
         let snapshot = log.encode_after(Map::default().encode());
         assert_eq!(Map::decode(snapshot.clone()).unwrap(), Map::default());

@@ -12,7 +12,7 @@ use tokio::sync::oneshot;
 use super::machine::SharedMap;
 use super::{Map, MapRejection};
 use crate::components::WallClock;
-use crate::group::{Group, Proposed};
+use crate::group::{Group, ProposalOutcome};
 use crate::types::NodeId;
 
 pub(crate) enum ChangeOutcome {
@@ -71,7 +71,7 @@ impl MapChanger {
                 change: Some(change),
             }],
         };
-        let outcome = self.published.wait(id);
+        let outcome = self.published.register_waiter(id);
         let _guard = WaitGuard(&self.published, id);
         let (reply, response) = oneshot::channel();
         let queued = root.propose(
@@ -88,16 +88,16 @@ impl MapChanger {
         }
         match response.await {
             // An entry is applied before its commit is reported, so the outcome is ready.
-            Ok(Proposed::Committed { .. }) => match outcome.await {
+            Ok(ProposalOutcome::Committed { .. }) => match outcome.await {
                 Ok(Ok(map)) => ChangeOutcome::Applied(map),
                 Ok(Err(rejection)) => ChangeOutcome::Rejected(rejection),
                 Err(_) => ChangeOutcome::Unknown,
             },
-            Ok(Proposed::NotLeader { leader }) => ChangeOutcome::NotLeader { leader },
+            Ok(ProposalOutcome::NotLeader { leader }) => ChangeOutcome::NotLeader { leader },
             // The root group is exempt from the full-disk check. Even so, this would mean that nothing was appended.
-            Ok(Proposed::DiskFull) => ChangeOutcome::NotLeader { leader: None },
-            Ok(Proposed::TooLarge { .. }) => ChangeOutcome::Rejected(MapRejection::TooLarge),
-            Ok(Proposed::Unknown) | Err(_) => ChangeOutcome::Unknown,
+            Ok(ProposalOutcome::DiskFull) => ChangeOutcome::NotLeader { leader: None },
+            Ok(ProposalOutcome::TooLarge { .. }) => ChangeOutcome::Rejected(MapRejection::TooLarge),
+            Ok(ProposalOutcome::Unknown) | Err(_) => ChangeOutcome::Unknown,
         }
     }
 }
@@ -107,6 +107,6 @@ struct WaitGuard<'a>(&'a SharedMap, (u64, u64));
 
 impl Drop for WaitGuard<'_> {
     fn drop(&mut self) {
-        self.0.forget(self.1);
+        self.0.remove_waiter(self.1);
     }
 }

@@ -9,7 +9,7 @@ use super::{Map, MapRejection};
 /// The number of buckets into which buyers are hashed.
 pub const BUCKETS: u32 = 10_000;
 /// The limit on flags. Each one costs a hash for every hold in its scope.
-pub const RELEASES_MAX: usize = 16;
+pub const FEATURE_FLAGS_MAX: usize = 16;
 
 impl Map {
     /// Rejects a change based on an outdated revision, so that an operator's change and a node's automatic rollback
@@ -23,6 +23,7 @@ impl Map {
             self.releases.remove(&put.name);
             return Ok(());
         }
+        // The map's version serves as the revision, so that a recreated flag never repeats one.
         self.insert_flag(put, self.version.saturating_add(1))
     }
 
@@ -31,7 +32,8 @@ impl Map {
         put: &PutRelease,
         revision: u64,
     ) -> Result<(), MapRejection> {
-        let has_room = self.releases.len() < RELEASES_MAX || self.releases.contains_key(&put.name);
+        let has_room =
+            self.releases.len() < FEATURE_FLAGS_MAX || self.releases.contains_key(&put.name);
         if !has_room || put.seed.len() != 16 || put.buckets > BUCKETS {
             return Err(MapRejection::BadValue);
         }
@@ -47,11 +49,12 @@ impl Map {
 }
 
 /// Describes a change for its audit record, without the seed.
-pub(super) fn subject(put: &PutRelease) -> String {
+pub(super) fn audit_subject(put: &PutRelease) -> String {
     let name = &put.name;
     if put.is_removed {
         return format!("release {name} removed");
     }
+    // `returned` is the reason for an automatic rollback.
     if !put.returned.is_empty() {
         return format!("release {name} returned: {}", put.returned);
     }

@@ -32,6 +32,7 @@ impl Map {
         for node in &distinct {
             let entry = self.nodes.get(node).ok_or(MapRejection::UnknownNode)?;
             let has_replica = current.is_some_and(|placement| placement.replicas.contains(node));
+            // An inactive node may keep its replica, but gets no new one.
             if entry.state != NodeState::Active && !has_replica {
                 return Err(MapRejection::BadPlacement);
             }

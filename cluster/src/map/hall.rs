@@ -79,6 +79,7 @@ impl Halls {
         if current.is_some_and(is_retry) {
             return Ok(());
         }
+        // A save must be based on the current version, and cannot change the owner.
         let (version, organiser) = current.map_or((0, &put.organiser), |current| {
             (current.version, &current.organiser)
         });

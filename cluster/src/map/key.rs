@@ -35,7 +35,7 @@ impl fmt::Debug for ApiKey {
 
 impl ApiKey {
     /// Returns the change that stores this key.
-    pub fn put(&self) -> pb::PutKey {
+    pub fn to_proto(&self) -> pb::PutKey {
         let ApiKey {
             key_id,
             partner,
@@ -66,6 +66,7 @@ impl ApiKey {
         let has_password = access
             .as_ref()
             .is_some_and(|access| !access.password_hash.is_empty());
+        // There must be exactly one credential: an API secret or a password.
         if key_id.is_empty() || hash.is_empty() != has_password {
             return Err(MapRejection::BadValue);
         }
@@ -89,6 +90,11 @@ impl ApiKey {
             operator: *operator,
             access: access.clone(),
         })
+    }
+
+    #[deprecated = "renamed to `to_proto`"]
+    pub fn put(&self) -> pb::PutKey {
+        self.to_proto()
     }
 }
 
@@ -115,6 +121,7 @@ impl Map {
             return Err(MapRejection::BadValue);
         };
         let (before, after) = (ApiKey::from_proto(before)?, ApiKey::from_proto(after)?);
+        // The new key must have a role. It may drop its partner (0), but not switch to another.
         if after.access.is_none() || ![0, before.partner].contains(&after.partner) {
             return Err(MapRejection::BadValue);
         }
@@ -163,6 +170,6 @@ mod tests {
         map.put_key(&user("old")).unwrap();
         map.replace_key(&to("first")).unwrap();
         assert_eq!(map.replace_key(&to("second")), Err(MapRejection::KeyExists));
-        assert_eq!(map.keys["anna"].put(), user("first"));
+        assert_eq!(map.keys["anna"].to_proto(), user("first"));
     }
 }

@@ -17,6 +17,7 @@ impl Map {
         if revision.checked_add(1) != Some(keyring.revision) {
             return Err(MapRejection::KeyExists);
         }
+        // The storefront's API key changes together with the master key.
         if let Some(key) = &put.shop_key
             && let Some(stored) = self.keys.get_mut(&key.key_id)
         {

@@ -66,13 +66,13 @@ impl SharedMap {
         self.version.subscribe()
     }
 
-    pub(super) fn wait(&self, id: (u64, u64)) -> oneshot::Receiver<ApplyResult> {
+    pub(super) fn register_waiter(&self, id: (u64, u64)) -> oneshot::Receiver<ApplyResult> {
         let (done, outcome) = oneshot::channel();
         self.waiting().insert(id, done);
         outcome
     }
 
-    pub(super) fn forget(&self, id: (u64, u64)) {
+    pub(super) fn remove_waiter(&self, id: (u64, u64)) {
         self.waiting().remove(&id);
     }
 
@@ -141,7 +141,7 @@ impl Machine for RootMachine {
         for change in &changes.changes {
             // Reject an unsupported level before applying any part of the entry.
             if let Some(Change::RaiseLevel(raise)) = &change.change {
-                level::read(Some(raise)).map_err(|error| unreadable(error.to_string()))?;
+                level::from_proto(Some(raise)).map_err(|error| unreadable(error.to_string()))?;
             }
         }
         let mut map = self.published.draft();

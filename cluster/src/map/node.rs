@@ -28,7 +28,7 @@ pub struct NodeEntry {
 
 impl NodeEntry {
     /// Returns the change that stores this entry.
-    pub fn put(&self) -> pb::PutNode {
+    pub fn to_proto(&self) -> pb::PutNode {
         let NodeEntry {
             id,
             peer_address,
@@ -74,6 +74,11 @@ impl NodeEntry {
                 pb::NodeState::Unspecified => return Err(MapRejection::BadValue),
             },
         })
+    }
+
+    #[deprecated = "renamed to `to_proto`"]
+    pub fn put(&self) -> pb::PutNode {
+        self.to_proto()
     }
 }
 

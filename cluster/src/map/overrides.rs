@@ -13,6 +13,8 @@ const RETAIN_MS: u64 = 3_600_000;
 impl Map {
     pub(super) fn put_override(&mut self, put: &PutBrake) -> Result<(), MapRejection> {
         self.insert_override(put)?;
+        // Drop the overrides that have ended and were set more than `RETAIN_MS` ago. The change supplies the time, so
+        // that all replicas agree.
         self.brakes.retain(|_, entry| {
             entry
                 .until_ms
@@ -33,8 +35,9 @@ impl Map {
 }
 
 /// Describes a change for its audit record.
-pub(super) fn subject(put: &PutBrake) -> String {
+pub(super) fn audit_subject(put: &PutBrake) -> String {
     let seconds = put.until_ms.saturating_sub(put.set_at_ms) / 1_000;
+    // An empty breaker name means load shedding, and an end time of 0 lifts the override.
     match (put.breaker.as_str(), put.until_ms) {
         ("", 0) => "shedding off".into(),
         ("", _) => format!("shedding of {} classes for {seconds} s", put.classes),

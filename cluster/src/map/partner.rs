@@ -13,7 +13,7 @@ pub struct Partner {
 
 impl Partner {
     /// Returns the change that stores this partner.
-    pub fn put(&self) -> pb::PutPartner {
+    pub fn to_proto(&self) -> pb::PutPartner {
         let Partner { id, name, channel } = self;
         pb::PutPartner {
             partner_id: *id,
@@ -37,6 +37,11 @@ impl Partner {
             name: name.clone(),
             channel,
         })
+    }
+
+    #[deprecated = "renamed to `to_proto`"]
+    pub fn put(&self) -> pb::PutPartner {
+        self.to_proto()
     }
 }
 

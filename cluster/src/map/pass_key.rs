@@ -30,7 +30,7 @@ impl fmt::Debug for PassKey {
 
 impl PassKey {
     /// Returns the change that stores this key.
-    pub fn put(&self) -> pb::PutPassKey {
+    pub fn to_proto(&self) -> pb::PutPassKey {
         let PassKey {
             key_id,
             secret,
@@ -62,6 +62,11 @@ impl PassKey {
             public: bytes(public)?,
             made_at_ms: *made_at_ms,
         })
+    }
+
+    #[deprecated = "renamed to `to_proto`"]
+    pub fn put(&self) -> pb::PutPassKey {
+        self.to_proto()
     }
 }
 

@@ -35,6 +35,7 @@ impl Map {
             return Err(MapRejection::PaymentAccountChanged);
         }
         if put.kind.is_empty() {
+            // A platform account must outlive the connected accounts that name it.
             if self
                 .payment_accounts
                 .values()

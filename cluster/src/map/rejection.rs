@@ -14,6 +14,7 @@ pub enum MapRejection {
     NodeInUse,
     #[error("no such group")]
     UnknownGroup,
+    /// A compare-and-swap has failed. This also applies to sale assignments and feature flags.
     #[error("the replica placement changed after this change was planned: try again")]
     EpochMoved,
     #[error("a group needs distinct nodes that are eligible to hold replicas")]

@@ -3,6 +3,9 @@
 //! Access rights, credentials and records of money are kept, because a restore does not rewind the outside world. No
 //! pattern here has `..`, so a new field does not compile until it has a rule. `docs/reference/restores.md` lists the
 //! rules.
+//!
+//! Some fields have older names: `strays` are unmatched payments, `releases` are feature flags, `brakes` are manual
+//! overrides, `stays` are sales' group assignments, and `seizure` is the state of forced takeovers.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -31,16 +34,21 @@ pub struct UndoneChanges {
 
 impl UndoneChanges {
     /// Lists a change that cannot have taken anything off sale.
-    pub fn list(&mut self, name: &str, is_changed: bool) {
+    pub fn record_if_changed(&mut self, name: &str, is_changed: bool) {
         if is_changed && !self.changes.iter().any(|stored| stored == name) {
             self.changes.push(name.to_owned());
         }
     }
 
     /// Lists a change that may have taken something off sale.
-    pub fn pause(&mut self, name: &str, is_changed: bool) {
-        self.list(name, is_changed);
+    pub fn list_and_pause(&mut self, name: &str, is_changed: bool) {
+        self.record_if_changed(name, is_changed);
         self.needs_pause |= is_changed;
+    }
+
+    #[deprecated = "renamed to `record_if_changed`"]
+    pub fn list(&mut self, name: &str, is_changed: bool) {
+        self.record_if_changed(name, is_changed)
     }
 }
 
@@ -130,33 +138,35 @@ impl Map {
         }
         accounts.extend(later.payment_accounts.clone());
         report.keep("payment account", payment_accounts, &accounts);
+        // Each restored event gets its latest accounts, or keeps its old ones if it was deleted later.
         let mut bindings = payment_bindings.clone();
         bindings.retain(|event, _| !later.sales.contains_key(event));
         bindings.extend(later.payment_bindings.clone());
         bindings.retain(|event, _| sales.contains_key(event));
         report.keep("payment accounts of event", payment_bindings, &bindings);
+        // Take the latest trusted keys, except those of later events, which the restore drops.
         let mut trusted = later.trusts.clone();
         trusted
             .retain(|(event, _), _| sales.contains_key(event) || !later.sales.contains_key(event));
         report.keep("trusted key of event and partner", trusts, &trusted);
-        report.series(series, later, sales);
+        report.rewind_series(series, later, sales);
         *version = later.version.max(*version);
 
         let mut drafts = Vec::new();
         for (event, entry) in sales.iter_mut() {
-            report.sale(entry, later.sales.get(event));
-            if report.listing(*event, listings.get(event), later) {
+            report.rewind_sale(entry, later.sales.get(event));
+            if report.compare_listing(*event, listings.get(event), later) {
                 drafts.push(*event);
             }
         }
-        report.keys(keys, later, has_user_roles);
-        report.flags(releases, later);
+        report.rewind_keys(keys, later, has_user_roles);
+        report.rewind_flags(releases, later);
         let media = listings.values().flat_map(|listing| &listing.0.media);
         let logos = profiles.values().map(|profile| &profile.0.logo_id);
         let used = media.map(|medium| &medium.upload_id).chain(logos);
-        report.uploads(uploads, later, &used.collect());
+        report.rewind_uploads(uploads, later, &used.collect());
 
-        // The new data directory has never held a copy that has to be scrubbed.
+        // `traces` lists the groups that must still erase an old copy of a sale. A new data directory has no such copy.
         stays.values_mut().for_each(|it| it.traces.clear());
         let [old, last] =
             [&*halls, &later.halls].map(|halls| halls.of(None).map(|hall| (&hall.id, hall)));
@@ -192,6 +202,8 @@ impl Map {
         }
     }
 
+    /// Copies the adopted events' entries and listings from `later`. An event that already exists keeps its group and
+    /// state.
     fn adopt(&mut self, later: &Map, adopted: &BTreeMap<u64, GroupId>) {
         for (event, group) in adopted {
             let Some(entry) = later.sales.get(event) else {
@@ -221,6 +233,7 @@ impl RewindReport {
         }
     }
 
+    /// Replaces a table with its later version, and notes each difference as kept.
     fn keep<K, V>(&mut self, kind: &str, table: &mut BTreeMap<K, V>, later: &BTreeMap<K, V>)
     where
         K: Ord + Clone + std::fmt::Debug,
@@ -230,7 +243,7 @@ impl RewindReport {
         table.clone_from(later);
     }
 
-    fn sale(&mut self, entry: &mut SaleEntry, later: Option<&SaleEntry>) {
+    fn rewind_sale(&mut self, entry: &mut SaleEntry, later: Option<&SaleEntry>) {
         let SaleEntry {
             sale_id,
             group,
@@ -245,7 +258,7 @@ impl RewindReport {
         } = entry;
         let Some(later) = later else {
             let undone = self.events.entry(*sale_id).or_default();
-            return undone.pause("deletion", true);
+            return undone.list_and_pause("deletion", true);
         };
         // The former organiser must not regain the buyers and the money.
         if *organiser != later.organiser {
@@ -266,28 +279,33 @@ impl RewindReport {
             open_ended: _,
         } = &*details;
         let (undone, last) = (self.events.entry(*sale_id).or_default(), &later.details);
-        undone.list("name", *name != later.name);
-        undone.list("time zone", *zone != last.zone);
-        undone.list("address", *address != last.address);
-        undone.list("season", *season != last.season);
-        undone.list("move to another group", *group != later.group);
-        undone.pause("venue", *venue != later.venue);
-        undone.pause("date", *starts_at_ms != later.starts_at_ms);
-        undone.pause("date", *ends_at_ms != last.ends_at_ms);
-        undone.pause("postponement", *last_move != last.last_move);
-        undone.pause("sales window", *sale_opens_at_ms != last.sale_opens_at_ms);
-        undone.pause("sales window", *sale_closes_at_ms != last.sale_closes_at_ms);
-        undone.pause("test mode", *test_mode != later.test_mode);
+        undone.record_if_changed("name", *name != later.name);
+        undone.record_if_changed("time zone", *zone != last.zone);
+        undone.record_if_changed("address", *address != last.address);
+        undone.record_if_changed("season", *season != last.season);
+        undone.record_if_changed("move to another group", *group != later.group);
+        undone.list_and_pause("venue", *venue != later.venue);
+        undone.list_and_pause("date", *starts_at_ms != later.starts_at_ms);
+        undone.list_and_pause("date", *ends_at_ms != last.ends_at_ms);
+        undone.list_and_pause("postponement", *last_move != last.last_move);
+        undone.list_and_pause("sales window", *sale_opens_at_ms != last.sale_opens_at_ms);
+        undone.list_and_pause("sales window", *sale_closes_at_ms != last.sale_closes_at_ms);
+        undone.list_and_pause("test mode", *test_mode != later.test_mode);
     }
 
     /// Returns whether the event was unpublished or deleted later. An event without a listing is public.
-    fn listing(&mut self, event: u64, listing: Option<&Listing>, later: &Map) -> bool {
+    fn compare_listing(
+        &mut self,
+        event: u64,
+        compare_listing: Option<&Listing>,
+        later: &Map,
+    ) -> bool {
         if !later.sales.contains_key(&event) {
             return true;
         }
         let empty = pb::PutListing::default();
         let [old, last] =
-            [listing, later.listings.get(&event)].map(|it| it.map_or(&empty, |it| &*it.0));
+            [compare_listing, later.listings.get(&event)].map(|it| it.map_or(&empty, |it| &*it.0));
         let pb::PutListing {
             sale_id: _,
             kind,
@@ -298,19 +316,19 @@ impl RewindReport {
             is_draft,
         } = old;
         let undone = self.events.entry(event).or_default();
-        undone.list(
+        undone.record_if_changed(
             "listing",
             [kind, city, zone] != [&last.kind, &last.city, &last.zone],
         );
-        undone.list("listing", (texts, media) != (&last.texts, &last.media));
-        undone.list("publication", *is_draft && !last.is_draft);
+        undone.record_if_changed("listing", (texts, media) != (&last.texts, &last.media));
+        undone.record_if_changed("publication", *is_draft && !last.is_draft);
         let is_unpublished = !*is_draft && last.is_draft;
         self.note_kept("draft status of event", is_unpublished.then_some(event));
         is_unpublished
     }
 
     /// Every restored event stays in its series, so that the series does not create its date again.
-    fn series(
+    fn rewind_series(
         &mut self,
         series: &mut BTreeMap<u64, pb::PutSeriesMember>,
         later: &Map,
@@ -328,9 +346,14 @@ impl RewindReport {
     }
 
     /// Revoked keys stay revoked, and users keep their latest passwords and roles. New keys are undone.
-    fn keys(&mut self, keys: &mut BTreeMap<String, ApiKey>, later: &Map, has_user_roles: bool) {
+    fn rewind_keys(
+        &mut self,
+        rewind_keys: &mut BTreeMap<String, ApiKey>,
+        later: &Map,
+        has_user_roles: bool,
+    ) {
         for (id, key) in &later.keys {
-            match keys.get_mut(id) {
+            match rewind_keys.get_mut(id) {
                 Some(stored) if *stored == *key => {}
                 // A user has a password instead of a secret's hash.
                 Some(user) if has_user_roles && key.hash.is_empty() => {
@@ -349,13 +372,14 @@ impl RewindReport {
                 }
             }
         }
-        keys.retain(|id, key| later.keys.get(id) == Some(&*key));
+        // This drops the keys that were revoked or replaced later.
+        rewind_keys.retain(|id, key| later.keys.get(id) == Some(&*key));
     }
 
     /// A feature flag that was removed, rolled back or reduced stays so. None is switched on or widened.
-    fn flags(&mut self, flags: &mut BTreeMap<String, pb::PutRelease>, later: &Map) {
-        let before = flags.clone();
-        flags.retain(|name, flag| {
+    fn rewind_flags(&mut self, rewind_flags: &mut BTreeMap<String, pb::PutRelease>, later: &Map) {
+        let before = rewind_flags.clone();
+        rewind_flags.retain(|name, flag| {
             let Some(last) = later.releases.get(name) else {
                 return false;
             };
@@ -372,12 +396,14 @@ impl RewindReport {
                 tolerance: _,
                 is_removed: _,
             } = flag;
+            // Keep only the scope and the share of buyers (`buckets`) that both versions cover.
             let has_scope = narrow(channels, &last.channels) && narrow(sale_ids, &last.sale_ids);
             *buckets = if has_scope {
                 last.buckets.min(*buckets)
             } else {
                 0
             };
+            // `returned` is the reason for an automatic rollback.
             if !last.returned.is_empty() {
                 returned.clone_from(&last.returned);
             }
@@ -385,7 +411,7 @@ impl RewindReport {
             true
         });
         for name in changed(&before, &later.releases) {
-            if flags.get(name) == later.releases.get(name) {
+            if rewind_flags.get(name) == later.releases.get(name) {
                 self.note_kept("feature flag", [name]);
             } else {
                 self.note_undone("feature flag", [name]);
@@ -394,11 +420,16 @@ impl RewindReport {
     }
 
     /// Uploads are public, so a deleted one comes back only if something restored shows it.
-    fn uploads(&mut self, uploads: &mut Uploads, later: &Map, used: &BTreeSet<&String>) {
-        let before = std::mem::replace(uploads, later.uploads.clone());
+    fn rewind_uploads(
+        &mut self,
+        rewind_uploads: &mut Uploads,
+        later: &Map,
+        used: &BTreeSet<&String>,
+    ) {
+        let before = std::mem::replace(rewind_uploads, later.uploads.clone());
         for upload in before.iter().filter(|it| later.upload(&it.id).is_none()) {
             if used.contains(&upload.id) {
-                uploads.insert(upload);
+                rewind_uploads.insert(upload);
                 self.note_undone("deletion of upload", [&upload.id]);
             } else {
                 self.note_kept("deletion of upload", [&upload.id]);

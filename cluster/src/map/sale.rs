@@ -28,7 +28,7 @@ pub struct SaleEntry {
 
 impl SaleEntry {
     /// Returns the change that reserves this sale.
-    pub fn reserve(&self) -> pb::ReserveSale {
+    pub fn to_reserve_change(&self) -> pb::ReserveSale {
         let SaleEntry {
             sale_id,
             group,
@@ -53,7 +53,7 @@ impl SaleEntry {
     }
 
     /// Returns the change that stores this entry's description.
-    pub fn describe(&self) -> pb::DescribeSale {
+    pub fn to_describe_change(&self) -> pb::DescribeSale {
         pb::DescribeSale {
             sale_id: self.sale_id,
             name: self.name.clone(),
@@ -87,6 +87,16 @@ impl SaleEntry {
             details: details.clone().unwrap_or_default(),
         }
     }
+
+    #[deprecated = "renamed to `to_reserve_change`"]
+    pub fn reserve(&self) -> pb::ReserveSale {
+        self.to_reserve_change()
+    }
+
+    #[deprecated = "renamed to `to_describe_change`"]
+    pub fn describe(&self) -> pb::DescribeSale {
+        self.to_describe_change()
+    }
 }
 
 /// Omits empty details, so that such a sale has the bytes that it had before log level 3.
@@ -119,7 +129,7 @@ impl Map {
             return Err(MapRejection::BadValue);
         }
         if let Some(stored) = self.sales.get(&reserve.sale_id) {
-            let is_retry = stored.reserve() == *reserve;
+            let is_retry = stored.to_reserve_change() == *reserve;
             return is_retry.then_some(()).ok_or(MapRejection::SaleExists);
         }
         if !self.groups.contains_key(&reserve.group_id) {
@@ -150,6 +160,7 @@ impl Map {
         let former = std::mem::replace(&mut sale.organiser, organiser.clone());
         sale.starts_at_ms = *starts_at_ms;
         let before = std::mem::replace(&mut sale.details, details.clone().unwrap_or_default());
+        // Only an upgrade sets `open_ended`, so a description that was read before it must not clear the flag.
         sale.details.open_ended = before.open_ended;
         if sale.details.zone.is_empty() {
             sale.details.zone = before.zone;

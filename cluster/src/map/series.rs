@@ -20,6 +20,7 @@ impl Map {
     }
 
     pub(super) fn put_series_member(&mut self, put: &PutSeriesMember) -> Result<(), MapRejection> {
+        // A member with a creation key reserves a date for a new event. One without it adds an existing event.
         let is_planned = !put.creation_key.is_empty();
         if put.sale_id == 0 || put.series_id == 0 || is_planned && put.creation_key.len() != 16 {
             return Err(MapRejection::BadValue);

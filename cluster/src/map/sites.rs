@@ -2,6 +2,8 @@
 //!
 //! A forced takeover switches sites without the old site's agreement. It *expels* the old nodes' data directories, so
 //! that they can never rejoin with their outdated state.
+//!
+//! In stored names, `seizure` means a forced takeover, and `life` is a data directory's random incarnation ID.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +20,7 @@ const EXPELLED_MAX: usize = 256;
 
 /// A node's location and presence, as recorded by the root group's leader.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Description {
+pub struct NodeDescription {
     /// The site in the node's configuration, or empty if it has none.
     pub site: String,
     pub zone: String,
@@ -31,23 +33,23 @@ pub struct Description {
 pub struct Fencing {
     /// The Raft term of the latest takeover, or 0 if there was none.
     pub term: Term,
-    pub expelled: Vec<Expelled>,
+    pub expelled: Vec<ExpelledDir>,
 }
 
 /// A data directory that a forced takeover has expelled.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Expelled {
+pub struct ExpelledDir {
     pub node: NodeId,
     /// The incarnation ID. If the memberships had none, it is 0 and matches every directory of the node.
     pub life: u64,
     pub peer_address: String,
 }
 
-impl Description {
+impl NodeDescription {
     /// The first log level that supports node descriptions and standbys.
     pub const LEVEL: Level = level::SITES;
 
-    pub fn put(&self, node_id: NodeId) -> pb::DescribeNode {
+    pub fn to_proto(&self, node_id: NodeId) -> pb::DescribeNode {
         pb::DescribeNode {
             node_id,
             site: self.site.clone(),
@@ -55,9 +57,14 @@ impl Description {
             is_absent: self.is_absent,
         }
     }
+
+    #[deprecated = "renamed to `to_proto`"]
+    pub fn put(&self, node_id: NodeId) -> pb::DescribeNode {
+        self.to_proto(node_id)
+    }
 }
 
-impl Expelled {
+impl ExpelledDir {
     pub(crate) fn to_proto(&self) -> pb::ExpelledFolder {
         pb::ExpelledFolder {
             node_id: self.node,
@@ -71,12 +78,12 @@ impl Fencing {
     pub(crate) fn to_proto(&self) -> pb::Seizure {
         pb::Seizure {
             term: self.term,
-            expelled: self.expelled.iter().map(Expelled::to_proto).collect(),
+            expelled: self.expelled.iter().map(ExpelledDir::to_proto).collect(),
         }
     }
 
     pub(crate) fn from_proto(put: &pb::Seizure) -> Fencing {
-        let expelled = put.expelled.iter().map(|dir| Expelled {
+        let expelled = put.expelled.iter().map(|dir| ExpelledDir {
             node: dir.node_id,
             life: dir.life,
             peer_address: dir.peer_address.clone(),
@@ -88,7 +95,7 @@ impl Fencing {
     }
 
     /// Returns the fencing for a restored cluster, which also expels the nodes of the cluster that it replaces.
-    pub fn with(&self, predecessors: &[Expelled]) -> Fencing {
+    pub fn with_expelled(&self, predecessors: &[ExpelledDir]) -> Fencing {
         let mut fencing = self.clone();
         fencing.merge(&Fencing {
             // The map treats term 0 as no fencing.
@@ -110,14 +117,19 @@ impl Fencing {
         self.expelled.drain(..surplus);
     }
 
-    pub(crate) fn expels(&self, node: NodeId, incarnation: u64) -> bool {
+    pub(crate) fn is_expelled(&self, node: NodeId, incarnation: u64) -> bool {
         let mut expelled = self.expelled.iter();
         expelled.any(|dir| dir.node == node && [0, incarnation].contains(&dir.life))
     }
 
     /// Returns whether a node ID can never be reused, because a new directory would look like the expelled one.
     pub(crate) fn bans_id(&self, node: NodeId) -> bool {
-        self.expels(node, 0)
+        self.is_expelled(node, 0)
+    }
+
+    #[deprecated = "renamed to `with_expelled`"]
+    pub fn with(&self, predecessors: &[ExpelledDir]) -> Fencing {
+        self.with_expelled(predecessors)
     }
 }
 
@@ -155,12 +167,12 @@ impl Map {
 
     /// Returns whether a node counts towards a majority of all nodes. Standbys and absent nodes do not, because sales
     /// must continue without them.
-    pub fn counts_on(&self, node: NodeId) -> bool {
+    pub fn counts_towards_majority(&self, node: NodeId) -> bool {
         self.nodes.contains_key(&node) && !self.is_standby(node) && !self.is_absent(node)
     }
 
     /// Returns the groups that a node replicates: those placed on it, or all groups if it is a standby.
-    pub fn holds(&self, node: NodeId) -> impl Iterator<Item = GroupId> + '_ {
+    pub fn replicated_groups(&self, node: NodeId) -> impl Iterator<Item = GroupId> + '_ {
         let is_standby = self.is_standby(node);
         let groups = self.groups.iter();
         groups
@@ -175,7 +187,7 @@ impl Map {
         in_use: bool,
     ) -> Result<(), MapRejection> {
         match entry.state {
-            NodeState::Standby if self.log_level() < Description::LEVEL => {
+            NodeState::Standby if self.log_level() < NodeDescription::LEVEL => {
                 Err(MapRejection::BadValue)
             }
             NodeState::Standby if in_use => Err(MapRejection::NodeInUse),
@@ -191,18 +203,18 @@ impl Map {
             zone,
             is_absent,
         } = put;
-        if self.log_level() < Description::LEVEL || site.len().max(zone.len()) > NAME_MAX {
+        if self.log_level() < NodeDescription::LEVEL || site.len().max(zone.len()) > NAME_MAX {
             return Err(MapRejection::BadValue);
         }
         if !self.nodes.contains_key(node_id) {
             return Err(MapRejection::UnknownNode);
         }
-        let description = Description {
+        let description = NodeDescription {
             site: site.clone(),
             zone: zone.clone(),
             is_absent: *is_absent,
         };
-        if description == Description::default() {
+        if description == NodeDescription::default() {
             self.descriptions.remove(node_id);
         } else {
             self.descriptions.insert(*node_id, description);
@@ -210,14 +222,17 @@ impl Map {
         Ok(())
     }
 
+    /// Activates the given nodes and places all groups on them. The formerly active nodes become standbys, or are
+    /// removed in a forced takeover.
     pub(super) fn switch_site(&mut self, switch: &pb::SwitchSite) -> Result<(), MapRejection> {
         let active: BTreeSet<NodeId> = switch.node_ids.iter().copied().collect();
-        if self.log_level() < Description::LEVEL || active.is_empty() {
+        if self.log_level() < NodeDescription::LEVEL || active.is_empty() {
             return Err(MapRejection::BadValue);
         }
         if !active.iter().all(|node| self.nodes.contains_key(node)) {
             return Err(MapRejection::UnknownNode);
         }
+        // Work on a copy, so that a rejection changes nothing.
         let mut next = self.clone();
         if let Some(fencing) = &switch.seizure {
             if fencing.term == 0 {
@@ -243,5 +258,15 @@ impl Map {
         }
         *self = next;
         Ok(())
+    }
+
+    #[deprecated = "renamed to `counts_towards_majority`"]
+    pub fn counts_on(&self, node: NodeId) -> bool {
+        self.counts_towards_majority(node)
+    }
+
+    #[deprecated = "renamed to `replicated_groups`"]
+    pub fn holds(&self, node: NodeId) -> impl Iterator<Item = GroupId> + '_ {
+        self.replicated_groups(node)
     }
 }

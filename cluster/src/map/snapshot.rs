@@ -1,4 +1,8 @@
 //! Encodes and decodes the whole cluster map for the root group's snapshots.
+//!
+//! Some stored names are older: `stays` are sales' group assignments, `strays` are unmatched payments, `brakes` are
+//! manual overrides, `releases` are feature flags, and `seizure` is the state of forced takeovers. An entry's `put`
+//! returns the change that would store it.
 
 use bytes::Bytes;
 use prost::Message;
@@ -62,9 +66,9 @@ impl Map {
             keyring,
         } = self;
         let snapshot = pb::MapSnapshot {
-            nodes: nodes.values().map(NodeEntry::put).collect(),
+            nodes: nodes.values().map(NodeEntry::to_proto).collect(),
             descriptions: (descriptions.iter())
-                .map(|(node, description)| description.put(*node))
+                .map(|(node, description)| description.to_proto(*node))
                 .collect(),
             seizure: (fencing.term > 0).then(|| fencing.to_proto()),
             groups: groups
@@ -78,7 +82,7 @@ impl Map {
             sales: sales
                 .values()
                 .map(|sale| pb::PlacedSale {
-                    sale: Some(sale.reserve()),
+                    sale: Some(sale.to_reserve_change()),
                     state: sale.state.to_proto() as i32,
                 })
                 .collect(),
@@ -90,17 +94,17 @@ impl Map {
                     next: Some(assignment.to_proto()),
                 })
                 .collect(),
-            partners: partners.values().map(Partner::put).collect(),
-            keys: keys.values().map(ApiKey::put).collect(),
-            pass_keys: pass_keys.iter().map(PassKey::put).collect(),
+            partners: partners.values().map(Partner::to_proto).collect(),
+            keys: keys.values().map(ApiKey::to_proto).collect(),
+            pass_keys: pass_keys.iter().map(PassKey::to_proto).collect(),
             trusts: trusts
                 .iter()
-                .map(|((sale_id, partner_id), trust)| trust.put(*sale_id, *partner_id))
+                .map(|((sale_id, partner_id), trust)| trust.to_proto(*sale_id, *partner_id))
                 .collect(),
             version: *version,
             keyring: keyring.clone(),
-            log_level: level::write(*raised_to),
-            strays: strays.iter().map(|(id, it)| it.put(id)).collect(),
+            log_level: level::to_proto(*raised_to),
+            strays: strays.iter().map(|(id, it)| it.to_proto(id)).collect(),
             invitations: invitations
                 .iter()
                 .map(|(id, invitation)| invitation.to_proto(id))
@@ -166,7 +170,7 @@ impl Map {
             payment_bindings,
             keyring,
         } = snapshot;
-        let raised = level::read(log_level.as_ref());
+        let raised = level::from_proto(log_level.as_ref());
         let raised_to = match raised.map_err(|error| BadMapSnapshot(error.to_string()))? {
             // Normalise an explicit first level to "never raised", so that equal maps compare equal.
             level::FIRST => 0,
@@ -182,6 +186,8 @@ impl Map {
             series: series.into_iter().map(|put| (put.sale_id, put)).collect(),
             ..Map::default()
         };
+        // The order matters, because later entries are validated against the nodes, groups, sales, partners and
+        // uploads.
         for put in &nodes {
             let node = NodeEntry::from_proto(put).map_err(invalid)?;
             map.nodes.insert(node.id, node);

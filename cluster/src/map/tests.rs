@@ -76,6 +76,8 @@ fn revoke(key_id: &str) -> Change {
     })
 }
 
+/// Returns a map with active nodes 1 and 2, learner 3, groups 1 and 2 at epoch 1, the open sale 77, and partner 5 with
+/// a key.
 fn full_map() -> Map {
     let mut map = Map::default();
     let changes = [
@@ -137,7 +139,7 @@ fn sale_can_be_updated_and_removed() {
     let mut sale = map.sales[&77].clone();
     sale.name = "Last Night of the Proms".into();
     sale.starts_at_ms += 86_400_000;
-    let describe = Change::DescribeSale(sale.describe());
+    let describe = Change::DescribeSale(sale.to_describe_change());
     assert_eq!(map.apply(&describe), Ok(()));
     assert_eq!(map.sales[&77], sale);
     assert_eq!(Map::decode(map.encode()).expect("decodes"), map);
@@ -286,7 +288,7 @@ fn partner_key_is_trusted_for_one_purpose_until_revoked() {
     };
     let room = pb::TrustPurpose::Room as i32;
     let trust = |partner_id, key| trust_for(room, partner_id, key);
-    let [room, enqueue] = [TrustPurpose::Room, TrustPurpose::Enqueue].map(|purpose| Trust {
+    let [room, enqueue] = [TrustPurpose::Room, TrustPurpose::Enqueue].map(|purpose| TrustedKey {
         key: [7; 32],
         purpose,
     });
@@ -295,7 +297,7 @@ fn partner_key_is_trusted_for_one_purpose_until_revoked() {
     assert_eq!(map.apply(&trust(partner, &[7; 32])), Ok(()));
     assert_eq!(map.trusts[&(77, partner)], room);
     assert_eq!(Map::decode(map.encode()).expect("decoded"), map);
-    let other = map.apply(&Change::PutTrust(enqueue.put(77, partner)));
+    let other = map.apply(&Change::PutTrust(enqueue.to_proto(77, partner)));
     assert_eq!(other, Ok(()));
     assert_eq!(map.trusts[&(77, partner)], enqueue, "one at a time");
     assert_eq!(Map::decode(map.encode()).expect("decoded"), map);
@@ -309,7 +311,7 @@ fn partner_key_is_trusted_for_one_purpose_until_revoked() {
     let unknown = map.apply(&trust(partner + 1, &[7; 32]));
     assert_eq!(unknown, Err(MapRejection::UnknownPartner));
     assert_eq!(
-        map.apply(&Change::PutTrust(Trust::end(77, partner))),
+        map.apply(&Change::PutTrust(TrustedKey::revocation(77, partner))),
         Ok(())
     );
     assert!(map.trusts.is_empty());
@@ -317,6 +319,7 @@ fn partner_key_is_trusted_for_one_purpose_until_revoked() {
 
 #[test]
 fn unmatched_payment_is_listed_until_it_is_refunded() {
+    // A `stray` is a payment for an unknown event, such as 404 here.
     let payment = |sale_id, charge: &str| pb::PutStray {
         sale_id,
         order_id: vec![7; 16].into(),
@@ -403,6 +406,8 @@ async fn change_from_a_newer_version_stops_the_replica() {
     assert!(result.is_ok(), "an empty change is only rejected");
 }
 
+/// Log level 3 gives events a default end time. An upgrade that skips it exempts the open sale 77, but not the merely
+/// reserved 78. A description from before the upgrade must not undo that.
 #[test]
 fn running_sale_stays_open_ended_unless_an_earlier_upgrade_gave_it_an_end() {
     for (levels, is_open_ended) in [
@@ -412,10 +417,10 @@ fn running_sale_stays_open_ended_unless_an_earlier_upgrade_gave_it_an_end() {
         (&[3, 4], false),
     ] {
         let mut map = full_map();
-        let stale = Change::DescribeSale(map.sales[&77].describe());
+        let stale = Change::DescribeSale(map.sales[&77].to_describe_change());
         map.apply(&reserve(78, 1)).unwrap();
         for raised in levels {
-            map.apply(&Change::RaiseLevel(level::write(*raised).unwrap()))
+            map.apply(&Change::RaiseLevel(level::to_proto(*raised).unwrap()))
                 .unwrap();
         }
         map.apply(&stale).unwrap();

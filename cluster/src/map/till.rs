@@ -14,9 +14,9 @@ use super::MapRejection;
 
 /// All cash sessions by ID. The IDs are UUIDv7, so the oldest comes first.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Tills(Arc<BTreeMap<Arc<str>, Arc<Stored>>>);
+pub struct CashSessions(Arc<BTreeMap<Arc<str>, Arc<Stored>>>);
 
-impl Eq for Tills {}
+impl Eq for CashSessions {}
 
 #[derive(Debug, PartialEq)]
 struct Stored {
@@ -32,7 +32,7 @@ const CHANGE_BYTES_MAX: usize = 4 << 10;
 const ORGANISER_BYTES_MAX: usize = 2 << 20;
 const CLUSTER_BYTES_MAX: usize = 32 << 20;
 
-impl Tills {
+impl CashSessions {
     pub fn get(&self, id: &str) -> Option<&Till> {
         self.0.get(id).map(|stored| &stored.till)
     }
@@ -41,8 +41,9 @@ impl Tills {
         self.0.values().map(|stored| &stored.till)
     }
 
-    pub fn open(&self) -> impl Iterator<Item = &Till> {
-        self.iter().filter(|till| Tills::closing(till).is_none())
+    pub fn open_sessions(&self) -> impl Iterator<Item = &Till> {
+        self.iter()
+            .filter(|till| CashSessions::closing(till).is_none())
     }
 
     pub fn closing(till: &Till) -> Option<&TillStep> {
@@ -57,6 +58,7 @@ impl Tills {
             [step] if change.encoded_len() <= CHANGE_BYTES_MAX => step,
             _ => return Err(MapRejection::BadValue),
         };
+        // `call` identifies the request that added a step.
         let is_retry = |it: &TillStep| {
             (&it.call, it.action, it.amount) == (&step.call, step.action, step.amount)
         };
@@ -67,7 +69,7 @@ impl Tills {
             (Some(stored), _) if stored.steps.iter().any(is_retry) => return Ok(()),
             (None, TillAction::Open) => {
                 let open = || {
-                    self.open()
+                    self.open_sessions()
                         .filter(|till| till.organiser == change.organiser)
                 };
                 if open().any(|till| till.name.eq_ignore_ascii_case(&change.name)) {
@@ -81,9 +83,10 @@ impl Tills {
             (None, _) | (_, TillAction::Open | TillAction::Unspecified) => {
                 return Err(MapRejection::BadValue);
             }
-            (Some(stored), _) if Tills::closing(stored).is_some() => {
+            (Some(stored), _) if CashSessions::closing(stored).is_some() => {
                 return Err(MapRejection::TillClosed);
             }
+            // A full session can still be closed.
             (Some(stored), action)
                 if action != TillAction::Close && stored.steps.len() > STEPS_MAX =>
             {
@@ -106,7 +109,8 @@ impl Tills {
     /// Removes the oldest closed sessions of an organiser, or of all, until the rest fit in `bytes_max`.
     fn prune(&mut self, organiser: Option<&str>, bytes_max: usize) {
         let is_counted = |till: &Till| {
-            Tills::closing(till).is_some() && organiser.is_none_or(|name| name == till.organiser)
+            CashSessions::closing(till).is_some()
+                && organiser.is_none_or(|name| name == till.organiser)
         };
         let counted = self.0.values().filter(|stored| is_counted(&stored.till));
         let mut bytes: usize = counted.map(|stored| stored.bytes).sum();
@@ -135,6 +139,11 @@ impl Tills {
             xxh3_64_with_seed(&stored.checksum.to_le_bytes(), digest)
         })
     }
+
+    #[deprecated = "renamed to `open_sessions`"]
+    pub fn open(&self) -> impl Iterator<Item = &Till> {
+        self.open_sessions()
+    }
 }
 
 #[cfg(test)]
@@ -158,7 +167,7 @@ mod tests {
 
     #[test]
     fn steps_count_once_and_a_closed_session_never_changes() {
-        let mut tills = Tills::default();
+        let mut tills = CashSessions::default();
         for action in [TillAction::Open, TillAction::MoveCash, TillAction::Close].repeat(2) {
             tills.append(&change("a", action, 0)).unwrap();
         }
@@ -173,7 +182,7 @@ mod tests {
 
     #[test]
     fn full_session_can_be_closed_which_frees_its_name() {
-        let mut tills = Tills::default();
+        let mut tills = CashSessions::default();
         tills.append(&change("a", TillAction::Open, 0)).unwrap();
         for call in 0..STEPS_MAX {
             tills
@@ -194,7 +203,7 @@ mod tests {
 
     #[test]
     fn pruning_removes_only_the_organisers_oldest_closed_sessions() {
-        let mut tills = Tills::default();
+        let mut tills = CashSessions::default();
         let closed = |id| change(id, TillAction::Close, 0);
         tills.insert(change("a", TillAction::Open, 0));
         tills.insert(Till {

@@ -6,7 +6,7 @@ use super::{Map, MapRejection};
 
 /// A partner's key for an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Trust {
+pub struct TrustedKey {
     /// Ed25519.
     pub key: [u8; 32],
     pub purpose: TrustPurpose,
@@ -37,9 +37,9 @@ impl TrustPurpose {
     }
 }
 
-impl Trust {
-    pub fn put(&self, sale_id: u64, partner_id: u32) -> pb::PutTrust {
-        let Trust { key, purpose } = self;
+impl TrustedKey {
+    pub fn to_proto(&self, sale_id: u64, partner_id: u32) -> pb::PutTrust {
+        let TrustedKey { key, purpose } = self;
         pb::PutTrust {
             sale_id,
             partner_id,
@@ -49,12 +49,22 @@ impl Trust {
     }
 
     /// Returns the change that revokes a partner's key for an event, whatever its purpose.
-    pub fn end(sale_id: u64, partner_id: u32) -> pb::PutTrust {
+    pub fn revocation(sale_id: u64, partner_id: u32) -> pb::PutTrust {
         pb::PutTrust {
             sale_id,
             partner_id,
             ..pb::PutTrust::default()
         }
+    }
+
+    #[deprecated = "renamed to `to_proto`"]
+    pub fn put(&self, sale_id: u64, partner_id: u32) -> pb::PutTrust {
+        self.to_proto(sale_id, partner_id)
+    }
+
+    #[deprecated = "renamed to `revocation`"]
+    pub fn end(sale_id: u64, partner_id: u32) -> pb::PutTrust {
+        Self::revocation(sale_id, partner_id)
     }
 }
 
@@ -77,7 +87,7 @@ impl Map {
         }
         let key = <[u8; 32]>::try_from(&public_key[..]).map_err(|_| MapRejection::BadValue)?;
         let purpose = TrustPurpose::from_proto(*purpose)?;
-        self.trusts.insert(id, Trust { key, purpose });
+        self.trusts.insert(id, TrustedKey { key, purpose });
         Ok(())
     }
 }

@@ -6,7 +6,7 @@ use proto::log::v1 as pb;
 use super::{Map, MapRejection};
 
 /// The limit on unmatched payments. Beyond it, providers are asked to retry their webhooks later.
-pub const STRAYS_MAX: usize = 10_000;
+pub const UNMATCHED_PAYMENTS_MAX: usize = 10_000;
 /// The maximum length of a provider name or charge ID, in bytes.
 const NAME_MAX: usize = 255;
 
@@ -30,7 +30,7 @@ pub struct UnmatchedPayment {
 }
 
 impl UnmatchedPayment {
-    pub fn put(&self, id: &UnmatchedId) -> pb::PutStray {
+    pub fn to_proto(&self, id: &UnmatchedId) -> pb::PutStray {
         let UnmatchedId {
             sale_id,
             order,
@@ -52,6 +52,11 @@ impl UnmatchedPayment {
             failed_refunds: *failed_refunds,
             is_refunded: false,
         }
+    }
+
+    #[deprecated = "renamed to `to_proto`"]
+    pub fn put(&self, id: &UnmatchedId) -> pb::PutStray {
+        self.to_proto(id)
     }
 }
 
@@ -86,7 +91,7 @@ impl Map {
             self.strays.remove(&id);
             return Ok(());
         }
-        if self.strays.len() >= STRAYS_MAX && !self.strays.contains_key(&id) {
+        if self.strays.len() >= UNMATCHED_PAYMENTS_MAX && !self.strays.contains_key(&id) {
             return Err(MapRejection::TooManyStrays);
         }
         let payment = UnmatchedPayment {

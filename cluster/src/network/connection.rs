@@ -14,7 +14,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::Streaming;
 
 use super::dialer::{Dialer, MESSAGE_BYTES_MAX};
-use super::introduction::Introduction;
+use super::introduction::IdentityInterceptor;
 use crate::types::GroupId;
 
 /// The capacity of the outgoing queue.
@@ -58,7 +58,7 @@ struct Waiting {
 impl Connection {
     pub(crate) async fn open(
         dialer: &Dialer,
-        introduction: Introduction,
+        introduction: IdentityInterceptor,
         address: &str,
         timeout: Duration,
     ) -> Result<Arc<Self>, LaneError> {
@@ -200,6 +200,7 @@ impl Connection {
 
     fn deliver(&self, response: pb::LaneResponse) {
         let mut waiting = self.lock();
+        // Epoch 0 marks a single call.
         if response.stream_epoch == 0 {
             let caller = waiting.calls.remove(&response.request_id);
             if let (Some(caller), Some(response)) = (caller, response.response) {

@@ -1,5 +1,8 @@
 //! This node's durable list of the data directories that forced takeovers have expelled. The peer listener rejects
 //! their calls, and a node that finds its own identity in the list refuses to start.
+//!
+//! In a *forced takeover* (`seizure` in the map), a standby site replaces the active one without its agreement. `life`
+//! is a data directory's incarnation ID.
 
 use std::io;
 use std::sync::Arc;
@@ -7,14 +10,14 @@ use std::sync::Arc;
 use arc_swap::ArcSwap;
 
 use crate::data_dir::Identity;
-use crate::map::{Expelled, Fencing, Map};
+use crate::map::{ExpelledDir, Fencing, Map};
 use crate::snapshot::SnapshotStore;
 
 /// The exact error message that an expelled node receives.
 pub(crate) const EXPELLED: &str = "EXPELLED: another site has taken over";
 
 /// The file in the snapshot directory. It has the term, then one line with each directory's identity and address.
-const NOTE: crate::restore::Note = crate::restore::Note::Expelled;
+const NOTE: crate::restore::MetadataFile = crate::restore::MetadataFile::Expelled;
 
 pub(crate) struct Fence {
     fencing: ArcSwap<Fencing>,
@@ -25,7 +28,7 @@ pub(crate) struct Fence {
 
 impl Fence {
     pub(crate) async fn open(store: &SnapshotStore) -> io::Result<Fence> {
-        let note = store.read_note(NOTE).await?;
+        let note = store.read_metadata(NOTE).await?;
         let damaged = || {
             let message = format!("the file `{}` is damaged", NOTE.name());
             io::Error::new(io::ErrorKind::InvalidData, message)
@@ -38,8 +41,8 @@ impl Fence {
         })
     }
 
-    pub(crate) fn expels(&self, id: Identity) -> bool {
-        self.fencing.load().expels(id.node, id.incarnation)
+    pub(crate) fn is_expelled(&self, id: Identity) -> bool {
+        self.fencing.load().is_expelled(id.node, id.incarnation)
     }
 
     pub(crate) fn fencing(&self) -> Arc<Fencing> {
@@ -47,7 +50,7 @@ impl Fence {
     }
 
     /// Returns the fencing of a takeover that has started on this node, but is not yet in `map`.
-    pub(crate) fn unfinished(&self, map: &Map) -> Option<Arc<Fencing>> {
+    pub(crate) fn pending_fencing(&self, map: &Map) -> Option<Arc<Fencing>> {
         Some(self.fencing()).filter(|fencing| fencing.term > map.seizure.term)
     }
 
@@ -57,7 +60,7 @@ impl Fence {
         let mut fencing = Fencing::clone(&self.fencing());
         fencing.merge(other);
         if fencing != *self.fencing() {
-            self.store.write_note(NOTE, encode(&fencing)).await?;
+            self.store.write_metadata(NOTE, encode(&fencing)).await?;
             self.fencing.store(Arc::new(fencing));
         }
         Ok(())
@@ -78,7 +81,7 @@ fn parse(text: &str) -> Option<Fencing> {
     let expelled = lines.map(|line| {
         let (id, address) = line.split_once(' ')?;
         let Identity { node, incarnation } = Identity::parse(id)?;
-        Some(Expelled {
+        Some(ExpelledDir {
             node,
             life: incarnation,
             peer_address: address.into(),

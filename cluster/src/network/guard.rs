@@ -16,10 +16,10 @@ use tonic::codegen::http;
 use tower::{Layer, Service};
 
 use super::fence::{EXPELLED, Fence};
-use super::introduction::{FROM, RUN, TO, WRONG_INCARNATION};
+use super::introduction::{FROM_HEADER, RUN_ID_HEADER, TO_HEADER, WRONG_INCARNATION};
 use super::secret::PeerSecret;
 use crate::bugs::{Bug, planted};
-use crate::components::Certified;
+use crate::components::ClientIdentity;
 use crate::data_dir::{DataDir, Identity};
 
 /// The only rpc that is served regardless of its addressee, because nodes use it to learn each other's identities.
@@ -151,8 +151,8 @@ impl GuardLayer {
         }
         let text = |header| headers.get(header).and_then(|value| value.to_str().ok());
         let identity = |header| text(header).and_then(Identity::parse);
-        if let Some(Certified::Node(certified)) = request.extensions().get()
-            && identity(FROM).is_none_or(|from| from.node != *certified)
+        if let Some(ClientIdentity::Node(certified)) = request.extensions().get()
+            && identity(FROM_HEADER).is_none_or(|from| from.node != *certified)
         {
             return Err(Status::unauthenticated(format!(
                 "the caller has the certificate of node {certified} but claims to be \
@@ -162,19 +162,21 @@ impl GuardLayer {
         if request.uri().path() == MEET {
             return Ok(());
         }
-        if identity(FROM).is_some_and(|from| self.fence.expels(from)) {
+        if identity(FROM_HEADER).is_some_and(|from| self.fence.is_expelled(from)) {
             return Err(Status::failed_precondition(EXPELLED));
         }
-        if let (Some(from), Some(run)) =
-            (identity(FROM), text(RUN).and_then(|run| run.parse().ok()))
-        {
+        if let (Some(from), Some(run)) = (
+            identity(FROM_HEADER),
+            text(RUN_ID_HEADER).and_then(|run| run.parse().ok()),
+        ) {
             self.callers.record(from, run);
         }
         // Versions without incarnation IDs do not send this header.
-        let to = identity(TO).unwrap_or(Identity {
+        let to = identity(TO_HEADER).unwrap_or(Identity {
             node: self.dir.id.node,
             incarnation: 0,
         });
+        // `planted` enables a deliberate bug in mutation tests.
         let is_addressed = self.dir.matches(to.incarnation) || planted(Bug::NameUnchecked);
         if to.node == self.dir.id.node && is_addressed {
             return Ok(());
@@ -182,7 +184,7 @@ impl GuardLayer {
         if to.node == self.dir.id.node {
             let at = Instant::now();
             self.misaddressed.record(MisaddressedCall {
-                caller: identity(FROM),
+                caller: identity(FROM_HEADER),
                 at,
             });
         }

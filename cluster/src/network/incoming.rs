@@ -2,12 +2,12 @@
 
 use tonic::transport::server::Connected;
 
-use crate::components::{Accepted, Certified};
+use crate::components::{ClientIdentity, InboundConnection};
 
-impl Connected for Accepted {
-    type ConnectInfo = Certified;
+impl Connected for InboundConnection {
+    type ConnectInfo = ClientIdentity;
 
-    fn connect_info(&self) -> Certified {
+    fn connect_info(&self) -> ClientIdentity {
         self.certified.clone()
     }
 }

@@ -8,17 +8,17 @@ use tonic::{Request, Status};
 use super::secret::PeerSecret;
 use crate::data_dir::{DataDir, Identity};
 
-pub(super) const FROM: &str = "x-onsale-from";
-pub(super) const TO: &str = "x-onsale-to";
+pub(super) const FROM_HEADER: &str = "x-onsale-from";
+pub(super) const TO_HEADER: &str = "x-onsale-to";
 /// Distinguishes processes that run on copies of one data directory.
-pub(super) const RUN: &str = "x-onsale-run";
+pub(super) const RUN_ID_HEADER: &str = "x-onsale-run";
 
 /// The prefix of the error for a request that is addressed to another data directory.
 pub(crate) const WRONG_INCARNATION: &str = "ANOTHER_LIFE";
 
 /// An interceptor that adds this metadata to outgoing requests.
 #[derive(Clone)]
-pub struct Introduction {
+pub struct IdentityInterceptor {
     secret: PeerSecret,
     from: MetadataValue<Ascii>,
     run: MetadataValue<Ascii>,
@@ -26,10 +26,10 @@ pub struct Introduction {
     to: Option<MetadataValue<Ascii>>,
 }
 
-impl Introduction {
+impl IdentityInterceptor {
     /// Creates an interceptor without an addressee.
     pub(crate) fn new(secret: PeerSecret, dir: &DataDir) -> Self {
-        Introduction {
+        IdentityInterceptor {
             secret,
             from: header_value(&dir.id.to_string()),
             run: header_value(&dir.run_id.to_string()),
@@ -38,7 +38,7 @@ impl Introduction {
     }
 
     pub(crate) fn to(&self, id: Identity) -> Self {
-        Introduction {
+        IdentityInterceptor {
             to: Some(header_value(&id.to_string())),
             ..self.clone()
         }
@@ -49,14 +49,14 @@ fn header_value(text: &str) -> MetadataValue<Ascii> {
     text.parse().expect("IDs are printable ASCII")
 }
 
-impl Interceptor for Introduction {
+impl Interceptor for IdentityInterceptor {
     fn call(&mut self, mut request: Request<()>) -> Result<Request<()>, Status> {
         let metadata = request.metadata_mut();
         self.secret.attach(metadata);
-        metadata.insert(FROM, self.from.clone());
-        metadata.insert(RUN, self.run.clone());
+        metadata.insert(FROM_HEADER, self.from.clone());
+        metadata.insert(RUN_ID_HEADER, self.run.clone());
         if let Some(to) = &self.to {
-            metadata.insert(TO, to.clone());
+            metadata.insert(TO_HEADER, to.clone());
         }
         Ok(request)
     }

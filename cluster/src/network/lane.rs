@@ -7,12 +7,12 @@ use tokio::time::Instant;
 
 use super::connection::{Connection, LaneError};
 use super::dialer::Address;
-use super::introduction::Introduction;
+use super::introduction::IdentityInterceptor;
 use super::peers::DialContext;
 
 pub(crate) struct Lane {
     address: Address,
-    introduction: Introduction,
+    introduction: IdentityInterceptor,
     dialing: Arc<DialContext>,
     open: Mutex<Option<Arc<Connection>>>,
     /// Held while dialling, so that callers share one attempt.
@@ -28,7 +28,7 @@ struct Attempts {
 impl Lane {
     pub(crate) fn new(
         address: Address,
-        introduction: Introduction,
+        introduction: IdentityInterceptor,
         dialing: Arc<DialContext>,
     ) -> Self {
         Lane {
@@ -154,7 +154,7 @@ mod tests {
             starts: 1,
             run_id: 1,
         };
-        let introduction = Introduction::new(PeerSecret::new("secret").unwrap(), &dir);
+        let introduction = IdentityInterceptor::new(PeerSecret::new("secret").unwrap(), &dir);
         let peers = Peers::new(dialer, introduction.clone(), limit, 1);
         let lane = Lane::new(
             Address::new("nowhere:1"),

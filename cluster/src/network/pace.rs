@@ -47,7 +47,7 @@ const PAUSE: Duration = Duration::from_millis(100);
 
 /// The role of the spare follower. A group has only one, so the others always form a quorum without delay.
 #[derive(Clone)]
-pub(crate) struct Spare {
+pub(crate) struct SpareFollower {
     role: Arc<Semaphore>,
     traffic: Arc<Traffic>,
     busy_work: usize,
@@ -83,7 +83,7 @@ impl Step {
     }
 
     /// Returns whether the step goes on, because the group commits without the spare and the backlog is small.
-    fn extend(&mut self, traffic: &Traffic) -> bool {
+    fn try_extend(&mut self, traffic: &Traffic) -> bool {
         let before = self.committed;
         self.committed = traffic.committed.load(Ordering::Relaxed);
         self.extensions += 1;
@@ -93,9 +93,9 @@ impl Step {
     }
 }
 
-impl Spare {
-    pub(crate) fn new(is_always_busy: bool) -> Spare {
-        Spare {
+impl SpareFollower {
+    pub(crate) fn new(is_always_busy: bool) -> SpareFollower {
+        SpareFollower {
             role: Arc::new(Semaphore::new(1)),
             traffic: Arc::default(),
             busy_work: if is_always_busy { 0 } else { BUSY_WORK },
@@ -132,15 +132,17 @@ fn work(entry: &Entry) -> usize {
 pub(crate) struct Paced<S> {
     requests: futures::stream::Fuse<S>,
     acknowledged: Acknowledged,
-    spare: Spare,
+    spare: SpareFollower,
+    /// Held while this follower is the spare.
     role: Option<OwnedSemaphorePermit>,
+    /// The number of consecutive steps as the spare.
     steps: u32,
     step: Step,
     /// The work since the last pause.
     work: usize,
     last_entry_at: Instant,
     /// A request without entries that waits for `timer`.
-    commit: Option<Append>,
+    waiting_commit: Option<Append>,
     /// The commit index that new entries repeat.
     repeated: Option<LogId>,
     repeat_until: Instant,
@@ -149,7 +151,7 @@ pub(crate) struct Paced<S> {
 }
 
 impl<S: Stream<Item = Append> + Unpin> Paced<S> {
-    pub(crate) fn new(requests: S, spare: Spare, acknowledged: Acknowledged) -> Paced<S> {
+    pub(crate) fn new(requests: S, spare: SpareFollower, acknowledged: Acknowledged) -> Paced<S> {
         Paced {
             requests: requests.fuse(),
             acknowledged,
@@ -159,7 +161,7 @@ impl<S: Stream<Item = Append> + Unpin> Paced<S> {
             step: Step::default(),
             work: 0,
             last_entry_at: Instant::now(),
-            commit: None,
+            waiting_commit: None,
             repeated: None,
             repeat_until: Instant::now(),
             timer: Box::pin(sleep(Duration::ZERO)),
@@ -167,7 +169,7 @@ impl<S: Stream<Item = Append> + Unpin> Paced<S> {
     }
 
     /// Counts a request, and returns whether the group is busy.
-    fn record(&mut self, request: &Append) -> bool {
+    fn record_and_check_busy(&mut self, request: &Append) -> bool {
         let (traffic, committed) = (&self.spare.traffic, index(request.leader_commit));
         traffic.committed.fetch_max(committed, Ordering::Relaxed);
         if !request.entries.is_empty() {
@@ -218,7 +220,7 @@ impl<S: Stream<Item = Append> + Unpin> Paced<S> {
     fn poll_step(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         loop {
             ready!(self.timer.as_mut().poll(cx));
-            if !self.step.extend(&self.spare.traffic) {
+            if !self.step.try_extend(&self.spare.traffic) {
                 return Poll::Ready(());
             }
             self.timer.as_mut().reset(Instant::now() + STEP);
@@ -231,31 +233,35 @@ impl<S: Stream<Item = Append> + Unpin> Stream for Paced<S> {
 
     fn poll_next(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Append>> {
         loop {
+            // The spare takes no request until its step ends, so entries accumulate into one request.
             if self.role.is_some() {
                 ready!(self.poll_step(cx));
             }
+            // The role is released, unless `begin_step` renews it below.
             let role = self.role.take();
             let request = match self.requests.poll_next_unpin(cx) {
                 Poll::Ready(Some(request)) => request,
-                Poll::Ready(None) => return Poll::Ready(self.commit.take()),
-                Poll::Pending if self.commit.is_none() => return Poll::Pending,
+                Poll::Ready(None) => return Poll::Ready(self.waiting_commit.take()),
+                Poll::Pending if self.waiting_commit.is_none() => return Poll::Pending,
                 Poll::Pending => {
                     ready!(self.timer.as_mut().poll(cx));
-                    return Poll::Ready(self.commit.take());
+                    return Poll::Ready(self.waiting_commit.take());
                 }
             };
-            let has_waited = self.commit.take().is_some();
-            if !self.record(&request) {
+            // A new request supersedes the waiting commit.
+            let has_waited = self.waiting_commit.take().is_some();
+            if !self.record_and_check_busy(&request) {
                 return Poll::Ready(Some(request));
             }
             let is_spare = self.is_overtaken(&request) && self.begin_step(role);
             if !request.entries.is_empty() {
                 return Poll::Ready(Some(self.repeat_commit(request)));
             }
+            // The request only reports a commit, so hold it back. A timer that is already running is not restarted.
             if !has_waited && !is_spare {
                 self.timer.as_mut().reset(Instant::now() + COMMIT_WAIT);
             }
-            self.commit = Some(request);
+            self.waiting_commit = Some(request);
         }
     }
 }
@@ -286,11 +292,12 @@ mod tests {
         }
     }
 
+    /// The sender of a follower's requests, and the paced stream that they come out of.
     struct Follower(mpsc::Sender<Append>, Paced<ReceiverStream<Append>>);
 
     impl Follower {
         /// Returns a follower of a busy group that has acknowledged entry 1.
-        fn new(spare: &Spare) -> Follower {
+        fn new(spare: &SpareFollower) -> Follower {
             let (sender, requests) = mpsc::channel(4);
             let mut paced = Paced::new(requests.into(), spare.clone(), Acknowledged::default());
             paced.acknowledged.set(Some(id(1)));
@@ -309,7 +316,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn commit_is_sent_with_the_next_entries_or_alone_soon_after() {
-        let mut follower = Follower::new(&Spare::new(false));
+        let mut follower = Follower::new(&SpareFollower::new(false));
         assert_eq!(follower.wait(request(1, 1, 1)).await, COMMIT_WAIT);
         assert!(follower.0.try_send(request(1, 1, 1)).is_ok());
         assert_eq!(follower.wait(request(1, 2, 1)).await, Duration::ZERO);
@@ -319,7 +326,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn uncommitted_entries_repeat_the_commit_index_briefly() {
-        let mut follower = Follower::new(&Spare::new(false));
+        let mut follower = Follower::new(&SpareFollower::new(false));
         for (pause, last, committed, reported) in [
             (Duration::ZERO, 2, 1, 1),
             (Duration::ZERO, 3, 2, 1),
@@ -338,14 +345,14 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn the_last_request_of_a_stream_is_not_lost() {
         let probe = futures::stream::iter([request(1, 1, 1)]);
-        let mut paced = Paced::new(probe, Spare::new(false), Acknowledged::default());
+        let mut paced = Paced::new(probe, SpareFollower::new(false), Acknowledged::default());
         paced.work = BUSY_WORK;
         assert_eq!(paced.count().await, 1);
     }
 
     #[tokio::test(start_paused = true)]
     async fn one_follower_is_spare_until_the_quorum_needs_it() {
-        let spare = Spare::new(false);
+        let spare = SpareFollower::new(false);
         let (mut first, mut second) = (Follower::new(&spare), Follower::new(&spare));
         assert_eq!(first.wait(request(2, 3, 2)).await, Duration::ZERO);
         assert_eq!(second.wait(request(2, 3, 2)).await, Duration::ZERO);
@@ -363,7 +370,7 @@ mod tests {
             (2, 100, 3),
             (9, BACKLOG_BYTES as usize, 1),
         ] {
-            let role = Spare::new(false);
+            let role = SpareFollower::new(false);
             let (mut spare, mut prompt) = (Follower::new(&role), Follower::new(&role));
             spare.wait(request(2, 3, 2)).await;
             let committing = async {
@@ -384,7 +391,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn spare_role_is_released_after_the_step_limit() {
-        let mut follower = Follower::new(&Spare::new(false));
+        let mut follower = Follower::new(&SpareFollower::new(false));
         let mut waited = Duration::ZERO;
         for prev in 2..u64::from(STEPS_MAX) + 4 {
             waited += follower.wait(request(prev, prev + 1, prev)).await;
@@ -394,7 +401,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_follower_that_catches_up_is_not_slowed() {
-        let mut follower = Follower::new(&Spare::new(false));
+        let mut follower = Follower::new(&SpareFollower::new(false));
         for prev in 1..10 {
             let delay = follower.wait(request(prev, prev + 1, 500)).await;
             assert_eq!(delay, Duration::ZERO);
@@ -403,7 +410,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn nothing_waits_in_a_quiet_group() {
-        let mut follower = Follower::new(&Spare::new(false));
+        let mut follower = Follower::new(&SpareFollower::new(false));
         sleep(2 * PAUSE).await;
         assert_eq!(follower.wait(request(1, 2, 1)).await, Duration::ZERO);
         assert_eq!(follower.wait(request(2, 2, 2)).await, Duration::ZERO);
@@ -416,7 +423,7 @@ mod tests {
             (3, 1 << 20, Duration::ZERO),
             (40, 64 << 10, COMMIT_WAIT),
         ] {
-            let mut follower = Follower::new(&Spare::new(false));
+            let mut follower = Follower::new(&SpareFollower::new(false));
             sleep(2 * PAUSE).await;
             for prev in 0..entries {
                 let mut request = request(prev, prev + 1, 1);

@@ -14,19 +14,19 @@ use tonic::transport::Channel;
 use tonic::{Code, Response};
 
 use super::dialer::{Address, Dialer, MESSAGE_BYTES_MAX};
-use super::introduction::Introduction;
+use super::introduction::IdentityInterceptor;
 use super::lane::Lane;
 use crate::data_dir::{DataDir, Identity};
 use crate::types::NodeId;
 
 /// A channel to a peer that adds this node's identity and the shared secret to every request.
-pub type PeerChannel = InterceptedService<Channel, Introduction>;
+pub type PeerChannel = InterceptedService<Channel, IdentityInterceptor>;
 
 /// The settings that all lanes share for opening connections.
 pub(crate) struct DialContext {
     pub(crate) dialer: Dialer,
     /// The request metadata, without an addressee.
-    pub(crate) introduction: Introduction,
+    pub(crate) introduction: IdentityInterceptor,
     pub(crate) timeout: Duration,
     rng: Mutex<StdRng>,
 }
@@ -43,7 +43,7 @@ impl DialContext {
 
 pub(crate) struct PeerLink {
     pub(crate) address: Address,
-    pub(crate) introduction: Introduction,
+    pub(crate) introduction: IdentityInterceptor,
     pub(crate) log: Lane,
     pub(crate) control: Lane,
     channel: PeerChannel,
@@ -51,7 +51,7 @@ pub(crate) struct PeerLink {
 
 /// The reason why the `Meet` handshake failed.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum MeetError {
+pub(crate) enum HandshakeError {
     #[error("{0}")]
     Unreachable(String),
     #[error("it runs an older version that cannot report its identity")]
@@ -84,7 +84,7 @@ pub(crate) struct Peers {
 impl Peers {
     pub(crate) fn new(
         dialer: Dialer,
-        introduction: Introduction,
+        introduction: IdentityInterceptor,
         timeout: Duration,
         seed: u64,
     ) -> Self {
@@ -171,25 +171,25 @@ impl Peers {
     }
 
     /// Asks the node at `address` for its identity.
-    pub(crate) async fn meet(
+    pub(crate) async fn handshake(
         &self,
         address: &str,
         own_dir: &DataDir,
-    ) -> Result<pb::MeetResponse, MeetError> {
-        self.meet_and_notify(address, own_dir, None).await
+    ) -> Result<pb::MeetResponse, HandshakeError> {
+        self.handshake_and_notify(address, own_dir, None).await
     }
 
     /// Like `meet`, but also notifies the node of an expelled data directory.
-    pub(crate) async fn meet_and_notify(
+    pub(crate) async fn handshake_and_notify(
         &self,
         address: &str,
         own_dir: &DataDir,
         expelled: Option<proto::log::v1::ExpelledFolder>,
-    ) -> Result<pb::MeetResponse, MeetError> {
+    ) -> Result<pb::MeetResponse, HandshakeError> {
         let dialing = &self.dialing;
         let meeting = async {
             let channel = dialing.dialer.connect(address).await;
-            let channel = channel.map_err(MeetError::Unreachable)?;
+            let channel = channel.map_err(HandshakeError::Unreachable)?;
             let introduction = dialing.introduction.clone();
             let mut client = PeerServiceClient::with_interceptor(channel, introduction);
             let request = pb::MeetRequest {
@@ -202,13 +202,13 @@ impl Peers {
             result
                 .map(Response::into_inner)
                 .map_err(|status| match status.code() {
-                    Code::Unimplemented => MeetError::Unsupported,
-                    _ => MeetError::Unreachable(status.message().into()),
+                    Code::Unimplemented => HandshakeError::Unsupported,
+                    _ => HandshakeError::Unreachable(status.message().into()),
                 })
         };
         match tokio::time::timeout(dialing.timeout, meeting).await {
             Ok(result) => result,
-            Err(_) => Err(MeetError::Unreachable("the request timed out".into())),
+            Err(_) => Err(HandshakeError::Unreachable("the request timed out".into())),
         }
     }
 

@@ -109,7 +109,9 @@ impl<S: Stream<Item = Append> + Unpin> Pipeline<S> {
                 group_id: self.subscription.group,
                 stream_epoch: self.subscription.epoch,
                 request_id,
-                request: Some(pb::lane_request::Request::Append(wire::append(request))),
+                request: Some(pb::lane_request::Request::Append(wire::encode_append(
+                    request,
+                ))),
             })
             .await
     }
@@ -122,7 +124,7 @@ impl<S: Stream<Item = Append> + Unpin> Pipeline<S> {
             Some(pb::lane_response::Response::Append(response))
                 if expected == Some(frame.request_id) =>
             {
-                wire::read_append_result(response).map_err(LaneError::Malformed)
+                wire::decode_append_result(response).map_err(LaneError::Malformed)
             }
             _ => {
                 // After an out-of-order response, nothing on this connection can be trusted.

@@ -48,9 +48,9 @@ pub(crate) async fn send(
     let (chunks, stream) = mpsc::channel(CHUNKS_AHEAD);
     let header = pb::SnapshotHeader {
         group_id: group,
-        vote: Some(wire::vote(&vote)),
-        last_log_id: meta.last_log_id.as_ref().map(wire::log_id),
-        membership: Some(wire::membership(
+        vote: Some(wire::encode_vote(&vote)),
+        last_log_id: meta.last_log_id.as_ref().map(wire::encode_log_id),
+        membership: Some(wire::encode_membership(
             meta.last_membership.log_id().as_ref(),
             meta.last_membership.membership(),
         )),
@@ -76,7 +76,7 @@ pub(crate) async fn send(
             }
         }
     };
-    Ok(wire::read_vote(response.into_inner().vote)?)
+    Ok(wire::decode_vote(response.into_inner().vote)?)
 }
 
 async fn send_chunks(

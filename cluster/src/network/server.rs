@@ -13,7 +13,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::fence::Fence;
-use super::introduction::FROM;
+use super::introduction::FROM_HEADER;
 use super::peers::Peers;
 use crate::components::Components;
 use crate::data_dir::Identity;
@@ -22,7 +22,7 @@ use crate::map::change::{ChangeOutcome, MapChanger};
 use crate::node::Node;
 use crate::node::cross_check::CrossCheck;
 use crate::replica::registry::Replicas;
-use crate::replica::{HandOverRefused, Replica};
+use crate::replica::{Replica, TransferRefused};
 use crate::snapshot::SnapshotStore;
 use crate::types::GroupId;
 use crate::wire::{self, Malformed};
@@ -36,7 +36,7 @@ pub(crate) struct PeerServer {
     pub(crate) snapshots: SnapshotStore,
     pub(crate) log: Log,
     pub(crate) map: Arc<MapChanger>,
-    pub(crate) check: Arc<CrossCheck>,
+    pub(crate) digest_check: Arc<CrossCheck>,
     pub(crate) fence: Arc<Fence>,
     pub(crate) peers: Arc<Peers>,
     pub(crate) node: Weak<Node>,
@@ -51,14 +51,14 @@ impl PeerService for PeerServer {
         request: Request<Streaming<pb::LaneRequest>>,
     ) -> Result<Response<Self::LaneStream>, Status> {
         let (responses, receiver) = mpsc::channel(RESPONSE_QUEUE_LEN);
-        let from = request.metadata().get(FROM);
+        let from = request.metadata().get(FROM_HEADER);
         let server = LaneServer {
             from: from.and_then(|from| Identity::parse(from.to_str().ok()?)),
             fence: self.fence.clone(),
             peers: self.peers.clone(),
             replicas: self.replicas.clone(),
             components: self.components.clone(),
-            feeds: feed::Feeds::default(),
+            feeds: feed::AppendStreams::default(),
             responses,
         };
         self.components.spawn(server.run(request.into_inner()));
@@ -80,7 +80,7 @@ impl PeerService for PeerServer {
         });
         let vote = outcome.await.map_err(|_| shutting_down())??;
         Ok(Response::new(pb::InstallSnapshotResponse {
-            vote: Some(wire::vote(&vote)),
+            vote: Some(wire::encode_vote(&vote)),
         }))
     }
 
@@ -93,20 +93,26 @@ impl PeerService for PeerServer {
         }))
     }
 
+    /// Answers a gossip poll with the groups that this node leads, those that it could lead (`able`), its location and
+    /// view of the cluster (`outlook`), and its health.
     async fn list_led_groups(
         &self,
         request: Request<pb::ListLedGroupsRequest>,
     ) -> Result<Response<pb::ListLedGroupsResponse>, Status> {
         let digest_request = request.into_inner().digests;
         let electable = self.replicas.electable();
-        let groups = self.replicas.led().into_iter().map(|led| pb::LedGroup {
-            group_id: led.group,
-            term: led.term,
-            voters: led.voters.into_iter().collect(),
-            learners: led.learners.into_iter().collect(),
-            settled: led.settled,
-            members_index: led.members_index,
-        });
+        let groups = self
+            .replicas
+            .led_groups()
+            .into_iter()
+            .map(|led| pb::LedGroup {
+                group_id: led.group,
+                term: led.term,
+                voters: led.voters.into_iter().collect(),
+                learners: led.learners.into_iter().collect(),
+                settled: led.settled,
+                members_index: led.members_index,
+            });
         Ok(Response::new(pb::ListLedGroupsResponse {
             groups: groups.collect(),
             erasures: (self.node.upgrade()).map_or_else(Vec::new, |node| node.erasures.report()),
@@ -121,7 +127,7 @@ impl PeerService for PeerServer {
                 wall_ms: self.components.wall.system_ms(),
             }),
             digests: digest_request.map(|it| pb::ListDigestsResponse {
-                groups: self.check.report(&self.replicas, &it.known),
+                groups: self.digest_check.report(&self.replicas, &it.known),
             }),
         }))
     }
@@ -131,7 +137,7 @@ impl PeerService for PeerServer {
         request: Request<pb::ListDigestsRequest>,
     ) -> Result<Response<pb::ListDigestsResponse>, Status> {
         let known = request.into_inner().known;
-        let groups = self.check.report(&self.replicas, &known);
+        let groups = self.digest_check.report(&self.replicas, &known);
         Ok(Response::new(pb::ListDigestsResponse { groups }))
     }
 
@@ -159,6 +165,7 @@ impl PeerService for PeerServer {
         }))
     }
 
+    /// Answers the handshake in which nodes exchange their identities.
     async fn meet(
         &self,
         request: Request<pb::MeetRequest>,
@@ -168,9 +175,10 @@ impl PeerService for PeerServer {
         if let Some(expelled) = &request.expelled {
             node.on_expulsion(expelled).await;
         }
-        Ok(Response::new(node.introduce(&request)))
+        Ok(Response::new(node.handshake_response(&request)))
     }
 
+    /// Runs one step of a standby site's forced takeover.
     async fn take_over(
         &self,
         request: Request<pb::TakeOverRequest>,
@@ -203,6 +211,7 @@ impl PeerService for PeerServer {
         }))
     }
 
+    /// Transfers the leadership of a group to another node.
     async fn hand_over(
         &self,
         request: Request<pb::HandOverRequest>,
@@ -215,7 +224,7 @@ impl PeerService for PeerServer {
             .ok_or_else(|| Status::not_found("this node has no replica of the group"))?;
         let outcome = match self.components.enter(replica.transfer_to(request.to)).await {
             Ok(()) => Outcome::Begun(pb::Begun {}),
-            Err(HandOverRefused::NotLeader { leader }) => Outcome::NotLeader(pb::NotLeader {
+            Err(TransferRefused::NotLeader { leader }) => Outcome::NotLeader(pb::NotLeader {
                 leader: leader.unwrap_or(0),
             }),
             Err(error) => Outcome::Refused(error.to_string()),
@@ -237,7 +246,7 @@ struct LaneServer {
     peers: Arc<Peers>,
     replicas: Arc<Replicas>,
     components: Components,
-    feeds: feed::Feeds,
+    feeds: feed::AppendStreams,
     responses: mpsc::Sender<Result<pb::LaneResponse, Status>>,
 }
 
@@ -246,7 +255,7 @@ impl LaneServer {
         let _inbound = self.from.map(|from| self.peers.track_inbound(from.node));
         while let Ok(Some(frame)) = frames.message().await {
             // The guard checks a lane only when it opens, and the peer may have been expelled since.
-            if self.from.is_some_and(|from| self.fence.expels(from)) {
+            if self.from.is_some_and(|from| self.fence.is_expelled(from)) {
                 return;
             }
             let id = FrameId {
@@ -273,7 +282,7 @@ impl LaneServer {
 
     /// Passes an append to its group's pipelined stream.
     async fn feed(&mut self, id: FrameId, append: pb::AppendRequest) -> Result<(), Malformed> {
-        let append = wire::read_append(append)?;
+        let append = wire::decode_append(append)?;
         if !self.feeds.has_epoch(id) {
             let Some(replica) = self.replicas.get(id.group) else {
                 self.respond(id, refused("this node has no replica of the group"))
@@ -312,6 +321,7 @@ impl LaneServer {
 #[derive(Clone, Copy)]
 struct FrameId {
     group: GroupId,
+    /// Identifies a pipelined append stream, or is 0 for a single call.
     epoch: u64,
     request: u64,
 }
@@ -340,23 +350,23 @@ async fn handle(
     let text = |malformed: Malformed| malformed.to_string();
     match request {
         Request::Append(append) => {
-            let append = wire::read_append(append).map_err(text)?;
+            let append = wire::decode_append(append).map_err(text)?;
             let appended = replica.append(append).await?;
-            Ok(Response::Append(wire::append_result(appended)))
+            Ok(Response::Append(wire::encode_append_result(appended)))
         }
         Request::Vote(request) => {
-            let request = wire::read_ballot(request).map_err(text)?;
+            let request = wire::decode_ballot(request).map_err(text)?;
             let response = replica.vote(request).await?;
-            Ok(Response::Vote(wire::ballot_result(&response)))
+            Ok(Response::Vote(wire::encode_ballot_result(&response)))
         }
         Request::PreVote(request) => {
-            let request = wire::read_ballot(request).map_err(text)?;
+            let request = wire::decode_ballot(request).map_err(text)?;
             let response = replica.pre_vote(request).await?;
-            Ok(Response::PreVote(wire::ballot_result(&response)))
+            Ok(Response::PreVote(wire::encode_ballot_result(&response)))
         }
         Request::TransferLeader(transfer) => {
-            let from = wire::read_vote(transfer.from).map_err(text)?;
-            let last = transfer.last_log_id.map(wire::read_log_id);
+            let from = wire::decode_vote(transfer.from).map_err(text)?;
+            let last = transfer.last_log_id.map(wire::decode_log_id);
             let accepted = replica.accept_transfer(from, transfer.to, last).await?;
             let reason = accepted.err();
             Ok(Response::TransferLeader(pb::TransferLeaderResponse {

@@ -11,7 +11,7 @@ use tokio::time::Instant;
 
 use super::{Cluster, Node};
 use crate::author::{self, Author};
-use crate::map::{Description, Map, NodeState, audit_log};
+use crate::map::{Map, NodeDescription, NodeState, audit_log};
 use crate::placement::{check_repair, critical_zones};
 use crate::types::{GroupId, NodeId, ROOT_GROUP, Term};
 
@@ -56,7 +56,7 @@ impl AbsenceTracker {
 
 impl Cluster {
     /// Returns the zones, by site and name, whose loss would leave groups without a majority, and these groups.
-    pub fn exposed_groups(&self) -> BTreeMap<(String, String), Vec<GroupId>> {
+    pub fn groups_by_critical_zone(&self) -> BTreeMap<(String, String), Vec<GroupId>> {
         let map = self.map();
         let root = self.inner.replicas.get(ROOT_GROUP);
         let root = root.map(|root| (ROOT_GROUP, root.status().voters.into_iter().collect()));
@@ -70,6 +70,11 @@ impl Cluster {
         }
         exposed
     }
+
+    #[deprecated = "renamed to `groups_by_critical_zone`"]
+    pub fn exposed_groups(&self) -> BTreeMap<(String, String), Vec<GroupId>> {
+        self.groups_by_critical_zone()
+    }
 }
 
 impl Node {
@@ -79,18 +84,19 @@ impl Node {
             site: self.config.site.clone(),
             zone: self.config.zone.clone(),
             silent: self.gossip.silent_peers().into_iter().collect(),
-            committed: self.committed_here(),
+            committed: self.leader_commit_indexes(),
             problems: self.problems.lock().ok().and_then(|it| it.clone()),
             usage: self.usage.lock().map(|it| it.clone()).unwrap_or_default(),
         }
     }
 
+    /// Updates each node's location and absence in the map, from the gossip of the nodes that respond.
     pub(super) async fn describe_nodes(&self, tracker: &mut AbsenceTracker) {
-        let map = self.published.map();
+        let map = self.shared_map.map();
         let Some(root) = self.replicas.get(ROOT_GROUP) else {
             return;
         };
-        if map.log_level() < Description::LEVEL {
+        if map.log_level() < NodeDescription::LEVEL {
             return;
         }
         let (now, alive) = (Instant::now(), self.alive());
@@ -104,7 +110,7 @@ impl Node {
             .collect();
         for node in map.nodes.keys().copied() {
             // Reload the map, because the previous iteration may have marked a node absent.
-            let map = self.published.map();
+            let map = self.shared_map.map();
             let current = map.descriptions.get(&node).cloned().unwrap_or_default();
             let mut next = current.clone();
             if let Some(outlook) = outlooks.get(&node) {
@@ -124,11 +130,13 @@ impl Node {
                 tracker.since.remove(&node);
                 self.record_absence(node, &next).await;
             } else if next != current {
-                self.write(Change::DescribeNode(next.put(node))).await;
+                self.propose_change(Change::DescribeNode(next.to_proto(node)))
+                    .await;
             }
         }
     }
 
+    /// Returns whether an active node has been silent long enough, and its replicas can be moved safely.
     fn may_mark_absent(
         &self,
         map: &Map,
@@ -158,7 +166,7 @@ impl Node {
 
     /// Proposes the change with an audit record. It is never forwarded, because a new leader must time the silence
     /// itself.
-    async fn record_absence(&self, node: NodeId, next: &Description) {
+    async fn record_absence(&self, node: NodeId, next: &NodeDescription) {
         if next.is_absent {
             tracing::warn!(
                 node,
@@ -174,10 +182,10 @@ impl Node {
             object: format!("/v1/nodes/{node}"),
             ..Byline::default()
         });
-        let change = Change::DescribeNode(next.put(node));
-        let drafting = async { audit_log::draft(&change, Description::LEVEL) };
-        let record = author::within(Some(author), drafting).await;
-        self.changer.propose(change, record).await;
+        let change = Change::DescribeNode(next.to_proto(node));
+        let drafting = async { audit_log::draft(&change, NodeDescription::LEVEL) };
+        let record = author::scope(Some(author), drafting).await;
+        self.map_changer.propose(change, record).await;
     }
 }
 

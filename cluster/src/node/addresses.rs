@@ -42,7 +42,7 @@ impl Cluster {
             http_address: http.map_or(response.http_address, Into::into),
             ..current()?
         };
-        self.change_map(Change::PutNode(entry.put())).await?;
+        self.change_map(Change::PutNode(entry.to_proto())).await?;
         Ok(())
     }
 }
@@ -54,7 +54,7 @@ impl Node {
         node: NodeId,
         address: &str,
     ) -> Result<pb::MeetResponse, String> {
-        let peer = self.peers.meet(address, &self.dir).await.map_err(|reason| {
+        let peer = self.peers.handshake(address, &self.dir).await.map_err(|reason| {
             format!("no node answers at {address} ({reason}). Restart node {node} with its new addresses first")
         })?;
         if peer.node_id != node {
@@ -65,6 +65,7 @@ impl Node {
         }
         let root = self.replicas.get(ROOT_GROUP);
         let listed = root.and_then(|root| root.member_incarnation(node));
+        // `life` is the data directory's incarnation ID. Old memberships record 0, which matches any.
         if listed.is_some_and(|incarnation| incarnation != 0 && incarnation != peer.life) {
             return Err(format!(
                 "node {node} runs on another data directory. Use `onsale ctl nodes replace {node} --at {address}`"
@@ -73,12 +74,13 @@ impl Node {
         Ok(peer)
     }
 
+    /// Warns, once for each version of this node's entry, if the map's addresses look outdated.
     pub(super) async fn address_loop(self: Arc<Self>) {
         let (this, node) = (&self.config.this, self.config.node_id);
         let mut checked = None;
         while !this.peer_address.is_empty() {
             sleep(self.gossip_period() * CHECK_PERIODS).await;
-            let entry = self.published.map().nodes.get(&node).cloned();
+            let entry = self.shared_map.map().nodes.get(&node).cloned();
             let Some(entry) = entry.filter(|entry| checked.as_ref() != Some(entry)) else {
                 continue;
             };
@@ -90,6 +92,7 @@ impl Node {
                 differs(&entry.partner_address, &this.partner_address)
                     || differs(&entry.http_address, &this.http_address)
             } else {
+                // A different peer address is fine as long as it still reaches this node.
                 self.verify_address(node, &entry.peer_address)
                     .await
                     .is_err()

@@ -11,7 +11,7 @@ use tokio::time::{Instant, sleep, timeout};
 use super::{Cluster, Node};
 use crate::map::change::ChangeOutcome;
 use crate::map::{Map, MapRejection, NodeState, audit_log};
-use crate::replica::registry::LedGroup;
+use crate::replica::registry::LeaderReport;
 use crate::types::{GroupId, NodeId, ROOT_GROUP};
 
 /// The reason why a change to the map failed, or may have failed.
@@ -79,7 +79,7 @@ impl Cluster {
                  remove this one";
             return Err(AdminFailure::Refused(reason.into()));
         }
-        if !inner.check.is_stopped(group) {
+        if !inner.digest_check.is_stopped(group) {
             let reason = format!(
                 "this node's replica of group {group} has not stopped, so it needs no rebuild"
             );
@@ -95,7 +95,7 @@ impl Cluster {
             expected_epoch: placement.epoch,
         };
         self.change_map(Change::PutGroup(put)).await?;
-        inner.check.rebuild(group);
+        inner.digest_check.rebuild(group);
         Ok(())
     }
 
@@ -104,6 +104,7 @@ impl Cluster {
         if self.map().nodes.contains_key(&node.node_id) {
             return Ok(());
         }
+        // `seizure` lists the nodes that forced takeovers have expelled.
         if self.map().seizure.bans_id(node.node_id) {
             let reason = format!(
                 "a takeover has expelled node {}: give the new node another id",
@@ -161,7 +162,7 @@ impl Cluster {
         let entry = entry.ok_or(MapFailure::Rejected(MapRejection::UnknownNode))?;
         let mut entry = entry.clone();
         entry.state = state;
-        self.change_map(Change::PutNode(entry.put())).await?;
+        self.change_map(Change::PutNode(entry.to_proto())).await?;
         Ok(())
     }
 }
@@ -178,7 +179,7 @@ impl Node {
     async fn wait_until_unused(&self, node: NodeId) -> Result<(), AdminFailure> {
         let started = Instant::now();
         loop {
-            let map = self.published.map();
+            let map = self.shared_map.map();
             if !map.nodes.contains_key(&node) {
                 // The map will reject the removal with a clear error.
                 return Ok(());
@@ -188,8 +189,8 @@ impl Node {
             }
             let groups = map.groups.keys().copied().chain([ROOT_GROUP]);
             let Some(pending) = groups.into_iter().find(|group| {
-                let led = self.leader_report(*group, started);
-                !led.is_some_and(|led| led.is_independent_of(node))
+                let report = self.leader_report(*group, started);
+                !report.is_some_and(|report| report.is_independent_of(node))
             }) else {
                 return Ok(());
             };
@@ -203,25 +204,27 @@ impl Node {
     }
 
     /// Returns the newest leader's report on a group, from this node or from gossip requested after `since`.
-    fn leader_report(&self, group: GroupId, since: Instant) -> Option<LedGroup> {
-        let local = self.replicas.led().into_iter();
-        let local = local.filter(|led| led.group == group);
+    fn leader_report(&self, group: GroupId, since: Instant) -> Option<LeaderReport> {
+        let local = self.replicas.led_groups().into_iter();
+        let local = local.filter(|report| report.group == group);
         let remote = self
             .gossip
             .leader_report(group, Some(since))
-            .map(|(_, led)| led);
-        local.chain(remote).max_by_key(|led| led.term)
+            .map(|(_, report)| report);
+        local.chain(remote).max_by_key(|report| report.term)
     }
 
     pub(super) async fn change_map(&self, change: Change) -> Result<Arc<Map>, MapFailure> {
         let deadline = Instant::now() + self.leader_timeout();
         let mut leader_hint: Option<NodeId> = None;
-        let record = audit_log::draft(&change, self.published.map().log_level());
+        let record = audit_log::draft(&change, self.shared_map.map().log_level());
         while Instant::now() < deadline {
             let leader = self.leader(ROOT_GROUP).or(leader_hint.take());
             let outcome = match leader {
                 Some(leader) if leader == self.config.node_id => {
-                    self.changer.propose(change.clone(), record.clone()).await
+                    self.map_changer
+                        .propose(change.clone(), record.clone())
+                        .await
                 }
                 Some(leader) => self.forward(leader, change.clone(), record.clone()).await?,
                 None => ChangeOutcome::NotLeader { leader: None },
@@ -264,10 +267,10 @@ impl Node {
         };
         Ok(match response.outcome {
             Some(Outcome::Version(version)) => {
-                let mut versions = self.published.version();
+                let mut versions = self.shared_map.version();
                 let applied = versions.wait_for(|current| *current >= version);
                 match timeout(self.leader_timeout(), applied).await {
-                    Ok(Ok(_)) => ChangeOutcome::Applied(self.published.map()),
+                    Ok(Ok(_)) => ChangeOutcome::Applied(self.shared_map.map()),
                     // The change was committed, but has not reached this node.
                     Ok(Err(_)) | Err(_) => ChangeOutcome::Unknown,
                 }

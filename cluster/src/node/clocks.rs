@@ -10,7 +10,7 @@ use std::time::Duration;
 use super::Cluster;
 use crate::components::WallClock;
 
-const NOTE: crate::restore::Note = crate::restore::Note::Clock;
+const NOTE: crate::restore::MetadataFile = crate::restore::MetadataFile::Clock;
 
 #[doc(hidden)]
 impl Cluster {
@@ -18,17 +18,17 @@ impl Cluster {
         &self.inner.components.wall
     }
 
-    /// Returns what `write_clock_note` wrote last, or nothing.
-    pub async fn read_clock_note(&self) -> io::Result<Vec<u8>> {
-        self.inner.snapshots.read_note(NOTE).await
+    /// Returns what `write_clock_state` wrote last, or nothing.
+    pub async fn read_clock_state(&self) -> io::Result<Vec<u8>> {
+        self.inner.snapshots.read_metadata(NOTE).await
     }
 
     /// Does nothing once the node is stopping.
-    pub async fn write_clock_note(&self, text: String) -> io::Result<()> {
+    pub async fn write_clock_state(&self, text: String) -> io::Result<()> {
         if *self.inner.stop.borrow() {
             return Ok(());
         }
-        self.inner.snapshots.write_note(NOTE, text).await
+        self.inner.snapshots.write_metadata(NOTE, text).await
     }
 }
 

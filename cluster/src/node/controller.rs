@@ -1,5 +1,7 @@
 //! The placement controller, which runs on the root group's leader. It writes the initial map, and then executes the
 //! planner's steps. It persists nothing, so a new leader continues from the map alone.
+//!
+//! The *founders* are a new cluster's configured nodes, and the *log level* is the version of the log's format.
 
 use std::sync::Arc;
 
@@ -53,7 +55,7 @@ impl Node {
         let mut state = Controller::default();
         loop {
             tick.tick().await;
-            let in_takeover = self.fence.unfinished(&self.published.map()).is_some();
+            let in_takeover = self.fence.pending_fencing(&self.shared_map.map()).is_some();
             if !self.leads_root() || self.is_stopping() || in_takeover {
                 state = Controller::default();
                 continue;
@@ -68,7 +70,7 @@ impl Node {
     /// Writes the founders into the map and raises the log level before any group exists, so that the first event can
     /// use every feature that the nodes support. Returns whether groups may be placed.
     async fn set_up(&self, setup: &mut Setup) -> bool {
-        let map = self.published.map();
+        let map = self.shared_map.map();
         let since = match *setup {
             Setup::Done => return true,
             Setup::Unknown if !map.groups.is_empty() => {
@@ -102,15 +104,16 @@ impl Node {
                 http_address: founder.http_address.clone(),
                 state: NodeState::Active,
             };
-            if !self.write(Change::PutNode(node.put())).await {
+            if !self.propose_change(Change::PutNode(node.to_proto())).await {
                 return;
             }
         }
     }
 
     async fn take_steps(&self, state: &mut Controller) {
-        let map = self.published.map();
+        let map = self.shared_map.map();
         let observed = self.observe();
+        // Plan nothing new until the last leadership transfer has finished or timed out.
         if let Some(Transfer { group, to, since }) = state.transfer {
             let leader = observed.groups.get(&group).map(|it| it.leader);
             if leader != Some(to) && since.elapsed() < self.gossip_period() * MOVE_PERIODS {
@@ -133,7 +136,7 @@ impl Node {
                         replicas,
                         expected_epoch,
                     };
-                    if !self.write(Change::PutGroup(put)).await {
+                    if !self.propose_change(Change::PutGroup(put)).await {
                         return;
                     }
                 }
@@ -149,8 +152,8 @@ impl Node {
     }
 
     /// Proposes a change locally, and returns whether it was applied.
-    pub(super) async fn write(&self, change: Change) -> bool {
-        match self.changer.propose(change, None).await {
+    pub(super) async fn propose_change(&self, change: Change) -> bool {
+        match self.map_changer.propose(change, None).await {
             ChangeOutcome::Applied(_) => true,
             ChangeOutcome::Rejected(rejection) => {
                 tracing::warn!(%rejection, "a planned change was refused");

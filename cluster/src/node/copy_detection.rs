@@ -23,9 +23,10 @@ impl Node {
     /// Returns the index that a peer's data directory has acknowledged in each group that this node leads.
     pub(super) fn acknowledged_by(&self, node: NodeId, incarnation: u64) -> Vec<pb::Acknowledged> {
         let replicas = self.replicas.all().into_iter();
-        let led = replicas.filter_map(|(group, replica)| {
+        let acknowledged = replicas.filter_map(|(group, replica)| {
             let status = replica.status();
             let listed = replica.member_incarnation(node)?;
+            // Memberships from before incarnation IDs record 0, which matches any directory.
             let is_same_dir = listed == incarnation || listed == 0;
             let index = status.last_log.saturating_sub(*status.lag.get(&node)?);
             let leads = status.state == ReplicaState::Leader;
@@ -34,13 +35,13 @@ impl Node {
                 index,
             })
         });
-        led.collect()
+        acknowledged.collect()
     }
 
     /// Checks this data directory against the peers' records. It runs before the node serves any request, and takes at
     /// most one request timeout.
     pub(super) async fn verify_with_peers(&self) -> Result<(), StartFailure> {
-        let responses = self.meet_members().await;
+        let responses = self.handshake_with_members().await;
         if responses.iter().any(|peer| peer.is_expelled) {
             self.save_expulsion().await;
             return Err(StartFailure::Expelled);
@@ -77,7 +78,7 @@ impl Node {
         // Allow one period for calls that an exited process still had in flight. Compute the window before asking,
         // because each peer measures from its own response, and a silent peer delays the result.
         let window = started.elapsed().saturating_sub(self.gossip_period());
-        let responses = self.meet_members().await;
+        let responses = self.handshake_with_members().await;
         if has_duplicate(&responses, window) {
             let reason = format!(
                 "another process is running as node {} with this data directory's identity, \
@@ -92,7 +93,7 @@ impl Node {
     }
 
     /// Returns the handshake responses of the root group's other members that are reachable.
-    pub(super) async fn meet_members(&self) -> Vec<pb::MeetResponse> {
+    pub(super) async fn handshake_with_members(&self) -> Vec<pb::MeetResponse> {
         let Some(root) = self.replicas.get(ROOT_GROUP) else {
             return Vec::new();
         };
@@ -102,7 +103,7 @@ impl Node {
             .filter(|node| **node != self.config.node_id)
             .filter_map(|node| self.link(*node));
         let calls = join_all(links.map(|link| async move {
-            let result = self.peers.meet(&link.address.get(), &self.dir).await;
+            let result = self.peers.handshake(&link.address.get(), &self.dir).await;
             result.ok()
         }));
         calls.await.into_iter().flatten().collect()
@@ -113,5 +114,6 @@ impl Node {
 fn has_duplicate(responses: &[pb::MeetResponse], limit: Duration) -> bool {
     let others = responses.iter().filter_map(|peer| peer.other_process);
     let mut earlier = others.filter(|other| other.came_first);
+    // `heard_ms` is the time since that process last called the peer.
     earlier.any(|other| Duration::from_millis(other.heard_ms) < limit)
 }

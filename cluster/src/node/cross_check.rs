@@ -4,6 +4,8 @@
 //!
 //! To rebuild a replica, the leader removes it from the membership. It then deletes its log and snapshots, and rejoins
 //! as a learner from a snapshot.
+//!
+//! `planted` enables a deliberate bug in mutation tests, and is otherwise false.
 
 mod verdict;
 
@@ -56,6 +58,7 @@ struct State {
 /// A peer's reported digests for one group, by log index.
 #[derive(Default)]
 struct PeerDigests {
+    /// Identifies one run of the peer's replica. Digests from an earlier run are discarded.
     incarnation: u64,
     digests: BTreeMap<u64, u64>,
     rebuilding: bool,
@@ -268,7 +271,7 @@ impl Node {
             let is_idle = before.get(&group) == Some(&applied);
             if is_idle && !replica.digests().has(applied) {
                 // If the digest times out, the replica's actors are still busy.
-                timeout(self.config.heartbeat(), replica.digest())
+                timeout(self.config.heartbeat(), replica.request_digest())
                     .await
                     .ok();
             }
@@ -279,14 +282,14 @@ impl Node {
     /// Polls a peer for its gossip and digests. Older versions need a second call for the digests.
     pub(super) async fn poll_with_digests(&self, node: NodeId) {
         let request = pb::ListDigestsRequest {
-            known: self.check.latest_from(node),
+            known: self.digest_check.latest_from(node),
         };
         let response = match self.poll_peer(node, Some(request.clone())).await {
             Some(response) => Some(response),
             None => self.fetch_digests(node, request).await,
         };
         if let Some(response) = response {
-            self.check
+            self.digest_check
                 .record(node, response.groups, crate::replica::digests::RETAINED);
         }
     }
@@ -317,8 +320,8 @@ impl Node {
             let voters = replica.status().voters;
             let own = replica.digests().all();
             let node = self.config.node_id;
-            let verdict = self.check.verdict(node, group, &voters, &own);
-            if !self.check.apply_verdict(group, verdict) {
+            let verdict = self.digest_check.verdict(node, group, &voters, &own);
+            if !self.digest_check.apply_verdict(group, verdict) {
                 continue;
             }
             // Persist this first, so that a restart does not resume the replica.
@@ -335,21 +338,23 @@ impl Node {
     /// Deletes a stopped replica's data once the leader has removed it from the membership, either for a rebuild or
     /// because the map has placed it elsewhere.
     pub(super) async fn clear_stopped(&self) {
-        let map = self.published.map();
+        let map = self.shared_map.map();
         let node = self.config.node_id;
-        for (group, since) in self.check.stopped_here() {
+        for (group, rebuild_requested_at) in self.digest_check.stopped_here() {
             let placement = map.groups.get(&group);
             let placed_here = placement.is_none_or(|it| it.replicas.contains(&node));
-            let should_delete = since.is_some() || !(placed_here || map.is_standby(node));
+            let should_delete =
+                rebuild_requested_at.is_some() || !(placed_here || map.is_standby(node));
             if !should_delete {
                 continue;
             }
-            let Some(removal) = self.removal(group, since) else {
+            // Wait for the leader's report that this replica is no longer a member.
+            let Some(removal) = self.removal(group, rebuild_requested_at) else {
                 continue;
             };
             tracing::info!(group, "removing a stopped replica");
-            if self.forget(group, removal).await {
-                self.check.clear(group);
+            if self.delete_group_data(group, removal).await {
+                self.digest_check.clear(group);
             }
         }
     }

@@ -18,7 +18,7 @@ use crate::types::{GroupId, NodeId, ROOT_GROUP};
 pub type Indexes = BTreeMap<GroupId, u64>;
 
 /// The file beside the snapshots. It has a line for each group: its id and the index up to which it is scrubbed.
-const NOTE: crate::restore::Note = crate::restore::Note::Scrubbed;
+const NOTE: crate::restore::MetadataFile = crate::restore::MetadataFile::Scrubbed;
 
 /// The nodes of the cluster, by whether their files may still hold what was erased.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -50,7 +50,7 @@ fn covers(scrubbed: &Indexes, (group, index): (&GroupId, &u64)) -> bool {
 
 impl Erasures {
     pub(super) async fn open(store: SnapshotStore) -> io::Result<Erasures> {
-        let note = store.read_note(NOTE).await?;
+        let note = store.read_metadata(NOTE).await?;
         let line = |line: &str| {
             let (group, index) = line.split_once(' ')?;
             Some((group.parse().ok()?, index.parse().ok()?))
@@ -104,7 +104,7 @@ impl Erasures {
     }
 
     /// Returns the erasures that this node has not scrubbed, and begins to watch for groups that arrive.
-    pub(super) fn pending(&self) -> Indexes {
+    pub(super) fn prepare_scrub(&self) -> Indexes {
         let mut state = self.lock();
         state.arrived.clear();
         let mut pending = state.erased.clone();
@@ -117,6 +117,7 @@ impl Erasures {
         let _writing = self.writing.lock().await;
         let mut scrubbed = {
             let state = self.lock();
+            // A replica that started during the scrub may have received the erased data again.
             done.retain(|group, _| !state.arrived.contains(group));
             state.scrubbed.clone()
         };
@@ -142,7 +143,7 @@ impl Erasures {
     async fn write(&self, scrubbed: Indexes) -> io::Result<()> {
         let lines = scrubbed.iter();
         let lines = lines.map(|(group, index)| format!("{group} {index}\n"));
-        self.store.write_note(NOTE, lines.collect()).await?;
+        self.store.write_metadata(NOTE, lines.collect()).await?;
         self.lock().scrubbed = scrubbed;
         Ok(())
     }
@@ -159,7 +160,8 @@ impl Cluster {
         self.inner.erasures.lock().erased.clone()
     }
 
-    /// Returns whether a receipt is older than a restore, which may have undone its erasure.
+    /// Returns whether any of these erasures is older than a restore, which may have undone it. A restored log starts
+    /// above all earlier indexes.
     pub fn predates_restore(&self, erasures: &Indexes) -> bool {
         let root = self.inner.replicas.get(ROOT_GROUP);
         let first = crate::restore::first_index(root.map_or(0, |root| root.status().applied));

@@ -1,5 +1,8 @@
 //! Stops the old nodes that a forced takeover or a restore has expelled. A node learns of its expulsion at startup,
 //! when the new cluster rejects one of its calls, or from the new root leader, which keeps notifying it.
+//!
+//! The *fence* is this node's durable list of expelled data directories, and `Map::seizure` is the replicated one.
+//! `life` is a directory's incarnation ID, and a *note* is a small file beside the snapshots.
 
 use std::sync::Arc;
 
@@ -8,8 +11,8 @@ use proto::log::v1::ExpelledFolder;
 use tokio::time::sleep;
 
 use super::{Node, StartFailure};
-use crate::map::{Expelled, Fencing};
-use crate::restore::UNCHECKED_NOTE;
+use crate::map::{ExpelledDir, Fencing};
+use crate::restore::UNCHECKED_FILE;
 
 pub(super) const EXPELLED_MESSAGE: &str = "a forced takeover, a recovery or a restore has replaced this node's cluster, and this data \
     directory must never sell again. It may hold orders that the new cluster lacks: keep it. To use the machine, join the \
@@ -22,7 +25,7 @@ impl Node {
     /// Refuses the first start of a restored directory while the original cluster runs. The restore may be a mistake,
     /// or a test beside a live cluster, and an expulsion is irreversible.
     pub(super) async fn check_predecessors(&self) -> Result<(), StartFailure> {
-        let note = self.snapshots.read_note(UNCHECKED_NOTE).await;
+        let note = self.snapshots.read_metadata(UNCHECKED_FILE).await;
         if note.map_err(StartFailure::Snapshots)?.is_empty() {
             return Ok(());
         }
@@ -35,19 +38,19 @@ impl Node {
              reached, but an unreachable one can sell the same seats: keep them switched \
              off until their data directories are empty"
         );
-        let written = self.snapshots.write_note(UNCHECKED_NOTE, String::new());
+        let written = self.snapshots.write_metadata(UNCHECKED_FILE, String::new());
         written.await.map_err(StartFailure::Snapshots)
     }
 
     pub(super) async fn expulsion_loop(self: Arc<Self>) {
         loop {
             sleep(self.gossip_period() * CALL_PERIODS).await;
-            let map = self.published.map();
+            let map = self.shared_map.map();
             // A node that joined after the takeover knows of it from the map alone.
             if let Err(error) = self.fence.extend(&map.seizure).await {
                 tracing::warn!(%error, "cannot save the list of expelled data directories");
             }
-            if self.leads_root() || self.fence.unfinished(&map).is_some() {
+            if self.leads_root() || self.fence.pending_fencing(&map).is_some() {
                 let fencing = self.fence.fencing();
                 let expelled = fencing.expelled.iter();
                 join_all(expelled.map(|dir| self.notify_expelled(dir))).await;
@@ -55,9 +58,9 @@ impl Node {
         }
     }
 
-    async fn notify_expelled(&self, dir: &Expelled) {
+    async fn notify_expelled(&self, dir: &ExpelledDir) {
         let (address, notice) = (&dir.peer_address, Some(dir.to_proto()));
-        let call = self.peers.meet_and_notify(address, &self.dir, notice);
+        let call = self.peers.handshake_and_notify(address, &self.dir, notice);
         // An expelled node halts before it responds.
         call.await.ok();
     }
@@ -78,7 +81,7 @@ impl Node {
 
     /// Records the expulsion on disk, so that this node refuses to start even if it cannot reach the new cluster.
     pub(super) async fn save_expulsion(&self) {
-        let this = Expelled {
+        let this = ExpelledDir {
             node: self.config.node_id,
             life: self.dir.id.incarnation,
             peer_address: self.config.listen_address.clone(),

@@ -1,5 +1,8 @@
 //! Polls every peer about once a second for its clock, its health and the groups that it leads. The reports locate the
 //! leaders of remote groups and inform placement. Safety never depends on them.
+//!
+//! A `LedGroup` is a leader's report of its group's term and membership. An *outlook* is a node's location and view of
+//! the cluster, including the peers that are *silent*: those that it cannot reach.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -16,8 +19,8 @@ use crate::map::NodeState;
 use crate::metrics::ClusterMetrics;
 use crate::network::fence::EXPELLED;
 use crate::network::introduction::WRONG_INCARNATION;
-use crate::placement::{Observed, ObservedGroup};
-use crate::replica::registry::LedGroup;
+use crate::placement::{ObservedCluster, ObservedGroup};
+use crate::replica::registry::LeaderReport;
 use crate::types::{GroupId, NodeId, ROOT_GROUP};
 
 pub(super) struct Gossip {
@@ -52,7 +55,7 @@ struct LastReport {
     received_at: Instant,
     /// The peer's estimated wall clock at `received_at`.
     wall_ms: u64,
-    leads: Vec<LedGroup>,
+    leads: Vec<LeaderReport>,
     disk_full: bool,
     electable: Electable,
     /// The highest log level that the peer supports.
@@ -99,21 +102,24 @@ impl Gossip {
     pub(super) fn leader(&self, group: GroupId) -> Option<NodeId> {
         let reports = self.lock();
         let claims = reports.iter().flat_map(|(node, report)| {
-            let leads = report.leads.iter().filter(|led| led.group == group);
-            leads.map(|led| (led.term, *node))
+            let leads = report
+                .leads
+                .iter()
+                .filter(|leadership| leadership.group == group);
+            leads.map(|leadership| (leadership.term, *node))
         });
         claims.max().map(|(_, node)| node)
     }
 
     /// Returns the peers that last reported a full disk.
-    pub(super) fn full(&self) -> BTreeSet<NodeId> {
+    pub(super) fn peers_with_full_disk(&self) -> BTreeSet<NodeId> {
         let reports = self.lock();
         let full = reports.iter().filter(|(_, report)| report.disk_full);
         full.map(|(node, _)| *node).collect()
     }
 
     /// Returns the highest supported log level of each peer that was polled after `since`.
-    pub(super) fn levels(&self, since: Instant) -> BTreeMap<NodeId, Level> {
+    pub(super) fn max_log_levels(&self, since: Instant) -> BTreeMap<NodeId, Level> {
         let reports = self.lock();
         let fresh = reports.iter().filter(|(_, it)| it.polled_at >= since);
         fresh.map(|(node, it)| (*node, it.max_level)).collect()
@@ -124,17 +130,20 @@ impl Gossip {
         &self,
         group: GroupId,
         since: Option<Instant>,
-    ) -> Option<(NodeId, LedGroup)> {
+    ) -> Option<(NodeId, LeaderReport)> {
         let reports = self.lock();
         let fresh = reports
             .iter()
             .filter(|(_, report)| since.is_none_or(|since| report.polled_at > since));
         let claims = fresh.flat_map(|(node, report)| {
-            let leads = report.leads.iter().filter(|led| led.group == group);
-            leads.map(|led| (*node, led))
+            let leads = report
+                .leads
+                .iter()
+                .filter(|leadership| leadership.group == group);
+            leads.map(|leadership| (*node, leadership))
         });
-        let newest = claims.max_by_key(|(_, led)| led.term);
-        newest.map(|(node, led)| (node, led.clone()))
+        let newest = claims.max_by_key(|(_, leadership)| leadership.term);
+        newest.map(|(node, leadership)| (node, leadership.clone()))
     }
 
     /// Returns each peer's latest outlook, and when it was polled.
@@ -148,7 +157,7 @@ impl Gossip {
 
     /// Returns the peers that did not answer the last request.
     pub(super) fn silent_peers(&self) -> BTreeSet<NodeId> {
-        self.silent().clone()
+        self.lock_silent().clone()
     }
 
     pub(super) fn unrecognised(&self) -> BTreeSet<NodeId> {
@@ -162,7 +171,7 @@ impl Gossip {
 
     fn mark_reachable(&self, node: NodeId) {
         self.lock_unrecognised().remove(&node);
-        if self.silent().remove(&node) {
+        if self.lock_silent().remove(&node) {
             tracing::info!(node, "a peer is reachable again");
         }
     }
@@ -170,7 +179,7 @@ impl Gossip {
     fn mark_failed(&self, node: NodeId, reason: &str) {
         if reason.starts_with(WRONG_INCARNATION) {
             // The peer is reachable, and this condition has its own alert.
-            self.silent().remove(&node);
+            self.lock_silent().remove(&node);
             if self.lock_unrecognised().insert(node) {
                 tracing::error!(
                     node,
@@ -182,7 +191,7 @@ impl Gossip {
             return;
         }
         self.lock_unrecognised().remove(&node);
-        if self.silent().insert(node) {
+        if self.lock_silent().insert(node) {
             tracing::warn!(node, why = reason, "a peer is unreachable");
         }
     }
@@ -190,7 +199,7 @@ impl Gossip {
     /// Forgets the nodes that have left the map, and updates the gauges.
     fn retain(&self, others: &[NodeId]) {
         self.lock().retain(|node, _| others.contains(node));
-        let mut silent = self.silent();
+        let mut silent = self.lock_silent();
         silent.retain(|node| others.contains(node));
         self.metrics.set_silent_peers(silent.len());
         let mut unrecognised = self.lock_unrecognised();
@@ -198,7 +207,7 @@ impl Gossip {
         self.metrics.set_unrecognised_peers(unrecognised.len());
     }
 
-    fn silent(&self) -> std::sync::MutexGuard<'_, BTreeSet<NodeId>> {
+    fn lock_silent(&self) -> std::sync::MutexGuard<'_, BTreeSet<NodeId>> {
         self.silent.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -225,44 +234,58 @@ impl Node {
     }
 
     /// Summarises the reports for the placement planner.
-    pub(super) fn observe(&self) -> Observed {
+    pub(super) fn observe(&self) -> ObservedCluster {
         let alive = self.alive();
-        let mut full = self.gossip.full();
+        let mut full = self.gossip.peers_with_full_disk();
         if self.log.is_full() {
             full.insert(self.config.node_id);
         }
         let electable = self.replicas.electable();
         let reports = self.gossip.lock();
-        let mut newest: BTreeMap<GroupId, (NodeId, LedGroup)> = BTreeMap::new();
-        let local = self.replicas.led();
-        let local = local.into_iter().map(|led| (self.config.node_id, led));
+        // A deposed leader may still claim its group, so take the claim with the highest term.
+        let mut newest: BTreeMap<GroupId, (NodeId, LeaderReport)> = BTreeMap::new();
+        let local = self.replicas.led_groups();
+        let local = local
+            .into_iter()
+            .map(|leadership| (self.config.node_id, leadership));
         let remote = reports.iter().filter(|(node, _)| alive.contains(node));
-        let remote = remote.flat_map(|(node, it)| it.leads.iter().map(|led| (*node, led.clone())));
-        for (node, led) in local.chain(remote) {
-            let term = newest.get(&led.group).map(|(_, it)| it.term);
-            if led.group != ROOT_GROUP && term.is_none_or(|term| term < led.term) {
-                newest.insert(led.group, (node, led));
+        let remote = remote.flat_map(|(node, it)| {
+            it.leads
+                .iter()
+                .map(|leadership| (*node, leadership.clone()))
+        });
+        for (node, leadership) in local.chain(remote) {
+            let term = newest.get(&leadership.group).map(|(_, it)| it.term);
+            if leadership.group != ROOT_GROUP && term.is_none_or(|term| term < leadership.term) {
+                newest.insert(leadership.group, (node, leadership));
             }
         }
-        let groups = newest.into_iter().map(|(group, (leader, led))| {
+        let groups = newest.into_iter().map(|(group, (leader, leadership))| {
+            // A peer is a candidate only if it is ready to lead and can reach a majority of the voters.
             let would_lead = |node: &NodeId| {
                 if *node == self.config.node_id {
                     electable.contains(&group)
                 } else {
                     reports.get(node).is_some_and(|it| {
-                        it.electable.would_lead(group) && !lacks_majority(it.silent(), &led.voters)
+                        it.electable.would_lead(group)
+                            && !lacks_majority(it.silent(), &leadership.voters)
                     })
                 }
             };
             let observed = ObservedGroup {
                 leader,
-                electable: led.voters.iter().copied().filter(would_lead).collect(),
-                voters: led.voters,
-                learners: led.learners,
+                electable: leadership
+                    .voters
+                    .iter()
+                    .copied()
+                    .filter(would_lead)
+                    .collect(),
+                voters: leadership.voters,
+                learners: leadership.learners,
             };
             (group, observed)
         });
-        Observed {
+        ObservedCluster {
             groups: groups.collect(),
             alive,
             full,
@@ -276,13 +299,14 @@ impl Node {
         tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             tick.tick().await;
-            let others = self.members_among(self.others());
+            let others = self.members_among(self.other_nodes());
             self.digest_idle_groups(&mut applied).await;
             let started = Instant::now();
             join_all(others.iter().map(|node| self.poll_with_digests(*node))).await;
             self.gossip.retain(&others);
-            self.check.retain(&others);
+            self.digest_check.retain(&others);
             self.record_broken_links(started);
+            // Give up leaderships while other nodes are better connected than this one.
             let reachability = self.reachability(started);
             let is_yielding = step_down.update(reachability.better_peers().next().is_some());
             self.replicas.set_yielding(is_yielding);
@@ -291,9 +315,10 @@ impl Node {
             }
             self.gossip
                 .metrics
-                .set_absent_nodes(self.published.map().absent().count());
+                .set_absent_nodes(self.shared_map.map().absent().count());
             let reduced = self.underreplicated_groups().len();
             self.gossip.metrics.set_underreplicated_groups(reduced);
+            // On a standby, this updates the replication lag.
             self.measure_completeness().await;
         }
     }
@@ -311,6 +336,7 @@ impl Node {
                 let outlook = outlooks.get(leader);
                 outlook.is_some_and(|(_, it)| lacks_majority(&it.silent, &status.voters))
             });
+            // A leader without a majority may be outdated, so its messages do not prove that this replica is current.
             replica.freshness().ignore(in_minority);
         }
     }
@@ -318,13 +344,13 @@ impl Node {
     /// Returns the connectivity reported by peers polled after `since`. Links to learners and standbys do not affect
     /// leadership.
     fn reachability(&self, since: Instant) -> Reachability {
-        let (map, own) = (self.published.map(), self.config.node_id);
+        let (map, own) = (self.shared_map.map(), self.config.node_id);
         let state = |node: &NodeId| map.nodes.get(node).map(|entry| entry.state);
-        let votes =
+        let is_voter =
             |node: &NodeId| matches!(state(node), Some(NodeState::Active | NodeState::Draining));
         let silent = self.gossip.silent_peers();
         let local = View {
-            silent: silent.into_iter().filter(votes).collect(),
+            silent: silent.into_iter().filter(is_voter).collect(),
             is_eligible: false,
             electable: BTreeSet::new(),
         };
@@ -333,11 +359,11 @@ impl Node {
             if let (Electable::Groups(electable), Some(outlook)) =
                 (&report.electable, &report.outlook)
                 && report.polled_at >= since
-                && votes(node)
+                && is_voter(node)
             {
                 let is_active = state(node) == Some(NodeState::Active) && !map.is_absent(*node);
                 let view = View {
-                    silent: outlook.silent.iter().copied().filter(votes).collect(),
+                    silent: outlook.silent.iter().copied().filter(is_voter).collect(),
                     is_eligible: is_active && !report.disk_full,
                     electable: electable.clone(),
                 };
@@ -372,12 +398,14 @@ impl Node {
             let clock = match reply.clock {
                 Some(clock) => clock,
                 None => {
+                    // Older versions need a second call for the clock.
                     sent = Instant::now();
                     client.get_clock(pb::GetClockRequest {}).await?.into_inner()
                 }
             };
             let received_at = Instant::now();
-            if self.fence.unfinished(&self.published.map()).is_none() {
+            // An unfinished forced takeover may still discard the entries to which these erasures refer.
+            if self.fence.pending_fencing(&self.shared_map.map()).is_none() {
                 self.erasures.record_peer(node, &reply.erasures);
             }
             let report = LastReport {
@@ -409,14 +437,14 @@ impl Node {
     }
 }
 
-fn led_from_proto(led: pb::LedGroup) -> LedGroup {
-    LedGroup {
-        group: led.group_id,
-        term: led.term,
-        voters: led.voters.into_iter().collect(),
-        learners: led.learners.into_iter().collect(),
-        settled: led.settled,
-        members_index: led.members_index,
+fn led_from_proto(leadership: pb::LedGroup) -> LeaderReport {
+    LeaderReport {
+        group: leadership.group_id,
+        term: leadership.term,
+        voters: leadership.voters.into_iter().collect(),
+        learners: leadership.learners.into_iter().collect(),
+        settled: leadership.settled,
+        members_index: leadership.members_index,
     }
 }
 
@@ -441,9 +469,9 @@ mod tests {
             outlook: None,
         };
         gossip.record(3, response(earlier));
-        assert!(gossip.levels(later).is_empty());
+        assert!(gossip.max_log_levels(later).is_empty());
         gossip.record(3, response(later));
         gossip.record(3, response(earlier));
-        assert_eq!(gossip.levels(later), [(3, 1)].into());
+        assert_eq!(gossip.max_log_levels(later), [(3, 1)].into());
     }
 }

@@ -17,9 +17,9 @@ use super::Node;
 use crate::bugs::{Bug, planted};
 use crate::config::Founder;
 use crate::data_dir::Identity;
-use crate::network::peers::MeetError;
+use crate::network::peers::HandshakeError;
 use crate::replica::MembersFailure;
-use crate::replica::registry::LedGroup;
+use crate::replica::registry::LeaderReport;
 use crate::types::{NodeId, Peer, ROOT_GROUP};
 use crate::wire;
 
@@ -65,6 +65,8 @@ impl Node {
         if self.is_restored || self.config.founders.is_empty() {
             return None;
         }
+        // A caller from outside this cluster expects another data directory here, so the node once belonged to the
+        // caller's.
         let caller = misaddressed?.caller?;
         root.member_incarnation(caller.node)
             .is_none()
@@ -72,7 +74,7 @@ impl Node {
     }
 
     /// Builds the response to a peer's handshake.
-    pub(crate) fn introduce(&self, request: &pb::MeetRequest) -> pb::MeetResponse {
+    pub(crate) fn handshake_response(&self, request: &pb::MeetRequest) -> pb::MeetResponse {
         let caller = Identity {
             node: request.node_id,
             incarnation: request.life,
@@ -92,8 +94,8 @@ impl Node {
             is_member: root.as_ref().is_some_and(|root| is_member(root.as_ref())),
             members_at: root
                 .as_ref()
-                .and_then(|root| root.members_at())
-                .map(|at| wire::log_id(&at)),
+                .and_then(|root| root.membership_log_id())
+                .map(|at| wire::encode_log_id(&at)),
             known_life: root.and_then(|root| root.committed_incarnation(request.node_id)),
             founders: founders_hash(&self.config.founders),
             version: VERSION.into(),
@@ -104,7 +106,7 @@ impl Node {
                 heard_ms: other.silent_for.as_millis() as u64,
                 came_first: other.is_older,
             }),
-            is_expelled: self.fence.expels(caller),
+            is_expelled: self.fence.is_expelled(caller),
             was_expelled: fencing.expelled.iter().any(|it| it.node == caller.node),
             acknowledged: self.acknowledged_by(request.node_id, request.life),
         }
@@ -140,6 +142,7 @@ impl Node {
             if is_member(root.as_ref()) {
                 self.detect_removal(root.as_ref()).await;
             }
+            // A root replica that is not ready has either been replaced, is catching up, or has no cluster yet.
             if root.is_ready() {
                 continue;
             }
@@ -163,7 +166,7 @@ impl Node {
         let this = self.config.node_id;
         let others = founders.iter().filter(|founder| founder.id != this);
         let responses = join_all(others.map(|founder| async move {
-            let response = self.peers.meet(&founder.peer_address, &self.dir).await;
+            let response = self.peers.handshake(&founder.peer_address, &self.dir).await;
             (founder, response)
         }));
         let mut incarnations = BTreeMap::from([(this, self.dir.id.incarnation)]);
@@ -177,12 +180,13 @@ impl Node {
                     }
                     None => drop(incarnations.insert(*id, peer.life)),
                 },
-                Err(MeetError::Unreachable(_)) => {
+                Err(HandshakeError::Unreachable(_)) => {
                     missing.push(format!("node {id} at {peer_address}"))
                 }
                 Err(error) => missing.push(format!("node {id} at {peer_address}: {error}")),
             }
         }
+        // `planted` enables a deliberate bug in mutation tests.
         if !missing.is_empty() && !planted(Bug::FoundedAlone) {
             let (ready, all) = (incarnations.len(), founders.len());
             let missing = missing.join("; ");
@@ -191,6 +195,7 @@ impl Node {
                  for {missing}"
             ));
         }
+        // Only the founder with the lowest ID creates the cluster.
         if founders.iter().map(|founder| founder.id).min() != Some(this) {
             return Ok(());
         }
@@ -204,6 +209,8 @@ impl Node {
             return Some(format!("identifies itself as node {}", peer.node_id));
         }
         if peer.is_member {
+            // If the cluster lists this node, its data directory was lost. If it was expelled instead, it may rejoin
+            // through this peer.
             let knows_this_node = peer.known_life.is_some();
             self.has_lost_dir.store(knows_this_node, Ordering::Release);
             if peer.was_expelled && !knows_this_node {
@@ -241,30 +248,37 @@ impl Node {
     async fn detect_removal(&self, root: &dyn crate::replica::Replica) {
         let this = self.config.node_id;
         let since = Instant::now().checked_sub(self.gossip_period() * RECENT_PERIODS);
-        let led = self.gossip.leader_report(ROOT_GROUP, since);
-        let is_listed = |led: &LedGroup| led.voters.contains(&this) || led.learners.contains(&this);
-        if self.leads_root() || led.is_some_and(|(_, led)| is_listed(&led)) {
+        let report = self.gossip.leader_report(ROOT_GROUP, since);
+        let is_listed = |report: &LeaderReport| {
+            report.voters.contains(&this) || report.learners.contains(&this)
+        };
+        if self.leads_root() || report.is_some_and(|(_, report)| is_listed(&report)) {
             return self.is_removed.store(false, Ordering::Release);
         }
         if self.is_removed.load(Ordering::Acquire) {
             return;
         }
-        let own_at = root.members_at();
+        // `members_at` is a membership's log ID. Only a peer whose membership is at least as new can prove the removal.
+        let own_at = root.membership_log_id();
         let omits_this_node = |peer: &pb::MeetResponse| {
-            let peer_at = peer.members_at.map(wire::read_log_id);
+            let peer_at = peer.members_at.map(wire::decode_log_id);
             peer.known_life.is_none() && peer_at.is_some() && peer_at >= own_at
         };
-        let is_removed = self.meet_members().await.iter().any(omits_this_node);
+        let is_removed = self
+            .handshake_with_members()
+            .await
+            .iter()
+            .any(omits_this_node);
         self.is_removed.store(is_removed, Ordering::Release);
     }
 
     /// Halts the process if its data directory was replaced while it was down, since no peer will call it again.
     async fn detect_replacement(&self, root: &dyn crate::replica::Replica) {
         let this = self.config.node_id;
-        let own_at = root.members_at();
-        for peer in self.meet_members().await {
+        let own_at = root.membership_log_id();
+        for peer in self.handshake_with_members().await {
             // A lagging peer may know an older data directory, which is harmless.
-            let is_newer = peer.members_at.map(wire::read_log_id) > own_at;
+            let is_newer = peer.members_at.map(wire::decode_log_id) > own_at;
             let knows_another = peer
                 .known_life
                 .is_some_and(|incarnation| !self.dir.matches(incarnation));

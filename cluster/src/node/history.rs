@@ -30,7 +30,7 @@ pub enum LogPiece {
 
 impl Cluster {
     /// Reads committed entries of the local replica from an index on: about `bytes_max` of them, and at least one.
-    pub async fn committed(
+    pub async fn read_committed(
         &self,
         group: GroupId,
         from: u64,
@@ -103,7 +103,7 @@ impl Cluster {
         }
         // Memberships from the first release have no incarnation IDs, so ask those nodes.
         if ids.iter().any(|(_, incarnation)| *incarnation == 0) {
-            let responses = inner.components.enter(inner.meet_members()).await;
+            let responses = inner.components.enter(inner.handshake_with_members()).await;
             let members = responses.iter().filter(|it| it.known_life.is_some());
             ids.extend(members.map(|it| (it.node_id, it.life)));
         }
@@ -119,6 +119,16 @@ impl Cluster {
     #[deprecated = "renamed to `incarnations`"]
     pub async fn folders(&self) -> BTreeSet<(NodeId, u64)> {
         self.incarnations().await
+    }
+
+    #[deprecated = "renamed to `read_committed`"]
+    pub async fn committed(
+        &self,
+        group: GroupId,
+        from: u64,
+        bytes_max: usize,
+    ) -> io::Result<LogPiece> {
+        self.read_committed(group, from, bytes_max).await
     }
 }
 
@@ -138,6 +148,8 @@ struct PurgeDelay {
 }
 
 impl PurgeDelay {
+    /// Returns how far a purge up to `upto` may go now. If that falls short, it starts the delay for everything applied
+    /// so far.
     fn allow(&mut self, upto: u64, applied: u64, delay: Duration, now: Instant) -> u64 {
         if let Some((index, _)) = self.waiting.take_if(|(_, since)| now - *since >= delay) {
             self.purgeable = index;

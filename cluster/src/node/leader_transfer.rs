@@ -1,5 +1,5 @@
 //! Transfers leadership, but only to a node that is ready to lead. A failed transfer leaves the group leaderless until
-//! the next election, so the successor is checked first.
+//! the next election, so the successor is checked first. The peer protocol calls a transfer a *hand-over*.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -10,7 +10,7 @@ use tokio::time::{sleep, timeout};
 use super::admin::AdminFailure;
 use super::reachability::{Reachability, lacks_majority};
 use super::{Node, Replica};
-use crate::replica::{GroupStatus, HandOverRefused, ReplicaState};
+use crate::replica::{GroupStatus, ReplicaState, TransferRefused};
 use crate::types::{GroupId, NodeId};
 
 impl Node {
@@ -24,30 +24,34 @@ impl Node {
         &self,
         node: NodeId,
         group: GroupId,
-    ) -> Result<(), HandOverRefused> {
+    ) -> Result<(), TransferRefused> {
         let is_ready = if node == self.config.node_id {
             self.replicas.electable().contains(&group)
         } else {
             let report = self.fetch_report(node).await?;
-            let silent = report.outlook.unwrap_or_default().silent;
+            // The successor cannot win the election if too many of the voters are peers that it cannot reach.
+            let unreachable = report.outlook.unwrap_or_default().silent;
             let replica = self.replicas.get(group);
-            let would_lose = replica.is_some_and(|it| lacks_majority(&silent, &it.status().voters));
-            // Older versions do not report this, and stand for election as soon as they run.
+            let would_lose =
+                replica.is_some_and(|it| lacks_majority(&unreachable, &it.status().voters));
+            // `able` lists the groups that it is ready to lead. Older versions do not report it, and stand for election
+            // as soon as they run.
             !would_lose && report.able.is_none_or(|it| it.groups.contains(&group))
         };
-        is_ready.then_some(()).ok_or(HandOverRefused::NotAble(node))
+        is_ready.then_some(()).ok_or(TransferRefused::NotAble(node))
     }
 
+    /// Fetches a peer's gossip report now, instead of relying on the last periodic one.
     async fn fetch_report(
         &self,
         node: NodeId,
-    ) -> Result<pb::ListLedGroupsResponse, HandOverRefused> {
-        let link = self.link(node).ok_or(HandOverRefused::NotAVoter(node))?;
+    ) -> Result<pb::ListLedGroupsResponse, TransferRefused> {
+        let link = self.link(node).ok_or(TransferRefused::NotAVoter(node))?;
         let mut client = link.client();
         let call = client.list_led_groups(pb::ListLedGroupsRequest::default());
         match timeout(self.config.election_min(), call).await {
             Ok(Ok(report)) => Ok(report.into_inner()),
-            Ok(Err(_)) | Err(_) => Err(HandOverRefused::Silent(node)),
+            Ok(Err(_)) | Err(_) => Err(TransferRefused::Silent(node)),
         }
     }
 
@@ -59,13 +63,13 @@ impl Node {
         to: NodeId,
     ) -> Result<(), AdminFailure> {
         use pb::hand_over_response::Outcome;
-        let refused = |error: HandOverRefused| AdminFailure::Refused(error.to_string());
+        let refused = |error: TransferRefused| AdminFailure::Refused(error.to_string());
         self.check_successor(to, group).await.map_err(refused)?;
         if leader == self.config.node_id {
             let replica = self.replicas.get(group);
             let replica = replica.ok_or(AdminFailure::UnknownGroup(group))?;
             return replica.transfer_to(to).await.map_err(|error| match error {
-                HandOverRefused::NotLeader { .. } => AdminFailure::NoLeader(group),
+                TransferRefused::NotLeader { .. } => AdminFailure::NoLeader(group),
                 error => refused(error),
             });
         }
@@ -92,11 +96,11 @@ impl Node {
         let transfers = async {
             let mut started = BTreeSet::new();
             loop {
-                let led = self.transferable();
-                if led.is_empty() {
+                let remaining = self.transferable();
+                if remaining.is_empty() {
                     return;
                 }
-                for (replica, status) in led {
+                for (replica, status) in remaining {
                     if !started.contains(&status.group)
                         && self.try_transfer(&*replica, &status).await
                     {
@@ -113,7 +117,8 @@ impl Node {
     pub(super) async fn transfer_to_better_peers(&self, reachability: &Reachability) {
         for (replica, status) in self.transferable() {
             let group = status.group;
-            // Openraft reports this node as the leader until its successor contacts it.
+            // Skip a group whose membership is changing, or that was already transferred: openraft reports this node as
+            // the leader until its successor contacts it.
             if !status.settled || self.leader(group) != Some(self.config.node_id) {
                 continue;
             }
@@ -156,7 +161,7 @@ impl Node {
 
     /// Returns the other live voters that have disk space, ordered by replication lag.
     fn candidates(&self, status: &GroupStatus) -> Vec<NodeId> {
-        let (alive, full) = (self.alive(), self.gossip.full());
+        let (alive, full) = (self.alive(), self.gossip.peers_with_full_disk());
         let others = status.voters.iter().copied().filter(|voter| {
             *voter != self.config.node_id && alive.contains(voter) && !full.contains(voter)
         });

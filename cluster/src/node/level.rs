@@ -1,5 +1,7 @@
 //! Raises the cluster's log level (see `crate::level`) at an operator's request, once every node supports it. It then
 //! marks the data directory, so that older versions refuse to open it.
+//!
+//! The *log level* is the version of the replicated log's commands and rules. It is unrelated to logging verbosity.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -42,11 +44,16 @@ impl Levels {
     }
 
     /// Returns the nodes that prevent raising the level to [`Levels::highest`].
-    pub fn missing(&self) -> BTreeMap<NodeId, Option<Level>> {
+    pub fn blocking_nodes(&self) -> BTreeMap<NodeId, Option<Level>> {
         let highest = self.highest();
         let mut missing = self.known.clone();
         missing.retain(|_, level| level.is_none_or(|level| level < highest));
         missing
+    }
+
+    #[deprecated = "renamed to `blocking_nodes`"]
+    pub fn missing(&self) -> BTreeMap<NodeId, Option<Level>> {
+        self.blocking_nodes()
     }
 }
 
@@ -75,11 +82,11 @@ impl Cluster {
     /// longer start on these data directories.
     pub async fn raise_level(&self) -> Result<Level, RaiseFailure> {
         let levels = self.ask_levels().await;
-        let (wanted, missing) = (levels.highest(), levels.missing());
+        let (wanted, missing) = (levels.highest(), levels.blocking_nodes());
         if !missing.is_empty() {
             return Err(RaiseFailure::Missing { wanted, missing });
         }
-        if let Some(raise) = level::write(wanted)
+        if let Some(raise) = level::to_proto(wanted)
             && wanted > levels.reached
         {
             let map = self.change_map(Change::RaiseLevel(raise)).await?;
@@ -91,12 +98,12 @@ impl Cluster {
 
 impl Node {
     fn levels(&self, since: Instant) -> Levels {
-        let reported = self.gossip.levels(since);
-        let others = self.others().into_iter();
+        let reported = self.gossip.max_log_levels(since);
+        let others = self.other_nodes().into_iter();
         let others = others.map(|node| (node, reported.get(&node).copied()));
         let local = (self.config.node_id, Some(level::HIGHEST));
         Levels {
-            reached: self.published.map().log_level(),
+            reached: self.shared_map.map().log_level(),
             known: others.chain([local]).collect(),
         }
     }
@@ -110,7 +117,7 @@ impl Node {
 
     async fn poll_levels(&self) -> Levels {
         let started = Instant::now();
-        let others = self.others();
+        let others = self.other_nodes();
         join_all(others.iter().map(|node| self.poll_peer(*node, None))).await;
         self.levels(started)
     }
@@ -120,15 +127,15 @@ impl Node {
     pub(super) async fn raise_initial_level(&self) -> bool {
         let levels = self.recent_levels();
         let mut founders = self.config.founders.iter();
-        let all_written = founders.all(|founder| levels.known.contains_key(&founder.id));
-        if !all_written || levels.known.values().any(Option::is_none) {
+        let all_in_map = founders.all(|founder| levels.known.contains_key(&founder.id));
+        if !all_in_map || levels.known.values().any(Option::is_none) {
             return false;
         }
         let shared = levels.known.values().flatten().min();
-        let Some(raise) = shared.and_then(|shared| level::write(*shared)) else {
+        let Some(raise) = shared.and_then(|shared| level::to_proto(*shared)) else {
             return true;
         };
-        self.write(Change::RaiseLevel(raise)).await
+        self.propose_change(Change::RaiseLevel(raise)).await
     }
 
     /// After the level has risen, writes a root snapshot in the new format. An older version that is started by mistake
@@ -136,11 +143,11 @@ impl Node {
     pub(super) async fn level_loop(self: Arc<Self>) {
         let mut tick = interval(self.gossip_period());
         tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut fenced = level::FIRST;
+        let mut snapshot_level = level::FIRST;
         loop {
             tick.tick().await;
-            let current = self.published.map().log_level();
-            if fenced >= current || self.is_stopping() {
+            let current = self.shared_map.map().log_level();
+            if snapshot_level >= current || self.is_stopping() {
                 continue;
             }
             match self.snapshots.level(ROOT_GROUP).await {
@@ -149,7 +156,7 @@ impl Node {
                         level = current,
                         "older versions of onsale can no longer open this data directory"
                     );
-                    fenced = current;
+                    snapshot_level = current;
                 }
                 Ok(_) => self.snapshot_root().await,
                 Err(error) => {
@@ -187,7 +194,7 @@ mod tests {
         assert_eq!(levels.highest(), 2);
         let failure = RaiseFailure::Missing {
             wanted: levels.highest(),
-            missing: levels.missing(),
+            missing: levels.blocking_nodes(),
         };
         assert_eq!(
             failure.to_string(),
@@ -197,7 +204,7 @@ mod tests {
 
     #[test]
     fn no_node_blocks_a_level_that_all_support() {
-        assert!(levels(1, [Some(2); 3]).missing().is_empty());
-        assert!(levels(2, [Some(2); 3]).missing().is_empty());
+        assert!(levels(1, [Some(2); 3]).blocking_nodes().is_empty());
+        assert!(levels(2, [Some(2); 3]).blocking_nodes().is_empty());
     }
 }

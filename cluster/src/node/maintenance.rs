@@ -52,9 +52,9 @@ impl Node {
         let mut watchdog = Watchdog::new(Instant::now(), self.config.heartbeat());
         loop {
             tick.tick().await;
-            let stuck_for = watchdog.check(Instant::now(), self.log.writing_for());
+            let stuck_for = watchdog.check(Instant::now(), self.log.write_elapsed());
             self.log.metrics().set_write_elapsed(stuck_for);
-            if stuck_for > self.config.sync_max() {
+            if stuck_for > self.config.sync_timeout() {
                 // With a stuck disk, a leader must not continue, and a follower is useless.
                 let reason = "a log fsync is stuck: check the disk";
                 return self.components.halt.halt(reason);
@@ -89,7 +89,7 @@ impl Node {
         let log_bytes = self.log.segments() as u64 * self.config.log.segment_bytes;
         let needed = 2 * (self.config.snapshot_after_bytes + self.config.log.segment_bytes);
         let pinning: BTreeSet<GroupId> = if log_bytes > needed {
-            let pinning = self.log.pinning().into_iter();
+            let pinning = self.log.groups_pinning_oldest_segment().into_iter();
             pinning.map(|(group, _)| group).collect()
         } else {
             BTreeSet::new()
@@ -99,9 +99,9 @@ impl Node {
             let status = replica.status();
             let grown = replica.bytes_since_snapshot() >= snapshot_after;
             let pins = pinning.contains(&group);
-            let is_covered = status.snapshot == status.applied;
+            let has_current_snapshot = status.snapshot == status.applied;
             // An idle group that pins a segment also purges the entries that are kept for lagging followers.
-            let retained = if pins && is_covered {
+            let retained = if pins && has_current_snapshot {
                 0
             } else {
                 self.config.keep_entries
@@ -112,7 +112,7 @@ impl Node {
             if status.purged < upto {
                 result = replica.purge(upto).await;
             }
-            if grown || (pins && !is_covered) {
+            if grown || (pins && !has_current_snapshot) {
                 result = result.and(replica.take_snapshot().await);
             }
             if let Err(reason) = result {

@@ -1,4 +1,8 @@
 //! Each group's leader changes its Raft membership to match the cluster map, one step at a time.
+//!
+//! A member is a node ID together with the random *incarnation ID* of its data directory (`life` in messages, and 0 if
+//! unknown). Every node is in the root group, whose membership decides which incarnation is current. A *standby* is a
+//! node at another site that replicates every group without voting.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -9,11 +13,11 @@ use tokio::time::{MissedTickBehavior, interval, timeout};
 
 use super::Node;
 use crate::map::{Map, NodeState};
-use crate::network::peers::MeetError;
+use crate::network::peers::HandshakeError;
 use crate::placement::{
     MemberStep, Members, lacks_founders, member_step, sale_members, spread_root_members,
 };
-use crate::replica::{GroupStatus, HandOverRefused, Replica, ReplicaState};
+use crate::replica::{GroupStatus, Replica, ReplicaState, TransferRefused};
 use crate::types::{GroupId, NodeId, Peer, ROOT_GROUP};
 
 /// An attempted membership change, for logging.
@@ -42,7 +46,7 @@ impl Node {
                     }
                 }
                 _ = tick.tick() => {
-                    let map = self.published.map();
+                    let map = self.shared_map.map();
                     for (group, replica) in self.replicas.all() {
                         if busy.insert(group) {
                             let (node, map) = (&self, map.clone());
@@ -62,21 +66,22 @@ impl Node {
         if status.state != ReplicaState::Leader || self.is_stopping() {
             return None;
         }
-        if self.fence.unfinished(map).is_some() {
-            // The map still places the groups on the lost site.
+        if self.fence.pending_fencing(map).is_some() {
+            // A forced takeover is in progress, and the map still places the groups on the lost site.
             return None;
         }
-        let mut leaving = self.check.rebuilding(status.group);
-        leaving.extend(self.replaced(replica, &status).await);
+        // Exclude the replicas that diverged and await a rebuild, and those whose data directory was replaced.
+        let mut excluded = self.digest_check.rebuilding(status.group);
+        excluded.extend(self.replaced_members(replica, &status).await);
         if status.group != ROOT_GROUP {
             // A standby that cannot be added must not hold up the voters' changes.
             let root = self.replicas.get(ROOT_GROUP)?;
             let new = map
                 .standbys()
                 .filter(|it| replica.member_incarnation(*it).is_none());
-            leaving.extend(new.filter(|node| root.committed_incarnation(*node).is_none()));
+            excluded.extend(new.filter(|node| root.committed_incarnation(*node).is_none()));
         }
-        let step = next_step(map, self.config.node_id, status, &leaving, &self.alive())?;
+        let step = next_step(map, self.config.node_id, status, &excluded, &self.alive())?;
         // A failed or unfinished step is planned again on the next tick.
         let result = timeout(self.leader_timeout(), self.execute(replica, map, &step)).await;
         let result = result.unwrap_or_else(|_| Err("the request timed out".to_owned()));
@@ -88,7 +93,11 @@ impl Node {
 
     /// Returns the members that are listed with a data directory which they no longer have. They are removed and then
     /// added as new members, because the old directory's votes and acknowledgements are lost.
-    async fn replaced(&self, replica: &dyn Replica, status: &GroupStatus) -> BTreeSet<NodeId> {
+    async fn replaced_members(
+        &self,
+        replica: &dyn Replica,
+        status: &GroupStatus,
+    ) -> BTreeSet<NodeId> {
         let members = status.voters.iter().chain(&status.learners).copied();
         if status.group != ROOT_GROUP {
             let Some(root) = self.replicas.get(ROOT_GROUP) else {
@@ -100,7 +109,9 @@ impl Node {
             };
             return members.filter(is_replaced).collect();
         }
-        let mut leaving: BTreeSet<NodeId> = {
+        // In the root group, an operator requests each replacement. The request is dropped once the old incarnation is
+        // no longer a member.
+        let mut excluded: BTreeSet<NodeId> = {
             let mut replacing = self.replacing();
             replacing.retain(|node, new| {
                 let listed = replica.committed_incarnation(*node);
@@ -112,24 +123,25 @@ impl Node {
         // and so has promised nothing.
         for node in &status.learners {
             if replica.committed_incarnation(*node) == Some(0)
-                && !leaving.contains(node)
+                && !excluded.contains(node)
                 && self.is_unrecognised_learner(*node).await
             {
-                leaving.insert(*node);
+                excluded.insert(*node);
             }
         }
-        leaving
+        excluded
     }
 
+    /// Returns whether a learner runs on a new data directory, which is not the one that the cluster expects.
     async fn is_unrecognised_learner(&self, node: NodeId) -> bool {
         if !self.gossip.unrecognised().contains(&node) {
             return false;
         }
-        let map = self.published.map();
+        let map = self.shared_map.map();
         let Some(entry) = map.nodes.get(&node) else {
             return false;
         };
-        let response = self.peers.meet(&entry.peer_address, &self.dir).await;
+        let response = self.peers.handshake(&entry.peer_address, &self.dir).await;
         let is_new = response.is_ok_and(|peer| peer.node_id == node && !peer.is_member);
         is_new && entry.state == NodeState::Learner
     }
@@ -150,7 +162,7 @@ impl Node {
         }
         // Compare incarnations, because the cluster from which this one was restored also knows this node's ID.
         let is_own = |incarnation| self.dir.matches(incarnation);
-        match self.peers.meet(address, &self.dir).await {
+        match self.peers.handshake(address, &self.dir).await {
             Ok(peer) if peer.node_id != node => Err(format!(
                 "the address {address} belongs to node {}",
                 peer.node_id
@@ -161,8 +173,8 @@ impl Node {
             )),
             Ok(peer) => Ok(peer.life),
             // That version has no incarnation IDs.
-            Err(MeetError::Unsupported) => Ok(0),
-            Err(MeetError::Unreachable(reason)) => Err(format!(
+            Err(HandshakeError::Unsupported) => Ok(0),
+            Err(HandshakeError::Unreachable(reason)) => Err(format!(
                 "node {node} does not answer at {address}: {reason}"
             )),
         }
@@ -209,7 +221,7 @@ impl Node {
                 removed.map_err(|failure| failure.to_string())
             }
             MemberStep::HandOver(to) => {
-                let describe = |error: HandOverRefused| error.to_string();
+                let describe = |error: TransferRefused| error.to_string();
                 let group = replica.handle().id();
                 self.check_successor(to, group).await.map_err(describe)?;
                 replica.transfer_to(to).await.map_err(describe)
@@ -237,11 +249,12 @@ fn log_attempt(logged: &mut BTreeMap<GroupId, Attempt>, group: GroupId, attempt:
     logged.insert(group, attempt);
 }
 
+/// Plans the next membership change of a group that `node` leads. The `excluded` nodes must not be members.
 fn next_step(
     map: &Map,
     node: NodeId,
     status: GroupStatus,
-    leaving: &BTreeSet<NodeId>,
+    excluded: &BTreeSet<NodeId>,
     alive: &BTreeSet<NodeId>,
 ) -> Option<MemberStep> {
     let mut wanted = if status.group == ROOT_GROUP {
@@ -253,8 +266,8 @@ fn next_step(
         sale_members(map, status.group)?
     };
     // A replica that is rebuilt or replaced is removed first, and is later added like any missing one.
-    wanted.voters.retain(|node| !leaving.contains(node));
-    wanted.learners.retain(|node| !leaving.contains(node));
+    wanted.voters.retain(|node| !excluded.contains(node));
+    wanted.learners.retain(|node| !excluded.contains(node));
     let is_root = status.group == ROOT_GROUP;
     let members = Members {
         leader: node,

@@ -22,6 +22,7 @@ impl Cluster {
     pub fn problem_reports(&self) -> BTreeMap<NodeId, ProblemReport> {
         let own = self.inner.problems.lock().ok().and_then(|it| it.clone());
         let alive = self.inner.alive();
+        // An outlook is the status that a peer last reported through gossip.
         let outlooks = self.inner.gossip.outlooks().into_iter();
         outlooks
             .filter(|(node, _)| alive.contains(node))

@@ -1,6 +1,10 @@
 //! Reconciles the local replicas with the cluster map. It starts the groups placed here, initialises new ones, and
 //! deletes a moved replica once its group has removed it from the membership. Until the map is known to be current,
 //! only replicas with a local log start, because an old map has outdated placements.
+//!
+//! Two kinds of node keep groups that are not placed on them. A *standby* replicates every group without voting. And
+//! during a *forced takeover*, in which the survivors expel a lost site, every survivor keeps every group until the map
+//! records the takeover (as its `seizure`).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -24,16 +28,17 @@ impl Removal {
     /// Returns whether a replica with this term and membership index may have rejoined after the report. Gossip lags,
     /// and a replica that is a member again must keep its log.
     fn is_outdated_for(&self, term: Term, members_index: u64) -> bool {
+        // A higher index from an earlier term does not count, because that membership was never committed.
         self.members_index < members_index && self.term <= term
     }
 }
 
 impl Node {
     pub(super) async fn reconcile_loop(self: Arc<Self>) {
-        let mut version = self.published.version();
+        let mut version = self.shared_map.version();
         let mut tick = interval(self.gossip_period());
         tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut leftovers = self.leftovers().await;
+        let mut leftovers = self.find_leftovers().await;
         loop {
             tokio::select! {
                 biased;
@@ -51,9 +56,9 @@ impl Node {
         }
     }
 
-    /// Returns the groups with snapshots but no log, as a crash in `forget` leaves them. Only at the start is it certain
-    /// that a log which is forgotten in memory is gone from the disk too.
-    async fn leftovers(&self) -> BTreeSet<GroupId> {
+    /// Returns the groups with snapshots but no log, as a crash in `delete_group_data` leaves them. Call it only at
+    /// startup: later, a log that was dropped from memory may still be on the disk.
+    async fn find_leftovers(&self) -> BTreeSet<GroupId> {
         let mut groups = self.snapshots.groups().await.unwrap_or_else(|error| {
             tracing::warn!(%error, "cannot list the snapshots");
             BTreeSet::new()
@@ -62,15 +67,17 @@ impl Node {
         groups
     }
 
-    /// Deletes the leftover snapshots of groups that are placed elsewhere. They would keep every scrub from finishing.
+    /// Deletes the leftover snapshots of groups that are placed elsewhere. The removal of erased personal data
+    /// (`scrub.rs`) waits until all older snapshots are gone, so it would otherwise never finish.
     async fn remove_leftovers(&self, leftovers: &mut BTreeSet<GroupId>) {
         for group in std::mem::take(leftovers) {
-            let is_elsewhere = (self.published.map().groups.get(&group))
+            let is_elsewhere = (self.shared_map.map().groups.get(&group))
                 .is_some_and(|placement| !placement.replicas.contains(&self.config.node_id))
-                && !self.published.map().is_standby(self.config.node_id);
+                && !self.shared_map.map().is_standby(self.config.node_id);
+            // A replica that was stopped because its state diverged from its peers' keeps its files.
             let is_in_use = self.replicas.get(group).is_some()
                 || self.log.has_entries(group)
-                || self.check.is_stopped(group);
+                || self.digest_check.is_stopped(group);
             if !is_elsewhere || is_in_use {
                 continue;
             }
@@ -81,11 +88,13 @@ impl Node {
         }
     }
 
+    /// Starts the replicas that should run here but do not, except those that were stopped because they diverged.
     pub(super) async fn start_missing(&self) {
         for group in self.own_groups() {
-            let runs = self.replicas.get(group).is_some();
+            let is_running = self.replicas.get(group).is_some();
             let may_start = self.log.has_entries(group) || self.has_current_map();
-            if runs || !may_start || self.check.is_stopped(group) || self.is_stopping() {
+            if is_running || !may_start || self.digest_check.is_stopped(group) || self.is_stopping()
+            {
                 continue;
             }
             if !self.log.has_entries(group)
@@ -94,7 +103,7 @@ impl Node {
                 tracing::error!(group, %error, "cannot start a replica");
                 continue;
             }
-            match (self.start_sale)(group).await {
+            match (self.start_sale_replica)(group).await {
                 Ok(replica) => self.replicas.insert(group, replica),
                 // The next tick retries. Until then, the node is not ready.
                 Err(failure) => tracing::error!(group, %failure, "cannot start a replica"),
@@ -105,28 +114,28 @@ impl Node {
     /// Resets the progress recorded for an earlier replica of a group, before a new one starts. Also persists the last
     /// forced takeover, because after a restart the replica may lead while the local map is still outdated.
     async fn prepare_replica(&self, group: GroupId) -> std::io::Result<()> {
-        self.fence.extend(&self.published.map().seizure).await?;
+        self.fence.extend(&self.shared_map.map().seizure).await?;
         self.completeness.reset(group, &self.snapshots).await?;
         self.erasures.reset(group).await
     }
 
     /// Returns the groups placed here, and those that still have a local log, since they may still depend on this node.
     fn own_groups(&self) -> BTreeSet<GroupId> {
-        let map = self.published.map();
+        let map = self.shared_map.map();
         let mut groups = self.log.groups();
         groups.retain(|group| map.groups.contains_key(group) && self.log.has_entries(*group));
-        groups.extend(map.holds(self.config.node_id));
-        if self.fence.unfinished(&map).is_some() {
+        groups.extend(map.replicated_groups(self.config.node_id));
+        if self.fence.pending_fencing(&map).is_some() {
             // Any node of the site must be able to finish the takeover, for which it compares all groups with the map.
             groups.extend(map.groups.keys());
         }
         groups.into_iter().collect()
     }
 
-    /// Writes the first membership of each new group whose first replica is here. This happens only in epoch 1; all
-    /// later replicas are added by the group's leader.
+    /// Writes the first membership of each new group whose first replica is here. A placement's epoch counts its
+    /// changes, so a group is new only in epoch 1. All later replicas are added by the group's leader.
     async fn initialise_new(&self) {
-        let map = self.published.map();
+        let map = self.shared_map.map();
         for (group, placement) in &map.groups {
             let first = placement.replicas.first() == Some(&self.config.node_id);
             if !first || placement.epoch != 1 {
@@ -149,9 +158,9 @@ impl Node {
 
     /// Deletes the replicas that the map has placed elsewhere and their leaders have removed.
     async fn stop_moved(&self) {
-        let map = self.published.map();
+        let map = self.shared_map.map();
         let node = self.config.node_id;
-        let holds_all = map.is_standby(node) || self.fence.unfinished(&map).is_some();
+        let holds_all = map.is_standby(node) || self.fence.pending_fencing(&map).is_some();
         for (group, replica) in self.replicas.all() {
             let placement = map.groups.get(&group);
             let placed_here = placement.is_some_and(|it| it.replicas.contains(&node));
@@ -175,8 +184,8 @@ impl Node {
                 continue;
             }
             tracing::info!(group, "a replica was moved away");
-            self.check.clear(group);
-            self.forget(group, removal).await;
+            self.digest_check.clear(group);
+            self.delete_group_data(group, removal).await;
         }
     }
 
@@ -196,21 +205,22 @@ impl Node {
     /// Returns the report of another node that leads the group without this one as a member.
     pub(super) fn removal(&self, group: GroupId, since: Option<Instant>) -> Option<Removal> {
         let node = self.config.node_id;
-        let (leader, led) = self.gossip.leader_report(group, since)?;
-        let is_member = led.voters.contains(&node) || led.learners.contains(&node);
-        // An older leader does not report its membership's log index. The replica could not safely return without it,
-        // so it stays until another node leads.
-        let is_final = led.settled && led.members_index > 0;
+        let (leader, report) = self.gossip.leader_report(group, since)?;
+        let is_member = report.voters.contains(&node) || report.learners.contains(&node);
+        // The membership must be committed and not joint (`settled`). Its log index is needed too, for the replica to
+        // return safely later. A leader of an older version reports 0, so the replica stays until another node leads.
+        let is_final = report.settled && report.members_index > 0;
         (leader != node && !is_member && is_final).then_some(Removal {
-            term: led.term,
+            term: report.term,
             leader,
-            members_index: led.members_index,
+            members_index: report.members_index,
         })
     }
 
     /// Deletes a group's log and snapshots, and returns whether that succeeded. It first records the removal, which a
     /// replica needs if the group ever returns.
-    pub(super) async fn forget(&self, group: GroupId, removal: Removal) -> bool {
+    pub(super) async fn delete_group_data(&self, group: GroupId, removal: Removal) -> bool {
+        // Mutation tests can enable a deliberate bug that skips the record.
         let saved = if planted(Bug::LeaveUnnoted) {
             Ok(())
         } else {
@@ -223,7 +233,7 @@ impl Node {
             return false;
         }
         let vote = Vote::new_committed(removal.term, removal.leader);
-        if let Err(error) = self.log.forget(group, Some(vote)).await {
+        if let Err(error) = self.log.remove_group(group, Some(vote)).await {
             tracing::warn!(group, %error, "cannot delete the log of a moved group");
             return false;
         }

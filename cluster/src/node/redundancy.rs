@@ -5,7 +5,7 @@ use proto::log::v1::map_change::Change;
 
 use super::{AdminFailure, Cluster, Node};
 use crate::map::{Map, NodeState};
-use crate::placement::tolerated;
+use crate::placement::tolerated_failures;
 use crate::types::{GroupId, NodeId, ROOT_GROUP};
 
 impl Cluster {
@@ -53,14 +53,15 @@ impl Cluster {
 
 impl Node {
     pub(super) fn underreplicated_groups(&self) -> Vec<GroupId> {
-        let (map, alive) = (self.published.map(), self.alive());
+        let (map, alive) = (self.shared_map.map(), self.alive());
         if is_single_node(&map) {
             return Vec::new();
         }
         let replicas = self.replicas.all().into_iter();
         let reduced = replicas.filter(|(_, replica)| {
             let voters = replica.status().voters;
-            let needed = voters.len() / 2 + 1 + tolerated(self.config.replicas);
+            // A majority must remain after the promised number of further failures.
+            let needed = voters.len() / 2 + 1 + tolerated_failures(self.config.replicas);
             !voters.is_empty() && voters.intersection(&alive).count() < needed
         });
         reduced.map(|(group, _)| group).collect()
@@ -78,6 +79,7 @@ impl Node {
             let mut free = alive.iter().filter(is_free);
             free.any(|other| state(other) == Some(NodeState::Active))
         };
+        // A group of even size tolerates as many failures with one replica fewer.
         let is_needed = |group: &GroupId| map.groups[group].replicas.len() % 2 == 1;
         let root = self.replicas.get(ROOT_GROUP);
         let voters = root.map(|root| root.status().voters).unwrap_or_default();
@@ -96,6 +98,7 @@ impl Node {
 
 /// Returns whether the cluster is one node by design, and not what a restore or a recovery has left of several.
 fn is_single_node(map: &Map) -> bool {
+    // Both record the former nodes as expelled. If those are all one node, the cluster never had more.
     let mut expelled = map.seizure.expelled.iter();
     let first = expelled.next().map(|dir| dir.node);
     let non_standbys = map.nodes.len() - map.standbys().count();

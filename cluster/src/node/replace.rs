@@ -1,6 +1,8 @@
 //! Readmits a node that has lost its data directory, under its new incarnation ID. The root leader first swaps the
 //! incarnation in the root group. Each sale group's leader then sees the difference, removes the old member and adds
 //! the new one. Every step is idempotent, so repeating the command after a crash resumes it.
+//!
+//! The *incarnation ID* is a random ID that each new data directory gets. Messages call it `life`.
 
 use std::collections::BTreeMap;
 use std::sync::{MutexGuard, PoisonError};
@@ -14,7 +16,7 @@ use tokio::time::{Instant, sleep, timeout};
 use super::admin::AdminFailure;
 use super::{Cluster, Node};
 use crate::map::{Map, NodeEntry};
-use crate::network::peers::MeetError;
+use crate::network::peers::HandshakeError;
 use crate::types::{GroupId, NodeId, ROOT_GROUP};
 
 impl Cluster {
@@ -103,15 +105,16 @@ impl Node {
 
     /// Performs the replacement on the root leader.
     pub(crate) async fn replace_here(&self, node: NodeId, at: Option<&str>) -> Result<(), String> {
-        let map = self.published.map();
+        let map = self.shared_map.map();
         let entry = map.nodes.get(&node);
         let entry = entry.ok_or_else(|| format!("there is no node {node}"))?;
         let root = self.replicas.get(ROOT_GROUP);
         let root = root.ok_or("the node is shutting down")?;
         let address = at.unwrap_or(&entry.peer_address);
-        let peer = match self.peers.meet(address, &self.dir).await {
+        // Ask the process at that address for its identity. It must be the same node, with a new and empty directory.
+        let peer = match self.peers.handshake(address, &self.dir).await {
             Ok(peer) => peer,
-            Err(MeetError::Unreachable(reason)) => {
+            Err(HandshakeError::Unreachable(reason)) => {
                 return Err(format!(
                     "no node answers at {address} ({reason}). Start node {node} there with an \
                      empty data directory, or give its address with --at"
@@ -149,6 +152,7 @@ impl Node {
             ));
         }
         self.prepare_map(&map, entry, &peer, at.is_some()).await?;
+        // The membership loop (`members.rs`) picks up this request and swaps the member.
         self.replacing().insert(node, peer.life);
         let until_listed = async {
             while root.committed_incarnation(node) != Some(peer.life) {
@@ -169,11 +173,11 @@ impl Node {
         let others = map.nodes.values();
         let others = others.filter(|other| other.id != node && other.id != self.config.node_id);
         let responses = join_all(others.map(|other| async {
-            let response = self.peers.meet(&other.peer_address, &self.dir).await;
+            let response = self.peers.handshake(&other.peer_address, &self.dir).await;
             (other.id, response)
         }));
         for (other, response) in responses.await {
-            if let Err(MeetError::Unsupported) = response {
+            if let Err(HandshakeError::Unsupported) = response {
                 return Err(format!(
                     "node {other} runs an older version: upgrade it first"
                 ));
@@ -191,10 +195,10 @@ impl Node {
         peer: &pb::MeetResponse,
         moved: bool,
     ) -> Result<(), String> {
-        let first = map.groups.iter().filter(|(_, placement)| {
+        let new_groups = map.groups.iter().filter(|(_, placement)| {
             placement.epoch == 1 && placement.replicas.contains(&entry.id)
         });
-        for (group, placement) in first {
+        for (group, placement) in new_groups {
             let put = PutGroup {
                 group_id: *group,
                 replicas: placement.replicas.clone(),
@@ -202,7 +206,7 @@ impl Node {
             };
             self.write_for_replacement(Change::PutGroup(put)).await?;
         }
-        let or = |reported: &String, current: &String| {
+        let reported_or = |reported: &String, current: &String| {
             if reported.is_empty() {
                 current.clone()
             } else {
@@ -210,12 +214,12 @@ impl Node {
             }
         };
         let put = PutNode {
-            peer_address: or(&peer.peer_address, &entry.peer_address),
-            partner_address: or(&peer.partner_address, &entry.partner_address),
-            http_address: or(&peer.http_address, &entry.http_address),
-            ..entry.put()
+            peer_address: reported_or(&peer.peer_address, &entry.peer_address),
+            partner_address: reported_or(&peer.partner_address, &entry.partner_address),
+            http_address: reported_or(&peer.http_address, &entry.http_address),
+            ..entry.to_proto()
         };
-        if moved && put != entry.put() {
+        if moved && put != entry.to_proto() {
             self.write_for_replacement(Change::PutNode(put)).await?;
         }
         Ok(())
@@ -228,6 +232,7 @@ impl Node {
             .map_err(|failure| format!("{failure}. Repeat the command"))
     }
 
+    /// Locks the pending replacements: each node with the incarnation ID of its new data directory.
     pub(super) fn replacing(&self) -> MutexGuard<'_, BTreeMap<NodeId, u64>> {
         self.replacing
             .lock()

@@ -27,7 +27,7 @@ impl Node {
         loop {
             sleep(self.gossip_period()).await;
             self.collect_erasures();
-            let mut pending = self.erasures.pending();
+            let mut pending = self.erasures.prepare_scrub();
             pending.retain(|group, index| self.is_past(*group, *index));
             if pending.is_empty() || Instant::now() < not_before {
                 continue;
@@ -49,7 +49,7 @@ impl Node {
 
     pub(super) fn collect_erasures(&self) {
         for (group, replica) in self.replicas.all() {
-            self.erasures.record(group, replica.erased());
+            self.erasures.record(group, replica.last_erasure_index());
         }
     }
 
@@ -58,33 +58,39 @@ impl Node {
         if let Some(replica) = self.replicas.get(group) {
             return replica.status().applied >= index;
         }
-        let map = self.published.map();
-        let is_placed_here = map.holds(self.config.node_id).any(|own| own == group);
+        let map = self.shared_map.map();
+        let is_placed_here = map
+            .replicated_groups(self.config.node_id)
+            .any(|own| own == group);
         self.has_current_map() && !is_placed_here && !self.log.has_entries(group)
     }
 
+    /// Removes the segments below `segment`, and the snapshots from before each group's `pending` erasure index.
     /// Retries until it succeeds, because starting over would use another segment while the old ones remain.
     async fn scrub(&self, segment: u64, pending: &Indexes) {
-        let (mut goals, mut warned_at) = (Indexes::new(), Instant::now());
+        let (mut raised_goals, mut warned_at) = (Indexes::new(), Instant::now());
         let mut attempts = BTreeMap::<GroupId, u32>::new();
         loop {
+            // The groups that still have entries in the old segments, each with its last index there.
             let live = self.log.live_below(segment);
             let mut failure = None;
             for (group, replica) in self.replicas.all() {
-                let (status, is_live) = (replica.status(), live.contains_key(&group));
+                let (status, has_old_entries) = (replica.status(), live.contains_key(&group));
                 let attempts = attempts.entry(group).or_default();
-                if is_live && *attempts >= PURGES_TO_WIDEN {
+                if has_old_entries && *attempts >= PURGES_TO_WIDEN {
                     *attempts = 0;
-                    goals.insert(group, status.applied);
+                    raised_goals.insert(group, status.applied);
                 }
-                let indexes = [&live, pending, &goals].map(|indexes| indexes.get(&group));
+                // The group's snapshot must cover its old entries, its erasure, and any goal that was raised above.
+                let indexes = [&live, pending, &raised_goals].map(|indexes| indexes.get(&group));
                 // The goal is at least 1, because a snapshot index of 0 means that there is no snapshot.
                 let Some(goal) = indexes.into_iter().flatten().max().map(|goal| 1.max(*goal))
                 else {
                     continue;
                 };
-                let has_waited = self.purgeable(group, goal, status.applied) >= goal;
-                if status.snapshot >= goal && is_live && has_waited {
+                let may_purge = self.purgeable(group, goal, status.applied) >= goal;
+                // Take a snapshot first, and purge the log in a later iteration, once the snapshot covers the goal.
+                if status.snapshot >= goal && has_old_entries && may_purge {
                     *attempts += 1;
                     failure = replica.purge(goal).await.err().or(failure);
                 } else if status.snapshot < goal && status.applied >= goal {

@@ -9,17 +9,17 @@ use proto::cluster::v1 as pb;
 use tokio::time::Instant;
 
 use super::{AdminFailure, Cluster, MapFailure, Node};
-use crate::map::{Description, Map, MapRejection, NodeState};
+use crate::map::{Map, MapRejection, NodeDescription, NodeState};
 use crate::metrics::ClusterMetrics;
 use crate::snapshot::SnapshotStore;
 use crate::types::{GroupId, NodeId, ROOT_GROUP};
 
 /// The file in the snapshot directory. Each line has a group's ID and its `until_ms`.
-const NOTE: crate::restore::Note = crate::restore::Note::Complete;
+const PROGRESS_FILE: crate::restore::MetadataFile = crate::restore::MetadataFile::Complete;
 /// The number of gossip periods between writes of that file.
 const SAVE_PERIODS: u32 = 10;
 
-pub(super) struct Completeness {
+pub(super) struct StandbyProgress {
     state: Mutex<State>,
     metrics: ClusterMetrics,
 }
@@ -54,10 +54,10 @@ impl Progress {
     }
 }
 
-impl Completeness {
+impl StandbyProgress {
     /// Loads the saved progress. An unreadable file counts as empty.
-    pub(super) async fn open(store: &SnapshotStore, metrics: ClusterMetrics) -> Completeness {
-        let note = store.read_note(NOTE).await.unwrap_or_default();
+    pub(super) async fn open(store: &SnapshotStore, metrics: ClusterMetrics) -> StandbyProgress {
+        let note = store.read_metadata(PROGRESS_FILE).await.unwrap_or_default();
         let line = |line: &str| {
             let (group, until_ms) = line.split_once(' ')?;
             let until_ms = until_ms.parse().ok()?;
@@ -69,7 +69,7 @@ impl Completeness {
             groups: text.lines().filter_map(line).collect(),
             ..State::default()
         };
-        Completeness {
+        StandbyProgress {
             state: Mutex::new(state),
             metrics,
         }
@@ -85,7 +85,7 @@ impl Completeness {
             *progress = Progress::default();
             state.encode()
         };
-        store.write_note(NOTE, note).await
+        store.write_metadata(PROGRESS_FILE, note).await
     }
 
     pub(super) fn until_ms(&self, group: GroupId) -> u64 {
@@ -99,7 +99,9 @@ impl Completeness {
 
 impl State {
     fn until_ms(&self, group: GroupId) -> u64 {
-        self.groups.get(&group).map_or(0, |copy| copy.until_ms)
+        self.groups
+            .get(&group)
+            .map_or(0, |progress| progress.until_ms)
     }
 
     /// Returns the lag of the slowest replica. One that was never complete counts from when the node became a standby.
@@ -114,14 +116,14 @@ impl State {
     fn encode(&self) -> String {
         let lines = self.groups.iter();
         lines
-            .map(|(group, copy)| format!("{group} {}\n", copy.until_ms))
+            .map(|(group, progress)| format!("{group} {}\n", progress.until_ms))
             .collect()
     }
 }
 
 impl Cluster {
     /// Makes a node without replicas a standby.
-    pub async fn stand_by(&self, node: NodeId) -> Result<(), AdminFailure> {
+    pub async fn make_standby(&self, node: NodeId) -> Result<(), AdminFailure> {
         // Its site may not have reached the map yet, if it has just joined.
         let mut versions = self.map_version();
         let is_new = |map: &Map| {
@@ -140,10 +142,15 @@ impl Cluster {
         check_can_stand_by(&map, node).map_err(AdminFailure::Refused)?;
         self.set_node_state(node, NodeState::Standby).await
     }
+
+    #[deprecated = "renamed to `make_standby`"]
+    pub async fn stand_by(&self, node: NodeId) -> Result<(), AdminFailure> {
+        self.make_standby(node).await
+    }
 }
 
 fn check_can_stand_by(map: &Map, node: NodeId) -> Result<(), String> {
-    if map.log_level() < Description::LEVEL {
+    if map.log_level() < NodeDescription::LEVEL {
         return Err(
             "standbys need log level 2: run `onsale ctl upgrade finish` to raise it".into(),
         );
@@ -176,8 +183,8 @@ fn check_can_stand_by(map: &Map, node: NodeId) -> Result<(), String> {
 
 impl Node {
     /// Returns the commit index of each group that this node leads with a quorum. Empty if there are no standbys.
-    pub(super) fn committed_here(&self) -> Vec<pb::Acknowledged> {
-        if self.published.map().standbys().next().is_none() {
+    pub(super) fn leader_commit_indexes(&self) -> Vec<pb::Acknowledged> {
+        if self.shared_map.map().standbys().next().is_none() {
             return Vec::new();
         }
         let replicas = self.replicas.all().into_iter();
@@ -199,26 +206,28 @@ impl Node {
 
     /// Compares the local replicas with the commit indexes that their leaders reported in the last gossip round.
     pub(super) async fn measure_completeness(&self) {
-        let (map, completeness) = (self.published.map(), &self.completeness);
+        let (map, completeness) = (self.shared_map.map(), &self.completeness);
         let is_standby = map.is_standby(self.config.node_id);
         if !is_standby {
             completeness.lock().standby_since_ms = None;
             completeness.metrics.set_standby_lag(Duration::ZERO);
         }
         // Leaders from an unfinished takeover do not know what the lost site had committed.
-        if map.standbys().next().is_none() || self.fence.unfinished(&map).is_some() {
+        if map.standbys().next().is_none() || self.fence.pending_fencing(&map).is_some() {
             return;
         }
         let now_ms = self.confirmed_now_ms();
+        // Find each group's newest report, as (time, commit index). A report is dated when it was requested.
         let mut latest = BTreeMap::new();
         let own = (Instant::now(), self.outlook());
-        for (polled_at, outlook) in self.gossip.outlooks().into_values().chain([own]) {
+        for (polled_at, report) in self.gossip.outlooks().into_values().chain([own]) {
             let at_ms = now_ms.saturating_sub(polled_at.elapsed().as_millis() as u64);
-            for committed in outlook.committed {
+            for committed in report.committed {
                 let newest = latest.entry(committed.group_id).or_insert((0, 0));
                 *newest = (at_ms, committed.index).max(*newest);
             }
         }
+        // Advance each replica's progress. Only a standby saves it, and only every `SAVE_PERIODS`.
         let note = {
             let mut state = completeness.lock();
             for (group, replica) in self.replicas.all() {
@@ -243,7 +252,7 @@ impl Node {
         // Spawn the write, so that a busy snapshot thread cannot stall gossip.
         let store = self.snapshots.clone();
         self.components.spawn(async move {
-            if let Err(error) = store.write_note(NOTE, note).await {
+            if let Err(error) = store.write_metadata(PROGRESS_FILE, note).await {
                 tracing::warn!(%error, "cannot save this standby's replication progress");
             }
         });
@@ -256,10 +265,10 @@ mod tests {
 
     #[test]
     fn progress_advances_only_to_reports_that_were_applied() {
-        let mut copy = Progress::default();
+        let mut progress = Progress::default();
         let mut until_ms = |applied, latest| {
-            copy.advance(applied, latest);
-            copy.until_ms
+            progress.advance(applied, latest);
+            progress.until_ms
         };
         assert_eq!(until_ms(5, Some((1_000, 10))), 0);
         assert_eq!(until_ms(9, Some((2_000, 20))), 0);

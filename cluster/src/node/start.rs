@@ -17,7 +17,7 @@ use super::cross_check::CrossCheck;
 use super::{Cluster, Machines, Node, gossip};
 use crate::components::Components;
 use crate::config::Config;
-use crate::data_dir::{BadFolder, Inspection};
+use crate::data_dir::{DataDirError, Inspection};
 use crate::level::SharedLevel;
 use crate::log::{Log, LogMetrics};
 use crate::map::change::MapChanger;
@@ -27,7 +27,7 @@ use crate::network::date::DateLayer;
 use crate::network::dialer::{Dialer, MESSAGE_BYTES_MAX};
 use crate::network::fence::Fence;
 use crate::network::guard::GuardLayer;
-use crate::network::introduction::Introduction;
+use crate::network::introduction::IdentityInterceptor;
 use crate::network::peers::Peers;
 use crate::network::secret::{BadSecret, PeerSecret};
 use crate::network::server::PeerServer;
@@ -41,7 +41,7 @@ pub enum StartFailure {
     #[error("invalid configuration: {0}")]
     Config(&'static str),
     #[error(transparent)]
-    Folder(#[from] BadFolder),
+    Folder(#[from] DataDirError),
     #[error("cannot open the log: {0}")]
     Log(#[from] crate::log::OpenError),
     #[error("cannot open the snapshots: {0}")]
@@ -143,6 +143,7 @@ async fn start_inner<R: AsyncRuntime>(
     }
     let secret = PeerSecret::new(&config.secret)?;
     let metrics = ClusterMetrics::new(registry)?;
+    // Open the storage, and refuse to start if the root replica has diverged or the cluster has expelled this node.
     let inspection = Inspection::read(&components, config.node_id).await?;
     let log = Log::open(
         components.log_disk.clone(),
@@ -165,10 +166,10 @@ async fn start_inner<R: AsyncRuntime>(
     let dir = inspection
         .claim(&components, !log.groups().is_empty())
         .await?;
-    if fence.expels(dir.id) {
+    if fence.is_expelled(dir.id) {
         return Err(StartFailure::Expelled);
     }
-    let completeness = super::standby::Completeness::open(&snapshots, metrics.clone()).await;
+    let completeness = super::standby::StandbyProgress::open(&snapshots, metrics.clone()).await;
     if dir.starts == 1 && !dir.is_legacy {
         let node = config.node_id;
         tracing::info!(
@@ -176,19 +177,20 @@ async fn start_inner<R: AsyncRuntime>(
             "the data directory was empty: this node starts without events or orders"
         );
     }
-    let restored = snapshots.read_note(crate::restore::NOTE).await;
+    let restored = snapshots.read_metadata(crate::restore::RESTORED_FILE).await;
     let is_restored = !restored.map_err(StartFailure::Snapshots)?.is_empty();
     let erasures = super::erasures::Erasures::open(snapshots.clone()).await;
     let erasures = erasures.map_err(StartFailure::Snapshots)?;
+    // Assemble the node.
     let gossip = gossip::Gossip::new(metrics.clone());
-    let check = Arc::new(CrossCheck::new(metrics.clone(), stopped_replicas));
+    let cross_check = Arc::new(CrossCheck::new(metrics.clone(), stopped_replicas));
     let timeout = config.request_timeout();
     let dialer = Dialer::new(components.net.clone(), timeout);
-    let introduction = Introduction::new(secret.clone(), &dir);
+    let introduction = IdentityInterceptor::new(secret.clone(), &dir);
     let peers = Arc::new(Peers::new(dialer, introduction, timeout, components.seed));
-    let published = SharedMap::new(level);
+    let shared_map = SharedMap::new(level);
     // The seed differs with each start, so a previous process's proposals are not mistaken for this one's.
-    let changer = MapChanger::new(published.clone(), components.wall.clone(), components.seed);
+    let changer = MapChanger::new(shared_map.clone(), components.wall.clone(), components.seed);
     // A new data directory has made no promises and is unknown to the peers, so it needs no verification.
     let is_verified = Arc::new(AtomicBool::new(!log.has_entries(ROOT_GROUP)));
     let context = Arc::new(ReplicaContext {
@@ -202,7 +204,7 @@ async fn start_inner<R: AsyncRuntime>(
         metrics,
         started: AtomicU64::new(0),
     });
-    let start_sale: super::StartSale = {
+    let start_sale: super::StartSaleReplica = {
         let context = context.clone();
         Box::new(move |group| {
             let (context, machines) = (context.clone(), machines.clone());
@@ -225,10 +227,10 @@ async fn start_inner<R: AsyncRuntime>(
         problems: Default::default(),
         replicas: Arc::default(),
         peers,
-        published,
-        changer: Arc::new(changer),
+        shared_map,
+        map_changer: Arc::new(changer),
         gossip,
-        check,
+        digest_check: cross_check,
         erasures,
         misaddressed: Arc::default(),
         callers: Arc::default(),
@@ -241,20 +243,22 @@ async fn start_inner<R: AsyncRuntime>(
         is_removed: AtomicBool::new(false),
         inviter: AtomicU64::new(0),
         replacing: Mutex::default(),
-        start_sale,
+        start_sale_replica: start_sale,
         stop,
         tasks: Mutex::default(),
     });
 
+    // After a restore, no node of the original cluster may still be running.
     inner.check_predecessors().await?;
-    let root_machine = RootMachine::new(inner.published.clone());
+    let root_machine = RootMachine::new(inner.shared_map.clone());
     let root = replica::start::<R>(&context, ROOT_GROUP, |_| Arc::new(root_machine)).await?;
-    inner.changer.set_root(root.handle());
+    inner.map_changer.set_root(root.handle());
     inner.replicas.insert(ROOT_GROUP, root);
     // Start the existing replicas before peers can call them.
     inner.start_missing().await;
     inner.verify_with_peers().await?;
     inner.serve(services, secret, stopped).await?;
+    // A sole founder has no peers to wait for, so it creates the cluster at once.
     if inner.config.founders.len() == 1 && inner.config.founders[0].id == inner.config.node_id {
         let alone = BTreeMap::from([(inner.config.node_id, dir.id.incarnation)]);
         let result = inner.bootstrap(&alone).await;
@@ -279,8 +283,8 @@ impl Node {
             components: self.components.clone(),
             snapshots: self.snapshots.clone(),
             log: self.log.clone(),
-            map: self.changer.clone(),
-            check: self.check.clone(),
+            map: self.map_changer.clone(),
+            digest_check: self.digest_check.clone(),
             fence: self.fence.clone(),
             peers: self.peers.clone(),
             node: Arc::downgrade(self),
@@ -308,7 +312,7 @@ impl Node {
             .add_service(service);
         let serving = async move {
             tokio::select! {
-                // A graceful shutdown would hang, because lanes never end by themselves.
+                // A graceful shutdown would hang, because the peers' streams never end by themselves.
                 _ = stopped.wait_for(|stopped| *stopped) => {}
                 ended = router.serve_with_incoming(incoming) => {
                     if let Err(error) = ended {

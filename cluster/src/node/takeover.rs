@@ -4,6 +4,9 @@
 //! takeover has four steps: probe the lost site, fence it off on every node, force a new membership onto each group's
 //! best replica, and change the map. Its only state is the fence, so after an interruption it repeats all steps in a
 //! later term.
+//!
+//! The *fence* is a durable list of expelled data directories, whose calls a node refuses. Each is identified by its
+//! node and its incarnation ID (`life`). The map stores the fence of the last finished takeover as `seizure`.
 
 mod endangered_sales;
 mod recovery;
@@ -24,7 +27,7 @@ use crate::placement::place_on;
 use crate::types::{GroupId, NodeId, ROOT_GROUP, Term};
 pub use endangered_sales::endangered;
 use survey::Reports;
-pub use survey::{Copy, Survey};
+pub use survey::{BestCopy, SiteProgress};
 
 /// The maximum lag of a standby in a planned takeover.
 const PLANNED_LAG_MAX_MS: u64 = 10_000;
@@ -35,7 +38,7 @@ const LEADER_WAITS: u32 = 8;
 
 /// The loss that an operator accepts in a forced takeover.
 #[derive(Clone, Debug, Default)]
-pub struct Loss {
+pub struct AcceptedLoss {
     /// Anything committed from this Unix time on may be lost.
     pub since_ms: u64,
     /// These sales may also lose earlier orders.
@@ -45,27 +48,27 @@ pub struct Loss {
 /// A forced takeover whose groups have leaders again. `Cluster::finish_takeover` completes it.
 pub struct ForcedTakeover {
     /// The replicas from which the groups continue.
-    pub survey: Survey,
+    pub survey: SiteProgress,
     fencing: Fencing,
 }
 
 impl Cluster {
     /// Collects the replication progress of a site's nodes. The default is the standbys' site.
-    pub async fn survey(&self, site: Option<&str>) -> Survey {
+    pub async fn site_progress(&self, site: Option<&str>) -> SiteProgress {
         let (inner, map) = (&self.inner, self.map());
         let site = site.or_else(|| map.standbys().next().map(|node| map.site(node)));
         let nodes = site.map(|site| nodes_at(&map, site)).unwrap_or_default();
         let call = inner.components.enter(inner.try_on_all(&nodes, |_| None));
         let results = call.await.into_iter();
         let reports = results.filter_map(|(node, result)| Some((node, result.ok()?)));
-        Survey::new(&map, site.unwrap_or_default(), &nodes, &reports.collect())
+        SiteProgress::new(&map, site.unwrap_or_default(), &nodes, &reports.collect())
     }
 
     /// Starts a planned takeover, which loses nothing. The currently active nodes become standbys.
     pub async fn switch_site(&self, site: &str) -> Result<(), AdminFailure> {
         let map = self.map();
         let nodes = require_nodes_at(&map, site).map_err(AdminFailure::Refused)?;
-        if self.inner.fence.unfinished(&map).is_some() {
+        if self.inner.fence.pending_fencing(&map).is_some() {
             let reason = "a forced takeover has already started on this node: repeat the command with \
                  --force";
             return Err(AdminFailure::Refused(reason.into()));
@@ -77,7 +80,7 @@ impl Cluster {
             let reason = format!("node {other} is a standby outside site {site}: drain it first");
             return Err(AdminFailure::Refused(reason));
         }
-        let survey = self.survey(Some(site)).await;
+        let survey = self.site_progress(Some(site)).await;
         let since_ms = (self.inner.confirmed_now_ms()).saturating_sub(PLANNED_LAG_MAX_MS);
         survey
             .check_caught_up(since_ms)
@@ -92,7 +95,7 @@ impl Cluster {
     pub async fn force_takeover(
         &self,
         site: &str,
-        loss: &Loss,
+        loss: &AcceptedLoss,
         without: &BTreeSet<NodeId>,
     ) -> Result<Option<ForcedTakeover>, AdminFailure> {
         let inner = &self.inner;
@@ -114,7 +117,7 @@ impl Cluster {
     pub async fn seize(
         &self,
         site: &str,
-        loss: &Loss,
+        loss: &AcceptedLoss,
         without: &BTreeSet<NodeId>,
     ) -> Result<Option<ForcedTakeover>, AdminFailure> {
         self.force_takeover(site, loss, without).await
@@ -124,20 +127,25 @@ impl Cluster {
     pub async fn finish_seizure(&self, takeover: &ForcedTakeover) -> Result<(), AdminFailure> {
         self.finish_takeover(takeover).await
     }
+
+    #[deprecated = "renamed to `site_progress`"]
+    pub async fn survey(&self, site: Option<&str>) -> SiteProgress {
+        self.site_progress(site).await
+    }
 }
 
 impl Node {
     async fn force_takeover(
         &self,
         site: &str,
-        loss: &Loss,
+        loss: &AcceptedLoss,
         without: &BTreeSet<NodeId>,
     ) -> Result<Option<ForcedTakeover>, String> {
         let lock = self.coordinator_lock.try_lock();
         let _guard = lock.map_err(|_| "this node is already coordinating a takeover")?;
-        let map = self.published.map();
+        let map = self.shared_map.map();
         let mut nodes = require_nodes_at(&map, site)?;
-        if self.fence.unfinished(&map).is_none() {
+        if self.fence.pending_fencing(&map).is_none() {
             if is_active_set(&map, &nodes) && self.are_led_by(&map, &nodes) {
                 return Ok(None);
             }
@@ -168,10 +176,11 @@ impl Node {
         site: &str,
         nodes: Vec<NodeId>,
         reports: Reports,
-        loss: &Loss,
+        loss: &AcceptedLoss,
     ) -> Result<ForcedTakeover, String> {
+        // Check that the loss is acceptable and that the other site is really down, before changing anything.
         let rank = nodes.partition_point(|node| *node < self.config.node_id);
-        let survey = Survey::new(map, site, &nodes, &reports);
+        let survey = SiteProgress::new(map, site, &nodes, &reports);
         survey.check_complete(loss.since_ms)?;
         let (members, mut fencing) = survey::partition_members(&reports, &nodes)?;
         self.check_unreachable(site, &nodes, &fencing, &reports)
@@ -182,20 +191,22 @@ impl Node {
             Ok(()) => {}
         }
 
+        // Fence the lost nodes off, in a term above any that they can have reached.
         let highest = survey::highest_term(&reports).max(map.seizure.term);
         fencing.term = next_term(highest, rank, nodes.len());
         let fence = |_| Some(Step::Fence(fencing.to_proto()));
         let reports = self.run_on_all(&nodes, fence).await.map_err(interrupted)?;
-        let survey = Survey::new(map, site, &nodes, &reports);
+        let survey = SiteProgress::new(map, site, &nodes, &reports);
         // Entries may have arrived until the fence was up.
         survey.check_sales(loss, true).map_err(interrupted)?;
+        // The node with each group's best replica appends the new membership to its log.
         let force = |node| {
             let best = survey.copies.iter().filter(|(_, copy)| copy.node == node);
             Some(Step::Force(pb::ForceMembers {
                 term: fencing.term,
                 members: members.clone(),
                 groups: best
-                    .map(|(group, _)| survey::forced(&reports, *group))
+                    .map(|(group, _)| survey::forced_membership(&reports, *group))
                     .collect(),
             }))
         };
@@ -218,7 +229,7 @@ impl Node {
         let mut targets = fencing.clone();
         for unfinished in before.values().flat_map(|it| &it.unfinished) {
             let unfinished = Fencing::from_proto(unfinished);
-            (targets.expelled).retain(|dir| !unfinished.expels(dir.node, dir.life));
+            (targets.expelled).retain(|dir| !unfinished.is_expelled(dir.node, dir.life));
         }
         let probe = |_| Some(Step::Probe(targets.to_proto()));
         let reports = self.run_on_all(nodes, probe).await?;
@@ -229,6 +240,7 @@ impl Node {
         };
         match reports.values().flat_map(|report| &report.answering).min() {
             None => Ok(()),
+            // Only a recovery (`recovery.rs`) has no site name.
             Some(node) if site.is_empty() => Err(format!(
                 "node {node} still answers, so it is not lost. Leave it out of --lost, or stop it first"
             )),
@@ -249,13 +261,15 @@ impl Node {
         let deadline = Instant::now() + self.leader_timeout() * LEADER_WAITS;
         let mut goals = BTreeMap::new();
         loop {
+            // A group's goal is the first commit index seen in a later term. It then stays fixed, so that a busy group
+            // can reach it.
             let mut has_resumed = |group: GroupId| {
                 let committed = self.log.tail(group).0.filter(|id| id.leader_id.term > term);
                 let goal = committed.map(|id| *goals.entry(group).or_insert(id.index));
                 let replica = self.replicas.get(group).zip(goal);
                 replica.is_some_and(|(replica, goal)| replica.status().applied >= goal)
             };
-            let map = self.published.map();
+            let map = self.shared_map.map();
             let mut groups = [ROOT_GROUP].into_iter().chain(map.groups.keys().copied());
             let Some(group) = groups.find(|group| !has_resumed(*group)) else {
                 return Ok(());
@@ -267,6 +281,7 @@ impl Node {
         }
     }
 
+    /// Returns whether every group has a live leader among `nodes`.
     fn are_led_by(&self, map: &Map, nodes: &[NodeId]) -> bool {
         let (groups, alive) = (self.observe().groups, self.alive());
         let leaders = map.groups.keys().map(|id| Some(groups.get(id)?.leader));
@@ -288,7 +303,8 @@ impl Node {
         })
     }
 
-    /// Runs a step on all nodes, and fails with the first node that failed.
+    /// Runs a step on all nodes, and fails with the first node that failed. Without a step, a node only reports its
+    /// state.
     async fn run_on_all(
         &self,
         nodes: &[NodeId],
@@ -358,6 +374,7 @@ fn is_active_set(map: &Map, nodes: &[NodeId]) -> bool {
 /// Returns a term well above `highest`. It depends on this node's `rank` in the site, so no other node chooses it.
 fn next_term(highest: Term, rank: usize, nodes: usize) -> Term {
     let (rank, nodes) = (rank as Term, nodes as Term);
+    // Terms are divided into blocks of `nodes` steps. Take this node's step in the next block.
     ((highest / TERM_STEP / nodes + 1) * nodes + rank + 1) * TERM_STEP
 }
 

@@ -3,6 +3,9 @@
 //! Raft cannot recover from a lost majority, so the takeover acts as the leader of a new term. Its empty append ends
 //! all earlier terms on a replica. It then appends one entry, a membership of the surviving nodes, to the replica with
 //! the longest log. Only that replica can win the next election, and ordinary replication updates the others.
+//!
+//! The steps are `Probe` (check that the lost nodes are down), `Fence` (durably refuse their calls) and `Force` (append
+//! the membership). `life` is a data directory's incarnation ID, and the map's `seizure` is the last finished takeover.
 
 use std::collections::BTreeMap;
 
@@ -45,6 +48,7 @@ impl Node {
             Some(Step::Fence(fencing)) => self.apply_fence(&Fencing::from_proto(&fencing)).await?,
             Some(Step::Force(force)) => self.force_members(force).await?,
         }
+        // Report each replica's log, and the root group's members with their current addresses.
         let replicas = self.replicas.all().into_iter();
         let copies = replicas.map(|(group, replica)| async move {
             let (committed, term_ends) = self.log.tail(group);
@@ -59,15 +63,15 @@ impl Node {
             pb::GroupCopy {
                 group_id: group,
                 term: replica.status().term,
-                committed: committed.as_ref().map(wire::log_id),
-                term_ends: term_ends.iter().map(wire::log_id).collect(),
+                committed: committed.as_ref().map(wire::encode_log_id),
+                term_ends: term_ends.iter().map(wire::encode_log_id).collect(),
                 complete_until_ms: self.completeness.until_ms(group),
                 inventory,
             }
         });
         let copies = join_all(copies).await.into_iter();
         let members = self.replicas.get(ROOT_GROUP).map(|root| root.members());
-        let map = self.published.map();
+        let map = self.shared_map.map();
         let members = members
             .into_iter()
             .flatten()
@@ -77,7 +81,7 @@ impl Node {
                     .map_or(peer.address, |node| node.peer_address.clone()),
                 life: peer.life,
             });
-        let unfinished = self.fence.unfinished(&map);
+        let unfinished = self.fence.pending_fencing(&map);
         Ok(pb::TakeOverResponse {
             copies: copies.filter(|copy| !copy.term_ends.is_empty()).collect(),
             answering,
@@ -119,8 +123,10 @@ impl Node {
         let mut answering = Vec::new();
         for _ in 0..PROBES {
             let calls = join_all(targets.expelled.iter().map(|dir| async {
-                let result = self.peers.meet(&dir.peer_address, &self.dir).await;
-                result.ok().filter(|it| targets.expels(it.node_id, it.life))
+                let result = self.peers.handshake(&dir.peer_address, &self.dir).await;
+                result
+                    .ok()
+                    .filter(|it| targets.is_expelled(it.node_id, it.life))
             }));
             answering.extend(calls.await.into_iter().flatten().map(|it| it.node_id));
             if !answering.is_empty() {
@@ -132,7 +138,7 @@ impl Node {
 
     async fn apply_fence(&self, fencing: &Fencing) -> Result<(), String> {
         let _guard = self.takeover_step_lock.lock().await;
-        if fencing.term <= self.published.map().seizure.term {
+        if fencing.term <= self.shared_map.map().seizure.term {
             return Err("a later takeover has already finished".into());
         }
         let result = self.fence.extend(fencing).await;
@@ -176,10 +182,12 @@ impl Node {
         let members = Membership::new(vec![forced.voters.iter().copied().collect()], peers);
         let members = members.map_err(|error| error.to_string())?;
         let replica = self.replicas.get(group);
-        let last = self.log.tail(group).1.pop();
+        let (_, mut term_ends) = self.log.tail(group);
+        let last = term_ends.pop();
         let (replica, last) =
             (replica.zip(last)).ok_or_else(|| format!("there is no copy of group {group}"))?;
         if last.leader_id.term >= term {
+            // An earlier attempt has already appended the membership.
             return Ok(());
         }
         tracing::warn!(

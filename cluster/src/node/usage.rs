@@ -13,6 +13,7 @@ impl Cluster {
         let usage = &self.inner.usage;
         *usage.lock().unwrap_or_else(PoisonError::into_inner) = own;
         let alive = self.inner.alive();
+        // An outlook is the status that a peer last reported through gossip.
         let outlooks = self.inner.gossip.outlooks().into_iter();
         let peers = outlooks.filter(|(node, _)| *node != self.node_id() && alive.contains(node));
         peers.flat_map(|(_, (_, outlook))| outlook.usage).collect()

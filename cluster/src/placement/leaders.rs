@@ -3,20 +3,20 @@
 
 use std::collections::BTreeMap;
 
-use super::{Observed, ObservedGroup, Step, active};
+use super::{ObservedCluster, ObservedGroup, Step, active_nodes};
 use crate::map::Map;
 use crate::types::{GroupId, NodeId};
 
 /// Returns the next transfer. Returns `None` if the leaders are balanced, or if any is unknown because of an election
 /// or a transfer in progress.
-pub(super) fn move_one(map: &Map, observed: &Observed) -> Option<Step> {
+pub(super) fn move_one(map: &Map, observed: &ObservedCluster) -> Option<Step> {
     let all_known = map.groups.keys().all(|id| observed.groups.contains_key(id));
     // After a takeover, each leader picks its own successor, and a second candidate would split the vote.
     let is_switching = (observed.groups.values()).any(|group| map.is_standby(group.leader));
     if !all_known || is_switching {
         return None;
     }
-    let mut leads: BTreeMap<NodeId, usize> = active(map)
+    let mut leads: BTreeMap<NodeId, usize> = active_nodes(map)
         .filter(|node| observed.alive.contains(node) && !observed.full.contains(node))
         .map(|node| (node, 0))
         .collect();
@@ -29,7 +29,7 @@ pub(super) fn move_one(map: &Map, observed: &Observed) -> Option<Step> {
 }
 
 /// Moves a leadership off a node that should have none. `leads` counts the leaderships of each eligible node.
-fn evacuate(observed: &Observed, leads: &BTreeMap<NodeId, usize>) -> Option<Step> {
+fn evacuate(observed: &ObservedCluster, leads: &BTreeMap<NodeId, usize>) -> Option<Step> {
     observed.groups.iter().find_map(|(id, group)| {
         if leads.contains_key(&group.leader) {
             return None;
@@ -39,7 +39,7 @@ fn evacuate(observed: &Observed, leads: &BTreeMap<NodeId, usize>) -> Option<Step
     })
 }
 
-fn rebalance(observed: &Observed, leads: &BTreeMap<NodeId, usize>) -> Option<Step> {
+fn rebalance(observed: &ObservedCluster, leads: &BTreeMap<NodeId, usize>) -> Option<Step> {
     // A voter that leads at least two groups fewer may take one over. The widest gap goes first.
     let gaps = observed.groups.iter().filter_map(|(id, group)| {
         let count = *leads.get(&group.leader)?;

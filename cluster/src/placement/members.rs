@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{ROOT_VOTERS_MAX, active};
+use super::{ROOT_VOTERS_MAX, active_nodes};
 use crate::map::{Map, NodeState};
 use crate::types::{GroupId, NodeId};
 
@@ -43,7 +43,7 @@ pub(crate) enum MemberStep {
 }
 
 /// Returns the number of voters that a group of this size can lose.
-pub(crate) fn tolerated(voters: usize) -> usize {
+pub(crate) fn tolerated_failures(voters: usize) -> usize {
     voters.saturating_sub(1) / 2
 }
 
@@ -62,14 +62,15 @@ pub(crate) fn lacks_founders(map: &Map, root_voters: &BTreeSet<NodeId>) -> bool 
     map.groups.is_empty() && root_voters.iter().any(|node| !map.nodes.contains_key(node))
 }
 
-/// Every node holds the root group, and up to five vote. Active voters stay, and a silent node gets no vote. A draining
-/// node keeps its vote while the group would tolerate fewer failures without it.
+/// Returns the root group's target members. Every node holds that group, and up to five vote. Active voters stay, and a
+/// *silent* node (one that is not in `alive`) gets no vote. A draining node keeps its vote while the group would
+/// tolerate fewer failures without it.
 pub(crate) fn root_members(
     map: &Map,
     voters: &BTreeSet<NodeId>,
     alive: &BTreeSet<NodeId>,
 ) -> Option<Target> {
-    let active: BTreeSet<NodeId> = active(map).collect();
+    let active: BTreeSet<NodeId> = active_nodes(map).collect();
     if active.is_empty() {
         // The map is not written yet, so keep the founders' membership.
         return None;
@@ -78,18 +79,19 @@ pub(crate) fn root_members(
     draining.sort_by_key(|node| !alive.contains(node));
     // Silent active nodes count here: one that is being replaced will vote again, and must find three voters.
     let mut size = ROOT_VOTERS_MAX.min(active.len() + draining.len());
-    if size > active.len() && tolerated(size - 1) == tolerated(size) {
+    // Do not keep a draining node only to reach an even size, which tolerates no additional failure.
+    if size > active.len() && tolerated_failures(size - 1) == tolerated_failures(size) {
         size -= 1;
     }
     let newcomers = active
         .difference(voters)
         .filter(|node| alive.contains(node));
-    let in_order = active
+    let by_preference = active
         .intersection(voters)
         .chain(newcomers)
         .chain(&draining);
-    let mut wanted: BTreeSet<NodeId> = in_order.take(size).copied().collect();
-    if !voters.is_subset(&wanted) && tolerated(wanted.len()) < tolerated(size) {
+    let mut wanted: BTreeSet<NodeId> = by_preference.take(size).copied().collect();
+    if !voters.is_subset(&wanted) && tolerated_failures(wanted.len()) < tolerated_failures(size) {
         // Voters are to leave, as in a takeover, and too few others answer. The change waits for the silent ones.
         let silent: Vec<NodeId> = active.difference(&wanted).copied().collect();
         wanted.extend(silent.into_iter().take(size - wanted.len()));
@@ -98,11 +100,12 @@ pub(crate) fn root_members(
     // Dead voters only raise the quorum. Drop dead draining ones if the group then tolerates more failures.
     let mut fewer = wanted.clone();
     fewer.retain(|node| alive.contains(node) || !draining.contains(node));
+    // The number of further failures that a set of voters survives, or `None` if it has no live majority.
     let margin = |set: &BTreeSet<NodeId>| {
         let live = set.intersection(alive).count();
         live.checked_sub(set.len() / 2 + 1)
     };
-    if tolerated(fewer.len()) > 0 && margin(&fewer) > margin(&wanted) {
+    if tolerated_failures(fewer.len()) > 0 && margin(&fewer) > margin(&wanted) {
         wanted = fewer;
     }
     let learners = map.nodes.keys().filter(|node| !wanted.contains(node));
@@ -120,6 +123,7 @@ pub(crate) fn sale_members(map: &Map, group: GroupId) -> Option<Target> {
     })
 }
 
+/// Returns the next change towards `wanted`, or `None` if the group has reached it or must wait.
 pub(crate) fn step(members: &Members, wanted: &Target) -> Option<MemberStep> {
     if !members.settled {
         // Leadership may move between the two phases of a change, and the new leader finishes it.

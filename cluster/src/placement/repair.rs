@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Observed, active};
+use super::{ObservedCluster, active_nodes};
 use crate::map::Map;
 use crate::types::NodeId;
 
@@ -11,16 +11,20 @@ use crate::types::NodeId;
 const LIVE_MIN: usize = 3;
 
 /// Checks that all of a dead node's replicas can be moved now. The error explains the obstacle.
-pub(crate) fn check_repair(map: &Map, observed: &Observed, dead: NodeId) -> Result<(), String> {
+pub(crate) fn check_repair(
+    map: &Map,
+    observed: &ObservedCluster,
+    dead: NodeId,
+) -> Result<(), String> {
     if let Some(other) = map.absent().find(|it| map.groups_on(*it).next().is_some()) {
         return Err(format!(
             "the replicas of node {other} are still being moved"
         ));
     }
-    let live: BTreeSet<NodeId> = active(map)
+    let live: BTreeSet<NodeId> = active_nodes(map)
         .filter(|node| observed.alive.contains(node))
         .collect();
-    if live.len() * 2 <= active(map).count() {
+    if live.len() * 2 <= active_nodes(map).count() {
         return Err(
             "at least half of the nodes are unreachable, which suggests a network partition".into(),
         );

@@ -5,13 +5,13 @@
 use std::collections::BTreeMap;
 
 use super::zones::zone_count;
-use super::{Observed, Step, active, tolerated};
+use super::{ObservedCluster, Step, active_nodes, tolerated_failures};
 use crate::map::{Map, NodeState, Placement};
 use crate::types::{GroupId, NodeId};
 
 /// Places the groups that do not exist yet.
 pub(super) fn place_new(map: &Map, sale_groups: u32, replicas: usize) -> Vec<Step> {
-    let nodes: Vec<NodeId> = active(map).collect();
+    let nodes: Vec<NodeId> = active_nodes(map).collect();
     if nodes.is_empty() {
         return Vec::new();
     }
@@ -45,7 +45,7 @@ pub(crate) fn place_on(
 }
 
 /// Returns the most urgent change. A new move starts only once every group's membership matches the map.
-pub(super) fn move_one(map: &Map, observed: &Observed, replicas: usize) -> Option<Step> {
+pub(super) fn move_one(map: &Map, observed: &ObservedCluster, replicas: usize) -> Option<Step> {
     let load = load(map);
     if !all_settled(map, observed) {
         return redirect_move(map, observed, &load);
@@ -56,7 +56,8 @@ pub(super) fn move_one(map: &Map, observed: &Observed, replicas: usize) -> Optio
         .or_else(|| rebalance(map, observed, &load))
 }
 
-fn all_settled(map: &Map, observed: &Observed) -> bool {
+/// Returns whether every group's voters match the map, and its only learners are standbys, which never vote.
+fn all_settled(map: &Map, observed: &ObservedCluster) -> bool {
     map.groups.iter().all(|(group, placement)| {
         observed.groups.get(group).is_some_and(|actual| {
             actual.learners.iter().all(|node| map.is_standby(*node))
@@ -70,39 +71,46 @@ fn all_settled(map: &Map, observed: &Observed) -> bool {
 }
 
 /// Redirects or reverts a move whose target has failed or started draining before it became a voter.
-fn redirect_move(map: &Map, observed: &Observed, load: &BTreeMap<NodeId, usize>) -> Option<Step> {
+fn redirect_move(
+    map: &Map,
+    observed: &ObservedCluster,
+    load: &BTreeMap<NodeId, usize>,
+) -> Option<Step> {
     map.groups.iter().find_map(|(group, placement)| {
         let voters = &observed.groups.get(group)?.voters;
         let newcomers = placement.replicas.iter();
         let mut newcomers = newcomers.filter(|node| !voters.contains(node));
-        let lost = newcomers
-            .find(|node| drains(map, **node) || !observed.alive.contains(node))
+        let failed_target = newcomers
+            .find(|node| must_evacuate(map, **node) || !observed.alive.contains(node))
             .copied()?;
         // Prefer the replica that the target was to replace, because it already has the data.
         let mut leaving = voters.iter().copied();
         let leaving = leaving.find(|node| !placement.replicas.contains(node));
-        let stays = |node: &NodeId| load.contains_key(node) && observed.alive.contains(node);
-        let substitute = leaving.filter(stays);
+        let is_usable = |node: &NodeId| load.contains_key(node) && observed.alive.contains(node);
+        let substitute = leaving.filter(is_usable);
         let substitute =
-            substitute.or_else(|| candidate(map, placement, Some(lost), observed, load));
-        if !drains(map, lost) {
-            return Some(replace(*group, placement, lost, substitute?));
+            substitute.or_else(|| candidate(map, placement, Some(failed_target), observed, load));
+        // A target that is merely unreachable may return, so without a substitute the move keeps waiting for it.
+        if !must_evacuate(map, failed_target) {
+            return Some(replace(*group, placement, failed_target, substitute?));
         }
+        // A draining target must go in any case: fall back to the old replica, or else shrink the group.
         Some(match substitute.or(leaving) {
-            Some(node) => replace(*group, placement, lost, node),
-            None => place(*group, placement, staying(placement, Some(lost))),
+            Some(node) => replace(*group, placement, failed_target, node),
+            None => place(*group, placement, staying(placement, Some(failed_target))),
         })
     })
 }
 
-fn drains(map: &Map, node: NodeId) -> bool {
+/// Returns whether a node must give up its replicas: it is removed, draining, or marked absent after a long outage.
+fn must_evacuate(map: &Map, node: NodeId) -> bool {
     let entry = map.nodes.get(&node);
     entry.is_none_or(|entry| entry.state == NodeState::Draining) || map.is_absent(node)
 }
 
 /// Counts the replicas on each active node.
 fn load(map: &Map) -> BTreeMap<NodeId, usize> {
-    let mut load: BTreeMap<NodeId, usize> = active(map).map(|node| (node, 0)).collect();
+    let mut load: BTreeMap<NodeId, usize> = active_nodes(map).map(|node| (node, 0)).collect();
     for node in map.groups.values().flat_map(|placed| &placed.replicas) {
         if let Some(count) = load.get_mut(node) {
             *count += 1;
@@ -123,7 +131,7 @@ fn candidate(
     map: &Map,
     placement: &Placement,
     leaving: Option<NodeId>,
-    observed: &Observed,
+    observed: &ObservedCluster,
     load: &BTreeMap<NodeId, usize>,
 ) -> Option<NodeId> {
     let staying = staying(placement, leaving);
@@ -136,15 +144,16 @@ fn candidate(
         .map(|(node, _)| *node)
 }
 
+/// Moves one replica off a node that must give it up.
 fn evacuate(
     map: &Map,
-    observed: &Observed,
+    observed: &ObservedCluster,
     load: &BTreeMap<NodeId, usize>,
     replicas: usize,
 ) -> Option<Step> {
     for (group, placement) in &map.groups {
         let mut leaving = placement.replicas.iter();
-        let Some(leaving) = leaving.find(|node| drains(map, **node)) else {
+        let Some(leaving) = leaving.find(|node| must_evacuate(map, **node)) else {
             continue;
         };
         if let Some(to) = candidate(map, placement, Some(*leaving), observed, load) {
@@ -152,7 +161,9 @@ fn evacuate(
         }
         // No node can take it over, so it goes only if the group tolerates as many failures without it.
         let count = placement.replicas.len();
-        if count > replicas || (count > 1 && tolerated(count - 1) == tolerated(count)) {
+        if count > replicas
+            || (count > 1 && tolerated_failures(count - 1) == tolerated_failures(count))
+        {
             return Some(place(*group, placement, staying(placement, Some(*leaving))));
         }
     }
@@ -161,7 +172,7 @@ fn evacuate(
 
 fn add_missing(
     map: &Map,
-    observed: &Observed,
+    observed: &ObservedCluster,
     load: &BTreeMap<NodeId, usize>,
     replicas: usize,
 ) -> Option<Step> {
@@ -177,7 +188,7 @@ fn add_missing(
 }
 
 /// Moves a replica to a zone that has at least two fewer of its group.
-fn spread(map: &Map, observed: &Observed, load: &BTreeMap<NodeId, usize>) -> Option<Step> {
+fn spread(map: &Map, observed: &ObservedCluster, load: &BTreeMap<NodeId, usize>) -> Option<Step> {
     map.groups.iter().find_map(|(group, placement)| {
         let crowding = |node: &NodeId| zone_count(map, *node, &placement.replicas);
         let replicas = placement.replicas.iter().copied();
@@ -189,7 +200,11 @@ fn spread(map: &Map, observed: &Observed, load: &BTreeMap<NodeId, usize>) -> Opt
 }
 
 /// Moves a replica to a node that has at least two fewer, unless that worsens the spread over zones.
-fn rebalance(map: &Map, observed: &Observed, load: &BTreeMap<NodeId, usize>) -> Option<Step> {
+fn rebalance(
+    map: &Map,
+    observed: &ObservedCluster,
+    load: &BTreeMap<NodeId, usize>,
+) -> Option<Step> {
     let mut by_load: Vec<(usize, NodeId)> =
         load.iter().map(|(node, count)| (*count, *node)).collect();
     by_load.sort_unstable();

@@ -1,4 +1,6 @@
 //! Tests of the planner: fixed cases, and a simulated cluster that follows its plans until they converge.
+//!
+//! The last two arguments of `plan` are the number of sale groups and the number of replicas in each.
 
 mod redundancy;
 mod sites;
@@ -34,7 +36,7 @@ fn map(nodes: &[(NodeId, NodeState)], groups: &[(GroupId, &[NodeId])]) -> Map {
 }
 
 /// Returns an observation in which every group matches the map, and has the given leader.
-fn observed(map: &Map, leaders: &[(GroupId, NodeId)]) -> Observed {
+fn observed(map: &Map, leaders: &[(GroupId, NodeId)]) -> ObservedCluster {
     let groups = leaders.iter().map(|&(group, leader)| {
         let voters = BTreeSet::from_iter(map.groups[&group].replicas.clone());
         let state = ObservedGroup {
@@ -45,18 +47,19 @@ fn observed(map: &Map, leaders: &[(GroupId, NodeId)]) -> Observed {
         };
         (group, state)
     });
-    Observed {
+    ObservedCluster {
         alive: map.nodes.keys().copied().collect(),
         full: BTreeSet::new(),
         groups: groups.collect(),
     }
 }
 
+// Abbreviations that keep the lists of nodes short.
 const A: NodeState = NodeState::Active;
 const D: NodeState = NodeState::Draining;
 const L: NodeState = NodeState::Learner;
 
-fn placed(group: GroupId, replicas: &[NodeId], expected_epoch: u64) -> Step {
+fn place_step(group: GroupId, replicas: &[NodeId], expected_epoch: u64) -> Step {
     Step::Place {
         group,
         replicas: replicas.to_vec(),
@@ -64,19 +67,19 @@ fn placed(group: GroupId, replicas: &[NodeId], expected_epoch: u64) -> Step {
     }
 }
 
-fn moved(group: GroupId, from: NodeId, to: NodeId) -> Step {
+fn transfer_step(group: GroupId, from: NodeId, to: NodeId) -> Step {
     Step::MoveLeader { group, from, to }
 }
 
 #[test]
 fn new_groups_are_spread_and_so_are_their_first_leaders() {
     let map = map(&[(1, A), (2, A), (3, A), (4, A), (5, L)], &[]);
-    let steps = plan(&map, &Observed::default(), 4, 3);
+    let steps = plan(&map, &ObservedCluster::default(), 4, 3);
     let expected = [
-        placed(1, &[1, 2, 3], 0),
-        placed(2, &[2, 3, 4], 0),
-        placed(3, &[3, 4, 1], 0),
-        placed(4, &[4, 1, 2], 0),
+        place_step(1, &[1, 2, 3], 0),
+        place_step(2, &[2, 3, 4], 0),
+        place_step(3, &[3, 4, 1], 0),
+        place_step(4, &[4, 1, 2], 0),
     ];
     assert_eq!(steps, expected);
 }
@@ -84,7 +87,10 @@ fn new_groups_are_spread_and_so_are_their_first_leaders() {
 #[test]
 fn groups_are_placed_even_with_fewer_nodes_than_replicas() {
     let map = map(&[(7, A)], &[]);
-    assert_eq!(plan(&map, &Observed::default(), 1, 3), [placed(1, &[7], 0)]);
+    assert_eq!(
+        plan(&map, &ObservedCluster::default(), 1, 3),
+        [place_step(1, &[7], 0)]
+    );
 }
 
 #[test]
@@ -92,7 +98,7 @@ fn draining_nodes_replicas_move_to_the_least_loaded_node() {
     let groups: &[(GroupId, &[NodeId])] = &[(1, &[1, 2, 3]), (2, &[2, 3, 1])];
     let map = map(&[(1, D), (2, A), (3, A), (4, A)], groups);
     let observed = observed(&map, &[(1, 1), (2, 2)]);
-    assert_eq!(plan(&map, &observed, 2, 3), [placed(1, &[4, 2, 3], 1)]);
+    assert_eq!(plan(&map, &observed, 2, 3), [place_step(1, &[4, 2, 3], 1)]);
 }
 
 #[test]
@@ -111,7 +117,8 @@ fn no_replica_moves_while_another_move_is_in_progress() {
 /// moves would wait forever.
 #[test]
 fn move_to_a_lost_node_is_redirected() {
-    // Group 1 is moving from node 3 to node 4, which is silent and may be draining.
+    // Group 1 is moving from node 3 to node 4, which is unreachable. Each case has the states of nodes 3 and 4, any
+    // further active nodes, and the group's new replicas if they change.
     for (third, fourth, others, expected) in [
         (A, A, &[][..], Some([1, 2, 3])),
         (A, D, &[], Some([1, 2, 3])),
@@ -128,14 +135,14 @@ fn move_to_a_lost_node_is_redirected() {
         let group = state.groups.get_mut(&1).unwrap();
         group.voters = BTreeSet::from([1, 2, 3]);
         group.learners = BTreeSet::from([4]);
-        let expected: Vec<_> = expected.iter().map(|to| placed(1, to, 1)).collect();
+        let expected: Vec<_> = expected.iter().map(|to| place_step(1, to, 1)).collect();
         assert_eq!(plan(&map, &state, 1, 3), expected, "{nodes:?}");
     }
     // Node 4 was to be an additional replica, so the group returns to two.
     let map = map(&[(1, A), (2, A), (4, D)], &[(1, &[1, 2, 4])]);
     let mut state = observed(&map, &[(1, 1)]);
     state.groups.get_mut(&1).unwrap().voters.remove(&4);
-    assert_eq!(plan(&map, &state, 1, 3), [placed(1, &[1, 2], 1)]);
+    assert_eq!(plan(&map, &state, 1, 3), [place_step(1, &[1, 2], 1)]);
 }
 
 #[test]
@@ -159,9 +166,9 @@ fn leadership_moves_off_a_node_with_a_full_disk() {
     let map = map(&[(1, A), (2, A), (3, A)], &[(1, replicas), (2, replicas)]);
     let mut observed = observed(&map, &[(1, 1), (2, 2)]);
     observed.full = [1].into();
-    assert_eq!(plan(&map, &observed, 2, 3), [moved(1, 1, 3)]);
+    assert_eq!(plan(&map, &observed, 2, 3), [transfer_step(1, 1, 3)]);
     observed.full = [1, 3].into();
-    assert_eq!(plan(&map, &observed, 2, 3), [moved(1, 1, 2)]);
+    assert_eq!(plan(&map, &observed, 2, 3), [transfer_step(1, 1, 2)]);
     // If all disks are full, the leader stays.
     observed.full = [1, 2, 3].into();
     assert_eq!(plan(&map, &observed, 2, 3), []);
@@ -173,10 +180,10 @@ fn leadership_moves_only_to_electable_replicas() {
     let groups = [(1, replicas), (2, replicas), (3, replicas)];
     let map = map(&[(1, A), (2, A), (3, A)], &groups);
     let mut observed = observed(&map, &[(1, 2), (2, 2), (3, 3)]);
-    assert_eq!(plan(&map, &observed, 3, 3), [moved(1, 2, 1)]);
+    assert_eq!(plan(&map, &observed, 3, 3), [transfer_step(1, 2, 1)]);
     // One stopped replica does not keep the node from leading other groups.
     observed.groups.get_mut(&1).unwrap().electable.remove(&1);
-    assert_eq!(plan(&map, &observed, 3, 3), [moved(2, 2, 1)]);
+    assert_eq!(plan(&map, &observed, 3, 3), [transfer_step(2, 2, 1)]);
     observed.groups.get_mut(&2).unwrap().electable.remove(&1);
     assert_eq!(plan(&map, &observed, 3, 3), []);
 }
@@ -188,7 +195,7 @@ fn leaderships_leave_a_draining_node_first() {
         &[(1, &[1, 2, 3]), (2, &[1, 2, 3])],
     );
     let observed = observed(&map, &[(1, 1), (2, 2)]);
-    assert_eq!(plan(&map, &observed, 2, 3), [moved(1, 1, 3)]);
+    assert_eq!(plan(&map, &observed, 2, 3), [transfer_step(1, 1, 3)]);
 }
 
 #[test]
@@ -348,7 +355,7 @@ proptest! {
         }
         settle(&mut map, &mut leaders, groups);
 
-        let active: Vec<_> = super::active(&map).collect();
+        let active: Vec<_> = super::active_nodes(&map).collect();
         let load = |id: &NodeId| map.groups_on(*id).count();
         for placement in map.groups.values() {
             let distinct: BTreeSet<_> = placement.replicas.iter().collect();

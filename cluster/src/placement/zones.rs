@@ -3,8 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use super::members::{Target, draining, root_members, tolerated};
-use super::{ROOT_VOTERS_MAX, active};
+use super::members::{Target, draining, root_members, tolerated_failures};
+use super::{ROOT_VOTERS_MAX, active_nodes};
 use crate::map::Map;
 use crate::types::NodeId;
 
@@ -39,11 +39,12 @@ pub(crate) fn spread_root_members(
     alive: &BTreeSet<NodeId>,
 ) -> Option<Target> {
     let unzoned = root_members(map, voters, alive)?;
-    if active(map).all(|node| map.zone(node).is_empty()) {
+    if active_nodes(map).all(|node| map.zone(node).is_empty()) {
         return Some(unzoned);
     }
-    let mut eligible: Vec<NodeId> = active(map).collect();
+    let mut eligible: Vec<NodeId> = active_nodes(map).collect();
     eligible.retain(|node| voters.contains(node) || alive.contains(node));
+    // Pick voters one by one from the least used zone, preferring current voters.
     let mut chosen = Vec::new();
     for _ in 0..ROOT_VOTERS_MAX {
         let left = eligible
@@ -54,15 +55,19 @@ pub(crate) fn spread_root_members(
             left.min_by_key(|node| (zone_count(map, *node, &chosen), !voters.contains(node)));
         chosen.extend(next);
     }
+    // Keep the longest prefix that survives the loss of any zone, or all if none does.
     let mut counts = (VOTERS_MIN..=chosen.len()).rev();
     let count = counts.find(|count| critical_zones(map, &chosen[..*count]).is_empty());
     chosen.truncate(count.unwrap_or(ROOT_VOTERS_MAX));
     let live = chosen.iter().filter(|node| alive.contains(node)).count();
     let are_enough = chosen.len() >= VOTERS_MIN.min(unzoned.voters.len());
     let draining = draining(map, voters);
-    let needs_draining = !draining.is_empty() && tolerated(chosen.len()) < tolerated(voters.len());
+    let needs_draining =
+        !draining.is_empty() && tolerated_failures(chosen.len()) < tolerated_failures(voters.len());
     let may_stay =
         |node: &NodeId| eligible.contains(node) || needs_draining && draining.contains(node);
+    // Switch to the chosen voters only if they are enough, have a live majority, and do not lower fault tolerance by
+    // dropping a draining voter. Otherwise keep the current voters if possible, and as a last resort ignore zones.
     let voters: BTreeSet<NodeId> = if are_enough && !needs_draining && live * 2 > chosen.len() {
         chosen.into_iter().collect()
     } else if voters.iter().all(may_stay) {

@@ -178,7 +178,7 @@ impl<R: AsyncRuntime> RaftStateMachine<Types<R>> for Adapter {
                 responder.send(());
             }
             if self.digests.is_due(log_id.index) {
-                let digested = self.digest().await;
+                let digested = self.request_digest().await;
                 digested.map_err(|error| self.progress.fail(error))?;
             }
         }
@@ -225,14 +225,15 @@ impl<R: AsyncRuntime> RaftStateMachine<Types<R>> for Adapter {
 
 impl Adapter {
     /// Requests a digest of the current state.
-    pub(super) async fn digest(&self) -> Result<(), MachineError> {
+    pub(super) async fn request_digest(&self) -> Result<(), MachineError> {
         match self.applied {
             Some(applied) => self.digests.request(&*self.machine, applied.index).await,
             None => Ok(()),
         }
     }
 
-    async fn begin_snapshot(&self) -> State {
+    async fn begin_snapshot(&self) -> PendingState {
+        // Mutation tests can enable a deliberate bug that captures the state too late.
         if planted(Bug::BarrierLate) {
             let machine = self.machine.clone();
             return Ok(Box::pin(async move {
@@ -243,7 +244,8 @@ impl Adapter {
         self.machine.snapshot().await
     }
 
-    /// Queues the snapshot barrier immediately, so that the snapshot matches the entries delivered so far.
+    /// Asks the machine for its state immediately. The request is a barrier in the machine's queues, so the snapshot
+    /// matches exactly the entries delivered so far.
     async fn builder(&mut self) -> Builder {
         self.progress
             .bytes_since_snapshot
@@ -259,7 +261,8 @@ impl Adapter {
     }
 }
 
-type State = Result<BoxFuture<'static, Result<Encode, MachineError>>, MachineError>;
+/// A requested snapshot. It resolves to a function that encodes the captured state.
+type PendingState = Result<BoxFuture<'static, Result<Encode, MachineError>>, MachineError>;
 
 /// Waits for the machine's barriers and writes the file; entries are applied meanwhile.
 pub(crate) struct Builder {
@@ -267,7 +270,7 @@ pub(crate) struct Builder {
     group: GroupId,
     meta: SnapshotMeta,
     /// Taken once. The mutex exists only because openraft requires builders to be `Sync`.
-    state: Mutex<Option<State>>,
+    state: Mutex<Option<PendingState>>,
     store: SnapshotStore,
     progress: Arc<Progress>,
 }

@@ -1,5 +1,7 @@
 //! Serves read barriers in batches that share one quorum round. A read that arrives during a round waits for the next,
 //! because only a round that starts after the read proves leadership for it.
+//!
+//! `planted` guards deliberate bugs, which only mutation tests enable.
 
 use std::sync::Arc;
 
@@ -26,7 +28,7 @@ pub(super) async fn run<R: AsyncRuntime>(
 ) {
     let mut readers = Vec::with_capacity(64);
     while queue.recv_many(&mut readers, READERS_PER_ROUND).await > 0 {
-        let outcome = timeout(limit, round(&raft, &acks, limit)).await;
+        let outcome = timeout(limit, quorum_round(&raft, &acks, limit)).await;
         let outcome = outcome.unwrap_or(Err(BarrierFailure::Unproved));
         for reader in readers.drain(..) {
             // The reader may have stopped waiting.
@@ -35,7 +37,8 @@ pub(super) async fn run<R: AsyncRuntime>(
     }
 }
 
-async fn round<R: AsyncRuntime>(
+/// Proves that this node still leads, waits until it has applied everything committed so far, and returns that index.
+async fn quorum_round<R: AsyncRuntime>(
     raft: &openraft::Raft<Types<R>, Adapter>,
     acks: &HeartbeatAcks,
     limit: Duration,
@@ -43,7 +46,7 @@ async fn round<R: AsyncRuntime>(
     if planted(Bug::ReadUnproved) {
         return unproved(raft);
     }
-    let read = acks.next_number();
+    let heartbeat_number = acks.next_number();
     let option = LinearizerOption::from(ReadPolicy::ReadIndex).with_wait_timeout(limit);
     let linearizer = match raft.get_read_linearizer(option).await {
         Ok(linearizer) => linearizer,
@@ -64,7 +67,8 @@ async fn round<R: AsyncRuntime>(
         config.membership().get_joint_config().clone()
     };
     let term = linearizer.read_log_id().committed_leader_id().term;
-    acks.confirm(leader, term, read, voters).await;
+    // Wait until a majority has acknowledged a heartbeat that was sent after this round began.
+    acks.confirm(leader, term, heartbeat_number, voters).await;
     if planted(Bug::ReadOvertakes) {
         return unproved(raft);
     }

@@ -13,10 +13,10 @@ use tokio::time::{Duration, Instant, timeout};
 
 use super::adapter::Adapter;
 use super::handle::Proposal;
-use super::outstanding::{Outstanding, PendingId};
+use super::outstanding::{PendingId, PendingProposals};
 use super::slots::{SMALL_WAIT, Slot, Slots};
 use crate::bugs::{Bug, planted};
-use crate::group::{Leadership, ProposeReply, Proposed};
+use crate::group::{Leadership, ProposalOutcome, ProposeReply};
 use crate::log::Log;
 use crate::metrics::GroupMetrics;
 use crate::responder::Callback;
@@ -30,7 +30,7 @@ pub(super) struct Batcher<R: AsyncRuntime> {
     pub(super) node: NodeId,
     pub(super) log: Log,
     pub(super) raft: openraft::Raft<Types<R>, Adapter>,
-    pub(super) outstanding: Arc<Outstanding>,
+    pub(super) outstanding: Arc<PendingProposals>,
     pub(super) leadership: watch::Receiver<Leadership>,
     pub(super) slots: Slots,
     pub(super) entry_bytes_max: usize,
@@ -105,14 +105,17 @@ impl<R: AsyncRuntime> Batcher<R> {
 
     /// Refuses the proposals of a term in which this node no longer leads. They are certainly never appended.
     fn refuse_stale(&self, waiting: &mut VecDeque<Proposal>) {
-        let led = self.led_term();
-        if waiting.iter().all(|proposal| Some(proposal.term) == led) {
+        let leader_term = self.term_if_leader();
+        if waiting
+            .iter()
+            .all(|proposal| Some(proposal.term) == leader_term)
+        {
             return;
         }
         let outcome = self.not_leader();
         let (stale, current): (VecDeque<_>, VecDeque<_>) = std::mem::take(waiting)
             .into_iter()
-            .partition(|proposal| Some(proposal.term) != led);
+            .partition(|proposal| Some(proposal.term) != leader_term);
         *waiting = current;
         for proposal in stale {
             (proposal.reply)(outcome);
@@ -126,14 +129,14 @@ impl<R: AsyncRuntime> Batcher<R> {
             return;
         }
         for proposal in waiting.drain(..) {
-            (proposal.reply)(Proposed::DiskFull);
+            (proposal.reply)(ProposalOutcome::DiskFull);
         }
     }
 
     fn refuse_too_large(&self, waiting: &mut VecDeque<Proposal>) {
         let bytes_max = self.log.entry_bytes_max();
         for proposal in take_oversized(waiting, bytes_max) {
-            (proposal.reply)(Proposed::TooLarge { bytes_max });
+            (proposal.reply)(ProposalOutcome::TooLarge { bytes_max });
         }
     }
 
@@ -157,14 +160,14 @@ impl<R: AsyncRuntime> Batcher<R> {
         writing.await.ok();
     }
 
-    fn led_term(&self) -> Option<Term> {
+    fn term_if_leader(&self) -> Option<Term> {
         let leadership = *self.leadership.borrow();
         (leadership.leader == Some(self.node)).then_some(leadership.term)
     }
 
-    fn not_leader(&self) -> Proposed {
+    fn not_leader(&self) -> ProposalOutcome {
         let leader = self.leadership.borrow().leader;
-        Proposed::NotLeader {
+        ProposalOutcome::NotLeader {
             leader: leader.filter(|id| *id != self.node),
         }
     }
@@ -214,20 +217,21 @@ fn merge(waiting: &mut VecDeque<Proposal>, bytes_max: usize) -> (Term, Bytes, Ve
     (term, merged.freeze(), replies)
 }
 
-fn outcome<R: AsyncRuntime>(result: Option<ClientWriteResult<Types<R>>>) -> Proposed {
+fn outcome<R: AsyncRuntime>(result: Option<ClientWriteResult<Types<R>>>) -> ProposalOutcome {
     match result {
-        Some(Ok(written)) => Proposed::Committed {
+        Some(Ok(written)) => ProposalOutcome::Committed {
             index: written.log_id.index,
         },
         // Never appended.
-        Some(Err(ClientWriteError::ForwardToLeader(to))) => Proposed::NotLeader {
+        Some(Err(ClientWriteError::ForwardToLeader(to))) => ProposalOutcome::NotLeader {
             leader: to.leader_id,
         },
+        // A deliberate bug, which only mutation tests enable.
         Some(Err(_)) | None if planted(Bug::DiscardedIsFailed) => {
-            Proposed::NotLeader { leader: None }
+            ProposalOutcome::NotLeader { leader: None }
         }
         // Discarded here, but perhaps committed elsewhere; or the replica stopped.
-        Some(Err(_)) | None => Proposed::Unknown,
+        Some(Err(_)) | None => ProposalOutcome::Unknown,
     }
 }
 

@@ -53,7 +53,7 @@ impl Candidacy {
         self.required_index.load(Ordering::Acquire) == 0
     }
 
-    pub(super) fn may_stand(&self) -> bool {
+    pub(super) fn may_campaign(&self) -> bool {
         self.stands.load(Ordering::Acquire)
     }
 
@@ -82,6 +82,7 @@ impl Candidacy {
         }
         let is_member = listed.is_some_and(|incarnation| self.dir.matches(incarnation));
         let stands = is_member && self.may_vote() && self.is_verified.load(Ordering::Acquire);
+        // A deliberate bug, which only mutation tests enable.
         let stands = stands || planted(Bug::StandsAsAnother);
         let changed = self.stands.swap(stands, Ordering::AcqRel) != stands;
         changed.then_some(stands)

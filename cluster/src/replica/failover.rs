@@ -1,7 +1,8 @@
 //! Holds an election at once when the leader's process has ended, instead of waiting for the election timeout.
 //!
 //! The evidence is that the leader's host refuses connections. A slow or cut link only times out, so it starts nothing
-//! here. A mistaken follower is harmless: it needs the pre-votes of a majority, and no read relies on the lease.
+//! here. A mistaken follower is harmless: it needs the pre-votes of a majority, and no read relies on the leader's
+//! lease (the time after a heartbeat during which followers refuse to vote).
 
 use std::sync::Arc;
 
@@ -47,7 +48,8 @@ impl<R: AsyncRuntime> Failover<R> {
         }
     }
 
-    /// Returns `None` if this replica follows no leader, or has stopped.
+    /// Waits until the leader refuses connections, and then stands for election. Returns `None` if this replica follows
+    /// no leader, or has stopped.
     async fn watch(&self, view: RaftServerMetrics<Types<R>>) -> Option<()> {
         let is_follower = view.state == ServerState::Follower;
         let leader = view
@@ -73,10 +75,10 @@ impl<R: AsyncRuntime> Failover<R> {
         // Followers take turns, so that they do not split the vote. The order varies by group, to spread the leaders.
         let turn = self.heartbeat / 2;
         let turns = u32::try_from(followers.len()).ok()?;
-        let own = (u32::try_from(position).ok()? + self.group) % turns;
-        sleep(turn / 4 + turn * own).await;
+        let own_turn = (u32::try_from(position).ok()? + self.group) % turns;
+        sleep(turn / 4 + turn * own_turn).await;
         for _ in 0..ATTEMPTS {
-            if self.candidacy.may_stand() {
+            if self.candidacy.may_campaign() {
                 self.raft.trigger().elect(true).await.ok()?;
             }
             sleep(turn * turns).await;
@@ -84,6 +86,8 @@ impl<R: AsyncRuntime> Failover<R> {
         Some(())
     }
 
+    /// Waits until the leader's address refuses connections, and either its own connections to this node have closed or
+    /// the grace period has passed.
     async fn until_refused(&self, leader: NodeId, link: &PeerLink) {
         let dialer = &self.peers.dialing.dialer;
         let mut refused_since = None;

@@ -1,6 +1,8 @@
 //! Watches a replica's leadership. It notifies the state machine, updates the group's handle, and resolves the
 //! proposals of a lost term. Nothing notifies an isolated leader, so each heartbeat also checks its last contact with a
 //! quorum.
+//!
+//! `planted` guards deliberate bugs, which only mutation tests enable.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -14,7 +16,7 @@ use tokio::time::{Duration, Instant, MissedTickBehavior, interval};
 use super::adapter::{Adapter, Progress};
 use super::candidacy::Candidacy;
 use super::freshness::Freshness;
-use super::outstanding::Outstanding;
+use super::outstanding::PendingProposals;
 use crate::bugs::{Bug, planted};
 use crate::components::Halt;
 use crate::group::Leadership;
@@ -34,7 +36,7 @@ pub(super) struct Watcher<R: AsyncRuntime> {
     pub(super) node: NodeId,
     pub(super) raft: openraft::Raft<Types<R>, Adapter>,
     pub(super) machine: Arc<dyn Machine>,
-    pub(super) outstanding: Arc<Outstanding>,
+    pub(super) outstanding: Arc<PendingProposals>,
     pub(super) leadership: watch::Sender<Leadership>,
     pub(super) applied_term: watch::Receiver<Term>,
     pub(super) progress: Arc<Progress>,
@@ -54,7 +56,7 @@ impl<R: AsyncRuntime> Watcher<R> {
         let mut server = self.raft.server_metrics();
         let mut tick = interval(self.heartbeat);
         tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut led_term: Option<Term> = None;
+        let mut leading_term: Option<Term> = None;
         let mut recovery = Recovery::default();
         loop {
             tokio::select! {
@@ -67,7 +69,7 @@ impl<R: AsyncRuntime> Watcher<R> {
                 break;
             }
             self.update_candidacy().await;
-            self.update_leadership(&mut led_term).await;
+            self.update_leadership(&mut leading_term).await;
         }
         // The loop also ends when a channel closes, which may happen before it has seen a fatal error.
         if !self.is_running() {
@@ -78,25 +80,25 @@ impl<R: AsyncRuntime> Watcher<R> {
         self.publish(None, 0);
         self.outstanding.abandon(None);
         self.metrics.set_stopped();
-        if led_term.is_some() {
+        if leading_term.is_some() {
             self.machine.lead(None).await;
         }
     }
 
     async fn update_candidacy(&self) {
-        let (last_log, listed) = {
+        let (last_log, member_incarnation) = {
             let metrics = self.raft.metrics();
             let metrics = metrics.borrow_watched();
             let members = metrics.membership_config.membership();
-            let listed = members.get_node(&self.node).map(|peer| peer.life);
-            (metrics.last_log_index.unwrap_or(0), listed)
+            let member_incarnation = members.get_node(&self.node).map(|peer| peer.life);
+            (metrics.last_log_index.unwrap_or(0), member_incarnation)
         };
-        if let Some(stands) = self.candidacy.update(last_log, listed).await {
+        if let Some(stands) = self.candidacy.update(last_log, member_incarnation).await {
             self.raft.runtime_config().elect(stands);
         }
     }
 
-    async fn update_leadership(&mut self, led_term: &mut Option<Term>) {
+    async fn update_leadership(&mut self, leading_term: &mut Option<Term>) {
         let Observation {
             leader,
             term,
@@ -105,17 +107,17 @@ impl<R: AsyncRuntime> Watcher<R> {
         // Update the handle before notifying the machine, so that the machine's first proposals are accepted.
         self.publish(leader.filter(|id| leads || *id != self.node), term);
         let new_term = leads.then_some(term);
-        if *led_term == new_term {
+        if *leading_term == new_term {
             return;
         }
         // Resolve the old term's proposals as unknown before anything acts on the new term.
         self.outstanding.abandon(new_term);
-        if led_term.is_some() && new_term.is_some() {
+        if leading_term.is_some() && new_term.is_some() {
             // This node was re-elected. The machine must see the old term end first.
             self.machine.lead(None).await;
         }
         self.machine.lead(new_term).await;
-        *led_term = new_term;
+        *leading_term = new_term;
         tracing::info!(
             group = self.group,
             node = self.node,
@@ -176,6 +178,7 @@ impl<R: AsyncRuntime> Watcher<R> {
             .send_if_modified(|old| std::mem::replace(old, new) != new);
     }
 
+    /// Times out overdue proposals, and updates the replica's freshness, metrics and readiness.
     fn tick(&self, recovery: &mut Recovery) {
         self.outstanding.abandon_overdue(Instant::now());
         // Openraft still reports a leader that has lost its quorum, so its state is not enough.
@@ -185,6 +188,7 @@ impl<R: AsyncRuntime> Watcher<R> {
         let index = |id: &Option<crate::types::LogId>| id.map_or(0, |id| id.index);
         let applied = index(&metrics.last_applied);
         if leads {
+            // A leader is known to be up to date as of its last acknowledgement by a quorum. A sole voter always is.
             let is_alone = metrics.membership_config.voter_ids().count() == 1;
             let acked = metrics.last_quorum_acked.filter(|_| !is_alone);
             let age = acked.map_or(Duration::ZERO, |acked| acked.elapsed());

@@ -8,11 +8,11 @@ use tokio::time::Instant;
 
 use super::slots::Slot;
 use crate::bugs::{Bug, planted};
-use crate::group::{ProposeReply, Proposed};
+use crate::group::{ProposalOutcome, ProposeReply};
 use crate::types::Term;
 
 #[derive(Default)]
-pub(crate) struct Outstanding {
+pub(crate) struct PendingProposals {
     entries: Mutex<Entries>,
 }
 
@@ -30,7 +30,7 @@ struct Waiting {
     _slot: Slot,
 }
 
-impl Outstanding {
+impl PendingProposals {
     /// Registers the callbacks of one entry, and returns the ID with which to resolve them.
     pub(crate) fn insert(
         &self,
@@ -53,7 +53,7 @@ impl Outstanding {
     }
 
     /// Reports an entry's outcome to its callers, unless they already have one.
-    pub(crate) fn resolve(&self, id: u64, outcome: Proposed) {
+    pub(crate) fn resolve(&self, id: u64, outcome: ProposalOutcome) {
         let waiting = self.lock().by_id.remove(&id);
         if let Some(waiting) = waiting {
             waiting.respond(outcome);
@@ -80,11 +80,12 @@ impl Outstanding {
             let ids: Vec<u64> = matching.map(|(id, _)| *id).collect();
             Vec::from_iter(ids.iter().filter_map(|id| entries.by_id.remove(id)))
         };
-        // The callbacks are the callers' code, so they run outside the lock.
+        // The callbacks are the callers' code, so they run outside the lock. `planted` guards a deliberate bug for
+        // mutation tests.
         let outcome = if planted(Bug::DiscardedIsFailed) {
-            Proposed::NotLeader { leader: None }
+            ProposalOutcome::NotLeader { leader: None }
         } else {
-            Proposed::Unknown
+            ProposalOutcome::Unknown
         };
         for waiting in abandoned {
             waiting.respond(outcome);
@@ -97,7 +98,7 @@ impl Outstanding {
 }
 
 impl Waiting {
-    fn respond(self, outcome: Proposed) {
+    fn respond(self, outcome: ProposalOutcome) {
         for reply in self.replies {
             reply(outcome);
         }
@@ -106,12 +107,12 @@ impl Waiting {
 
 /// The handle with which Raft's responder resolves an entry.
 pub(crate) struct PendingId {
-    pub(crate) outstanding: Arc<Outstanding>,
+    pub(crate) outstanding: Arc<PendingProposals>,
     pub(crate) id: u64,
 }
 
 impl PendingId {
-    pub(crate) fn resolve(self, outcome: Proposed) {
+    pub(crate) fn resolve(self, outcome: ProposalOutcome) {
         self.outstanding.resolve(self.id, outcome);
     }
 }

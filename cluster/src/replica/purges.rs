@@ -15,7 +15,7 @@ pub(super) struct Purges {
 
 impl Purges {
     /// Returns the index to request next, which is at most `upto`.
-    pub fn step(&self, upto: u64) -> u64 {
+    pub fn next_index(&self, upto: u64) -> u64 {
         let requested = self.requested.load(Ordering::Relaxed);
         let step = upto.saturating_sub(RESERVE).max(requested + 1).min(upto);
         self.requested.store(step, Ordering::Relaxed);
@@ -30,11 +30,15 @@ mod tests {
     #[test]
     fn requests_increase_until_they_reach_the_target() {
         let purges = Purges::default();
-        let steps: Vec<u64> = (0..6).map(|_| purges.step(40)).collect();
+        let steps: Vec<u64> = (0..6).map(|_| purges.next_index(40)).collect();
         assert_eq!(steps, [37, 38, 39, 40, 40, 40]);
-        assert_eq!(purges.step(41), 41);
-        assert_eq!(purges.step(100), 97);
-        assert_eq!(purges.step(2), 2, "a log that was replaced begins lower");
-        assert_eq!(purges.step(6), 3);
+        assert_eq!(purges.next_index(41), 41);
+        assert_eq!(purges.next_index(100), 97);
+        assert_eq!(
+            purges.next_index(2),
+            2,
+            "a log that was replaced begins lower"
+        );
+        assert_eq!(purges.next_index(6), 3);
     }
 }

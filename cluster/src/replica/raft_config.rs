@@ -22,7 +22,7 @@ pub(crate) fn build(config: &Config) -> Result<openraft::Config, ConfigError> {
         // A node that cannot win must not raise the term under a healthy leader.
         enable_pre_vote: Some(true),
         // By default, a restarted leader resumes its term and may assign a log ID twice, which loses acknowledged
-        // writes after a power failure.
+        // writes after a power failure. Only a mutation test enables that, as a deliberate bug.
         enable_leader_restore: Some(planted(Bug::LeaderRestored)),
         // A leader without a quorum pauses its heartbeats periodically, so that followers that still hear it can elect
         // another.

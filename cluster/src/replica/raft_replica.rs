@@ -25,11 +25,11 @@ use super::failover::Failover;
 use super::freshness::Freshness;
 use super::handle::Handle;
 use super::leadership::Watcher;
-use super::outstanding::Outstanding;
+use super::outstanding::PendingProposals;
 use super::purges::Purges;
 use super::slots::Slots;
 use super::{
-    GroupStatus, HandOverRefused, MembersFailure, Replica, ReplicaStartFailure, ReplicaState,
+    GroupStatus, MembersFailure, Replica, ReplicaStartFailure, ReplicaState, TransferRefused,
     barriers, raft_config, status,
 };
 use crate::components::Components;
@@ -92,6 +92,7 @@ pub(crate) async fn start<R: AsyncRuntime>(
     let candidacy = Arc::new(candidacy.map_err(unreadable)?);
     let settings = raft_config::build(config).map_err(|error| failure(error.to_string()))?;
 
+    // Build the state machine, and start openraft on it.
     let metrics = context.metrics.group(group);
     let (handle, queues) = Handle::new(group, node);
     let machine = machine(handle.clone());
@@ -99,8 +100,8 @@ pub(crate) async fn start<R: AsyncRuntime>(
     let wall = context.components.wall.clone();
     let progress = Progress::new(newest, metrics.clone(), wall);
     let run = context.started.fetch_add(1, Ordering::Relaxed);
-    let incarnation = xxh3_64_with_seed(&run.to_le_bytes(), context.components.seed);
-    let (digests, mut pending) = Digests::new(incarnation, config.digest_entries);
+    let run_id = xxh3_64_with_seed(&run.to_le_bytes(), context.components.seed);
+    let (digests, mut pending) = Digests::new(run_id, config.digest_entries);
     let digests = Arc::new(digests);
     let adapter = Adapter::new(
         group,
@@ -130,7 +131,8 @@ pub(crate) async fn start<R: AsyncRuntime>(
     .await
     .map_err(|fatal| failure(fatal.to_string()))?;
 
-    let outstanding = Arc::new(Outstanding::default());
+    // Start the background tasks.
+    let outstanding = Arc::new(PendingProposals::default());
     let ready = Arc::new(AtomicBool::new(false));
     let freshness = Arc::new(Freshness::new(Instant::now()));
     let components = &context.components;
@@ -230,7 +232,7 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
     }
 
     fn may_lead(&self) -> bool {
-        self.candidacy.may_stand()
+        self.candidacy.may_campaign()
     }
 
     fn member_incarnation(&self, node: NodeId) -> Option<u64> {
@@ -254,7 +256,7 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
         members.map(|(node, peer)| (*node, peer.clone())).collect()
     }
 
-    fn members_at(&self) -> Option<LogId> {
+    fn membership_log_id(&self) -> Option<LogId> {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         *metrics.committed_membership_config.log_id()
@@ -270,7 +272,7 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
         &self.freshness
     }
 
-    fn erased(&self) -> u64 {
+    fn last_erasure_index(&self) -> u64 {
         self.machine.upgrade().map_or(0, |machine| machine.erased())
     }
 
@@ -286,11 +288,11 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
         self.digests.clone()
     }
 
-    async fn digest(&self) {
+    async fn request_digest(&self) {
         let call = self.raft.with_state_machine(|adapter: &mut Adapter| {
             Box::pin(async move {
                 // A stopped machine reports its error to openraft with the next entry.
-                adapter.digest().await.ok();
+                adapter.request_digest().await.ok();
             })
         });
         call.await.ok();
@@ -300,9 +302,12 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
         &self,
         input: BoxStream<'static, Append>,
     ) -> BoxStream<'static, Result<AppendResult, String>> {
-        let outcomes = self.raft.stream_append(input.map(request::<R>));
+        let outcomes = self.raft.stream_append(input.map(to_append_request::<R>));
         outcomes
-            .map(|it| it.map(appended).map_err(|fatal| fatal.to_string()))
+            .map(|it| {
+                it.map(from_append_result)
+                    .map_err(|fatal| fatal.to_string())
+            })
             .boxed()
     }
 
@@ -310,7 +315,10 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
         let last = last_id(&append);
         let previous = append.prev_log_id;
         let (sender, committed, at) = (append.vote.leader_id, append.leader_commit, Instant::now());
-        let response = self.raft.append_entries(request::<R>(append)).await;
+        let response = self
+            .raft
+            .append_entries(to_append_request::<R>(append))
+            .await;
         let response = response.map_err(|error| error.to_string())?;
         // A new leader knows what is committed only once it has committed an entry of its own.
         if let Some(committed) = committed
@@ -324,7 +332,9 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
         if matches!(response, AppendEntriesResponse::Conflict) && previous.is_none() {
             return Err("a conflict before the first entry".into());
         }
-        Ok(appended(response.into_stream_result(previous, last)))
+        Ok(from_append_result(
+            response.into_stream_result(previous, last),
+        ))
     }
 
     async fn vote(&self, ballot: Ballot) -> Result<BallotResult, String> {
@@ -346,12 +356,12 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
         let response = response
             .map(from_vote_response)
             .map_err(|error| error.to_string())?;
-        // A spare follower (see `network/pace.rs`) may time out first but cannot win, so this replica stands without
-        // waiting for its own timeout. Openraft declines while it hears a leader. With more than three voters, several
-        // would stand and split the vote.
+        // A follower that the leader updates less often (see `network/pace.rs`) may time out first, but cannot win with
+        // its shorter log. So this replica stands without waiting for its own timeout. Openraft declines while it hears
+        // a leader. With more than three voters, several would stand and split the vote.
         if candidate_last < response.last_log_id
             && response.vote.committed
-            && self.candidacy.may_stand()
+            && self.candidacy.may_campaign()
             && self.status().voters.len() == 3
         {
             self.raft.trigger().elect(true).await.ok();
@@ -365,7 +375,7 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
         to: NodeId,
         last_log_id: Option<LogId>,
     ) -> Result<Result<(), String>, String> {
-        if to == self.node && !self.candidacy.may_stand() {
+        if to == self.node && !self.candidacy.may_campaign() {
             return Ok(Err(NO_VOTE.into()));
         }
         let request = TransferLeaderRequest::new(from, to, last_log_id);
@@ -416,10 +426,10 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
         changed.map(drop).map_err(members_failure)
     }
 
-    async fn transfer_to(&self, to: NodeId) -> Result<(), HandOverRefused> {
+    async fn transfer_to(&self, to: NodeId) -> Result<(), TransferRefused> {
         let status = self.status();
         if status.state != ReplicaState::Leader {
-            return Err(HandOverRefused::NotLeader {
+            return Err(TransferRefused::NotLeader {
                 leader: status.leader,
             });
         }
@@ -427,14 +437,14 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
             return Ok(());
         }
         if !status.voters.contains(&to) {
-            return Err(HandOverRefused::NotAVoter(to));
+            return Err(TransferRefused::NotAVoter(to));
         }
         let lag = status.lag.get(&to);
         if lag.is_none_or(|lag| *lag > TRANSFER_LAG_MAX) {
-            return Err(HandOverRefused::Lags(to));
+            return Err(TransferRefused::Lags(to));
         }
         let result = self.raft.trigger().transfer_leader(to).await;
-        result.map_err(|_| HandOverRefused::Stopped)
+        result.map_err(|_| TransferRefused::Stopped)
     }
 
     async fn take_snapshot(&self) -> Result<(), String> {
@@ -443,7 +453,7 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
     }
 
     async fn purge(&self, upto: u64) -> Result<(), String> {
-        let step = self.purges.step(upto);
+        let step = self.purges.next_index(upto);
         let result = self.raft.trigger().purge_log(step).await;
         result.map_err(|fatal| fatal.to_string())
     }
@@ -467,14 +477,14 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
         if let Some(task) = watch_task {
             task.await.ok();
         }
-        self.cluster_metrics.forget(self.group);
+        self.cluster_metrics.remove_group(self.group);
         // Aborting drops the channels of waiting readers, which wakes them.
         self.barrier_task.abort();
         self.digest_task.abort();
     }
 }
 
-fn request<R: AsyncRuntime>(append: Append) -> AppendEntriesRequest<Types<R>> {
+fn to_append_request<R: AsyncRuntime>(append: Append) -> AppendEntriesRequest<Types<R>> {
     AppendEntriesRequest {
         vote: append.vote,
         prev_log_id: append.prev_log_id,
@@ -483,7 +493,7 @@ fn request<R: AsyncRuntime>(append: Append) -> AppendEntriesRequest<Types<R>> {
     }
 }
 
-fn appended<R: AsyncRuntime>(result: StreamAppendResult<Types<R>>) -> AppendResult {
+fn from_append_result<R: AsyncRuntime>(result: StreamAppendResult<Types<R>>) -> AppendResult {
     result.map_err(|error| match error {
         StreamAppendError::Conflict(at) => AppendRefused::Conflict(at),
         StreamAppendError::HigherVote(vote) => AppendRefused::HigherVote(vote),

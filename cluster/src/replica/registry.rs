@@ -22,7 +22,7 @@ pub(crate) struct Replicas {
 
 /// A leader's report on its group.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct LedGroup {
+pub(crate) struct LeaderReport {
     pub(crate) group: GroupId,
     pub(crate) term: Term,
     pub(crate) voters: BTreeSet<NodeId>,
@@ -33,7 +33,7 @@ pub(crate) struct LedGroup {
     pub(crate) members_index: u64,
 }
 
-impl LedGroup {
+impl LeaderReport {
     /// Returns whether the group certainly does not depend on `node`, which must not be a member. In the root group,
     /// which every node holds, it may still be a learner.
     pub(crate) fn is_independent_of(&self, node: NodeId) -> bool {
@@ -94,12 +94,12 @@ impl Replicas {
     }
 
     /// Returns the groups that this node leads.
-    pub(crate) fn led(&self) -> Vec<LedGroup> {
+    pub(crate) fn led_groups(&self) -> Vec<LeaderReport> {
         self.all()
             .into_iter()
             .map(|(_, replica)| replica.status())
             .filter(|status| status.state == ReplicaState::Leader)
-            .map(|status| LedGroup {
+            .map(|status| LeaderReport {
                 group: status.group,
                 term: status.term,
                 voters: status.voters,

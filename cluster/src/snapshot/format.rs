@@ -24,7 +24,7 @@ use prost::Message;
 use proto::cluster::v1 as pb;
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::level::{self, LaterLevel, Level};
+use crate::level::{self, Level, UnsupportedLevel};
 use crate::types::{GroupId, SnapshotMeta};
 use crate::wire;
 
@@ -48,7 +48,7 @@ pub(crate) enum DecodeError {
     UnknownVersion(u16),
     /// The file is intact, but needs a newer version.
     #[error(transparent)]
-    Later(#[from] LaterLevel),
+    Later(#[from] UnsupportedLevel),
     #[error("it belongs to group {0}")]
     OtherGroup(GroupId),
     #[error("the header's checksum does not match")]
@@ -68,12 +68,12 @@ pub(crate) fn encode(
     let version = version_at(level);
     let compressed = zstd::bulk::compress(state, COMPRESSION)?;
     let meta = pb::SnapshotHeader {
-        last_log_id: meta.last_log_id.as_ref().map(wire::log_id),
-        membership: Some(wire::membership(
+        last_log_id: meta.last_log_id.as_ref().map(wire::encode_log_id),
+        membership: Some(wire::encode_membership(
             meta.last_membership.log_id().as_ref(),
             meta.last_membership.membership(),
         )),
-        log_level: level::write(level),
+        log_level: level::to_proto(level),
         ..Default::default()
     }
     .encode_to_vec();
@@ -160,7 +160,7 @@ fn parse(group: GroupId, file: &[u8]) -> Result<Parsed<'_>, DecodeError> {
         return Err(DecodeError::OtherGroup(owner));
     }
     let meta = pb::SnapshotHeader::decode(meta).map_err(|_| DecodeError::Meta)?;
-    let level = level::read(meta.log_level.as_ref())?;
+    let level = level::from_proto(meta.log_level.as_ref())?;
     if version > VERSION {
         return Err(DecodeError::UnknownVersion(version));
     }
@@ -173,8 +173,8 @@ fn parse(group: GroupId, file: &[u8]) -> Result<Parsed<'_>, DecodeError> {
     }
     let membership = meta.membership.ok_or(DecodeError::Meta)?;
     let meta = SnapshotMeta {
-        last_log_id: meta.last_log_id.map(wire::read_log_id),
-        last_membership: wire::read_membership(membership).map_err(|_| DecodeError::Meta)?,
+        last_log_id: meta.last_log_id.map(wire::decode_log_id),
+        last_membership: wire::decode_membership(membership).map_err(|_| DecodeError::Meta)?,
     };
     Ok(Parsed {
         meta,

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 
-use super::store::{SnapshotFile, SnapshotStore, TEMPORARY, TempFile, recreate};
+use super::store::{SnapshotFile, SnapshotStore, TEMP_SUFFIX, TempFile, recreate};
 use crate::bugs::{Bug, planted};
 use crate::disk::File;
 use crate::types::GroupId;
@@ -23,7 +23,7 @@ impl IncomingSnapshot {
     pub(super) async fn begin(store: SnapshotStore, group: GroupId) -> io::Result<Self> {
         // Two leaders of different terms may send at once: each gets its own file.
         let count = store.next_count();
-        let name = format!("received-{group}-{count}{TEMPORARY}");
+        let name = format!("received-{group}-{count}{TEMP_SUFFIX}");
         let file_name = name.clone();
         let file = store
             .run(move |disk| async move { recreate(&disk, &file_name).await })
@@ -57,6 +57,7 @@ impl IncomingSnapshot {
             return Err(io::Error::new(io::ErrorKind::InvalidData, text));
         }
         let file = self.file.clone();
+        // Mutation tests can enable a deliberate bug that skips the sync.
         if !planted(Bug::InstalledUnsynced) {
             self.store
                 .run(move |_| async move { file.sync().await })

@@ -1,5 +1,7 @@
 //! The snapshot directory, which also holds small marker files and *notes* about this node. One dedicated thread runs
 //! all its disk work as a queue of jobs.
+//!
+//! A snapshot's *level* is the log level (the version of the log's commands and rules) that is needed to read it.
 
 use std::io;
 use std::sync::Arc;
@@ -12,10 +14,10 @@ use tokio::sync::{mpsc, oneshot};
 use super::IncomingSnapshot;
 use super::format::{self, DecodeError};
 use crate::bugs::{Bug, planted};
-use crate::components::{Components, Lanes};
+use crate::components::{Components, WorkerSpawner};
 use crate::disk::{Disk, File};
 use crate::level::{self, Level, SharedLevel};
-use crate::restore::Note;
+use crate::restore::MetadataFile;
 use crate::types::{GroupId, SnapshotMeta};
 
 type Job = Box<dyn FnOnce(Arc<dyn Disk>) -> BoxFuture<'static, ()> + Send>;
@@ -93,7 +95,7 @@ impl SnapshotStore {
         store
             .run(|disk| async move {
                 for name in disk.list().await? {
-                    if name.ends_with(TEMPORARY) {
+                    if name.ends_with(TEMP_SUFFIX) {
                         disk.remove(&name).await?;
                     }
                 }
@@ -103,7 +105,7 @@ impl SnapshotStore {
         Ok(store)
     }
 
-    fn start(disk: Arc<dyn Disk>, lanes: &Arc<dyn Lanes>, level: SharedLevel) -> Self {
+    fn start(disk: Arc<dyn Disk>, lanes: &Arc<dyn WorkerSpawner>, level: SharedLevel) -> Self {
         let (jobs, mut queue) = mpsc::channel::<Job>(QUEUE_LEN);
         let work = async move {
             while let Some(job) = queue.recv().await {
@@ -133,7 +135,7 @@ impl SnapshotStore {
         let (file, length, checksum) = self
             .run(move |disk| async move {
                 let bytes = format::encode(group, &meta, &state, level)?;
-                let temporary = format!("{target}{TEMPORARY}");
+                let temporary = format!("{target}{TEMP_SUFFIX}");
                 let file = recreate(&disk, &temporary).await?;
                 if let Err(error) = write_synced(file.as_ref(), &bytes).await {
                     // On a full disk, a partial file would take the space that a retry needs.
@@ -300,24 +302,25 @@ impl SnapshotStore {
         self.run(move |disk| async move {
             for (group, index) in indexes {
                 let oldest = list_snapshots(&disk, group).await?.into_iter().next();
+                // The numbers in a name are zero-padded, so comparing names compares log indexes.
                 if oldest.is_some_and(|name| name < format!("g{group:010}-i{index:020}")) {
                     return Ok(false);
                 }
             }
             let names = disk.list().await?;
-            Ok(!names.iter().any(|name| name.ends_with(TEMPORARY)))
+            Ok(!names.iter().any(|name| name.ends_with(TEMP_SUFFIX)))
         })
         .await
     }
 
     /// Replaces a note atomically and durably.
-    pub(crate) async fn write_note(&self, note: Note, text: String) -> io::Result<()> {
+    pub(crate) async fn write_metadata(&self, note: MetadataFile, text: String) -> io::Result<()> {
         self.write_file(note.name().into(), text).await
     }
 
     async fn write_file(&self, name: String, text: String) -> io::Result<()> {
         self.run(move |disk| async move {
-            let temporary = format!("{name}{TEMPORARY}");
+            let temporary = format!("{name}{TEMP_SUFFIX}");
             let file = recreate(&disk, &temporary).await?;
             file.write_at(0, text.as_bytes()).await?;
             file.sync().await?;
@@ -327,7 +330,7 @@ impl SnapshotStore {
     }
 
     /// Reads a note. It is empty if it was never written.
-    pub(crate) async fn read_note(&self, note: Note) -> io::Result<Vec<u8>> {
+    pub(crate) async fn read_metadata(&self, note: MetadataFile) -> io::Result<Vec<u8>> {
         let name = note.name();
         self.run(move |disk| async move {
             match disk.open(name).await {
@@ -402,7 +405,7 @@ impl SnapshotStore {
 }
 
 /// The suffix of incomplete files.
-pub(super) const TEMPORARY: &str = ".tmp";
+pub(super) const TEMP_SUFFIX: &str = ".tmp";
 const SUFFIX: &str = ".snap";
 
 /// From log level 2 on, the name includes the required release, because the first release's error shows only the name.
@@ -410,7 +413,10 @@ fn file_name(group: GroupId, meta: &SnapshotMeta, level: Level) -> String {
     let stem = file_stem(group, meta);
     match level {
         ..=level::FIRST => format!("{stem}{SUFFIX}"),
-        _ => format!("{stem}-needs-onsale-{}{SUFFIX}", level::release(level)),
+        _ => format!(
+            "{stem}-needs-onsale-{}{SUFFIX}",
+            level::first_release(level)
+        ),
     }
 }
 
@@ -463,6 +469,7 @@ pub(super) async fn recreate(disk: &Arc<dyn Disk>, name: &str) -> io::Result<Arc
 
 async fn write_synced(file: &dyn File, bytes: &[u8]) -> io::Result<()> {
     file.write_at(0, bytes).await?;
+    // Mutation tests can enable a deliberate bug that skips the sync.
     if planted(Bug::SnapshotUnsynced) {
         return Ok(());
     }

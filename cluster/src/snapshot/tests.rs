@@ -7,10 +7,10 @@ use futures::future::BoxFuture;
 
 use super::format::{self, DecodeError};
 use super::*;
-use crate::components::{Components, Halt, Lanes};
+use crate::components::{Components, Halt, WorkerSpawner};
 use crate::disk::memory::MemoryDisk;
 use crate::level::{self, SharedLevel};
-use crate::production::{NoScope, SystemWall, Tcp};
+use crate::production::{NoScope, SystemWallClock, Tcp};
 use crate::types::{CommittedLeaderId, LogId, Membership, Peer, SnapshotMeta, StoredMembership};
 
 const GROUP: u32 = 3;
@@ -135,7 +135,7 @@ async fn store(disk: &MemoryDisk) -> SnapshotStore {
         log_disk: disk.attach(),
         snapshot_disk: disk.attach(),
         net: Arc::new(Tcp),
-        wall: Arc::new(SystemWall),
+        wall: Arc::new(SystemWallClock),
         halt: Arc::new(Stub),
         lanes: Arc::new(Stub),
         scope: Arc::new(NoScope),
@@ -149,7 +149,7 @@ async fn store(disk: &MemoryDisk) -> SnapshotStore {
 /// The store uses only its disk and a worker, which runs as a task here.
 struct Stub;
 
-impl Lanes for Stub {
+impl WorkerSpawner for Stub {
     fn run(&self, _name: &str, future: BoxFuture<'static, ()>) {
         tokio::spawn(future);
     }

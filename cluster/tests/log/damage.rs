@@ -1,6 +1,8 @@
 //! Truncates a small log at every byte, and flips every bit. Recovery may discard only unacknowledged data; otherwise
 //! it must reject the log and leave it untouched. One of the two acknowledgement mark files may be damaged, because a
 //! power failure can damage the one that is being written.
+//!
+//! The *mark* records how much of the log has been synced. Closing the log writes it; killing the process does not.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -11,7 +13,8 @@ use cluster::types::{GroupId, Vote};
 use openraft::storage::RaftLogStorage;
 
 use crate::log::support::{
-    Content, Store, append, begin_append, contents, entries, entry, log_id, open, tiny, unmarked,
+    Content, Store, append, begin_append, contents, entries, entry, log_config, log_id, open,
+    unmarked_config,
 };
 
 const SEGMENT: u64 = 3 * 1024;
@@ -23,7 +26,7 @@ type Contents = BTreeMap<GroupId, Content>;
 /// Writes a fully acknowledged log of two groups in three segments. `marked` says whether the mark covers it.
 async fn write_log(marked: bool) -> (MemoryDisk, Contents) {
     let disk = MemoryDisk::new(1);
-    let log = open(disk.attach(), unmarked(SEGMENT)).await.unwrap();
+    let log = open(disk.attach(), unmarked_config(SEGMENT)).await.unwrap();
     let mut one: Store = log.group(1);
     let mut two: Store = log.group(2);
     one.save_vote(&Vote::new(1, 1)).await.unwrap();
@@ -33,7 +36,7 @@ async fn write_log(marked: bool) -> (MemoryDisk, Contents) {
     }
     one.truncate_after(Some(log_id(1, 3))).await.unwrap();
     one.purge(log_id(1, 1)).await.unwrap();
-    // The payload is zeros, so only the stamps distinguish its sectors from unwritten ones.
+    // The payload is zeros, so only the stamp at the end of each sector distinguishes it from an unwritten one.
     append(&mut one, vec![entry(3, 4, vec![0; 1300])])
         .await
         .unwrap();
@@ -52,7 +55,7 @@ fn segments(disk: &MemoryDisk) -> Vec<String> {
     names.filter(|name| name.ends_with(".wal")).collect()
 }
 
-fn snapshot(disk: &MemoryDisk) -> BTreeMap<String, Vec<u8>> {
+fn all_files(disk: &MemoryDisk) -> BTreeMap<String, Vec<u8>> {
     let names = disk.names().into_iter();
     let file = |name: String| (name.clone(), disk.bytes(&name).unwrap());
     names.map(file).collect()
@@ -61,10 +64,10 @@ fn snapshot(disk: &MemoryDisk) -> BTreeMap<String, Vec<u8>> {
 /// Opens a damaged log, and returns whether it was rejected. A rejected log must be untouched, and an accepted one
 /// complete.
 async fn is_rejected(disk: &MemoryDisk, expected: &Contents, case: &str) -> bool {
-    let before = snapshot(disk);
-    match open(disk.attach(), tiny(SEGMENT)).await {
+    let before = all_files(disk);
+    match open(disk.attach(), log_config(SEGMENT)).await {
         Err(_) => {
-            assert_eq!(snapshot(disk), before, "{case}: refused and changed");
+            assert_eq!(all_files(disk), before, "{case}: refused and changed");
             true
         }
         Ok(log) => {
@@ -203,7 +206,7 @@ struct LastWrite {
 /// Writes a log that ends with an unmarked write of several sectors.
 async fn unacknowledged() -> (MemoryDisk, LastWrite) {
     let (disk, before) = write_log(false).await;
-    let name = |disk: &MemoryDisk| {
+    let last_used_segment = |disk: &MemoryDisk| {
         let used = |name: &String| disk.bytes(name).unwrap()[SECTOR..].iter().any(|b| *b != 0);
         segments(disk).into_iter().rfind(used).unwrap()
     };
@@ -211,14 +214,21 @@ async fn unacknowledged() -> (MemoryDisk, LastWrite) {
         let bytes = disk.bytes(name).unwrap();
         (bytes.iter().rposition(|byte| *byte != 0).unwrap() / SECTOR + 1) * SECTOR
     };
-    let log: Log = open(disk.attach(), unmarked(SEGMENT)).await.unwrap();
-    let (from_name, from) = (name(&disk), used_len(&disk, &name(&disk)));
+    let log: Log = open(disk.attach(), unmarked_config(SEGMENT)).await.unwrap();
+    let (from_name, from) = (
+        last_used_segment(&disk),
+        used_len(&disk, &last_used_segment(&disk)),
+    );
     let mut two: Store = log.group(2);
     let body = vec![entry(2, 5, vec![0; 900])];
     begin_append(&mut two, body).await.unwrap().await.unwrap();
     let after = contents(&log).await;
     disk.kill();
-    let (to_name, to) = (name(&disk), used_len(&disk, &name(&disk)));
+    let (to_name, to) = (
+        last_used_segment(&disk),
+        used_len(&disk, &last_used_segment(&disk)),
+    );
+    // If the write began a new segment, it starts after that segment's header sector.
     let from = if from_name == to_name { from } else { SECTOR };
     assert!(to - from >= 2 * SECTOR);
     let write = LastWrite {
@@ -236,6 +246,7 @@ async fn only_the_torn_write_is_discarded() {
     let (name, from) = (write.segment, write.bytes.start);
     let bytes = disk.bytes(&name).unwrap();
     let sectors = write.bytes.len() / SECTOR;
+    // Try every subset of the write's sectors. Each bit of `arrived` says whether one sector reached the disk.
     for arrived in 0..1u32 << sectors {
         let fork = disk.fork(1);
         let mut torn = bytes.clone();
@@ -245,7 +256,7 @@ async fn only_the_torn_write_is_discarded() {
             }
         }
         fork.put(&name, torn);
-        let log = open(fork.attach(), tiny(SEGMENT)).await.unwrap();
+        let log = open(fork.attach(), log_config(SEGMENT)).await.unwrap();
         let intact = arrived + 1 == 1 << sectors;
         let expected = if intact { &write.after } else { &write.before };
         assert_eq!(&contents(&log).await, expected, "arrived {arrived:b}");
@@ -256,7 +267,7 @@ async fn only_the_torn_write_is_discarded() {
         let now = contents(&log).await;
         log.close().await;
         fork.crash();
-        let log = open(fork.attach(), tiny(SEGMENT)).await.unwrap();
+        let log = open(fork.attach(), log_config(SEGMENT)).await.unwrap();
         assert_eq!(contents(&log).await, now, "arrived {arrived:b}");
     }
 }
@@ -272,7 +283,7 @@ async fn a_flipped_bit_in_a_torn_log_never_loses_what_was_acknowledged() {
             torn[byte] ^= 1 << bit;
             let fork = disk.fork(1);
             fork.put(&name, torn.clone());
-            if let Ok(log) = open(fork.attach(), tiny(SEGMENT)).await {
+            if let Ok(log) = open(fork.attach(), log_config(SEGMENT)).await {
                 assert_eq!(contents(&log).await, before, "byte {byte}, bit {bit}");
                 assert!(byte >= from, "byte {byte}, bit {bit}: accepted");
             }

@@ -12,7 +12,7 @@ use openraft::storage::RaftLogStorage;
 use tokio::time::timeout;
 
 use crate::log::support::{
-    Halts, Store, append, begin_append, contents, entries, log_id, open, open_halting, tiny,
+    Halts, Store, append, begin_append, contents, entries, log_config, log_id, open, open_halting,
 };
 
 const SEGMENT: u64 = 3 * 1024;
@@ -61,8 +61,9 @@ async fn scenario(log: &Log, acknowledged: &mut Acknowledged) {
     log.close().await;
 }
 
-async fn check(disk: &MemoryDisk, acknowledged: &Acknowledged, case: &str) {
-    let log = open(disk.attach(), tiny(SEGMENT)).await;
+/// Reopens the log, and asserts that it has everything that was acknowledged.
+async fn assert_recovers(disk: &MemoryDisk, acknowledged: &Acknowledged, case: &str) {
+    let log = open(disk.attach(), log_config(SEGMENT)).await;
     let log = log.unwrap_or_else(|error| panic!("{case}: {error}"));
     let recovered = contents(&log).await;
     for (group, vote) in &acknowledged.votes {
@@ -85,7 +86,7 @@ async fn check(disk: &MemoryDisk, acknowledged: &Acknowledged, case: &str) {
 #[tokio::test(start_paused = true)]
 async fn acknowledged_writes_survive_a_failure_of_any_disk_call() {
     let healthy = MemoryDisk::new(0);
-    let log = open(healthy.attach(), tiny(SEGMENT)).await.unwrap();
+    let log = open(healthy.attach(), log_config(SEGMENT)).await.unwrap();
     scenario(&log, &mut Acknowledged::default()).await;
     let calls = healthy.calls();
     assert!(calls > 50, "only {calls} calls");
@@ -102,7 +103,7 @@ async fn acknowledged_writes_survive_a_failure_of_any_disk_call() {
             let halts = Arc::new(Halts::default());
             let mut acknowledged = Acknowledged::default();
             // A log that cannot be opened has acknowledged nothing.
-            if let Ok(log) = open_halting(disk.attach(), tiny(SEGMENT), halts.clone()).await {
+            if let Ok(log) = open_halting(disk.attach(), log_config(SEGMENT), halts.clone()).await {
                 scenario(&log, &mut acknowledged).await;
                 if disk.calls() >= call {
                     assert!(halts.count() > 0, "{case}: the node did not halt");
@@ -115,10 +116,10 @@ async fn acknowledged_writes_survive_a_failure_of_any_disk_call() {
                 disk.kill();
             }
             disk.set_faults(Faults::default());
-            check(&disk, &acknowledged, &case).await;
+            assert_recovers(&disk, &acknowledged, &case).await;
             // Recovery must make what it has read durable, even if an earlier sync of it failed.
             disk.crash();
-            check(&disk, &acknowledged, &case).await;
+            assert_recovers(&disk, &acknowledged, &case).await;
         }
     }
     assert!(halted > 50, "the log was hit only {halted} times");

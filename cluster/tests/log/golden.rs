@@ -9,7 +9,7 @@ use futures::FutureExt;
 use openraft::Membership;
 use openraft::storage::RaftLogStorage;
 
-use crate::log::support::{Store, append, contents, entries, entry, log_id, open, unmarked};
+use crate::log::support::{Store, append, contents, entries, entry, log_id, open, unmarked_config};
 
 const SEGMENT: u64 = 4096;
 /// A log of data format 1: segments, and the mark in one file.
@@ -18,7 +18,7 @@ const GOLDEN: &str = include_str!("golden.hex");
 const MARKS: &str = include_str!("marks.hex");
 
 async fn write(disk: &MemoryDisk) {
-    let log = open(disk.attach(), unmarked(SEGMENT)).await.unwrap();
+    let log = open(disk.attach(), unmarked_config(SEGMENT)).await.unwrap();
     let mut one: Store = log.group(1);
     let mut two: Store = log.group(2);
     let mut vote = Vote::new(3, 7);
@@ -100,8 +100,10 @@ async fn written_bytes_match_the_golden_files() {
 async fn log_of_data_format_1_is_readable() {
     let current = MemoryDisk::new(1);
     write(&current).await;
-    let current = open(current.attach(), unmarked(SEGMENT)).await.unwrap();
-    let old = open(load(GOLDEN).attach(), unmarked(SEGMENT))
+    let current = open(current.attach(), unmarked_config(SEGMENT))
+        .await
+        .unwrap();
+    let old = open(load(GOLDEN).attach(), unmarked_config(SEGMENT))
         .await
         .unwrap();
     let old_contents = contents(&old).await;

@@ -4,11 +4,11 @@ use std::io;
 use std::sync::Arc;
 
 use cluster::disk::Disk;
-use cluster::disk::folder::FolderDisk;
+use cluster::disk::folder::DirectoryDisk;
 use cluster::disk::memory::MemoryDisk;
 use openraft::storage::RaftLogStorage;
 
-use crate::log::support::{Content, Store, append, content, entries, log_id, open, tiny};
+use crate::log::support::{Content, Store, append, content, entries, log_config, log_id, open};
 
 /// Calls every disk operation, and returns the formatted results.
 async fn script(disk: Arc<dyn Disk>) -> Vec<String> {
@@ -48,7 +48,7 @@ async fn script(disk: Arc<dyn Disk>) -> Vec<String> {
 #[tokio::test]
 async fn both_disks_return_the_same_results() {
     let dir = tempfile::tempdir().unwrap();
-    let real = FolderDisk::open(dir.path()).unwrap();
+    let real = DirectoryDisk::open(dir.path()).unwrap();
     let in_memory = script(MemoryDisk::new(1).attach()).await;
     assert_eq!(script(Arc::new(real)).await, in_memory);
 }
@@ -56,25 +56,25 @@ async fn both_disks_return_the_same_results() {
 #[tokio::test]
 async fn directory_is_locked_exclusively() {
     let dir = tempfile::tempdir().unwrap();
-    let first = FolderDisk::open(dir.path()).unwrap();
-    let second = FolderDisk::open(dir.path()).map(|_| ());
+    let first = DirectoryDisk::open(dir.path()).unwrap();
+    let second = DirectoryDisk::open(dir.path()).map(|_| ());
     assert_eq!(second.unwrap_err().kind(), io::ErrorKind::WouldBlock);
     drop(first);
-    FolderDisk::open(dir.path()).unwrap();
+    DirectoryDisk::open(dir.path()).unwrap();
 }
 
 #[test]
 fn directory_is_created_with_its_ancestors() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("new/data/log");
-    FolderDisk::open(&path).unwrap();
+    DirectoryDisk::open(&path).unwrap();
     assert!(path.is_dir());
-    FolderDisk::open(&path).expect("an existing directory should open");
+    DirectoryDisk::open(&path).expect("an existing directory should open");
 }
 
 /// Writes a log, and returns its content before and after reopening it.
 async fn round_trip(disk: impl Fn() -> Arc<dyn Disk>) -> (Content, Content) {
-    let log = open(disk(), tiny(8 * 1024)).await.unwrap();
+    let log = open(disk(), log_config(8 * 1024)).await.unwrap();
     let mut store: Store = log.group(1);
     for index in 1..=60 {
         append(&mut store, entries(1, index, 1)).await.unwrap();
@@ -84,7 +84,7 @@ async fn round_trip(disk: impl Fn() -> Arc<dyn Disk>) -> (Content, Content) {
     append(&mut store, entries(2, 51, 5)).await.unwrap();
     let before = content(&log, 1).await;
     log.close().await;
-    let log = open(disk(), tiny(8 * 1024)).await.unwrap();
+    let log = open(disk(), log_config(8 * 1024)).await.unwrap();
     let after = content(&log, 1).await;
     log.close().await;
     (before, after)
@@ -93,7 +93,7 @@ async fn round_trip(disk: impl Fn() -> Arc<dyn Disk>) -> (Content, Content) {
 #[tokio::test]
 async fn log_is_identical_on_both_disks() {
     let dir = tempfile::tempdir().unwrap();
-    let (before, after) = round_trip(|| Arc::new(FolderDisk::open(dir.path()).unwrap())).await;
+    let (before, after) = round_trip(|| Arc::new(DirectoryDisk::open(dir.path()).unwrap())).await;
     assert_eq!(before, after);
     let disk = MemoryDisk::new(1);
     assert_eq!(round_trip(|| disk.attach()).await, (before, after));

@@ -13,7 +13,8 @@ use rand::{RngExt, SeedableRng};
 use tokio::task::JoinHandle;
 
 use crate::log::support::{
-    Content, Store, append, begin_append, content, contents, entries, entry, log_id, open, tiny,
+    Content, Store, append, begin_append, content, contents, entries, entry, log_config, log_id,
+    open,
 };
 
 /// The model of one group. The disk may hold more than was acknowledged, but never less.
@@ -26,6 +27,7 @@ struct Model {
     purged: u64,
 }
 
+/// Boots the log six times. Each boot verifies what was recovered, runs random operations, and ends in a crash.
 async fn run_with_crashes(seed: u64) {
     let mut rng = StdRng::seed_from_u64(seed);
     let disk = MemoryDisk::new(seed);
@@ -35,7 +37,7 @@ async fn run_with_crashes(seed: u64) {
     });
     let mut models: BTreeMap<GroupId, Model> = BTreeMap::new();
     for boot in 1..=6 {
-        let mut config = tiny(rng.random_range(8..40) * 512);
+        let mut config = log_config(rng.random_range(8..40) * 512);
         config.cache_bytes = rng.random_range(0..4096);
         let opened = open(disk.attach(), config).await;
         let log = opened.unwrap_or_else(|error| panic!("seed {seed}: {error}"));
@@ -45,7 +47,8 @@ async fn run_with_crashes(seed: u64) {
             verify(seed, *group, model, content);
         }
         let run_ms = rng.random_range(1..400);
-        let mut running: Vec<JoinHandle<(GroupId, usize)>> = Vec::new();
+        // Each task waits for one append, and returns its group and the log length that it acknowledges.
+        let mut pending_appends: Vec<JoinHandle<(GroupId, usize)>> = Vec::new();
         let until = tokio::time::Instant::now() + Duration::from_millis(run_ms);
         while tokio::time::Instant::now() < until {
             let group = rng.random_range(1..4);
@@ -57,6 +60,7 @@ async fn run_with_crashes(seed: u64) {
                     let vote = Vote::new(term + 1, boot);
                     store.save_vote(&vote).await.unwrap();
                     model.vote = Some(vote);
+                    // Saving a vote syncs everything that was queued before it.
                     model.acknowledged = model.acknowledged.max(model.queued.len());
                 }
                 1 if model.acknowledged > model.purged as usize => {
@@ -66,7 +70,7 @@ async fn run_with_crashes(seed: u64) {
                     model.purged = upto;
                 }
                 2 if model.queued.len() > model.purged as usize => {
-                    for task in running.drain(..) {
+                    for task in pending_appends.drain(..) {
                         task.await.unwrap();
                     }
                     let keep = rng.random_range(model.purged as usize..=model.queued.len());
@@ -85,7 +89,7 @@ async fn run_with_crashes(seed: u64) {
                     model.queued.extend(batch.iter().cloned());
                     let len = model.queued.len();
                     let ack = begin_append(&mut store, batch).await.unwrap();
-                    running.push(tokio::spawn(async move {
+                    pending_appends.push(tokio::spawn(async move {
                         ack.await.unwrap();
                         (group, len)
                     }));
@@ -95,12 +99,14 @@ async fn run_with_crashes(seed: u64) {
                 tokio::time::sleep(Duration::from_millis(rng.random_range(0..15))).await;
             }
         }
+        // A crash may lose unsynced data, whereas a kill only stops the process.
         if rng.random_bool(0.7) {
             disk.crash();
         } else {
             disk.kill();
         }
-        for task in running {
+        // Only the appends that had completed by now count as acknowledged.
+        for task in pending_appends {
             if task.is_finished() {
                 let (group, len) = task.await.unwrap();
                 let model = models.entry(group).or_default();
@@ -143,7 +149,7 @@ async fn acknowledged_writes_survive_power_cuts() {
 async fn recovered_commit_never_refers_to_a_truncated_entry() {
     for seed in 0..32 {
         let disk = MemoryDisk::new(seed);
-        let log = open(disk.attach(), tiny(16 << 20)).await.unwrap();
+        let log = open(disk.attach(), log_config(16 << 20)).await.unwrap();
         let (mut one, mut two): (Store, Store) = (log.group(1), log.group(2));
         append(&mut one, entries(1, 1, 8)).await.unwrap();
         disk.set_faults(Faults {
@@ -167,7 +173,7 @@ async fn recovered_commit_never_refers_to_a_truncated_entry() {
         disk.crash();
         drop((second, third, log));
 
-        let log = open(disk.attach(), tiny(16 << 20)).await.unwrap();
+        let log = open(disk.attach(), log_config(16 << 20)).await.unwrap();
         let mut one: Store = log.group(1);
         let recovered = content(&log, 1).await.entries;
         let committed = one.read_committed().await.unwrap();

@@ -7,7 +7,7 @@ use openraft::Membership;
 use openraft::storage::{RaftLogReader, RaftLogStorage};
 
 use crate::log::support::{
-    Store, append, begin_append, content, entries, entry, log_id, open, tiny,
+    Store, append, begin_append, content, entries, entry, log_config, log_id, open,
 };
 
 const LARGE: u64 = 1 << 20;
@@ -15,7 +15,7 @@ const LARGE: u64 = 1 << 20;
 #[tokio::test]
 async fn all_state_survives_a_restart() {
     let disk = MemoryDisk::new(1);
-    let log = open(disk.attach(), tiny(LARGE)).await.unwrap();
+    let log = open(disk.attach(), log_config(LARGE)).await.unwrap();
     let mut one: Store = log.group(1);
     let mut two: Store = log.group(2);
     one.save_vote(&Vote::new(4, 7)).await.unwrap();
@@ -46,7 +46,7 @@ async fn all_state_survives_a_restart() {
     log.close().await;
     disk.crash();
 
-    let log = open(disk.attach(), tiny(LARGE)).await.unwrap();
+    let log = open(disk.attach(), log_config(LARGE)).await.unwrap();
     assert_eq!(log.groups(), [1, 2]);
     assert_eq!([content(&log, 1).await, content(&log, 2).await], before);
     let mut one: Store = log.group(1);
@@ -58,7 +58,7 @@ async fn all_state_survives_a_restart() {
 #[tokio::test]
 async fn closed_log_returns_errors() {
     let disk = MemoryDisk::new(1);
-    let log = open(disk.attach(), tiny(LARGE)).await.unwrap();
+    let log = open(disk.attach(), log_config(LARGE)).await.unwrap();
     let mut store: Store = log.group(1);
     let queued = begin_append(&mut store, entries(1, 1, 3)).await.unwrap();
     log.close().await;
@@ -70,7 +70,7 @@ async fn closed_log_returns_errors() {
 #[tokio::test]
 async fn non_contiguous_append_is_rejected() {
     let disk = MemoryDisk::new(1);
-    let log = open(disk.attach(), tiny(LARGE)).await.unwrap();
+    let log = open(disk.attach(), log_config(LARGE)).await.unwrap();
     let mut store: Store = log.group(1);
     append(&mut store, entries(1, 1, 3)).await.unwrap();
     assert!(append(&mut store, entries(1, 5, 1)).await.is_err());
@@ -80,7 +80,7 @@ async fn non_contiguous_append_is_rejected() {
 
 #[tokio::test]
 async fn reads_are_limited_by_size_and_combine_disk_and_cache() {
-    let mut config = tiny(16 << 20);
+    let mut config = log_config(16 << 20);
     config.cache_bytes = 300 << 10;
     let disk = MemoryDisk::new(1);
     let log = open(disk.attach(), config).await.unwrap();
@@ -105,7 +105,7 @@ async fn reads_are_limited_by_size_and_combine_disk_and_cache() {
 #[tokio::test]
 async fn queued_appends_share_a_sync() {
     let disk = MemoryDisk::new(1);
-    let log = open(disk.attach(), tiny(LARGE)).await.unwrap();
+    let log = open(disk.attach(), log_config(LARGE)).await.unwrap();
     let mut store: Store = log.group(1);
     let mut acks = Vec::new();
     for index in 1..=100 {
@@ -122,14 +122,14 @@ async fn queued_appends_share_a_sync() {
 #[tokio::test]
 async fn a_forgotten_group_leaves_only_a_vote() {
     let disk = MemoryDisk::new(1);
-    let log = open(disk.attach(), tiny(LARGE)).await.unwrap();
+    let log = open(disk.attach(), log_config(LARGE)).await.unwrap();
     let mut store: Store = log.group(1);
     store.save_vote(&Vote::new(3, 1)).await.unwrap();
     append(&mut store, entries(1, 1, 3)).await.unwrap();
     let leader_vote = Vote::new_committed(7, 2);
-    log.forget(1, Some(leader_vote)).await.unwrap();
+    log.remove_group(1, Some(leader_vote)).await.unwrap();
     log.close().await;
-    let log = open(disk.attach(), tiny(LARGE)).await.unwrap();
+    let log = open(disk.attach(), log_config(LARGE)).await.unwrap();
     let mut store: Store = log.group(1);
     assert_eq!(store.read_vote().await.unwrap(), Some(leader_vote));
     assert!(log.entries(1).await.unwrap().is_empty());
@@ -139,10 +139,10 @@ async fn a_forgotten_group_leaves_only_a_vote() {
 #[tokio::test]
 async fn a_forgotten_group_does_not_vote_twice_in_a_term() {
     let disk = MemoryDisk::new(1);
-    let log = open(disk.attach(), tiny(LARGE)).await.unwrap();
+    let log = open(disk.attach(), log_config(LARGE)).await.unwrap();
     let mut store: Store = log.group(1);
     store.save_vote(&Vote::new(9, 3)).await.unwrap();
     let leader_vote = Vote::new_committed(7, 2);
-    log.forget(1, Some(leader_vote)).await.unwrap();
+    log.remove_group(1, Some(leader_vote)).await.unwrap();
     assert_eq!(store.read_vote().await.unwrap(), Some(Vote::new(9, 3)));
 }

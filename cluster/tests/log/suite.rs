@@ -15,7 +15,7 @@ use openraft::type_config::alias::{SnapshotMetaOf, SnapshotOf};
 use openraft::{EntryPayload, StorageError};
 use tokio::sync::Mutex;
 
-use crate::log::support::{Store, append, entries, log_id, open, tiny};
+use crate::log::support::{Store, append, entries, log_config, log_id, open};
 
 type Raft = Types<TokioRuntime>;
 
@@ -103,7 +103,7 @@ struct Builder {
 
 impl StoreBuilder<Raft, Store, Machine> for Builder {
     async fn build(&self) -> Result<((), Store, Machine), StorageError<Raft>> {
-        let mut config = tiny(8 * 1024);
+        let mut config = log_config(8 * 1024);
         config.cache_bytes = self.cache_bytes;
         let log = open(MemoryDisk::new(1).attach(), config).await.unwrap();
         Ok(((), log.group(3), Machine::default()))
@@ -126,7 +126,7 @@ async fn openrafts_suite_passes_without_a_cache() {
 async fn snapshot_after_a_truncation_survives_a_power_cut() {
     for seed in 0..16 {
         let disk = MemoryDisk::new(seed);
-        let log = open(disk.attach(), tiny(64 << 10)).await.unwrap();
+        let log = open(disk.attach(), log_config(64 << 10)).await.unwrap();
         let mut store: Store = log.group(1);
         append(&mut store, entries(1, 1, 10)).await.unwrap();
         store.save_vote(&Vote::new(2, 2)).await.unwrap();
@@ -144,7 +144,7 @@ async fn snapshot_after_a_truncation_survives_a_power_cut() {
         machine.install_snapshot(&meta, ()).await.unwrap();
         disk.crash();
 
-        let log = open(disk.attach(), tiny(64 << 10)).await.unwrap();
+        let log = open(disk.attach(), log_config(64 << 10)).await.unwrap();
         let mut store: Store = log.group(1);
         let mut helper = StorageHelper::new(&mut store, &mut machine).with_id(1);
         if let Err(error) = helper.get_initial_state().await {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use bytes::Bytes;
-use cluster::components::{Halt, Lanes};
+use cluster::components::{Halt, WorkerSpawner};
 use cluster::disk::Disk;
 use cluster::log::{Config, GroupLog, Log, LogMetrics, OpenError};
 use cluster::types::{
@@ -22,7 +22,7 @@ pub type Store = GroupLog<TokioRuntime>;
 /// Runs the log's workers as tasks, as the simulation does.
 pub struct Tasks;
 
-impl Lanes for Tasks {
+impl WorkerSpawner for Tasks {
     fn run(&self, _name: &str, future: BoxFuture<'static, ()>) {
         tokio::spawn(future);
     }
@@ -45,7 +45,7 @@ impl Halt for Halts {
 }
 
 /// Returns a configuration that writes the acknowledgement mark almost immediately.
-pub fn tiny(segment_bytes: u64) -> Config {
+pub fn log_config(segment_bytes: u64) -> Config {
     Config {
         segment_bytes,
         cache_bytes: 1 << 20,
@@ -54,10 +54,10 @@ pub fn tiny(segment_bytes: u64) -> Config {
 }
 
 /// Returns a configuration that does not write the mark until the log is closed.
-pub fn unmarked(segment_bytes: u64) -> Config {
+pub fn unmarked_config(segment_bytes: u64) -> Config {
     Config {
         mark_after_ms: 3_600_000,
-        ..tiny(segment_bytes)
+        ..log_config(segment_bytes)
     }
 }
 

@@ -1,4 +1,6 @@
 //! Tests data directories that are wiped, incomplete, copied, or brought back after their replacement.
+//!
+//! The test state machine is a list of committed numbers. A node's *exclusion* is its reason for not participating.
 
 use std::time::Duration;
 
@@ -49,26 +51,26 @@ fn wiped_node_cannot_elect_a_leader_that_lacks_a_commit() {
     test.lose_disks(wiped);
     test.net.heal();
     assert_no_leader(&test, &others);
-    test.until("the wiped node reports its exclusion", |test| {
+    test.wait_until("the wiped node reports its exclusion", |test| {
         let cluster = &test.node(wiped).cluster;
         cluster.exclusion() == Some(Exclusion::EmptyFolder { node: wiped }) && !cluster.ready()
     });
 
     test.start_on(leader, log, snapshots);
-    test.until("the other two recover", |test| {
-        test.numbers(behind, GROUP) == [1, 2] && test.node(leader).cluster.ready()
+    test.wait_until("the other two recover", |test| {
+        test.applied_numbers(behind, GROUP) == [1, 2] && test.node(leader).cluster.ready()
     });
     let cluster = test.node(behind).cluster.clone();
-    test.until("the wiped node is replaceable", |_| {
+    test.wait_until("the wiped node is replaceable", |_| {
         cluster.replaceable().contains(&wiped)
     });
     assert_eq!(cluster.replaceable(), [wiped].into());
-    let replaced = test.on(behind, cluster.replace(wiped, None));
+    let replaced = test.run_on(behind, cluster.replace(wiped, None));
     replaced.expect("replaced");
-    test.until("it votes again", |test| votes_everywhere(test, wiped));
+    test.wait_until("it votes again", |test| votes_everywhere(test, wiped));
     test.commit(GROUP, 3);
     test.until_all_have(GROUP, &[1, 2, 3]);
-    let again = test.on(behind, cluster.replace(wiped, None));
+    let again = test.run_on(behind, cluster.replace(wiped, None));
     let error = again.expect_err("it is healthy").to_string();
     assert!(error.contains("nothing to replace"), "{error}");
 }
@@ -79,7 +81,7 @@ fn wiped_founder_does_not_bootstrap_again() {
     test.commit(GROUP, 1);
     test.until_all_have(GROUP, &[1]);
     test.lose_disks(1);
-    test.until("it reports its exclusion", |test| {
+    test.wait_until("it reports its exclusion", |test| {
         test.node(1).cluster.exclusion() == Some(Exclusion::EmptyFolder { node: 1 })
     });
     assert!(!has_membership(&test, 1));
@@ -94,8 +96,8 @@ fn wiped_founder_does_not_bootstrap_again() {
     }
     test.leader(ROOT_GROUP);
     let cluster = test.node(2).cluster.clone();
-    test.on(2, cluster.replace(1, None)).expect("replaced");
-    test.until("it votes again", |test| votes_everywhere(test, 1));
+    test.run_on(2, cluster.replace(1, None)).expect("replaced");
+    test.wait_until("it votes again", |test| votes_everywhere(test, 1));
     test.until_all_have(GROUP, &[1]);
 }
 
@@ -108,7 +110,7 @@ fn bootstrap_waits_for_all_founders() {
     std::thread::sleep(SEVERAL_ELECTIONS);
     assert!(!has_membership(&test, 1) && !has_membership(&test, 2));
     test.start(3);
-    test.until("the cluster is founded", |test| {
+    test.wait_until("the cluster is founded", |test| {
         test.nodes.values().all(|node| node.cluster.ready())
     });
     test.commit(GROUP, 1);
@@ -125,27 +127,27 @@ fn the_first_node_of_a_cluster_that_grew_is_replaced() {
     let cluster = test.node(1).cluster.clone();
     for node_id in 2..=3 {
         test.add_node(node_id, 1);
-        test.on(1, cluster.promote(node_id)).expect("promoted");
+        test.run_on(1, cluster.promote(node_id)).expect("promoted");
     }
-    test.until("all three vote", |test| {
+    test.wait_until("all three vote", |test| {
         (2..=3).all(|node| votes_everywhere(test, node))
     });
 
     // With its original configuration, it bootstraps a separate cluster, and then detects that.
     test.lose_disks(1);
-    test.until("it knows that there is another cluster", |test| {
+    test.wait_until("it knows that there is another cluster", |test| {
         test.node(1).cluster.exclusion() == Some(Exclusion::OtherCluster { node: 1 })
     });
     assert!(!test.node(1).cluster.ready());
     let cluster = test.node(2).cluster.clone();
-    let error = test.on(2, cluster.replace(1, None)).unwrap_err();
+    let error = test.run_on(2, cluster.replace(1, None)).unwrap_err();
     assert!(error.to_string().contains("empty it"));
 
     test.founders = 0;
     test.lose_disks(1);
-    test.on(2, cluster.replace(1, None)).expect("replaced");
-    test.until("it has everything and votes", |test| {
-        votes_everywhere(test, 1) && test.numbers(1, GROUP) == numbers
+    test.run_on(2, cluster.replace(1, None)).expect("replaced");
+    test.wait_until("it has everything and votes", |test| {
+        votes_everywhere(test, 1) && test.applied_numbers(1, GROUP) == numbers
     });
 }
 
@@ -157,14 +159,14 @@ fn node_halts_on_a_replaced_data_directory() {
     let (log, snapshots) = test.kill(3);
     test.start(3);
     let cluster = test.node(1).cluster.clone();
-    test.on(1, cluster.replace(3, None)).expect("replaced");
-    test.until("it votes again", |test| votes_everywhere(test, 3));
+    test.run_on(1, cluster.replace(3, None)).expect("replaced");
+    test.wait_until("it votes again", |test| votes_everywhere(test, 3));
     test.kill(3);
     test.commit(GROUP, 2);
 
     test.start_on(3, log, snapshots);
-    test.until("it halts", |test| test.has_halted(3));
-    assert_eq!(test.numbers(1, GROUP), [1, 2]);
+    test.wait_until("it halts", |test| test.has_halted(3));
+    assert_eq!(test.applied_numbers(1, GROUP), [1, 2]);
 }
 
 #[test]
@@ -175,12 +177,12 @@ fn second_process_on_a_copied_data_directory_halts() {
     let (log, snapshots) = test.kill(3);
     let copy = (log.fork(7), snapshots.fork(8));
     test.start_on(3, log, snapshots);
-    test.until("the first one votes", |test| votes_everywhere(test, 3));
+    test.wait_until("the first one votes", |test| votes_everywhere(test, 3));
 
     let clone = 30;
     let started = test.try_start_as(clone, 3, copy.0, copy.1);
     started.expect("the copy is detected only after its start");
-    test.until("the copy halts", |test| test.has_halted(clone));
+    test.wait_until("the copy halts", |test| test.has_halted(clone));
     assert!(!test.has_halted(3));
     let handle = test.node(clone).cluster.group(GROUP).expect("a replica");
     assert_ne!(handle.leadership().leader, Some(3), "the copy leads");
@@ -209,7 +211,7 @@ fn outdated_copy_cannot_elect_a_leader_that_lacks_a_commit() {
     let (log, snapshots) = test.kill(reverted);
     let old = (log.fork(7), snapshots.fork(8));
     test.start_on(reverted, log, snapshots);
-    test.until("it votes", |test| votes_everywhere(test, reverted));
+    test.wait_until("it votes", |test| votes_everywhere(test, reverted));
 
     test.net.isolate(&address(behind));
     test.commit(GROUP, 2);
@@ -220,7 +222,11 @@ fn outdated_copy_cannot_elect_a_leader_that_lacks_a_commit() {
     std::thread::sleep(SEVERAL_ELECTIONS);
     for node in &others {
         if test.leads(*node, GROUP) {
-            assert_eq!(test.numbers(*node, GROUP), [1, 2], "node {node} leads");
+            assert_eq!(
+                test.applied_numbers(*node, GROUP),
+                [1, 2],
+                "node {node} leads"
+            );
         }
     }
     test.start_on(leader, log, snapshots);
@@ -241,7 +247,7 @@ fn incomplete_data_directory_is_rejected_or_treated_as_new() {
     for group in [ROOT_GROUP, GROUP] {
         test.snapshot(3, group);
     }
-    test.until("the log is purged", |test| {
+    test.wait_until("the log is purged", |test| {
         let status = test.node(3).cluster.status();
         status.iter().all(|group| group.purged > 0)
     });
@@ -251,16 +257,17 @@ fn incomplete_data_directory_is_rejected_or_treated_as_new() {
         disk.delete(name);
         disk
     };
+    // Start the node without each of its files in turn, and then without each whole disk.
     let mut tried = 0;
     for name in log.names() {
         let started = test.try_start_on(3, without(&log, &name), snapshots.fork(9));
         tried += 1;
-        check(&mut test, started.is_ok(), &name);
+        assert_complete_or_inactive(&mut test, started.is_ok(), &name);
     }
     for name in snapshots.names() {
         let started = test.try_start_on(3, log.fork(9), without(&snapshots, &name));
         tried += 1;
-        check(&mut test, started.is_ok(), &name);
+        assert_complete_or_inactive(&mut test, started.is_ok(), &name);
     }
     assert!(tried >= 5, "{tried} files");
     for (log, snapshots) in [
@@ -272,17 +279,17 @@ fn incomplete_data_directory_is_rejected_or_treated_as_new() {
         assert!(error.contains("onsale ctl nodes replace 3"), "{error}");
     }
     test.start_on(3, log, snapshots);
-    test.until("it votes again", |test| votes_everywhere(test, 3));
+    test.wait_until("it votes again", |test| votes_everywhere(test, 3));
 }
 
 /// Asserts that a node which started without a file either does not participate, or has all the data.
-fn check(test: &mut Harness, started: bool, without: &str) {
+fn assert_complete_or_inactive(test: &mut Harness, started: bool, without: &str) {
     if !started {
         return;
     }
     std::thread::sleep(Duration::from_millis(300));
     let excluded = test.node(3).cluster.exclusion().is_some();
-    let complete = test.numbers(3, GROUP).len() == 20;
+    let complete = test.applied_numbers(3, GROUP).len() == 20;
     let runs = test.node(3).cluster.group(GROUP).is_some();
     assert!(excluded || complete || !runs, "it runs without {without}");
     test.kill(3);

@@ -1,7 +1,7 @@
 //! Tests that a replica whose state digest differs from the majority's stops until it is rebuilt.
 
 use cluster::disk::memory::MemoryDisk;
-use cluster::group::Proposed;
+use cluster::group::ProposalOutcome;
 use cluster::node::{AdminFailure, StartFailure};
 use cluster::types::{GroupId, NodeId, ROOT_GROUP};
 use cluster::{Config, DigestStatus, ReplicaState};
@@ -18,25 +18,30 @@ fn frequent_digests(config: &mut Config) {
     config.keep_entries = 4;
 }
 
-fn verdict(test: &Harness, node: NodeId) -> Option<DigestStatus> {
-    test.node(node).cluster.standings().get(&GROUP).copied()
+fn digest_status(test: &Harness, node: NodeId) -> Option<DigestStatus> {
+    test.node(node)
+        .cluster
+        .digest_statuses()
+        .get(&GROUP)
+        .copied()
 }
 
+/// Returns whether a node's digest has matched its peers' at log index `from` or later.
 fn agrees(test: &Harness, node: NodeId, from: u64) -> bool {
     agrees_on(test, node, GROUP, from)
 }
 
 fn agrees_on(test: &Harness, node: NodeId, group: GroupId, from: u64) -> bool {
-    let verdicts = test.node(node).cluster.standings();
-    matches!(verdicts.get(&group), Some(DigestStatus::Agrees { index }) if *index >= from)
+    let statuses = test.node(node).cluster.digest_statuses();
+    matches!(statuses.get(&group), Some(DigestStatus::Agrees { index }) if *index >= from)
 }
 
-fn runs(test: &Harness, node: NodeId) -> bool {
+fn replica_runs(test: &Harness, node: NodeId) -> bool {
     test.node(node).cluster.group(GROUP).is_some()
 }
 
 fn corrupt(test: &Harness, node: NodeId) {
-    let toy = test.node(node).toys.get(GROUP).unwrap();
+    let toy = test.node(node).machines.get(GROUP).unwrap();
     toy.corrupt();
 }
 
@@ -49,7 +54,7 @@ fn keep_committing(test: &Harness, count: usize) -> u64 {
             continue;
         };
         let outcome = propose(group.as_ref(), indexes.len() as u64);
-        if let Ok(Proposed::Committed { index }) = test.on(leader, outcome) {
+        if let Ok(ProposalOutcome::Committed { index }) = test.run_on(leader, outcome) {
             indexes.push(index);
         }
     }
@@ -65,7 +70,7 @@ fn others(test: &Harness, node: NodeId) -> Vec<NodeId> {
 fn idle_group_is_compared_at_its_last_entry() {
     let test = Harness::new(3, |_| {});
     let last = test.commit(GROUP, 7);
-    test.until("all agree on the last entry", |test| {
+    test.wait_until("all agree on the last entry", |test| {
         (1..=3).all(|node| agrees(test, node, last))
     });
 }
@@ -78,17 +83,20 @@ fn a_follower_that_differs_stops_and_is_rebuilt_from_its_peers() {
     keep_committing(&test, 10);
     corrupt(&test, follower);
     let last = keep_committing(&test, 10);
-    test.until("it stops", |test| {
-        verdict(test, follower) == Some(DigestStatus::Stopped) && !runs(test, follower)
+    test.wait_until("it stops", |test| {
+        digest_status(test, follower) == Some(DigestStatus::Stopped)
+            && !replica_runs(test, follower)
     });
     assert!(!test.node(follower).cluster.ready());
-    test.until("its gauges are removed", |test| {
+    test.wait_until("its gauges are removed", |test| {
         let gauges = ["onsale_raft_leader", "onsale_raft_apply_index"];
-        !gauges.iter().any(|it| test.exports(follower, it, GROUP))
+        !gauges
+            .iter()
+            .any(|it| test.exports_metric(follower, it, GROUP))
     });
     let count = test.metric(follower, "onsale_raft_digest_mismatches_total", Some(GROUP));
     assert!(count >= 1.0, "counters should remain");
-    test.until("the others agree", |test| {
+    test.wait_until("the others agree", |test| {
         others(test, follower)
             .iter()
             .all(|node| agrees(test, *node, last))
@@ -99,24 +107,27 @@ fn a_follower_that_differs_stops_and_is_rebuilt_from_its_peers() {
     }
 
     test.restart(follower);
-    assert_eq!(verdict(&test, follower), Some(DigestStatus::Stopped));
+    assert_eq!(digest_status(&test, follower), Some(DigestStatus::Stopped));
     keep_committing(&test, 10);
-    assert!(!runs(&test, follower), "a restart must not resume it");
+    assert!(
+        !replica_runs(&test, follower),
+        "a restart must not resume it"
+    );
 
     let cluster = test.node(follower).cluster.clone();
-    test.until("it has the map", |_| {
+    test.wait_until("it has the map", |_| {
         cluster.map().groups.contains_key(&GROUP)
     });
-    test.on(follower, cluster.rebuild(GROUP)).unwrap();
-    test.until("it votes again", |test| {
+    test.run_on(follower, cluster.rebuild(GROUP)).unwrap();
+    test.wait_until("it votes again", |test| {
         let status = test.status(follower, GROUP);
         status.is_some_and(|it| it.state == ReplicaState::Follower && it.voters.contains(&follower))
     });
     let last = keep_committing(&test, 10);
-    test.until("all agree and the node is ready", |test| {
+    test.wait_until("all agree and the node is ready", |test| {
         test.node(follower).cluster.ready() && (1..=3).all(|node| agrees(test, node, last))
     });
-    let numbers = test.numbers(test.leader(GROUP), GROUP);
+    let numbers = test.applied_numbers(test.leader(GROUP), GROUP);
     test.until_all_have(GROUP, &numbers);
 }
 
@@ -127,12 +138,12 @@ fn diverged_leader_stops_and_the_others_continue() {
     let leader = test.leader(GROUP);
     corrupt(&test, leader);
     keep_committing(&test, 10);
-    test.until("it stops", |test| {
-        verdict(test, leader) == Some(DigestStatus::Stopped) && !runs(test, leader)
+    test.wait_until("it stops", |test| {
+        digest_status(test, leader) == Some(DigestStatus::Stopped) && !replica_runs(test, leader)
     });
     let last = keep_committing(&test, 10);
     assert_ne!(test.leader(GROUP), leader);
-    test.until("the others agree", |test| {
+    test.wait_until("the others agree", |test| {
         others(test, leader)
             .iter()
             .all(|node| agrees(test, *node, last))
@@ -146,27 +157,30 @@ fn dispute_between_two_replicas_is_settled_by_the_third() {
     let mut test = Harness::new(3, frequent_digests);
     keep_committing(&test, 10);
     let leader = test.leader(GROUP);
-    let [wrong, absent] = others(&test, leader)[..] else {
+    let [corrupted, absent] = others(&test, leader)[..] else {
         panic!("three nodes");
     };
     let (log, snapshots) = test.kill(absent);
-    corrupt(&test, wrong);
+    corrupt(&test, corrupted);
     keep_committing(&test, 10);
-    test.until("both report a dispute", |test| {
-        [wrong, leader]
-            .iter()
-            .all(|node| matches!(verdict(test, *node), Some(DigestStatus::Disputed { .. })))
+    test.wait_until("both report a dispute", |test| {
+        [corrupted, leader].iter().all(|node| {
+            matches!(
+                digest_status(test, *node),
+                Some(DigestStatus::Disputed { .. })
+            )
+        })
     });
-    for node in [wrong, leader] {
+    for node in [corrupted, leader] {
         assert!(test.node(node).cluster.ready(), "both must keep running");
     }
     keep_committing(&test, 10);
     test.start_on(absent, log, snapshots);
-    test.until("the third decides", |test| {
-        verdict(test, wrong) == Some(DigestStatus::Stopped)
+    test.wait_until("the third decides", |test| {
+        digest_status(test, corrupted) == Some(DigestStatus::Stopped)
     });
     let last = keep_committing(&test, 10);
-    test.until("the others agree", |test| {
+    test.wait_until("the others agree", |test| {
         agrees(test, leader, last) && agrees(test, absent, last)
     });
 }
@@ -185,17 +199,17 @@ fn snapshots_and_restarts_cause_no_mismatch() {
     test.until_purged(&[leader], GROUP, 20);
     test.start_on(offline, log, snapshots);
     let last = keep_committing(&test, 10);
-    test.until("all agree after a snapshot", |test| {
+    test.wait_until("all agree after a snapshot", |test| {
         (1..=3).all(|node| agrees(test, node, last))
     });
-    let restored = test.node(offline).toys.get(GROUP).unwrap().state();
+    let restored = test.node(offline).machines.get(GROUP).unwrap().state();
     assert!(restored.restores > 0, "it should have received a snapshot");
 
     for node in 1..=3 {
         test.restart(node);
     }
     let last = keep_committing(&test, 20);
-    test.until("all agree after restarts", |test| {
+    test.wait_until("all agree after restarts", |test| {
         (1..=3).all(|node| agrees(test, node, last))
     });
 }
@@ -205,27 +219,27 @@ fn a_root_replica_that_differs_stops_and_its_node_is_not_ready() {
     let mut test = Harness::new(3, |_| {});
     put_partner(&test, 1, 1, "true");
     let leader = test.leader(ROOT_GROUP);
-    let wrong = others(&test, leader)[0];
-    let cluster = test.node(wrong).cluster.clone();
-    test.until("it has the partner", |_| {
+    let corrupted = others(&test, leader)[0];
+    let cluster = test.node(corrupted).cluster.clone();
+    test.wait_until("it has the partner", |_| {
         cluster.map().partners.contains_key(&1)
     });
-    test.snapshot_and_wait(wrong, ROOT_GROUP);
-    let (log, snapshots) = test.kill(wrong);
+    test.snapshot_and_wait(corrupted, ROOT_GROUP);
+    let (log, snapshots) = test.kill(corrupted);
     forge_root(&snapshots, "forged");
-    test.start_on(wrong, log, snapshots);
-    test.until("it stops", |test| {
-        test.node(wrong).cluster.stopped_groups() == [ROOT_GROUP]
+    test.start_on(corrupted, log, snapshots);
+    test.wait_until("it stops", |test| {
+        test.node(corrupted).cluster.stopped_groups() == [ROOT_GROUP]
     });
-    let cluster = test.node(wrong).cluster.clone();
+    let cluster = test.node(corrupted).cluster.clone();
     assert!(cluster.group(ROOT_GROUP).is_none() && !cluster.ready());
     assert_eq!(cluster.map().partners[&1].name, "forged");
-    let got = test.on(wrong, cluster.rebuild(ROOT_GROUP));
+    let got = test.run_on(corrupted, cluster.rebuild(ROOT_GROUP));
     assert!(matches!(got, Err(AdminFailure::Refused(_))), "{got:?}");
 
-    let healthy = others(&test, wrong);
+    let healthy = others(&test, corrupted);
     put_partner(&test, healthy[0], 2, "another");
-    test.until("the others continue and agree", |test| {
+    test.wait_until("the others continue and agree", |test| {
         healthy.iter().all(|node| {
             let cluster = &test.node(*node).cluster;
             cluster.ready()
@@ -234,8 +248,8 @@ fn a_root_replica_that_differs_stops_and_its_node_is_not_ready() {
         })
     });
 
-    let (log, snapshots) = test.kill(wrong);
-    let restarted = test.try_start_on(wrong, log, snapshots);
+    let (log, snapshots) = test.kill(corrupted);
+    let restarted = test.try_start_on(corrupted, log, snapshots);
     assert!(matches!(restarted, Err(StartFailure::RootStopped)));
 }
 
@@ -247,7 +261,7 @@ fn put_partner(test: &Harness, at: NodeId, partner_id: u32, name: &str) {
     };
     let cluster = test.node(at).cluster.clone();
     let change = Change::PutPartner(partner);
-    test.on(at, cluster.change_map(change)).unwrap();
+    test.run_on(at, cluster.change_map(change)).unwrap();
 }
 
 /// Renames the first partner in the root group's snapshot and fixes the checksums, as if memory had been corrupted

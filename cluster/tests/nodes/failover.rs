@@ -1,4 +1,6 @@
 //! Tests when followers start an election before their election timeout.
+//!
+//! `commit(group, number)` appends a number to a group's test state machine. All tests use group 1.
 
 use std::time::{Duration, Instant};
 
@@ -21,7 +23,7 @@ fn with_long_timeouts() -> (Harness, u64) {
     let leader = test.leader(1);
     for id in (1..=3).filter(|id| *id != leader) {
         test.restart(id);
-        test.until("it is ready", |test| test.node(id).cluster.ready());
+        test.wait_until("it is ready", |test| test.node(id).cluster.ready());
     }
     test.until_all_have(1, &[1]);
     let leader = test.leader(1);
@@ -52,6 +54,6 @@ fn a_live_leader_may_refuse_connections_for_six_heartbeats() {
     let follower = test.node(leader % 3 + 1).cluster.group(1).unwrap();
     let (before, started) = (follower.leadership(), Instant::now());
     test.net.reject(&address(leader));
-    test.until("an election begins", |_| follower.leadership() != before);
+    test.wait_until("an election begins", |_| follower.leadership() != before);
     assert!(started.elapsed() >= Duration::from_secs(6));
 }

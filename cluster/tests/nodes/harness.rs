@@ -1,4 +1,6 @@
 //! An in-process test cluster, with helpers to start, kill and restart nodes, and to wait for conditions.
+//!
+//! Each group runs a toy state machine (`TestMachines`), whose entries are plain numbers and whose state is their list.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -6,11 +8,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use cluster::components::{Components, Halt, Lanes};
+use cluster::components::{Components, Halt, WorkerSpawner};
 use cluster::disk::memory::MemoryDisk;
-use cluster::group::{Group, Proposed};
+use cluster::group::{Group, ProposalOutcome};
 use cluster::node::StartFailure;
-use cluster::production::{NoScope, SystemWall};
+use cluster::production::{NoScope, SystemWallClock};
 use cluster::seeded::SeededScope;
 use cluster::types::{GroupId, NodeId};
 use cluster::{Cluster, Config, Founder, GroupStatus};
@@ -21,7 +23,7 @@ use tokio::sync::oneshot;
 use tonic::service::Routes;
 
 use crate::nodes::network::Network;
-use crate::nodes::toy::Toys;
+use crate::nodes::toy::TestMachines;
 
 pub const SECRET: &str = "between peers";
 /// The limit for every wait, which allows for a heavily loaded machine.
@@ -47,7 +49,7 @@ pub enum RaftRuntime {
 
 pub struct Node {
     pub cluster: Cluster,
-    pub toys: Arc<Toys>,
+    pub machines: Arc<TestMachines>,
     pub halted: Arc<AtomicBool>,
     registry: prometheus::Registry,
     pub log_disk: MemoryDisk,
@@ -73,7 +75,7 @@ impl Harness {
         for id in 1..=founders {
             test.start(id);
         }
-        test.until("all nodes are ready", |test| {
+        test.wait_until("all nodes are ready", |test| {
             test.nodes.values().all(|node| node.cluster.ready())
         });
         test
@@ -92,7 +94,8 @@ impl Harness {
             peer_address: address(node_id),
             ..PutNode::default()
         };
-        self.on(via, self.node(via).cluster.add_node(node)).unwrap();
+        self.run_on(via, self.node(via).cluster.add_node(node))
+            .unwrap();
     }
 
     /// Stops a node abruptly, like a killed process. Returns its log and snapshot disks.
@@ -149,7 +152,7 @@ impl Harness {
             log_disk: log_disk.attach(),
             snapshot_disk: snapshot_disk.attach(),
             net: self.net.net(&address(alias)),
-            wall: Arc::new(SystemWall),
+            wall: Arc::new(SystemWallClock),
             halt: Arc::new(HaltFlag(halted.clone())),
             lanes: Arc::new(Tasks),
             scope: match self.runtime {
@@ -158,7 +161,7 @@ impl Harness {
             },
             seed: id * 1_000 + self.starts,
         };
-        let toys = Arc::new(Toys::default());
+        let toys = Arc::new(TestMachines::default());
         let registry = prometheus::Registry::new();
         let (mut config, machines, services) = (self.config(id), toys.clone(), Routes::default());
         config.listen_address = address(alias);
@@ -181,7 +184,7 @@ impl Harness {
         };
         let node = Node {
             cluster,
-            toys,
+            machines: toys,
             halted,
             registry,
             log_disk,
@@ -241,7 +244,8 @@ impl Harness {
 
     /// Starts a snapshot, without waiting for it.
     pub fn snapshot(&self, id: NodeId, group: GroupId) {
-        self.on(id, self.node(id).cluster.snapshot(group)).unwrap();
+        self.run_on(id, self.node(id).cluster.snapshot(group))
+            .unwrap();
     }
 
     /// Takes a snapshot that covers everything which the replica has applied so far.
@@ -249,17 +253,17 @@ impl Harness {
         let status = || self.status(id, group).unwrap();
         let applied = status().applied;
         self.snapshot(id, group);
-        self.until("the snapshot is complete", |_| status().snapshot >= applied);
+        self.wait_until("the snapshot is complete", |_| status().snapshot >= applied);
     }
 
     /// Waits until these nodes have purged a group's log beyond `index`.
     pub fn until_purged(&self, ids: &[NodeId], group: GroupId, index: u64) {
         let is_purged = |id: &NodeId| self.status(*id, group).is_some_and(|it| it.purged > index);
-        self.until("the log is purged", |_| ids.iter().all(is_purged));
+        self.wait_until("the log is purged", |_| ids.iter().all(is_purged));
     }
 
     /// Runs a future on a node's runtime, and panics after `TIMEOUT`.
-    pub fn on<T>(&self, id: NodeId, future: impl Future<Output = T>) -> T {
+    pub fn run_on<T>(&self, id: NodeId, future: impl Future<Output = T>) -> T {
         let runtime = self.nodes[&id].runtime.as_ref().expect("it has a runtime");
         runtime.block_on(async {
             let bounded = tokio::time::timeout(TIMEOUT, future);
@@ -268,7 +272,7 @@ impl Harness {
     }
 
     #[track_caller]
-    pub fn until(&self, description: &str, condition: impl Fn(&Harness) -> bool) {
+    pub fn wait_until(&self, description: &str, condition: impl Fn(&Harness) -> bool) {
         let started = Instant::now();
         while !condition(self) {
             if started.elapsed() > TIMEOUT {
@@ -282,7 +286,7 @@ impl Harness {
     /// Waits until a running node leads the group, and returns it.
     pub fn leader(&self, group: GroupId) -> NodeId {
         let leader = std::cell::Cell::new(None);
-        self.until(&format!("group {group} has a leader"), |_| {
+        self.wait_until(&format!("group {group} has a leader"), |_| {
             leader.set(self.nodes.keys().copied().find(|id| self.leads(*id, group)));
             leader.get().is_some()
         });
@@ -291,22 +295,22 @@ impl Harness {
 
     /// Commits a number, retrying if the leader has changed. Returns its log index.
     pub fn commit(&self, group: GroupId, number: u64) -> u64 {
-        let started = Instant::now();
+        let started_at = Instant::now();
         loop {
             let leader = self.leader(group);
             match self.propose(leader, group, number) {
-                Proposed::Committed { index } => return index,
-                Proposed::NotLeader { .. } => {}
+                ProposalOutcome::Committed { index } => return index,
+                ProposalOutcome::NotLeader { .. } => {}
                 other => panic!("unexpected outcome: {other:?}"),
             }
-            assert!(started.elapsed() < TIMEOUT, "not committed in time");
+            assert!(started_at.elapsed() < TIMEOUT, "not committed in time");
         }
     }
 
-    pub fn propose(&self, at: NodeId, group: GroupId, number: u64) -> Proposed {
+    pub fn propose(&self, at: NodeId, group: GroupId, number: u64) -> ProposalOutcome {
         let handle = self.node(at).cluster.group(group).expect("a replica");
         let outcome = propose(handle.as_ref(), number);
-        self.on(at, outcome).expect("every reply fires")
+        self.run_on(at, outcome).expect("every reply fires")
     }
 
     /// Returns a counter's or gauge's value, or a histogram's sample count, for one group or summed over all.
@@ -331,7 +335,7 @@ impl Harness {
     }
 
     /// Returns whether a node exports a metric for a group.
-    pub fn exports(&self, id: NodeId, name: &str, group: GroupId) -> bool {
+    pub fn exports_metric(&self, id: NodeId, name: &str, group: GroupId) -> bool {
         let (families, group) = (self.node(id).registry.gather(), group.to_string());
         let matching = families.iter().filter(|family| family.name() == name);
         let mut series = matching.flat_map(|family| family.get_metric());
@@ -342,17 +346,17 @@ impl Harness {
     }
 
     /// Returns the numbers that a replica has applied.
-    pub fn numbers(&self, id: NodeId, group: GroupId) -> Vec<u64> {
-        let toy = self.node(id).toys.get(group);
+    pub fn applied_numbers(&self, id: NodeId, group: GroupId) -> Vec<u64> {
+        let toy = self.node(id).machines.get(group);
         toy.map(|toy| toy.numbers()).unwrap_or_default()
     }
 
     /// Waits until all running nodes have applied exactly these numbers.
     #[track_caller]
     pub fn until_all_have(&self, group: GroupId, numbers: &[u64]) {
-        self.until("all replicas have delivered the same", |test| {
+        self.wait_until("all replicas have delivered the same", |test| {
             let mut ids = test.nodes.keys();
-            ids.all(|id| test.numbers(*id, group) == numbers)
+            ids.all(|id| test.applied_numbers(*id, group) == numbers)
         });
     }
 }
@@ -368,7 +372,7 @@ impl Drop for Harness {
 }
 
 /// Queues a proposal in the current term, and returns the receiver of its outcome.
-pub fn propose(group: &dyn Group, number: u64) -> oneshot::Receiver<Proposed> {
+pub fn propose(group: &dyn Group, number: u64) -> oneshot::Receiver<ProposalOutcome> {
     let (done, outcome) = oneshot::channel();
     let payload = Bytes::copy_from_slice(&number.to_be_bytes());
     let reply = Box::new(move |proposed| {
@@ -376,7 +380,7 @@ pub fn propose(group: &dyn Group, number: u64) -> oneshot::Receiver<Proposed> {
     });
     let term = group.leadership().term;
     if let Err(reply) = group.propose(term, payload, reply) {
-        reply(Proposed::NotLeader { leader: None });
+        reply(ProposalOutcome::NotLeader { leader: None });
     }
     outcome
 }
@@ -397,7 +401,7 @@ impl Halt for HaltFlag {
 /// Runs workers as tasks, since the in-memory disk never blocks.
 struct Tasks;
 
-impl Lanes for Tasks {
+impl WorkerSpawner for Tasks {
     fn run(&self, _name: &str, future: BoxFuture<'static, ()>) {
         tokio::spawn(future);
     }

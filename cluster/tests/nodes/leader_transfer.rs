@@ -1,4 +1,6 @@
 //! Tests that leadership is transferred only to nodes that can accept it.
+//!
+//! `commit(group, number)` appends a number to a group's test state machine, which `machines` gives access to.
 
 use cluster::Config;
 use cluster::node::AdminFailure;
@@ -20,27 +22,27 @@ fn term(test: &Harness, node: NodeId, group: GroupId) -> Term {
 fn try_transfer(test: &Harness, group: GroupId, to: NodeId) -> Result<(), AdminFailure> {
     let leader = test.leader(group);
     let cluster = test.node(leader).cluster.clone();
-    test.on(leader, cluster.transfer_leader(group, to))
+    test.run_on(leader, cluster.transfer_leader(group, to))
 }
 
 #[test]
 fn stopped_replica_cannot_lead_but_its_node_can_lead_other_groups() {
     let test = Harness::new(3, |config| config.digest_entries = 8);
     test.commit(1, 0);
-    test.until("node 3 does not lead the group", |test| {
+    test.wait_until("node 3 does not lead the group", |test| {
         test.leader(1) != 3 || {
             try_transfer(test, 1, 1).ok();
             false
         }
     });
-    test.node(3).toys.get(1).expect("a replica").corrupt();
-    test.until("the replica that differs has stopped", |test| {
+    test.node(3).machines.get(1).expect("a replica").corrupt();
+    test.wait_until("the replica that differs has stopped", |test| {
         test.commit(1, 1);
         test.node(3).cluster.group(1).is_none()
     });
     let error = try_transfer(&test, 1, 3).unwrap_err();
     assert!(error.to_string().contains("has stopped"), "{error}");
-    test.until("the node leads the other group", |test| {
+    test.wait_until("the node leads the other group", |test| {
         try_transfer(test, 2, 3).is_ok() && test.leader(2) == 3
     });
 }
@@ -49,7 +51,7 @@ fn stopped_replica_cannot_lead_but_its_node_can_lead_other_groups() {
 fn leadership_does_not_return_to_a_node_that_is_shutting_down() {
     let test = Harness::new(3, slow_to_elect);
     let transfer = |to: NodeId| {
-        test.until("the transfer is complete", |test| {
+        test.wait_until("the transfer is complete", |test| {
             try_transfer(test, 1, to).is_ok() && test.leader(1) == to
         });
     };
@@ -64,19 +66,19 @@ fn leadership_does_not_return_to_a_node_that_is_shutting_down() {
 #[test]
 fn shutdown_finds_a_successor_although_a_peer_has_just_restarted() {
     let mut test = Harness::new(3, slow_to_elect);
-    test.until("node 3 leads", |test| {
+    test.wait_until("node 3 leads", |test| {
         test.leader(1) == 3 || {
             try_transfer(test, 1, 3).ok();
             false
         }
     });
     test.restart(1);
-    test.until("node 1 follows the leader again", |test| {
+    test.wait_until("node 1 follows the leader again", |test| {
         test.node(1).cluster.leader(1) == Some(3)
     });
     let before = term(&test, 2, 1);
     let leaving = test.node(3).cluster.clone();
-    test.on(3, leaving.shutdown());
+    test.run_on(3, leaving.shutdown());
     assert!(term(&test, 2, 1) > before, "no transfer happened");
     test.commit(1, 1);
 }

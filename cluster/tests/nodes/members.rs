@@ -1,4 +1,7 @@
 //! Tests adding, draining and removing nodes.
+//!
+//! `commit(group, number)` appends a number to a group's test state machine. A membership is `settled` when no change
+//! of it is in progress.
 
 use cluster::ReplicaState;
 use cluster::map::NodeState;
@@ -14,7 +17,7 @@ fn a_node_joins_takes_over_and_another_leaves() {
     }
     test.add_node(4, 2);
     let cluster = test.node(2).cluster.clone();
-    test.until("the new node has the map", |test| {
+    test.wait_until("the new node has the map", |test| {
         test.node(4).cluster.map().nodes.contains_key(&4)
     });
     assert_eq!(
@@ -22,36 +25,36 @@ fn a_node_joins_takes_over_and_another_leaves() {
         NodeState::Learner
     );
 
-    test.on(2, cluster.promote(4)).expect("promoted");
-    test.until("it votes in the root group", |test| {
+    test.run_on(2, cluster.promote(4)).expect("promoted");
+    test.wait_until("it votes in the root group", |test| {
         let root = test.status(4, ROOT_GROUP);
         root.is_some_and(|root| root.voters.contains(&4))
     });
 
-    test.on(2, cluster.drain(1)).expect("drained");
-    test.until("the drained node has no replicas", |test| {
+    test.run_on(2, cluster.drain(1)).expect("drained");
+    test.wait_until("the drained node has no replicas", |test| {
         let is_unplaced = cluster.map().groups_on(1).next().is_none();
         let has_only_root = test.node(1).cluster.status().len() == 1;
         let votes = cluster.status().iter().any(|it| it.voters.contains(&1));
         is_unplaced && has_only_root && !votes
     });
-    test.until("its state machines are dropped", |test| {
-        (1..=2).all(|group| test.node(1).toys.is_dropped(group))
+    test.wait_until("its state machines are dropped", |test| {
+        (1..=2).all(|group| test.node(1).machines.is_dropped(group))
     });
-    test.until("their gauges are removed", |test| {
+    test.wait_until("their gauges are removed", |test| {
         let gauges = ["onsale_raft_leader", "onsale_raft_commit_index"];
         gauges.iter().all(|name| {
-            test.exports(1, name, ROOT_GROUP)
-                && !test.exports(1, name, 1)
-                && !test.exports(1, name, 2)
+            test.exports_metric(1, name, ROOT_GROUP)
+                && !test.exports_metric(1, name, 1)
+                && !test.exports_metric(1, name, 2)
         })
     });
-    test.on(2, cluster.remove(1)).expect("removed");
+    test.run_on(2, cluster.remove(1)).expect("removed");
     test.kill(1);
     for group in [1, 2] {
         test.commit(group, 2);
-        test.until("the new node has everything", |test| {
-            test.numbers(4, group) == [1, 2]
+        test.wait_until("the new node has everything", |test| {
+            test.applied_numbers(4, group) == [1, 2]
         });
     }
     let map = test.node(4).cluster.map();
@@ -68,9 +71,9 @@ fn node_is_removed_only_when_no_group_depends_on_it() {
     let leaver = test.node(1).cluster.map().groups[&1].replicas[0];
     let via = (1..=4).find(|id| *id != leaver).expect("another node");
     let cluster = test.node(via).cluster.clone();
-    test.on(via, cluster.drain(leaver)).expect("drained");
-    test.until("it is removed", |test| {
-        test.on(via, cluster.remove(leaver)).is_ok()
+    test.run_on(via, cluster.drain(leaver)).expect("drained");
+    test.wait_until("it is removed", |test| {
+        test.run_on(via, cluster.remove(leaver)).is_ok()
     });
     // From now on, the operator may switch it off.
     let dependants: Vec<_> = test
@@ -95,12 +98,12 @@ fn group_without_a_majority_does_not_block_other_groups() {
     let leader = test.leader(1);
     let replicas = test.node(leader).cluster.map().groups[&1].replicas.clone();
     let lost: Vec<_> = replicas.into_iter().filter(|id| *id != leader).collect();
-    test.until("one node leads both groups", |test| {
+    test.wait_until("one node leads both groups", |test| {
         let root = test.leader(ROOT_GROUP);
         let cluster = test.node(root).cluster.clone();
         root == leader
             || test
-                .on(root, cluster.transfer_leader(ROOT_GROUP, leader))
+                .run_on(root, cluster.transfer_leader(ROOT_GROUP, leader))
                 .is_ok()
     });
     let cluster = test.node(leader).cluster.clone();
@@ -108,12 +111,14 @@ fn group_without_a_majority_does_not_block_other_groups() {
         test.kill(*id);
     }
     let status = |test: &Harness, group| test.status(leader, group).unwrap();
-    test.on(leader, cluster.drain(lost[0])).expect("drained");
-    test.until("the group without a majority takes a step", |test| {
+    test.run_on(leader, cluster.drain(lost[0]))
+        .expect("drained");
+    test.wait_until("the group without a majority takes a step", |test| {
         !status(test, 1).settled
     });
-    test.on(leader, cluster.drain(lost[1])).expect("drained");
-    test.until("the root group drops both voters", |test| {
+    test.run_on(leader, cluster.drain(lost[1]))
+        .expect("drained");
+    test.wait_until("the root group drops both voters", |test| {
         let voters = status(test, ROOT_GROUP).voters;
         lost.iter().all(|id| !voters.contains(id))
     });
@@ -131,8 +136,8 @@ fn departing_replica_runs_until_its_group_removes_it() {
     test.net.isolate(&address(spare));
     let via = replicas[0];
     let cluster = test.node(via).cluster.clone();
-    test.on(via, cluster.drain(leaver)).expect("drained");
-    test.until("its place is given to the spare node", |test| {
+    test.run_on(via, cluster.drain(leaver)).expect("drained");
+    test.wait_until("its place is given to the spare node", |test| {
         let map = test.node(leaver).cluster.map();
         map.groups[&1].replicas.contains(&spare)
     });
@@ -141,7 +146,7 @@ fn departing_replica_runs_until_its_group_removes_it() {
     test.restart(leaver);
     test.kill(lost);
     test.commit(1, 2);
-    test.until("it has what was committed", |test| {
-        test.numbers(leaver, 1) == [1, 2]
+    test.wait_until("it has what was committed", |test| {
+        test.applied_numbers(leaver, 1) == [1, 2]
     });
 }

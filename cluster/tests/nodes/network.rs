@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll};
 
 use async_trait::async_trait;
-use cluster::components::{Accepted, Incoming, Io, Net};
+use cluster::components::{InboundConnection, Incoming, Io, Net};
 use futures::StreamExt;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::{TcpListener, TcpStream};
@@ -115,7 +115,7 @@ impl Net for Node {
         let accepted = TcpListenerStream::new(listener).map(|accepted| {
             let stream = accepted?;
             stream.set_nodelay(true)?;
-            Ok(Accepted::plain(stream))
+            Ok(InboundConnection::plain(stream))
         });
         Ok(accepted.boxed())
     }

@@ -1,4 +1,6 @@
 //! Tests partitions that drop the connections from one node to another, but not those in the other direction.
+//!
+//! Group 0 is the root group. `commit(group, number)` appends a number to a group's test state machine.
 
 use std::thread::sleep;
 use std::time::Duration;
@@ -34,7 +36,7 @@ fn balanced() -> (Harness, [NodeId; 3]) {
 }
 
 fn until_balanced(test: &Harness) {
-    test.until("each node leads a sale group", |test| {
+    test.wait_until("each node leads a sale group", |test| {
         (1..=3).all(|node| (1..=3).any(|group| leads(test, node, group)))
     });
 }
@@ -48,7 +50,7 @@ fn until_settled_on(test: &Harness, nodes: &[NodeId]) {
         };
         (0..=3).map(current).collect()
     };
-    test.until("leadership settles", |_| {
+    test.wait_until("leadership settles", |_| {
         terms().is_some_and(|before| {
             sleep(Duration::from_secs(3));
             terms() == Some(before)
@@ -68,18 +70,18 @@ fn unreachable_node_leads_nothing_until_the_partition_heals() {
         let cluster = &test.node(node).cluster;
         (0..=3).filter(|group| cluster.is_stale(*group)).count()
     };
-    test.until("its replicas are stale", |test| {
+    test.wait_until("its replicas are stale", |test| {
         assert!((0..=3).all(|group| !leads(test, cut_off, group)));
         assert_eq!([second, third].map(stale_groups), [0, 0]);
         stale_groups(cut_off) == 4
     });
-    test.until("only it reports being unreachable", |test| {
+    test.wait_until("only it reports being unreachable", |test| {
         let peers = |node| test.metric(node, "onsale_cluster_unreachable_from_peers", None);
         [cut_off, second, third].map(peers) == [2.0, 0.0, 0.0]
     });
 
     test.net.heal();
-    test.until("it catches up", |_| stale_groups(cut_off) == 0);
+    test.wait_until("it catches up", |_| stale_groups(cut_off) == 0);
     until_balanced(&test);
     for group in 1..=3 {
         test.until_all_have(group, &[1]);
@@ -101,7 +103,7 @@ fn balancer_skips_a_node_that_reaches_nobody() {
     drop_connections(&test, &[third], &[first, second]);
     until_settled_on(&test, &[first, second]);
     let transfer = test.node(first).cluster.transfer_leader(1, third);
-    assert!(test.on(first, transfer).is_err());
+    assert!(test.run_on(first, transfer).is_err());
 }
 
 #[test]
@@ -125,8 +127,8 @@ fn heartbeats_of_a_leader_in_a_minority_do_not_keep_a_follower_current() {
     let leader = test.leader(1);
     let others: Vec<NodeId> = (1..=5).filter(|node| *node != leader).collect();
     let (follower, started) = (&test.node(others[0]).cluster, Instant::now());
-    test.until("it is current", |_| follower.current_at(1) > Some(started));
+    test.wait_until("it is current", |_| follower.current_at(1) > Some(started));
     drop_connections(&test, &[leader, others[0]], &others[1..]);
     drop_connections(&test, &others[1..], &[leader, others[0]]);
-    test.until("it is stale", |_| follower.is_stale(1));
+    test.wait_until("it is stale", |_| follower.is_stale(1));
 }

@@ -9,7 +9,8 @@ use crate::nodes::harness::{Harness, address};
 
 const UNDERREPLICATED: &str = "onsale_cluster_underreplicated_groups";
 
-/// Returns whether every group has exactly these voters, as a node sees it.
+/// Returns whether all three groups (the root group and two sale groups) have exactly these voters, as node `at` sees
+/// it.
 pub fn all_vote(test: &Harness, at: NodeId, voters: &[NodeId]) -> bool {
     let status = test.node(at).cluster.status();
     status.len() == 3
@@ -19,7 +20,7 @@ pub fn all_vote(test: &Harness, at: NodeId, voters: &[NodeId]) -> bool {
 /// Starts a node on empty disks and adds it through another.
 pub fn join(test: &mut Harness, node_id: NodeId, through: NodeId) {
     test.add_node(node_id, through);
-    test.until("the new node is ready", |test| {
+    test.wait_until("the new node is ready", |test| {
         test.node(node_id).cluster.ready()
     });
 }
@@ -29,18 +30,18 @@ fn three_nodes_survive_a_lost_disk_after_a_drain() {
     let mut test = Harness::new(3, |_| {});
     test.commit(1, 1);
     let cluster = test.node(2).cluster.clone();
-    test.on(2, cluster.drain(3)).unwrap();
+    test.run_on(2, cluster.drain(3)).unwrap();
     // Wait long enough that a wrong removal of its vote would have happened.
     std::thread::sleep(Duration::from_secs(2));
     test.lose_disks(1);
-    test.until("the loss is reported", |test| {
+    test.wait_until("the loss is reported", |test| {
         test.metric(2, UNDERREPLICATED, None) == 3.0
     });
-    test.until("node 1 is replaced", |test| {
-        test.on(2, cluster.replace(1, None)).ok();
+    test.wait_until("node 1 is replaced", |test| {
+        test.run_on(2, cluster.replace(1, None)).ok();
         test.node(1).cluster.ready() && all_vote(test, 1, &[1, 2, 3])
     });
-    test.until("the report ends", |test| {
+    test.wait_until("the report ends", |test| {
         test.metric(2, UNDERREPLICATED, None) == 0.0
     });
 }
@@ -49,18 +50,19 @@ fn three_nodes_survive_a_lost_disk_after_a_drain() {
 fn removing_one_of_three_needs_the_operators_consent() {
     let test = Harness::new(3, |_| {});
     let cluster = test.node(1).cluster.clone();
-    let error = test.on(1, cluster.reduce_redundancy(3)).unwrap_err();
+    let error = test.run_on(1, cluster.reduce_redundancy(3)).unwrap_err();
     assert!(error.to_string().contains("drain it first"), "{error}");
-    test.on(1, cluster.drain(3)).unwrap();
-    let error = test.on(1, cluster.remove(3)).unwrap_err();
+    test.run_on(1, cluster.drain(3)).unwrap();
+    let error = test.run_on(1, cluster.remove(3)).unwrap_err();
     assert!(
         error.to_string().contains("--accept-reduced-redundancy"),
         "{error}"
     );
-    test.until("node 3 is removed", |test| {
-        test.on(1, cluster.reduce_redundancy(3)).is_ok() && test.on(1, cluster.remove(3)).is_ok()
+    test.wait_until("node 3 is removed", |test| {
+        test.run_on(1, cluster.reduce_redundancy(3)).is_ok()
+            && test.run_on(1, cluster.remove(3)).is_ok()
     });
-    test.until("two voters are reported", |test| {
+    test.wait_until("two voters are reported", |test| {
         all_vote(test, 1, &[1, 2]) && cluster.underreplicated_groups() == [0, 1, 2]
     });
 }
@@ -74,11 +76,11 @@ fn removed_node_is_not_ready_even_if_it_missed_its_removal() {
     }
     test.net.isolate(&address(3));
     for node in [2, 3] {
-        test.until("it is removed", |test| {
-            test.on(1, cluster.remove(node)).is_ok()
+        test.wait_until("it is removed", |test| {
+            test.run_on(1, cluster.remove(node)).is_ok()
         });
     }
-    test.until("neither is a member", |_| {
+    test.wait_until("neither is a member", |_| {
         cluster.status()[0].learners.is_empty()
     });
     test.net.heal();
@@ -86,11 +88,11 @@ fn removed_node_is_not_ready_even_if_it_missed_its_removal() {
         let cluster = &test.node(node).cluster;
         cluster.exclusion() == Some(Exclusion::Removed { node }) && !cluster.ready()
     };
-    test.until("both know", |test| {
+    test.wait_until("both know", |test| {
         is_removed(test, 2) && is_removed(test, 3)
     });
     test.restart(2);
-    test.until("it knows after a restart", |test| is_removed(test, 2));
+    test.wait_until("it knows after a restart", |test| is_removed(test, 2));
 }
 
 #[test]
@@ -100,13 +102,13 @@ fn promoted_node_gets_no_vote_until_it_answers() {
     assert_eq!(cluster.underreplicated_groups(), []);
     join(&mut test, 2, 1);
     let (log, snapshots) = test.kill(2);
-    test.on(1, cluster.promote(2)).unwrap();
+    test.run_on(1, cluster.promote(2)).unwrap();
     std::thread::sleep(Duration::from_secs(2));
     let root = cluster.status().remove(0);
     assert_eq!((root.group, root.voters), (ROOT_GROUP, [1].into()));
     test.commit(1, 1);
     test.start_on(2, log, snapshots);
-    test.until("both vote", |test| all_vote(test, 1, &[1, 2]));
+    test.wait_until("both vote", |test| all_vote(test, 1, &[1, 2]));
 }
 
 #[test]
@@ -114,21 +116,22 @@ fn cluster_follows_a_node_to_its_new_address() {
     const MOVED: NodeId = 13;
     let mut test = Harness::new(3, |_| {});
     let cluster = test.node(1).cluster.clone();
-    let set = |test: &Harness, at| test.on(1, cluster.set_addresses(3, &address(at), None, None));
+    let set =
+        |test: &Harness, at| test.run_on(1, cluster.set_addresses(3, &address(at), None, None));
     let (log, snapshots) = test.kill(3);
     for (at, message) in [(MOVED, "no node answers"), (2, "not node 3")] {
         assert!(set(&test, at).unwrap_err().to_string().contains(message));
     }
     test.try_start_as(MOVED, 3, log, snapshots).unwrap();
-    test.until("the address is set", |test| set(test, MOVED).is_ok());
-    test.until("the node is ready", |test| test.node(MOVED).cluster.ready());
+    test.wait_until("the address is set", |test| set(test, MOVED).is_ok());
+    test.wait_until("the node is ready", |test| test.node(MOVED).cluster.ready());
 
     // Memberships still have the old address, which a restart must not bring back.
     for node in [1, 2] {
         test.restart(node);
     }
     test.kill(2);
-    test.until("nodes 1 and 3 make a majority", |test| {
+    test.wait_until("nodes 1 and 3 make a majority", |test| {
         test.node(1).cluster.ready()
     });
 }

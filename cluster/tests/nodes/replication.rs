@@ -1,7 +1,10 @@
 //! Tests a healthy cluster: elections, replication, read barriers, leadership transfers and map changes.
+//!
+//! `commit(group, number)` appends a number to a group's test state machine. That machine also records each change of
+//! its leadership: `Some(term)` when it starts leading, and `None` when it stops.
 
 use cluster::components::WallClock as _;
-use cluster::group::Proposed;
+use cluster::group::ProposalOutcome;
 use cluster::level::HIGHEST;
 use cluster::map::MapRejection::UnknownGroup;
 use cluster::node::MapFailure;
@@ -43,8 +46,8 @@ fn waiting_proposals_are_batched_in_order() {
         .collect();
     let mut entries = std::collections::BTreeSet::new();
     for reply in replies {
-        match test.on(leader, reply).expect("every reply fires") {
-            Proposed::Committed { index } => entries.insert(index),
+        match test.run_on(leader, reply).expect("every reply fires") {
+            ProposalOutcome::Committed { index } => entries.insert(index),
             other => panic!("unexpected outcome: {other:?}"),
         };
     }
@@ -64,10 +67,13 @@ fn a_proposal_fenced_to_another_term_is_not_appended() {
     let term = handle.leadership().term;
     let queued = handle.propose(term + 1, vec![0; 8].into(), reply);
     assert!(queued.is_ok());
-    let outcome = test.on(leader, outcome).expect("every reply fires");
-    assert!(matches!(outcome, Proposed::NotLeader { .. }), "{outcome:?}");
+    let outcome = test.run_on(leader, outcome).expect("every reply fires");
+    assert!(
+        matches!(outcome, ProposalOutcome::NotLeader { .. }),
+        "{outcome:?}"
+    );
     test.commit(1, 7);
-    assert_eq!(test.numbers(leader, 1), [7]);
+    assert_eq!(test.applied_numbers(leader, 1), [7]);
 }
 
 #[test]
@@ -77,10 +83,10 @@ fn a_read_barrier_covers_everything_committed_before_it() {
     let leader = test.leader(1);
     let handle = test.node(leader).cluster.group(1).expect("a replica");
     let readers = (0..20).map(|_| handle.read_barrier());
-    for result in test.on(leader, futures::future::join_all(readers)) {
+    for result in test.run_on(leader, futures::future::join_all(readers)) {
         assert!(result.unwrap() >= index);
     }
-    assert_eq!(test.numbers(leader, 1), [7]);
+    assert_eq!(test.applied_numbers(leader, 1), [7]);
 }
 
 #[test]
@@ -92,14 +98,22 @@ fn leadership_transfer_notifies_both_state_machines() {
     // Send the request to the third node, which must forward it to the leader.
     let via = to % 3 + 1;
     let transfer = test.node(via).cluster.transfer_leader(1, to);
-    test.on(via, transfer).unwrap();
-    test.until("the new leader is established", |test| {
-        let led = test.node(to).toys.get(1).map(|toy| toy.state().led);
-        led.is_some_and(|led| matches!(led.last(), Some(Some(_))))
+    test.run_on(via, transfer).unwrap();
+    test.wait_until("the new leader is established", |test| {
+        let changes = test
+            .node(to)
+            .machines
+            .get(1)
+            .map(|toy| toy.state().leadership_changes);
+        changes.is_some_and(|changes| matches!(changes.last(), Some(Some(_))))
     });
-    test.until("the old leader knows", |test| {
-        let led = test.node(from).toys.get(1).map(|toy| toy.state().led);
-        led.is_some_and(|led| led.last() == Some(&None))
+    test.wait_until("the old leader knows", |test| {
+        let changes = test
+            .node(from)
+            .machines
+            .get(1)
+            .map(|toy| toy.state().leadership_changes);
+        changes.is_some_and(|changes| changes.last() == Some(&None))
     });
     test.commit(1, 2);
     test.until_all_have(1, &[1, 2]);
@@ -115,9 +129,15 @@ fn leadership_is_not_transferred_to_a_dead_node() {
     test.kill(dead);
     // Ask immediately, before gossip has detected the failure.
     let cluster = test.node(leader).cluster.clone();
-    assert!(test.on(leader, cluster.transfer_leader(1, dead)).is_err());
+    assert!(
+        test.run_on(leader, cluster.transfer_leader(1, dead))
+            .is_err()
+    );
     let outcome = test.propose(leader, 1, 2);
-    assert!(matches!(outcome, Proposed::Committed { .. }), "{outcome:?}");
+    assert!(
+        matches!(outcome, ProposalOutcome::Committed { .. }),
+        "{outcome:?}"
+    );
 }
 
 #[test]
@@ -131,7 +151,7 @@ fn the_map_is_changed_from_any_node_and_seen_by_the_caller() {
         };
         let cluster = &test.node(id.into()).cluster;
         let map = test
-            .on(id.into(), cluster.change_map(Change::PutPartner(partner)))
+            .run_on(id.into(), cluster.change_map(Change::PutPartner(partner)))
             .expect("the change is applied");
         assert_eq!(map.partners[&id].name, format!("partner {id}"));
         assert_eq!(cluster.map().partners[&id].channel, id as u16);
@@ -142,7 +162,7 @@ fn the_map_is_changed_from_any_node_and_seen_by_the_caller() {
         ..ReserveSale::default()
     };
     let cluster = &test.node(2).cluster;
-    let result = test.on(2, cluster.change_map(Change::ReserveSale(sale)));
+    let result = test.run_on(2, cluster.change_map(Change::ReserveSale(sale)));
     assert!(matches!(result, Err(MapFailure::Rejected(UnknownGroup))));
     assert!(test.node(1).cluster.leader(ROOT_GROUP).is_some());
 }
@@ -150,15 +170,15 @@ fn the_map_is_changed_from_any_node_and_seen_by_the_caller() {
 #[test]
 fn leaders_are_balanced_and_clocks_are_exchanged() {
     let test = Harness::new(3, |config| config.sale_groups = 6);
-    test.until("two leaderships on each node", |test| {
+    test.wait_until("two leaderships on each node", |test| {
         let leads =
             |id| (1..=6).filter(move |group| test.node(id).cluster.leader(*group) == Some(id));
         (1..=3).all(|id| leads(id).count() == 2)
     });
-    test.until("each node knows the others' clocks", |test| {
+    test.wait_until("each node knows the others' clocks", |test| {
         (1..=3).all(|id| test.node(id).cluster.peer_clocks().len() == 2)
     });
-    let local_ms = cluster::production::SystemWall.now_ms();
+    let local_ms = cluster::production::SystemWallClock.now_ms();
     for (peer_ms, at) in test.node(1).cluster.peer_clocks().into_values() {
         let now_ms = peer_ms + at.elapsed().as_millis() as u64;
         let apart_ms = now_ms.abs_diff(local_ms);
@@ -172,12 +192,12 @@ fn every_call_into_raft_runs_in_a_scope() {
     test.commit(1, 1);
     let leader = test.leader(1);
     let handle = test.node(leader).cluster.group(1).expect("a replica");
-    let read = test.on(leader, handle.read_barrier());
+    let read = test.run_on(leader, handle.read_barrier());
     assert!(read.is_ok(), "{read:?}");
     let cluster = test.node(leader).cluster.clone();
     test.snapshot(leader, 1);
     let transfer = cluster.transfer_leader(1, leader % 3 + 1);
-    test.on(leader, transfer).unwrap();
+    test.run_on(leader, transfer).unwrap();
     let (log, snapshots) = test.kill(leader);
     test.commit(1, 2);
     test.start_on(leader, log, snapshots);

@@ -1,4 +1,7 @@
 //! Tests nodes that are killed or shut down, and then restart on their disks.
+//!
+//! `commit(group, number)` appends a number to a group's test state machine, and `until_all_have` waits until every
+//! running node has applied exactly the given numbers.
 
 use crate::nodes::harness::Harness;
 
@@ -12,7 +15,7 @@ fn a_killed_node_comes_back_and_catches_up_from_the_log() {
     test.start_on(3, log, snapshots);
     test.commit(1, 3);
     test.until_all_have(1, &[1, 2, 3]);
-    test.until("it is ready again", |test| test.node(3).cluster.ready());
+    test.wait_until("it is ready again", |test| test.node(3).cluster.ready());
 }
 
 /// A restarted node can serve partners without waiting for its peers to confirm its membership.
@@ -24,7 +27,7 @@ fn restarted_node_is_a_member_immediately() {
     test.kill(2);
     test.restart(3);
     let alone = &test.node(3).cluster;
-    assert!(alone.takes_part());
+    assert!(alone.is_member());
     assert!(!alone.ready());
 }
 
@@ -44,7 +47,7 @@ fn node_that_missed_purged_entries_catches_up_from_a_snapshot() {
     test.until_purged(&[1, 2], 1, 40);
     test.start_on(3, log, snapshots);
     test.until_all_have(1, &numbers);
-    let toy = test.node(3).toys.get(1).expect("a replica").state();
+    let toy = test.node(3).machines.get(1).expect("a replica").state();
     assert!(toy.restores >= 1, "it should have received a snapshot");
 
     // The installed snapshot survives another restart.
@@ -85,7 +88,7 @@ fn a_node_that_shuts_down_hands_its_leaderships_over() {
     test.commit(1, 1);
     let leader = test.leader(1);
     let cluster = test.node(leader).cluster.clone();
-    test.on(leader, cluster.shutdown());
+    test.run_on(leader, cluster.shutdown());
     test.kill(leader);
     test.commit(1, 2);
     test.until_all_have(1, &[1, 2]);

@@ -27,18 +27,19 @@ fn run_scenario(restarts: bool) {
     let cluster = test.node(1).cluster.clone();
     for node_id in 2..=4 {
         test.add_node(node_id, 1);
-        test.on(1, cluster.promote(node_id)).expect("promoted");
+        test.run_on(1, cluster.promote(node_id)).expect("promoted");
     }
-    test.until("three vote", |test| {
+    test.wait_until("three vote", |test| {
         status(test, 1).is_some_and(|it| it.voters.len() == 3)
     });
     let cluster = test.node(3).cluster.clone();
-    test.on(3, cluster.drain(1)).expect("drained");
-    test.until("it is gone", |test| status(test, 1).is_none());
+    test.run_on(3, cluster.drain(1)).expect("drained");
+    test.wait_until("it is gone", |test| status(test, 1).is_none());
     // Drain another node, so that a replica moves back to node 1.
-    test.on(3, cluster.drain(2)).expect("drained");
-    test.on(3, cluster.promote(1)).expect("promoted");
+    test.run_on(3, cluster.drain(2)).expect("drained");
+    test.run_on(3, cluster.promote(1)).expect("promoted");
 
+    // Isolate node 1 as soon as it replays the membership in which it was alone, and check that it never leads.
     let mut cut_at: Option<Instant> = None;
     while cut_at.is_none_or(|cut_at| cut_at.elapsed() < WATCH_FOR) {
         let Some(replica) = status(&test, 1) else {
@@ -52,7 +53,7 @@ fn run_scenario(restarts: bool) {
                 test.restart(1);
             }
         }
-        let numbers = test.numbers(1, GROUP).len();
+        let numbers = test.applied_numbers(1, GROUP).len();
         assert_ne!(
             replica.state,
             ReplicaState::Leader,
@@ -65,9 +66,9 @@ fn run_scenario(restarts: bool) {
     }
 
     test.net.heal();
-    test.until("it votes with all that the others have", |test| {
+    test.wait_until("it votes with all that the others have", |test| {
         let votes = status(test, 1).is_some_and(|it| it.voters.len() == 3);
-        votes && test.numbers(1, GROUP).len() as u64 == NUMBERS
+        votes && test.applied_numbers(1, GROUP).len() as u64 == NUMBERS
     });
     // Kill another voter, so that the next commit needs node 1.
     let other = *status(&test, 1).expect("it runs").voters.last().unwrap();

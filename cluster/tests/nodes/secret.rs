@@ -16,7 +16,7 @@ fn peer_calls_need_the_secret_and_the_right_addressee() {
     let net = test.net.net("stranger");
     let call = |secret: &'static str| {
         let net = net.clone();
-        test.on(1, async move {
+        test.run_on(1, async move {
             let connector = service_fn(move |_| {
                 let net = net.clone();
                 async move { Net::dial(net.as_ref(), &address(1)).await.map(TokioIo::new) }

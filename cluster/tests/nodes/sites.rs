@@ -1,11 +1,15 @@
 //! Tests site takeovers and automatic repair during network partitions, which tests with real processes cannot create.
+//!
+//! In a *takeover*, the standby nodes of a second site become the active ones. A forced takeover does so without the
+//! first site, and the operator must accept a `AcceptedLoss`. `commit(group, number)` appends a number to a group's test state
+//! machine.
 
 use std::collections::BTreeSet;
 
 use cluster::Config;
-use cluster::group::Proposed;
-use cluster::node::{Loss, StartFailure};
-use cluster::restore::LoneRoot;
+use cluster::group::ProposalOutcome;
+use cluster::node::{AcceptedLoss, StartFailure};
+use cluster::restore::StandaloneRoot;
 use prost::Message as _;
 use proto::log::v1::map_change::Change;
 use proto::log::v1::{MapChange, MapEntry, ReserveSale, SaleState, SetSaleState};
@@ -22,10 +26,10 @@ fn with_standbys(standbys: &[u64]) -> Harness {
     let first = test.node(1).cluster.clone();
     for id in standbys.iter().copied() {
         test.add_node(id, 1);
-        test.until("its site is in the map", |_| first.map().site(id) == "east");
-        test.on(1, first.stand_by(id)).unwrap();
+        test.wait_until("its site is in the map", |_| first.map().site(id) == "east");
+        test.run_on(1, first.make_standby(id)).unwrap();
     }
-    test.until("all know the standbys", |test| {
+    test.wait_until("all know the standbys", |test| {
         let mut maps = test.nodes.values().map(|node| node.cluster.map());
         maps.all(|map| map.standbys().count() == standbys.len())
     });
@@ -39,46 +43,55 @@ fn with_standbys(standbys: &[u64]) -> Harness {
 #[test]
 fn forced_takeover_uses_the_best_copy_can_be_resumed_and_halts_the_old_site() {
     let mut test = with_standbys(&[2, 3, 4]);
-    let (node_2, none) = (test.node(2).cluster.clone(), BTreeSet::new());
+    let (node_2, no_dead_nodes) = (test.node(2).cluster.clone(), BTreeSet::new());
     let refusal = |test: &Harness, since_ms, without: &BTreeSet<u64>| {
-        let loss = Loss {
+        let loss = AcceptedLoss {
             since_ms,
-            ..Loss::default()
+            ..AcceptedLoss::default()
         };
-        let result = test.on(2, node_2.force_takeover("east", &loss, without));
+        let result = test.run_on(2, node_2.force_takeover("east", &loss, without));
         result.err().unwrap().to_string()
     };
-    test.until("the first site is seen to answer", |test| {
-        refusal(test, 0, &none).contains("node 1 still answers")
+    test.wait_until("the first site is seen to answer", |test| {
+        refusal(test, 0, &no_dead_nodes).contains("node 1 still answers")
     });
 
     // Only node 3 receives the second number, and no standby receives the third.
     let disks = test.kill(4);
     test.net.isolate(&address(2));
     test.commit(1, 2);
-    test.until("node 3 has it", |test| test.numbers(3, 1) == [1, 2]);
+    test.wait_until("node 3 has it", |test| test.applied_numbers(3, 1) == [1, 2]);
     let (log, snapshots) = test.kill(1);
     test.net.heal();
     test.net.isolate(&address(1));
     test.start_on(1, log, snapshots);
     test.commit(1, 3);
-    assert!(refusal(&test, 0, &none).contains("--without"));
-    test.until("too much would be lost", |test| {
+    assert!(refusal(&test, 0, &no_dead_nodes).contains("--without"));
+    test.wait_until("too much would be lost", |test| {
         refusal(test, u64::MAX, &[4].into()).contains("may lack")
     });
     test.start_on(4, disks.0, disks.1);
 
     // The coordinator dies before the last step, and another node repeats the takeover.
-    test.until("the groups are taken over", |test| {
-        test.on(2, node_2.force_takeover("east", &Loss::default(), &none))
-            .is_ok()
+    test.wait_until("the groups are taken over", |test| {
+        test.run_on(
+            2,
+            node_2.force_takeover("east", &AcceptedLoss::default(), &no_dead_nodes),
+        )
+        .is_ok()
     });
     test.restart(2);
     let node_4 = test.node(4).cluster.clone();
-    assert!(test.on(4, node_4.survey(Some("east"))).is_unfinished);
-    test.until("the takeover is finished", |test| {
-        match test.on(4, node_4.force_takeover("east", &Loss::default(), &none)) {
-            Ok(Some(takeover)) => test.on(4, node_4.finish_takeover(&takeover)).is_ok(),
+    assert!(
+        test.run_on(4, node_4.site_progress(Some("east")))
+            .is_unfinished
+    );
+    test.wait_until("the takeover is finished", |test| {
+        match test.run_on(
+            4,
+            node_4.force_takeover("east", &AcceptedLoss::default(), &no_dead_nodes),
+        ) {
+            Ok(Some(takeover)) => test.run_on(4, node_4.finish_takeover(&takeover)).is_ok(),
             other => other.is_ok(),
         }
     });
@@ -87,17 +100,18 @@ fn forced_takeover_uses_the_best_copy_can_be_resumed_and_halts_the_old_site() {
         [2, 3, 4]
     );
 
+    // Once it is reachable again, the old site learns that it was expelled. It halts and cannot restart.
     test.net.heal();
-    test.until("the old site halts", |test| test.has_halted(1));
+    test.wait_until("the old site halts", |test| test.has_halted(1));
     let (log, snapshots) = test.kill(1);
     // Leaderships may still be moving, and a proposal without an outcome is repeated.
-    test.until("the new site commits", |test| {
+    test.wait_until("the new site commits", |test| {
         let outcome = test.propose(test.leader(1), 1, 4);
-        matches!(outcome, Proposed::Committed { .. })
+        matches!(outcome, ProposalOutcome::Committed { .. })
     });
-    test.until("all have what the best copy had", |test| {
+    test.wait_until("all have what the best copy had", |test| {
         test.nodes.keys().all(|id| {
-            let mut numbers = test.numbers(*id, 1);
+            let mut numbers = test.applied_numbers(*id, 1);
             numbers.dedup();
             numbers == [1, 2, 4]
         })
@@ -132,24 +146,27 @@ fn missing_sale_blocks_a_forced_takeover_until_its_loss_is_accepted() {
         set(8, SaleState::Closed),
         reserve(9),
     ] {
-        test.until("the map changes", |test| {
-            test.on(1, west.change_map(change.clone())).is_ok()
+        test.wait_until("the map changes", |test| {
+            test.run_on(1, west.change_map(change.clone())).is_ok()
         });
     }
-    test.until("the standby has the map", |_| east.map().sales.len() == 3);
+    test.wait_until("the standby has the map", |_| east.map().sales.len() == 3);
     test.kill(1);
-    test.until("the survey names them", |test| {
-        test.on(2, east.survey(Some("east"))).endangered_sales(0) == Ok(vec![7, 8])
+    test.wait_until("the survey names them", |test| {
+        test.run_on(2, east.site_progress(Some("east")))
+            .endangered_sales(0)
+            == Ok(vec![7, 8])
     });
     let force = |sales: &[u64]| {
-        let loss = Loss {
+        let loss = AcceptedLoss {
             since_ms: 0,
             sales: sales.iter().copied().collect(),
         };
-        test.on(2, east.force_takeover("east", &loss, &BTreeSet::new()))
+        test.run_on(2, east.force_takeover("east", &loss, &BTreeSet::new()))
     };
+    // The refusal lists the missing sales whose loss was not accepted.
     for (accepted, expected) in [(&[][..], "time: 7, 8."), (&[7, 9], "time: 8.")] {
-        test.until("it is refused", |_| {
+        test.wait_until("it is refused", |_| {
             let reason = force(accepted).err().unwrap().to_string();
             reason.contains(expected) && reason.ends_with("Nothing was changed")
         });
@@ -157,7 +174,7 @@ fn missing_sale_blocks_a_forced_takeover_until_its_loss_is_accepted() {
     }
 
     // An entry that is only in the log counts too.
-    let root = LoneRoot::default().machine();
+    let root = StandaloneRoot::default().machine();
     let change = Some(set(9, SaleState::Opened));
     let entry = MapEntry {
         changes: vec![MapChange {
@@ -165,12 +182,12 @@ fn missing_sale_blocks_a_forced_takeover_until_its_loss_is_accepted() {
             ..MapChange::default()
         }],
     };
-    test.on(2, root.restore(east.map().encode())).unwrap();
-    let inventory = test.on(2, root.inventory(vec![entry.encode_to_vec().into()]));
+    test.run_on(2, root.restore(east.map().encode())).unwrap();
+    let inventory = test.run_on(2, root.inventory(vec![entry.encode_to_vec().into()]));
     assert_eq!(inventory.listed.len(), 3);
 
-    test.until("the groups are taken over", |_| force(&[7, 8]).is_ok());
-    // The node knows the takeover's term before the map does.
+    test.wait_until("the groups are taken over", |_| force(&[7, 8]).is_ok());
+    // The node knows the takeover's term before the map records it (as `seizure`).
     assert!(east.takeover_term() > east.map().seizure.term);
 }
 
@@ -178,18 +195,21 @@ fn missing_sale_blocks_a_forced_takeover_until_its_loss_is_accepted() {
 fn forced_takeover_works_if_some_nodes_lack_a_group() {
     let mut test = with_standbys(&[2, 3, 4, 5]);
     let east = test.node(2).cluster.clone();
-    test.until("the site takes over", |test| {
-        test.on(2, east.switch_site("east")).is_ok()
+    test.wait_until("the site takes over", |test| {
+        test.run_on(2, east.switch_site("east")).is_ok()
     });
-    test.until("node 2 has dropped a group", |_| east.status().len() == 2);
+    test.wait_until("node 2 has dropped a group", |_| east.status().len() == 2);
     // Two of the first group's three voters die with the other site.
     for id in [1, 3, 4] {
         test.kill(id);
     }
     let without = [3, 4].into();
-    test.until("the takeover is finished", |test| {
-        match test.on(2, east.force_takeover("east", &Loss::default(), &without)) {
-            Ok(Some(takeover)) => test.on(2, east.finish_takeover(&takeover)).is_ok(),
+    test.wait_until("the takeover is finished", |test| {
+        match test.run_on(
+            2,
+            east.force_takeover("east", &AcceptedLoss::default(), &without),
+        ) {
+            Ok(Some(takeover)) => test.run_on(2, east.finish_takeover(&takeover)).is_ok(),
             _ => !east.map().nodes.contains_key(&1),
         }
     });
@@ -203,20 +223,21 @@ fn forced_takeover_works_if_some_nodes_lack_a_group() {
 fn isolated_root_leader_is_the_only_node_marked_absent() {
     let test = Harness::new(4, |config| config.repair_after_ms = 2_000);
     test.commit(1, 1);
-    let cut = test.leader(0);
-    let other = test.node(cut % 4 + 1).cluster.clone();
-    test.net.isolate(&address(cut));
-    test.until("its replicas and vote have moved", |_| {
+    let isolated = test.leader(0);
+    let other = test.node(isolated % 4 + 1).cluster.clone();
+    test.net.isolate(&address(isolated));
+    test.wait_until("its replicas and vote have moved", |_| {
         let mut root = other.status().into_iter().take(1);
-        other.map().groups_on(cut).next().is_none() && root.all(|root| !root.voters.contains(&cut))
+        other.map().groups_on(isolated).next().is_none()
+            && root.all(|root| !root.voters.contains(&isolated))
     });
-    assert_eq!(Vec::from_iter(other.map().absent()), [cut]);
-    assert_eq!(test.node(cut).cluster.map().absent().count(), 0);
+    assert_eq!(Vec::from_iter(other.map().absent()), [isolated]);
+    assert_eq!(test.node(isolated).cluster.map().absent().count(), 0);
     test.net.heal();
-    test.until("it holds replicas again", |_| {
-        other.map().groups_on(cut).next().is_some()
+    test.wait_until("it holds replicas again", |_| {
+        other.map().groups_on(isolated).next().is_some()
     });
     let records = Vec::from_iter(other.audit_log().iter().map(|it| it.subject.clone()));
-    let expected = ["absent", "present"].map(|state| format!("node {cut} is {state}"));
+    let expected = ["absent", "present"].map(|state| format!("node {isolated} is {state}"));
     assert_eq!(records, expected);
 }

@@ -1,4 +1,6 @@
 //! Tests snapshot metrics and disk faults. A failed write is retried, but a failed installation halts the node.
+//!
+//! `commit(group, number)` appends a number to a group's test state machine. All tests use group 1.
 
 use cluster::disk::memory::{Call, Faults};
 
@@ -11,7 +13,7 @@ fn next_fails(call: Call) -> Faults {
     }
 }
 
-fn snapshot_at(test: &Harness, id: u64) -> u64 {
+fn snapshot_index(test: &Harness, id: u64) -> u64 {
     test.status(id, 1).map_or(0, |group| group.snapshot)
 }
 
@@ -22,10 +24,12 @@ fn a_snapshot_that_cannot_be_written_is_tried_again() {
     for (number, call) in (1..).zip([Call::Write, Call::Sync, Call::Rename, Call::Other]) {
         test.commit(1, number);
         numbers.push(number);
-        let before = snapshot_at(&test, 1);
+        let before = snapshot_index(&test, 1);
         test.node(1).snapshot_disk.set_faults(next_fails(call));
         test.snapshot(1, 1);
-        test.until("the retry succeeds", |test| snapshot_at(test, 1) > before);
+        test.wait_until("the retry succeeds", |test| {
+            snapshot_index(test, 1) > before
+        });
     }
     test.commit(1, 9);
     numbers.push(9);
@@ -54,7 +58,7 @@ fn snapshot_time_and_duration_are_exported() {
     for id in [1, 2] {
         test.snapshot(id, 1);
     }
-    test.until("both have written one", |test| {
+    test.wait_until("both have written one", |test| {
         let is_newer = |id| seconds(test, id) > started && written(test, id) >= 1.0;
         [1, 2].into_iter().all(is_newer)
     });
@@ -63,7 +67,7 @@ fn snapshot_time_and_duration_are_exported() {
     test.start_on(3, log, snapshots);
     let started = seconds(&test, 3);
     test.until_all_have(1, &numbers);
-    test.until("the installation is reported", |test| {
+    test.wait_until("the installation is reported", |test| {
         installed(test, 3) >= 1.0 && seconds(test, 3) >= started
     });
 }
@@ -77,7 +81,7 @@ fn disk_fault_during_installation_halts_the_node() {
     test.commit(1, 0);
     test.until_all_have(1, &[0]);
     // Each node snapshots the root group once the log level is raised. That snapshot must not meet the fault.
-    test.until("the root group has its snapshot", |test| {
+    test.wait_until("the root group has its snapshot", |test| {
         test.node(3).cluster.status()[0].snapshot > 0
     });
     let (log, snapshots) = test.kill(3);
@@ -95,7 +99,7 @@ fn disk_fault_during_installation_halts_the_node() {
     let renaming = next_fails(Call::Rename);
     test.node(3).snapshot_disk.set_faults(renaming);
     test.net.heal();
-    test.until("it halts", |test| test.has_halted(3));
+    test.wait_until("it halts", |test| test.has_halted(3));
     let (log, snapshots) = test.kill(3);
     snapshots.set_faults(Faults::default());
     test.start_on(3, log, snapshots);

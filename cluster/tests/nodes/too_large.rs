@@ -1,7 +1,7 @@
 //! Tests that an oversized proposal is refused before it is appended, and that the node keeps running.
 
 use bytes::Bytes;
-use cluster::group::Proposed;
+use cluster::group::ProposalOutcome;
 use cluster::types::NodeId;
 use tokio::sync::oneshot;
 
@@ -10,7 +10,7 @@ use crate::nodes::harness::Harness;
 const SEGMENT_BYTES: u64 = 64 << 10;
 const ENTRY_BYTES_MAX: usize = SEGMENT_BYTES as usize / 2;
 
-fn propose(test: &Harness, at: NodeId, bytes: usize) -> Proposed {
+fn propose(test: &Harness, at: NodeId, bytes: usize) -> ProposalOutcome {
     let handle = test.node(at).cluster.group(1).expect("a replica");
     let (done, outcome) = oneshot::channel();
     let reply = Box::new(move |proposed| {
@@ -19,7 +19,7 @@ fn propose(test: &Harness, at: NodeId, bytes: usize) -> Proposed {
     let term = handle.leadership().term;
     let queued = handle.propose(term, Bytes::from(vec![0; bytes]), reply);
     assert!(queued.is_ok(), "the queue is empty");
-    test.on(at, outcome).expect("every reply fires")
+    test.run_on(at, outcome).expect("every reply fires")
 }
 
 #[test]
@@ -31,9 +31,15 @@ fn oversized_proposal_is_refused_and_the_node_continues() {
     test.leader(1);
     for bytes in [ENTRY_BYTES_MAX + 8, 2 * ENTRY_BYTES_MAX, 4 << 20] {
         let bytes_max = ENTRY_BYTES_MAX;
-        assert_eq!(propose(&test, 1, bytes), Proposed::TooLarge { bytes_max });
+        assert_eq!(
+            propose(&test, 1, bytes),
+            ProposalOutcome::TooLarge { bytes_max }
+        );
     }
     let longest = propose(&test, 1, ENTRY_BYTES_MAX);
-    assert!(matches!(longest, Proposed::Committed { .. }), "{longest:?}");
+    assert!(
+        matches!(longest, ProposalOutcome::Committed { .. }),
+        "{longest:?}"
+    );
     test.commit(1, 7);
 }

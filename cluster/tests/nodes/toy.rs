@@ -12,11 +12,11 @@ use cluster::types::{GroupId, Term};
 use futures::future::BoxFuture;
 
 #[derive(Default)]
-pub struct Toys {
+pub struct TestMachines {
     toys: Mutex<BTreeMap<GroupId, Arc<Toy>>>,
 }
 
-impl Toys {
+impl TestMachines {
     pub fn get(&self, group: GroupId) -> Option<Arc<Toy>> {
         self.toys.lock().unwrap().get(&group).cloned()
     }
@@ -29,7 +29,7 @@ impl Toys {
     }
 }
 
-impl Machines for Toys {
+impl Machines for TestMachines {
     fn machine(&self, group: GroupId, _handle: Arc<dyn Group>) -> Arc<dyn Machine> {
         let toy = Arc::new(Toy::default());
         self.toys.lock().unwrap().insert(group, toy.clone());
@@ -48,7 +48,7 @@ pub struct State {
     pub last_index: u64,
     pub restores: usize,
     /// The arguments of all calls to `lead`.
-    pub led: Vec<Option<Term>>,
+    pub leadership_changes: Vec<Option<Term>>,
 }
 
 impl Toy {
@@ -115,6 +115,6 @@ impl Machine for Toy {
     }
 
     async fn lead(&self, term: Option<Term>) {
-        self.state.lock().unwrap().led.push(term);
+        self.state.lock().unwrap().leadership_changes.push(term);
     }
 }

@@ -17,7 +17,7 @@ fn leader_with_a_stuck_sync_transfers_leadership_and_then_halts() {
     // Give it something to sync. The entry can commit only through the followers' disks.
     let handle = test.node(stuck).cluster.group(1).expect("a replica");
     drop(crate::nodes::harness::propose(handle.as_ref(), 2));
-    test.until("another leads", |test| {
+    test.wait_until("another leads", |test| {
         assert!((1..=3).all(|id| id == stuck || test.node(id).cluster.group(1).is_some()));
         (1..=3).any(|id| id != stuck && test.leads(id, 1))
     });
@@ -26,14 +26,14 @@ fn leader_with_a_stuck_sync_transfers_leadership_and_then_halts() {
         |test: &Harness, id| test.metric(id, "onsale_log_write_under_way_seconds", None);
     let earlier = write_seconds(&test, stuck);
     assert!(earlier > 0.0);
-    test.until("it halts", |test| test.has_halted(stuck));
+    test.wait_until("it halts", |test| test.has_halted(stuck));
     assert!(write_seconds(&test, stuck) > earlier);
     test.kill(stuck);
     test.commit(1, 3);
-    test.until("both others have it", |test| {
+    test.wait_until("both others have it", |test| {
         test.nodes
             .keys()
-            .all(|id| test.numbers(*id, 1).contains(&3))
+            .all(|id| test.applied_numbers(*id, 1).contains(&3))
     });
 }
 
@@ -53,15 +53,15 @@ fn a_disk_that_all_share_may_pause_for_longer_than_an_election() {
         drop(crate::nodes::harness::propose(handle.as_ref(), 10 + id));
     }
     // All disks are equally slow, so a leadership transfer does not help.
-    test.until("every disk hangs for longer than an election", |test| {
+    test.wait_until("every disk hangs for longer than an election", |test| {
         (1..=3).all(|id| test.metric(id, "onsale_log_write_under_way_seconds", None) > 0.7)
     });
     for node in test.nodes.values() {
         node.log_disk.set_faults(Faults::default());
     }
     test.commit(1, 2);
-    test.until("all have it", |test| {
-        (1..=3).all(|id| test.numbers(id, 1).contains(&2))
+    test.wait_until("all have it", |test| {
+        (1..=3).all(|id| test.applied_numbers(id, 1).contains(&2))
     });
     assert!((1..=3).all(|id| !test.has_halted(id)));
 }

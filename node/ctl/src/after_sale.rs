@@ -1,4 +1,8 @@
-//! The after-sale commands of `onsale ctl`: `policy`, `returns`, `check-ins`, `notifications` and `unusual`.
+//! The after-sale commands of `onsale ctl`: `read_policy`, `returns`, `check-ins`, `notifications` and `unusual`.
+//!
+//! `report` renders a JSON response from a space-separated list of fields, and from tables given as `(array, columns)`.
+//! `unchanged::run_and_compare` reads a resource before and after a request, to learn whether the request changed it. In API
+//! paths and type names, *post* means notifications.
 
 use std::path::PathBuf;
 
@@ -7,7 +11,7 @@ use onsale_api::responses::Applied;
 use serde_json::{Value, json};
 
 use crate::client::Client;
-use crate::operations::escape;
+use crate::operations::percent_encode;
 use crate::reports::report;
 use crate::undelivered::{self, Messages};
 use crate::{Output, tables, unchanged};
@@ -166,10 +170,11 @@ pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Output> {
     Ok(match noun {
         AfterSaleCommand::Returns(verb) => returns(client, verb)?,
         AfterSaleCommand::Policy(Policy::Set { event, file }) => {
-            let text = crate::files::policy(&file)?.into_bytes();
+            let text = crate::files::read_policy(&file)?.into_bytes();
             let path = format!("/v1/events/{event}/policy");
-            let (applied, is_same) =
-                unchanged::around(client, &path, || client.put_text::<Applied>(&path, text))?;
+            let (applied, is_same) = unchanged::run_and_compare(client, &path, || {
+                client.put_text::<Applied>(&path, text)
+            })?;
             crate::terminal::warn(&applied.warnings);
             // The same text can have a new effect, because it refers to the price list and to partners.
             let outcome = if is_same {
@@ -221,7 +226,10 @@ pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Output> {
             destination,
             through,
         }) => {
-            let path = format!("/v1/events/{event}/post/{}/rewind", escape(&destination));
+            let path = format!(
+                "/v1/events/{event}/post/{}/rewind",
+                percent_encode(&destination)
+            );
             client.call("POST", &path, &json!({ "through": through }))?;
             run(client, AfterSaleCommand::Post(Post::Show { event }))?
         }
@@ -241,10 +249,14 @@ pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Output> {
 }
 
 fn returns(client: &Client, verb: Returns) -> anyhow::Result<Output> {
-    let lines = "fate answer_until orders orders_to_go refunds_under_way unpaid_refunds unpaid_vouchers \
+    // `fate` says whether the event is postponed or cancelled, and `orders_to_go` counts the orders left to refund.
+    let fields = "fate answer_until orders orders_to_go refunds_under_way unpaid_refunds unpaid_vouchers \
          unpaid_resale_profits returned_tickets exchanged resold";
     let change_order = |event: u64, order: &str, action: &str, body: Value, outcome: &str| {
-        let path = format!("/v1/events/{event}/orders/{}/{action}", escape(order));
+        let path = format!(
+            "/v1/events/{event}/orders/{}/{action}",
+            percent_encode(order)
+        );
         let applied: Applied = client.post(&path, &body)?;
         Output::new(&applied, tables::applied(&applied, outcome))
     };
@@ -253,12 +265,15 @@ fn returns(client: &Client, verb: Returns) -> anyhow::Result<Output> {
             event,
             order: Some(order),
         } => {
-            let response = client.get(&format!("/v1/events/{event}/orders/{}", escape(&order)))?;
-            let lines = "state total resale_premium returned refund_due refunded refund_owed kept refundable \
+            let response = client.get(&format!(
+                "/v1/events/{event}/orders/{}",
+                percent_encode(&order)
+            ))?;
+            let fields = "state total resale_premium returned refund_due refunded refund_owed kept refundable \
                  resale_profit is_disputed";
             let columns = "number ticket_type place price holder entries is_blocked";
             let lists = [("tickets", columns), ("receipts", "destination text")];
-            return Ok(report(response, lines, &lists));
+            return Ok(report(response, fields, &lists));
         }
         Returns::TakeBack {
             event,
@@ -297,10 +312,10 @@ fn returns(client: &Client, verb: Returns) -> anyhow::Result<Output> {
         } => {
             let body = json!({ "starts_at": to, "answer_until": answer_until });
             let path = format!("/v1/events/{event}");
-            let (response, is_same) = unchanged::around(client, &path, || {
+            let (response, is_same) = unchanged::run_and_compare(client, &path, || {
                 client.post::<Value>(&format!("{path}/postpone"), &body)
             })?;
-            let mut output = report(response, lines, &[]);
+            let mut output = report(response, fields, &[]);
             output.table += "\nNo order is refunded automatically. Buyers can request a refund until the deadline.";
             return Ok(
                 output.unchanged_if(is_same, "the event was already postponed with these times")
@@ -311,5 +326,5 @@ fn returns(client: &Client, verb: Returns) -> anyhow::Result<Output> {
             &json!({ "name": name }),
         )?,
     };
-    Ok(report(response, lines, &[]))
+    Ok(report(response, fields, &[]))
 }

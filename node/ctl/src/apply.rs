@@ -17,7 +17,7 @@ use onsale_api::{local_time, timestamp};
 use serde::Serialize;
 use serde_json::json;
 
-use self::file::{Desired, EventFile};
+use self::file::{DesiredEvent, EventFile};
 use self::steps::{Plan, Step};
 use super::args::Apply;
 use super::{Output, events};
@@ -44,7 +44,7 @@ pub fn run(client: &Client, apply: Apply) -> anyhow::Result<Output> {
              the command is safe to repeat"
         );
     }
-    let client = &client.waiting_for_leader();
+    let client = &client.with_election_retries();
     let desired = file::read(&file)?;
     if !desired.spec.season.is_empty() {
         return season::run(client, &file, &desired.spec, yes);
@@ -52,9 +52,9 @@ pub fn run(client: &Client, apply: Apply) -> anyhow::Result<Output> {
     apply_one(client, &desired, yes)
 }
 
-fn apply_one(client: &Client, desired: &Desired, yes: bool) -> anyhow::Result<Output> {
+fn apply_one(client: &Client, desired: &DesiredEvent, yes: bool) -> anyhow::Result<Output> {
     let name = &desired.spec.name;
-    let (current, others) = find(client, &desired.spec)?;
+    let (current, same_name_events) = find(client, &desired.spec)?;
     let Plan { steps, mut skipped } = match &current {
         None => steps::plan_creation(desired).map_err(|error| desired.source.locate(error))?,
         Some(event) => steps::plan_update(client, desired, event)?,
@@ -66,9 +66,9 @@ fn apply_one(client: &Client, desired: &Desired, yes: bool) -> anyhow::Result<Ou
         let advice = errors::state_advice(client, event.entry.event_id, &event.phase);
         eprintln!("warning: {name:?} is not on sale, despite `open = true`. {advice}");
     }
-    if !others.is_empty() {
+    if !same_name_events.is_empty() {
         let advice = "To reschedule one of them, replace `another` with `event = ID`";
-        skipped.push(format!("{others}. {advice}"));
+        skipped.push(format!("{same_name_events}. {advice}"));
     }
     let mut report = Report {
         event_id: current.map(|event| event.entry.event_id),
@@ -90,12 +90,12 @@ fn apply_one(client: &Client, desired: &Desired, yes: bool) -> anyhow::Result<Ou
         return Ok(Output::new(&report, plan)?.unchanged_if(true, NOT_CONFIRMED));
     }
     let mut warnings = Vec::new();
-    for (at, step) in steps.into_iter().enumerate() {
+    for (index, step) in steps.into_iter().enumerate() {
         let result = execute(client, desired, report.event_id, step, &mut warnings);
         let result = result.with_context(|| {
-            let (before, change) = (&report.changes[..at], &report.changes[at]);
+            let (before, change) = (&report.changes[..index], &report.changes[index]);
             match report.event_id {
-                Some(event) if at > 0 => {
+                Some(event) if index > 0 => {
                     let before = before.join("; ");
                     format!(
                         "event {event} was only partly updated. Completed: {before}. Cannot \
@@ -140,11 +140,11 @@ fn find(client: &Client, spec: &EventFile) -> anyhow::Result<(Option<EventSummar
     let EventList { events } = client.get("/v1/events")?;
     let is_named = |event: &&EventEntry| event.name.trim() == spec.name.trim();
     let named: Vec<&EventEntry> = events.iter().filter(is_named).collect();
-    let at = |text: &Option<String>| timestamp::read(text.as_deref()?);
-    let same = named
-        .iter()
-        .filter(|event| spec.starts_at.is_none() || at(&event.starts_at) == at(&spec.starts_at));
-    let same: Vec<&EventEntry> = same.copied().collect();
+    let unix_ms = |text: &Option<String>| timestamp::parse(text.as_deref()?);
+    let matching = named.iter().filter(|event| {
+        spec.starts_at.is_none() || unix_ms(&event.starts_at) == unix_ms(&spec.starts_at)
+    });
+    let matching: Vec<&EventEntry> = matching.copied().collect();
     let list = |events: &[&EventEntry]| {
         let items = events.iter().map(|event| match &event.starts_at {
             Some(starts_at) => format!(
@@ -157,11 +157,12 @@ fn find(client: &Client, spec: &EventFile) -> anyhow::Result<(Option<EventSummar
         items.collect::<Vec<_>>().join(", ")
     };
     let name = &spec.name;
+    // A name that is only spelled differently is probably meant to be the same event, so it earns a warning.
     let is_similar = |event: &&EventEntry| {
         units::text::same_in_order(&event.name, name)
-            && (spec.starts_at.is_none() || at(&event.starts_at) == at(&spec.starts_at))
+            && (spec.starts_at.is_none() || unix_ms(&event.starts_at) == unix_ms(&spec.starts_at))
     };
-    if same.is_empty()
+    if matching.is_empty()
         && let Some(similar) = events.iter().find(is_similar)
     {
         eprintln!(
@@ -170,7 +171,7 @@ fn find(client: &Client, spec: &EventFile) -> anyhow::Result<(Option<EventSummar
             similar.name, similar.event_id
         );
     }
-    match same[..] {
+    match matching[..] {
         [event] => get(event.event_id),
         [] if named.is_empty() || spec.another => Ok((None, list(&named))),
         [] => bail!(
@@ -181,7 +182,7 @@ fn find(client: &Client, spec: &EventFile) -> anyhow::Result<(Option<EventSummar
         _ => bail!(
             "several events are named {name:?}: {}. Choose one with `event = ID` in the \
              file",
-            list(&same)
+            list(&matching)
         ),
     }
 }
@@ -190,12 +191,13 @@ fn find(client: &Client, spec: &EventFile) -> anyhow::Result<(Option<EventSummar
 /// response covers both.
 fn execute(
     client: &Client,
-    desired: &Desired,
+    desired: &DesiredEvent,
     event: Option<u64>,
     step: Step,
     warnings: &mut Vec<String>,
 ) -> anyhow::Result<u64> {
     let spec = &desired.spec;
+    // Without an ID, this is the first step, which creates the event. Its opening is scheduled by a later step.
     let Some(id) = event else {
         let created = events::create(
             client,

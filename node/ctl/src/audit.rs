@@ -9,7 +9,7 @@ use anyhow::Context as _;
 use clap::Subcommand;
 use onsale_api::ledger;
 use onsale_api::problem::Problem;
-use onsale_audit::export::{self, CHECKPOINTS_PATH, Signed};
+use onsale_audit::export::{self, CHECKPOINTS_PATH, SignedCheckpoint};
 use onsale_audit::line::Line;
 use onsale_audit::search::{Page, Query};
 use serde_json::json;
@@ -45,7 +45,7 @@ pub fn run(client: &Client, verb: Audit) -> anyhow::Result<Output> {
         }
         Audit::Checkpoint { file } => {
             let signed = write_new(&file, |out| {
-                let signed: Signed = client.post(CHECKPOINTS_PATH, &json!({}))?;
+                let signed: SignedCheckpoint = client.post(CHECKPOINTS_PATH, &json!({}))?;
                 out.write_all(signed.checkpoint.as_bytes())?;
                 Ok(signed)
             })?;
@@ -115,6 +115,7 @@ fn table(page: &Page) -> String {
     }
 }
 
+/// Returns the actor, action, object and outcome of a record, which is an administrative change or a ledger posting.
 fn cells(line: &Line) -> [String; 4] {
     if let Some(change) = &line.change {
         let method = change.route.split(' ').next().unwrap_or_default();

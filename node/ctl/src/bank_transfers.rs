@@ -77,7 +77,7 @@ pub fn run(client: &Client, verb: BankTransfers, as_json: bool) -> anyhow::Resul
                     "the event has no transfer {reference:?}. Find it with `bank-transfers list --search`"
                 );
             }
-            let currency = prices::Currency::of(text("currency"))
+            let currency = prices::Currency::from_code(text("currency"))
                 .context("the order's currency is unknown")?;
             let amount = amount.map(|amount| prices::amount(&amount, &currency));
             let amount = amount
@@ -97,14 +97,18 @@ fn list(client: &Client, event: u64, search: Option<&str>) -> anyhow::Result<Val
     client.get(&format!("/v1/events/{event}/bank-transfers?{query}"))
 }
 
+/// Sends the whole statement to each event, and merges their results. A line is unmatched only if no event matched it.
 fn import(client: &Client, args: &Import, as_json: bool) -> anyhow::Result<Output> {
-    let file = files::bytes(&args.file, FILE_BYTES_MAX)?;
+    let file = files::read_bytes(&args.file, FILE_BYTES_MAX)?;
     let query =
         serde_urlencoded::to_string((("dry_run", args.dry_run), ("date_order", &args.date_order)))?;
     let (mut lines, mut unmatched, mut failures) = (Vec::new(), None::<Vec<Value>>, Vec::new());
     for event in ledger::event_ids(client, &args.events, true)? {
         let path = format!("/v1/events/{event}/bank-transfers/statement?{query}");
-        let mut response: Value = match client.waiting_for_leader().post_text(&path, file.clone()) {
+        let mut response: Value = match client
+            .with_election_retries()
+            .post_text(&path, file.clone())
+        {
             Ok(response) => response,
             Err(error) => {
                 failures.push(format!("event {event}: {error:#}"));
@@ -119,7 +123,8 @@ fn import(client: &Client, args: &Import, as_json: bool) -> anyhow::Result<Outpu
             line["event_id"] = event.into();
             line
         }));
-        // An event in another currency may be unable to read the amounts.
+        // An event in another currency may be unable to read the amounts, so keep the unmatched lines of the event with
+        // the fewest unreadable ones.
         let unreadable = |lines: &Vec<Value>| {
             lines
                 .iter()
@@ -128,10 +133,10 @@ fn import(client: &Client, args: &Import, as_json: bool) -> anyhow::Result<Outpu
         };
         unmatched = unmatched.into_iter().chain([others]).min_by_key(unreadable);
     }
-    let name = |line: &Value| format!("{} {}", line["line"], line["text"]);
-    let matched: HashSet<_> = lines.iter().map(name).collect();
+    let line_key = |line: &Value| format!("{} {}", line["line"], line["text"]);
+    let matched: HashSet<_> = lines.iter().map(line_key).collect();
     let unmatched = unmatched.into_iter().flatten();
-    lines.extend(unmatched.filter(|line| !matched.contains(&name(line))));
+    lines.extend(unmatched.filter(|line| !matched.contains(&line_key(line))));
     lines.sort_by_key(|line| line["line"].as_u64());
     let mut counts = BTreeMap::<_, u32>::new();
     for outcome in lines.iter().filter_map(|line| line["outcome"].as_str()) {

@@ -7,14 +7,14 @@ use onsale_api::timestamp;
 use serde::Deserialize;
 
 use crate::client::Client;
-use crate::operations::escape;
+use crate::operations::percent_encode;
 
 /// The catalogue's events by ID.
 #[derive(Default)]
-pub struct Catalogue(pub BTreeMap<u64, Listed>);
+pub struct Catalogue(pub BTreeMap<u64, CatalogueEntry>);
 
 #[derive(Default, Deserialize)]
-pub struct Listed {
+pub struct CatalogueEntry {
     pub event_id: u64,
     pub name: String,
     /// The start time, with the venue's UTC offset.
@@ -29,7 +29,7 @@ pub struct Listed {
 
 #[derive(Deserialize)]
 struct Page {
-    events: Vec<Listed>,
+    events: Vec<CatalogueEntry>,
     next_page: Option<String>,
 }
 
@@ -38,7 +38,10 @@ impl Catalogue {
     pub fn read(client: &Client) -> Catalogue {
         let (mut events, mut next) = (BTreeMap::new(), Some(String::new()));
         while let Some(token) = next {
-            let path = format!("/v1/catalogue?page_size=1000&page={}", escape(&token));
+            let path = format!(
+                "/v1/catalogue?page_size=1000&page={}",
+                percent_encode(&token)
+            );
             let Ok(page) = client.get::<Page>(&path) else {
                 break;
             };
@@ -60,6 +63,7 @@ impl Catalogue {
         self.0.get(&event).map_or("unknown", |it| it.phase.as_str())
     }
 
+    /// Returns the state to display. A `reserved` event has an ID, but its creation has not finished.
     pub fn state(&self, entry: &EventEntry) -> &str {
         match (entry.state.as_str(), self.0.get(&entry.event_id)) {
             ("reserved", _) => "incomplete",
@@ -78,7 +82,7 @@ impl Catalogue {
     }
 
     /// Returns a timestamp in the time zone of an event.
-    pub fn local(&self, event: u64, at: &str) -> String {
+    pub fn local_time(&self, event: u64, at: &str) -> String {
         let zone = self.0.get(&event).map(|it| it.time_zone.as_str());
         crate::venue_time::in_zone(at, zone.unwrap_or_default())
     }
@@ -104,7 +108,7 @@ pub fn local_start(entry: &EventEntry) -> Option<String> {
 /// Returns the sort key for an event's start. Events without a start come last.
 pub fn start_ms(entry: &EventEntry) -> i64 {
     let start = entry.starts_at.as_deref();
-    start.and_then(timestamp::read).unwrap_or(i64::MAX)
+    start.and_then(timestamp::parse).unwrap_or(i64::MAX)
 }
 
 /// Turns `2027-06-01T19:30:00+02:00` into `2027-06-01 19:30 +02:00`.

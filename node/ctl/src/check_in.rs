@@ -87,7 +87,7 @@ fn input_kinds() -> [PossibleValue; 4] {
     ]
 }
 
-/// A longer line is the next ticket's code.
+/// The maximum length of an identity document number. A longer line is taken as the next ticket's code.
 const DOCUMENT_BYTES_MAX: usize = 24;
 /// The prefix of a line with an identity document number. It is optional only when the gate reads ticket codes.
 const DOCUMENT_MARK: char = '+';
@@ -101,10 +101,12 @@ struct Gate {
 }
 
 pub fn run(args: Args) -> anyhow::Result<()> {
+    // Build a dummy request to validate the options before anything else.
     args.request("")?;
     let ca_cert = client::ca_cert(args.authority.as_deref());
     let trust = Trust {
         authority: ca_cert.as_deref(),
+        // No client certificate.
         shows: None,
     };
     let nodes = args
@@ -113,7 +115,13 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         .map(|url| Client::new(url.trim(), &args.key, trust, None));
     let nodes: Vec<Client> = nodes.collect::<Result<_, _>>()?;
     let event = args.event_id(&nodes)?;
-    let default_dir = || format!("gate-{event}-{}", crate::operations::escape(&args.name)).into();
+    let default_dir = || {
+        format!(
+            "gate-{event}-{}",
+            crate::operations::percent_encode(&args.name)
+        )
+        .into()
+    };
     let dir = args.folder.clone().unwrap_or_else(default_dir);
     let gate = Arc::new(Gate {
         path: format!("/v1/events/{event}/gate"),
@@ -145,11 +153,11 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         }
     });
     // The scan whose visitor was asked for a document.
-    let mut waiting: Option<Redeem> = None;
-    while let Some(line) = files::line(&mut std::io::stdin().lock())? {
+    let mut awaiting_document: Option<Redeem> = None;
+    while let Some(line) = files::read_line(&mut std::io::stdin().lock())? {
         let parts = line.trim_start_matches('\u{feff}').split('\r');
         for text in parts.map(str::trim).filter(|text| !text.is_empty()) {
-            let request = match waiting.take().zip(args.document(text)) {
+            let request = match awaiting_document.take().zip(args.document(text)) {
                 Some((request, number)) => Redeem {
                     document: Some(number.into()),
                     ..request
@@ -162,7 +170,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
             if needs_document && args.by != "code" {
                 verdict.advice += &format!(" (type {DOCUMENT_MARK} before the number)");
             }
-            waiting = needs_document.then_some(request);
+            awaiting_document = needs_document.then_some(request);
             writeln!(std::io::stdout(), "{}", args.format(&verdict, is_offline))?;
         }
     }
@@ -193,9 +201,9 @@ impl Args {
             return Ok(id);
         }
         let directory = self.folder.clone().unwrap_or_else(|| ".".into());
-        let gate = crate::operations::escape(&self.name);
+        let gate = crate::operations::percent_encode(&self.name);
         let file = directory.join(format!("gate-{gate}.events.json"));
-        let mut saved: BTreeMap<String, u64> = files::read(&file).unwrap_or_default();
+        let mut saved: BTreeMap<String, u64> = files::read_json(&file).unwrap_or_default();
         let name = event_names::folded(&self.event);
         let mut failure = anyhow::anyhow!("--url names no node");
         for node in nodes {
@@ -205,7 +213,7 @@ impl Args {
                     saved.insert(name, id);
                     std::fs::create_dir_all(&directory)
                         .with_context(|| format!("cannot create {}", directory.display()))?;
-                    files::write(&file, &saved)?;
+                    files::write_json(&file, &saved)?;
                     return Ok(id);
                 }
                 Err(error) => failure = error,
@@ -232,6 +240,7 @@ impl Args {
             name: by("name"),
             document: None,
             exit: self.exit,
+            // 53 bits, so that the ID is exact as a JavaScript number.
             scan_id: Some(u64::from_le_bytes(random()?) >> 11),
         };
         Ok(request.checked()?)

@@ -73,7 +73,7 @@ impl Client {
     }
 
     /// Returns a client that retries a call that an election interrupted. All its calls must be safe to repeat.
-    pub fn waiting_for_leader(&self) -> Client {
+    pub fn with_election_retries(&self) -> Client {
         Client {
             waits_for_leader: true,
             ..self.clone()
@@ -81,7 +81,7 @@ impl Client {
     }
 
     /// Returns a client for the node at `host:port`, with the same scheme, key and trust.
-    pub fn at(&self, address: &str) -> Client {
+    pub fn for_address(&self, address: &str) -> Client {
         let (scheme, _) = self.url.split_once("://").unwrap_or_default();
         Client {
             url: format!("{scheme}://{address}"),
@@ -125,7 +125,7 @@ impl Client {
     }
 
     /// Like `get`, but returns `None` for an error with this reason code.
-    pub fn get_unless<T: DeserializeOwned>(
+    pub fn get_optional<T: DeserializeOwned>(
         &self,
         reason: &str,
         path: &str,
@@ -195,6 +195,7 @@ impl Client {
                 .ok()
                 .filter(|it| it.is(Reason::NoLeader) || it.is(Reason::UnknownOutcome));
             if let Some(problem) = &interrupted {
+                // The error's details (`in_the_way`) name the key that the node generated for the first attempt.
                 key = key.or_else(|| problem.in_the_way.get("idempotency_key").cloned());
             }
             // Without the original idempotency key, a retry could apply a change twice.
@@ -326,11 +327,12 @@ mod tests {
         });
         let client = Client::new(&url, "key", Trust::default(), None)
             .unwrap()
-            .waiting_for_leader();
+            .with_election_retries();
         let post = || client.post_text::<u32>("/v1/events", b"end\n".to_vec());
         assert_eq!(post().unwrap(), 7);
         let error = post().unwrap_err().to_string();
         assert!(error.contains("an election is running"));
+        // Only the two retries of the first call carry its key. The second call gets no key, so it is not retried.
         assert_eq!(node.join().unwrap(), [false, true, true, false]);
     }
 }

@@ -1,4 +1,5 @@
-//! Rewords the API's errors for a terminal, with the command to try next.
+//! Rewords the API's errors for a terminal, with the command to try next. `Problem::in_the_way` holds an error's
+//! details as keys and values.
 
 use anyhow::anyhow;
 use onsale_api::problem::Problem;
@@ -10,15 +11,15 @@ use crate::events;
 /// Drops a title that adds nothing, and adds a hint. Titles of server errors stay, because scripts retry on them.
 pub fn for_terminal(mut problem: Problem) -> Problem {
     let (title, detail) = (problem.title.to_lowercase(), problem.detail.to_lowercase());
-    let repeats = title
+    let title_is_redundant = title
         .split(' ')
         .all(|word| ["no", "such", "unknown"].contains(&word) || detail.contains(word));
     let is_jargon = ["BAD_REQUEST", "PHASE_FORBIDS"].contains(&problem.reason.as_str());
-    if problem.status < 500 && (repeats || is_jargon) {
+    if problem.status < 500 && (title_is_redundant || is_jargon) {
         problem.title.clear();
     }
 
-    let list = match problem.reason.as_str() {
+    let noun = match problem.reason.as_str() {
         "UNKNOWN_EVENT" => {
             problem.detail += ". A number is always read as an ID, never as a name";
             "events"
@@ -33,10 +34,11 @@ pub fn for_terminal(mut problem: Problem) -> Problem {
         "BAD_REQUEST" if detail.starts_with("hold_id:") => "holds",
         _ => return problem,
     };
+    // Drop the details that the message already ends with.
     problem
         .in_the_way
         .retain(|_, value| !detail.ends_with(value.as_str()));
-    problem.detail += &format!(". Find the ID with `onsale ctl {list} list`");
+    problem.detail += &format!(". Find the ID with `onsale ctl {noun} list`");
     problem
 }
 

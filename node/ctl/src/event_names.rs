@@ -57,6 +57,7 @@ impl EventNames {
         ids.values().next().copied().filter(|_| ids.len() == 1)
     }
 
+    /// Records an argument and returns its ID. In the first pass, a name yields the placeholder 0.
     fn parse(&self, text: &str) -> Result<u64, String> {
         let id = id(text).map_err(|error| error.to_string())?.unwrap_or(0);
         Ok(*self.ids().entry(text.to_owned()).or_insert(id))
@@ -98,10 +99,10 @@ pub fn find(events: &[EventEntry], text: &str) -> anyhow::Result<u64> {
     if let Some(id) = id(text)? {
         return Ok(id);
     }
-    let (same, words) = (named(events, text), Search::new(text));
+    let (matching, words) = (named(events, text), Search::new(text));
     let similar = Vec::from_iter(events.iter().filter(|it| words.matches([it.name.as_str()])));
-    match same.len() {
-        1 => Ok(same[0].event_id),
+    match matching.len() {
+        1 => Ok(matching[0].event_id),
         0 if similar.is_empty() => {
             bail!("no event is named {text:?}. List events with `onsale ctl events list`")
         }
@@ -111,21 +112,21 @@ pub fn find(events: &[EventEntry], text: &str) -> anyhow::Result<u64> {
         ),
         count => bail!(
             "{count} events are named {text:?}. Add the date to the name, or use an ID: {}",
-            describe(same)
+            describe(matching)
         ),
     }
 }
 
 /// Like `find`, but if all matches are performances of one series, returns its original event, or else its earliest.
 pub fn find_in_series(events: &[EventEntry], text: &str) -> anyhow::Result<u64> {
-    let mut same = named(events, text);
-    same.sort_by_key(|event| (event.series_id != Some(event.event_id), start_ms(event)));
-    let is_one_series = same.iter().all(|event| {
+    let mut matching = named(events, text);
+    matching.sort_by_key(|event| (event.series_id != Some(event.event_id), start_ms(event)));
+    let is_one_series = matching.iter().all(|event| {
         event.series_id.is_some()
-            && event.series_id == same[0].series_id
+            && event.series_id == matching[0].series_id
             && same_in_order(&event.name, text)
     });
-    match same.first() {
+    match matching.first() {
         Some(first) if is_one_series && id(text)?.is_none() => Ok(first.event_id),
         _ => find(events, text),
     }
@@ -137,6 +138,7 @@ fn named<'a>(events: &'a [EventEntry], text: &str) -> Vec<&'a EventEntry> {
     let has_date = |event: &EventEntry| {
         let start = event.starts_at_local.as_deref().unwrap_or_default();
         let spaced = start.replace('T', " ");
+        // The accepted forms are `2027-06-01`, `2027-06-01T19:30` and `2027-06-01 19:30`.
         [start.get(..10), start.get(..16), spaced.get(..16)]
             .into_iter()
             .flatten()
@@ -147,6 +149,7 @@ fn named<'a>(events: &'a [EventEntry], text: &str) -> Vec<&'a EventEntry> {
                 })
             })
     };
+    // Try the strictest comparison first, so that a loosely equal name cannot make an exact one ambiguous.
     let tests: [&dyn Fn(&EventEntry) -> bool; 3] = [
         &|event| folded(&event.name) == exact,
         &|event| same_in_order(&event.name, text),

@@ -73,12 +73,12 @@ pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Outpu
             event,
             seats,
             purpose,
-        } => on_seats(client, event, "block", list(seats, purpose)),
+        } => block_or_unblock(client, event, "block", seat_list(seats, purpose)),
         Events::Unblock {
             event,
             seats,
             purpose,
-        } => on_seats(client, event, "unblock", list(seats, purpose)),
+        } => block_or_unblock(client, event, "unblock", seat_list(seats, purpose)),
         Events::Blocked { event } => {
             let blocked: Blocked = client.get(&format!("/v1/events/{event}/blocked"))?;
             Output::new(&blocked, tables::blocked(&blocked))
@@ -267,6 +267,7 @@ fn change_phase(client: &Client, event: u64, verb: &str, outcome: &str) -> anyho
     let applied: Applied = client
         .post(&format!("/v1/events/{event}/{verb}"), &json!({}))
         .map_err(|error| errors::wrong_state(client, event, verb, error))?;
+    // A summary with an older revision predates this change, and says nothing about its effect.
     let is_off_sale = || {
         let summary = client.get::<EventSummary>(&format!("/v1/events/{event}"));
         summary.is_ok_and(|it| {
@@ -281,7 +282,7 @@ fn change_phase(client: &Client, event: u64, verb: &str, outcome: &str) -> anyho
     Output::new(&applied, format!("event {event}: {outcome}"))
 }
 
-fn list(seats: Vec<Seats>, purpose: Option<String>) -> SeatList {
+fn seat_list(seats: Vec<Seats>, purpose: Option<String>) -> SeatList {
     let mut list = SeatList {
         purpose,
         ..SeatList::default()
@@ -295,13 +296,19 @@ fn list(seats: Vec<Seats>, purpose: Option<String>) -> SeatList {
     list
 }
 
-fn on_seats(client: &Client, event: u64, verb: &str, list: SeatList) -> anyhow::Result<Output> {
+fn block_or_unblock(
+    client: &Client,
+    event: u64,
+    verb: &str,
+    list: SeatList,
+) -> anyhow::Result<Output> {
     let path = format!("/v1/events/{event}/{verb}");
     let blocked_path = format!("/v1/events/{event}/blocked");
     let blocked = || client.get::<Value>(&blocked_path).ok();
     let before = list.purpose.as_ref().and_then(|_| blocked());
     let applied: Applied = client.post(&path, &list)?;
     let mut output = Output::new(&applied, tables::applied(&applied, &format!("{verb}ed")))?;
+    // Even if no seat changed state, a block may have changed the reason of seats that were already blocked.
     match (&list.purpose, applied.seats) {
         (Some(purpose), 0) if verb == "unblock" => {
             output = output.unchanged_if(true, &format!("no seat is blocked for {purpose:?}"));

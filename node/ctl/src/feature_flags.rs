@@ -1,7 +1,7 @@
 //! `onsale ctl flags`: manages feature flags, which apply to a percentage of buyers. The API calls them releases.
 
 use clap::{Args, Subcommand};
-use onsale_api::feature_flags::Side;
+use onsale_api::feature_flags::CohortCounts;
 use onsale_api::requests::SetRelease;
 use onsale_api::responses::ReleaseList;
 use serde_json::{Value, json};
@@ -69,6 +69,7 @@ pub fn run(client: &Client, verb: Release) -> anyhow::Result<Output> {
                 name: set.name,
                 percent: set.percent,
                 value: set.value,
+                // `None` keeps the current restriction, and an empty list removes it.
                 channels: Some(set.channels).filter(|ids| set.all_channels || !ids.is_empty()),
                 event_ids: Some(set.events).filter(|ids| set.all_events || !ids.is_empty()),
                 tolerance: set.tolerance,
@@ -130,6 +131,7 @@ fn render(list: &ReleaseList) -> anyhow::Result<Output> {
             call_counts(release.on),
             call_counts(release.off),
         ]);
+        // `returned` is the API's word for an automatic rollback.
         if let Some(reason) = &release.returned {
             rollbacks += &format!("\n{} was rolled back: {reason}", release.name);
         }
@@ -144,7 +146,7 @@ fn join_or_all<T: ToString>(ids: &[T]) -> String {
     Vec::from_iter(ids.iter().map(T::to_string)).join(", ")
 }
 
-fn call_counts(counts: Option<Side>) -> String {
+fn call_counts(counts: Option<CohortCounts>) -> String {
     match counts {
         Some(it) => format!("{} calls, {} failed, {} slow", it.calls, it.failed, it.slow),
         None => "not evaluated".into(),

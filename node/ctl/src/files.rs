@@ -36,20 +36,20 @@ pub fn lock(file: &Path) -> anyhow::Result<File> {
     Ok(lock)
 }
 
-pub fn bytes(file: &Path, bytes_max: usize) -> anyhow::Result<Vec<u8>> {
+pub fn read_bytes(file: &Path, bytes_max: usize) -> anyhow::Result<Vec<u8>> {
     units::file::read(file, bytes_max).with_context(|| format!("cannot read {}", file.display()))
 }
 
 /// Reads a file in UTF-8 or UTF-16.
-pub fn text(file: &Path, bytes_max: usize) -> anyhow::Result<String> {
-    plan::encoding::text(&bytes(file, bytes_max)?)
+pub fn read_text(file: &Path, bytes_max: usize) -> anyhow::Result<String> {
+    plan::encoding::text(&read_bytes(file, bytes_max)?)
         .map_err(|error| anyhow!("{}: {error}", file.display()))
 }
 
 /// Reads a policy. Only the cluster can check it fully, because it names partners and destinations.
-pub fn policy(file: &Path) -> anyhow::Result<String> {
+pub fn read_policy(file: &Path) -> anyhow::Result<String> {
     // UTF-16 takes up to twice the bytes.
-    let text = price_list::policy_text(&bytes(file, 2 * prices::policy::BYTES_MAX)?);
+    let text = price_list::policy_text(&read_bytes(file, 2 * prices::policy::BYTES_MAX)?);
     let text = text.map_err(|problem| anyhow!("{}: {}", file.display(), problem.detail))?;
     if let Some(warning) = prices::policy::warning(&text) {
         eprintln!("warning: {}: {warning}", file.display());
@@ -58,12 +58,13 @@ pub fn policy(file: &Path) -> anyhow::Result<String> {
 }
 
 /// Reads a JSON file that Onsale wrote.
-pub fn read<T: DeserializeOwned>(file: &Path) -> anyhow::Result<T> {
-    serde_json::from_str(&text(file, SAVED_BYTES_MAX)?).with_context(|| file.display().to_string())
+pub fn read_json<T: DeserializeOwned>(file: &Path) -> anyhow::Result<T> {
+    serde_json::from_str(&read_text(file, SAVED_BYTES_MAX)?)
+        .with_context(|| file.display().to_string())
 }
 
 /// Reads the next line of a stream. An overlong line is skipped with a warning, so that it does not stop a scanner.
-pub fn line(input: &mut impl BufRead) -> io::Result<Option<String>> {
+pub fn read_line(input: &mut impl BufRead) -> io::Result<Option<String>> {
     const LINE_BYTES_MAX: u64 = 1 << 20;
     let mut line = Vec::new();
     let length = input
@@ -79,7 +80,7 @@ pub fn line(input: &mut impl BufRead) -> io::Result<Option<String>> {
 }
 
 /// Replaces a JSON file atomically and durably. Only its owner may read it.
-pub fn write(file: &Path, value: &impl Serialize) -> anyhow::Result<()> {
+pub fn write_json(file: &Path, value: &impl Serialize) -> anyhow::Result<()> {
     let write = || {
         let new = with_suffix(file, ".new");
         let mut out = File::options()

@@ -9,7 +9,7 @@ use clap::Subcommand;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::operations::escape;
+use super::operations::percent_encode;
 use super::{Output, files};
 use crate::client::Client;
 use crate::reports::report;
@@ -83,11 +83,13 @@ struct Lease {
     #[serde(rename = "made_at_ms")]
     seen_ms: u64,
     until_ms: u64,
+    /// For each ticket, the time at which it goes off sale, such as the end of its time slot.
     #[serde(default)]
     sale_ends_ms: Vec<u64>,
     currency: String,
     tax_is_added: bool,
     tickets: Vec<Value>,
+    /// The positions of the sold tickets in `tickets`, counted from 1.
     #[serde(default)]
     sold: BTreeSet<usize>,
     #[serde(default)]
@@ -127,11 +129,11 @@ pub fn run(client: &Client, verb: Leases) -> anyhow::Result<Output> {
             }
             let body = json!({ "partner_id": partner, "until": until, "seats": named, "standing": standing });
             let lease: Lease = client.post(&format!("/v1/events/{event}/leases"), &body)?;
-            files::write(&file, &lease)?;
+            files::write_json(&file, &lease)?;
             return Ok(lease.show(lease.unsold(), "number place price"));
         }
         Leases::Left { file } => {
-            let mut lease: Lease = files::read(&file)?;
+            let mut lease: Lease = files::read_json(&file)?;
             lease.seen_ms = lease.seen_ms.max(files::now_ms());
             return Ok(lease.show(lease.unsold(), "number place price"));
         }
@@ -142,20 +144,20 @@ pub fn run(client: &Client, verb: Leases) -> anyhow::Result<Output> {
         } => return sell(&file, &tickets, draw.as_deref()),
         Leases::Report { file, last } => {
             let _lock = files::lock(&file)?;
-            let mut lease: Lease = files::read(&file)?;
+            let mut lease: Lease = files::read_json(&file)?;
             // Close the lease first, because the report may be applied even if its response is lost.
             lease.is_closed |= last || files::now_ms() >= lease.until_ms;
-            files::write(&file, &lease)?;
+            files::write_json(&file, &lease)?;
             let list = format!("/v1/events/{}/leases", lease.event_id);
-            let path = format!("{list}/{}/report", escape(&lease.lease_id));
+            let path = format!("{list}/{}/report", percent_encode(&lease.lease_id));
             let body = json!({ "sold": lease.sold, "is_last": lease.is_closed });
             let (response, is_same): (Value, _) =
-                crate::unchanged::around(client, &list, || client.post(&path, &body))?;
+                crate::unchanged::run_and_compare(client, &list, || client.post(&path, &body))?;
             is_repeat = is_same;
             let row = &response["leases"][0];
             let is_cancelled = row["is_event_cancelled"] == true;
             lease.is_closed |= is_cancelled || row["state"] != "selling";
-            files::write(&file, &lease)?;
+            files::write_json(&file, &lease)?;
             if is_cancelled {
                 eprintln!(
                     "the event is cancelled, so this lease has ended. Refund the tickets that you sold"
@@ -169,7 +171,7 @@ pub fn run(client: &Client, verb: Leases) -> anyhow::Result<Output> {
             lease,
             accept_unreported,
         } => {
-            let path = format!("/v1/events/{event}/leases/{}/end", escape(&lease));
+            let path = format!("/v1/events/{event}/leases/{}/end", percent_encode(&lease));
             client.post(&path, &json!({ "accept_unreported": accept_unreported }))?
         }
     };
@@ -181,18 +183,23 @@ pub fn run(client: &Client, verb: Leases) -> anyhow::Result<Output> {
 
 fn sell(file: &Path, numbers: &[String], draw: Option<&Path>) -> anyhow::Result<Output> {
     let _lock = files::lock(file)?;
-    let mut lease: Lease = files::read(file)?;
+    let mut lease: Lease = files::read_json(file)?;
     draw.map(std::fs::create_dir_all)
         .transpose()
         .context("--draw")?;
     let sold = lease.sell(numbers, files::now_ms());
-    files::write(file, &lease)?;
+    // Save even after a refusal, so that the latest time seen is remembered.
+    files::write_json(file, &lease)?;
     let sold = sold?;
-    for (dir, place) in sold.iter().filter_map(|place| draw.zip(Some(place))) {
-        let text = |field| lease.tickets[place - 1][field].as_str().unwrap_or_default();
+    for (dir, position) in sold.iter().filter_map(|position| draw.zip(Some(position))) {
+        let text = |field| {
+            lease.tickets[position - 1][field]
+                .as_str()
+                .unwrap_or_default()
+        };
         let picture = tickets::svg(text("code")).unwrap_or_default();
         let number = text("number");
-        let path = dir.join(format!("{}.svg", escape(number)));
+        let path = dir.join(format!("{}.svg", percent_encode(number)));
         if let Err(error) = std::fs::write(path, picture) {
             eprintln!("ticket {number} was sold, but its QR code could not be saved: {error}");
         }
@@ -203,12 +210,12 @@ fn sell(file: &Path, numbers: &[String], draw: Option<&Path>) -> anyhow::Result<
 impl Lease {
     /// Returns the positions, counted from 1, of the tickets that are still on sale.
     fn unsold(&self) -> impl Iterator<Item = usize> {
-        (1..=self.tickets.len()).filter(|place| {
-            let end_ms = self.sale_ends_ms.get(place - 1);
+        (1..=self.tickets.len()).filter(|position| {
+            let end_ms = self.sale_ends_ms.get(position - 1);
             // Tickets stay listed after the whole lease has ended, so that the unsold ones can still be counted.
             let has_ended =
                 end_ms.is_some_and(|end_ms| *end_ms <= self.seen_ms && *end_ms < self.until_ms);
-            !self.sold.contains(place) && !has_ended
+            !self.sold.contains(position) && !has_ended
         })
     }
 
@@ -223,31 +230,32 @@ impl Lease {
             "this computer's clock is behind. Correct it before selling"
         );
         let requested = numbers.iter().map(|number| {
-            let short =
-                tickets::TicketId::read_typed(self.event_id, number).map(tickets::TicketId::short);
+            let short = tickets::TicketId::parse_display_number(self.event_id, number)
+                .map(tickets::TicketId::short);
             let short = short.with_context(|| format!("ticket {number}"))?;
             let position = self
                 .unsold()
-                .find(|place| self.tickets[place - 1]["number"] == short.as_str());
+                .find(|position| self.tickets[position - 1]["number"] == short.as_str());
             position.with_context(|| {
                 format!("ticket {number} is already sold, no longer on sale, or not in this lease")
             })
         });
-        let mut places: BTreeSet<usize> = requested.collect::<Result<_, _>>()?;
-        if places.is_empty() {
+        let mut positions: BTreeSet<usize> = requested.collect::<Result<_, _>>()?;
+        if positions.is_empty() {
             let next = self.unsold().next();
-            places.insert(next.context("all tickets in the lease are sold or no longer on sale")?);
+            positions
+                .insert(next.context("all tickets in the lease are sold or no longer on sale")?);
         }
-        self.sold.extend(&places);
-        Ok(places)
+        self.sold.extend(&positions);
+        Ok(positions)
     }
 
-    fn show(&self, places: impl Iterator<Item = usize>, columns: &str) -> Output {
-        let row = |place: usize| {
+    fn show(&self, positions: impl Iterator<Item = usize>, columns: &str) -> Output {
+        let row = |position: usize| {
             columns
                 .split(' ')
                 .chain(["typed_number"])
-                .map(|field| (field, self.tickets[place - 1][field].clone()))
+                .map(|field| (field, self.tickets[position - 1][field].clone()))
                 .collect::<Value>()
         };
         let json = json!({
@@ -256,7 +264,7 @@ impl Lease {
             "currency": self.currency,
             "tax_is_added": self.tax_is_added,
             "left": self.unsold().count(),
-            "tickets": places.map(row).collect::<Value>(),
+            "tickets": positions.map(row).collect::<Value>(),
         });
         report(json, "event left tax_is_added", &[("tickets", columns)])
     }

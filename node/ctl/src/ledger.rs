@@ -94,6 +94,7 @@ pub fn run(client: &Client, verb: Money, as_json: bool) -> anyhow::Result<Output
         ),
         Money::Postings { event, after } => {
             let json: Value = client.get(&path(event, &format!("/postings?after={after}")))?;
+            // A posting has one *leg* for each account. Each leg gets a row, and only the first shows the posting.
             let mut legs = Vec::new();
             for posting in rows(&json["postings"]) {
                 for (at, leg) in rows(&posting["legs"]).enumerate() {
@@ -150,6 +151,7 @@ pub(crate) fn event_ids(
     with_test_mode: bool,
 ) -> anyhow::Result<Vec<u64>> {
     if events.eq_ignore_ascii_case("all") {
+        // A `reserved` event was never fully created, so it has no ledger.
         let all = client.get::<EventList>("/v1/events")?.events.into_iter();
         let (chosen, skipped): (Vec<_>, Vec<_>) = all
             .filter(|event| event.state != "reserved")
@@ -193,7 +195,7 @@ fn reconcile(client: &Client, args: Reconcile, as_json: bool) -> anyhow::Result<
     // A provider's statement has every payment that it took, in test mode too.
     let events = event_ids(client, &args.events, args.by.partner_id.is_none())?;
     let (from_ms, until_ms) = args.period.bounds()?;
-    // A provider's statement has the payments of other events too.
+    // A provider's statement has the payments of other events too, so filter by the references' event prefix.
     let is_subset = args.by.partner_id.is_none() && !args.events.eq_ignore_ascii_case("all");
     let options = statements::Options {
         from_ms,
@@ -210,6 +212,7 @@ fn reconcile(client: &Client, args: Reconcile, as_json: bool) -> anyhow::Result<
         ..statements::Options::default()
     };
     let query = format!("/movements?{}", serde_urlencoded::to_string(&args.by)?);
+    // Fetch one event's JSON lines at a time. A failed request becomes an error item in the stream.
     let lines = events.iter().flat_map(|event| {
         let (lines, failure) = match client.get_bytes(&path(*event, &query)) {
             Ok(lines) => (lines, None),

@@ -96,6 +96,7 @@ impl Output {
     fn unchanged_if(mut self, is_unchanged: bool, reason: &str) -> Output {
         if is_unchanged {
             self.unchanged = Some(reason.to_owned());
+            // A bare acknowledgement is an `Output::done`, or the API's `Applied` response, which has a log index.
             if self.json.get("done").is_some() || self.json.get("log_index").is_some() {
                 self.table.clear();
             }
@@ -118,6 +119,7 @@ impl Args {
         let ca_cert = client::ca_cert(self.authority.as_deref());
         let trust = Trust {
             authority: ca_cert.as_deref(),
+            // The client certificate.
             shows: self.certificate.as_deref(),
         };
         Client::new(&self.url, &self.key, trust, self.idempotency_key.as_deref())

@@ -13,6 +13,7 @@ pub fn run(client: &Client, mut edit: EditListing) -> anyhow::Result<Output> {
     let path = format!("/v1/events/{}/listing", edit.event);
     let current: Listing = client.get(&path)?;
     for image in &mut edit.image {
+        // An image that is neither a link nor an upload ID is a local file, so upload it first.
         if !image.is_empty() && !image.contains("://") && uploads::upload_id(image).is_err() {
             let event: EventSummary = client.get(&format!("/v1/events/{}", edit.event))?;
             let file = Path::new(image.as_str());
@@ -53,6 +54,7 @@ fn apply_edit(mut listing: Listing, edit: EditListing) -> Listing {
             .texts
             .extend((text != Text::default()).then_some((language, text)));
     }
+    // Any `--image` replaces all images, and any `--video` all videos. An empty string only removes them.
     for (urls, video) in [(edit.image, false), (edit.video, true)] {
         listing
             .media

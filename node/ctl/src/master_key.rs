@@ -49,6 +49,8 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     Ok(output)
 }
 
+/// Starts a rotation, or resumes waiting for one, until all data keys are *rewrapped*: encrypted with the new master
+/// key. Fails if that stops making progress.
 fn rotate(client: &Client) -> anyhow::Result<MasterKey> {
     let mut key: MasterKey = client.get(PATH)?;
     for node in &key.nodes {

@@ -26,12 +26,14 @@ pub fn drain(client: &Client, node: u64) -> anyhow::Result<Output> {
     let nodes: NodeList = client.get("/v1/nodes")?;
     let groups: GroupList = client.get("/v1/groups")?;
     client.call("POST", &format!("/v1/nodes/{node}/drain"), &json!({}))?;
+    // A group keeps an odd number of voters, so the node keeps its vote if too few others can fill that number.
+    // `silent` means that a node is not responding.
     let others = nodes.nodes.iter().filter(|it| it.node_id != node);
     let candidates = others
         .filter(|it| it.state == "active" && !it.silent)
         .count();
-    let mut voting = groups.groups.iter().map(|group| &group.voters);
-    let is_needed = voting
+    let mut voter_sets = groups.groups.iter().map(|group| &group.voters);
+    let is_needed = voter_sets
         .any(|voters| voters.contains(&node) && voters.len() % 2 == 1 && candidates < voters.len());
     Ok(Output::done(&if is_needed {
         format!(
@@ -59,6 +61,7 @@ pub fn recover(client: &Client, request: &Recover) -> anyhow::Result<Output> {
     let takeover: TakenOver = client
         .with_timeout(standby::WATCH_TIMEOUT)
         .post("/v1/cluster/recover", request)?;
+    // `forced_from` is set only if a takeover was actually forced.
     if takeover.forced_from.is_none() {
         let output = Output::new(&takeover, String::new())?;
         return Ok(output.unchanged_if(true, "those nodes are not members"));

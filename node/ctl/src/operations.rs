@@ -28,7 +28,7 @@ pub fn orders(client: &Client, verb: Orders, json: bool) -> anyhow::Result<Outpu
             Output::new(&page, table(&page))
         }
         Orders::Show { order } => {
-            let row: OrderRow = client.get(&format!("/v1/orders/{}", escape(&order)))?;
+            let row: OrderRow = client.get(&format!("/v1/orders/{}", percent_encode(&order)))?;
             let page = OrderPage {
                 orders: vec![row.clone()],
                 ..OrderPage::default()
@@ -37,10 +37,10 @@ pub fn orders(client: &Client, verb: Orders, json: bool) -> anyhow::Result<Outpu
         }
         Orders::Reinstate(args) => super::reinstate::run(client, &args, json),
         Orders::Cancel(OrderOrHold { id, event }) => {
-            let path = format!("/v1/orders/{}", escape(&id));
+            let path = format!("/v1/orders/{}", percent_encode(&id));
             let look_up = || client.get::<OrderRow>(&path).map(|row| row.event_id);
             let event = event.map_or_else(look_up, Ok)?;
-            let path = format!("/v1/events/{event}/orders/{}/cancel", escape(&id));
+            let path = format!("/v1/events/{event}/orders/{}/cancel", percent_encode(&id));
             let applied: Applied = client.post(&path, &json!({}))?;
             Output::new(&applied, tables::applied(&applied, "order cancelled"))
         }
@@ -55,7 +55,7 @@ pub fn holds(client: &Client, verb: Holds, json: bool) -> anyhow::Result<Output>
             Output::new(&page, table(&page))
         }
         Holds::Show { hold } => {
-            let row: HoldRow = client.get(&format!("/v1/holds/{}", escape(&hold)))?;
+            let row: HoldRow = client.get(&format!("/v1/holds/{}", percent_encode(&hold)))?;
             let page = HoldPage {
                 holds: vec![row.clone()],
                 ..HoldPage::default()
@@ -63,10 +63,10 @@ pub fn holds(client: &Client, verb: Holds, json: bool) -> anyhow::Result<Output>
             Output::new(&row, table(&page) + &tables::seat_list(&row.places))
         }
         Holds::Release(OrderOrHold { id, event }) => {
-            let path = format!("/v1/holds/{}", escape(&id));
+            let path = format!("/v1/holds/{}", percent_encode(&id));
             let look_up = || client.get::<HoldRow>(&path).map(|row| row.event_id);
             let event = event.map_or_else(look_up, Ok)?;
-            let path = format!("/v1/events/{event}/holds/{}/release", escape(&id));
+            let path = format!("/v1/events/{event}/holds/{}/release", percent_encode(&id));
             let applied: Applied = client.post(&path, &json!({}))?;
             Output::new(&applied, tables::applied(&applied, "hold released"))
         }
@@ -145,7 +145,10 @@ pub fn keys(client: &Client, verb: Keys) -> anyhow::Result<Output> {
             key_id,
             with_created,
         } => {
-            let path = format!("/v1/keys/{}?with_created={with_created}", escape(&key_id));
+            let path = format!(
+                "/v1/keys/{}?with_created={with_created}",
+                percent_encode(&key_id)
+            );
             client.call("DELETE", &path, &json!({}))?;
             // The list is not available to a caller who has revoked their own key.
             let mut remaining: KeyList = client.get("/v1/keys").unwrap_or_default();
@@ -301,7 +304,7 @@ fn query(search: &Search) -> String {
     let mut add = |name: &str, value: Option<String>| {
         if let Some(value) = value {
             let separator = if query.is_empty() { '?' } else { '&' };
-            query += &format!("{separator}{name}={}", escape(&value));
+            query += &format!("{separator}{name}={}", percent_encode(&value));
         }
     };
     add("event", search.event.map(|id| id.to_string()));
@@ -316,7 +319,7 @@ fn query(search: &Search) -> String {
 }
 
 /// Percent-encodes everything except the unreserved characters of RFC 3986.
-pub(crate) fn escape(text: &str) -> String {
+pub(crate) fn percent_encode(text: &str) -> String {
     text.bytes()
         .map(|byte| match byte {
             b'0'..=b'9' | b'a'..=b'z' | b'A'..=b'Z' | b'-' | b'_' | b'.' | b'~' => {

@@ -19,15 +19,16 @@ pub struct Details {
 
 /// Returns details by order ID. Orders are left out where the report is unavailable.
 pub fn read(client: &Client, orders: &[OrderRow]) -> BTreeMap<String, Details> {
+    // The report is filtered by event and time, so find the period that each event's orders span.
     let mut periods: BTreeMap<u64, (i64, i64)> = BTreeMap::new();
     for order in orders {
-        let at = timestamp::read(&order.placed_at).unwrap_or_default();
+        let at = timestamp::parse(&order.placed_at).unwrap_or_default();
         let period = periods.entry(order.event_id).or_insert((at, at));
         *period = (period.0.min(at), period.1.max(at));
     }
     let mut by_order = BTreeMap::new();
     for (event, (first, last)) in periods {
-        let (from, until) = (timestamp::show(first), timestamp::show(last + 1));
+        let (from, until) = (timestamp::format(first), timestamp::format(last + 1));
         let query = format!("event={event}&from={from}&until={until}&page_size=1000");
         let mut page = String::new();
         for _ in 0..PAGES_MAX {

@@ -25,7 +25,7 @@ pub fn change(client: &Client, change: Change) -> anyhow::Result<Output> {
         correction: change.correction,
     };
     let path = format!("/v1/events/{event}");
-    // A retry reports the outcome of its first attempt.
+    // With an idempotency key, this may be a retry whose first attempt made the change, so do not compare.
     let before = client
         .get::<EventEntry>(&path)
         .ok()

@@ -55,6 +55,6 @@ fn check(file: &Path, dedupe: bool, stage: Option<&str>) -> anyhow::Result<Outpu
 /// Reads a plan file up to the size limit. A sketch or a seat list is converted to a JSON plan.
 pub(crate) fn read(file: &Path) -> anyhow::Result<Vec<u8>> {
     let name = file.display();
-    let bytes = files::bytes(file, plan::BYTES_MAX)?;
+    let bytes = files::read_bytes(file, plan::BYTES_MAX)?;
     plan::to_plan_json(bytes).map_err(|error| anyhow!("{name}: {error}"))
 }

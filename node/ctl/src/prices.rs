@@ -39,6 +39,7 @@ pub fn run(client: &Client, verb: Prices) -> anyhow::Result<Output> {
 
 /// Sets an event's price list, and reports the resulting version.
 fn put(client: &Client, event: u64, file: &Path) -> anyhow::Result<Output> {
+    // Validate locally first, so that an error names the file.
     read(file)?;
     let path = format!("/v1/events/{event}/prices");
     let before = get_prices(client, event, None).ok().map(|it| it.version);
@@ -68,13 +69,13 @@ fn get_prices(
 }
 
 fn bytes(file: &Path) -> anyhow::Result<Vec<u8>> {
-    crate::files::bytes(file, BYTES_MAX)
+    crate::files::read_bytes(file, BYTES_MAX)
 }
 
 fn read(file: &Path) -> anyhow::Result<PriceList> {
     let name = file.display();
-    let text = crate::files::text(file, BYTES_MAX)?;
-    PriceList::read(&text, timestamp::read).map_err(|errors| {
+    let text = crate::files::read_text(file, BYTES_MAX)?;
+    PriceList::read(&text, timestamp::parse).map_err(|errors| {
         let errors = errors.to_string().replace('\n', "; ");
         anyhow!("{name} is not a valid price list: {errors}")
     })

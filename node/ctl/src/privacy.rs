@@ -6,11 +6,12 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::Output;
-use super::operations::escape;
+use super::operations::percent_encode;
 use crate::client::Client;
 use crate::reports::report;
 
-const ERASURE: &str = "receipt is_complete scrubbed_nodes pending_nodes";
+/// The fields of an erasure's progress. A node is *scrubbed* once the erased data is gone from its files too.
+const ERASURE_FIELDS: &str = "receipt is_complete scrubbed_nodes pending_nodes";
 
 #[derive(Subcommand, Debug)]
 pub enum Privacy {
@@ -86,7 +87,9 @@ fn purposes() -> [PossibleValue; 3] {
 
 pub fn run(client: &Client, verb: Privacy) -> anyhow::Result<Output> {
     Ok(match verb {
-        Privacy::Show { event } => terms(client.get(&format!("/v1/events/{event}/privacy"))?),
+        Privacy::Show { event } => {
+            render_terms(client.get(&format!("/v1/events/{event}/privacy"))?)
+        }
         Privacy::Set {
             event,
             real_names,
@@ -98,30 +101,30 @@ pub fn run(client: &Client, verb: Privacy) -> anyhow::Result<Output> {
             if let Some(purpose) = purpose {
                 change[purpose] = json!({ "statement": statement, "keep_days": keep_days });
             }
-            terms(client.patch(&format!("/v1/events/{event}/privacy"), &change)?)
+            render_terms(client.patch(&format!("/v1/events/{event}/privacy"), &change)?)
         }
-        Privacy::Find(person) => entries(client.post("/v1/subjects/search", &person)?),
-        Privacy::Export(person) => entries(client.post("/v1/subjects/export", &person)?),
+        Privacy::Find(person) => render_entries(client.post("/v1/subjects/search", &person)?),
+        Privacy::Export(person) => render_entries(client.post("/v1/subjects/export", &person)?),
         Privacy::Erase(person) => {
             let json: Value = client.post("/v1/subjects/erase", &person)?;
-            let erasure = report(json["erasure"].clone(), ERASURE, &[]).table;
+            let erasure = report(json["erasure"].clone(), ERASURE_FIELDS, &[]).table;
             let table = format!("erased: {}\n{erasure}", json["erased"]);
             Output::new(&json, table)?.unchanged_if(json["erased"] == 0, "no personal data matches")
         }
         Privacy::Erasure { receipt } => {
-            let query = receipt.map(|receipt| format!("?receipt={}", escape(&receipt)));
+            let query = receipt.map(|receipt| format!("?receipt={}", percent_encode(&receipt)));
             let path = format!("/v1/erasures{}", query.unwrap_or_default());
-            report(client.get(&path)?, ERASURE, &[])
+            report(client.get(&path)?, ERASURE_FIELDS, &[])
         }
     })
 }
 
-fn terms(json: Value) -> Output {
+fn render_terms(json: Value) -> Output {
     let lines = "real_names counted_from entries erased expired readings";
     report(json, lines, &[("purposes", "purpose keep_days statement")])
 }
 
-fn entries(json: Value) -> Output {
+fn render_entries(json: Value) -> Output {
     if let Some(events) = json.get("incomplete_events") {
         eprintln!(
             "warning: other spellings of the name may be missing for the events {events}, which are archived or \

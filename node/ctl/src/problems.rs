@@ -51,7 +51,7 @@ pub fn list(client: &Client) -> anyhow::Result<ProblemList> {
 fn check(client: &Client, entry: &EventEntry) -> Option<ProblemEvent> {
     let path = format!("/v1/events/{}", entry.event_id);
     let summary = client.get(&path);
-    let queue = client.get_unless("NO_ROOM", &format!("{path}/queue"));
+    let queue = client.get_optional("NO_ROOM", &format!("{path}/queue"));
     let problems = diagnose(entry, summary, queue);
     (!problems.is_empty()).then(|| ProblemEvent {
         event_id: entry.event_id,
@@ -98,6 +98,7 @@ fn stall_reason(sale_phase: &str, queue: &Queue) -> Option<String> {
     }
     let waiting = queue.waiting;
     match queue.phase.as_str() {
+        // The beacon is a public random value that an operator must supply before visitors can be shuffled.
         "awaits_beacon" => Some(format!("waiting room needs its beacon, {waiting} waiting")),
         "open" if queue.paused => Some(format!("waiting room is paused, {waiting} waiting")),
         "open" if sale_phase != "open" => Some(format!("sale is {sale_phase}, {waiting} waiting")),

@@ -59,7 +59,7 @@ pub fn run(client: &Client, verb: Codes) -> anyhow::Result<Output> {
             let added: CodesAdded =
                 client.post(&format!("/v1/events/{event}/codes/generate"), &request)?;
             if added.uses_per_code.is_none() {
-                eprintln!("{}", limit(&added));
+                eprintln!("{}", describe_use_limit(&added));
             }
             Output::new(&added, added.codes.join("\n"))
         }
@@ -95,7 +95,7 @@ fn import(
     file: &Path,
     options: &ImportCodes,
 ) -> anyhow::Result<Output> {
-    let bytes = files::bytes(file, FILE_BYTES_MAX)?;
+    let bytes = files::read_bytes(file, FILE_BYTES_MAX)?;
     read_file(&bytes, options).map_err(|problem| {
         let reason = problem
             .detail
@@ -117,13 +117,13 @@ fn import(
         result.added,
         result.codes.len() - result.added,
         result.duplicates,
-        limit(&result)
+        describe_use_limit(&result)
     );
     Ok(Output::new(&result, text)?
         .unchanged_if(result.added == 0, "all these codes were added before"))
 }
 
-fn limit(added: &CodesAdded) -> String {
+fn describe_use_limit(added: &CodesAdded) -> String {
     match added.uses_per_code {
         Some(uses) => format!("uses per code: {uses}"),
         None => "uses per code: unlimited. For single-use codes, set `uses_per_code = 1` in the price list".into(),

@@ -3,6 +3,9 @@
 //!
 //! The restore lists them in `gap.json`, one *line* each, with *recordings* from which they can be replayed. Lines
 //! without a recording are entered as new purchases. A conflicting order is reported, and its seats are blocked.
+//!
+//! `line.what` is the request that reinstates a line, and its field `told` is the outcome that was acknowledged to the
+//! partner. The JSON calls conflicts `unfit`, and blocked seats `kept`.
 
 mod recorded;
 
@@ -44,6 +47,7 @@ pub struct Args {
 #[derive(Default, Serialize)]
 struct Report {
     reinstated: usize,
+    /// Lines that had already been applied.
     already_so: usize,
     /// Reinstated orders whose ticket codes have changed.
     new_codes: Vec<Remark>,
@@ -54,9 +58,11 @@ struct Report {
     untried: usize,
     /// Changes that have no line: scans, names, open payments and transfers.
     other_changes: usize,
+    /// Whether personal data was restored, so that the erasures since the restore must be repeated.
     repeat_erasures: bool,
 }
 
+/// An order or hold that needs the operator's attention.
 #[derive(Default, Serialize)]
 struct Remark {
     partner_id: u32,
@@ -81,7 +87,7 @@ pub fn run(client: &Client, args: &Args, json: bool) -> anyhow::Result<Output> {
         "--idempotency-key covers one change, but this command makes several. Omit it: the \
          command is safe to repeat"
     );
-    let gap: Gap = files::read(&args.gap)?;
+    let gap: Gap = files::read_json(&args.gap)?;
     let channels = gap.channels.into_iter();
     let mut lines: Vec<Line> = channels.flat_map(|channel| channel.lines).collect();
     // Lines that free seats come first. Orders follow in their original order, so that they get the same numbers.
@@ -119,6 +125,7 @@ pub fn run(client: &Client, args: &Args, json: bool) -> anyhow::Result<Output> {
         let is_unchanged = !args.dry_run && report.reinstated + report.other_changes == 0;
         return Ok(output.unchanged_if(is_unchanged, "there is nothing left to reinstate"));
     }
+    // Conflicts make the command fail, so print the report before returning the error.
     let text = if json {
         format!("{:#}", output.json)
     } else {

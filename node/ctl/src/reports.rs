@@ -5,6 +5,7 @@ use serde_json::Value;
 
 use crate::Output;
 
+/// The fields that hold money in minor units.
 const AMOUNTS: &[&str] = &[
     "counter_cash",
     "net",
@@ -27,6 +28,7 @@ const AMOUNTS: &[&str] = &[
     "resale_profit",
 ];
 
+/// The fields that hold timestamps, which are shown in the venue's time zone.
 const TIMES: &[&str] = &[
     "at",
     "earlier_at",
@@ -49,6 +51,7 @@ pub fn report(json: Value, lines: &str, tables: &[(&str, &str)]) -> Output {
             _ if TIMES.contains(&field) && row[field].is_string() => {
                 crate::venue_time::show(&plain(&row[field]))
             }
+            // Prefer the ticket number that staff type, which includes check letters.
             _ if field == "number" && row["typed_number"].is_string() => {
                 plain(&row["typed_number"])
             }

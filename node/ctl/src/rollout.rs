@@ -119,7 +119,8 @@ impl Runner {
         if let Some(unknown) = nodes.iter().find(|id| health.node(**id).is_none()) {
             bail!("there is no node {unknown}. List nodes with `onsale ctl nodes list`");
         }
-        let oldest: Version = cluster::level::release(health.log_level).parse()?;
+        // The log level is the version of the replicated log's format, which older releases cannot read.
+        let oldest: Version = cluster::level::first_release(health.log_level).parse()?;
         ensure!(
             to.as_ref().is_none_or(|to| !to.is_older_than(&oldest)),
             "the upgrade was finished, and versions before {oldest} cannot read the cluster's log"
@@ -134,11 +135,13 @@ impl Runner {
     /// Restarts one of the remaining nodes, and returns its ID.
     fn step(&mut self, remaining: &BTreeSet<u64>) -> anyhow::Result<u64> {
         let interrupt = self.args.interrupt;
-        let node = self.wait(GRACE, |now| now.next(remaining, interrupt).cloned())?;
+        let node = self.wait(GRACE, |health| {
+            health.next_to_restart(remaining, interrupt).cloned()
+        })?;
         eprintln!("node {}: running the command", node.id);
         self.restart(&node)?;
         let timeout = Duration::from_secs(self.args.within_s);
-        let after = self.wait(timeout, |now| now.restarted(&node).cloned())?;
+        let after = self.wait(timeout, |health| health.restarted(&node).cloned())?;
         let version = after.version.as_ref();
         let version = version.map_or("an unknown version".to_owned(), Version::to_string);
         if let Some(to) = &self.args.to {
@@ -150,7 +153,7 @@ impl Runner {
         }
         self.done.push(after);
         let done = self.done.clone();
-        self.wait(timeout, |now| now.check_stable(&done))?;
+        self.wait(timeout, |health| health.check_stable(&done))?;
         let watch_s = self.args.watch_s;
         eprintln!(
             "node {}: restarted with {version}; monitoring for {watch_s} s",
@@ -160,11 +163,12 @@ impl Runner {
         Ok(node.id)
     }
 
+    /// Checks that the cluster stays healthy for `--watch-s`.
     fn watch(&mut self) -> anyhow::Result<()> {
         let until = Instant::now() + Duration::from_secs(self.args.watch_s);
         let done = self.done.clone();
         loop {
-            self.wait(GRACE, |now| now.check_stable(&done))?;
+            self.wait(GRACE, |health| health.check_stable(&done))?;
             if Instant::now() >= until {
                 return Ok(());
             }
@@ -181,7 +185,7 @@ impl Runner {
         let until = Instant::now() + timeout;
         loop {
             let is_last = Instant::now() >= until;
-            match self.poll().and_then(|now| check(&now)) {
+            match self.poll().and_then(|health| check(&health)) {
                 Err(_) if !is_last => sleep(POLL_INTERVAL),
                 result => return result,
             }

@@ -92,16 +92,16 @@ pub fn run(client: &Client, verb: Series, json: bool) -> anyhow::Result<Output> 
                     show(&client.post(&path, &rule)?)?.unchanged_if(true, "this was a dry run")
                 );
             }
-            finish(|| client.post(&path, &rule), json)
+            send_until_done(|| client.post(&path, &rule), json)
         }
         Series::Set(set) => {
             let change = ChangeSeries {
                 prices: set
                     .prices
                     .as_deref()
-                    .map(|file| files::text(file, 2 * prices::BYTES_MAX))
+                    .map(|file| files::read_text(file, 2 * prices::BYTES_MAX))
                     .transpose()?,
-                policy: set.policy.as_deref().map(files::policy).transpose()?,
+                policy: set.policy.as_deref().map(files::read_policy).transpose()?,
                 fixed_sale_dates: set.fixed_sale_dates,
                 published: (set.publish || set.unpublish).then_some(set.publish),
                 leave_test_mode: false,
@@ -109,13 +109,16 @@ pub fn run(client: &Client, verb: Series, json: bool) -> anyhow::Result<Output> 
                 only: set.only,
             };
             let path = path(&set.performance)?;
-            finish(|| client.patch(&path, &change), json)
+            send_until_done(|| client.patch(&path, &change), json)
         }
     }
 }
 
 /// Repeats a request for as long as it makes progress. Fails unless every performance is done in the end.
-fn finish(send: impl Fn() -> anyhow::Result<SeriesResult>, json: bool) -> anyhow::Result<Output> {
+fn send_until_done(
+    send: impl Fn() -> anyhow::Result<SeriesResult>,
+    json: bool,
+) -> anyhow::Result<Output> {
     let left = |result: &SeriesResult| {
         let outcomes = result.performances.iter().map(|row| &row.outcome);
         outcomes.filter(|it| matches!(it, Failed | Pending)).count()
@@ -124,6 +127,7 @@ fn finish(send: impl Fn() -> anyhow::Result<SeriesResult>, json: bool) -> anyhow
     while !result.complete && left(&result) < left_before {
         left_before = left(&result);
         let earlier = std::mem::replace(&mut result, send()?);
+        // A repeat reports finished performances as unchanged, so keep the outcome of the attempt that did the work.
         for (row, earlier) in result.performances.iter_mut().zip(earlier.performances) {
             if row.outcome == Unchanged
                 && row.event_id == earlier.event_id
@@ -139,7 +143,7 @@ fn finish(send: impl Fn() -> anyhow::Result<SeriesResult>, json: bool) -> anyhow
         bail!(
             "{} of {} could not be finished. Fix the cause and repeat the command: it skips what is done",
             left(&result),
-            tables::counted(result.performances.len(), "performance")
+            tables::pluralise(result.performances.len(), "performance")
         );
     }
     let mut rows = result.performances.iter();

@@ -1,4 +1,8 @@
 //! `onsale ctl standby`: shows the replication progress of a standby site, and fails over to it.
+//!
+//! A failover is called a *takeover*. A *forced* one proceeds without the old site, and loses what had not been
+//! replicated. An event is *endangered* if it was being moved, created or deleted, so that it may be lost entirely. It
+//! is *relisted* if its sale survived, but had to be added to the cluster map again.
 
 use std::time::{Duration, Instant};
 
@@ -7,7 +11,7 @@ use onsale_api::requests::TakeOver;
 use onsale_api::responses::{GroupList, GroupView, NodeList, Standby, TakenOver};
 use serde_json::json;
 
-use super::operations::escape;
+use super::operations::percent_encode;
 use super::{Output, tables};
 use crate::client::Client;
 
@@ -58,13 +62,15 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
             );
             Ok(Output::done(&text))
         }
+        // Without `--lose-since`, a forced takeover only shows what would be lost.
         Verb::TakeOver {
             site,
             force: true,
             lose_since: None,
             ..
         } => {
-            let standby: Standby = client.get(&format!("/v1/standby?site={}", escape(&site)))?;
+            let standby: Standby =
+                client.get(&format!("/v1/standby?site={}", percent_encode(&site)))?;
             if standby.nodes.is_empty() {
                 bail!(
                     "site {site:?} has no standby nodes. List sites with `onsale ctl nodes \

@@ -27,7 +27,7 @@ pub use prices::{earnings, prices, quote};
 pub use seats::{applied, blocked, layout, seat_list};
 
 /// Returns "1 seat" or "2 seats".
-pub fn counted(count: impl std::fmt::Display, noun: &str) -> String {
+pub fn pluralise(count: impl std::fmt::Display, noun: &str) -> String {
     let count = count.to_string();
     let ending = if count == "1" { "" } else { "s" };
     format!("{count} {noun}{ending}")
@@ -69,7 +69,7 @@ pub fn events(list: &EventList, catalogue: &Catalogue) -> String {
 
 pub fn problems(list: &ProblemList) -> String {
     if list.events.is_empty() {
-        return format!("no problems found in {}", counted(list.asked, "event"));
+        return format!("no problems found in {}", pluralise(list.asked, "event"));
     }
     let mut table = new_table(&["event", "name", "starts at", "leader", "problem"]);
     for event in &list.events {
@@ -129,7 +129,7 @@ pub fn event(event: &EventSummary) -> String {
 }
 
 fn quota_text(quota: &Channel) -> String {
-    let reserved = counted(quota.floor, "seat");
+    let reserved = pluralise(quota.floor, "seat");
     let mut text = format!("channel {}: {reserved} reserved", quota.channel);
     if let Some(cap) = quota.cap {
         text += &format!(", {cap} at most");
@@ -168,6 +168,7 @@ pub fn keys(list: &KeyList) -> String {
         let roles = [std::slice::from_ref(&key.role), key.more_roles.as_slice()]
             .concat()
             .join("+");
+        // Partner 0 means that the key belongs to no partner.
         let role = match (roles.as_str(), key.partner_id) {
             // A node of an earlier release reports no role.
             ("", 0) => "operator".to_owned(),
@@ -215,8 +216,8 @@ pub fn nodes(list: &NodeList) -> String {
         "http",
         "log level",
     ];
-    let is_placed = |node: &NodeView| !node.site.is_empty() || !node.zone.is_empty();
-    if list.nodes.iter().any(is_placed) {
+    let has_location = |node: &NodeView| !node.site.is_empty() || !node.zone.is_empty();
+    if list.nodes.iter().any(has_location) {
         header.extend(["site", "zone"]);
     }
     let mut table = new_table(&header);
@@ -288,6 +289,7 @@ fn zones(list: &NodeList) -> String {
     text
 }
 
+/// Renders the progress of an upgrade. The *log level* is the version of the replicated log's format.
 pub fn upgrade(upgrade: &Upgrade) -> String {
     let Upgrade {
         log_level,
@@ -374,9 +376,9 @@ pub fn groups(list: &GroupList) -> String {
 }
 
 /// Lists the fields of a sale actor's internal state, one per line.
-pub fn sale_state(sale_state: &Value) -> String {
+pub fn sale_state(state: &Value) -> String {
     let mut table = new_table(&["", ""]);
-    for (name, value) in sale_state.as_object().into_iter().flatten() {
+    for (name, value) in state.as_object().into_iter().flatten() {
         let text = match value {
             Value::String(text) => text.clone(),
             Value::Null => "-".to_owned(),
@@ -475,7 +477,7 @@ pub fn queue(queue: &Queue) -> String {
             format!(
                 "{} s, {}",
                 queue.pass_life_s,
-                counted(queue.pass_tickets, "ticket")
+                pluralise(queue.pass_tickets, "ticket")
             ),
         ),
         ("commitment", queue.commitment.clone()),
@@ -539,6 +541,7 @@ pub(crate) fn number(value: Option<u64>) -> String {
     value.map_or_else(|| "-".to_owned(), |value| value.to_string())
 }
 
+/// Renders one page of search results, with notes on missing events and on the next page.
 fn paged(
     table: Table,
     next_page: Option<&str>,

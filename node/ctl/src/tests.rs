@@ -9,7 +9,7 @@ use onsale_api::responses::{
 };
 
 use super::args::{Args, Events, Noun, Seats};
-use super::operations::escape;
+use super::operations::percent_encode;
 use super::tables;
 use crate::catalogue::Catalogue;
 use crate::problems::{self, ProblemEvent, ProblemList};
@@ -370,10 +370,10 @@ fn group_table_lists_members_and_unresponsive_nodes() {
 #[test]
 fn url_components_are_escaped() {
     assert_eq!(
-        escape("2026-09-01T19:30+02:00"),
+        percent_encode("2026-09-01T19:30+02:00"),
         "2026-09-01T19%3A30%2B02%3A00"
     );
-    assert_eq!(escape("a/../b?c&d"), "a%2F..%2Fb%3Fc%26d");
+    assert_eq!(percent_encode("a/../b?c&d"), "a%2F..%2Fb%3Fc%26d");
 }
 
 #[test]
@@ -429,6 +429,7 @@ fn incomplete_results_are_marked() {
 
 #[test]
 fn standard_and_released_names_mean_the_same() {
+    // Each `standard|released` pair has a name and its older alias. A line is parsed once with each side.
     for line in [
         "notifications|post redeliver|rewind 7 shop --through 0",
         "flags|release list --ca-cert|--authority ca.pem",

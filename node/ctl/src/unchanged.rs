@@ -22,7 +22,7 @@ type Goal = (String, Value, &'static str);
 
 /// Returns why the command will have no effect. Call it before the command.
 pub fn reason(client: &Client, noun: &Noun) -> Option<&'static str> {
-    // A retry reports the outcome of its first attempt.
+    // With an idempotency key, this may be a retry whose first attempt made the change.
     if client.has_idempotency_key() {
         return None;
     }
@@ -42,7 +42,7 @@ pub fn reason(client: &Client, noun: &Noun) -> Option<&'static str> {
 }
 
 /// Runs a command, and returns whether `path` reads the same before and after it.
-pub fn around<T>(
+pub fn run_and_compare<T>(
     client: &Client,
     path: &str,
     command: impl FnOnce() -> anyhow::Result<T>,
@@ -61,8 +61,8 @@ pub fn around<T>(
 
 fn event_goal(noun: &Noun) -> Option<Goal> {
     let utc = |text: &str| {
-        timestamp::read(text)
-            .map(timestamp::show)
+        timestamp::parse(text)
+            .map(timestamp::format)
             .unwrap_or_default()
     };
     Some(match noun {

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use crate::Output;
 use crate::client::Client;
-use crate::operations::escape;
+use crate::operations::percent_encode;
 use crate::reports::report;
 
 #[derive(Args, Debug)]
@@ -43,7 +43,7 @@ pub fn resolve(
     to: Option<String>,
 ) -> anyhow::Result<Output> {
     let (event, sequence) = (messages.event, messages.sequence);
-    let destination = escape(&messages.destination);
+    let destination = percent_encode(&messages.destination);
     let path = format!("/v1/events/{event}/notifications/{destination}/{verb}");
     let body = json!({ "sequence": sequence, "all": messages.all, "to": to });
     let applied: Applied = client.post(&path, &body)?;

@@ -43,6 +43,7 @@ fn changes(events: &[AffectedEvent]) -> String {
     let mut changes = Vec::from_iter(&by_change);
     changes.sort_by_key(|&(_, names)| (names.len(), names));
     let mut text = String::new();
+    // Changes that affect the same events share one heading.
     for group in changes.chunk_by(|a, b| a.1 == b.1) {
         text += &format!("\n\n{}:", group[0].1.join(", "));
         for (description, _) in group {

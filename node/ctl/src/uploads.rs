@@ -76,7 +76,7 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
 
 /// Reads a file that must be a picture.
 pub fn read(file: &Path) -> anyhow::Result<Vec<u8>> {
-    let content = files::bytes(file, cluster::map::Uploads::FILE_BYTES_MAX)?;
+    let content = files::read_bytes(file, cluster::map::Uploads::FILE_BYTES_MAX)?;
     Picture::identify(&content).with_context(|| file.display().to_string())?;
     Ok(content)
 }

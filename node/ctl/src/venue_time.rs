@@ -33,7 +33,7 @@ pub fn show(text: &str) -> String {
 
 /// Returns RFC 3339, so that the result can be passed to another command. Other text is unchanged.
 pub fn in_zone(text: &str, zone: &str) -> String {
-    match timestamp::read(text).zip(Zone::find(zone)) {
+    match timestamp::parse(text).zip(Zone::find(zone)) {
         Some((at_ms, zone)) if zone.name() != "UTC" => zone.local(at_ms).to_string(),
         _ => text.to_owned(),
     }

@@ -61,7 +61,7 @@ const EVIDENCE_BYTES_MAX: usize = 1 << 30;
 
 pub fn run(args: Args) -> anyhow::Result<()> {
     let bytes = match (&args.file, args.event) {
-        (Some(file), _) => crate::files::bytes(file, EVIDENCE_BYTES_MAX)?,
+        (Some(file), _) => crate::files::read_bytes(file, EVIDENCE_BYTES_MAX)?,
         (None, Some(event)) => waiting_room::evidence(&args.client()?, event)?,
         (None, None) => anyhow::bail!("specify an evidence file or --event"),
     };

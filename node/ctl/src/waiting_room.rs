@@ -1,4 +1,10 @@
 //! `onsale ctl queue`: enables, inspects and controls waiting rooms.
+//!
+//! Visitors gather in the *lobby* and are shuffled when the sale opens, optionally with a *beacon*: a public random
+//! value that keeps the operator from choosing the order. An admitted visitor gets a signed *pass* to buy tickets.
+//!
+//! The API's field `at_the_desk` is the option `--max-active`: the limit on admitted visitors with an unused pass. Its
+//! `hold_ms` is the latency of holds above which admissions slow down.
 
 use anyhow::{Context as _, bail};
 use onsale_api::requests::{
@@ -13,22 +19,30 @@ use crate::{Output, tables};
 
 pub fn run(client: &Client, verb: Queue) -> anyhow::Result<Output> {
     match verb {
-        Queue::Arm(arm) => enable(client, arm),
+        // `Arm` is the released name of the `enable` subcommand.
+        Queue::Arm(args) => enable(client, args),
         Queue::Show { event } => {
-            let queue = read(client, event)?;
+            let queue = get_queue(client, event)?;
             Output::new(&queue, tables::queue(&queue))
         }
-        Queue::Pause { event } => change(client, event, |settings| settings.paused = true),
-        Queue::Resume { event } => change(client, event, |settings| settings.paused = false),
-        Queue::Drain { event, undo } => change(client, event, |settings| settings.closed = !undo),
+        Queue::Pause { event } => update_settings(client, event, |settings| settings.paused = true),
+        Queue::Resume { event } => {
+            update_settings(client, event, |settings| settings.paused = false)
+        }
+        Queue::Drain { event, undo } => {
+            update_settings(client, event, |settings| settings.closed = !undo)
+        }
         Queue::Set(set) => set_queue(client, set),
         Queue::HighDemand { event, off } => {
-            let is_same = read(client, event)?.high_demand != off && !client.has_idempotency_key();
+            let was_on = get_queue(client, event)?.high_demand;
+            let turns_on = !off;
+            // With an idempotency key, this may be a retry whose first attempt made the change.
+            let is_same = was_on == turns_on && !client.has_idempotency_key();
             let options = QueueOptions {
-                high_demand: Some(!off),
+                high_demand: Some(turns_on),
                 message: None,
             };
-            Ok(put(client, event, "options", &options)?
+            Ok(put_setting(client, event, "options", &options)?
                 .unchanged_if(is_same, "the waiting room is already in this state"))
         }
         Queue::Message {
@@ -36,14 +50,17 @@ pub fn run(client: &Client, verb: Queue) -> anyhow::Result<Output> {
             text,
             language,
         } => {
-            let mut message = read(client, event)?.message;
-            message.retain(|_, _| language.is_some());
-            message.insert(language.as_deref().unwrap_or("en").to_lowercase(), text);
+            let mut translations = get_queue(client, event)?.message;
+            if language.is_none() {
+                // The text replaces the message in all languages.
+                translations.clear();
+            }
+            translations.insert(language.as_deref().unwrap_or("en").to_lowercase(), text);
             let options = QueueOptions {
                 high_demand: None,
-                message: Some(message),
+                message: Some(translations),
             };
-            put(client, event, "options", &options)
+            put_setting(client, event, "options", &options)
         }
         Queue::Move {
             event,
@@ -51,11 +68,11 @@ pub fn run(client: &Client, verb: Queue) -> anyhow::Result<Output> {
             opens_at,
         } => {
             let times = describe_times(&lobby_at, &opens_at);
-            let mut moved = put(client, event, "times", &MoveQueue { lobby_at, opens_at })?;
+            let mut moved = put_setting(client, event, "times", &MoveQueue { lobby_at, opens_at })?;
             moved.table += &times;
             Ok(moved)
         }
-        Queue::Beacon { event, beacon } => put(client, event, "beacon", &Beacon { beacon }),
+        Queue::Beacon { event, beacon } => put_setting(client, event, "beacon", &Beacon { beacon }),
         Queue::Remove {
             event,
             visitor,
@@ -116,7 +133,7 @@ pub fn evidence(client: &Client, event: u64) -> anyhow::Result<Vec<u8>> {
     client.get_bytes(&format!("/v1/events/{event}/queue/evidence"))
 }
 
-fn read(client: &Client, event: u64) -> anyhow::Result<responses::Queue> {
+fn get_queue(client: &Client, event: u64) -> anyhow::Result<responses::Queue> {
     client.get(&format!("/v1/events/{event}/queue"))
 }
 
@@ -157,7 +174,8 @@ fn set_queue(client: &Client, set: SetQueue) -> anyhow::Result<Output> {
     if per_minute.is_none() && max_active.is_none() && hold_ms.is_none() && weights.is_empty() {
         bail!("nothing was changed: specify at least one setting (see --help)");
     }
-    change(client, event, |settings| {
+    update_settings(client, event, |settings| {
+        // `None` keeps a limit, and `Some(Ceiling(None))` removes it.
         if let Some(Ceiling(ceiling)) = per_minute {
             settings.per_minute = ceiling;
         }
@@ -169,26 +187,29 @@ fn set_queue(client: &Client, set: SetQueue) -> anyhow::Result<Output> {
     })
 }
 
-fn change(
+/// Reads the waiting room's settings, applies `edit`, and writes them back.
+fn update_settings(
     client: &Client,
     event: u64,
-    change: impl FnOnce(&mut QueueSettings),
+    edit: impl FnOnce(&mut QueueSettings),
 ) -> anyhow::Result<Output> {
-    let queue = read(client, event)?;
+    let queue = get_queue(client, event)?;
     let mut settings = QueueSettings {
         paused: queue.paused,
         closed: queue.closed,
         per_minute: queue.per_minute,
         at_the_desk: queue.at_the_desk_max,
         hold_ms: queue.hold_ms,
+        // An empty list keeps the lanes' current weights.
         weights: Vec::new(),
     };
     let before = settings.clone();
-    change(&mut settings);
+    edit(&mut settings);
     let applied: Applied = client.put(&format!("/v1/events/{event}/queue"), &settings)?;
     crate::terminal::warn(&applied.warnings);
-    let weights = queue.lanes.iter().map(|lane| &lane.rules.weight);
-    if weights.eq(&settings.weights) {
+    // Repeating the current weights is no change either, so treat it like the empty list in `before`.
+    let current_weights = queue.lanes.iter().map(|lane| &lane.rules.weight);
+    if current_weights.eq(&settings.weights) {
         settings.weights.clear();
     }
     let is_same = settings == before && !client.has_idempotency_key();
@@ -196,7 +217,7 @@ fn change(
     Ok(output.unchanged_if(is_same, "the waiting room is already in this state"))
 }
 
-fn put(
+fn put_setting(
     client: &Client,
     event: u64,
     setting: &str,

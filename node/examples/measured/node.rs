@@ -8,14 +8,14 @@ use anyhow::bail;
 use cluster::components::WallClock;
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use tools::load::connect::{Bearer, MachineClock, Tcp};
-use tools::load::keys::Keys;
+use tools::load::keys::IdGenerator;
 use tools::load::{Answer, Call, Client, Line};
-use tools::local::{Local, Profile, Settings};
+use tools::local::{LocalCluster, Profile, Settings};
 
 const CONCURRENT_BUYERS: usize = 512;
 pub const TIMEOUT: Duration = Duration::from_secs(120);
 
-/// Runs `measure` and prints its result. `Local` starts this same executable with `serve`, which runs a node instead.
+/// Runs `measure` and prints its result. `LocalCluster` starts this same executable with `serve`, which runs a node instead.
 pub fn run(measure: fn() -> anyhow::Result<serde_json::Value>) -> anyhow::Result<ExitCode> {
     if std::env::args().nth(1).as_deref() == Some("serve") {
         return Ok(cli::Cli::run(std::env::args_os()));
@@ -25,27 +25,27 @@ pub fn run(measure: fn() -> anyhow::Result<serde_json::Value>) -> anyhow::Result
 }
 
 pub fn settings() -> anyhow::Result<Settings> {
-    let mut settings = Settings::of_this_program(1, Profile::Default)?;
+    let mut settings = Settings::for_current_exe(1, Profile::Default)?;
     settings.base.cluster.replicas = 1;
     Ok(settings)
 }
 
-pub fn resident_mb(local: &Local) -> f64 {
+pub fn resident_mb(local: &LocalCluster) -> f64 {
     local.usage()[0].resident_bytes as f64 / 1e6
 }
 
 /// Sells each seat as a separate order, which is the worst case for memory. `key` is a partner's API key.
-pub fn sell_out(local: &Local, key: &str, event: u64, seats: u32) -> anyhow::Result<()> {
+pub fn sell_out(local: &LocalCluster, key: &str, event: u64, seats: u32) -> anyhow::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()?;
     runtime.block_on(async {
         let clock: Arc<dyn WallClock> = Arc::new(MachineClock);
         let client = Client::session(Arc::new(Tcp), local.partner_addresses(), Bearer::new(key)?);
-        let (mut keys, mut purchases) = (Keys::new(event, &clock), FuturesUnordered::new());
+        let (mut keys, mut purchases) = (IdGenerator::new(event, &clock), FuturesUnordered::new());
         for _ in 0..seats {
             keys.tick(tokio::time::Instant::now());
-            purchases.push(buy(&client, event, std::array::from_fn(|_| keys.make())));
+            purchases.push(buy(&client, event, std::array::from_fn(|_| keys.next_id())));
             if purchases.len() == CONCURRENT_BUYERS {
                 purchases.next().await.transpose()?;
             }

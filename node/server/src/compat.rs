@@ -10,7 +10,7 @@ pub mod access {
     pub use onsale_auth::*;
 
     pub mod risk {
-        pub use onsale_auth::risk::Arrival as Comer;
+        pub use onsale_auth::risk::JoinAttempt as Comer;
         pub use onsale_auth::risk::*;
     }
 }
@@ -64,12 +64,15 @@ pub mod forecast {
 }
 
 pub mod gateway {
-    pub use onsale_engine::answers::{BUSY, Ending, failed, heads};
+    pub use onsale_engine::answers::{
+        BUSY, CallOutcome, CallOutcome as Ending, iter_packed, iter_packed as heads, pack_failures,
+        pack_failures as failed,
+    };
     pub use onsale_engine::gateway::*;
 }
 
 pub mod grpc {
-    pub use onsale_engine::routing::{EventEntry, Owner as Keeper, Router as Whereabouts};
+    pub use onsale_engine::routing::{EventEntry, LeaderLocation as Keeper, Router as Whereabouts};
     pub use onsale_engine::wait_times::{WaitTimes as Waits, follow as follow_waits};
     pub use onsale_grpc::*;
 
@@ -80,7 +83,7 @@ pub mod grpc {
 }
 
 pub mod http {
-    pub use onsale_admin::logging::OPERATORS;
+    pub use onsale_admin::logging::{STAFF_ACTIONS_TARGET, STAFF_ACTIONS_TARGET as OPERATORS};
     pub use onsale_api::{price_list, problem, timestamp};
     pub use onsale_engine::forward;
     pub use onsale_http::*;
@@ -123,7 +126,7 @@ pub mod privacy {
 
     pub mod search {
         pub use onsale_api::privacy::{Criterion, Criterion as Wanted};
-        pub use onsale_engine::archive::vault::VaultNote;
+        pub use onsale_engine::archive::vault::{VaultSummary, VaultSummary as VaultNote};
         pub use onsale_engine::privacy_search::*;
     }
 }
@@ -134,7 +137,7 @@ pub mod providers {
 }
 
 pub mod release {
-    pub use onsale_api::feature_flags::{Behaviour, Side};
+    pub use onsale_api::feature_flags::{Behaviour, CohortCounts, CohortCounts as Side};
     pub use onsale_engine::feature_flag_watch::Watch;
     pub use onsale_engine::feature_flags::*;
     pub use onsale_engine::feature_flags::{FeatureFlag as Release, FeatureFlags as Releases};
@@ -142,7 +145,7 @@ pub mod release {
 
 pub mod resting {
     pub use onsale_engine::archive::*;
-    pub use onsale_engine::archive::{ArchiveNote as Noted, DirectoryArchive as FolderShelf};
+    pub use onsale_engine::archive::{ArchiveSummary as Noted, DirectoryArchive as FolderShelf};
 }
 
 pub mod serve {

@@ -10,7 +10,7 @@ use onsale_api::problem::Problem;
 use onsale_api::requests::Join;
 use onsale_auth::key;
 use onsale_auth::secret::random;
-use onsale_engine::forward::{Forward, Hop};
+use onsale_engine::forward::{ForwardedRequest, HttpForwarder};
 use proto::log::v1::PutKey;
 use proto::log::v1::map_change::Change;
 use tokio::time::sleep;
@@ -26,7 +26,7 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 pub async fn join(
     config: &Config,
     address: &str,
-    forward: &Forward,
+    forward: &HttpForwarder,
     cluster: &Cluster,
 ) -> anyhow::Result<()> {
     let node = &config.node;
@@ -41,7 +41,7 @@ pub async fn join(
     } else {
         &config.cluster.secret
     };
-    let request = Hop {
+    let request = ForwardedRequest {
         method: "POST".into(),
         path_and_query: "/v1/nodes".into(),
         headers: vec![
@@ -77,10 +77,11 @@ pub async fn join(
     Ok(())
 }
 
-/// Waits until this founder belongs to a cluster. If the other founders run a restored or recovered one, it joins that.
+/// Waits until this *founder*, one of the configured initial nodes, belongs to a cluster. If another founder (the
+/// *inviter*) already runs a restored or recovered cluster, this node joins that one.
 pub async fn found_or_join(
     config: &Config,
-    forward: &Forward,
+    forward: &HttpForwarder,
     cluster: &Cluster,
 ) -> anyhow::Result<()> {
     while !cluster.has_joined() {

@@ -10,7 +10,7 @@ use actors::moves::Mover;
 use actors::{SaleMachines, Sales};
 use anyhow::Context as _;
 use cluster::Cluster;
-use cluster::components::{Accepted, Components};
+use cluster::components::{Components, InboundConnection};
 use cluster::machine::Machines;
 use futures::{StreamExt as _, stream};
 use onsale_auth::Authenticator;
@@ -18,12 +18,12 @@ use onsale_auth::issuer::Issuers;
 use onsale_auth::risk::RiskScorer;
 use onsale_engine::clock::NodeClock;
 use onsale_engine::clock_sync;
-use onsale_engine::forward::Forward;
+use onsale_engine::forward::HttpForwarder;
 use onsale_engine::gateway::{self, Forwarding, Gateway, GatewayMetrics};
-use onsale_engine::moves::{Peers, Steps};
+use onsale_engine::moves::{MoveStepClient, MoveStepServer};
 use onsale_engine::providers::ProviderClient;
 use onsale_engine::routing::ClusterRouter;
-use onsale_engine::season::{OtherEvents, Reach};
+use onsale_engine::season::{OtherEvents, SaleAccess};
 use onsale_engine::shedding::Shedder;
 use onsale_engine::trace::{self, Tracer};
 use onsale_engine::wait_times::WaitTimes;
@@ -49,7 +49,8 @@ pub struct Settings {
     pub tls: Option<Arc<Tls>>,
     /// The trusted OpenID Connect providers.
     pub issuers: Arc<Issuers>,
-    pub master: Arc<onsale_engine::privacy::MasterFile>,
+    /// The master key, which encrypts personal data.
+    pub master: Arc<onsale_engine::privacy::MasterKeyFile>,
     /// The archive for finished sales. Without one, they stay in memory.
     pub shelf: Option<Arc<dyn actors::archive::Archive>>,
 }
@@ -63,6 +64,7 @@ pub struct Engine {
     pub gateway: Gateway,
     /// Drives the moves of sales between groups, until it is dropped.
     pub mover: Arc<Mover>,
+    /// Authenticates API keys and tokens.
     pub door: Authenticator,
     pub tracer: Tracer,
     /// The caller must report the outcomes of holds to it.
@@ -76,7 +78,7 @@ pub struct Engine {
     /// Set this to `true` to close the partners' streams.
     pub going_down: watch::Sender<bool>,
     /// Gives the partners' listener a connection from this process, which needs no TLS.
-    pub in_process: mpsc::Sender<Accepted>,
+    pub in_process: mpsc::Sender<InboundConnection>,
 }
 
 impl Engine {
@@ -113,11 +115,14 @@ impl Engine {
             shelf: archive,
         } = settings;
         let archive_after = Duration::from_millis(sales_config.rest_after_ms);
+        // All components use the node's clock instead of the raw wall clock.
         let clock = Arc::new(NodeClock::new(Arc::clone(&components.wall)));
         let components = &Components {
             wall: Arc::clone(&clock) as _,
             ..components.clone()
         };
+        // Start the sale actors, and give them their background threads (`lanes`), the archive and the payment
+        // providers.
         let sales = Sales::start(
             sales_config,
             Arc::clone(&clock) as _,
@@ -127,23 +132,25 @@ impl Engine {
         )
         .await
         .context("cannot start the sale actors")?;
-        sales.work_in(Arc::clone(&components.lanes));
+        sales.set_background_threads(Arc::clone(&components.lanes));
         if let Some(archive) = &archive {
             sales.set_archive(Arc::clone(archive));
         }
         grpc.providers.open()?;
-        sales.pay_through(Arc::new(ProviderClient {
+        sales.set_payment_providers(Arc::new(ProviderClient {
             providers: grpc.providers.clone(),
-            forward: Forward::new(Arc::clone(&components.net)),
+            forward: HttpForwarder::new(Arc::clone(&components.net)),
         }));
-        let router = Arc::new(ClusterRouter::new(Arc::clone(&sales)).sealing_with(master));
+        // The router finds each event's leader, and holds the master key that encrypts personal data.
+        let router = Arc::new(ClusterRouter::new(Arc::clone(&sales)).with_master_key(master));
         grpc.providers.follow(&router);
         let node_id = cluster_config.node_id;
         let wall = Arc::clone(&components.wall);
         let tracer = Tracer::new(node_id, wall, components.seed, &tracing, registry)?;
         let waits = Arc::new(WaitTimes::new(registry)?);
+        // Build the gRPC services that peers call, and start the cluster with the sales as its state machines.
         let routes = onsale_grpc::for_peers(Arc::clone(&router) as _, Arc::clone(&waits));
-        let routes = routes.add_service(MoveServiceServer::new(Steps(Arc::clone(&sales))));
+        let routes = routes.add_service(MoveServiceServer::new(MoveStepServer(Arc::clone(&sales))));
         let peers = Forwarding::add_to(
             routes,
             Forwarding::service(Arc::clone(&router) as _, &gateway_config, tracer.clone()),
@@ -158,6 +165,7 @@ impl Engine {
         .await?;
         router.set_cluster(cluster.clone());
         router.set_clock(Arc::clone(&clock));
+        // Start the background tasks that need the cluster.
         clock_sync::start(clock, Arc::downgrade(&sales), cluster.clone(), registry).await?;
         tokio::spawn(follow_level(Arc::downgrade(&sales), cluster.clone()));
         onsale_engine::providers::watch::spawn(
@@ -176,17 +184,20 @@ impl Engine {
         }
         let metrics = GatewayMetrics::new(registry)?;
         let gateway = Gateway::new(gateway_config, Arc::clone(&router) as _, metrics);
-        let reach = Arc::new(Reach {
+        // Let a sale send commands to the other events of a season ticket.
+        let reach = Arc::new(SaleAccess {
             gateway: gateway.clone(),
             cluster: cluster.clone(),
         });
-        sales.reach_through(Arc::new(OtherEvents::through(&reach)));
-        let transport = Peers {
+        sales.set_events_client(Arc::new(OtherEvents::through(&reach)));
+        let transport = MoveStepClient {
             sales: Arc::clone(&sales),
             cluster: cluster.clone(),
         };
         let mover = Mover::start(Arc::clone(&sales), Arc::new(transport));
-        let authenticator = Authenticator::new(Arc::clone(&router) as _).vouched_by(issuers);
+        // Serve the partner API, over the network and over in-process connections. It accepts API keys, and tokens from
+        // the OIDC issuers.
+        let authenticator = Authenticator::new(Arc::clone(&router) as _).with_issuers(issuers);
         let (going_down, shutdown) = watch::channel(false);
         let incoming = components
             .net
@@ -239,7 +250,7 @@ fn peer_components(components: &Components, tls: Option<&Arc<Tls>>) -> Component
     let net = Arc::clone(&components.net);
     Components {
         net: match tls {
-            Some(tls) => tls.between_nodes(net),
+            Some(tls) => tls.wrap_peer_net(net),
             None => net,
         },
         ..components.clone()
@@ -250,7 +261,7 @@ fn peer_components(components: &Components, tls: Option<&Arc<Tls>>) -> Component
 async fn follow_level(sales: Weak<Sales>, cluster: Cluster) {
     let mut versions = cluster.map_version();
     while let Some(sales) = sales.upgrade() {
-        sales.follow_level(cluster.map().log_level());
+        sales.set_cluster_level(cluster.map().log_level());
         drop(sales);
         if versions.changed().await.is_err() {
             return;

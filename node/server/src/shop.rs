@@ -32,7 +32,7 @@ pub fn channel(address: &str, dial: Dial) -> anyhow::Result<Channel> {
 }
 
 /// Prints the shop's URL, which defaults to the address on which it listens.
-pub fn announce(settings: &mut onsale_shop::Config, scheme: &str, address: &str) {
+pub fn print_url(settings: &mut onsale_shop::Config, scheme: &str, address: &str) {
     if settings.public_url.is_empty() {
         settings.public_url = format!("{scheme}://{address}");
     }

@@ -21,9 +21,9 @@ use onsale_auth::risk::RiskScorer;
 use onsale_auth::trust::Trust;
 use onsale_backup::{Shipping, Store};
 use onsale_engine::archive::DirectoryArchive;
-use onsale_engine::forward::Forward;
+use onsale_engine::forward::HttpForwarder;
 use onsale_engine::monitoring;
-use onsale_engine::privacy::MasterFile;
+use onsale_engine::privacy::MasterKeyFile;
 use onsale_engine::providers::Providers;
 use onsale_engine::shedding::{self, ShedMetrics};
 use onsale_engine::trace::{self, Tracer};
@@ -114,6 +114,7 @@ pub async fn run(config: Config, logs: Logs) -> anyhow::Result<()> {
     };
     tokio::select! {
         () = stop => Ok(()),
+        // A second signal exits at once, with the conventional status for an interrupt.
         () = signals.next() => std::process::exit(130),
     }
 }
@@ -129,11 +130,13 @@ struct Running {
     /// Set to `true` to make the node report that it is not ready.
     stopping: watch::Sender<bool>,
     tracer: Tracer,
+    /// Continuously copies the log to the backup store.
     shipping: Shipping,
 }
 
 impl Running {
     async fn start(config: Config, logs: Logs) -> anyhow::Result<Running> {
+        // Open the data directory, and start the engine: the sales, the cluster and the partner API.
         let dir = config.node.data_dir.display();
         let components = onsale_backup::open_directory(&config.node.data_dir)
             .await
@@ -143,7 +146,7 @@ impl Running {
         tokio::spawn(logs.report_dropped_lines());
         let tls = start_tls(&config, &components, &registry)?;
         let issuers = Issuers::new(&config.access.issuers);
-        issuers.follow(fetch_issuer_keys);
+        issuers.spawn_key_refresh(fetch_issuer_keys);
         let breakers = Breakers::default();
         let mut settings = engine_settings(&config, components.seed, &breakers)?;
         settings.tls.clone_from(&tls);
@@ -165,6 +168,8 @@ impl Running {
             going_down: close_streams,
             in_process,
         } = Engine::start(settings, &components, &registry).await?;
+        // Start tracing, backups, notifications (`post` in the configuration) and load shedding, on the cluster's
+        // clock.
         let wall = Arc::clone(cluster.clock());
         let components = Components { wall, ..components };
         export_traces(&config, &tracer)?;
@@ -175,12 +180,15 @@ impl Running {
         ));
         let mut dispatcher = Dispatcher::new(&config.post, &router, &breakers)?;
         dispatcher.own_shop = Some(crate::shop::email_links::own_shop(&config.shop));
-        let dispatcher = Arc::new(dispatcher.on_node(&registry, config.node.background_niceness)?);
+        let dispatcher = Arc::new(
+            dispatcher.with_metrics_and_priority(&registry, config.node.background_niceness)?,
+        );
         let shedding = shedding::Watch {
             config: config.shedding.clone(),
             shedder: Arc::clone(&shedder),
             breakers: breakers.clone(),
-            admission: sales.halt(),
+            // The switch with which shedding pauses admission from waiting rooms.
+            admission: sales.halt_switch(),
             cluster: cluster.clone(),
             wall: Arc::clone(&components.wall),
             metrics: ShedMetrics::new(&registry)?,
@@ -189,8 +197,9 @@ impl Running {
         let flags = feature_flag_watch::Watch::new(gateway.clone(), cluster.clone(), &registry)?;
         tokio::spawn(flags.run());
         notifier.connect(Arc::clone(&dispatcher) as _);
-        sales.post_through(Arc::clone(&dispatcher) as _);
+        sales.set_destinations(Arc::clone(&dispatcher) as _);
         let (stopping, is_stopping) = watch::channel(false);
+        // Start the consumers of the sales' data: the search index, forecasts and metrics.
         let feed = index_feed(&config, &sales, risk)?;
         let index = start_index(&config, &components, &cluster, &sales, feed, &registry)?;
         let forecasts = start_forecasts(&config, &components, &cluster, &registry)?;
@@ -201,6 +210,7 @@ impl Running {
             waits,
         };
         start_monitoring(&config, &components, source, &is_stopping, &registry)?;
+        // Start the staff's use cases, their tasks for data retention and schedules, and the HTTP API.
         let admin = Arc::new(Admin::new(Parts {
             courier: dispatcher,
             cluster: cluster.clone(),
@@ -230,9 +240,9 @@ impl Running {
             logs,
             tracer: tracer.clone(),
         }));
-        tokio::spawn(Arc::clone(&admin).keep_retention());
+        tokio::spawn(Arc::clone(&admin).run_retention());
         Arc::clone(&admin).watch_master_key(&registry)?;
-        tokio::spawn(Arc::clone(&admin).keep_schedules());
+        tokio::spawn(Arc::clone(&admin).run_schedule_sync());
         let http = Http::start(
             onsale_http::Settings {
                 address: config.node.http_address.clone(),
@@ -248,6 +258,7 @@ impl Running {
         )?;
         admin.watch_problems(problem_settings(&config, &registry)?);
         print_addresses(&config);
+        // Start the storefront. Joining a cluster continues in the background.
         let host = embedded::Node {
             admin: Arc::clone(&admin),
             cluster: cluster.clone(),
@@ -272,6 +283,7 @@ impl Running {
     }
 }
 
+/// Returns the settings for emailing operators about operational problems.
 fn problem_settings(
     config: &Config,
     registry: &Registry,
@@ -289,7 +301,7 @@ fn problem_settings(
 
 fn warn_without_email(config: &post::Config) {
     let mut destinations = config.destinations.iter();
-    if !destinations.any(|it| it.carries == post::Carries::Mail) {
+    if !destinations.any(|it| it.carries == post::PayloadKind::Mail) {
         tracing::warn!(
             target: LOG_TARGET,
             "no email is being sent unless a mail server is set up under Settings in the console, because \
@@ -328,7 +340,7 @@ fn start_tls(
     };
     let tls = Tls::open(files, Arc::clone(&components.wall)).context("tls.directory")?;
     monitoring::Certificates::register(registry, Arc::clone(&tls), Arc::clone(&components.wall))?;
-    tokio::spawn(Arc::clone(&tls).follow(|result| match result {
+    tokio::spawn(Arc::clone(&tls).reload_periodically(|result| match result {
         Ok(()) => tracing::info!(target: LOG_TARGET, "certificates were renewed"),
         Err(fault) => tracing::warn!(target: LOG_TARGET, %fault, "the new certificates cannot be used; keeping the previous ones"),
     }));
@@ -339,7 +351,7 @@ fn start_tls(
 fn forwarding_net(components: &Components, tls: Option<&Arc<Tls>>) -> Arc<dyn Net> {
     let net = Arc::clone(&components.net);
     match tls {
-        Some(tls) => tls.hops(net),
+        Some(tls) => tls.wrap_forwarding_net(net),
         None => net,
     }
 }
@@ -390,7 +402,7 @@ fn start_monitoring(
     monitoring::Health::register(registry, cluster, is_stopping.clone(), dir)?;
     let (waits, sales) = (Arc::clone(&source.waits), Arc::clone(&source.sales));
     tokio::spawn(onsale_engine::wait_times::follow(waits, sales));
-    let metrics = monitoring::LedMetrics::new(registry)?;
+    let metrics = monitoring::LeaderMetrics::new(registry)?;
     tokio::spawn(monitoring::poll(source, metrics));
     Ok(())
 }
@@ -403,10 +415,10 @@ fn start_forecasts(
     registry: &Registry,
 ) -> anyhow::Result<Arc<forecast::ForecastStore>> {
     let store = Arc::new(forecast::ForecastStore::default());
-    let worker = forecast::work(
+    let worker = forecast::refresh_forecasts(
         Arc::clone(&store),
         Box::new(forecast::Smoothing::DEFAULT),
-        forecast::Closing {
+        forecast::ClosingTimes {
             cluster: cluster.clone(),
             wall: Arc::clone(&components.wall),
         },
@@ -426,7 +438,7 @@ fn index_feed(
 ) -> anyhow::Result<Option<mpsc::Receiver<FeedItem>>> {
     let scores_holds = onsale_grpc::Config::from(&config.partner)
         .risk
-        .minds_holds();
+        .tracks_abandoned_holds();
     if !config.index.enabled && !scores_holds {
         return Ok(None);
     }
@@ -438,12 +450,13 @@ fn index_feed(
     }
     let (sender, receiver) = mpsc::channel(FEED_MAX);
     let sender = config.index.enabled.then_some(sender);
-    let rush = sales.rush();
+    // `rush` signals heavy sales load. `dropped_hold_endings` buffers the hold outcomes that were dropped from the feed.
+    let rush = sales.peak_load();
     tokio::spawn(hold_outcomes::follow(
         risk,
         feed,
         sender,
-        sales.missed(),
+        sales.dropped_hold_endings(),
         move || rush.is_on(),
     ));
     Ok(config.index.enabled.then_some(receiver))
@@ -488,7 +501,7 @@ async fn bootstrap_node(
     cluster: Cluster,
     admin: Arc<Admin>,
 ) -> anyhow::Result<()> {
-    let forward = Forward::new(net);
+    let forward = HttpForwarder::new(net);
     if !config.cluster.join.is_empty() {
         return joining::join(&config, config.cluster.join_address(), &forward, &cluster).await;
     }
@@ -536,8 +549,10 @@ fn founders(config: &Config) -> Vec<Founder> {
 
 fn engine_settings(config: &Config, seed: u64, breakers: &Breakers) -> anyhow::Result<Settings> {
     let is_alone = config.cluster.founders.len() <= 1 && config.cluster.join.is_empty();
+    // Whether all nodes run on this machine, and so can share one master key file.
     let is_shared = is_alone || config.has_loopback_peers();
-    let master = MasterFile::new(&config.privacy, &config.node.data_dir, is_shared)?;
+    let master = MasterKeyFile::new(&config.privacy, &config.node.data_dir, is_shared)?;
+    // The archive of finished events. Older names call it the `shelf`, and archived events *resting*.
     let dir = config.node.data_dir.join("resting");
     let archive = DirectoryArchive::open(&dir).with_context(|| dir.display().to_string())?;
     Ok(Settings {
@@ -547,7 +562,7 @@ fn engine_settings(config: &Config, seed: u64, breakers: &Breakers) -> anyhow::R
         sales: actors_config(config),
         partners: onsale_grpc::Config {
             drain: DRAIN_TIMEOUT,
-            providers: Providers::behind(&config.payment, breakers)
+            providers: Providers::with_breakers(&config.payment, breakers)
                 .allowing(config.post.inside.clone()),
             captchas: Captchas::open(&config.access.captchas, breakers)?,
             wallets: Arc::new(Wallets::open(&config.wallet)?),
@@ -599,6 +614,7 @@ fn cluster_config(config: &Config, seed: u64) -> cluster::Config {
         keep_entries: raft.keep_entries,
         purge_delay_ms: config.backup.purge_delay_ms(),
         snapshot_after_bytes: raft.snapshot_after_mib << 20,
+        // A scrub removes erased personal data from disk.
         scrub_pause_ms: u64::from(config.privacy.scrub_pause_s) * 1_000,
         in_flight_entries: raft.in_flight_entries,
         entry_bytes_max: raft.entry_bytes_max,

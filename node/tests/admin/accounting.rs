@@ -141,11 +141,13 @@ fn report_keeps_currencies_and_test_money_apart() {
 
 #[test]
 fn closed_period_survives_a_refund_and_archiving() {
+    // `rest_after_s` is the idle time after which a closed event is archived.
     let node = TestNode::start_with(|config| config.sale.rest_after_s = 1);
     let (_, path, order) = sell(&node, EUROS, now_ms() + 30 * DAY_MS, false);
     let end_ms = now_ms() + 1;
     until("the period is over", || (now_ms() > end_ms).then_some(()));
     let end = rfc3339(end_ms);
+    // Close the accounting period, then refund one ticket. The refund must fall into the next period.
     node.post(
         &format!("{path}/books/close"),
         &json!({ "until": end }).to_string(),
@@ -155,7 +157,7 @@ fn closed_period_survives_a_refund_and_archiving() {
         r#"{"places": [1], "reason": "ill"}"#,
     );
     node.post(&format!("{order}/refund-paid"), r#"{"amount": "107"}"#);
-    let check = || {
+    let assert_both_periods = || {
         let names = "tickets sales refunds tax ticket_income commission discounts";
         assert_eq!(
             report(&node, &format!("until={end}"), names),
@@ -166,7 +168,8 @@ fn closed_period_survives_a_refund_and_archiving() {
             ["-1 0.00 -107.00 -7.00 -100.00 0.00 0.00"]
         );
     };
-    check();
+    assert_both_periods();
+    // The amount owed to the organiser, in the first row of the settlement.
     let owed =
         |query: &str| node.get(&format!("{path}/reports/settlement?{query}"))["rows"][0][5].take();
     assert_eq!(
@@ -182,10 +185,10 @@ fn closed_period_survives_a_refund_and_archiving() {
     until(
         "the event is archived, although it is being reported",
         || {
-            check();
+            assert_both_periods();
             is_archived().then_some(())
         },
     );
-    check();
+    assert_both_periods();
     assert!(is_archived());
 }

@@ -27,9 +27,9 @@ use onsale::config::Config;
 use proto::channel::v1 as pb;
 use serde_json::Value;
 use tokio::runtime::Runtime;
-use tools::load::{Counter, venue};
-use tools::local::Local;
-use tools::local::provider::{Provider, Running, press};
+use tools::load::{TicketClient, venue};
+use tools::local::LocalCluster;
+use tools::local::provider::{Provider, RunningProvider, pay_on_page};
 
 use crate::admin::client::until;
 use crate::support::nodes::new_event;
@@ -41,9 +41,9 @@ const PRICES: &str = "currency = \"EUR\"\ntype = { id = \"adult\" }\nprices = { 
 /// A cluster with one event on sale. `shop` is the gRPC client of partner 1.
 struct TestSale {
     event: u64,
-    local: Local,
-    provider: Running,
-    shop: Counter,
+    local: LocalCluster,
+    provider: RunningProvider,
+    shop: TicketClient,
     runtime: Runtime,
 }
 
@@ -57,7 +57,7 @@ impl TestSale {
         let plan = venue::plan("Hall", 1, 500);
         let event = new_event("Aida", "Hall", 600, &plan);
         let event = api.open_event(&event).unwrap().event_id;
-        let key = api.partner("Shop").unwrap().key;
+        let key = api.create_partner("Shop").unwrap().key;
         api.set_prices(event, PRICES).unwrap();
         if !policy.is_empty() {
             until("the leader knows the partner", || {
@@ -65,7 +65,7 @@ impl TestSale {
             });
         }
         let shop = runtime
-            .block_on(async { Counter::new(&local.partner_addresses(), &key, event, 1) })
+            .block_on(async { TicketClient::new(&local.partner_addresses(), &key, event, 1) })
             .unwrap();
         TestSale {
             event,
@@ -77,7 +77,7 @@ impl TestSale {
     }
 
     #[track_caller]
-    fn wait<T>(&self, call: impl Future<Output = anyhow::Result<T>>) -> T {
+    fn block_on<T>(&self, call: impl Future<Output = anyhow::Result<T>>) -> T {
         self.runtime.block_on(call).unwrap()
     }
 
@@ -109,7 +109,7 @@ impl TestSale {
     /// Runs `onsale ctl`, and retries with the same idempotency key while the leader changes.
     #[track_caller]
     fn ctl(&self, args: &str) -> Value {
-        let key = uuid::Uuid::from_slice(&self.shop.key()).unwrap();
+        let key = uuid::Uuid::from_slice(&self.shop.next_key()).unwrap();
         let command = format!("ctl --json --idempotency-key {key} {args}");
         until(args, || {
             let output = self.run(0, &command, "");
@@ -133,7 +133,7 @@ impl TestSale {
 
     /// Buys `count` seats starting at `first`, pays at the provider, and returns the order's ID.
     fn buy_by_card(&self, first: u32, count: u32) -> bytes::Bytes {
-        let hold_id = self.shop.key();
+        let hold_id = self.shop.next_key();
         let seats = (first..first + count)
             .map(|seat| pb::SeatRef { section: 0, seat })
             .collect();
@@ -150,16 +150,17 @@ impl TestSale {
         rpc!(self, Sales.place_hold, hold).unwrap();
         let start = pb::StartPaymentRequest {
             event_id: self.event,
-            idempotency_key: self.shop.key(),
+            idempotency_key: self.shop.next_key(),
             hold_id,
             ..Default::default()
         };
         self.pay(rpc!(self, Payments.start_payment, start).unwrap().payment)
     }
 
+    /// Pays on the sandbox provider's page, waits for the tickets, and returns the order's ID.
     fn pay(&self, payment: Option<pb::Payment>) -> bytes::Bytes {
         let payment = payment.unwrap();
-        press(&payment.url).unwrap();
+        pay_on_page(&payment.url).unwrap();
         until("the order is paid", || {
             self.runtime
                 .block_on(self.shop.tickets(&payment.order_id))
@@ -173,7 +174,7 @@ impl TestSale {
     fn set_contact(&self, order_id: bytes::Bytes, contact: Option<pb::Contact>) {
         let request = pb::DescribeOrderRequest {
             event_id: self.event,
-            idempotency_key: self.shop.key(),
+            idempotency_key: self.shop.next_key(),
             order_id,
             contact,
             referral: String::new(),

@@ -1,4 +1,5 @@
-//! The standard names of routes and request fields behave like the released ones. `matrix` checks their permissions.
+//! Some routes and request fields have two names: the one first *released*, and a clearer *standard* alias. These tests
+//! check that both behave alike. `matrix` checks their permissions.
 
 use serde_json::json;
 
@@ -25,7 +26,7 @@ fn standard_paths_keep_their_query_and_are_forwarded() {
 fn standard_paths_have_the_same_limits_and_errors() {
     let large = "x".repeat((1 << 20) + 1);
     assert_eq!(
-        put("/v1/feature-flags", &large).send(0).problem(),
+        put("/v1/feature-flags", &large).send(0).problem_reason(),
         "TOO_LARGE"
     );
     assert_eq!(
@@ -85,7 +86,7 @@ fn request_fields_accept_their_standard_names() {
     assert_eq!(summary["rules"]["hold_life_max_s"], 4000);
     let both = r#"{"hold_lifetime_max_s": 4000, "hold_life_max_s": 5000}"#;
     let refused = node.call("PUT", &rules, both);
-    assert_eq!(refused.problem(), "BAD_REQUEST");
+    assert_eq!(refused.problem_reason(), "BAD_REQUEST");
 
     let wait_for_limit = |limit: u32| {
         until("the waiting room has the settings", || {

@@ -1,10 +1,13 @@
-//! Audit logs: what they record, which roles may read them, and what a saved checkpoint proves.
+//! Tests audit logs: what they record, which roles may read them, and what a saved checkpoint proves.
+//!
+//! A *checkpoint* is a file of signed log heads, against which a later export is verified. In the commands below,
+//! `kept` is the checkpoint's file name, and `all` is the export's. `OPERA` and `CIRCUS` are two organisers.
 
 use std::time::Duration;
 
 use onsale::config::Config;
 use serde_json::{Value, json};
-use tools::local::Local;
+use tools::local::LocalCluster;
 
 use crate::admin::HALL;
 use crate::admin::client::{ApiCall, until};
@@ -23,12 +26,18 @@ fn commands(page: &Value) -> Vec<&str> {
 }
 
 /// Runs `onsale` in the cluster's directory, and returns its output or its error.
-fn onsale(cluster: &Local, node: usize, args: &str) -> Result<String, String> {
+fn onsale(cluster: &LocalCluster, node: usize, args: &str) -> Result<String, String> {
     stdout_of(as_operator(cluster, node, args).current_dir(cluster.folder()))
 }
 
 /// Calls a node, and retries with the same idempotency key until it succeeds.
-fn call(cluster: &Local, node: usize, method: &'static str, path: &str, body: &str) -> Value {
+fn call(
+    cluster: &LocalCluster,
+    node: usize,
+    method: &'static str,
+    path: &str,
+    body: &str,
+) -> Value {
     let key = id_text(&id());
     until(path, || {
         let request = ApiCall::new(cluster, method, path).header("idempotency-key", &key);
@@ -39,7 +48,7 @@ fn call(cluster: &Local, node: usize, method: &'static str, path: &str, body: &s
     })
 }
 
-fn three_nodes(replicas: u32) -> Local {
+fn three_nodes(replicas: u32) -> LocalCluster {
     let mut base = Config::default();
     base.cluster.replicas = replicas;
     base.cluster.sale_groups = 2;
@@ -51,7 +60,7 @@ fn three_nodes(replicas: u32) -> Local {
 }
 
 /// Deletes an event. Accepts 404, because an earlier attempt may have succeeded without a response.
-fn delete(cluster: &Local, node: usize, path: &str) {
+fn delete(cluster: &LocalCluster, node: usize, path: &str) {
     until("the event is deleted", || {
         let response =
             ApiCall::new(cluster, "DELETE", path).send_to(&cluster.nodes()[node].http_address);
@@ -59,7 +68,7 @@ fn delete(cluster: &Local, node: usize, path: &str) {
     });
 }
 
-fn create(cluster: &Local, node: usize) -> (u64, String) {
+fn create(cluster: &LocalCluster, node: usize) -> (u64, String) {
     let path = "/v1/events?name=Aida&dedupe=true";
     let created = call(cluster, node, "POST", path, HALL);
     let event = created["event_id"].as_u64().unwrap();
@@ -76,9 +85,9 @@ fn roles_see_only_records_of_resources_they_may_read() {
     let response = node.call_as(&own_key, "PUT", &format!("{path}/prices"), PRICES);
     assert_eq!(response.status, 200);
     let response = node.call_as(&own_key, "POST", &format!("{path}/resume"), "");
-    assert_eq!(response.problem(), "PHASE_FORBIDS");
+    assert_eq!(response.problem_reason(), "PHASE_FORBIDS");
     let response = node.call_as(&auditor, "POST", &format!("{path}/close"), "");
-    assert_eq!(response.problem(), "FORBIDDEN");
+    assert_eq!(response.problem_reason(), "FORBIDDEN");
     node.post(&format!("{path}/open"), "");
     let order = id_text(&node.order(best_hold(ours, 1)));
     node.post(&format!("{path}/orders/{order}/cancel"), "");
@@ -113,6 +122,7 @@ fn roles_see_only_records_of_resources_they_may_read() {
     );
     let audited = search(&auditor, &format!("event_id={ours}")).json();
     assert_eq!(json!(event_records), audited["records"]);
+    // The SRE role sees operations on events, but neither money, orders nor keys.
     let (own, sre_view) = (commands(&own), search(&sre, "").json());
     let sre_view = commands(&sre_view);
     for name in ["reserve_sale", "open_sale"] {
@@ -126,10 +136,13 @@ fn roles_see_only_records_of_resources_they_may_read() {
     }
     assert!(!sre_view.contains(&"put_key"));
     assert_eq!(
-        search(&own_key, &format!("event_id={others}")).problem(),
+        search(&own_key, &format!("event_id={others}")).problem_reason(),
         "UNKNOWN_EVENT"
     );
-    assert_eq!(search(&own_key, "from=yesterday").problem(), "BAD_REQUEST");
+    assert_eq!(
+        search(&own_key, "from=yesterday").problem_reason(),
+        "BAD_REQUEST"
+    );
 
     // Reopening an event in test mode discards its ledger, which the verifier reports.
     onsale(&node.local, 0, "ctl audit checkpoint kept").unwrap();
@@ -151,7 +164,7 @@ fn secret_in_a_path_is_not_recorded() {
     let call = |method, path: String, body| node.call(method, &path, body);
     for text in [&*key, secret] {
         assert_eq!(
-            call("DELETE", format!("/v1/keys/{text}"), "").problem(),
+            call("DELETE", format!("/v1/keys/{text}"), "").problem_reason(),
             "UNKNOWN_KEY"
         );
         call(
@@ -170,6 +183,7 @@ fn secret_in_a_path_is_not_recorded() {
 fn reused_event_id_does_not_expose_the_deleted_events_records() {
     let mut node = TestNode::start();
     let (_, own_key) = node.add_key(json!({ "role": "organiser", "organiser": OPERA }));
+    // The same idempotency key yields the same event ID.
     let key = id_text(&id());
     let create = |organiser: &str| {
         let path = format!("/v1/events?name=Aida&dedupe=true&organiser={organiser}");
@@ -259,6 +273,7 @@ fn checkpoint_verifies_after_failover_and_restart_from_snapshots() {
     cluster.restart(leader).unwrap();
     cluster.wait_ready(leader, Duration::from_secs(60)).unwrap();
 
+    // Snapshot every group, and restart all nodes from those snapshots.
     for group in cluster.api().groups().unwrap() {
         let path = format!("/v1/groups/{}/snapshot", group.group_id);
         for node in 0..3 {
@@ -280,6 +295,7 @@ fn checkpoint_verifies_after_failover_and_restart_from_snapshots() {
     (0..3).for_each(|node| cluster.restart(node).unwrap());
     (0..3).for_each(|node| cluster.wait_ready(node, Duration::from_secs(60)).unwrap());
 
+    // The export matches the earlier checkpoint, and a tampered amount is detected.
     let file = String::from_utf8(cluster.api().audit_export().unwrap()).unwrap();
     let verify = |file: &str| {
         std::fs::write(cluster.folder().join("all"), file).unwrap();

@@ -28,7 +28,7 @@ use serde_json::{Value, json};
 use tools::load::connect::MachineClock;
 use tools::load::venue;
 use tools::local::api::{self, NewEvent};
-use tools::local::{Local, metrics};
+use tools::local::{LocalCluster, metrics};
 
 use crate::admin::client::{ApiCall, until};
 use crate::support::nodes::new_event;
@@ -49,38 +49,38 @@ fn onsale(args: &[&str]) -> Result<String, String> {
     output_of(Command::new(ONSALE).args(args))
 }
 
-fn ctl(local: &Local, args: &[&str]) -> Result<String, String> {
+fn ctl(local: &LocalCluster, args: &[&str]) -> Result<String, String> {
     output_of(as_operator(local, 0, "ctl").args(args))
 }
 
 #[track_caller]
-fn assert_has(text: &str, expected: &str) {
+fn assert_contains(text: &str, expected: &str) {
     assert!(text.contains(expected), "not {expected:?}: {text}");
 }
 
 #[track_caller]
 fn assert_ok(result: Result<String, String>, expected: &str) {
-    assert_has(&result.unwrap(), expected);
+    assert_contains(&result.unwrap(), expected);
 }
 
 #[track_caller]
 fn assert_err(result: Result<String, String>, expected: &str) {
-    assert_has(&result.unwrap_err(), expected);
+    assert_contains(&result.unwrap_err(), expected);
 }
 
-fn until_logged(local: &Local, node: usize, expected: &str) {
+fn until_logged(local: &LocalCluster, node: usize, expected: &str) {
     until(expected, || {
         let log = std::fs::read_to_string(&local.nodes()[node].log).unwrap();
         log.contains(expected).then_some(())
     });
 }
 
-fn text(path: &Path) -> &str {
+fn path_str(path: &Path) -> &str {
     path.to_str().unwrap()
 }
 
 fn format_time(unix_ms: u64) -> String {
-    timestamp::show(unix_ms as i64)
+    timestamp::format(unix_ms as i64)
 }
 
 /// Returns a timestamp that separates earlier changes from later ones, even if the nodes' clocks differ slightly.
@@ -102,7 +102,7 @@ pub fn until_backed_up(config: &Config) {
     });
 }
 
-pub fn metric(local: &Local, node: usize, name: &str) -> f64 {
+pub fn metric(local: &LocalCluster, node: usize, name: &str) -> f64 {
     let scrape = || api::metrics(&local.nodes()[node].http_address).ok();
     metrics::sum(&until("the node shows its metrics", scrape), name)
 }
@@ -111,16 +111,17 @@ fn hall(plan: &[u8]) -> NewEvent<'_> {
     new_event("Night", "Hall", 1800, plan)
 }
 
-pub fn open_event(local: &Local) -> u64 {
+pub fn open_event(local: &LocalCluster) -> u64 {
     let plan = venue::plan("Hall", 1, 100);
     local.api().open_event(&hall(&plan)).unwrap().event_id
 }
 
 /// Calls the first running node, and retries with the same idempotency key until it succeeds.
 #[track_caller]
-fn call(local: &Local, method: &'static str, path: &str, body: Value) -> Value {
+fn call(local: &LocalCluster, method: &'static str, path: &str, body: Value) -> Value {
     static CALLS: std::sync::atomic::AtomicU64 = std::sync::atomic::AtomicU64::new(0);
     let count = CALLS.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
+    // A UUIDv7 from the time and a counter.
     let key = format!("{:012x}70008{count:09x}{count:06x}", MachineClock.now_ms());
     let node = (0..).find(|node| local.is_running(*node)).unwrap();
     until(path, || {
@@ -136,28 +137,28 @@ fn call(local: &Local, method: &'static str, path: &str, body: Value) -> Value {
 }
 
 #[track_caller]
-fn get(local: &Local, path: &str) -> Value {
+fn get(local: &LocalCluster, path: &str) -> Value {
     call(local, "GET", path, json!({}))
 }
 
 #[track_caller]
-fn post(local: &Local, path: &str, body: Value) -> Value {
+fn post(local: &LocalCluster, path: &str, body: Value) -> Value {
     call(local, "POST", path, body)
 }
 
 /// Holds one seat at the box office. Returns the hold's ID.
-pub fn hold(local: &Local, event: u64, seat: u32) -> Value {
+pub fn hold(local: &LocalCluster, event: u64, seat: u32) -> Value {
     let cart = json!({ "lines": [{ "seats": [{ "section": 0, "seat": seat }] }] });
     post(local, &format!("/v1/events/{event}/counter/holds"), cart)["hold_id"].take()
 }
 
 /// Returns the order with its tickets.
-pub fn confirm(local: &Local, event: u64, hold: Value, email: &str) -> Value {
+pub fn confirm(local: &LocalCluster, event: u64, hold: Value, email: &str) -> Value {
     let order = json!({ "hold_id": hold, "payment_reference": "cash", "mail": email });
     post(local, &format!("/v1/events/{event}/counter/orders"), order)
 }
 
-fn sell(local: &Local, event: u64, seat: u32) -> Value {
+fn sell(local: &LocalCluster, event: u64, seat: u32) -> Value {
     confirm(local, event, hold(local, event, seat), "")
 }
 
@@ -166,12 +167,13 @@ fn order_path(event: u64, order: &Value, rest: &str) -> String {
     format!("/v1/events/{event}/orders/{id}/{rest}")
 }
 
-fn tickets(local: &Local, event: u64, order: &Value) -> Value {
+fn tickets(local: &LocalCluster, event: u64, order: &Value) -> Value {
     get(local, &order_path(event, order, "tickets"))["tickets"].take()
 }
 
-fn sold(local: &Local, event: u64) -> u64 {
-    local.api().event_proved(event).unwrap().seats.sold
+/// Returns the number of seats sold, from a linearizable read.
+fn sold(local: &LocalCluster, event: u64) -> u64 {
+    local.api().event_linearizable(event).unwrap().seats.sold
 }
 
 /// The node onto which a lost cluster is restored. It has node 1's configuration, with a new data directory and backup
@@ -182,26 +184,26 @@ struct SpareNode {
 }
 
 impl SpareNode {
-    fn replacing(lost: &Local) -> SpareNode {
+    fn replacing(lost: &LocalCluster) -> SpareNode {
         let mut config = Config::read(&lost.folder().join("node-1.toml")).unwrap();
         // Next to the old data directories, so that it uses the same master key file.
         config.node.data_dir = lost.folder().join("heir");
-        config.backup.to = text(&lost.folder().join("heir-backup")).into();
+        config.backup.to = path_str(&lost.folder().join("heir-backup")).into();
         let file = lost.folder().join("heir.toml");
         std::fs::write(&file, toml::to_string(&config).unwrap()).unwrap();
         SpareNode { file, config }
     }
 
     fn restore(&self, from: &str, at_ms: Option<u64>) -> Result<String, String> {
-        let (file, dir) = (text(&self.file), text(&self.config.node.data_dir));
+        let (file, dir) = (path_str(&self.file), path_str(&self.config.node.data_dir));
         let mut args = vec!["restore", "--from", from, "--config", file, dir];
         let at = at_ms.map(format_time);
         args.extend(at.iter().flat_map(|at| ["--at", at]));
         onsale(&args)
     }
 
-    fn start(&self) -> Local {
-        Local::resume(ONSALE.into(), std::slice::from_ref(&self.file)).unwrap()
+    fn start(&self) -> LocalCluster {
+        LocalCluster::resume(ONSALE.into(), std::slice::from_ref(&self.file)).unwrap()
     }
 
     fn edit_gap(&self, edit: impl FnOnce(&mut Value)) {

@@ -1,4 +1,6 @@
-//! The basic operations of the admin API on events, partners, keys and groups.
+//! Tests the basic operations of the admin API on events, partners, keys and groups.
+//!
+//! `send(n)` calls node `n` of a shared three-node cluster. In an error, `in_the_way` has the details of the conflict.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -90,7 +92,10 @@ fn commands_change_the_phase_and_a_rejection_names_the_conflict() {
         assert_eq!(get_event(event)["phase"], phase);
     }
     let retry = post(&format!("/v1/events/{event}/open"), "").send(0);
-    assert_eq!((retry.status, &*retry.problem()), (409, "PHASE_FORBIDS"));
+    assert_eq!(
+        (retry.status, &*retry.problem_reason()),
+        (409, "PHASE_FORBIDS")
+    );
     assert_eq!(retry.json()["in_the_way"]["phase"], "closed");
 }
 
@@ -103,7 +108,7 @@ fn seats_are_blocked_one_by_one_in_runs_and_for_a_purpose() {
     assert_eq!(blocked.status, 200, "{}", blocked.text());
     assert_eq!(get_event(event)["seats"]["blocked"], 5);
     let duplicate = call("block", seats);
-    assert_eq!(duplicate.problem(), "SEAT_NOT_FREE");
+    assert_eq!(duplicate.problem_reason(), "SEAT_NOT_FREE");
     let conflict = json!({"section": "0", "seat": "3", "seat_name": "Stalls/A/4"});
     assert_eq!(duplicate.json()["in_the_way"], conflict);
     assert_eq!(call("unblock", seats).status, 200);
@@ -112,7 +117,7 @@ fn seats_are_blocked_one_by_one_in_runs_and_for_a_purpose() {
     assert_eq!(call("block", camera).status, 200);
     let blocks = get(&format!("/v1/events/{event}/blocked")).send(1).json();
     assert_eq!(blocks["purposes"][0]["purpose"], "camera");
-    assert_eq!(call("unblock", camera).problem(), "BAD_REQUEST");
+    assert_eq!(call("unblock", camera).problem_reason(), "BAD_REQUEST");
     assert_eq!(
         call("unblock", r#"{"purpose": "camera"}"#).json()["seats"],
         2
@@ -139,7 +144,7 @@ fn event_is_renamed_and_postponed() {
     );
     let expected = "name: must not be empty";
     assert_eq!(change(r#"{"name": " "}"#).json()["detail"], expected);
-    assert_eq!(change("{}").problem(), "BAD_REQUEST");
+    assert_eq!(change("{}").problem_reason(), "BAD_REQUEST");
 }
 
 #[test]
@@ -148,7 +153,10 @@ fn unsold_event_can_be_deleted_once_closed() {
     let path = format!("/v1/events/{event}");
     assert_eq!(post(&format!("{path}/open"), "").send(0).status, 200);
     let on_sale = delete(&path).send(1);
-    assert_eq!((on_sale.status, &*on_sale.problem()), (409, "CONFLICT"));
+    assert_eq!(
+        (on_sale.status, &*on_sale.problem_reason()),
+        (409, "CONFLICT")
+    );
     assert_eq!(on_sale.json()["in_the_way"]["phase"], "open");
     assert_eq!(post(&format!("{path}/close"), "").send(0).status, 200);
     assert_eq!(delete(&path).send(2).status, 204);
@@ -156,7 +164,7 @@ fn unsold_event_can_be_deleted_once_closed() {
         let is_deleted = |node| get(&path).send(node).status == 404;
         (0..3).all(is_deleted).then_some(())
     });
-    assert_eq!(delete(&path).send(0).problem(), "UNKNOWN_EVENT");
+    assert_eq!(delete(&path).send(0).problem_reason(), "UNKNOWN_EVENT");
 }
 
 #[test]
@@ -212,7 +220,11 @@ fn dump_is_local_and_reports_its_applied_index() {
     // A dump request is never forwarded, because audits compare the dumps of different nodes.
     let (here, elsewhere): (Vec<_>, Vec<_>) = dumps.partition(|dump| dump.status == 200);
     assert_eq!((here.len(), elsewhere.len()), (1, 2));
-    assert!(elsewhere.iter().all(|it| it.problem() == "NO_REPLICA_HERE"));
+    assert!(
+        elsewhere
+            .iter()
+            .all(|it| it.problem_reason() == "NO_REPLICA_HERE")
+    );
     let index: u64 = here[0].header("x-applied-index").parse().unwrap();
     assert!(index > 0 && !here[0].body.is_empty());
 }
@@ -240,7 +252,7 @@ fn partners_get_keys_that_are_shown_once() {
     assert_eq!(entry["role"], "partner");
     let path = format!("/v1/keys/{}", created["key_id"].as_str().unwrap());
     assert_eq!(delete(&path).send(2).status, 204);
-    assert_eq!(delete(&path).send(2).problem(), "UNKNOWN_KEY");
+    assert_eq!(delete(&path).send(2).problem_reason(), "UNKNOWN_KEY");
 }
 
 #[test]
@@ -252,10 +264,10 @@ fn groups_are_moved_and_snapshotted() {
         let path = format!("/v1/groups/{id}/transfer");
         post(&path, &format!(r#"{{"to": {to}}}"#)).send(0)
     };
-    assert_eq!(transfer("9").problem(), "UNKNOWN_NODE");
+    assert_eq!(transfer("9").problem_reason(), "UNKNOWN_NODE");
     let other = if *leader == 1 { "2" } else { "1" };
     assert_eq!(
-        transfer(other).problem(),
+        transfer(other).problem_reason(),
         "CONFLICT",
         "it has no replica there"
     );

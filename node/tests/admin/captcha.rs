@@ -1,4 +1,8 @@
 //! CAPTCHAs in a waiting room, verified by a mock server. Each partner has its own CAPTCHA configuration.
+//!
+//! A token's first word selects the mock's behaviour: `good` passes once, `elsewhere` reports another hostname,
+//! `crowded` reports none, and `app` comes from a mobile app. `quota`, `gateway`, `page`, `long`, `internal` and
+//! `silent` are failures of the service. A suffix only makes a token unique.
 
 mod mock;
 
@@ -19,7 +23,7 @@ use tokio::runtime::Runtime;
 use tonic::Request;
 use tonic_types::StatusExt as _;
 use tools::load::venue;
-use tools::local::Local;
+use tools::local::LocalCluster;
 use tools::local::api::time_in;
 
 use crate::admin::client::until;
@@ -55,7 +59,7 @@ const SUSPECTS_ONLY: usize = 6;
 const OTHER_EVENT: usize = 7;
 
 struct Room {
-    local: Local,
+    local: LocalCluster,
     _service: MockCaptcha,
     event: u64,
     keys: Vec<String>,
@@ -86,13 +90,13 @@ impl Room {
         let local = crate::admin::start(2, toml::from_str(&config).unwrap());
         let api = local.api();
         let keys = (0..=SHOPS.len())
-            .map(|at| api.partner(&format!("Shop {at}")).unwrap().key)
+            .map(|at| api.create_partner(&format!("Shop {at}")).unwrap().key)
             .collect();
         let plan = venue::plan("Hall", 1, 50);
         let event = new_event("Aida", "Hall", 600, &plan);
         let event = api.create_event(&event).unwrap().event_id;
         let times = json!({ "lobby_at": time_in(Duration::ZERO), "opens_at": time_in(Duration::from_secs(3600)) });
-        api.arm_queue(event, &serde_json::from_value(times).unwrap())
+        api.enable_waiting_room(event, &serde_json::from_value(times).unwrap())
             .unwrap();
         let room = Room {
             local,
@@ -195,6 +199,7 @@ fn token_admits_one_visitor(room: &Room) {
         let join = room.visitor(&token);
         assert_eq!(room.outcome(shop, &join), "in");
         assert_eq!(room.outcome(shop, &join), "in", "a join may be repeated");
+        // Another node must verify the token again, and only Turnstile supports idempotent retries.
         assert_eq!(room.join_at(1, shop, &join).is_ok(), shop == TURNSTILE);
         assert_eq!(room.outcome(shop, &room.visitor(&token)), "spent");
         assert_eq!(room.outcome(shop, &room.visitor("forged")), "invalid");
@@ -248,6 +253,7 @@ fn proof_of_work_replaces_an_unavailable_service(room: &Room) {
     };
     let solution = (0_u64..).map(u64::to_be_bytes).find(is_solution).unwrap();
     join.proof_of_work = solution.to_vec().into();
+    // The proof counts only while the service is failing.
     for (token, outcome) in [("", "widget"), ("forged", "invalid"), ("gateway", "in")] {
         join.captcha_token = token.into();
         assert_eq!(room.outcome(HCAPTCHA, &join), outcome);
@@ -255,6 +261,7 @@ fn proof_of_work_replaces_an_unavailable_service(room: &Room) {
 }
 
 fn only_suspects_are_challenged_by_default(room: &Room) {
+    // The configuration allows one join per device and minute without a challenge.
     let outcomes = ["", "", "good.suspect"].map(|token| {
         let join = pb::JoinRequest {
             device_hash: "one phone".into(),

@@ -113,7 +113,9 @@ fn any_node_finds_and_exports_remote_events_and_flags_incomplete_lists() {
             incomplete += 1;
             assert_ne!(list["about"]["events_elsewhere"], 0);
             assert_eq!(
-                get("/v1/reports/orders?format=csv").send(node).problem(),
+                get("/v1/reports/orders?format=csv")
+                    .send(node)
+                    .problem_reason(),
                 "CONFLICT"
             );
         }

@@ -12,7 +12,7 @@ use payments::signature::standard::Key;
 use tls::provision::{Authorities, CALLER_KEY};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tools::load::connect::{MachineClock, Tcp};
-use tools::local::{Local, ports};
+use tools::local::{LocalCluster, ports};
 use tools::sandbox;
 
 use crate::admin::client::until;
@@ -20,7 +20,7 @@ use crate::admin::start;
 use crate::support::program::{ONSALE, stdout_of};
 
 struct TlsNode {
-    local: Local,
+    local: LocalCluster,
     dir: tempfile::TempDir,
 }
 
@@ -125,11 +125,11 @@ fn certificate_errors_state_the_cause_and_the_fix() {
             (error.contains(cause) && error.contains("`onsale certs caller KEY_ID`")).then_some(())
         });
     };
-    ours.caller(&key_id, now_s - 800 * 86_400).unwrap();
+    ours.issue_caller(&key_id, now_s - 800 * 86_400).unwrap();
     assert_refused("certs", "has expired");
-    let foreign = others.caller(&key_id, now_s).unwrap();
+    let foreign = others.issue_caller(&key_id, now_s).unwrap();
     assert_refused("others", "another cluster");
-    let own = ours.caller(&key_id, now_s).unwrap();
+    let own = ours.issue_caller(&key_id, now_s).unwrap();
     call_with("certs").unwrap();
     std::fs::copy(foreign.join(CALLER_KEY), own.join(CALLER_KEY)).unwrap();
     assert_refused("certs", "does not match");
@@ -143,7 +143,7 @@ fn certificate_errors_state_the_cause_and_the_fix() {
 #[test]
 fn sandbox_webhook_arrives_over_tls() {
     const SECRET: &str = "a secret of some length";
-    let [port, ..] = ports::free(|_| false).unwrap();
+    let [port, ..] = ports::reserve(|_| false).unwrap();
     let provider = format!("127.0.0.1:{port}");
     let mut base = Config::default();
     base.payment.providers = vec![ProviderConfig {
@@ -157,6 +157,7 @@ fn sandbox_webhook_arrives_over_tls() {
     let args = sandbox::Args {
         listen: provider.clone(),
         secret: SECRET.into(),
+        // The webhook URL, and the CA certificate with which to verify it.
         news: vec![format!("{}/payments/sandbox/news", node.url())],
         authority: Some(node.path("certs/nodes.pem")),
         misbehave: 0.0,

@@ -33,7 +33,9 @@ fn pairing_serves_one_phone_at_its_events_and_doors_until_it_ends() {
     sell(&node, event, 1, "Ada");
     let mut request = json!({ "name": "Sam", "events": [event], "doors": ["north"] });
     let pairing = node.post("/v1/gate/pairings", &request.to_string());
+    // The response warns that a phone could not reach a loopback address.
     assert_eq!(pairing["problem"], "loopback");
+    // The pairing code is not a key. Only the first phone can exchange it for one, and may retry.
     let device = |key: &Value| node.call_as(key.as_str().unwrap(), "GET", "/v1/gate/device", "");
     assert_eq!(device(&pairing["code"]).status, 401);
     let key = pair(&node, &pairing, "a").json()["key"].clone();
@@ -42,6 +44,7 @@ fn pairing_serves_one_phone_at_its_events_and_doors_until_it_ends() {
     assert_eq!(pair(&node, &json!({ "code": key }), "b").status, 401);
     assert_eq!(device(&key).json()["events"].as_array().unwrap().len(), 1);
 
+    // The key allows only check-in, for its own event and door. `1-1` is ticket 1 of order 1.
     let call = |method, event: u64, tail: &str, body: Value| {
         let body = if body.is_null() {
             String::new()
@@ -76,6 +79,7 @@ fn pairing_serves_one_phone_at_its_events_and_doors_until_it_ends() {
         log.contains("gate/undo").then_some(())
     });
 
+    // Revoking the key ends the pairing, and so does its expiry.
     let key_id = pairing["pairing"]["key_id"].as_str().unwrap();
     node.call_ok("DELETE", &format!("/v1/keys/{key_id}"), "");
     assert_eq!(
@@ -98,7 +102,7 @@ fn door_finds_buyers_counts_them_and_refuses_test_tickets() {
     let node = TestNode::start();
     let event = node.add_event(OPERA);
     node.put_on_sale(event);
-    let test = sell(&node, event, 1, "Tester")["tickets"][0]["typed_number"].clone();
+    let test_ticket = sell(&node, event, 1, "Tester")["tickets"][0]["typed_number"].clone();
     for step in ["leave-test-mode", "open"] {
         node.post(&format!("/v1/events/{event}/{step}"), "");
     }
@@ -114,15 +118,15 @@ fn door_finds_buyers_counts_them_and_refuses_test_tickets() {
         let scan = json!({ "gate": "main", field: text, "scan_id": scan_id });
         post(&node, event, "gate/redeem", scan)["reason"].clone()
     };
-    let test = test.as_str().unwrap();
-    assert_eq!(redeem("number", test, 1), "invalid");
+    let test_ticket = test_ticket.as_str().unwrap();
+    assert_eq!(redeem("number", test_ticket, 1), "invalid");
     for (q, count) in [
         ("uell", 2),
         ("MULL zo", 2),
         ("小明", 2),
         ("2-1", 1),
         ("-", 0),
-        (test, 0),
+        (test_ticket, 0),
     ] {
         let found = post(&node, event, "gate/search", json!({ "q": q }));
         assert_eq!(found["tickets"].as_array().unwrap().len(), count, "{q}");
@@ -131,6 +135,7 @@ fn door_finds_buyers_counts_them_and_refuses_test_tickets() {
     assert_eq!(found["tickets"][0]["buyer"], "Le Van");
     assert_eq!(redeem("name", "Müller", 1), "invalid");
     assert_eq!(redeem("name", "王小明", 1), "ambiguous");
+    // Zoë has two tickets, and a repeated scan ID is a retry. An empty reason means that she is admitted.
     let reasons = [1, 1, 2, 3].map(|scan_id| redeem("name", "mueller, zoe", scan_id));
     assert_eq!(reasons, ["", "", "", "already_redeemed"]);
 

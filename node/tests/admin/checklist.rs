@@ -94,6 +94,7 @@ fn series_leaves_test_mode_once_and_without_its_test_data() {
     let export = node.local.api().audit_export().unwrap();
     onsale_audit::verify::verify(&export[..], &[], None).unwrap();
 
+    // An unused waiting room survives. One that had test visitors is removed, so it can be created again.
     let [used, unused] = [OPERA; 2].map(|organiser| node.add_event(organiser));
     node.fill_lobby(used, ROOM);
     node.post(&format!("/v1/events/{unused}/queue"), ROOM);

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
-use tools::local::Local;
+use tools::local::LocalCluster;
 use ureq::http::{HeaderMap, Request, Response};
 use ureq::{Agent, Body};
 
@@ -71,7 +71,7 @@ pub fn until<T>(condition: &str, poll: impl Fn() -> Option<T>) -> T {
 
 impl ApiCall {
     /// Builds a request with the cluster's operator key.
-    pub fn new(cluster: &Local, method: &'static str, path: &str) -> ApiCall {
+    pub fn new(cluster: &LocalCluster, method: &'static str, path: &str) -> ApiCall {
         let key = format!("Bearer {}", cluster.operator_key());
         ApiCall::anonymous(method, path).header("authorization", &key)
     }
@@ -162,7 +162,7 @@ impl Reply {
 
     /// Checks that the body is a problem document (RFC 9457), and returns its `reason`.
     #[track_caller]
-    pub fn problem(&self) -> String {
+    pub fn problem_reason(&self) -> String {
         assert_eq!(self.header("content-type"), "application/problem+json");
         let problem = self.json();
         assert_eq!(problem["status"], self.status, "{problem}");

@@ -21,10 +21,10 @@ use tonic::{Code, Request, Status};
 use tonic_prost::ProstCodec;
 use tonic_types::StatusExt as _;
 use tools::load::connect::{Bearer, Tcp, connect};
-use tools::load::packed::{Answers, Head, Outcome, Writer};
+use tools::load::packed::{Answers, CallHeader, Outcome, Writer};
 use tools::load::session::Stream;
 use tools::load::venue;
-use tools::local::Local;
+use tools::local::LocalCluster;
 use tools::local::api::{NewEvent, time_in};
 
 use crate::admin::client::{ApiCall, until};
@@ -33,7 +33,7 @@ use crate::support::nodes::new_event;
 use crate::support::program::{as_operator, stdout_of};
 
 struct Shop {
-    local: Local,
+    local: LocalCluster,
     /// An event that is on sale, with a hold TTL of 600 s.
     event: u64,
     key: Bearer,
@@ -57,14 +57,14 @@ impl Shop {
         Shop::connect(crate::support::nodes::start(2, base), 1)
     }
 
-    fn connect(local: Local, node: usize) -> Shop {
+    fn connect(local: LocalCluster, node: usize) -> Shop {
         let (api, runtime) = (local.api(), Runtime::new().unwrap());
         let event = api.open_event(&hall(&venue::plan("Hall", 1, 5_000)));
         let net: Arc<dyn Net> = Arc::new(Tcp);
         let channel = runtime.block_on(connect(&net, &local.nodes()[node].partner_address));
         let shop = Shop {
             event: event.unwrap().event_id,
-            key: Bearer::new(&api.partner("Shop").unwrap().key).unwrap(),
+            key: Bearer::new(&api.create_partner("Shop").unwrap().key).unwrap(),
             channel: channel.unwrap(),
             runtime,
             local,
@@ -82,7 +82,7 @@ impl Shop {
         let event = event.unwrap().event_id;
         let (lobby_at, opens_at) = (Duration::ZERO, Duration::from_secs(3_600));
         let times = json!({ "lobby_at": time_in(lobby_at), "opens_at": time_in(opens_at) });
-        let result = api.arm_queue(event, &serde_json::from_value(times).unwrap());
+        let result = api.enable_waiting_room(event, &serde_json::from_value(times).unwrap());
         result.map(|()| event).unwrap()
     }
 
@@ -166,11 +166,11 @@ impl Shop {
         &self,
         session: &mut Stream,
         calls: usize,
-        write: impl Fn(&mut Writer, usize, Head),
+        write: impl Fn(&mut Writer, usize, CallHeader),
     ) -> Vec<CallResult> {
         let mut writer = Writer::default();
         for index in 0..calls {
-            let head = Head {
+            let head = CallHeader {
                 call_id: index as u32,
                 event: self.event,
                 key: packed(&id()),

@@ -26,6 +26,7 @@ pub fn reserve(node: &TestNode, event: u64) -> String {
 #[test]
 fn only_the_venues_clerks_collect_reservations_and_issue_complimentary_tickets() {
     let mut node = TestNode::start();
+    // The venue's clerk may handle all orders, and an outside agency only its own.
     let [clerk, agency] = [true, false].map(|all| {
         node.add_key(
             json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1, "all_orders": all }),
@@ -66,7 +67,7 @@ fn only_the_venues_clerks_collect_reservations_and_issue_complimentary_tickets()
             .body(&body.to_string())
             .send_to(&node.local.nodes()[0].http_address)
     };
-    assert_eq!(sell(&agency, total, total).problem(), "UNKNOWN_HOLD");
+    assert_eq!(sell(&agency, total, total).problem_reason(), "UNKNOWN_HOLD");
     assert_eq!(sell(&clerk, total - 1, total).status, 409);
     assert_eq!(sell(&clerk, total, total - 1).status, 400);
     for _attempt in 0..2 {
@@ -78,6 +79,7 @@ fn only_the_venues_clerks_collect_reservations_and_issue_complimentary_tickets()
         1
     );
 
+    // Complimentary tickets can be issued before the waiting room opens.
     let queued = node.add_event(OPERA);
     node.fill_lobby(queued, ROOM);
     let hold = |key: &str, complimentary: bool| {
@@ -85,7 +87,7 @@ fn only_the_venues_clerks_collect_reservations_and_issue_complimentary_tickets()
         let path = format!("/v1/events/{queued}/counter/holds");
         node.call_as(key, "POST", &path, &body.to_string())
     };
-    assert_eq!(hold(&clerk, false).problem(), "NOT_ON_SALE");
+    assert_eq!(hold(&clerk, false).problem_reason(), "NOT_ON_SALE");
     assert_eq!(
         [hold(&agency, true).status, hold(&clerk, true).status],
         [403, 200]

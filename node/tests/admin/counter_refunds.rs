@@ -1,4 +1,7 @@
 //! Voids, refunds and exchanges at the counter, through the HTTP API of one node. A ticket costs 30.00.
+//!
+//! `places` are tickets' positions in their order, from 1. `difference` is what the buyer pays in cents, and is
+//! negative for a refund.
 
 use std::io::Write as _;
 use std::net::TcpStream;
@@ -85,6 +88,7 @@ fn clerk_voids_and_refunds_and_only_a_manager_overrides() {
     let node = TestNode::start();
     let event = open_event(&node, OPERA);
     let [clerk, manager] = ["box-office", "organiser"].map(|role| staff(&node, role));
+    // Returns an order's total refund, and the part of it that has not been paid out yet.
     let money =
         |order: &str| ["returned", "refund_owed"].map(|field| node.get(order)[field].clone());
     let mistake = clerk.sell(event, 2);
@@ -94,6 +98,7 @@ fn clerk_voids_and_refunds_and_only_a_manager_overrides() {
     );
     assert_eq!(money(&mistake), [6_000, 0]);
 
+    // The policy refunds 50%. A full refund needs a manager and a reason.
     let order = clerk.sell(event, 3);
     let route = format!("{order}/counter-refund");
     assert_eq!(
@@ -123,6 +128,7 @@ fn clerk_voids_and_refunds_and_only_a_manager_overrides() {
         json!({ "reason": "Ada is away" }),
     );
 
+    // Reasons are personal data: masked for auditors, encrypted in the state, and erased with the buyer.
     let notes = |key: &str| {
         [1_usize, 2]
             .map(|at| node.call_as(key, "GET", &order, "").json()["reversals"][at]["note"].clone())
@@ -158,6 +164,7 @@ fn clerk_exchanges_for_a_house_seat_and_for_another_date() {
         "SEAT_TAKEN"
     );
 
+    // An exchange to another date needs the same organiser, the right total and as many tickets. It costs 2.00.
     node.put(&format!("{order}/tickets/2/holder"), r#"{"holder": "Bo"}"#);
     let hold = clerk.hold(saturday, 1);
     let to = |event: u64, total: i64| json!({ "other_event": { "event_id": event, "hold_id": hold["hold_id"], "total": total }, "method": "cash" });
@@ -234,8 +241,10 @@ fn interrupt_exchanges(node: &mut TestNode) -> [u64; 2] {
 
 #[test]
 fn node_finishes_date_exchanges_that_a_crash_interrupted() {
+    // The periodic retention task also finishes interrupted exchanges, so hold it off at first.
     let mut node = TestNode::start_with(|config| config.privacy.retention_every_s = 86_400);
     let tickets = |node: &TestNode, events| sold(node, events).iter().sum::<u64>();
+    // An exchange sells the new seat before it cancels the old one. Repeat until a crash falls between the two.
     let interrupted = (0..30).find_map(|_| {
         let events = interrupt_exchanges(&mut node);
         assert!(tickets(&node, events) >= EXCHANGES, "a buyer has no seat");
@@ -251,6 +260,7 @@ fn node_finishes_date_exchanges_that_a_crash_interrupted() {
     until("the old tickets are cancelled", || {
         (sold(&node, events) == [EXCHANGES - moved, moved]).then_some(())
     });
+    // The cash takings are the original sales, plus one fee for each completed exchange.
     let totals =
         events.map(|event| node.get(&format!("/v1/events/{event}/takings"))["totals"].take());
     let net = |method: &str| -> i64 {

@@ -8,8 +8,8 @@ use onsale::config::Config;
 use proto::channel::v1 as pb;
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
-use tools::load::Counter;
-use tools::local::Local;
+use tools::load::TicketClient;
+use tools::local::LocalCluster;
 use tools::local::api::time_in;
 
 use crate::admin::client::until;
@@ -18,13 +18,13 @@ use crate::support::program::{ONSALE, as_operator, stdout_of};
 
 struct Example {
     event_id: u64,
-    shop: Counter,
+    shop: TicketClient,
     runtime: Runtime,
 }
 
 impl Example {
     /// Applies a copy of an example's files, after making the text replacements in `changes`.
-    fn apply(local: &Local, name: &str, changes: &[(&str, &str)]) -> Example {
+    fn apply(local: &LocalCluster, name: &str, changes: &[(&str, &str)]) -> Example {
         let config = Path::new(env!("CARGO_MANIFEST_DIR")).join("../config");
         let dir = tempfile::tempdir().unwrap();
         for part in ["events", "plans", "prices", "policies"] {
@@ -44,10 +44,10 @@ impl Example {
         };
         let event_id = apply()["event_id"].as_u64().unwrap();
         assert_eq!(apply()["changes"], Value::Array(Vec::new()));
-        let key = local.api().partner(name).unwrap().key;
+        let key = local.api().create_partner(name).unwrap().key;
         let runtime = Runtime::new().unwrap();
-        let shop =
-            runtime.block_on(async { Counter::new(&local.partner_addresses(), &key, event_id, 1) });
+        let shop = runtime
+            .block_on(async { TicketClient::new(&local.partner_addresses(), &key, event_id, 1) });
         let example = Example {
             event_id,
             shop: shop.unwrap(),
@@ -91,7 +91,7 @@ impl Example {
         }];
         let hold = pb::PlaceHoldRequest {
             event_id: self.event_id,
-            idempotency_key: self.shop.key(),
+            idempotency_key: self.shop.next_key(),
             lines: vec![pb::HoldLine {
                 line: Some(line),
                 tickets,
@@ -123,7 +123,7 @@ fn each_example_is_applied_and_sells_its_kinds_of_tickets() {
     future_batch_keeps_the_room_from_selling_out(&local);
 }
 
-fn railway(local: &Local) {
+fn railway(local: &LocalCluster) {
     let example = Example::apply(local, "railway", &[]);
     let trip = |from: &str, to: &str| {
         Some(pb::Trip {
@@ -164,10 +164,13 @@ fn railway(local: &Local) {
     let [ticket] = &bought.tickets[..] else {
         panic!("{bought:?}")
     };
+    // The trip has three legs, and `also` lists the seats after the first.
     assert_eq!(
         (&ticket.trip, ticket.also.len()),
         (&trip("Hamburg", "Frankfurt"), 2)
     );
+    // Returns the number of coaches, the tickets left in the first, and the fare. Only an overlapping trip loses a
+    // seat.
     let available = |from, to| {
         let response = example.inventory(trip(from, to)).unwrap();
         (
@@ -196,6 +199,7 @@ fn railway(local: &Local) {
         let mut table: Value = serde_json::from_slice(&table.unwrap()).unwrap();
         serde_json::from_value(table["rows"].take()).unwrap()
     };
+    // In the heat map, column 3 is the tickets and column 4 the share sold.
     let heat = report("heat");
     let sold = heat.iter().filter(|row| row[4].as_f64() > Some(0.0));
     assert_eq!(
@@ -203,11 +207,12 @@ fn railway(local: &Local) {
         json!([1, 0, 0]),
         "one ticket, three legs"
     );
+    // The share sold is 3 out of 448 seats on each of 6 legs.
     let share = report("pace")[0][5].as_f64().unwrap();
     assert_eq!((share * 448.0 * 6.0).round(), 3.0);
 }
 
-fn museum(local: &Local) {
+fn museum(local: &LocalCluster) {
     let example = Example::apply(local, "museum", &[]);
     let bought = example
         .buy(standing(2), "child", Default::default())
@@ -224,13 +229,15 @@ fn museum(local: &Local) {
     let start = class["dateTime"]["start"].as_str().unwrap();
     let start: jiff::Timestamp = start.parse().unwrap();
     assert_eq!(start.as_millisecond() as u64, slot.starts_ms);
+    // The time slot has one ticket fewer, and is sold until 15 minutes after its start.
     assert_eq!(
         (slot.tickets, slot.sold_until_ms - slot.starts_ms),
         (59, 900_000)
     );
 }
 
-fn festival(local: &Local) {
+fn festival(local: &LocalCluster) {
+    // Release the first batch of tickets now, and shorten the deadline for forming a group.
     let changes = [
         ("2083-01-", "2026-01-"),
         ("buyers = 4", "buyers = 2"),
@@ -238,6 +245,7 @@ fn festival(local: &Local) {
     ];
     let example = Example::apply(local, "festival", &changes);
     let sections = example.inventory(None).unwrap().sections;
+    // Section 1 is a pass for the three days, which are sections 3 to 5.
     assert_eq!(
         (sections[1].kind(), &sections[1].related[..]),
         (pb::SectionKind::Pass, &[3, 4, 5][..])
@@ -280,8 +288,9 @@ fn festival(local: &Local) {
     assert_eq!(example.inventory(None).unwrap().sections[1].tickets, 1_200);
 }
 
-fn future_batch_keeps_the_room_from_selling_out(local: &Local) {
+fn future_batch_keeps_the_room_from_selling_out(local: &LocalCluster) {
     use pb::VisitorPhase::{Lobby, Shuffled, SoldOut};
+    // No batch of tickets is on sale now. The event is sold out only if they are all in the past.
     for (name, time, expected) in [
         ("Early", "from = 2077", Shuffled),
         ("Late", "until = 2020", SoldOut),
@@ -300,7 +309,10 @@ fn future_batch_keeps_the_room_from_selling_out(local: &Local) {
         until("the waiting room is enabled before it opens", || {
             let times = json!({ "lobby_at": time_in(Duration::ZERO), "opens_at": time_in(Duration::from_millis(500)) });
             let times = serde_json::from_value(times).unwrap();
-            local.api().arm_queue(example.event_id, &times).ok()
+            local
+                .api()
+                .enable_waiting_room(example.event_id, &times)
+                .ok()
         });
         let join = pb::JoinRequest {
             event_id: example.event_id,
@@ -337,6 +349,7 @@ fn season_demo_sells_out_although_the_coordinator_is_killed() {
     let report: Value = serde_json::from_slice(&demo.stdout).unwrap();
     let counts = ["seats_sold", "replicas", "kills", "partly_sold"].map(|name| &report[name]);
     assert_eq!(json!(counts), json!([642, 12, 1, 0]), "{stderr}");
+    // Each of the demo's scenarios must have occurred at least once.
     for name in [
         "refused",
         "cancelled",

@@ -1,17 +1,18 @@
-//! A request that only another node can answer is forwarded to that node, at most once.
+//! A request that only another node can answer is forwarded to that node, at most once. An error's details are in its
+//! field `in_the_way`.
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 use std::time::Duration;
 
 use onsale::config::Config;
-use tools::local::Local;
+use tools::local::LocalCluster;
 
 use crate::admin::client::{ApiCall, create_event, get, post, until};
 use crate::admin::{CLUSTER, HALL, start};
 
 /// Returns the indices of the event's leader and of one other node.
-fn leader_and_other(cluster: &Local, event: u64) -> (usize, usize) {
+fn leader_and_other(cluster: &LocalCluster, event: u64) -> (usize, usize) {
     let path = format!("/v1/events/{event}");
     let response = ApiCall::new(cluster, "GET", &path).send_to(&cluster.nodes()[0].http_address);
     let leader = response.json()["leader"].as_u64().unwrap();
@@ -28,18 +29,18 @@ fn request_is_forwarded_at_most_once() {
         assert_eq!(get(&path).send(node).json()["name"], "Otello");
         // Errors are relayed unchanged.
         let closed = post(&format!("{path}/resume"), "").send(node);
-        assert_eq!(closed.problem(), "PHASE_FORBIDS");
+        assert_eq!(closed.problem_reason(), "PHASE_FORBIDS");
         let behind = get(&format!("{path}/changes?from=999")).send(node);
-        assert_eq!(behind.problem(), "CONFLICT");
+        assert_eq!(behind.problem_reason(), "CONFLICT");
     }
     // A request that has already been forwarded is not forwarded again.
     let second = get(&path).header("x-onsale-hop", "1").send(other);
-    assert_eq!(second.problem(), "NO_LEADER");
+    assert_eq!(second.problem_reason(), "NO_LEADER");
     assert_eq!(second.json()["retry"], "later");
     let change = post(&format!("{path}/release"), "")
         .header("x-onsale-hop", "1")
         .send(other);
-    assert_eq!(change.problem(), "NO_LEADER");
+    assert_eq!(change.problem_reason(), "NO_LEADER");
     assert!(change.json()["in_the_way"]["idempotency_key"].is_string());
 }
 
@@ -72,7 +73,7 @@ fn index_miss_names_the_nodes_to_try() {
         let path = format!("/v1/{kind}/00000000-0000-0000-0000-0000000000ff");
         let nodes = until("the index is built", || {
             let absent = get(&path).send(other);
-            assert_eq!(absent.problem(), "NOT_READY");
+            assert_eq!(absent.problem_reason(), "NOT_READY");
             let nodes = &absent.json()["in_the_way"]["nodes"];
             nodes.as_str().map(str::to_owned)
         });
@@ -106,7 +107,7 @@ fn error_names_the_unreachable_node() {
     let path = format!("/v1/events/{event}");
     let response =
         ApiCall::new(&cluster, "GET", &path).send_to(&cluster.nodes()[other].http_address);
-    assert_eq!(response.problem(), "NODE_UNREACHABLE");
+    assert_eq!(response.problem_reason(), "NODE_UNREACHABLE");
     assert_eq!(response.json()["in_the_way"]["node_id"], id);
 }
 
@@ -133,7 +134,7 @@ fn linearizable_read_needs_a_majority() {
         create.send_to(&cluster.nodes()[0].http_address).json()["event_id"].as_u64()
     });
     cluster.api().command(event, "open").unwrap();
-    let read = |cluster: &Local, node: usize, query: &str| {
+    let read = |cluster: &LocalCluster, node: usize, query: &str| {
         ApiCall::new(cluster, "GET", &format!("/v1/events/{event}?{query}"))
             .send_to(&cluster.nodes()[node].http_address)
     };
@@ -148,7 +149,7 @@ fn linearizable_read_needs_a_majority() {
     });
     cluster.kill(1);
     cluster.kill(2);
-    let problem = read(&cluster, 0, "linearizable=true").problem();
+    let problem = read(&cluster, 0, "linearizable=true").problem_reason();
     assert!(
         problem == "NO_LEADER" || problem == "NODE_UNREACHABLE",
         "{problem}"

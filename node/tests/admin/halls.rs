@@ -5,14 +5,17 @@ use serde_json::{Value, json};
 use crate::admin::matrix::fixture::{CIRCUS, OPERA, TestNode, id, id_text};
 
 /// Returns a request that replaces the given version of a hall with an empty plan.
-pub fn empty(version: u32) -> Value {
+pub fn empty_plan_request(version: u32) -> Value {
     json!({ "name": "Studio", "organiser": OPERA, "version": version, "plan": { "name": "", "categories": [], "zones": [] } })
 }
 
 /// Saves a hall, and returns its ID.
 pub fn save(node: &TestNode) -> String {
     let id = id_text(&id());
-    node.put(&format!("/v1/halls/{id}"), &empty(0).to_string());
+    node.put(
+        &format!("/v1/halls/{id}"),
+        &empty_plan_request(0).to_string(),
+    );
     id
 }
 
@@ -26,6 +29,7 @@ fn hall_of_20000_seats_is_saved_reused_and_exported_by_its_organiser() {
     let call = |method, path: &str, body: &str| node.call_as(&own_key, method, path, body);
     let sketch = "[[section]]\nname = 'Arena'\nrows = 100\nseats = 200\nwheelchair = '1/1-4'";
     let plan = call("POST", "/v1/plans/convert", sketch).json()["plan"].take();
+    // A megabyte of poorly compressible data stands in for a background image.
     let noise = (0..1_u32 << 17).map(|at| format!("{:08x}", at.wrapping_mul(2_654_435_761)));
     let document = json!({ "background": noise.collect::<String>() });
     let path = format!("/v1/halls/{}", save(&node));
@@ -40,11 +44,11 @@ fn hall_of_20000_seats_is_saved_reused_and_exported_by_its_organiser() {
         );
     }
     assert_eq!(
-        call("PUT", &path, &empty(1).to_string()).problem(),
+        call("PUT", &path, &empty_plan_request(1).to_string()).problem_reason(),
         "HALL_CHANGED"
     );
     assert_eq!(
-        call("PUT", &path, r#"{"name": "A", "plan": 1}"#).problem(),
+        call("PUT", &path, r#"{"name": "A", "plan": 1}"#).problem_reason(),
         "INVALID_PLAN"
     );
     assert!(call("GET", &path, "").json()["document"] == document);
@@ -65,13 +69,14 @@ fn hall_of_20000_seats_is_saved_reused_and_exported_by_its_organiser() {
     };
     let sections = layout(&path);
     assert_eq!(call("DELETE", &path, "").status, 204);
-    assert_eq!(call("GET", &path, "").problem(), "UNKNOWN_HALL");
+    assert_eq!(call("GET", &path, "").problem_reason(), "UNKNOWN_HALL");
     assert!(sections.is_array() && layout(&format!("/v1/events/{event}")) == sections);
 }
 
 #[test]
 fn only_the_venues_box_office_sells_house_seats_and_copies_keep_them() {
     let mut node = TestNode::start();
+    // The venue's clerk may handle all orders, and an outside agency only its own.
     let [clerk, agency] = [true, false].map(|all| {
         node.add_key(
             json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1, "all_orders": all }),

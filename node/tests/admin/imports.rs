@@ -58,6 +58,7 @@ fn old_barcode_admits_until_its_ticket_is_reissued_or_refunded() {
         let listed = call("GET", &format!("/v1/orders?event={event}"), "");
         listed["orders"][0]["order_id"].as_str().map(str::to_owned)
     });
+    // Returns the reason for refusing entry, or "" if the ticket is admitted.
     let scan = |field: &str, text: &str| {
         let body = json!({ "gate": "main", field: text }).to_string();
         call("POST", &path("gate/redeem"), &body)["reason"].take()
@@ -77,7 +78,7 @@ fn old_barcode_admits_until_its_ticket_is_reissued_or_refunded() {
     let offline = tickets::Scanner::new(serde_json::from_value(bundle).unwrap()).unwrap();
     let reasons = ["0555", "77-123"].map(|code| {
         offline
-            .judge(&offline.read(code, 0).unwrap(), &Default::default())
+            .decide(&offline.read(code, 0).unwrap(), &Default::default())
             .reason
     });
     assert_eq!(reasons, ["", "revoked"]);
@@ -109,10 +110,10 @@ fn cluster_ends_the_import_of_a_node_that_died() {
         "Name\n{}",
         String::from_iter((0..GUESTS).map(|number| format!("Guest{number}\n")))
     );
-    let import = |local: &tools::local::Local| {
+    let import = |local: &tools::local::LocalCluster| {
         ApiCall::new(local, "POST", &format!("{path}/imports?kind=guests")).body(&file)
     };
-    let seats = |local: &tools::local::Local| {
+    let seats = |local: &tools::local::LocalCluster| {
         let summary = ApiCall::new(local, "GET", &path).send_to(other).json();
         summary["seats"]["held"]
             .as_u64()

@@ -52,6 +52,7 @@ fn events_on_every_node_use_their_organisers_server_without_a_restart() {
             json!({ "hold_id": hold["hold_id"], "payment_reference": "cash", "email": email });
         post("orders", order);
     };
+    // The opera has its own server, at first with a wrong password (SMTP 535). The circus uses the shared one.
     let (own, shared) = (Smtp::start(), Smtp::start());
     let path = "/v1/mail-server?organiser=Opera";
     call(0, "PUT", "/v1/mail-server", &shared.settings().to_string());
@@ -74,6 +75,7 @@ fn events_on_every_node_use_their_organisers_server_without_a_restart() {
         (own.has_email_to("ada@") && shared.has_email_to("bob@")).then_some(())
     });
     assert!(!own.has_email_to("bob@") && !shared.has_email_to("ada@"));
+    // An empty password selects the stored one, which is never returned or written in plain text.
     for node in 0..2 {
         let test =
             json!({ "server": with(own.settings(), "password", ""), "to": "eve@opera.example" });
@@ -97,6 +99,7 @@ fn events_on_every_node_use_their_organisers_server_without_a_restart() {
 
 #[test]
 fn stored_password_stays_with_its_server_and_private_hosts_need_an_operator() {
+    // `post.inside` lists the private addresses that organisers may use.
     let mut node = TestNode::start_with(|config| config.post.inside.clear());
     let (_, key) = node.add_key(json!({ "role": "organiser", "organiser": OPERA }));
     let (first, second) = (Smtp::start(), Smtp::start());

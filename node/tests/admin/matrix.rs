@@ -26,7 +26,7 @@ const TIMEOUT: Duration = Duration::from_secs(20);
 /// A request that is ready to be sent with any credential. Returns `DONE`, or the status and its reason.
 type Sample<'a> = Box<dyn Fn(&Credential) -> String + 'a>;
 
-/// A route or an rpc.
+/// A row of the matrix: a route or an rpc. The columns are credentials, so a *cell* is one call with one credential.
 trait Row {
     fn name(&self) -> String;
     /// Returns the expected refusal for a credential, or `None` if it is authorised.
@@ -49,7 +49,7 @@ fn authorised_result(row: &str) -> &'static str {
 }
 
 /// Returns the cells of a row that are not as expected.
-fn check(node: &TestNode, row: &dyn Row, credentials: &[Credential]) -> Vec<String> {
+fn check_row(node: &TestNode, row: &dyn Row, credentials: &[Credential]) -> Vec<String> {
     let name = row.name();
     let (authorised, refused): (Vec<_>, Vec<_>) = credentials
         .iter()
@@ -86,6 +86,7 @@ fn check(node: &TestNode, row: &dyn Row, credentials: &[Credential]) -> Vec<Stri
     for credential in refused {
         check_cell(&sample, credential);
     }
+    // The same request must still succeed, which proves that the refused calls changed nothing.
     check_cell(&sample, authorised[0]);
     unexpected
 }
@@ -115,7 +116,7 @@ fn every_route_and_rpc_enforces_its_permission() {
                 cells += 1;
             }
         }
-        unexpected.extend(check(&node, &*row, &credentials));
+        unexpected.extend(check_row(&node, &*row, &credentials));
         cells += credentials.len();
     }
     println!("matrix: {cells} cells, {} unexpected", unexpected.len());

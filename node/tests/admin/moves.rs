@@ -10,7 +10,7 @@ use onsale::config::Config;
 use serde_json::{Value, json};
 use tools::load::connect::{Bearer, Tcp};
 use tools::load::{Answer, Call, Client, Line, venue};
-use tools::local::Local;
+use tools::local::LocalCluster;
 
 use crate::admin::backup::{confirm, hold, open_event};
 use crate::admin::client::{ApiCall, until};
@@ -64,6 +64,7 @@ fn erasure_waits_until_the_old_copy_of_a_moved_event_is_deleted() {
     let (event, mail) = (open_event(&local), "ada@example.org");
     confirm(&local, event, hold(&local, event, 0), mail);
     let group = local.api().event(event).unwrap().group;
+    // There are two groups, 1 and 2, so `3 - group` is the other one.
     move_to(&local, 0, event, 3 - group);
 
     let address = &local.nodes()[0].http_address;
@@ -90,6 +91,7 @@ struct Progress {
     stop: AtomicBool,
 }
 
+/// Moves an event through all three groups while buyers keep buying, then checks that each seat was sold once.
 fn move_under_load(load: Load) {
     let mut base = Config::default();
     (base.cluster.replicas, base.cluster.sale_groups) = (load.replicas, 3);
@@ -100,7 +102,8 @@ fn move_under_load(load: Load) {
     let event = new_event("Aida", "Stadium", 600, &plan);
     let event = api.open_event(&event).unwrap();
     let (mut group, event) = (event.group, event.event_id);
-    let key = api.partner("Shop").unwrap().key;
+    let key = api.create_partner("Shop").unwrap().key;
+    // The admin API answers 403 to a partner key that the node knows, and 401 to one that it does not know yet.
     for node in local.nodes() {
         until("the node knows the key and the event", || {
             let path = format!("/v1/events/{event}");
@@ -123,18 +126,18 @@ fn move_under_load(load: Load) {
         let buyers = (0..load.buyers).map(|buyer| buy(&client, event, buyer, load, &shared));
         join_all(buyers).await.concat()
     });
-    let sell = |more: u64| {
+    let await_orders = |more: u64| {
         let goal = progress.orders.load(Ordering::SeqCst) + more;
         while progress.orders.load(Ordering::SeqCst) < goal && !buyers.is_finished() {
             std::thread::sleep(Duration::from_millis(10));
         }
     };
-    sell(load.orders);
+    await_orders(load.orders);
     for node in 0..3 {
         group = group % 3 + 1;
         progress.longest_ms.store(0, Ordering::SeqCst);
         let moved = move_to(&local, node, event, group);
-        sell(3 * load.buyers);
+        await_orders(3 * load.buyers);
         println!(
             "{moved}; the longest call took {} ms",
             progress.longest_ms.load(Ordering::SeqCst)
@@ -148,29 +151,39 @@ fn move_under_load(load: Load) {
         seats.len(),
         "a seat was sold twice"
     );
-    let summary = api.event_proved(event).unwrap();
+    // `event_linearizable` is a linearizable read.
+    let summary = api.event_linearizable(event).unwrap();
     assert_eq!(
         (summary.group, summary.seats.sold),
         (group, seats.len() as u64)
     );
+    // A move to the current group copies nothing. Group 0 is the root group, which hosts no events.
     let repeat = move_to(&local, 0, event, group);
     assert_eq!(
         (&repeat["from_group"], &repeat["copied_bytes"]),
         (&json!(group), &json!(0))
     );
     for (group, reason) in [(0, "BAD_REQUEST"), (9, "UNKNOWN_GROUP")] {
-        assert_eq!(request_move(&local, 0, event, group).problem(), reason);
+        assert_eq!(
+            request_move(&local, 0, event, group).problem_reason(),
+            reason
+        );
     }
 }
 
-fn request_move(local: &Local, node: usize, event: u64, group: u32) -> crate::admin::client::Reply {
+fn request_move(
+    local: &LocalCluster,
+    node: usize,
+    event: u64,
+    group: u32,
+) -> crate::admin::client::Reply {
     let request = ApiCall::new(local, "POST", &format!("/v1/events/{event}/move"));
     let request = request.body(&json!({ "group": group }).to_string());
     request.send_to(&local.nodes()[node].http_address)
 }
 
 /// Moves the event, and retries while the previous move is still finishing.
-fn move_to(local: &Local, node: usize, event: u64, group: u32) -> Value {
+fn move_to(local: &LocalCluster, node: usize, event: u64, group: u32) -> Value {
     until("the event moves", || {
         let response = request_move(local, node, event, group);
         assert!(
@@ -193,7 +206,7 @@ async fn buy(
     let (mut keys, mut sold, mut last_index) = (new_keys(seed), Vec::new(), 0);
     while !progress.stop.load(Ordering::SeqCst) {
         keys.tick(tokio::time::Instant::now());
-        let [hold, buyer, order] = std::array::from_fn(|_| keys.make());
+        let [hold, buyer, order] = std::array::from_fn(|_| keys.next_id());
         let (pass, lines, payment) = (String::new(), vec![Line::best(1)], "paid".into());
         let place = Call::PlaceHold {
             pass,
@@ -205,7 +218,7 @@ async fn buy(
         let mut seat = String::new();
         for call in [place, confirm_call(hold, order, payment)] {
             let sent_at = Instant::now();
-            let response = client.call(event, keys.make(), call, TIMEOUT).await;
+            let response = client.call(event, keys.next_id(), call, TIMEOUT).await;
             let Ok(Answer::Done {
                 log_index, seats, ..
             }) = response

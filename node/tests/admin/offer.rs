@@ -1,5 +1,5 @@
-//! The data that a shop reads before placing a hold: all-in prices, its channel's availability, pictures and related
-//! events.
+//! The *offer*, which is the data that a shop reads before placing a hold: all-in prices (including fees), its
+//! channel's availability, pictures and related events.
 
 use proto::channel::v1 as pb;
 use serde_json::json;
@@ -53,12 +53,15 @@ fn all_in_prices_equal_the_total_of_a_hold(node: &TestNode) {
     let event_id = on_sale(node);
     node.put(&format!("/v1/events/{event_id}/prices"), PRICES);
     let mut etag = String::new();
+    // The first two tickets cost 40 plus 20 in fees, and later ones 100 plus 20. Each pass holds one. `tier` is the
+    // number of tickets left at this price, and the next total.
     for (total, tier) in [
         (6_000, Some((2, 12_000))),
         (6_000, Some((1, 12_000))),
         (12_000, None),
     ] {
         let response = get_offer(node, event_id, &etag);
+        // Ticket types and discounts that need a code must stay hidden.
         let text = format!("{response:?}").to_lowercase();
         for hidden in ["friends", "secret", "press"] {
             assert!(!text.contains(hidden), "{text}");
@@ -106,6 +109,7 @@ fn all_in_prices_equal_the_total_of_a_hold(node: &TestNode) {
 
 fn seats_of_another_channel_are_sold_out(node: &TestNode) {
     let event_id = on_sale(node);
+    // A floor reserves a minimum for a channel. Reserve all but two seats for another one.
     let floor = get_offer(node, event_id, "").offer.unwrap().tickets - 2;
     let rules = json!({ "channels": [{ "channel": 7, "floor": floor }] });
     node.put(&format!("/v1/events/{event_id}/rules"), &rules.to_string());
@@ -132,6 +136,7 @@ fn listings_carry_pictures_names_and_facets(node: &TestNode) {
         "texts": { "zh": { "names": { "Köln": "科隆" } } },
         "media": [{ "upload": picture }],
     });
+    // The picture belongs to `OPERA`. Others cannot use it, and it cannot be deleted while it is in use.
     for (organiser, status) in [(OPERA, 200), (OPERA, 200), (CIRCUS, 400)] {
         let path = format!("/v1/events/{}/listing", node.add_event(organiser));
         assert_eq!(
@@ -140,7 +145,7 @@ fn listings_carry_pictures_names_and_facets(node: &TestNode) {
         );
     }
     let deleted = node.call_as(key, "DELETE", &format!("/v1/uploads/{picture}"), "");
-    assert_eq!(deleted.problem(), "CONFLICT");
+    assert_eq!(deleted.problem_reason(), "CONFLICT");
     let request = pb::SearchEventsRequest {
         place: "科隆".into(),
         with_facets: true,
@@ -190,6 +195,7 @@ type = [{ id = "adult" }, { id = "child" }]
 prices = { "Stalls front" = 30, Stalls = { adult = 20, child = 5 }, Boxes = 30, Balcony = 30 }"#;
     node.put(&format!("/v1/events/{event_id}/prices"), prices);
     node.post(&format!("/v1/events/{event_id}/open"), "");
+    // Hold the cheapest category's ordinary seats until only accessible ones are left. The lowest price then rises.
     loop {
         let response = get_offer(node, event_id, "");
         let least = response.event.unwrap().prices.unwrap().all_in_least;
@@ -235,6 +241,7 @@ fn archived_offers_are_complete_unless_skipped(node: &TestNode) {
     node.post(&format!("/v1/events/{event_id}/close"), "");
     let before = get_offer(node, event_id, "");
     let brief = until("the event is archived", || {
+        // `onsale_sale_resting` counts the archived events.
         let metrics = tools::local::api::metrics(&node.local.nodes()[0].http_address).ok()?;
         metrics
             .lines()

@@ -1,5 +1,5 @@
 //! Payments on three nodes, with faults injected into the sandbox provider. Every payment must become an order, be
-//! refunded, or be listed as unmatched.
+//! refunded, or be listed as *unmatched*: money that pays for no order and that an operator must resolve.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,10 +14,10 @@ use proto::channel::v1::{Payment, PaymentState};
 use serde_json::{Value, json};
 use tools::load::call::Id;
 use tools::load::connect::{Bearer, MachineClock, Tcp};
-use tools::load::keys::Keys;
+use tools::load::keys::IdGenerator;
 use tools::load::{Answer, Client, Line, Payments};
 use tools::local::api::NewEvent;
-use tools::local::{Local, ports};
+use tools::local::{LocalCluster, ports};
 use tools::sandbox;
 
 use crate::admin::client::{ApiCall, until};
@@ -32,17 +32,17 @@ const PRICES: &str =
     "currency = \"EUR\"\n[[type]]\nid = \"adult\"\n[prices]\nFront = 25\nMiddle = 25\nBack = 25\n";
 
 struct Shop {
-    cluster: Local,
+    cluster: LocalCluster,
     provider: String,
     event: u64,
     holds: Client,
     payments: Payments,
-    keys: Keys,
+    keys: IdGenerator,
 }
 
 impl Shop {
     fn open() -> Shop {
-        let [port, ..] = ports::free(|_| false).unwrap();
+        let [port, ..] = ports::reserve(|_| false).unwrap();
         let provider = format!("127.0.0.1:{port}");
         let mut base = Config::default();
         base.payment.providers = vec![ProviderConfig {
@@ -53,6 +53,7 @@ impl Shop {
             ..ProviderConfig::default()
         }];
         let cluster = start(3, base);
+        // `news` is the released name for a provider's webhooks.
         let webhooks = cluster.nodes().iter().map(|node| {
             let address = &node.http_address;
             format!("http://{address}/payments/sandbox/news")
@@ -68,7 +69,7 @@ impl Shop {
         std::thread::spawn(move || sandbox::run(args).unwrap());
 
         let api = cluster.api();
-        let partner = api.partner("A shop").unwrap();
+        let partner = api.create_partner("A shop").unwrap();
         let event = api.create_event(&NewEvent {
             dedupe: true,
             ..new_event("Paid on a page", "Hall", 120, HALL.as_bytes())
@@ -89,9 +90,9 @@ impl Shop {
         }
     }
 
-    fn key(&mut self) -> Id {
+    fn new_key(&mut self) -> Id {
         self.keys.tick(tokio::time::Instant::now());
-        self.keys.make()
+        self.keys.next_id()
     }
 
     /// Sets the faults that the provider injects from now on.
@@ -112,7 +113,7 @@ impl Shop {
     }
 
     async fn hold(&mut self) -> Id {
-        let hold = self.key();
+        let hold = self.new_key();
         let place = hold_call(hold, 0, vec![Line::best(1)]);
         let held = self.holds.call(self.event, hold, place, TIMEOUT).await;
         assert!(matches!(held, Ok(Answer::Done { .. })), "{held:?}");
@@ -121,7 +122,7 @@ impl Shop {
 
     /// Returns the order's ID and the URL of its payment page.
     async fn start_payment(&mut self, hold: &Id) -> (Id, String) {
-        let (key, order) = (self.key(), self.key());
+        let (key, order) = (self.new_key(), self.new_key());
         let started = self.payments.start(self.event, &key, (hold, &order));
         let started = started.await.unwrap().unwrap();
         (order, started.url)
@@ -150,7 +151,7 @@ impl Shop {
     }
 
     /// Delivers a webhook to every node.
-    fn deliver(&self, state: &Value) {
+    fn deliver_webhook(&self, state: &Value) {
         let body = state.to_string();
         let now = (MachineClock.now_ms() / 1_000).to_string();
         let signature = standard::sign(SECRET.as_bytes(), "late", &now, body.as_bytes());
@@ -166,10 +167,10 @@ impl Shop {
     }
 
     /// Polls the order's payment until it meets the condition.
-    async fn until(&self, order: &Id, condition: impl Fn(&Payment) -> bool) -> Payment {
+    async fn await_payment(&self, order: &Id, condition: impl Fn(&Payment) -> bool) -> Payment {
         let started = tokio::time::Instant::now();
         loop {
-            let payment = self.payments.stands(self.event, order).await;
+            let payment = self.payments.status(self.event, order).await;
             let payment = payment.unwrap().unwrap();
             if condition(&payment) {
                 return payment;
@@ -191,29 +192,33 @@ async fn payments_settle_despite_outages_double_charges_and_underpayment() {
     let mut shop = Shop::open();
     let order = shop.buy().await;
     let is_paid = |payment: &Payment| payment.state() == PaymentState::Paid;
-    shop.until(&order, is_paid).await;
+    shop.await_payment(&order, is_paid).await;
 
     // A buyer pays during an outage, which the cluster learns only when the provider is back.
     shop.set_faults(json!({ "is_down": true }));
     let unreported = shop.buy().await;
     tokio::time::sleep(Duration::from_secs(1)).await;
-    let pending = shop.until(&unreported, |_| true).await;
+    let pending = shop.await_payment(&unreported, |_| true).await;
     assert_eq!(pending.state(), PaymentState::Awaiting);
 
     // A duplicate charge is refunded, even if the first refund attempts fail.
     shop.set_faults(json!({ "twice": 1.0, "refund_fails": 0.5 }));
     let twice = shop.buy().await;
-    let settled = shop.until(&twice, |payment| payment.refunded > 0).await;
+    let settled = shop
+        .await_payment(&twice, |payment| payment.refunded > 0)
+        .await;
     assert_eq!(
         (settled.state(), settled.refunded),
         (PaymentState::Paid, 2_500)
     );
-    shop.until(&unreported, is_paid).await;
+    shop.await_payment(&unreported, is_paid).await;
 
     // A payment that is one cent short is listed for an operator to resolve.
     shop.set_faults(json!({ "short": 1.0 }));
     let short = shop.buy().await;
-    let found = shop.until(&short, |payment| payment.unmatched > 0).await;
+    let found = shop
+        .await_payment(&short, |payment| payment.unmatched > 0)
+        .await;
     assert_eq!(
         (found.state(), found.unmatched),
         (PaymentState::Over, 2_499)
@@ -230,16 +235,18 @@ async fn payments_settle_despite_outages_double_charges_and_underpayment() {
     let refunded = ApiCall::new(&shop.cluster, "POST", &refund).body(&body);
     let refunded = refunded.send_to(&shop.cluster.nodes()[2].http_address);
     assert_eq!(refunded.status, 200, "{}", refunded.text());
-    shop.until(&short, |payment| payment.refunded == 2_499)
+    shop.await_payment(&short, |payment| payment.refunded == 2_499)
         .await;
 }
 
+/// The provider has already used refund number 0 for 5.00, unknown to the cluster. Cancelling the order uses that
+/// number again for the full 25.00, and the cluster must not mistake the old refund for the new one.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn reused_refund_number_is_not_settled_by_a_late_webhook() {
     let mut shop = Shop::open();
     for pays_remainder in [true, false] {
         let order = shop.buy().await;
-        shop.until(&order, |it| it.state() == PaymentState::Paid)
+        shop.await_payment(&order, |it| it.state() == PaymentState::Paid)
             .await;
         let id = |event| {
             let order = u128::from_be_bytes(order);
@@ -248,8 +255,9 @@ async fn reused_refund_number_is_not_settled_by_a_late_webhook() {
         let payment = id(shop.event);
         let close = format!("/v1/payments/{payment}/close");
         let charge = shop.call_provider(&close, json!({}))["charges"][0]["id"].take();
-        let lost = json!({ "payment": payment, "charge": charge, "number": 0, "amount": 500 });
-        let mut late = shop.call_provider("/v1/refunds", lost);
+        let unrecorded_refund =
+            json!({ "payment": payment, "charge": charge, "number": 0, "amount": 500 });
+        let mut late_webhook = shop.call_provider("/v1/refunds", unrecorded_refund);
 
         shop.set_faults(json!({ "is_down": !pays_remainder }));
         let cancel = format!(
@@ -263,27 +271,29 @@ async fn reused_refund_number_is_not_settled_by_a_late_webhook() {
             .send_to(node);
         assert_eq!(cancelled.status, 200, "{}", cancelled.text());
         if pays_remainder {
-            shop.until(&order, |it| it.refunded == 2_500).await;
+            // The provider is up, so the remaining 20.00 is refunded. If that refund later fails, it is owed again.
+            shop.await_payment(&order, |it| it.refunded == 2_500).await;
             let mut state = shop.call_provider(&close, json!({}));
             assert_eq!(state["charges"][0]["refunds"][1]["amount"], 2_000);
             shop.set_faults(json!({ "is_down": true }));
             state["charges"][0]["refunds"][1]["state"] = "failed".into();
             // The sandbox's own webhook may still be on its way, and a replica may lag.
             let started = tokio::time::Instant::now();
-            while shop.until(&order, |_| true).await.refunded > 0 {
+            while shop.await_payment(&order, |_| true).await.refunded > 0 {
                 assert!(started.elapsed() < TIMEOUT, "the failed refund is not owed");
-                shop.deliver(&state);
+                shop.deliver_webhook(&state);
             }
             shop.set_faults(json!({}));
             continue;
         }
-        shop.deliver(&late);
-        let owed = shop.until(&order, |_| true).await;
+        // The provider is down. The old refund's webhook arrives, and the whole amount must stay owed.
+        shop.deliver_webhook(&late_webhook);
+        let owed = shop.await_payment(&order, |_| true).await;
         assert_eq!((owed.refund_due, owed.refunded), (2_500, 0));
 
         // Nor does a partial refund settle money for an unknown event.
-        late["payment"] = id(404).into();
-        shop.deliver(&late);
+        late_webhook["payment"] = id(404).into();
+        shop.deliver_webhook(&late_webhook);
         crate::admin::client::until("the money is listed", || {
             let listed = ApiCall::new(&shop.cluster, "GET", "/v1/payments").send_to(node);
             (listed.json()["unmatched"] == 1).then_some(())
@@ -357,11 +367,11 @@ async fn leader_crash_at_any_step_loses_no_money() {
         if dies_after == "the payment" {
             shop.restart_leader();
         }
-        shop.until(&order, is_paid).await;
+        shop.await_payment(&order, is_paid).await;
         if dies_after == "the ticket" {
             shop.restart_leader();
         }
-        let paid = shop.until(&order, is_paid).await;
+        let paid = shop.await_payment(&order, is_paid).await;
         let open_amounts = (paid.refund_due, paid.refunded, paid.unmatched);
         assert_eq!(open_amounts, (0, 0, 0), "after {dies_after}");
     }

@@ -41,7 +41,7 @@ async fn quote(event: u64, key: &str) -> Option<(i64, Option<SkipReason>)> {
 #[test]
 fn rescheduled_event_is_priced_by_its_new_time() {
     let runtime = tokio::runtime::Runtime::new().unwrap();
-    let key = CLUSTER.api().partner("Matinees").unwrap().key;
+    let key = CLUSTER.api().create_partner("Matinees").unwrap().key;
     let event = create_event("Matinee");
     let path = format!("/v1/events/{event}");
     let set_start = |node, at: &str| {
@@ -81,7 +81,10 @@ fn rule_for_an_unknown_section_is_refused_with_line_and_column() {
         put(&format!("/v1/events/{event}/prices"), &list).send(1)
     };
     let refused = list("Gallery");
-    assert_eq!((refused.status, &*refused.problem()), (400, "BAD_REQUEST"));
+    assert_eq!(
+        (refused.status, &*refused.problem_reason()),
+        (400, "BAD_REQUEST")
+    );
     let detail = refused.json()["detail"].to_string();
     let expected = "line 10, column 13: unknown section \\\"Gallery\\\", expected one of: ";
     assert!(
@@ -112,7 +115,7 @@ fn price_list_is_checked_and_explained_without_being_saved() {
         assert_eq!(report["without_price"][0], "Back", "{report}");
         assert_eq!(report["not_in_plan"][0], "Roof");
     }
-    assert_eq!(get(&path).send(0).problem(), "NO_PRICES");
+    assert_eq!(get(&path).send(0).problem_reason(), "NO_PRICES");
 
     let explain = |query: &str| post(&format!("/v1/prices/explain?{query}"), LIST).send(0);
     let saturday = explain("ticket=Front:adult:2&ticket=Back&starts_at=2027-02-06T14:00:00Z");
@@ -127,7 +130,11 @@ fn price_list_is_checked_and_explained_without_being_saved() {
         "ticket=Roof",
         "ticket=Front::600&ticket=Back::600",
     ] {
-        assert_eq!(explain(invalid).problem(), "BAD_REQUEST", "{invalid}");
+        assert_eq!(
+            explain(invalid).problem_reason(),
+            "BAD_REQUEST",
+            "{invalid}"
+        );
     }
 }
 
@@ -156,6 +163,7 @@ fn preview_in_an_event_knows_its_codes_and_budgets() {
         })
     };
     assert_eq!(totals(), [2_000, 2_000]);
+    // The hold uses up the first code, and leaves too little budget for the second.
     let cart = r#"{"lines": [{"quantity": 1}], "codes": ["GRÜN-1"]}"#;
     post(&path("counter/holds"), cart).send(0);
     assert_eq!(totals(), [3_000, 3_000]);

@@ -5,12 +5,12 @@ use std::time::{Duration, Instant};
 use mocks::smtp::Smtp;
 use onsale::config::Config;
 use serde_json::{Value, json};
-use tools::local::Local;
+use tools::local::LocalCluster;
 
 use crate::admin::client::{ApiCall, until};
 use crate::support::nodes::start;
 
-fn call(local: &Local, method: &'static str, path: &str, body: &Value) -> Value {
+fn call(local: &LocalCluster, method: &'static str, path: &str, body: &Value) -> Value {
     let body = if body.is_null() {
         String::new()
     } else {
@@ -24,7 +24,7 @@ fn call(local: &Local, method: &'static str, path: &str, body: &Value) -> Value 
 }
 
 /// Adds one member who gets the emails, and three who must not.
-fn add_team(local: &Local) {
+fn add_team(local: &LocalCluster) {
     for member in [
         json!({ "log_in": "ops@example.org", "role": "operator" }),
         json!({ "log_in": "audit@example.org", "role": "auditor" }),
@@ -40,8 +40,8 @@ fn add_team(local: &Local) {
 fn operators_see_the_problems_of_all_nodes_even_without_a_quorum() {
     let mut local = start(2, Config::default());
     call(&local, "POST", "/v1/upgrade/finish", &Value::Null);
-    let list = |local: &Local| call(local, "GET", "/v1/problems?language=zh", &Value::Null);
-    let find = |local: &Local, kind: &str| {
+    let list = |local: &LocalCluster| call(local, "GET", "/v1/problems?language=zh", &Value::Null);
+    let find = |local: &LocalCluster, kind: &str| {
         list(local)["problems"]
             .as_array()?
             .iter()
@@ -56,6 +56,7 @@ fn operators_see_the_problems_of_all_nodes_even_without_a_quorum() {
     assert_eq!(list(&local)["emails"]["state"], "no_recipient");
     add_team(&local);
     assert_eq!(list(&local)["emails"]["state"], "no_server");
+    // While there is only one organiser, its mail server is used. That ends when a second one appears below.
     let settings = Smtp::start().settings();
     call(&local, "PUT", "/v1/mail-server?organiser=Opera", &settings);
     assert_eq!(
@@ -76,6 +77,7 @@ fn operators_see_the_problems_of_all_nodes_even_without_a_quorum() {
     assert_eq!(as_other("/v1/attention").json()["problems"], json!([]));
     assert!(call(&local, "GET", "/v1/attention", &Value::Null)["problems"][0].is_object());
 
+    // One of two nodes is not a quorum.
     local.kill(1);
     let problem = until("the node is reported down", || find(&local, "node_down"));
     assert_eq!(problem["subjects"], json!(["2"]));

@@ -64,7 +64,10 @@ fn profile_and_logo_reach_shops_but_not_other_organisers() {
             "BAD_REQUEST",
         ),
     ] {
-        assert_eq!(node.call_as(key, method, path, body).problem(), reason);
+        assert_eq!(
+            node.call_as(key, method, path, body).problem_reason(),
+            reason
+        );
     }
 
     for (organiser, name) in [(OPERA, "City Opera"), (CIRCUS, CIRCUS), ("", "Town Hall")] {

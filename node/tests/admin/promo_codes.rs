@@ -30,6 +30,7 @@ fn added_codes_work_once_and_survive_the_price_file() {
     let imported = send(post(&path("codes/import?rule=guests"), csv), 2);
     assert_eq!([&generated["added"], &imported["added"]], [3000, 1]);
 
+    // A new price file may change prices, but not drop a rule that still has codes.
     let error = put(&path("prices"), PRICES).send(0).text();
     assert!(error.contains("codes remove"));
     let raised = PRICES.replace("30", "40") + RULE;

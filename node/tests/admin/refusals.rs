@@ -7,11 +7,14 @@ use crate::admin::client::{ApiCall, get, post};
 
 #[test]
 fn routes_refuse_missing_invalid_and_partner_keys() {
-    let Partner { key, .. } = CLUSTER.api().partner("Not an operator").unwrap();
+    let Partner { key, .. } = CLUSTER.api().create_partner("Not an operator").unwrap();
     let partner_auth = format!("Bearer {key}");
     for path in ["/v1/events", "/v1/events/1/seats", "/v1/groups", "/v1/keys"] {
         let reply = ApiCall::anonymous("GET", path).send(0);
-        assert_eq!((reply.status, &*reply.problem()), (401, "UNAUTHENTICATED"));
+        assert_eq!(
+            (reply.status, &*reply.problem_reason()),
+            (401, "UNAUTHENTICATED")
+        );
         assert_eq!(reply.header("www-authenticate"), "Bearer");
         for (header, status) in [
             ("Bearer wrong", 401),
@@ -158,7 +161,7 @@ fn errors_for_bad_bodies_name_the_cause() {
     for (path, body, detail) in cases {
         let response = post(path, body).send(0);
         assert!((400..500).contains(&response.status), "{path} {body}");
-        response.problem();
+        response.problem_reason();
         let actual = response.json()["detail"].as_str().unwrap().to_owned();
         assert!(actual.contains(detail), "{path} {body}: {actual}");
     }
@@ -169,12 +172,15 @@ fn oversized_request_is_refused() {
     // A plan may be larger than other bodies. This cluster accepts up to 2 MiB.
     let plan = format!(r#"{{"name": "x", "plan": "{}"}}"#, "x".repeat(2 << 20));
     let response = post("/v1/events", &plan).send(0);
-    assert_eq!((response.status, &*response.problem()), (413, "TOO_LARGE"));
+    assert_eq!(
+        (response.status, &*response.problem_reason()),
+        (413, "TOO_LARGE")
+    );
     let name = format!(r#"{{"name": "{}"}}"#, "x".repeat(1 << 20));
     assert_eq!(post("/v1/partners", &name).send(0).status, 413);
     let seats = r#"{"seats": [{"section": 0, "seat": 0, "count": 4000000000}]}"#;
     let response = post("/v1/events/1/block", seats).send(0);
-    assert_eq!(response.problem(), "TOO_LARGE");
+    assert_eq!(response.problem_reason(), "TOO_LARGE");
 }
 
 #[test]
@@ -202,12 +208,12 @@ fn bad_paths_queries_and_keys_are_refused_with_a_reason() {
     for (path, status, reason) in cases {
         let response = get(path).send(0);
         assert_eq!(response.status, status, "{path}");
-        assert_eq!(response.problem(), reason, "{path}");
+        assert_eq!(response.problem_reason(), reason, "{path}");
     }
     let wrong_method = get("/v1/events/7/open").send(0);
     assert_eq!(wrong_method.header("allow"), "POST");
     for key in ["5", "6fa459ea-ee8a-4ca4-894e-db77e160355e"] {
         let request = post("/v1/events/7/open", "").header("idempotency-key", key);
-        assert_eq!(request.send(0).problem(), "BAD_REQUEST");
+        assert_eq!(request.send(0).problem_reason(), "BAD_REQUEST");
     }
 }

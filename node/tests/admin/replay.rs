@@ -1,4 +1,6 @@
-//! `onsale replay` on the backup of a real node.
+//! `onsale replay` on the backup of a real node. It re-runs an event's log, compares the state with the recorded
+//! digests, and simulates other settings. In its report, `nights[0]` is the recorded sale and `nights[1]` the
+//! simulation.
 
 use std::process::Command;
 use std::sync::Arc;
@@ -9,7 +11,7 @@ use onsale::config::Config;
 use serde_json::{Value, json};
 use tools::load::connect::{Bearer, Tcp};
 use tools::load::{Answer, Client, Line, venue};
-use tools::local::Local;
+use tools::local::LocalCluster;
 
 use crate::admin::client::{ApiCall, until};
 use crate::support::nodes::new_event;
@@ -20,11 +22,12 @@ const TIMEOUT: Duration = Duration::from_secs(120);
 const PAIRS: u64 = 20;
 
 /// Opens an event, sells pairs of seats, moves it to another group halfway, and returns its id.
-fn sell(local: &Local) -> u64 {
+fn sell(local: &LocalCluster) -> u64 {
     let api = local.api();
-    let key = Bearer::new(&api.partner("Shop").unwrap().key).unwrap();
+    let key = Bearer::new(&api.create_partner("Shop").unwrap().key).unwrap();
     let plan = venue::plan("Hall", 1, 100);
     let spec = new_event("Night", "Hall", 1800, &plan);
+    // With a second event in the backup, `replay` needs `--event`.
     api.open_event(&spec).unwrap();
     let event = api.open_event(&spec).unwrap().event_id;
     tokio::runtime::Runtime::new().unwrap().block_on(async {
@@ -40,7 +43,7 @@ fn sell(local: &Local) -> u64 {
                     (request.send_to(&local.nodes()[0].http_address).status < 300).then_some(())
                 });
             }
-            let (hold, order) = (keys.make(), keys.make());
+            let (hold, order) = (keys.next_id(), keys.next_id());
             let place = hold_call(hold, 0, vec![Line::best(2)]);
             let confirm = confirm_call(hold, order, "cash".to_owned());
             for (key, call) in [(hold, place), (order, confirm)] {
@@ -87,6 +90,7 @@ fn replay_matches_the_recorded_digests_and_simulates_a_quota() {
     assert!(stderr.contains("Digests equal"), "{stderr}");
     let capped = &report["nights"][1]["figures"];
     assert_eq!(capped["seats_sold"], 10);
+    // The cap of ten seats admits five pairs.
     assert_eq!(capped["turned_away_by_allotment"], PAIRS - 5);
 
     let (_, stderr) = replay(&[]);

@@ -16,7 +16,7 @@ struct SmallSale {
     node: TestNode,
     event: u64,
     /// The response to the box office's sale, with its tickets.
-    printed: Value,
+    counter_order: Value,
 }
 
 impl SmallSale {
@@ -44,6 +44,7 @@ impl SmallSale {
         });
         let cancel = format!("/orders/{}/cancel", orders[0]);
         call("POST", &cancel, Value::Null);
+        // `take-back` is the route that refunds tickets.
         let refund = format!("/orders/{}/take-back", orders[2]);
         call("POST", &refund, json!({ "places": [2], "reason": "ill" }));
         let lines = ["adult", "child"]
@@ -57,7 +58,7 @@ impl SmallSale {
         SmallSale {
             node,
             event,
-            printed,
+            counter_order: printed,
         }
     }
 
@@ -105,6 +106,7 @@ fn total(table: &Value, name: &str) -> Value {
 #[test]
 fn report_totals_match_the_ledger() {
     let sale = SmallSale::sell();
+    // Six tickets remain: five at 30.00 and one at 12.50. The three orders' booking fees add 6.00.
     for name in ["sales", "channels", "sections", "prices"] {
         let report = sale.report(name);
         assert_eq!(
@@ -123,6 +125,7 @@ fn report_totals_match_the_ledger() {
         [total(&channels, "total"), total(&orders, "total")],
         ["168.50"; 2]
     );
+    // "house" is the organiser's own box office, partner 0.
     assert_eq!(column(&channels, "partner"), ["house", "Shop"]);
     assert_eq!(total(&sale.report("heat"), "tickets"), 6);
 
@@ -157,9 +160,13 @@ fn report_totals_match_the_ledger() {
 #[test]
 fn search_finds_an_order_by_any_identifier() {
     let sale = SmallSale::sell();
-    let ticket = &sale.printed["tickets"][1];
-    let texts = [&ticket["code"], &ticket["place"], &sale.printed["order_id"]]
-        .map(|text| text.as_str().unwrap());
+    let ticket = &sale.counter_order["tickets"][1];
+    let texts = [
+        &ticket["code"],
+        &ticket["place"],
+        &sale.counter_order["order_id"],
+    ]
+    .map(|text| text.as_str().unwrap());
     for query in texts
         .into_iter()
         .chain(["MÜLLER zoë", "zoe@", "slip 7", "4", "#4", "4-2"])
@@ -247,6 +254,7 @@ fn export_spans_batches_and_events_without_a_gap() {
         .lines()
         .skip(1)
         .map(|line| line.split('"').nth(1).unwrap().parse::<u32>().unwrap());
+    // Newest first: the last event's 601 orders, then the first event's two.
     assert!(numbers.eq((1..=601).rev().chain([2, 1])));
     let accounting = node.get("/v1/reports/accounting");
     assert_eq!(
@@ -260,11 +268,12 @@ fn refund_matches_its_quote_keeps_the_entry_and_blocks_a_retried_sale() {
     let SmallSale {
         node,
         event,
-        printed,
+        counter_order: printed,
     } = &SmallSale::sell();
     let path = |tail: &str| format!("/v1/events/{event}{tail}");
     let id = printed["order_id"].as_str().unwrap();
     let order = path(&format!("/orders/{id}"));
+    // Refund the ticket that has checked in, then the rest. A GET of the same path returns the quote.
     let mut quoted = 0;
     for (query, places) in [("?place=1", json!([1])), ("", json!([]))] {
         quoted += node.get(&format!("{order}/take-back{query}"))["refund"]
@@ -279,6 +288,7 @@ fn refund_matches_its_quote_keeps_the_entry_and_blocks_a_retried_sale() {
     assert_eq!(quoted, 4_450);
     assert_eq!(total(&node.get(&path("/reports/entries")), "entries"), 1);
 
+    // Retrying the original sale with its idempotency key must not report the refunded order as sold.
     let hold_id = until("the index has the order", || {
         let indexed = node.call("GET", &format!("/v1/orders/{id}"), "").json();
         indexed.get("hold_id").cloned()
@@ -288,7 +298,7 @@ fn refund_matches_its_quote_keeps_the_entry_and_blocks_a_retried_sale() {
     let buyer = json!({ "hold_id": hold_id, "payment_reference": "Slip 7", "name": "Zoë Müller", "mail": "zoe@example.org" });
     let retry = retry.body(&buyer.to_string());
     let reply = retry.send_to(&node.local.nodes()[0].http_address);
-    assert_eq!(reply.problem(), "ORDER_CANCELLED");
+    assert_eq!(reply.problem_reason(), "ORDER_CANCELLED");
 }
 
 #[test]
@@ -296,7 +306,7 @@ fn goodwill_above_the_ticket_prices_reduces_the_fees() {
     let SmallSale {
         node,
         event,
-        printed,
+        counter_order: printed,
     } = SmallSale::sell();
     let order = format!(
         "/v1/events/{event}/orders/{}",

@@ -11,7 +11,7 @@ use cluster::components::Net;
 use tempfile::TempDir;
 use tools::load::connect::{Bearer, Tcp};
 use tools::load::{Answer, Client, Line, venue};
-use tools::local::{Local, ports};
+use tools::local::{LocalCluster, ports};
 
 use crate::support::nodes::new_event;
 use crate::support::partner::{hold_call, new_keys};
@@ -25,7 +25,7 @@ const RESTART_HOOK: &str =
     "echo $ROLLOUT_NODE >next && mv next due; while [ -e due ]; do sleep 0.1; done";
 
 struct Deployment {
-    local: Local,
+    local: LocalCluster,
     dir: TempDir,
 }
 
@@ -35,7 +35,7 @@ impl Deployment {
         let dir = tempfile::tempdir().unwrap();
         let mut taken = Vec::new();
         for _ in 0..3 {
-            let free: [u16; 3] = ports::free(|port| taken.contains(&port)).unwrap();
+            let free: [u16; 3] = ports::reserve(|port| taken.contains(&port)).unwrap();
             taken.extend(free);
         }
         let address = |id: usize, kind: usize| format!("127.0.0.1:{}", taken[(id - 1) * 3 + kind]);
@@ -59,7 +59,7 @@ impl Deployment {
         });
         let installed = dir.path().join("onsale");
         std::os::unix::fs::symlink(program, &installed).unwrap();
-        let local = Local::resume(installed, &files).expect("the nodes start");
+        let local = LocalCluster::resume(installed, &files).expect("the nodes start");
         Deployment { local, dir }
     }
 
@@ -112,9 +112,9 @@ struct Shop {
 }
 
 impl Shop {
-    fn open(local: &Local) -> Shop {
+    fn open(local: &LocalCluster) -> Shop {
         let api = local.api();
-        let key = Bearer::new(&api.partner("Shop").unwrap().key).unwrap();
+        let key = Bearer::new(&api.create_partner("Shop").unwrap().key).unwrap();
         let plan = venue::plan("Hall", 10, 500);
         let spec = new_event("Night", "Hall", 1800, &plan);
         let event = api.open_event(&spec).unwrap().event_id;
@@ -126,7 +126,7 @@ impl Shop {
             let mut held = 0;
             while !stopped.load(Ordering::Relaxed) {
                 keys.tick(tokio::time::Instant::now());
-                let hold = keys.make();
+                let hold = keys.next_id();
                 let place = hold_call(hold, 0, vec![Line::best(1)]);
                 let result = client.call(event, hold, place, TIMEOUT).await;
                 assert!(matches!(result, Ok(Answer::Done { .. })), "{result:?}");
@@ -139,11 +139,17 @@ impl Shop {
         Shop { event, stop, held }
     }
 
-    fn close(self, local: &Local) {
+    /// Stops the client, and checks with a linearizable read that the cluster has exactly the acknowledged holds.
+    fn stop_and_verify(self, local: &LocalCluster) {
         self.stop.store(true, Ordering::Relaxed);
         let held = self.held.join().expect("no call has failed");
         assert_eq!(
-            local.api().event_proved(self.event).unwrap().seats.held,
+            local
+                .api()
+                .event_linearizable(self.event)
+                .unwrap()
+                .seats
+                .held,
             held
         );
         println!("{held} holds, none failed or lost");
@@ -169,6 +175,7 @@ fn rollout_stops_at_a_node_that_stays_down_and_resumes_there() {
         "{refused}"
     );
 
+    // Node 3 is stopped and stays down. No other node may be restarted meanwhile.
     let stopped = cluster
         .roll_out(None, &["--nodes", "3", "--within-s", "2"])
         .unwrap_err();
@@ -187,6 +194,7 @@ fn rollout_stops_at_a_node_that_stays_down_and_resumes_there() {
         "{unhealthy}"
     );
 
+    // The next rollout begins with the node that is down.
     let output = cluster.roll_out(current, &[]).unwrap();
     assert!(
         ["nodes restarted: 3,1,2", "nodes restarted: 3,2,1"].contains(&output.trim()),
@@ -197,9 +205,10 @@ fn rollout_stops_at_a_node_that_stays_down_and_resumes_there() {
         stopped.contains(&format!("restarted with {VERSION} instead of 99.0.0")),
         "{stopped}"
     );
-    shop.close(&cluster.local);
+    shop.stop_and_verify(&cluster.local);
 }
 
+/// Returns the binary of an earlier release, which is named by its commit hash.
 fn released_program(release: &str) -> PathBuf {
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../chaos-tests/released");
     let output = Command::new(script)
@@ -221,9 +230,10 @@ fn rollout_upgrades_f52b6d6e_and_rolls_back() {
     let shop = Shop::open(&cluster.local);
     for program in [Path::new(ONSALE), &released, Path::new(ONSALE)] {
         let output = cluster.roll_out(Some(program), &[]).unwrap();
+        // The output lists all three nodes as restarted.
         assert_eq!(output.split(',').count(), 3, "{output}");
     }
-    shop.close(&cluster.local);
+    shop.stop_and_verify(&cluster.local);
 }
 
 #[test]
@@ -250,6 +260,7 @@ fn upgrade_roll_back_and_finish(commit: &str, released_version: &str) {
         let output = cluster.roll_out(Some(program), &["--to", version]).unwrap();
         assert_eq!(output.split(',').count(), 3, "{output}");
     }
+    // Finishing raises the version of the replicated log (`log_level`), after which the old release cannot read it.
     let finish = || cluster.local.api().finish_upgrade().ok();
     assert!(crate::admin::client::until("the upgrade is finished", finish).finished);
     crate::admin::client::until("the first node knows the new level", || {
@@ -262,5 +273,5 @@ fn upgrade_roll_back_and_finish(commit: &str, released_version: &str) {
         .roll_out(Some(&released), &["--to", released_version])
         .unwrap_err();
     assert!(refused.contains("the upgrade was finished"), "{refused}");
-    shop.close(&cluster.local);
+    shop.stop_and_verify(&cluster.local);
 }

@@ -1,9 +1,10 @@
-//! Series whose performances are spread over the nodes of a cluster.
+//! Series whose performances are spread over the nodes of a cluster. A *series* is a set of events (performances) that
+//! are copied from the first one and changed together.
 
 use onsale::config::Config;
 use proto::channel::v1 as pb;
 use serde_json::{Value, json};
-use tools::local::Local;
+use tools::local::LocalCluster;
 
 use super::client::{ApiCall, until};
 use super::matrix::fixture::{OPERA, PRICES, TestNode};
@@ -16,10 +17,17 @@ const POLICY: &str = "entry = { from = 2083-03-26T18:30:00Z, until = 2083-03-26T
 
 /// Sends a request to a node until it succeeds. `path` follows `/v1/events`.
 #[track_caller]
-fn call_ok(local: &Local, node: usize, method: &'static str, path: &str, body: &str) -> Value {
+fn call_ok(
+    local: &LocalCluster,
+    node: usize,
+    method: &'static str,
+    path: &str,
+    body: &str,
+) -> Value {
     until(path, || {
         let request = ApiCall::new(local, method, &format!("/v1/events{path}")).body(body);
         let response = request.send_to(&local.nodes()[node].http_address);
+        // A 404 (this node does not know the event yet) and statuses from 502 up are temporary.
         assert!(
             matches!(response.status, ..300 | 404 | 502..),
             "{}",
@@ -29,7 +37,7 @@ fn call_ok(local: &Local, node: usize, method: &'static str, path: &str, body: &
     })
 }
 
-fn first_performance(local: &Local, name: &str) -> u64 {
+fn first_performance(local: &LocalCluster, name: &str) -> u64 {
     let query = format!(
         "?name={name}&dedupe=true&time_zone=Europe/London&starts_at={FIRST}&ends_at=2083-03-26T22:00"
     );
@@ -74,6 +82,7 @@ fn twelve_performances_are_created_and_changed_together() {
         Some(call("GET", format!("/{first}/series"), ""))
             .filter(|it| it["events"][11].is_object() && it["unfinished"] == json!([]))
     });
+    // A copy has the first performance's settings, and keeps its local times across the clock change.
     let last = &series["events"][11];
     assert_eq!(last["starts_at_local"], "2083-04-13T19:30:00+01:00");
     assert_eq!(last["ends_at"], "2083-04-13T22:00:00+01:00");
@@ -91,6 +100,7 @@ fn twelve_performances_are_created_and_changed_together() {
     assert_eq!(read("/listing")["draft"], true);
     assert!(ctl("events show cymbeline,2083-04-13").contains("2083-04-13 19:30 +01:00"));
 
+    // A filtered change affects two performances, and repeating it or the creation changes nothing more.
     let cheaper = PRICES.replace("30", "28");
     let tuesdays =
         json!({ "prices": cheaper, "only": { "weekdays": ["tue"], "from": "2083-04-01" } })
@@ -103,6 +113,7 @@ fn twelve_performances_are_created_and_changed_together() {
     assert_eq!(read("/prices")["file"], cheaper);
     assert_eq!(call("GET", format!("/{first}/prices"), "")["file"], PRICES);
 
+    // Opening the series skips the performance that was closed.
     ctl("series set Cymbeline --state closed --until 2083-03-26");
     let opened = ctl("series set Cymbeline --state open --publish");
     assert_eq!(opened.matches("the sale is closed").count(), 1, "{opened}");
@@ -114,9 +125,10 @@ fn twelve_performances_are_created_and_changed_together() {
     ] {
         let refused =
             super::client::patch(&format!("/v1/events/{first}/series"), &mistake.to_string());
-        assert_eq!(refused.send(0).problem(), "BAD_REQUEST");
+        assert_eq!(refused.send(0).problem_reason(), "BAD_REQUEST");
     }
 
+    // Repeating the creation adds no duplicate, even after the first performance is rescheduled.
     call(
         "PATCH",
         format!("/{first}"),
@@ -135,6 +147,8 @@ fn series_is_finished_by_repeating_the_request_after_an_outage() {
         .as_u64()
         .unwrap();
     let up = local.index_of(leader).unwrap();
+    // Groups have one replica, so killing a node makes some performances unreachable. Spare the first node, and the one
+    // that hosts the first performance.
     let (down, path) = (if up == 2 { 1 } else { 2 }, format!("/{first}/series"));
     for (method, body) in [
         ("POST", r#"{"every": "day", "count": 5}"#),
@@ -201,6 +215,7 @@ fn ticket_number_belongs_to_one_performance() {
         let scan = json!({ "gate": "front", "number": number }).to_string();
         node.post(&format!("{path}/gate/redeem"), &scan)["reason"].take()
     };
+    // An empty reason means admitted. "1-1" (order 1, ticket 1) is the short form of `own`.
     assert_eq!(
         [other.as_str(), own.as_str(), "1-1"].map(redeem),
         ["invalid", "", "already_redeemed"]

@@ -45,23 +45,26 @@ fn writes_with_a_cookie_need_the_console_header() {
                 .header("cookie", &cookie)
                 .body(r#"{"note": "x"}"#)
         };
-        assert_eq!(note().send(node).problem(), "FORBIDDEN");
+        assert_eq!(note().send(node).problem_reason(), "FORBIDDEN");
         assert_eq!(note().header(CSRF.0, CSRF.1).send(node).status, 200);
         let plan = ApiCall::anonymous("GET", &format!("/v1/events/{event}/plan"))
             .header("cookie", &cookie);
         assert_eq!(plan.send(node).status, 200, "also when forwarded");
     }
     assert_eq!(
-        sign_in(CLUSTER.operator_key()).send(0).problem(),
+        sign_in(CLUSTER.operator_key()).send(0).problem_reason(),
         "FORBIDDEN"
     );
     assert_eq!(
-        sign_in("wrong").header(CSRF.0, CSRF.1).send(0).problem(),
+        sign_in("wrong")
+            .header(CSRF.0, CSRF.1)
+            .send(0)
+            .problem_reason(),
         "UNAUTHENTICATED"
     );
     let forged =
         ApiCall::anonymous("GET", "/v1/events").header("cookie", &cookie[..cookie.len() - 4]);
-    assert_eq!(forged.send(0).problem(), "UNAUTHENTICATED");
+    assert_eq!(forged.send(0).problem_reason(), "UNAUTHENTICATED");
 }
 
 #[test]
@@ -77,7 +80,7 @@ fn live_stream_resumes_from_a_revision_or_sends_a_snapshot() {
     block(2).send(0);
     for node in CLUSTER.nodes() {
         // Returns the first message about seats.
-        let first = |last_id: Option<&str>| {
+        let first_message = |last_id: Option<&str>| {
             let path = format!("/v1/live?topics=seats:{event},queue:{event}");
             let mut request = ApiCall::anonymous("GET", &path).header("cookie", &cookie);
             if let Some(id) = last_id {
@@ -91,7 +94,7 @@ fn live_stream_resumes_from_a_revision_or_sends_a_snapshot() {
             let lines = lines.skip_while(|line| line != "event: seats" && line != "event: changes");
             lines.take(3).collect::<Vec<_>>().join("\n")
         };
-        let resumed = first(Some(&before));
+        let resumed = first_message(Some(&before));
         assert!(
             resumed.starts_with("event: changes")
                 && resumed.contains(r#""first":2"#)
@@ -99,7 +102,7 @@ fn live_stream_resumes_from_a_revision_or_sends_a_snapshot() {
             "{resumed}"
         );
         for unknown in [None, Some("99999999")] {
-            assert!(first(unknown).starts_with("event: seats"));
+            assert!(first_message(unknown).starts_with("event: seats"));
         }
     }
 }

@@ -1,4 +1,7 @@
 //! Counter cash, goodwill and money owed to buyers, through the HTTP API of one node.
+//!
+//! *Counter cash* is money that the organiser took at its own box office (partner 0). It is deducted from the
+//! organiser's payout unless it is handed in. *Goodwill* is a partial refund that leaves the tickets valid.
 
 use serde_json::{Value, json};
 
@@ -30,6 +33,7 @@ impl Counter {
         counter
     }
 
+    /// Returns a path below the event. `ORDER` in `tail` stands for the order's path.
     fn path(&self, tail: &str) -> String {
         format!("{}/{}", self.event, tail.replace("ORDER", &self.order))
     }

@@ -3,19 +3,19 @@
 use onsale::config::Config;
 use proto::channel::v1 as pb;
 use tonic_types::StatusExt as _;
-use tools::local::{Local, api};
+use tools::local::{LocalCluster, api};
 
 use crate::admin::client::{ApiCall, until};
 use crate::admin::matrix::fixture::{OPERA, ROOM, TestNode, best_hold, id, now_ms};
 
-fn start(nodes: usize) -> Local {
+fn start(nodes: usize) -> LocalCluster {
     let mut config = Config::default();
     config.cluster.sale_groups = 2;
     crate::support::nodes::start(nodes, config)
 }
 
 /// Waits until a node's shop reports this state, and returns the shop's address.
-fn until_health(local: &Local, node: usize, status: u16, reason: &str) -> String {
+fn until_health(local: &LocalCluster, node: usize, status: u16, reason: &str) -> String {
     until(reason, || {
         let log = std::fs::read_to_string(&local.nodes()[node].log).ok()?;
         let (address, _) = log
@@ -42,6 +42,7 @@ fn probe_validates_its_key_ignores_events_and_has_no_effect() {
     node.fill_lobby(node.add_event(OPERA), ROOM);
     probe(id()).expect("needs no pass");
 
+    // A key is a UUIDv7, whose first six bytes are a timestamp. This one is two minutes ahead.
     let future_key = [&(now_ms() + 120_000).to_be_bytes()[2..], &id()[6..]].concat();
     let refusal = probe(future_key.into()).unwrap_err();
     assert_eq!(
@@ -66,6 +67,7 @@ fn shop_reports_a_lost_quorum_and_a_revoked_key() {
     until_health(&local, 0, 200, "ok");
 
     let http = &local.nodes()[0].http_address;
+    // The built-in shop is partner 60000, and its key has the same ID.
     until("the key is revoked", || {
         let reply = ApiCall::new(&local, "DELETE", "/v1/keys/00060000").send_to(http);
         (reply.status < 500).then_some(())
@@ -79,6 +81,7 @@ fn shop_reports_a_lost_quorum_and_a_revoked_key() {
 fn shop_that_cannot_start_exports_metrics_and_sends_proxies_elsewhere() {
     let mut local = start(1);
     until_health(&local, 0, 200, "ok");
+    // With the wrong master key, the node restarts but its shop cannot.
     local.kill(0);
     let other_key = local.folder().join("other.key");
     std::fs::write(&other_key, "0123456789abcdef".repeat(4)).unwrap();

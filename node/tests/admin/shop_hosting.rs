@@ -34,6 +34,7 @@ fn nodes_share_one_key_that_the_first_visit_creates() {
     }
     let keys = call("GET", "/v1/keys", "");
     let keys = keys["keys"].as_array().unwrap().iter();
+    // Partner 60000 is reserved for the shop, and does not affect the numbering of other partners.
     assert_eq!(keys.filter(|key| key["partner_id"] == 60_000).count(), 1);
     assert_eq!(
         call("POST", "/v1/partners", r#"{"name": "First"}"#)["partner_id"],
@@ -71,6 +72,7 @@ fn built_in_sandbox_pays_and_refunds_only_its_own_test_payments() {
             node.shop_rpc::<pb::FinishTestPaymentResponse>("finish_test_payment", request);
         finished.map(|finished| finished.payment.unwrap())
     };
+    // `onsale-test` is the built-in provider, and `sandbox` an external one. The flag of `finish` abandons the payment.
     let error = start(real, "Onsale-Test").unwrap_err();
     assert!(error.message().contains("test mode"));
     assert!(finish(start(test, "sandbox").unwrap(), false).is_err());

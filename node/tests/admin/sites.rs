@@ -1,4 +1,7 @@
 //! Replica repair within a zone, and takeovers by a standby site, while the cluster is selling.
+//!
+//! A *zone* is a failure domain within a site. A *standby* site receives the log without voting, until a takeover makes
+//! it the active site. Helpers take a node's index, which is its ID minus one.
 
 mod shop;
 
@@ -7,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use onsale::config::Config;
-use tools::local::Local;
+use tools::local::LocalCluster;
 
 use crate::admin::backup::{metric, until_backed_up};
 use crate::support::program::{as_operator, output_of};
@@ -28,13 +31,13 @@ fn until(condition: &str, mut is_met: impl FnMut() -> bool) {
 }
 
 /// Runs `onsale ctl` against a node. Returns its output, as an error if it failed.
-fn ctl(local: &Local, index: usize, args: &str) -> Result<String, String> {
+fn ctl(local: &LocalCluster, index: usize, args: &str) -> Result<String, String> {
     output_of(&mut as_operator(local, index, &format!("ctl {args}")))
 }
 
 /// Repeats a command until its output contains `expected`, whether or not it fails. Returns the output.
 #[track_caller]
-fn ctl_until(local: &Local, index: usize, command: &str, expected: &str) -> String {
+fn ctl_until(local: &LocalCluster, index: usize, command: &str, expected: &str) -> String {
     let started = Instant::now();
     loop {
         let (Ok(output) | Err(output)) = ctl(local, index, command);
@@ -49,7 +52,7 @@ fn ctl_until(local: &Local, index: usize, command: &str, expected: &str) -> Stri
     }
 }
 
-fn start(nodes: usize, change: impl FnOnce(&mut Config)) -> Local {
+fn start(nodes: usize, change: impl FnOnce(&mut Config)) -> LocalCluster {
     let mut base = Config::default();
     base.cluster.sale_groups = 2;
     base.index.enabled = false;
@@ -86,7 +89,8 @@ fn replicas_of_a_dead_node_move_within_its_zone_and_return() {
         let promote = format!("nodes promote {}", index + 1);
         ctl_until(&local, 0, &promote, "can host replicas");
     }
-    let voters = |local: &Local| -> Vec<Vec<u64>> {
+    // Returns each group's voters. A sale group that still has learners is mid-change, and is reported as empty.
+    let voters = |local: &LocalCluster| -> Vec<Vec<u64>> {
         let groups = local.api().groups().unwrap_or_default().into_iter();
         groups
             .map(|group| {
@@ -98,7 +102,8 @@ fn replicas_of_a_dead_node_move_within_its_zone_and_return() {
             })
             .collect()
     };
-    let is_balanced = |local: &Local| {
+    // Nodes 3 and 4, both in zone c, each host one of the two sale groups. Index 0 is the root group.
+    let is_balanced = |local: &LocalCluster| {
         let voters = voters(local);
         voters.len() == 3
             && [vec![1, 2, 3], vec![1, 2, 4]]
@@ -110,6 +115,7 @@ fn replicas_of_a_dead_node_move_within_its_zone_and_return() {
     });
     ctl_until(&local, 0, "nodes list", "Every group keeps a majority");
 
+    // Kill the node of zone c that hosts the event. `dead` is 3 or 4, so `7 - dead` is the other.
     let shop = Shop::open(&local);
     let group = local.api().event(shop.event).unwrap().group as usize;
     let mut dead = 0;
@@ -158,10 +164,12 @@ fn planned_takeover_is_followed_by_a_forced_failback() {
         ctl_until(&local, 0, &add, "is now a standby");
     }
     let shop = Shop::open(&local);
+    // A standby cannot be promoted alone, and a forced takeover is refused while the active site responds.
     ctl_until(&local, 0, "nodes promote 4", "is a standby");
     let needless = "standby take-over east --force --lose-since 1970-01-01";
     ctl_until(&local, 3, needless, "still answers");
 
+    // A planned takeover loses no order, and can be repeated.
     let before = shop.await_orders();
     let planned = "standby take-over east";
     let active = "Site east is now active, with 3 replicas";
@@ -171,15 +179,21 @@ fn planned_takeover_is_followed_by_a_forced_failback() {
     ctl_until(&local, 0, planned, "Site east is now active");
     until_backed_up(&backup_config);
     let before = shop.await_orders();
-    let sold = local.api().event_proved(shop.event).unwrap().seats.sold;
+    let sold = local
+        .api()
+        .event_linearizable(shop.event)
+        .unwrap()
+        .seats
+        .sold;
     assert!(sold >= before as u64, "{sold} of {before}");
     until("a standby has these orders", || {
         local
             .api()
-            .event_now(shop.event)
+            .event_without_retry(shop.event)
             .is_ok_and(|event| event.seats.sold >= sold)
     });
 
+    // East dies. Forcing west to take over requires accepting the whole period whose orders may be lost.
     (3..6).for_each(|index| local.kill(index));
     let preview = ctl(&local, 0, "standby take-over west --force").unwrap_err();
     let since = preview.rsplit("--lose-since ").next().unwrap().trim();
@@ -194,6 +208,7 @@ fn planned_takeover_is_followed_by_a_forced_failback() {
     let pause = shop.longest_pause(before);
     ctl_until(&local, 1, &force, "Site west is now active");
 
+    // East's nodes come back, learn that they were replaced, and exit.
     (3..6).for_each(|index| local.restart(index).unwrap());
     for index in 3..6 {
         until("the old node exits", || local.check_alive(index).is_err());
@@ -211,6 +226,7 @@ fn planned_takeover_is_followed_by_a_forced_failback() {
         "{sold} <= {surviving} <= {acked}"
     );
 
+    // The history has diverged from the old backup, which must stay untouched. Backups resume in a new location.
     until(
         "the new site refuses the old backup, and falls behind",
         || {

@@ -16,6 +16,7 @@ fn post_public(node: &TestNode, path: &str, body: Value) -> Reply {
         .send_to(&node.local.nodes()[0].http_address)
 }
 
+/// Follows an invitation or reset link, and sets `PASSWORD`.
 pub fn accept(node: &TestNode, invitation: &Reply) -> Reply {
     assert_eq!(invitation.status, 200, "{}", invitation.text());
     let invitation = invitation.json();
@@ -24,6 +25,7 @@ pub fn accept(node: &TestNode, invitation: &Reply) -> Reply {
     post_public(node, "/v1/password", body)
 }
 
+/// Extracts the session token from a sign-in response.
 pub fn session(signed_in: &Reply) -> String {
     assert_eq!(signed_in.status, 200, "{}", signed_in.text());
     let cookie = signed_in.header("set-cookie");
@@ -47,7 +49,7 @@ fn invited_clerk_joins_sells_and_changes_the_password() {
     let link = "https://office.example/tickets/#invite=";
     assert!(first.text().contains(link), "{}", first.text());
     assert_eq!(
-        invite(&node, &owner, email, &["scanner"]).problem(),
+        invite(&node, &owner, email, &["scanner"]).problem_reason(),
         "ALREADY_EXISTS"
     );
     let no_password = json!({ "name": email, "password": "" });
@@ -60,6 +62,7 @@ fn invited_clerk_joins_sells_and_changes_the_password() {
     assert_eq!(joined.json()["roles"], json!(["box-office", "scanner"]));
     assert_eq!(accept(&node, &second).status, 401, "the link was used");
 
+    // The clerk sells at the counter as the reserved partner 60001, but cannot use the partner API.
     let (clerk, event) = (session(&joined), node.add_event(OPERA));
     node.put_on_sale(event);
     let counter = |key: &str, route: &str, body: Value| {
@@ -83,6 +86,7 @@ fn invited_clerk_joins_sells_and_changes_the_password() {
     );
     assert_eq!(as_partner.unwrap_err().code(), tonic::Code::Unauthenticated);
 
+    // A role change applies to the running session. A password change ends it, and invalidates pending links.
     let demotion = node.call_as(&owner, "PUT", path, r#"{"roles": ["scanner"]}"#);
     assert_eq!(demotion.status, 200);
     let reset = renew();
@@ -105,6 +109,7 @@ fn invited_clerk_joins_sells_and_changes_the_password() {
         "kim+till@xn--bhne-0ra.example"
     );
 
+    // Inviting a removed member again revives neither old sessions nor old links.
     let removal = node.call_as(&owner, "DELETE", &path.replace("team", "keys"), "");
     assert_eq!(removal.status, 204);
     assert_eq!(invite(&node, &owner, email, &["scanner"]).status, 200);
@@ -113,6 +118,7 @@ fn invited_clerk_joins_sells_and_changes_the_password() {
 
 #[test]
 fn organiser_cannot_gain_more_access_through_the_team() {
+    // `post.inside` lists the private hosts that the node may call. Allow none.
     let mut node = TestNode::start_with(|config| config.post.inside.clear());
     let operator = node.local.operator_key().to_owned();
     let owner = session(&accept(
@@ -134,6 +140,7 @@ fn organiser_cannot_gain_more_access_through_the_team() {
     let removal = node.call_as(&temporary, "DELETE", "/v1/keys/owner@opera.example", "");
     assert_eq!(removal.status, 403, "the owner's access lasts longer");
 
+    // An organiser cannot grant a role that it lacks, or access that outlasts its own.
     let link = invite(&node, &owner, "eve@opera.example", &["scanner"]);
     for role in ["operator", "auditor", "sre"] {
         assert_eq!(
@@ -167,6 +174,7 @@ fn organiser_cannot_gain_more_access_through_the_team() {
         401,
         "the organiser's link does not open an auditor's account"
     );
+    // Nor can it reset or edit a member who has more access, or who belongs to another organiser.
     for (caller, name, status) in [
         (&owner, "eve@opera.example", 403),
         (&owner, "agency", 403),
@@ -199,6 +207,7 @@ fn retried_requests_add_one_key_or_member() {
     for log_in in [None, Some("retried")] {
         let key = id_text(&id());
         let mut body = json!({ "role": "scanner", "organiser": "Retries", "log_in": log_in });
+        // Send the request twice to the first node, then to the second.
         let [first, second, elsewhere] =
             [0, 0, 1].map(|node| send("/v1/keys", &key, &body, node).json());
         assert!(
@@ -207,7 +216,10 @@ fn retried_requests_add_one_key_or_member() {
         );
         assert_eq!(first, second);
         body["role"] = "organiser".into();
-        assert_eq!(send("/v1/keys", &key, &body, 1).problem(), "KEY_REUSED");
+        assert_eq!(
+            send("/v1/keys", &key, &body, 1).problem_reason(),
+            "KEY_REUSED"
+        );
     }
     let (key, body) = (
         id_text(&id()),

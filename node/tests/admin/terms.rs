@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use super::client::{create_event, get, patch, put, until};
 use super::matrix::fixture::{OPERA, PRICES, TestNode, best_hold, now_ms, rfc3339};
 
+/// Builds a change to the price file. `base` is the text that the editor started from, which detects conflicts.
 fn edit(from: &str, to: &str) -> Value {
     json!({ "prices": { "base": PRICES, "text": PRICES.replace(from, to) } })
 }
@@ -18,6 +19,7 @@ fn simultaneous_editors_do_not_overwrite_each_other() {
         put(&path.replace("terms", "prices"), PRICES).send(0).status,
         200
     );
+    // The first two edits change the same price, so one must conflict. The third is merged.
     let edits = [(0, "30", "31"), (1, "30", "32"), (2, "25", "26")];
     let statuses = std::thread::scope(|scope| {
         let saves = edits.map(|(node, from, to)| {

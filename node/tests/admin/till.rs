@@ -1,4 +1,7 @@
 //! Tills (the box office's cash sessions) through the HTTP API. Every ticket costs 20.50.
+//!
+//! A till opens with a *float* of cash, here 100.00, and closes by comparing the counted cash with the expected amount.
+//! *Takings* are the money that clerks took, with or without a till.
 
 use serde_json::{Value, json};
 
@@ -9,7 +12,8 @@ use crate::admin::matrix::fixture::{
 
 const PRICES: &str = "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { Front = '20.50', Middle = '20.50', Back = '20.50' }";
 
-pub fn opening() -> Value {
+/// Returns the body of a request to open a till.
+pub fn open_request() -> Value {
     json!({ "name": format!("Window {}", unique_number()), "currency": "eur", "float": 10_000, "test_mode": true })
 }
 
@@ -19,7 +23,7 @@ pub fn open(node: &TestNode) -> String {
         node,
         json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1 }),
     );
-    text(&clerk.post("/v1/tills", opening())["till_id"])
+    text(&clerk.post("/v1/tills", open_request())["till_id"])
 }
 
 fn text(value: &Value) -> String {
@@ -67,11 +71,12 @@ impl Staff {
     }
 
     fn refusal(&self, path: &str, body: Value) -> String {
-        self.send("POST", path, &body.to_string(), &id()).problem()
+        self.send("POST", path, &body.to_string(), &id())
+            .problem_reason()
     }
 
     /// Returns the till's path.
-    fn open(&self, opening: Value) -> String {
+    fn open_till(&self, opening: Value) -> String {
         format!(
             "/v1/tills/{}",
             text(&self.post("/v1/tills", opening)["till_id"])
@@ -93,7 +98,7 @@ impl Staff {
 }
 
 /// Invites a team member, and signs them in.
-fn staff(node: &TestNode, role: &str, name: &str) -> Staff {
+fn invite_staff(node: &TestNode, role: &str, name: &str) -> Staff {
     let email = format!("{name}@opera.example");
     let member = json!({ "email": email, "name": name, "roles": [role], "organiser": OPERA, "console_url": "https://opera.example" });
     let invited = node.call("POST", "/v1/team", &member.to_string());
@@ -130,9 +135,13 @@ fn totals(report: &Value) -> Vec<String> {
 #[test]
 fn session_counts_the_cash_of_its_clerks_across_events() {
     let node = TestNode::start();
-    let [ann, bob] = ["Ann", "Bob"].map(|name| staff(&node, "box-office", name));
-    let manager = staff(&node, "organiser", "Max");
-    let (first, second, till) = (open_event(&node), open_event(&node), ann.open(opening()));
+    let [ann, bob] = ["Ann", "Bob"].map(|name| invite_staff(&node, "box-office", name));
+    let manager = invite_staff(&node, "organiser", "Max");
+    let (first, second, till) = (
+        open_event(&node),
+        open_event(&node),
+        ann.open_till(open_request()),
+    );
     ann.sell(first, "Cash", "");
     ann.sell(second, "card 4411", "");
     bob.sell(first, "cash", "");
@@ -143,6 +152,7 @@ fn session_counts_the_cash_of_its_clerks_across_events() {
         json!({ "amount": -5_000, "note": "Safe" }),
     );
 
+    // Bob has not joined the till, so his sale appears only in his takings.
     assert_eq!(
         totals(&bob.get(&till)),
         ["Ann card 2050 0", "Ann cash 2050 0", "Max cash 2050 0"]
@@ -164,6 +174,7 @@ fn session_counts_the_cash_of_its_clerks_across_events() {
         );
     }
 
+    // The till should hold 91.00: the float and two cash sales, minus 50.00. A stale figure or a second close fails.
     assert_eq!(ann.refusal(&close, json!({ "counted": -1 })), "BAD_REQUEST");
     assert_eq!(
         ann.refusal(&close, json!({ "counted": 1, "expected": 7_050 })),
@@ -178,7 +189,8 @@ fn session_counts_the_cash_of_its_clerks_across_events() {
         "TILL_CHANGED"
     );
 
-    let real = ann.open(json!({ "currency": "EUR", "float": 0 }));
+    // A till that is not in test mode does not count sales of test events.
+    let real = ann.open_till(json!({ "currency": "EUR", "float": 0 }));
     ann.sell(first, "cash", "");
     assert_eq!(ann.get(&till)["expected"], 9_100);
     let report = ann.get(&real);
@@ -189,9 +201,9 @@ fn session_counts_the_cash_of_its_clerks_across_events() {
 #[test]
 fn refund_of_a_cancelled_show_is_paid_once_and_agrees_with_the_ledger() {
     let node = TestNode::start();
-    let (ann, event) = (staff(&node, "box-office", "Ann"), open_event(&node));
+    let (ann, event) = (invite_staff(&node, "box-office", "Ann"), open_event(&node));
     let order = ann.sell(event, "cash", "Ada");
-    let till = ann.open(opening());
+    let till = ann.open_till(open_request());
     ann.sell(event, "card", "Zoë");
     let agency_payout = format!(
         "/v1/events/{event}/orders/{}/payout",
@@ -201,6 +213,7 @@ fn refund_of_a_cancelled_show_is_paid_once_and_agrees_with_the_ledger() {
     until("all orders are refunded", || {
         (ann.get(&agency_payout)["amount"] == 2_050).then_some(())
     });
+    // Each counter sees the refunds that it owes: two for Ann's orders, and one for partner 1's.
     assert_eq!(ann.get("/v1/refunds-owed")["events"][0]["total"], 4_100);
     let kiosk = Staff::new(
         &node,
@@ -208,6 +221,7 @@ fn refund_of_a_cancelled_show_is_paid_once_and_agrees_with_the_ledger() {
     );
     assert_eq!(kiosk.get("/v1/refunds-owed")["events"][0]["total"], 2_050);
 
+    // Paying two refunds in cash leaves 59.00 of the float.
     let (payout, call_id) = (format!("{order}/payout"), id());
     let cash = json!({ "amount": 2_050, "method": "cash" });
     let pay = || {
@@ -234,8 +248,8 @@ fn refund_of_a_cancelled_show_is_paid_once_and_agrees_with_the_ledger() {
 #[test]
 fn clerks_cash_is_owed_and_settled_like_the_organisers() {
     let node = TestNode::start();
-    let ann = staff(&node, "box-office", "Ann");
-    let manager = staff(&node, "organiser", "Max");
+    let ann = invite_staff(&node, "box-office", "Ann");
+    let manager = invite_staff(&node, "organiser", "Max");
     let event = open_event(&node);
     let path = |tail: &str| format!("/v1/events/{event}/{tail}");
     ann.sell(event, "cash", "");
@@ -249,7 +263,7 @@ fn clerks_cash_is_owed_and_settled_like_the_organisers() {
     node.post(&path("ledger/transfers"), &transfer.to_string());
     assert_eq!(payout(), [0, 0, 0]);
 
-    // After a refund, the cancellation is not a void, so no till pays it.
+    // Cancelling an untouched sale would void it and return the cash at once. After goodwill, the money stays owed.
     let order = ann.sell(event, "cash", "");
     manager.post(
         &format!("{order}/goodwill"),
@@ -269,7 +283,7 @@ fn till_spans_nodes_and_can_be_closed_while_one_is_down() {
         key: local.operator_key().to_owned(),
     }));
     let clerk = &nodes[0];
-    let till = clerk.open(opening());
+    let till = clerk.open_till(open_request());
     let (event, host) = until("another node hosts an event", || {
         let path = "/v1/events?name=Tosca&test_mode=true&dedupe=true";
         let created = clerk.call_ok("POST", path, super::HALL);
@@ -287,6 +301,7 @@ fn till_spans_nodes_and_can_be_closed_while_one_is_down() {
     };
     nodes.iter().for_each(await_sale);
 
+    // Without the event's only host, reports are incomplete, and closing needs `allow_incomplete`.
     local.kill(host);
     for path in [&till, "/v1/takings", "/v1/refunds-owed"] {
         assert_eq!(clerk.get(path)["unavailable"][0]["event_id"], event);

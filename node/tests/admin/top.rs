@@ -9,13 +9,13 @@ use std::ptr::null_mut;
 
 use onsale::config::Config;
 use serde_json::Value;
-use tools::local::Local;
+use tools::local::LocalCluster;
 
 use crate::admin::client::{ApiCall, until};
 use crate::admin::{HALL, start};
 use crate::support::program::{ONSALE, as_operator, stdout_of};
 
-fn top(cluster: &Local, args: &[&str]) -> Result<String, String> {
+fn top(cluster: &LocalCluster, args: &[&str]) -> Result<String, String> {
     stdout_of(as_operator(cluster, 0, "ctl top --every 1").args(args))
 }
 

@@ -1,4 +1,7 @@
 //! The report of `upgrade finish` and its dry run, and the effect of finishing an upgrade on running sales.
+//!
+//! Each test starts the current binary on data recorded by an earlier release, which is named by its commit hash. The
+//! report lists how the new rules affect each event. A *frozen* sale was stopped by a failed invariant check.
 
 use std::time::Instant;
 

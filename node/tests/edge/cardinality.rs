@@ -12,7 +12,7 @@ use proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use tonic::codegen::http::uri::PathAndQuery;
 use tonic_prost::ProstCodec;
 use tools::load::call::Line;
-use tools::load::packed::{Head, Writer};
+use tools::load::packed::{CallHeader, Writer};
 use tools::load::venue;
 use tools::local::api;
 
@@ -110,17 +110,18 @@ async fn place_holds(node: &Node) {
         let event = if is_known {
             node.event
         } else {
+            // No event has an ID this high.
             1 << 40 | number as u64
         };
         let line = Line::General {
             section: (number / KNOWN_EVERY) as u16,
             quantity: 1,
         };
-        let key = keys.make();
+        let key = keys.next_id();
         let call = hold_call(key, 0, vec![line]);
         let call_id = number as u32;
         writer.call(
-            Head {
+            CallHeader {
                 call_id,
                 event,
                 key,
@@ -148,7 +149,7 @@ async fn create_events(node: &Node) -> u64 {
 }
 
 async fn fill_waiting_room(node: &Node, event: u64) {
-    let armed = node.ctl(&[
+    let enabled = node.ctl(&[
         "queue",
         "arm",
         &event.to_string(),
@@ -157,7 +158,7 @@ async fn fill_waiting_room(node: &Node, event: u64) {
         "--opens-at",
         &api::time_in(Duration::from_secs(3_600)),
     ]);
-    armed.expect("the waiting room is enabled");
+    enabled.expect("the waiting room is enabled");
     let mut admission = AdmissionServiceClient::new(node.channel().await);
     for batch in 0..VISITORS / BATCH {
         let numbers = batch * BATCH..(batch + 1) * BATCH;
@@ -176,8 +177,12 @@ async fn fill_waiting_room(node: &Node, event: u64) {
 /// Holds seats of one event through many channels.
 async fn sell_through_channels(node: &Node) {
     for number in 0..CHANNELS {
-        let partner = node.api().partner(&format!("Shop {number}")).unwrap();
-        node.hold_best(&partner.key, node.keys(number).make()).await;
+        let partner = node
+            .api()
+            .create_partner(&format!("Shop {number}"))
+            .unwrap();
+        node.hold_best(&partner.key, node.keys(number).next_id())
+            .await;
     }
 }
 

@@ -15,7 +15,7 @@ use tonic::transport::Channel;
 use tonic::{Code, Status, Streaming};
 use tonic_types::StatusExt as _;
 use tools::load::call::{Call, Id};
-use tools::load::packed::{Answers, Head, Outcome, Writer};
+use tools::load::packed::{Answers, CallHeader, Outcome, Writer};
 use tools::load::unary::{self, Sales};
 
 use crate::edge::node::Node;
@@ -88,7 +88,7 @@ impl Partner {
             Form::Packed => {
                 let mut writer = Writer::default();
                 writer.call(
-                    Head {
+                    CallHeader {
                         call_id: 1,
                         event,
                         key,
@@ -219,6 +219,7 @@ fn from_status(status: &Status) -> Reply {
         return Reply::Unknown;
     }
     let delay = details.retry_info().and_then(|info| info.retry_delay);
+    // Temporary refusals must say when to retry. An exhausted quota shares their status code, but has no delay.
     if matches!(status.code(), Code::ResourceExhausted | Code::Unavailable)
         && info.reason != "CHANNEL_QUOTA"
     {

@@ -52,6 +52,7 @@ fn refused_creation_leaves_nothing_and_retries_must_be_identical() {
     let key = id_at(MachineClock.now_ms());
     let request = |plan, rules| Creation { key, plan, rules };
 
+    // This reserves a minimum (floor) of four million seats for channel 1, in a plan of 500.
     let too_high = request(&plan, &["--channel", "1:4000000"]);
     let error = too_high.run(&node).unwrap_err();
     assert!(

@@ -16,8 +16,8 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 #[ignore = "prometheus: needs Python, promtool and the Grafana schema"]
 async fn dashboards_and_alerts_use_exactly_the_exported_metrics() {
     let node = Node::start(|_| {});
-    let partner = node.api().partner("Shop").unwrap();
-    node.hold_best(&partner.key, node.keys(1).make()).await;
+    let partner = node.api().create_partner("Shop").unwrap();
+    node.hold_best(&partner.key, node.keys(1).next_id()).await;
     // A node updates its sale metrics every two seconds.
     let deadline = Instant::now() + TIMEOUT;
     while node.metric("onsale_sale_channel_seats") == 0.0 {

@@ -14,10 +14,12 @@ use crate::support::nodes::new_event;
 
 const TIMEOUT: Duration = Duration::from_secs(30);
 const VISITORS: u128 = 50;
+/// A beacon is a public random value that is mixed into a waiting room's shuffle. Nobody is admitted until it is set.
 const BEACON: &str = "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff";
 
 fn problem_events(node: &Node) -> Vec<Value> {
     let list = node.ctl(&["events", "list", "--trouble"]).unwrap();
+    // `asked` is the number of events that were examined.
     assert!(list["asked"].as_u64() >= Some(1), "{list}");
     list["events"].as_array().unwrap().clone()
 }
@@ -41,7 +43,7 @@ async fn waiting_room_that_needs_its_beacon_is_counted_and_listed() {
     let event = event_id.to_string();
     let lobby = time_in(Duration::ZERO);
     let opening = time_in(crate::support::nodes::FAR_AHEAD);
-    let armed = node.ctl(&[
+    let enabled = node.ctl(&[
         "queue",
         "arm",
         &event,
@@ -51,7 +53,7 @@ async fn waiting_room_that_needs_its_beacon_is_counted_and_listed() {
         &opening,
         "--beacon",
     ]);
-    armed.expect("the waiting room is enabled");
+    enabled.expect("the waiting room is enabled");
     let error = node.ctl(&["events", "open", &event]).unwrap_err();
     assert!(error.contains("the waiting room opens"), "{error}");
     let mut admission = AdmissionServiceClient::new(node.channel().await);

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
-use tools::load::keys::Keys;
+use tools::load::keys::IdGenerator;
 use tools::load::{Answer, Call, Client, Line};
 use tools::local::api::time_in;
 
@@ -20,8 +20,8 @@ const CAPACITY: u32 = 10_000;
 const INTERVAL: Duration = Duration::from_millis(250);
 const PHASE_CHANGES: &str = "onsale_sale_phase_changes_total";
 
-async fn buy(client: &Client, keys: &mut Keys, event: u64, buyer: [u8; 16]) {
-    let hold = keys.make();
+async fn buy(client: &Client, keys: &mut IdGenerator, event: u64, buyer: [u8; 16]) {
+    let hold = keys.next_id();
     let place = Call::PlaceHold {
         pass: String::new(),
         hold,
@@ -29,8 +29,8 @@ async fn buy(client: &Client, keys: &mut Keys, event: u64, buyer: [u8; 16]) {
         ttl_s: 0,
         lines: vec![Line::best(2)],
     };
-    let confirm = confirm_call(hold, keys.make(), "paid".into());
-    for (key, call) in [(hold, place), (keys.make(), confirm)] {
+    let confirm = confirm_call(hold, keys.next_id(), "paid".into());
+    for (key, call) in [(hold, place), (keys.next_id(), confirm)] {
         let response = client.call(event, key, call, TIMEOUT).await;
         assert!(matches!(response, Ok(Answer::Done { .. })), "{response:?}");
     }
@@ -70,12 +70,12 @@ async fn node_forecasts_sales_proposes_prices_and_recommends_events() {
     let client = Client::unary(&node.net(), &node.partner_addresses(), node.bearer());
     let (client, mut keys) = (client.unwrap(), node.keys(7));
     for _ in 0..FANS {
-        let buyer = keys.make();
+        let buyer = keys.next_id();
         buy(&client, &mut keys, node.event, buyer).await;
         buy(&client, &mut keys, second, buyer).await;
     }
     for _ in 0..OTHERS {
-        let buyer = keys.make();
+        let buyer = keys.next_id();
         buy(&client, &mut keys, third, buyer).await;
         tokio::time::sleep(INTERVAL).await;
     }
@@ -96,6 +96,7 @@ async fn node_forecasts_sales_proposes_prices_and_recommends_events() {
     );
     assert!(node.metric("onsale_forecast_made_total") >= 1.0);
 
+    // The format is name:price:floor:cap:step. Demand is low, so the proposal is one step cheaper.
     let category = "stalls:6000:4000:12000:500";
     let args = ["events", "propose-prices", &third, "--category", category];
     let has_id = |proposal: &Value| proposal["proposal_id"].is_string();

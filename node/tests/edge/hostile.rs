@@ -49,6 +49,8 @@ async fn stalled_client_is_disconnected() {
 
 /// Opens HTTP/2 streams and resets each at once. Returns how many were sent before the node disconnected.
 fn rapid_reset(address: &str) -> usize {
+    // The frame types used here are HEADERS (1), RST_STREAM (3) and SETTINGS (4). Flags 5 end both the headers and the
+    // stream, and error code 8 is CANCEL.
     let frame = |kind: u8, flags: u8, stream: u32, body: &[u8]| {
         let length = (body.len() as u32).to_be_bytes();
         [&length[1..], &[kind, flags], &stream.to_be_bytes(), body].concat()
@@ -77,7 +79,7 @@ fn rapid_reset(address: &str) -> usize {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn rapid_reset_client_is_disconnected_while_others_can_buy() {
     let node = Node::start(|_| {});
-    let partner = node.api().partner("Shop").unwrap();
+    let partner = node.api().create_partner("Shop").unwrap();
     let address = node.partner_addresses().remove(0);
     let floods: Vec<_> = (0..4)
         .map(|_| {
@@ -87,13 +89,14 @@ async fn rapid_reset_client_is_disconnected_while_others_can_buy() {
         .collect();
     let mut keys = node.keys(1);
     for _ in 0..50 {
-        node.hold_best(&partner.key, keys.make()).await;
+        node.hold_best(&partner.key, keys.next_id()).await;
     }
     for flood in floods {
         let accepted = flood.join().unwrap();
         assert!(accepted < 100_000, "the client was not disconnected");
     }
-    assert_eq!(node.counts().1, 50);
+    let (_, held, _) = node.counts();
+    assert_eq!(held, 50);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -137,7 +140,7 @@ async fn huge_and_compressed_bodies_are_refused_unread() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn login_flood_is_throttled_while_others_can_buy() {
     let node = Node::start(|_| {});
-    let partner = node.api().partner("Shop").unwrap();
+    let partner = node.api().create_partner("Shop").unwrap();
     let sent = AtomicUsize::new(0);
     let address = node.http_address();
     let flood = std::thread::spawn(move || {
@@ -161,9 +164,10 @@ async fn login_flood_is_throttled_while_others_can_buy() {
     });
     let mut keys = node.keys(1);
     for _ in 0..50 {
-        node.hold_best(&partner.key, keys.make()).await;
+        node.hold_best(&partner.key, keys.next_id()).await;
     }
     assert!(flood.join().unwrap() > 0, "logins are not throttled");
-    assert_eq!(node.counts().1, 50);
+    let (_, held, _) = node.counts();
+    assert_eq!(held, 50);
     assert!(!node.log().contains("a guessed password"));
 }

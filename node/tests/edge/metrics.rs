@@ -13,6 +13,7 @@ use super::node::Node;
 pub const SERIES_MAX: usize = 2_000;
 const TIMEOUT: Duration = Duration::from_secs(30);
 
+/// The allowed label names. A new label multiplies the series, so it must be added here deliberately.
 const LABELS: [&str; 31] = [
     "ahead", "bound", "by", "cause", "channel", "class", "code", "command", "ending", "entry",
     "event", "fate", "fault", "form", "group", "kind", "le", "method", "model", "outcome", "phase",

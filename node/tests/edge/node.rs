@@ -16,11 +16,11 @@ use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Channel;
 use tools::load::call::{Id, Line};
 use tools::load::connect::{self, Bearer, Tcp};
-use tools::load::keys::Keys;
+use tools::load::keys::IdGenerator;
 use tools::load::unary::{self, Sales};
 use tools::local::api::{self, Api, NewEvent};
-use tools::local::provider::{Provider, Running};
-use tools::local::{Local, metrics};
+use tools::local::provider::{Provider, RunningProvider};
+use tools::local::{LocalCluster, metrics};
 
 use crate::support::nodes::new_event;
 use crate::support::partner::{hold_call, new_keys};
@@ -37,7 +37,7 @@ pub struct Node {
     pub standing: u16,
     partner_id: u32,
     key: String,
-    local: Local,
+    local: LocalCluster,
 }
 
 impl Node {
@@ -46,7 +46,7 @@ impl Node {
         configure(&mut base);
         let local = crate::support::nodes::start(1, base);
         let api = local.api();
-        let partner = api.partner("Edge").unwrap();
+        let partner = api.create_partner("Edge").unwrap();
         let event = api.open_event(&NewEvent {
             test_mode: true,
             ..new_event("Edge", "Bowl", 1800, &plan::bowl(PLACES).to_json())
@@ -100,7 +100,8 @@ impl Node {
         Request::from_parts(metadata, extensions, message)
     }
 
-    pub fn keys(&self, seed: u64) -> Keys {
+    /// Returns a generator of idempotency keys and IDs.
+    pub fn keys(&self, seed: u64) -> IdGenerator {
         new_keys(seed)
     }
 
@@ -141,7 +142,7 @@ impl Node {
     }
 
     /// Starts the payment provider that this node was configured with.
-    pub fn start_provider(&self, provider: Provider) -> Running {
+    pub fn start_provider(&self, provider: Provider) -> RunningProvider {
         let program = PathBuf::from(ONSALE);
         provider.start(&program, &self.local, 0.0).unwrap()
     }

@@ -21,11 +21,11 @@ async fn operator_cancels_an_order_and_releases_a_hold() {
     let client = Client::unary(&node.net(), &node.partner_addresses(), node.bearer());
     let (client, mut keys) = (client.unwrap(), node.keys(11));
     let (free, ..) = node.counts();
-    let (sold, held, order) = (keys.make(), keys.make(), keys.make());
+    let (sold, held, order) = (keys.next_id(), keys.next_id(), keys.next_id());
     let place = |hold| hold_call(hold, 0, vec![Line::best(2)]);
     let confirm = confirm_call(sold, order, "paid".into());
     for call in [place(sold), place(held), confirm] {
-        let response = client.call(node.event, keys.make(), call, TIMEOUT).await;
+        let response = client.call(node.event, keys.next_id(), call, TIMEOUT).await;
         assert!(matches!(response, Ok(Answer::Done { .. })), "{response:?}");
     }
     assert_eq!(node.counts(), (free - 4, 2, 2));
@@ -37,7 +37,7 @@ async fn operator_cancels_an_order_and_releases_a_hold() {
     while node.ctl(&["holds", "show", &held]).is_err() {
         assert!(start.elapsed() < TIMEOUT, "the hold was not indexed");
     }
-    let key = text(keys.make());
+    let key = text(keys.next_id());
     let release = ["--idempotency-key", &key, "holds", "release", &held];
     let release = || node.ctl(&[&release[..], &["--event", &event]].concat());
     let released = release().unwrap();
@@ -67,6 +67,7 @@ async fn seats_are_shown_and_accepted_by_their_printed_names() {
     let section = &layout["sections"][1];
     let row = &section["rows"][2];
     let number = |at: usize| text(&row["seats"][at]["number"]);
+    // A name is "section/row/number", or "section/row/first-last". Use the second to fourth seats of the third row.
     let name = |last: String| {
         let (section, row) = (text(&section["name"]), text(&row["label"]));
         format!("{section}/{row}/{}{last}", number(1))
@@ -78,12 +79,13 @@ async fn seats_are_shown_and_accepted_by_their_printed_names() {
     assert_eq!(blocked["places"][0]["name"], *three);
     let blocks = node.ctl(&["events", "blocked", &event]).unwrap();
     assert_eq!(blocks["purposes"][0]["places"][0]["name"], *three);
+    // A seat's index counts through its section: two full rows and one seat precede the block.
     let rows = section["rows"].as_array().unwrap().iter();
     let before = rows
         .take(2)
         .map(|row| row["seats"].as_array().unwrap().len());
-    let before = before.sum::<usize>() + 1;
-    assert_eq!(blocks["purposes"][0]["spans"][0]["seat"], before);
+    let seat_index = before.sum::<usize>() + 1;
+    assert_eq!(blocks["purposes"][0]["spans"][0]["seat"], seat_index);
     let retry = node.ctl(&["events", "block", &event, &first]);
     assert!(retry.unwrap_err().contains(&first));
     let unknown = node.ctl(&["events", "block", &event, "Nowhere/1/1"]);
@@ -91,9 +93,10 @@ async fn seats_are_shown_and_accepted_by_their_printed_names() {
     let freed = node.ctl(&["events", "unblock", &event, &three]);
     assert_eq!(freed.unwrap()["seats"], 3);
 
+    // An order shows its seats by name too, and so does the refusal to block them.
     let client = Client::unary(&node.net(), &node.partner_addresses(), node.bearer());
     let (client, mut keys) = (client.unwrap(), node.keys(12));
-    let (hold, order, mut buyer) = (keys.make(), keys.make(), Id::default());
+    let (hold, order, mut buyer) = (keys.next_id(), keys.next_id(), Id::default());
     buyer[..4].copy_from_slice(b"1001");
     let place = Call::PlaceHold {
         pass: String::new(),
@@ -104,7 +107,7 @@ async fn seats_are_shown_and_accepted_by_their_printed_names() {
     };
     let confirm = confirm_call(hold, order, "cash".into());
     for call in [place, confirm] {
-        let response = client.call(node.event, keys.make(), call, TIMEOUT).await;
+        let response = client.call(node.event, keys.next_id(), call, TIMEOUT).await;
         assert!(matches!(response, Ok(Answer::Done { .. })), "{response:?}");
     }
     let order = self::text(order);

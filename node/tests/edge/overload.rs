@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 use tools::load::call::{Call, Id, Line};
-use tools::load::keys::Keys;
-use tools::load::packed::{Head, Writer};
+use tools::load::keys::IdGenerator;
+use tools::load::packed::{CallHeader, Writer};
 
 use crate::edge::client::{Reply, Session, nested};
 use crate::edge::node::Node;
@@ -50,11 +50,11 @@ fn message_larger_than_the_queue_is_refused_with_a_delay() {
             let mut writer = Writer::default();
             let mut calls = Vec::new();
             for call_id in 0..FLOOD as u32 {
-                let key = keys.make();
+                let key = keys.next_id();
                 if packed {
                     let event = node.event;
                     writer.call(
-                        Head {
+                        CallHeader {
                             call_id,
                             event,
                             key,
@@ -131,7 +131,7 @@ fn sell_under_overload() -> (f64, f64) {
 struct Crowd<'a> {
     node: &'a Node,
     sessions: Vec<Session>,
-    keys: Keys,
+    keys: IdGenerator,
 }
 
 struct Stats {
@@ -167,7 +167,7 @@ impl<'a> Crowd<'a> {
         let mut runs = Vec::new();
         for session in &mut self.sessions {
             self.keys.tick(Instant::now());
-            let ids: Vec<Id> = (0..per_session).map(|_| self.keys.make()).collect();
+            let ids: Vec<Id> = (0..per_session).map(|_| self.keys.next_id()).collect();
             let seed = u64::from_be_bytes(ids[0][8..].try_into().unwrap());
             runs.push(run_session(session, event, ids, self.node.keys(seed), time));
         }
@@ -185,7 +185,7 @@ async fn run_session(
     session: &mut Session,
     event: u64,
     ids: Vec<Id>,
-    mut keys: Keys,
+    mut keys: IdGenerator,
     time: Duration,
 ) -> (u64, u64) {
     let deadline = Instant::now() + time;
@@ -203,6 +203,7 @@ async fn run_session(
         let now = Instant::now();
         keys.tick(now);
         let is_over = now >= deadline;
+        // Wake the buyers whose retry delay has passed, or all of them once time is up.
         while let Some((at, buyer)) = retries.front().copied()
             && (at <= now || is_over)
         {
@@ -213,18 +214,19 @@ async fn run_session(
             // Only buyers who must still release a hold continue.
             ready.retain(|buyer| buyers[*buyer].has_hold);
         }
+        // Send each ready buyer's next call. The call ID is the buyer's index.
         while !ready.is_empty() {
             let mut writer = Writer::default();
             for buyer in ready.drain(..ready.len().min(BATCH_MAX)) {
                 let call_id = buyer as u32;
                 let Buyer { hold: id, has_hold } = buyers[buyer];
                 let (key, call) = if has_hold {
-                    (keys.make(), Call::ReleaseHold { hold: id })
+                    (keys.next_id(), Call::ReleaseHold { hold: id })
                 } else {
                     (id, hold(id))
                 };
                 writer.call(
-                    Head {
+                    CallHeader {
                         call_id,
                         event,
                         key,
@@ -238,6 +240,7 @@ async fn run_session(
         if is_over && outstanding == 0 && retries.is_empty() {
             return (done, busy);
         }
+        // Wait for replies, or until the next retry is due.
         let replies = if outstanding > 0 {
             let due = retries
                 .front()
@@ -260,7 +263,7 @@ async fn run_session(
                     let Buyer { has_hold, .. } = buyers[buyer];
                     buyers[buyer].has_hold = !has_hold;
                     if has_hold {
-                        buyers[buyer].hold = keys.make();
+                        buyers[buyer].hold = keys.next_id();
                     }
                     ready.push_back(buyer);
                 }
@@ -268,7 +271,7 @@ async fn run_session(
                     busy += 1;
                     // The refused call had no effect, so the retry can use a new key with a current timestamp.
                     if !buyers[buyer].has_hold {
-                        buyers[buyer].hold = keys.make();
+                        buyers[buyer].hold = keys.next_id();
                     }
                     let delay = reply.delay().unwrap();
                     retries.push_back((Instant::now() + delay, buyer));

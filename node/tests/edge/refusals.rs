@@ -1,5 +1,8 @@
-//! Invalid gRPC calls, in each form (unary, nested and packed), are refused with a specific reason. They have no
-//! effect, and do not disturb later calls on the same connection.
+//! Invalid gRPC calls are refused with a specific reason. They have no effect, and do not disturb later calls on the
+//! same connection.
+//!
+//! A call has three *forms*: a unary rpc, a protobuf message *nested* in a session stream, or a session's *packed*
+//! binary encoding.
 
 mod documented;
 
@@ -141,14 +144,14 @@ fn bad_input_is_refused_with_its_reason_in_every_form() {
                 } else {
                     message
                 };
-                let key = keys.make();
+                let key = keys.next_id();
                 let reply = partner
                     .call(form, node.event, key, &place(key, lines))
                     .await;
                 assert_eq!(reply.reason(), reason, "{name}, {form:?}");
             }
-            check_unknown_ids(&node, &mut partner, form, &mut || keys.make()).await;
-            check_bad_keys(&node, &mut partner, form, &mut || keys.make()).await;
+            check_unknown_ids(&node, &mut partner, form, &mut || keys.next_id()).await;
+            check_bad_keys(&node, &mut partner, form, &mut || keys.next_id()).await;
             assert_eq!(node.counts(), before, "{form:?}: nothing is held");
         }
     });
@@ -277,7 +280,7 @@ fn unreadable_message_ends_only_its_own_stream() {
 
         // The connection and the session that was already open on it still work.
         for form in FORMS {
-            let key = keys.make();
+            let key = keys.next_id();
             let call = place(key, vec![Line::best(1)]);
             let reply = partner.call(form, node.event, key, &call).await;
             assert_eq!(reply, Reply::Done, "{form:?}");
@@ -321,7 +324,7 @@ fn call_with_an_expired_deadline_is_not_executed() {
         let mut keys = node.keys(SEED);
         let mut partner = Partner::connect(&node).await;
         let before = node.counts();
-        let key = keys.make();
+        let key = keys.next_id();
         let call = place(key, vec![Line::best(1)]);
         let late = |mut request: Request<PlaceHoldRequest>| {
             let timeout = "0n".parse().unwrap();
@@ -344,6 +347,7 @@ fn call_with_an_expired_deadline_is_not_executed() {
         // A session ends when its deadline expires.
         let outgoing = futures::stream::pending::<SessionRequest>();
         let mut request = node.with_key(outgoing);
+        // In this header, "m" means milliseconds.
         let timeout = "1m".parse().unwrap();
         request.metadata_mut().insert("grpc-timeout", timeout);
         let mut sessions = SessionServiceClient::new(partner.channel.clone());
@@ -467,14 +471,14 @@ fn partner_over_its_quota_is_refused_in_every_form() {
     new_runtime().block_on(async {
         let mut keys = node.keys(SEED);
         let mut partner = Partner::connect(&node).await;
-        let key = keys.make();
+        let key = keys.next_id();
         let full_quota = place(key, vec![Line::best(QUOTA)]);
         let reply = partner
             .call(Form::Unary, node.event, key, &full_quota)
             .await;
         assert_eq!(reply, Reply::Done);
         for form in FORMS {
-            let key = keys.make();
+            let key = keys.next_id();
             let more = place(key, vec![Line::best(1)]);
             let reply = partner.call(form, node.event, key, &more).await;
             assert_eq!(reply.reason(), "CHANNEL_QUOTA", "{form:?}");
@@ -493,7 +497,7 @@ fn rate_limited_partner_gets_a_retry_delay_in_every_form() {
         for form in FORMS {
             let mut refused = None;
             for _ in 0..1000 {
-                let key = keys.make();
+                let key = keys.next_id();
                 let call = place(key, vec![Line::best(1)]);
                 match partner.call(form, node.event, key, &call).await {
                     Reply::Done => {}

@@ -1,4 +1,7 @@
 //! Season tickets through real nodes: the example file and the partner's calls.
+//!
+//! A season ticket is the same seat in several events, sold in all of them or in none. Its order in each event is a
+//! *part*. The example file has four events.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -72,8 +75,8 @@ async fn season_is_held_bought_read_and_cancelled_atomically() {
     let mut seasons = SeasonServiceClient::with_interceptor(node.channel().await, node.bearer());
     let mut sales = SalesServiceClient::with_interceptor(node.channel().await, node.bearer());
     let mut keys = node.keys(1);
-    let mut id = || Bytes::copy_from_slice(&keys.make());
-    let counts = || {
+    let mut id = || Bytes::copy_from_slice(&keys.next_id());
+    let held_and_sold = || {
         let seats = events
             .iter()
             .map(|event| node.api().event(*event).unwrap().seats);
@@ -93,7 +96,7 @@ async fn season_is_held_bought_read_and_cancelled_atomically() {
         member: "season".into(),
         ..Default::default()
     };
-    let across = |hold, others: &[u64]| pb::HoldSeasonRequest {
+    let season_hold = |hold, others: &[u64]| pb::HoldSeasonRequest {
         hold: Some(hold),
         other_event_ids: others.to_vec(),
     };
@@ -104,7 +107,7 @@ async fn season_is_held_bought_read_and_cancelled_atomically() {
         .place_hold(seat_hold(events[2], id(), 0))
         .await
         .unwrap();
-    let taken = across(seat_hold(event_id, id(), 0), &others);
+    let taken = season_hold(seat_hold(event_id, id(), 0), &others);
     let refused = refusal(seasons.hold_season(taken.clone()).await);
     assert_eq!(refused, in_event("SEAT_TAKEN", events[2]));
     let release = |event_id, idempotency_key, hold_id| pb::ReleaseHoldRequest {
@@ -120,7 +123,7 @@ async fn season_is_held_bought_read_and_cancelled_atomically() {
         ..seat_hold(event_id, id(), 1)
     };
     assert_eq!(
-        refusal(seasons.hold_season(across(capped, &others)).await).0,
+        refusal(seasons.hold_season(season_hold(capped, &others)).await).0,
         "PRICE_ABOVE_MAXIMUM"
     );
     for (others, reason) in [
@@ -128,7 +131,7 @@ async fn season_is_held_bought_read_and_cancelled_atomically() {
         (&[event_id], "BAD_REQUEST"),
         (&[5], "UNKNOWN_EVENT"),
     ] {
-        let request = across(seat_hold(event_id, id(), 1), others);
+        let request = season_hold(seat_hold(event_id, id(), 1), others);
         assert_eq!(refusal(seasons.hold_season(request).await).0, reason);
     }
     // The fixture's own event has a different plan, which also has seats in section 1.
@@ -138,9 +141,13 @@ async fn season_is_held_bought_read_and_cancelled_atomically() {
         seat: 0,
     }];
     elsewhere.lines[0].line = Some(Line::Seats(pb::ChosenSeats { seats }));
-    let refused = refusal(seasons.hold_season(across(elsewhere, &[node.event])).await);
+    let refused = refusal(
+        seasons
+            .hold_season(season_hold(elsewhere, &[node.event]))
+            .await,
+    );
     assert_eq!(refused, in_event("SEASON_SEATS_DIFFER", node.event));
-    assert_eq!(counts(), [(0, 0); 4]);
+    assert_eq!(held_and_sold(), [(0, 0); 4]);
 
     // One hold is released before the purchase.
     let confirm = |idempotency_key, hold_id| pb::ConfirmSeasonRequest {
@@ -158,7 +165,7 @@ async fn season_is_held_bought_read_and_cancelled_atomically() {
         with_orders: true,
     };
     let (hold_id, order_id) = (id(), id());
-    let request = across(seat_hold(event_id, hold_id.clone(), 0), &others);
+    let request = season_hold(seat_hold(event_id, hold_id.clone(), 0), &others);
     seasons.hold_season(request).await.unwrap();
     let last = release(events[3], id(), hold_id.clone());
     sales.release_hold(last).await.unwrap();
@@ -168,7 +175,7 @@ async fn season_is_held_bought_read_and_cancelled_atomically() {
     }
     let response = seasons.get_season(get(event_id, order_id)).await.unwrap();
     assert_eq!(response.get_ref().state(), SeasonState::Refused);
-    assert_eq!(counts(), [(1, 0), (1, 0), (1, 0), (0, 0)]);
+    assert_eq!(held_and_sold(), [(1, 0), (1, 0), (1, 0), (0, 0)]);
     let remaining = pb::ReleaseSeasonRequest {
         event_id,
         idempotency_key: id(),
@@ -176,11 +183,11 @@ async fn season_is_held_bought_read_and_cancelled_atomically() {
         other_event_ids: others.clone(),
     };
     seasons.release_season(remaining).await.unwrap();
-    assert_eq!(counts(), [(0, 0); 4]);
+    assert_eq!(held_and_sold(), [(0, 0); 4]);
 
     // A successful purchase: four concerts at 60.00, with a 25% discount.
     let held = seasons
-        .hold_season(across(seat_hold(event_id, id(), 0), &others))
+        .hold_season(season_hold(seat_hold(event_id, id(), 0), &others))
         .await;
     let (held, order_id) = (held.unwrap().into_inner(), id());
     assert_eq!((held.total, held.prices.len()), (18_000, 4));
@@ -195,7 +202,8 @@ async fn season_is_held_bought_read_and_cancelled_atomically() {
         let bought = seasons.confirm_season(bought.clone()).await.unwrap();
         assert_eq!(bought.get_ref().seats, held.seats);
     }
-    assert_eq!(counts(), [(0, 1); 4]);
+    assert_eq!(held_and_sold(), [(0, 1); 4]);
+    // A part cannot be cancelled alone, and the season can be read only through its first event.
     let part = pb::CancelOrderRequest {
         event_id: events[1],
         idempotency_key: id(),
@@ -205,6 +213,7 @@ async fn season_is_held_bought_read_and_cancelled_atomically() {
     let refused = seasons.get_season(get(events[1], order_id.clone())).await;
     assert_eq!(refusal(refused).0, "PART_OF_SEASON");
 
+    // Read the season before and after cancelling it. The second cancellation is a retry.
     let cancel = pb::CancelSeasonRequest {
         event_id,
         idempotency_key: id(),
@@ -224,7 +233,7 @@ async fn season_is_held_bought_read_and_cancelled_atomically() {
         );
         seasons.cancel_season(cancel.clone()).await.unwrap();
     }
-    assert_eq!(counts(), [(0, 0); 4]);
+    assert_eq!(held_and_sold(), [(0, 0); 4]);
 }
 
 async fn until(condition: &str, mut is_met: impl AsyncFnMut() -> bool) {
@@ -249,7 +258,7 @@ async fn one_payment_buys_a_season_and_parts_are_refunded_through_the_provider()
     let mut seasons = SeasonServiceClient::with_interceptor(node.channel().await, node.bearer());
     let mut payments = PaymentsServiceClient::with_interceptor(node.channel().await, node.bearer());
     let mut keys = node.keys(1);
-    let [hold_id, order_id, cancel_key] = [(); 3].map(|()| Bytes::copy_from_slice(&keys.make()));
+    let [hold_id, order_id, cancel_key] = [(); 3].map(|()| Bytes::copy_from_slice(&keys.next_id()));
     let seats = vec![pb::SeatRef::default()];
     let hold = pb::HoldSeasonRequest {
         hold: Some(pb::PlaceHoldRequest {
@@ -274,6 +283,7 @@ async fn one_payment_buys_a_season_and_parts_are_refunded_through_the_provider()
         other_event_ids: other_event_ids.clone(),
         totals: totals.to_vec(),
     };
+    // Refused: invalid totals, a mix of test and real events, and a total that differs from the hold's.
     for totals in [&[6_000; 3][..], &[0; 4], &[6_000, 6_000, 6_000, -1]] {
         let refused = seasons.start_season_payment(pay(totals)).await;
         assert_eq!(refusal(refused).0, "BAD_REQUEST");
@@ -289,9 +299,10 @@ async fn one_payment_buys_a_season_and_parts_are_refunded_through_the_provider()
     let refused = refusal(seasons.start_season_payment(cheap).await);
     assert_eq!(refused, ("SEASON_PRICE_DIFFERS".into(), Some(events[2])));
 
+    // One payment buys all four parts. `pay_on_page` pays on the provider's page.
     let started = seasons.start_season_payment(pay(&[6_000; 4])).await;
     let page = started.unwrap().into_inner().payment.unwrap();
-    provider::press(&page.url).unwrap();
+    provider::pay_on_page(&page.url).unwrap();
     let mut payment = async || {
         let order_id = order_id.clone();
         let response = payments.get_payment(pb::GetPaymentRequest { event_id, order_id });
@@ -310,6 +321,7 @@ async fn one_payment_buys_a_season_and_parts_are_refunded_through_the_provider()
     let again = again.unwrap().into_inner().payment;
     assert_eq!(again, Some(payment().await));
 
+    // Staff refund one part (`take-back`), and then the partner cancels the rest.
     let order: String = order_id.iter().map(|byte| format!("{byte:02x}")).collect();
     let route = format!("orders/{order}/take-back");
     let body = serde_json::json!({ "reason": "ill" });
@@ -341,12 +353,12 @@ async fn one_payment_buys_a_season_and_parts_are_refunded_through_the_provider()
 async fn no_payment_starts_if_a_later_event_is_cancelled() {
     let sandbox = Provider::new().unwrap();
     let node = Node::start(|config| sandbox.configure(config));
-    let _bank = node.start_provider(sandbox);
+    let _provider = node.start_provider(sandbox);
     let created = apply(&node, ("", "")).unwrap();
     let events: Vec<u64> = serde_json::from_value(created["event_ids"].clone()).unwrap();
     let mut seasons = SeasonServiceClient::with_interceptor(node.channel().await, node.bearer());
     let mut keys = node.keys(1);
-    let [hold_id, order_id] = [(); 2].map(|()| Bytes::copy_from_slice(&keys.make()));
+    let [hold_id, order_id] = [(); 2].map(|()| Bytes::copy_from_slice(&keys.next_id()));
     let seats = vec![pb::SeatRef::default()];
     let hold = pb::HoldSeasonRequest {
         hold: Some(pb::PlaceHoldRequest {

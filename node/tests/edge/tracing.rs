@@ -30,6 +30,7 @@ fn traces(node: &Node, name: &str) -> Vec<Value> {
 fn sampling_is_changed_while_the_node_runs() {
     let node = Node::start(|config| config.node.log_format = "json".into());
     let event = node.event.to_string();
+    // The arguments of `nodes sampling` are the node's ID and an optional new ratio. Only the resume is traced.
     assert!(ctl(&node, &["nodes", "sampling", "1"]).contains("traces 0 %"));
     ctl(&node, &["events", "pause", &event]);
     assert!(ctl(&node, &["nodes", "sampling", "1", "1"]).contains("traces 100 %"));

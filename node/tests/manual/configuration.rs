@@ -89,9 +89,10 @@ fn missing_keys_and_values_are_found_at_every_depth() {
 /// Pairs of a table's dotted path and a text that its section must contain.
 type Entries = BTreeSet<(String, String)>;
 
+/// Returns the keys and values that the parser accepts, but that their table's section of the page does not mention.
 fn undocumented(text: &str) -> Entries {
     let mut entries = Entries::new();
-    for table in expected(&parse_error("'?' = 0")) {
+    for table in valid_names(&parse_error("'?' = 0")) {
         explore(&format!("{table} = @"), &table, &mut entries);
     }
     entries.retain(|(table, entry)| {
@@ -107,6 +108,7 @@ fn undocumented(text: &str) -> Entries {
 /// Discovers what is valid in place of the `@` in a document. Given an unknown name, the parser lists the valid ones.
 fn explore(document: &str, path: &str, entries: &mut Entries) {
     let parent = path.rsplit_once('.').map_or("", |(parent, _)| parent);
+    // Try a table, then an array of tables, with the unknown key `?`. The error reveals the expected type.
     for shape in ["{ @ }", "[{ @ }]"] {
         let table = document.replace('@', shape);
         let error = parse_error(&table.replace('@', "'?' = 0"));
@@ -114,12 +116,13 @@ fn explore(document: &str, path: &str, entries: &mut Entries) {
             explore_keys(&table, path, entries);
         } else if error.contains("unknown variant `?`") {
             // An enum, or a map whose keys are an enum.
-            for value in expected(&error) {
+            for value in valid_names(&error) {
                 entries.insert((parent.to_owned(), format!("`{value}`")));
                 explore(&table.replace('@', &format!("{value} = @")), path, entries);
             }
         } else if error.contains("missing field `kind`") {
-            for kind in expected(&parse_error(&table.replace('@', "kind = '?'"))) {
+            // An enum that is tagged by `kind`, where each variant has its own keys.
+            for kind in valid_names(&parse_error(&table.replace('@', "kind = '?'"))) {
                 entries.insert((path.to_owned(), format!("`{kind}`")));
                 explore_keys(
                     &table.replace('@', &format!("kind = '{kind}', @")),
@@ -134,8 +137,9 @@ fn explore(document: &str, path: &str, entries: &mut Entries) {
     }
 }
 
+/// Records a required row for each key that is valid at the `@` in `table`, and explores the key's value.
 fn explore_keys(table: &str, path: &str, entries: &mut Entries) {
-    for key in expected(&parse_error(&table.replace('@', "'?' = 0"))) {
+    for key in valid_names(&parse_error(&table.replace('@', "'?' = 0"))) {
         entries.insert((path.to_owned(), format!("\n| `{key}` |")));
         let document = table.replace('@', &format!("{key} = @"));
         explore(&document, &format!("{path}.{key}"), entries);
@@ -148,7 +152,7 @@ fn parse_error(document: &str) -> String {
 }
 
 /// Returns the names that a parse error lists as valid.
-fn expected(error: &str) -> Vec<String> {
+fn valid_names(error: &str) -> Vec<String> {
     let (_, names) = error.split_once(", expected ").expect(error);
     names
         .split('`')

@@ -47,7 +47,7 @@ fn policy_reference_has_every_key() {
     let seated = names("Terrace,Coach 1 (Hamburg – Hannover),Coach 1 (Hannover – Kassel)");
     let standing = names("Weekend,Friday,Saturday,Sunday,Camping,Yearly card,2083-03-02 10:00");
     let context = prices::policy::PolicyContext {
-        currency: prices::Currency::of("EUR"),
+        currency: prices::Currency::from_code("EUR"),
         types: names("adult,child,press,crew"),
         rules: names("friends"),
         seats: [vec![Some(80); seated.len()], vec![None; standing.len()]].concat(),
@@ -66,7 +66,7 @@ fn policy_reference_has_every_key() {
         "box-office/offline-box-office",
     ];
     assert_complete(&pages, |text| {
-        let policy = prices::policy::read(text, &context, timestamp::read);
+        let policy = prices::policy::read(text, &context, timestamp::parse);
         policy.map(drop).map_err(|errors| errors.to_string())
     });
 }
@@ -105,7 +105,7 @@ fn event_file_reference_has_every_key() {
 }
 
 fn read_prices(text: &str) -> Result<(), String> {
-    let list = prices::PriceList::read(text, timestamp::read);
+    let list = prices::PriceList::read(text, timestamp::parse);
     list.map(drop).map_err(|errors| errors.to_string())
 }
 

@@ -12,7 +12,7 @@ use tonic::service::interceptor::InterceptedService;
 use tools::load::call::Line;
 use tools::load::connect::{self, Bearer};
 use tools::load::unary::{self, Sales};
-use tools::local::Local;
+use tools::local::LocalCluster;
 use tools::local::api::{self, NewEvent};
 
 use super::{assert_generated, in_repository};
@@ -50,7 +50,7 @@ async fn reference_lists_every_metric() {
     let directory = tempfile::tempdir().unwrap();
     let mut config = Config::default();
     config.tls.folder = directory.path().join("certs");
-    // The HTTP client of `Local` does not use TLS.
+    // The HTTP client of `LocalCluster` does not use TLS.
     config.tls.plain_too = true;
     // A shop with the default settings starts only at its first visit.
     config.shop.limit_factor = 2;
@@ -103,9 +103,9 @@ fn is_metric_name(text: &str) -> bool {
 }
 
 /// Gives a first sample to the metrics by HTTP route, rpc, group and channel.
-async fn hold_a_seat(local: &Local) {
+async fn hold_a_seat(local: &LocalCluster) {
     let api = local.api();
-    let partner = api.partner("Shop").unwrap();
+    let partner = api.create_partner("Shop").unwrap();
     let event = api.open_event(&NewEvent {
         test_mode: true,
         ..new_event("Metrics", "Bowl", 1800, &plan::bowl(10_000).to_json())
@@ -115,7 +115,7 @@ async fn hold_a_seat(local: &Local) {
     let channel = connect::connect(&net, &local.nodes()[0].partner_address).await;
     let bearer = Bearer::new(&partner.key).unwrap();
     let sales = Sales::new(InterceptedService::new(channel.unwrap(), bearer));
-    let id = new_keys(1).make();
+    let id = new_keys(1).next_id();
     let call = hold_call(id, 600, vec![Line::best(1)]);
     unary::send(sales, event, id, &call).await.unwrap();
 }

@@ -1,6 +1,7 @@
 //! Compares the random walk's own record of payments with everything that the node and the provider report.
 //!
-//! *Kept* money is the part of a cancelled ticket's price that the organiser retained.
+//! *Kept* money is the part of a cancelled ticket's price that the organiser retained. In the ledger, assets are
+//! positive and amounts owed or earned are negative. Partner 1 is the shop, and partner 2 earns commission.
 
 use std::collections::BTreeMap;
 
@@ -44,7 +45,8 @@ impl Walk<'_> {
         DISPUTE_FEE * self.disputed.len() as i64
     }
 
-    /// Waits until no money is in flight and the ledger agrees with the provider's statement.
+    /// Waits until no money is in flight and the ledger agrees with the provider's statement. `disputed` is the amount
+    /// that open disputes are expected to withhold.
     pub fn await_provider(&self, disputed: i64) -> Balances {
         let prefixes = self.events.map(|event| format!("{event}-"));
         eventually(|| {
@@ -94,6 +96,7 @@ impl Walk<'_> {
         let (mut net, mut shown) = (self.paid.clone(), vec![0; self.paid.len()]);
         let (mut premiums, mut kept) = (0, 0);
         let (mut cash, mut profit, mut valid) = (self.cash, 0, Vec::new());
+        // Add up what the node reports for each order, and check that the expected tickets are valid.
         for order in &self.orders {
             let (case, price) = (self.site.case(order), self.site.price(order));
             ensure!(
@@ -107,6 +110,7 @@ impl Walk<'_> {
             profit += case.resale_profit;
             let details = self.site.get(order.event, &order.route());
             kept += details["kept"].as_i64().unwrap();
+            // A resale's premium over face value is in the order's total, but not in the sales reports.
             premiums += details["resale_premium"].as_i64().unwrap().min(price.total);
             let places: Vec<_> = self
                 .site
@@ -121,6 +125,7 @@ impl Walk<'_> {
             );
             valid.push(places);
         }
+        // A buyer's orders may be worth less than was paid, because of kept money, but never more.
         for (buyer, (net, shown)) in net.iter().zip(&shown).enumerate() {
             ensure!(
                 shown <= net,
@@ -141,6 +146,7 @@ impl Walk<'_> {
                 .sum();
             ensure!(total + premiums == shown.iter().sum::<i64>() + withheld);
         }
+        // The buyers' net payments must equal the money at the provider, the voucher value spent and the shop's cash.
         let by_card = balance(&ledger, "provider:sandbox") + self.dispute_fees();
         let by_voucher = self.vouchers_sold - self.vouchers_paid_out + balance(&ledger, "vouchers");
         ensure!(by_card + by_voucher + cash == net.iter().sum::<i64>());
@@ -162,6 +168,7 @@ impl Walk<'_> {
         Ok((valid, net))
     }
 
+    /// Checks the daily revenue reports against the ledger. Their tax rates are in parts per million.
     fn compare_revenue(&self, ledger: &Balances, paid: i64, tickets: usize) -> Result<()> {
         let events = self.events.map(|event| self.site.get(event, "revenue"));
         let sum = |field: &str| -> i64 {
@@ -203,6 +210,7 @@ impl Walk<'_> {
         net
     }
 
+    /// Checks that `ctl money reconcile` accepts the provider's statement.
     pub fn reconcile(&self) {
         self.await_provider(0);
         let (local, [first, second]) = (&self.site.local, self.events);
@@ -213,7 +221,7 @@ impl Walk<'_> {
     }
 
     /// Cancels both events, refunds what was kept and pays all debts. Then nobody may have gained or lost anything.
-    pub fn wind_up(&mut self) {
+    pub fn cancel_and_settle(&mut self) {
         let site = self.site;
         for event in self.events {
             site.post(event, "cancel", json!({ "name": EVENT_NAME }))

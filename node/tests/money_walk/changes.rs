@@ -1,6 +1,9 @@
 //! The steps of the random walk that change an order: returns, refunds and disputes.
 //!
-//! *Kept* money is the part of a cancelled ticket's price that the organiser retained.
+//! *Kept* money is the part of a cancelled ticket's price that the organiser retained. `site.case` reads an order's
+//! after-sale record, whose `returned` is the total refunded. `places` are the positions of the tickets that must be
+//! valid, or `None` if the next audit should accept what it finds. `await_provider(n)` waits until the ledger matches
+//! the provider, with `n` cents under dispute. An `Err` skips a step, whereas a panic fails the test.
 
 use anyhow::{Result, ensure};
 use proto::channel::v1 as pb;
@@ -24,7 +27,7 @@ pub fn return_tickets(walk: &mut Walk<'_>) -> Result<()> {
     let before = site.case(&order).returned;
     let request = pb::ReturnTicketsRequest {
         event_id,
-        idempotency_key: site.shop.key(),
+        idempotency_key: site.shop.next_key(),
         order_id: order.id.clone(),
         places: places.clone(),
         refund_least: 0,
@@ -36,7 +39,7 @@ pub fn return_tickets(walk: &mut Walk<'_>) -> Result<()> {
         quoted.as_ref().map_err(ToString::to_string)
     );
     print!("refund {}: ", refund?);
-    walk.remove(&order, &places);
+    walk.remove_tickets(&order, &places);
     Ok(())
 }
 
@@ -44,28 +47,30 @@ pub fn return_tickets(walk: &mut Walk<'_>) -> Result<()> {
 fn cancel_as_staff(walk: &mut Walk<'_>, verb: &str) -> Result<(i64, i64)> {
     let (order, places) = walk.pick_tickets()?;
     let site = walk.site;
-    let held = || {
+    let retained = || {
         site.price(&order).total
             + site.get(order.event, &order.route())["kept"]
                 .as_i64()
                 .unwrap()
     };
-    let (returned, total) = (site.case(&order).returned, held());
+    let (returned, total) = (site.case(&order).returned, retained());
     let body = json!({ "places": places, "reason": "complaint" });
     site.post(order.event, &format!("{}/{verb}", order.route()), body)
         .unwrap();
-    walk.remove(&order, &places);
-    Ok((site.case(&order).returned - returned, total - held()))
+    walk.remove_tickets(&order, &places);
+    Ok((site.case(&order).returned - returned, total - retained()))
 }
 
 pub fn staff_refund(walk: &mut Walk<'_>) -> Result<()> {
     cancel_as_staff(walk, "refund").map(|(refund, cost)| assert_eq!(refund, cost))
 }
 
+/// Cancels tickets without a refund.
 pub fn void(walk: &mut Walk<'_>) -> Result<()> {
     cancel_as_staff(walk, "void").map(|(refund, _)| assert_eq!(refund, 0))
 }
 
+/// Refunds a random amount, and leaves the tickets valid.
 pub fn goodwill(walk: &mut Walk<'_>) -> Result<()> {
     let (site, (order, _)) = (walk.site, walk.pick_tickets()?);
     let (max, before) = (site.refundable(&order), site.case(&order).returned);
@@ -79,11 +84,12 @@ pub fn goodwill(walk: &mut Walk<'_>) -> Result<()> {
     Ok(())
 }
 
+/// Attributes an order to the partner that earns commission.
 pub fn referral(walk: &mut Walk<'_>) -> Result<()> {
     let (order, _) = walk.pick_tickets()?;
     let request = pb::DescribeOrderRequest {
         event_id: order.event,
-        idempotency_key: walk.site.shop.key(),
+        idempotency_key: walk.site.shop.next_key(),
         order_id: order.id,
         referral: "radio".into(),
         ..Default::default()
@@ -160,7 +166,7 @@ pub fn partial_dispute(walk: &mut Walk<'_>) -> Result<()> {
     Ok(())
 }
 
-/// Disputes all that is left of a payment.
+/// Disputes all that is left of a payment, and tries a return while the dispute is open.
 pub fn dispute(walk: &mut Walk<'_>) -> Result<()> {
     let (site, (order, payment, amount)) = (walk.site, pick_payment(walk)?);
     walk.disputed.insert(payment.clone());
@@ -188,10 +194,11 @@ pub fn cancel_season(walk: &mut Walk<'_>) -> Result<()> {
     let (site, event_id, order_id) = (walk.site, walk.events[0], walk.pick(&walk.seasons.clone())?);
     let request = pb::CancelSeasonRequest {
         event_id,
-        idempotency_key: site.shop.key(),
+        idempotency_key: site.shop.next_key(),
         order_id: order_id.clone(),
     };
     let cancelled = rpc!(site, Seasons.cancel_season, request);
+    // Whether or not it was refused, wait until every event of the season has applied the outcome.
     eventually(|| {
         let request = pb::GetSeasonRequest {
             event_id,

@@ -1,4 +1,4 @@
-//! The steps of the random walk that create an order.
+//! The steps of the random walk that create an order. A *party* is `[adults, children, infants]`.
 
 use anyhow::Result;
 use bytes::Bytes;
@@ -51,8 +51,8 @@ impl Walk<'_> {
         print!("{party:?} {codes:?} in section {section}: ");
         pb::PlaceHoldRequest {
             event_id,
-            idempotency_key: self.site.shop.key(),
-            buyer: self.site.shop.key(),
+            idempotency_key: self.site.shop.next_key(),
+            buyer: self.site.shop.next_key(),
             lines: vec![pb::HoldLine {
                 line: Some(pb::hold_line::Line::Seats(pb::ChosenSeats { seats })),
                 tickets: types
@@ -92,7 +92,7 @@ impl Walk<'_> {
     }
 
     fn checkout(&self, event_id: u64, hold_id: Bytes) -> pb::StartPaymentRequest {
-        let key = self.site.shop.key();
+        let key = self.site.shop.next_key();
         pb::StartPaymentRequest {
             event_id,
             hold_id,
@@ -120,6 +120,7 @@ impl Walk<'_> {
             ..Default::default()
         };
         let response = rpc!(self.site, AfterSale.make_deal, request)?;
+        // A response with seats is already an order, so nothing is left to pay.
         let pending = response.payment.filter(|_| response.seats.is_empty());
         Ok((
             response.order_id,
@@ -154,6 +155,7 @@ impl Walk<'_> {
     }
 }
 
+/// Buys tickets, usually by card. Otherwise the shop collects the money itself.
 pub fn buy(walk: &mut Walk<'_>) -> Result<()> {
     let (site, event_id, party) = (walk.site, walk.events[0], walk.pick(&PARTIES)?);
     let (hold_id, total) = walk.hold(event_id, party);
@@ -211,6 +213,7 @@ pub fn rate_limited_refund(walk: &mut Walk<'_>) -> Result<()> {
     let (hold, _) = walk.hold(event, [1, 0, 0]);
     let card = walk.start_payment(event, hold);
     walk.record(event, card.order_id.clone(), 1, site.pay(event, card), None);
+    // The sandbox's `switches` inject faults. `rate_limited` counts down with each refused request.
     let switches = |method, body| site.provider.call(method, "switches", &body).unwrap();
     switches("PUT", json!({ "rate_limited": 1 }));
     site.goodwill(walk.orders.last().unwrap(), 100).unwrap();
@@ -222,7 +225,7 @@ pub fn rate_limited_refund(walk: &mut Walk<'_>) -> Result<()> {
 pub fn with_voucher(walk: &mut Walk<'_>) -> Result<()> {
     let (event, party) = (walk.events[0], walk.pick(&PARTIES)?);
     let value = walk.pick(&[3_000, 15_000])?;
-    let code = hex::encode(walk.site.shop.key());
+    let code = hex::encode(walk.site.shop.next_key());
     let reference = format!("gift {}", walk.orders.len());
     let transfer = json!({ "kind": "voucher_sold", "amount": decimal(value), "reference": reference, "code": code });
     walk.site.post(event, "ledger/transfers", transfer).unwrap();
@@ -270,6 +273,7 @@ pub fn season(walk: &mut Walk<'_>) -> Result<()> {
         rpc!(site, Seasons.confirm_season, request).unwrap();
         walk.cash += held.total;
     }
+    // Each event has its own order, but the payment is recorded only once.
     let buyer = walk.record(first, id.clone(), party.iter().sum(), held.total, None);
     walk.record(second, id.clone(), party.iter().sum(), 0, Some(buyer));
     walk.seasons.push(id);
@@ -293,7 +297,7 @@ pub fn exchange(walk: &mut Walk<'_>) -> Result<()> {
         seats,
     };
     let (id, paid) = walk.deal(old.event, hold, Deal::Exchange(exchange))?;
-    walk.remove(&old, &places);
+    walk.remove_tickets(&old, &places);
     walk.record(old.event, id, count, paid, Some(old.buyer));
     Ok(())
 }
@@ -305,7 +309,7 @@ pub fn resale(walk: &mut Walk<'_>) -> Result<()> {
     let price = walk.pick(&[1_000, 1_990, 4_735, 9_000])?;
     let offer = pb::OfferTicketRequest {
         event_id: old.event,
-        idempotency_key: site.shop.key(),
+        idempotency_key: site.shop.next_key(),
         order_id: old.id.clone(),
         place,
         price: Some(price),
@@ -319,12 +323,12 @@ pub fn resale(walk: &mut Walk<'_>) -> Result<()> {
     let resale = Deal::Resale(pb::Resale {
         ticket,
         price,
-        buyer: site.shop.key(),
+        buyer: site.shop.next_key(),
     });
     let (id, paid) = walk
         .deal(old.event, Bytes::new(), resale)
         .expect("an offer can be bought");
-    walk.remove(&old, &[place]);
+    walk.remove_tickets(&old, &[place]);
     walk.record(old.event, id, 1, paid, None);
     assert_eq!(site.price(walk.orders.last().unwrap()).total, paid);
     Ok(())

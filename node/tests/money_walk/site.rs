@@ -9,10 +9,10 @@ use onsale::config::Config;
 use proto::channel::v1 as pb;
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
-use tools::load::{Counter, venue};
-use tools::local::Local;
+use tools::load::{TicketClient, venue};
+use tools::local::LocalCluster;
 use tools::local::api::time_in;
-use tools::local::provider::{Provider, Running, press};
+use tools::local::provider::{Provider, RunningProvider, pay_on_page};
 
 use super::Order;
 use crate::admin::client::ApiCall;
@@ -22,9 +22,10 @@ use crate::support::program::ONSALE;
 pub const EVENT_NAME: &str = "Walk";
 
 pub struct Site {
-    pub local: Local,
-    pub provider: Running,
-    pub shop: Counter,
+    pub local: LocalCluster,
+    pub provider: RunningProvider,
+    /// The partner's gRPC clients.
+    pub shop: TicketClient,
     pub runtime: Runtime,
 }
 
@@ -51,10 +52,10 @@ impl Site {
         provider.configure(&mut config);
         let local = crate::support::nodes::start(1, config);
         let provider = provider.start(Path::new(ONSALE), &local, 0.0).unwrap();
-        let [key, _] = ["Shop", "Radio"].map(|name| local.api().partner(name).unwrap().key);
+        let [key, _] = ["Shop", "Radio"].map(|name| local.api().create_partner(name).unwrap().key);
         let runtime = Runtime::new().unwrap();
         let shop = runtime
-            .block_on(async { Counter::new(&local.partner_addresses(), &key, 0, 1).unwrap() });
+            .block_on(async { TicketClient::new(&local.partner_addresses(), &key, 0, 1).unwrap() });
         Site {
             local,
             provider,
@@ -92,7 +93,7 @@ impl Site {
     /// Pays on the provider's page, waits for the order, and returns the amount.
     pub fn pay(&self, event_id: u64, payment: pb::Payment) -> i64 {
         if payment.state() != pb::PaymentState::Paid {
-            press(&payment.url).unwrap();
+            pay_on_page(&payment.url).unwrap();
         }
         self.await_payment(event_id, &payment.order_id, pb::PaymentState::Paid)
             .amount
@@ -161,6 +162,7 @@ impl Site {
             .unwrap()
     }
 
+    /// Refunds an amount without cancelling any ticket.
     pub fn goodwill(&self, order: &Order, amount: i64) -> anyhow::Result<Value> {
         let body = json!({ "amount": decimal(amount), "reason": "complaint" });
         self.post(order.event, &format!("{}/goodwill", order.route()), body)

@@ -1,4 +1,7 @@
 //! Tests how the partner API refuses calls: bad keys, malformed or oversized messages, deadlines and rate limits.
+//!
+//! `TestNode::open(rows, standing)` sells one event, with rows of ten seats in section 0 and standing places in section
+//! 1.
 
 use std::time::Duration;
 

@@ -48,6 +48,7 @@ async fn changed_hold_shows_watchers_only_the_seats_that_differ() {
         .await
         .unwrap()
         .into_inner();
+    // The change swaps seat 1 for seat 4, and makes seat 2 a child's. An invalid change must have no effect.
     let change = |code: &str| ChangeHoldRequest {
         event_id: EVENT,
         idempotency_key: node.key(),
@@ -101,7 +102,7 @@ async fn changed_hold_shows_watchers_only_the_seats_that_differ() {
 #[tokio::test]
 async fn node_without_a_provider_sells_only_free_tickets() {
     let node = TestNode::open(2, 50).await;
-    node.raise_level();
+    node.finish_upgrade();
     let mut sales = SalesServiceClient::new(node.channel.clone());
     let mut payments = PaymentsServiceClient::new(node.channel.clone());
     for (price, expected) in [

@@ -10,8 +10,8 @@ use actors::faults::Faults;
 use actors::metrics::SaleMetrics;
 use actors::{SaleMachines, Sales};
 use bytes::Bytes;
-use cluster::components::{Accepted, WallClock as _};
-use cluster::production::{SystemWall, production};
+use cluster::components::{InboundConnection, WallClock as _};
+use cluster::production::{SystemWallClock, production};
 use cluster::{Cluster, Config, Founder};
 use domain::ids::SaleId;
 use domain::rules::SaleRules;
@@ -55,8 +55,8 @@ impl Node {
         let dir = tempfile::tempdir().unwrap();
         let components = production(dir.path()).unwrap();
         let registry = prometheus::Registry::new();
-        let clock = Arc::new(DisciplinedClock::new(SystemWall.now_ms()));
-        clock.follow(SystemWall.now_ms());
+        let clock = Arc::new(DisciplinedClock::new(SystemWallClock.now_ms()));
+        clock.steer_towards(SystemWallClock.now_ms());
         let sales = Sales::start(
             actors::Config::default(),
             clock,
@@ -79,7 +79,7 @@ impl Node {
         };
         let gateway_config = gateway::Config::default();
         let settings = trace::Settings::default();
-        let tracer = Tracer::new(id, Arc::new(SystemWall), id, &settings, &registry);
+        let tracer = Tracer::new(id, Arc::new(SystemWallClock), id, &settings, &registry);
         let tracer = tracer.unwrap();
         let traces = Arc::new(TraceSink::default());
         tracer.send_to(Arc::clone(&traces) as _);
@@ -101,7 +101,7 @@ impl Node {
             Arc::clone(&router) as _,
             gateway.clone(),
             router,
-            Arc::new(SystemWall),
+            Arc::new(SystemWallClock),
             shutdown_rx,
             RpcMetrics::new(&registry).unwrap(),
             tracer,
@@ -109,7 +109,7 @@ impl Node {
         );
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
-        let incoming = TcpListenerStream::new(listener).map(|io| io.map(Accepted::plain));
+        let incoming = TcpListenerStream::new(listener).map(|io| io.map(InboundConnection::plain));
         tokio::spawn(onsale_grpc::serve(partners, incoming));
         let channel = Endpoint::from_shared(format!("http://{address}")).unwrap();
         Node {
@@ -123,9 +123,9 @@ impl Node {
         }
     }
 
-    async fn change_map(&self, change_map: Change) {
+    async fn change_map(&self, change: Change) {
         wait_for("the map is changed", async || {
-            self.cluster.change_map(change_map.clone()).await.ok()
+            self.cluster.change_map(change.clone()).await.ok()
         })
         .await;
     }
@@ -166,7 +166,7 @@ impl TestCluster {
         // Founders must be known before any of them starts.
         let founders: Vec<_> = (1..=nodes)
             .map(|id| {
-                let [port, ..] = tools::local::ports::free(|_| false).expect("a port is free");
+                let [port, ..] = tools::local::ports::reserve(|_| false).expect("a port is free");
                 Founder {
                     id,
                     peer_address: format!("127.0.0.1:{port}"),
@@ -256,10 +256,10 @@ impl TestCluster {
         .await;
     }
 
-    /// Returns a new idempotency key, which is a UUIDv7.
+    /// Returns a new idempotency key, which is a UUIDv7: the time, version 7, variant 2 and a counter.
     fn key_array(&self) -> [u8; 16] {
         let number = self.next_key.fetch_add(1, Ordering::SeqCst);
-        let now_ms = u128::from(SystemWall.now_ms());
+        let now_ms = u128::from(SystemWallClock.now_ms());
         (now_ms << 80 | 7 << 76 | 2 << 62 | u128::from(number)).to_be_bytes()
     }
 
@@ -292,6 +292,7 @@ impl TestCluster {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn any_node_forwards_writes_and_reads_to_the_owner() {
+    // Three nodes but one replica, so two nodes must forward every call.
     let cluster = TestCluster::open(3, 1).await;
     let replicas = cluster
         .nodes
@@ -372,11 +373,12 @@ async fn streams_survive_an_election_and_end_on_a_stale_node() {
     let cluster = TestCluster::start(3, 3).await;
     let group = cluster.nodes[0].cluster.map().sales[&EVENT].group;
     let leader = wait_for("a leader", async || cluster.nodes[0].cluster.leader(group)).await;
+    // A node's index is its ID minus one, so step 2 is the leader. The streams run on `node`, a follower.
     let [leader, other, node] = [2, 0, 1].map(|step| &cluster.nodes[(leader as usize + step) % 3]);
     let mut sales = SalesServiceClient::new(node.channel.clone());
     let mut seats = SeatsServiceClient::new(node.channel.clone());
     let mut room = AdmissionServiceClient::new(node.channel.clone());
-    let open_room = super::waiting_room::open_room(SystemWall.now_ms());
+    let open_room = super::waiting_room::open_room(SystemWallClock.now_ms());
     super::fixture::apply(&node.gateway, EVENT, cluster.key_array(), open_room).await;
     let visitor = Bytes::from_static(&[7; 16]);
     let join = JoinRequest {
@@ -415,9 +417,11 @@ async fn streams_survive_an_election_and_end_on_a_stale_node() {
     let seat_stream = seats.watch_seats(changes()).await.unwrap().into_inner();
     let place_stream = room.watch_place(place()).await.unwrap().into_inner();
 
+    // The other two nodes elect a new leader, and the streams continue.
     leader.cluster.shutdown().await;
     assert!(heartbeats.message().await.unwrap().unwrap().caught_up);
 
+    // Without a quorum, the last node cannot know that it is current. It ends its streams and refuses new ones.
     other.cluster.shutdown().await;
     let codes = [
         final_code(heartbeats).await,
@@ -466,11 +470,13 @@ async fn calls_succeed_during_leader_transfers() {
     cluster.shut_down().await;
 }
 
+/// A season ticket's coordinator sends commands to its other events. An event that is still being created must yield no
+/// result (`Nothing`). Only one that the root group's cluster map lacks is reported as deleted (`Gone`).
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_event_of_a_season_is_gone_only_if_the_root_group_says_so() {
-    use actors::season_coordinator::Events as _;
+    use actors::season_coordinator::SaleClient as _;
     use domain::season::StepReply;
-    use onsale_engine::season::{OtherEvents, Reach};
+    use onsale_engine::season::{OtherEvents, SaleAccess};
 
     let cluster = TestCluster::open(2, 1).await;
     let (unfinished, deleted) = (EVENT + 1, EVENT + 2);
@@ -487,7 +493,7 @@ async fn an_event_of_a_season_is_gone_only_if_the_root_group_says_so() {
         round: 0,
     };
     for node in &cluster.nodes {
-        let reach = Arc::new(Reach {
+        let reach = Arc::new(SaleAccess {
             gateway: node.gateway.clone(),
             cluster: node.cluster.clone(),
         });

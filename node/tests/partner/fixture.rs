@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
-use actors::calls::{Answers, Calls};
+use actors::calls::{AnswerReceiver, Calls};
 use actors::clock::Clock;
 use actors::codec::answer::{Answer, decode};
 use actors::faults::Faults;
@@ -14,8 +14,8 @@ use actors::metrics::SaleMetrics;
 use actors::{SaleHandle, SaleMachines, Sales};
 use async_trait::async_trait;
 use bytes::Bytes;
-use cluster::components::{Accepted, WallClock};
-use cluster::group::{BarrierFailure, Group, Leadership, ProposeReply, Proposed};
+use cluster::components::{InboundConnection, WallClock};
+use cluster::group::{BarrierFailure, Group, Leadership, ProposalOutcome, ProposeReply};
 use cluster::level::{self, Level};
 use cluster::machine::{Committed, Machine, Machines};
 use cluster::types::{GroupId, NodeId, Term};
@@ -27,7 +27,7 @@ use futures::StreamExt as _;
 use onsale_auth::pass::{PassKey, PassKeys, Trust};
 use onsale_auth::{Authenticator, KeyRecord, Keys, PartnerRecord, key};
 use onsale_engine::gateway::{self, Directory, Gateway, GatewayMetrics, PeerChannel, Route};
-use onsale_engine::routing::{EventEntry, Owner, Router};
+use onsale_engine::routing::{EventEntry, LeaderLocation, Router};
 use onsale_engine::trace::{self, Sink, TraceMetrics, TracePart, Tracer};
 use onsale_engine::wait_times::WaitTimes;
 use onsale_grpc::{Partners, RpcMetrics};
@@ -100,6 +100,7 @@ impl Group for FakeGroup {
     }
 }
 
+/// Commits and applies each proposal in order, unless the test has paused commits or injected a failure.
 async fn run_log(
     group: Arc<FakeGroup>,
     machine: Arc<dyn Machine>,
@@ -111,11 +112,11 @@ async fn run_log(
             return;
         }
         if !group.is_leader.load(Ordering::SeqCst) {
-            reply(Proposed::NotLeader { leader: None });
+            reply(ProposalOutcome::NotLeader { leader: None });
             continue;
         }
         if group.disk_full.load(Ordering::SeqCst) {
-            reply(Proposed::DiskFull);
+            reply(ProposalOutcome::DiskFull);
             continue;
         }
         let index = group.entries.fetch_add(1, Ordering::SeqCst) + 1;
@@ -126,7 +127,7 @@ async fn run_log(
             payload,
         };
         machine.deliver(entry).await.unwrap();
-        reply(Proposed::Committed { index });
+        reply(ProposalOutcome::Committed { index });
     }
 }
 
@@ -136,6 +137,7 @@ struct FakeRouter {
     group: Arc<FakeGroup>,
     ready: AtomicBool,
     caught_up: AtomicBool,
+    /// The version of the replicated log's commands, which rises when an upgrade is finished.
     level: AtomicU32,
 }
 
@@ -190,11 +192,12 @@ impl Router for FakeRouter {
         self.caught_up.load(Ordering::SeqCst)
     }
 
-    fn keeper(&self, _: SaleId) -> Owner {
+    /// Returns which node leads the sale.
+    fn keeper(&self, _: SaleId) -> LeaderLocation {
         if self.group.is_leader.load(Ordering::SeqCst) {
-            Owner::Here
+            LeaderLocation::Here
         } else {
-            Owner::Nobody
+            LeaderLocation::Nobody
         }
     }
 
@@ -320,6 +323,7 @@ impl TestNode {
         let sales = Sales::start(actors_config, Arc::new(FixedClock), metrics, faults, 77)
             .await
             .unwrap();
+        // Start the fake log, with this node leading group 1 in term 1.
         let (proposals, queue) = mpsc::channel(64);
         let (committing, enabled) = watch::channel(true);
         let group = Arc::new(FakeGroup {
@@ -340,6 +344,7 @@ impl TestNode {
             caught_up: AtomicBool::new(true),
             level: AtomicU32::new(level::FIRST),
         });
+        // Give each of the two partners an API key and its own channel.
         let keys = Arc::new(KeyTable::default());
         let api_keys = [1, 2].map(|partner: u8| {
             let new_key = key::make([partner; 36]);
@@ -353,6 +358,7 @@ impl TestNode {
             new_key.text
         });
         let trusts = Arc::new(TrustedKeys::default());
+        // Serve the real partner API on top of the fakes.
         let registry = prometheus::Registry::new();
         let metrics = GatewayMetrics::new(&registry).unwrap();
         let gateway = Gateway::new(gateway::Config::default(), router.clone(), metrics);
@@ -375,7 +381,7 @@ impl TestNode {
         );
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
-        let incoming = TcpListenerStream::new(listener).map(|io| io.map(Accepted::plain));
+        let incoming = TcpListenerStream::new(listener).map(|io| io.map(InboundConnection::plain));
         let server = tokio::spawn(onsale_grpc::serve(partners, incoming));
         let endpoint = Endpoint::from_shared(format!("http://{address}")).unwrap();
         let node = TestNode {
@@ -473,6 +479,7 @@ impl TestNode {
         self.auth_as(0, message)
     }
 
+    /// Like `auth`, for the partner with this index: 0 or 1.
     pub fn auth_as<T>(&self, partner: usize, message: T) -> Request<T> {
         let mut request = Request::new(message);
         let bearer = format!("Bearer {}", self.api_keys[partner]);
@@ -515,9 +522,9 @@ impl TestNode {
     }
 
     /// Finishes the cluster's upgrade to this version.
-    pub fn raise_level(&self) {
+    pub fn finish_upgrade(&self) {
         self.router.level.store(level::HIGHEST, Ordering::SeqCst);
-        self.router.sales.follow_level(level::HIGHEST);
+        self.router.sales.set_cluster_level(level::HIGHEST);
     }
 
     /// Revokes the first partner's API key.
@@ -541,12 +548,13 @@ impl TestNode {
 /// Submits an organiser's command through a gateway, and asserts that it succeeds.
 pub async fn apply(gateway: &Gateway, event: u64, key: [u8; 16], command: Command<'_>) {
     struct Reply(mpsc::Sender<Bytes>);
-    impl Answers for Reply {
+    impl AnswerReceiver for Reply {
         fn answer(&self, packed: Bytes, _: u32) {
             self.0.try_send(packed).unwrap();
         }
     }
     let request = domain::command::Request {
+        // Partner 0 and channel 0 stand for the organiser.
         partner: PartnerId(0),
         channel: ChannelId(0),
         key: domain::ids::IdempotencyKey(u128::from_be_bytes(key)),

@@ -78,6 +78,7 @@ async fn sessions_are_counted_by_message_and_when_they_end() {
         call_id,
         call: Some(Call::PlaceHold(new_hold(&node, best(quantity)))),
     };
+    // One message carries four calls in the packed binary form, and two as nested protobuf, one of them invalid.
     let packed = (1..=4).flat_map(|id| hold_one(id, &node.key())).collect();
     session.send(vec![nested(5, 1), nested(6, 0)], packed).await;
     session.receive(4, 2).await;

@@ -39,6 +39,7 @@ async fn full_disk_refuses_writes_but_serves_reads() {
         .await
         .unwrap_err();
     assert_retryable(&status, "DISK_FULL");
+    // A session refuses calls too, both as nested protobuf messages and in its packed binary form.
     let nested = SessionCall {
         call_id: 1,
         call: Some(Call::PlaceHold(new_hold(&node, best(1)))),
@@ -103,7 +104,7 @@ async fn unary_calls_beyond_the_queue_are_refused_with_a_retry_delay() {
         let status = result.unwrap().expect_err("the queue is full");
         assert_retryable(&status, "BUSY");
     }
-    assert!(node.gateway.calls_under_way() <= bound);
+    assert!(node.gateway.calls_in_flight() <= bound);
     node.set_committing(true);
     let mut done = 0;
     while let Some(result) = calls.join_next().await {
@@ -113,5 +114,5 @@ async fn unary_calls_beyond_the_queue_are_refused_with_a_retry_delay() {
         }
     }
     assert!((1..=bound).contains(&done), "{done}");
-    assert_eq!(node.gateway.calls_under_way(), 0);
+    assert_eq!(node.gateway.calls_in_flight(), 0);
 }

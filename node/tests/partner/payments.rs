@@ -1,9 +1,12 @@
 //! Tests orders that are paid on a provider's page, and the `WatchOrders` feed.
+//!
+//! Each hold is the `family_hold` basket, which costs 146.00. Partner 0 is the default caller, and partner 1 another shop. A
+//! payment is `Closing` while its outcome is unknown, and `Over` once it has ended without a valid order.
 
 use bytes::Bytes;
 use domain::command::{Command, PaymentReference};
 use domain::ids::OrderId;
-use domain::price::Word;
+use domain::price::ShortString;
 use domain::{ChargeName, Money};
 use onsale_engine::providers::{PaymentConfig, ProviderConfig, Providers};
 use proto::channel::v1::payments_service_client::PaymentsServiceClient;
@@ -15,7 +18,7 @@ use tonic::Status;
 use tonic_types::StatusExt as _;
 
 use super::fixture::{EVENT, TestNode};
-use super::prices::{family, priced_node, with_prices};
+use super::prices::{family_hold, priced_node, with_prices};
 use super::session::Session;
 use crate::support::partner::error_reason;
 
@@ -40,11 +43,11 @@ async fn start_node() -> TestNode {
 
 async fn hold(node: &TestNode) -> Bytes {
     let mut sales = SalesServiceClient::new(node.channel.clone());
-    let held = sales.place_hold(node.auth(family(node))).await;
+    let held = sales.place_hold(node.auth(family_hold(node))).await;
     held.unwrap().into_inner().hold_id
 }
 
-fn start(node: &TestNode, hold_id: &Bytes) -> StartPaymentRequest {
+fn start_request(node: &TestNode, hold_id: &Bytes) -> StartPaymentRequest {
     StartPaymentRequest {
         event_id: EVENT,
         idempotency_key: node.key(),
@@ -71,7 +74,7 @@ async fn record_charge(node: &TestNode, order_id: &Bytes, reference: &str, amoun
     let charge = Command::RecordCharge {
         order,
         charge: Box::new(ChargeName {
-            provider: Word::new("sandbox").unwrap(),
+            provider: ShortString::new("sandbox").unwrap(),
             reference: PaymentReference::new(reference.as_bytes()).unwrap(),
         }),
         money: Money::new("EUR", amount),
@@ -85,7 +88,7 @@ async fn hold_can_be_paid_by_bank_transfer_after_an_abandoned_payment() {
     let node = start_node().await;
     let mut payments = PaymentsServiceClient::new(node.channel.clone());
     let hold_id = hold(&node).await;
-    let card = start(&node, &hold_id);
+    let card = start_request(&node, &hold_id);
     let abandon = AbandonPaymentRequest {
         event_id: EVENT,
         order_id: card.idempotency_key.clone(),
@@ -104,7 +107,7 @@ async fn hold_can_be_paid_by_bank_transfer_after_an_abandoned_payment() {
 
     let transfer = || StartPaymentRequest {
         provider: "Bank_Transfer".into(),
-        ..start(&node, &hold_id)
+        ..start_request(&node, &hold_id)
     };
     assert_eq!(
         error_reason(payments.start_payment(node.auth(transfer())).await),
@@ -132,7 +135,7 @@ async fn hold_becomes_an_order_when_its_charge_arrives() {
     let node = start_node().await;
     let mut payments = PaymentsServiceClient::new(node.channel.clone());
     let hold_id = hold(&node).await;
-    let request = start(&node, &hold_id);
+    let request = start_request(&node, &hold_id);
     let started = payments.start_payment(node.auth(request.clone())).await;
     let started = started.unwrap().into_inner().payment.unwrap();
     assert_eq!(
@@ -161,6 +164,7 @@ async fn hold_becomes_an_order_when_its_charge_arrives() {
         "UNKNOWN_PAYMENT"
     );
 
+    // A repeated webhook is not a second charge.
     record_charge(&node, &started.order_id, "ch_1", 14_600).await;
     record_charge(&node, &started.order_id, "ch_1", 14_600).await;
     let paid = get_payment(&node, 0, &started.order_id).await.unwrap();
@@ -186,7 +190,7 @@ async fn charge_for_a_released_hold_is_refunded() {
     let mut payments = PaymentsServiceClient::new(node.channel.clone());
     let hold_id = hold(&node).await;
     let started = payments
-        .start_payment(node.auth(start(&node, &hold_id)))
+        .start_payment(node.auth(start_request(&node, &hold_id)))
         .await;
     let started = started.unwrap().into_inner().payment;
     let order_id = started.unwrap().order_id;
@@ -213,7 +217,7 @@ async fn charge_for_a_released_hold_is_refunded() {
 async fn payments_can_start_in_a_session() {
     let node = start_node().await;
     let hold_id = hold(&node).await;
-    let request = start(&node, &hold_id);
+    let request = start_request(&node, &hold_id);
     let call = |call_id, request: &StartPaymentRequest| SessionCall {
         call_id,
         call: Some(Nested::StartPayment(request.clone())),
@@ -272,7 +276,7 @@ async fn node_without_providers_names_the_missing_setting() {
     let mut payments = PaymentsServiceClient::new(node.channel.clone());
     let hold_id = hold(&node).await;
     let refused = payments
-        .start_payment(node.auth(start(&node, &hold_id)))
+        .start_payment(node.auth(start_request(&node, &hold_id)))
         .await;
     let status = refused.unwrap_err();
     let details = status.get_details_bad_request().unwrap();
@@ -287,7 +291,9 @@ async fn order_feed_reports_a_partners_own_orders_and_their_changes() {
     let mut sales = SalesServiceClient::new(node.channel.clone());
     let mut orders = Vec::new();
     for partner in [0, 1, 0] {
-        let held = sales.place_hold(node.auth_as(partner, family(&node))).await;
+        let held = sales
+            .place_hold(node.auth_as(partner, family_hold(&node)))
+            .await;
         let confirm = ConfirmHoldRequest {
             event_id: EVENT,
             idempotency_key: node.key(),

@@ -66,7 +66,7 @@ pub async fn priced_node() -> TestNode {
 }
 
 pub async fn with_prices(node: TestNode) -> TestNode {
-    node.raise_level();
+    node.finish_upgrade();
     let source = String::new();
     let command = Command::SetPrices(Arc::new(PriceList {
         list: list(),
@@ -84,7 +84,7 @@ fn tickets(ticket_type: &str, count: u32) -> TicketCount {
 }
 
 /// Builds a hold for two adults and a child, with the promo code.
-pub fn family(node: &TestNode) -> PlaceHoldRequest {
+pub fn family_hold(node: &TestNode) -> PlaceHoldRequest {
     let mut request = new_hold(node, best(3));
     request.lines[0].tickets = vec![tickets("adult", 2), tickets("Child", 1)];
     request.codes = vec!["friends ".into()];
@@ -119,7 +119,7 @@ async fn a_shop_shows_prices_and_a_buyer_pays_what_was_shown() {
     assert_eq!(shown.total, 2 * 6_000 + 3_000 + 600 - 1_000);
 
     let mut sales = SalesServiceClient::new(node.channel.clone());
-    let mut request = family(&node);
+    let mut request = family_hold(&node);
     request.total_max = Some(shown.total);
     let held = sales.place_hold(node.auth(request.clone())).await;
     let held = held.unwrap().into_inner();
@@ -135,7 +135,7 @@ async fn a_shop_shows_prices_and_a_buyer_pays_what_was_shown() {
 
     // The remaining budget is less than the discount, so the next hold is refused instead of costing more than was
     // shown.
-    let mut next = family(&node);
+    let mut next = family_hold(&node);
     next.total_max = Some(shown.total);
     let refused = sales
         .place_hold(node.auth(next))
@@ -172,7 +172,10 @@ async fn session_returns_the_prices_of_holds() {
         call_id,
         call: Some(Call::PlaceHold(request)),
     };
-    let calls = vec![call(1, family(&node)), call(2, new_hold(&node, best(1)))];
+    let calls = vec![
+        call(1, family_hold(&node)),
+        call(2, new_hold(&node, best(1))),
+    ];
     session.send(calls, vec![]).await;
     let mut prices = [None, None];
     let (_, results) = session.receive(0, 2).await;
@@ -192,14 +195,14 @@ async fn session_returns_the_prices_of_holds() {
 async fn ticket_types_need_a_finished_upgrade_and_a_price_list() {
     let node = TestNode::open(2, 50).await;
     let mut sales = SalesServiceClient::new(node.channel.clone());
-    let early = sales.place_hold(node.auth(family(&node))).await;
+    let early = sales.place_hold(node.auth(family_hold(&node))).await;
     assert_eq!(
         status_reason(&early.expect_err("the upgrade is unfinished")),
         "UPGRADE_UNFINISHED"
     );
 
-    node.raise_level();
-    let refused = sales.place_hold(node.auth(family(&node))).await;
+    node.finish_upgrade();
+    let refused = sales.place_hold(node.auth(family_hold(&node))).await;
     let refused = refused.unwrap_err();
     assert_eq!(
         (refused.code(), &*status_reason(&refused)),
@@ -213,7 +216,7 @@ async fn ticket_types_need_a_finished_upgrade_and_a_price_list() {
         .expect("the seats are available");
     assert_eq!(held.into_inner().price, None);
 
-    let mut mismatched = family(&node);
+    let mut mismatched = family_hold(&node);
     mismatched.lines[0].tickets.pop();
     let refused = sales.place_hold(node.auth(mismatched)).await;
     let refused = refused.expect_err("two types for three seats");

@@ -1,4 +1,7 @@
 //! Tests holds, orders and the catalogue through unary calls.
+//!
+//! `TestNode::open(rows, standing)` sells one event with rows of ten seats and some standing places. `auth` calls as
+//! the first partner, and `auth_as(1, …)` as another.
 
 use bytes::Bytes;
 use prost::Message as _;
@@ -78,7 +81,7 @@ async fn a_buyer_takes_a_ticket_out_of_the_basket() {
     assert_eq!(early.code(), Code::FailedPrecondition);
     assert_eq!(status_reason(&early), "UPGRADE_UNFINISHED");
 
-    node.raise_level();
+    node.finish_upgrade();
     let freed = sales.release_seats(node.auth(seat(section, first))).await;
     let freed = freed.unwrap().into_inner().seats;
     assert_eq!(freed, seat(section, first).seats);
@@ -336,6 +339,7 @@ async fn catalogue_supports_pagination_and_etags() {
         .into_inner();
     assert_eq!((second.etag, second.seat_map), (first.etag.clone(), None));
 
+    // Each page of a seat map lists all sections, with some of their rows.
     let mut page = map(String::new());
     page.page_bytes = 64 << 10;
     let mut rows = 0;
@@ -353,6 +357,7 @@ async fn catalogue_supports_pagination_and_etags() {
     let first_page = format!("{}.0.0", first.etag);
     let row_counts = layout.sections.iter().map(|section| section.rows.len());
     assert_eq!(rows, row_counts.sum::<usize>());
+    // Refused: a tiny page, a token of another layout, and a token without a page size.
     for (page_bytes, page_token) in [(1, ""), (1 << 20, "another layout.0.0"), (0, &*first_page)] {
         let mut wrong = map(String::new());
         (wrong.page_bytes, wrong.page_token) = (page_bytes, page_token.to_owned());

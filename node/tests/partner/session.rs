@@ -88,7 +88,7 @@ fn failed_with(answer: &Answer, expected: FailureReason) -> bool {
     matches!(answer, Answer::Failed { reason, .. } if *reason == expected)
 }
 
-/// Encodes a packed call: a 32-byte header, followed by the body.
+/// Encodes a packed call: a 32-byte header, followed by the body. Kind 1 places a hold, and kind 4 confirms one.
 fn pack(kind: u8, call_id: u32, key: &[u8], body: &[u8]) -> Vec<u8> {
     let mut bytes = Vec::new();
     bytes.extend((32 + body.len() as u16).to_le_bytes());
@@ -103,15 +103,16 @@ fn pack(kind: u8, call_id: u32, key: &[u8], body: &[u8]) -> Vec<u8> {
 /// Encodes a packed hold of the best seat. The idempotency key is also the hold's ID.
 pub fn hold_one(call_id: u32, key: &Bytes) -> Vec<u8> {
     let mut body = key.to_vec();
-    body.extend([7; 16]);
-    body.extend(60_u32.to_le_bytes());
-    body.extend([1, 2]);
-    body.extend(1_u16.to_le_bytes());
-    body.extend(u16::MAX.to_le_bytes());
-    body.extend([0, 0]);
+    body.extend([7; 16]); // buyer
+    body.extend(60_u32.to_le_bytes()); // lifetime in seconds
+    body.extend([1, 2]); // one line, of the kind "best available"
+    body.extend(1_u16.to_le_bytes()); // quantity
+    body.extend(u16::MAX.to_le_bytes()); // any category
+    body.extend([0, 0]); // no flags, no sections
     pack(1, call_id, key, &body)
 }
 
+/// Encodes a packed confirmation. `key` is also the order's ID, and the payment reference is length-prefixed.
 fn confirm(call_id: u32, key: &[u8], hold: &[u8]) -> Vec<u8> {
     let body = [hold, key, &[3], b"pay"].concat();
     pack(4, call_id, key, &body)
@@ -213,6 +214,7 @@ async fn small_messages_wait_for_slow_readers() {
                     ..SessionRequest::default()
                 };
                 requests.send(request).await.unwrap();
+                // Wait until the transport has taken this message, so that it gets its own frame.
                 while requests.capacity() < requests.max_capacity() {
                     tokio::task::yield_now().await;
                 }
@@ -235,6 +237,7 @@ async fn a_malformed_call_does_not_end_the_stream() {
     let node = TestNode::open(1, 5).await;
     let mut session = Session::open(&node).await;
     let mut truncated = hold_one(2, &node.key());
+    // Drop the body's last byte, and adjust the length in the header to match.
     truncated.truncate(75);
     truncated[0..2].copy_from_slice(&75_u16.to_le_bytes());
     let operator_only = pack(32, 3, &node.key(), &[]);
@@ -243,6 +246,7 @@ async fn a_malformed_call_does_not_end_the_stream() {
         truncated,
         operator_only,
         hold_one(4, &node.key()),
+        // Call 5 is shorter than a header, but its ID is readable.
         vec![9, 0, 1, 0, 5, 0, 0, 0],
     ]
     .concat();
@@ -282,11 +286,11 @@ async fn a_flood_is_answered_busy_and_nothing_is_lost() {
             "{answer:?}"
         );
     }
-    assert_eq!(node.gateway.calls_under_way(), 64);
+    assert_eq!(node.gateway.calls_in_flight(), 64);
     node.set_committing(true);
     let (done, _) = session.receive(64, 0).await;
     assert!(done.iter().all(|(_, answer)| is_done(answer)));
-    assert_eq!(node.gateway.calls_under_way(), 0);
+    assert_eq!(node.gateway.calls_in_flight(), 0);
 }
 
 /// Exceeds the allowed burst by two seconds' worth of refusals, caused by both the stream's limit and the sale's.

@@ -1,4 +1,7 @@
 //! Tests the tickets of paid orders: their codes, reissuing, and who may read them.
+//!
+//! Partner 0 buys the `family_hold` basket: two adults and a child. A *place* is a ticket's position in its order, so ticket
+//! "1-3" is place 3 of order 1. `draw` requests each code as an SVG image.
 
 use bytes::Bytes;
 use proto::channel::v1::sales_service_client::SalesServiceClient;
@@ -8,12 +11,12 @@ use tonic::Status;
 use tonic::transport::Channel;
 
 use super::fixture::{EVENT, TestNode};
-use super::prices::{family, priced_node};
+use super::prices::{family_hold, priced_node};
 use crate::support::partner::error_reason;
 
 async fn pay(node: &TestNode) -> Bytes {
     let mut sales = SalesServiceClient::new(node.channel.clone());
-    let held = sales.place_hold(node.auth(family(node))).await;
+    let held = sales.place_hold(node.auth(family_hold(node))).await;
     let confirm = ConfirmHoldRequest {
         event_id: EVENT,
         idempotency_key: node.key(),
@@ -100,6 +103,7 @@ async fn paid_order_has_one_reissuable_ticket_per_seat() {
         .collect();
     assert_eq!(changed, [false, true, false]);
     let rotating = second[1].rotating.as_ref().unwrap();
+    // Order 1, place 2, reissued once: the retry did not reissue it again.
     assert!(rotating.value_pattern.starts_with("1-2-1-"));
 
     let foreign = tickets(&node, 1, &mut client, &order).await;
@@ -121,7 +125,7 @@ async fn buy_tickets_holds_confirms_and_issues_in_one_call() {
     let node = priced_node().await;
     let mut client = TicketsServiceClient::new(node.channel.clone());
     let buy = BuyTicketsRequest {
-        hold: Some(family(&node)),
+        hold: Some(family_hold(&node)),
         payment_reference: "bill 17".into(),
         draw: true,
     };
@@ -135,7 +139,7 @@ async fn buy_tickets_holds_confirms_and_issues_in_one_call() {
     let order = tickets(&node, 0, &mut client, &bought.order_id).await;
     assert_eq!(order.unwrap(), bought.tickets);
 
-    let mut cheap = family(&node);
+    let mut cheap = family_hold(&node);
     cheap.total_max = Some(1);
     let cheap = BuyTicketsRequest {
         hold: Some(cheap),

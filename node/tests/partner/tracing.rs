@@ -1,4 +1,6 @@
 //! Checks that a sampled call yields one trace across all nodes involved, and that other calls yield none.
+//!
+//! A *part* is the spans that one node exports for a call. The *owner* is the node that leads the event's sale.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -104,6 +106,7 @@ async fn one_trace_covers_the_node_that_was_called_and_the_owner() {
     assert_eq!(parts[1].node_id, owner as u64 + 1);
     assert_connected(&parts, caller());
 
+    // The node that was called: the rpc's span contains the forwarding and the reply.
     let call = find_span(&parts[0].spans, "place_hold");
     assert_eq!((call.id, call.parent_id), (parent.span_id, caller()));
     assert_eq!(call.kind, Kind::Server);
@@ -118,6 +121,7 @@ async fn one_trace_covers_the_node_that_was_called_and_the_owner() {
     assert_within(link, gateway);
     assert_within(find_span(&parts[0].spans, "reply"), call);
 
+    // The owner: the sale's span contains its four stages, in order.
     let sale = find_span(&parts[1].spans, "sale");
     assert_eq!((sale.parent_id, sale.kind), (gateway.id, Kind::Server));
     assert_eq!(

@@ -1,5 +1,9 @@
 //! Tests joining a waiting room: floods for unknown events, visitors of two partners, leaving and rejoining, a
 //! rescheduled opening, and enqueue tokens. Visitors who join before the opening wait in the *lobby*.
+//!
+//! A *place* is a visitor's status, whose `number` is the order of joining. An *enqueue token* is a partner's signed
+//! permission to join, whereas a *pass* lets an admitted visitor hold seats. Calls name a partner by its index, 0 or 1,
+//! but `trust` takes its ID, 1 or 2.
 
 use actors::codec::answer::Answer;
 use base64::Engine as _;
@@ -8,7 +12,7 @@ use bytes::Bytes;
 use domain::command::Command;
 use domain::rejection::{PassFault, Rejection};
 use domain::rules::SaleRules;
-use domain::waiting_room::pace::Ceilings;
+use domain::waiting_room::pace::AdmissionLimits;
 use domain::waiting_room::shuffle::Seed;
 use domain::waiting_room::{LaneRules, Plan};
 use ed25519_dalek::{Signer as _, SigningKey};
@@ -21,7 +25,7 @@ use proto::channel::v1::*;
 use tonic::transport::Channel;
 use tonic_types::StatusExt as _;
 use tools::load::call::Id;
-use tools::load::packed::{Head, Writer};
+use tools::load::packed::{CallHeader, Writer};
 
 use super::fixture::{NOW_MS, TestNode};
 use super::selling::{best, new_hold};
@@ -38,9 +42,9 @@ async fn open_lobby() -> (TestNode, AdmissionServiceClient<Channel>) {
 
 async fn open_lobby_with(rules: SaleRules) -> (TestNode, AdmissionServiceClient<Channel>) {
     let node = TestNode::open(4, 5).await;
-    node.raise_level();
+    node.finish_upgrade();
     node.add_event(EVENT).await;
-    // This command succeeds only once the sale has reached the new log level.
+    // This command succeeds only once the upgrade has reached the sale.
     let note = Command::SetNote {
         note: "sold by two",
     };
@@ -60,7 +64,7 @@ pub(super) fn open_room(now_ms: u64) -> Command<'static> {
         waits_for_beacon: false,
         pass_life_ms: 600_000,
         pass_tickets: 4,
-        ceilings: Ceilings::default(),
+        ceilings: AdmissionLimits::default(),
         lanes: vec![LaneRules {
             channel: None,
             class: None,
@@ -150,7 +154,7 @@ async fn joins_for_unknown_events_leave_no_state() {
                 0 => 1 << 40,
                 _ => 1 << 41 | number,
             };
-            let head = Head {
+            let head = CallHeader {
                 call_id,
                 event,
                 key: [0; 16],
@@ -186,7 +190,7 @@ async fn joins_for_unknown_events_leave_no_state() {
     let unknown = |refused: &JoinRefused| refused.reason == "UNKNOWN_EVENT" && !refused.again;
     assert!(refused.iter().all(unknown));
     assert_eq!(node.entries(), before, "nothing went into the log");
-    assert_eq!(node.gateway.calls_under_way(), 0);
+    assert_eq!(node.gateway.calls_in_flight(), 0);
 }
 
 /// Customer 7 of one shop is a different visitor from customer 7 of another, in every call.
@@ -355,6 +359,7 @@ fn signer() -> SigningKey {
     SigningKey::from_bytes(&[5; 32])
 }
 
+/// Signs a JWT for a visitor with the partner's key.
 fn token(visitor: u128) -> String {
     let exp = NOW_MS / 1000 + 60;
     let body = format!(r#"{{"evt":{EVENT},"sub":"{visitor:032x}","exp":{exp},"cls":3}}"#);
@@ -393,11 +398,12 @@ async fn required_enqueue_token_is_checked_on_every_kind_of_join() {
         enqueue_tokens: tokens,
         ..JoinManyRequest::default()
     };
+    // Visitor 3 (index 1) has someone else's token, and visitor 5 (index 3) has none.
     let mixed = many(&[2, 3, 4, 5], vec![token(2), token(4), token(4)]);
     let response = client.join_many(node.auth(mixed)).await.unwrap();
     let JoinManyResponse { joined, refused } = response.into_inner();
     assert_eq!(joined, 2);
-    let detail = |fault: PassFault| format!("the pass is not valid here: {}", fault.sentence());
+    let detail = |fault: PassFault| format!("the pass is not valid here: {}", fault.description());
     let refused: Vec<_> = refused
         .iter()
         .map(|r| (r.at, r.reason.as_str(), r.detail.clone()))
@@ -412,6 +418,7 @@ async fn required_enqueue_token_is_checked_on_every_kind_of_join() {
     let refused = too_many.unwrap_err();
     assert_eq!(refused.code(), tonic::Code::InvalidArgument);
 
+    // In a session, only visitor 8 has a valid token. Visitor 11 joins in the packed binary form, without one.
     let mut session = Session::open(&node).await;
     let nested = [with(8, token(8)), with(9, token(8)), join(EVENT, 10)];
     let nested = (8..).zip(nested).map(|(call_id, join)| SessionCall {
@@ -419,7 +426,7 @@ async fn required_enqueue_token_is_checked_on_every_kind_of_join() {
         call: Some(Call::Join(join)),
     });
     let mut writer = Writer::default();
-    let head = |event| Head {
+    let head = |event| CallHeader {
         call_id: 11,
         event,
         key: [0; 16],
@@ -474,6 +481,7 @@ async fn enqueue_tokens_and_passes_are_not_interchangeable() {
     assert_eq!(info.reason, "PASS_INVALID");
     assert_eq!(info.metadata["fault"], "UNKNOWN_KEY");
 
+    // Now the token is a valid pass, so the hold fails only because the sale has not opened.
     node.trust(EVENT, 1, trust(Purpose::Room));
     let refused = sales.place_hold(node.auth(request)).await;
     assert_eq!(error_reason(refused), "NOT_ON_SALE");

@@ -1,4 +1,7 @@
 //! Tests the payment accounts that organisers configure themselves, on real nodes with mock providers.
+//!
+//! `Site::start(nodes, allowed_private_hosts)` returns a cluster and two organisers, Opera and Club, with one event
+//! each. A `TestEnv` is one merchant's account at a mock provider, which calls its payments *trades*.
 
 mod site;
 
@@ -7,7 +10,7 @@ use std::path::Path;
 use std::sync::LazyLock;
 
 use payments::PaymentId;
-use payments::account::Terms;
+use payments::account::PaymentTerms;
 use payments::sandbox::RefundState;
 use proto::channel::v1::{Payment, PaymentState};
 use serde_json::Value::Null;
@@ -18,8 +21,8 @@ use crate::providers::mock_apis::{PUBLIC_URL, State};
 use crate::providers::test_env::{TIMEOUT, TestEnv, wait_for};
 
 const LOOPBACK: &[&str] = &["127.0.0.1"];
-const PUT: &str = "PUT /v1/payment-accounts/opera";
-const TEST: &str = "POST /v1/payment-accounts/opera/test";
+const SAVE_ACCOUNT: &str = "PUT /v1/payment-accounts/opera";
+const TEST_ACCOUNT: &str = "POST /v1/payment-accounts/opera/test";
 
 /// Returns a valid account form for a mock Stripe that runs until this process exits.
 pub fn sample() -> Value {
@@ -54,12 +57,13 @@ fn form(env: &TestEnv) -> Value {
 /// Makes a genuine charge for a payment at an account that Onsale did not send the buyer to.
 fn pay_elsewhere(env: &TestEnv, event: u64, payment: &Payment) {
     let order = u128::from_be_bytes(payment.order_id[..].try_into().unwrap());
-    env.buy(&Terms {
+    env.buy(&PaymentTerms {
         id: PaymentId { event, order },
         ..env.terms(payment.amount, "CNY")
     });
 }
 
+/// Asserts that no file under `path` contains the secret.
 fn assert_absent(path: &Path, secret: &str) {
     for entry in std::fs::read_dir(path).into_iter().flatten() {
         assert_absent(&entry.unwrap().path(), secret);
@@ -121,12 +125,12 @@ fn accounts_of_every_kind_sell_after_a_restart_and_keep_their_secrets() {
 fn account_serves_only_the_events_of_its_organiser() {
     let (site, opera, club) = Site::start(1, LOOPBACK);
     let (opera_env, club_env) = (TestEnv::new("stripe"), TestEnv::new("stripe"));
-    site.ok(&opera.key, PUT, form(&opera_env));
+    site.ok(&opera.key, SAVE_ACCOUNT, form(&opera_env));
     assert_eq!(
         [site.offered(opera.event), site.offered(club.event)],
         [json!(["opera"]), json!(["sandbox"])]
     );
-    site.fails(&club.key, PUT, form(&club_env), "already in use");
+    site.fails(&club.key, SAVE_ACCOUNT, form(&club_env), "already in use");
     site.fails(
         &club.key,
         "PUT /v1/payment-accounts/Sandbox",
@@ -139,6 +143,7 @@ fn account_serves_only_the_events_of_its_organiser() {
     );
     site.ok(&club.key, "PUT /v1/payment-accounts/club", form(&club_env));
 
+    // Club's account can neither be attached to Opera's event, nor pay for it with a genuine charge.
     let bind = format!("PUT /v1/events/{}/payment-accounts", opera.event);
     site.fails(
         &site.operator,
@@ -204,13 +209,14 @@ fn account_serves_only_the_events_of_its_organiser() {
 fn node_without_a_replica_does_not_count_a_merchant_twice() {
     let (site, opera, _) = Site::start(4, LOOPBACK);
     let env = TestEnv::new("stripe");
-    site.ok(&opera.key, PUT, form(&env));
+    site.ok(&opera.key, SAVE_ACCOUNT, form(&env));
     site.ok(&opera.key, "PUT /v1/payment-accounts/again", form(&env));
     let payment = wait_for("the account is offered", || {
         site.start_payment(opera.event, "opera").ok()
     });
     site.pay(&env, &payment);
     let webhook = env.webhook();
+    // The fourth node cannot look up the payment's account, so it answers 503 and the provider retries.
     for account in ["opera", "again"] {
         wait_for("the three replicas accept the webhook", || {
             let nodes = site.local.nodes();
@@ -234,7 +240,7 @@ fn node_without_a_replica_does_not_count_a_merchant_twice() {
 fn removed_account_stays_until_its_refunds_are_done() {
     let (site, opera, _) = Site::start(3, LOOPBACK);
     let env = TestEnv::new("stripe");
-    site.ok(&opera.key, PUT, form(&env));
+    site.ok(&opera.key, SAVE_ACCOUNT, form(&env));
     let payment = site.buy(opera.event, &env, "opera");
     let remove = |query: &str| {
         site.ok(
@@ -243,6 +249,7 @@ fn removed_account_stays_until_its_refunds_are_done() {
             Null,
         )
     };
+    // A paid order may still need a refund, so the account only stops taking new payments.
     assert_eq!(
         remove(""),
         json!({ "is_deleted": false, "paid_orders": 1, "unfinished_payments": 0, "unavailable_events": [] })
@@ -268,7 +275,7 @@ fn removed_account_stays_until_its_refunds_are_done() {
 fn test_payment_is_opened_and_expired_so_that_stripe_sends_a_webhook() {
     let (site, opera, _) = Site::start(1, LOOPBACK);
     let env = TestEnv::new("stripe");
-    site.ok(&opera.key, PUT, form(&env));
+    site.ok(&opera.key, SAVE_ACCOUNT, form(&env));
     site.ok(
         &opera.key,
         "POST /v1/payment-accounts/opera/test?payment_in=usd",
@@ -281,33 +288,40 @@ fn test_payment_is_opened_and_expired_so_that_stripe_sends_a_webhook() {
 fn stored_account_reads_no_file_and_keeps_to_allowed_addresses() {
     let (site, opera, _) = Site::start(1, &[]);
     let (env, other) = (TestEnv::new("alipay"), TestEnv::new("alipay"));
-    site.fails(&opera.key, PUT, form(&env), "not a public address");
-    site.fails(&opera.key, TEST, form(&env), "not a public address");
+    site.fails(&opera.key, SAVE_ACCOUNT, form(&env), "not a public address");
+    site.fails(&opera.key, TEST_ACCOUNT, form(&env), "not a public address");
     let mut named = form(&env);
     let api = env.server.store().api.clone();
     named["settings"]["api"] = json!(api.replace("http://127.0.0.1", "https://localhost"));
-    site.fails(&opera.key, TEST, named, "not a public address");
+    site.fails(&opera.key, TEST_ACCOUNT, named, "not a public address");
     assert_eq!(env.server.store().requests, 0);
 
+    // An operator may set a private address. But a key is never read as a file path, and a new address needs the
+    // secrets again, so that stored ones are not sent elsewhere.
     let mut by_operator = form(&env);
     by_operator["organiser"] = json!("Opera");
-    site.ok(&site.operator, PUT, by_operator);
+    site.ok(&site.operator, SAVE_ACCOUNT, by_operator);
     let file = json!(env.config.account)["private_key"].take();
     site.fails(
         &site.operator,
-        PUT,
+        SAVE_ACCOUNT,
         json!({ "settings": { "private_key": file } }),
         "private_key: is not",
     );
     site.fails(
         &site.operator,
-        PUT,
+        SAVE_ACCOUNT,
         json!({ "settings": { "api": form(&other)["settings"]["api"] } }),
         "private_key: is required",
     );
-    site.fails(&opera.key, PUT, form(&other), "not a public address");
-    site.ok(&opera.key, PUT, form(&env));
-    site.ok(&opera.key, TEST, json!({}));
+    site.fails(
+        &opera.key,
+        SAVE_ACCOUNT,
+        form(&other),
+        "not a public address",
+    );
+    site.ok(&opera.key, SAVE_ACCOUNT, form(&env));
+    site.ok(&opera.key, TEST_ACCOUNT, json!({}));
 }
 
 #[test]
@@ -326,15 +340,20 @@ fn connected_account_pays_the_fee_that_the_operator_sets() {
         let settings = json!({ "platform": "platform", "account_id": "acct_1", "fee_percent": 2.4, "fee_fixed": 30 });
         json!({ "kind": "stripe_connect", "organiser": organiser, "public_url": PUBLIC_URL, "settings": settings })
     };
-    site.fails(&opera.key, PUT, connected("Opera"), "only an operator");
-    let account = site.ok(&site.operator, PUT, connected("Opera"));
+    site.fails(
+        &opera.key,
+        SAVE_ACCOUNT,
+        connected("Opera"),
+        "only an operator",
+    );
+    let account = site.ok(&site.operator, SAVE_ACCOUNT, connected("Opera"));
     assert_eq!(
         account["webhook_url"],
         format!("{PUBLIC_URL}/payments/platform/webhook")
     );
     site.fails(
         &opera.key,
-        PUT,
+        SAVE_ACCOUNT,
         json!({ "settings": { "fee_percent": 0 } }),
         "only an operator",
     );
@@ -350,13 +369,14 @@ fn connected_account_pays_the_fee_that_the_operator_sets() {
         Null,
         "connected accounts",
     );
-    site.ok(&opera.key, TEST, json!({}));
+    site.ok(&opera.key, TEST_ACCOUNT, json!({}));
     assert!(site.start_payment(club.event, "platform").is_err());
 
     let payment = site.start_payment(opera.event, "").unwrap();
     site.pay(&env, &payment);
     site.deliver(&env, &["platform"]);
     assert_eq!(site.state(opera.event, &payment), PaymentState::Paid);
+    // The fee is 2.4% of 25.00, plus 0.30.
     let request = env.server.store().trades[0].request.clone();
     assert!(
         request.contains("application_fee_amount%5D=90"),

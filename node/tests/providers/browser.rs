@@ -40,6 +40,7 @@ pub fn get(url: &str) -> Reply {
 }
 
 pub fn post(url: &str, form: String) -> Reply {
+    // A `Reply` with status 0 serves only to build the request's headers and body.
     let request = Reply::text(0, form).header("content-type", "application/x-www-form-urlencoded");
     send("POST", url, &request.message)
 }

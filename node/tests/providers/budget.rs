@@ -82,6 +82,7 @@ fn waiting_rooms_on_three_nodes_share_the_accounts_budget() {
         });
         close_lobby(&api, event_id);
     }
+    // The account's budget allows 20 admissions a second in total, split among the rooms that are admitting.
     let admits = |event: &u64, per_s: f64| {
         let room = api.queue(*event).unwrap();
         room.released > 0 && (room.outflow_target_per_s - per_s).abs() < 0.1

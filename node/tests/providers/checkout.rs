@@ -1,5 +1,8 @@
 //! Tests each provider through a real node: from `StartPayment` to a paid order, its refund and the reconciled
 //! statement.
+//!
+//! A *real* provider is any but Onsale's own sandbox; it is mocked here too. `/news` is the released path for webhooks,
+//! and `Reply::text(0, …)` builds the headers and body of a request.
 
 mod bank_statements;
 mod refunds;
@@ -19,9 +22,9 @@ use proto::channel::v1::{Payment, PaymentState, StartPaymentRequest};
 use serde_json::{Value, json};
 use tools::load::call::Id;
 use tools::load::connect::{Bearer, Tcp};
-use tools::load::keys::Keys;
+use tools::load::keys::IdGenerator;
 use tools::load::{Answer, Client, Line, Payments};
-use tools::local::Local;
+use tools::local::LocalCluster;
 use tools::local::api::NewEvent;
 
 use crate::providers::browser::{self, next_step};
@@ -48,11 +51,11 @@ const SHOP: &str = "https://shop.invalid/thanks?order=1";
 static NODE: LazyLock<TestNode> = LazyLock::new(TestNode::open);
 
 struct TestNode {
-    local: Local,
+    local: LocalCluster,
     envs: BTreeMap<&'static str, TestEnv>,
     event: u64,
     partner_key: String,
-    keys: Mutex<Keys>,
+    keys: Mutex<IdGenerator>,
 }
 
 impl TestNode {
@@ -70,7 +73,7 @@ impl TestNode {
         let event = event.unwrap().event_id;
         api.set_prices(event, PRICES).unwrap();
         api.command(event, "open").unwrap();
-        let partner_key = api.partner("A shop").unwrap().key;
+        let partner_key = api.create_partner("A shop").unwrap().key;
         TestNode {
             local,
             envs,
@@ -83,7 +86,7 @@ impl TestNode {
     fn key(&self) -> Id {
         let mut keys = self.keys.lock().unwrap();
         keys.tick(tokio::time::Instant::now());
-        keys.make()
+        keys.next_id()
     }
 
     fn bearer(&self) -> Bearer {
@@ -128,7 +131,7 @@ impl TestNode {
         let order = payment.order_id[..].try_into().unwrap();
         self.envs["sandbox"].runtime.block_on(async {
             let payments = Payments::new(&net, &nodes, &self.bearer()).unwrap();
-            payments.stands(self.event, &order).await.unwrap().unwrap()
+            payments.status(self.event, &order).await.unwrap().unwrap()
         })
     }
 
@@ -172,7 +175,7 @@ impl TestNode {
 fn write_config(env: &TestEnv) -> PathBuf {
     let (mut config, file) = (Config::default(), env.dir.path().join("node.toml"));
     config.payment.providers = vec![env.config.clone()];
-    let [port, ..] = tools::local::ports::free(|_| false).unwrap();
+    let [port, ..] = tools::local::ports::reserve(|_| false).unwrap();
     config.node.http_address = format!("127.0.0.1:{port}");
     std::fs::write(&file, toml::to_string(&config).unwrap()).unwrap();
     file
@@ -199,6 +202,7 @@ pub fn a_node_sells_refunds_and_reconciles(name: &str) {
         assert_return_completes_order(node, env);
     }
 
+    // Cancelling the order refunds it.
     let order = uuid::Uuid::from_slice(&payment.order_id).unwrap();
     let event = node.event;
     node.run(env, &format!("ctl orders cancel {order} --event {event}"));
@@ -217,6 +221,8 @@ pub fn a_node_sells_refunds_and_reconciles(name: &str) {
         (node.reload(&payment).refunded == 2_500).then_some(())
     });
 
+    // The statement must match the ledger: the charge, its refund and, for a real provider, the returning buyer's
+    // charge.
     if is_real {
         write_config(env);
         node.run(
@@ -246,6 +252,7 @@ fn assert_return_completes_order(node: &TestNode, env: &TestEnv) {
     let (cookie, attributes) = page.message.header("set-cookie").split_once(';').unwrap();
     let api = env.server.store().api.clone();
     let paid = browser::pay(&api, &next_step(&page).unwrap());
+    // Find the URL by which the provider sends the buyer back. The cookie must be scoped to its path.
     let back = match next_step(&paid) {
         Some(NextAction::Form(url, _)) => next_step(&node.visit("POST", &url, &empty)),
         Some(address) => Some(address),
@@ -309,7 +316,7 @@ fn paypal_payment_is_not_captured_unless_the_node_knows_it_is_awaited() {
     // The node has no copy of this sale, so it cannot know whether the hold has ended.
     let terms = env.terms(2_500, "CNY");
     assert!(env.pay(&env.begin(&terms).unwrap()));
-    let back = env.provider().real().unwrap().back(&terms);
+    let back = env.provider().live_account().unwrap().back(&terms);
     assert_eq!(node.visit("GET", &back, &Message::default()).status, 200);
     assert_eq!(node.deliver(env), 1);
     assert_eq!(env.server.store().trades[0].state, State::Approved);
@@ -329,6 +336,7 @@ fn partial_refund_reaches_unionpay_with_a_timestamp_from_the_log() {
     let refund = wait_for("the refund is sent", || {
         env.server.store().refunds.first().cloned()
     });
+    // The mock keys each transaction as "number@timestamp".
     let time = |key: &str| key.split_once('@').unwrap().1.to_owned();
     let paid_at = time(&env.server.store().trades[0].key);
     assert!(

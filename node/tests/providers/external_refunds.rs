@@ -1,4 +1,8 @@
 //! Tests money that moves at a provider without a request from Onsale: dashboard refunds, reversals and disputes.
+//!
+//! `new_client(env, 0)` is a fresh provider client with an unshifted clock. Its `hear` parses a webhook, and `Stands`
+//! carries the payment's current status. A charge lists Onsale's refunds in `refunds` and all others in `outside`. In
+//! the mock, `quirk` selects a special behaviour, and `settled` is the amount for which a dispute was settled.
 
 use payments::account::wire::Message;
 use payments::account::{RefundRequest, WebhookEvent};
@@ -76,7 +80,11 @@ fn refund_discovers_a_dashboard_refund_whose_webhook_was_lost() {
         refund_in_dashboard(&env, 1_000);
         let account = new_client(&env, 0);
         let charge = account.refund(&refund).unwrap().charges.remove(0);
-        assert_eq!((charge.left(), charge.refunds.len()), (9_000, 0), "{name}");
+        assert_eq!(
+            (charge.remaining_amount(), charge.refunds.len()),
+            (9_000, 0),
+            "{name}"
+        );
         (refund.number, refund.amount) = (1, 9_000);
         account.refund(&refund).unwrap();
         assert_eq!(env.tally(&refund.terms).refunds, [1_000, 9_000], "{name}");
@@ -114,9 +122,12 @@ fn paypal_dispute_counts_once_and_a_further_refund_is_added() {
         let (env, _) = paid_order("paypal");
         env.server.store().quirk = "dispute RESOLVED_BUYER_FAVOUR";
         env.server.store().settled = Some(2_000);
-        assert_eq!(charge_from(&env, &report(&env, 2_000)).left(), 8_000);
         assert_eq!(
-            charge_from(&env, &refund_in_dashboard(&env, 500)).left(),
+            charge_from(&env, &report(&env, 2_000)).remaining_amount(),
+            8_000
+        );
+        assert_eq!(
+            charge_from(&env, &refund_in_dashboard(&env, 500)).remaining_amount(),
             7_500
         );
     }
@@ -128,7 +139,7 @@ fn paypal_reversal_counts_if_the_api_confirms_it() {
     let webhook = paypal_reversal(&env, 10_000);
     for quirk in ["", "knows no refunds"] {
         env.server.store().quirk = quirk;
-        assert_eq!(charge_from(&env, &webhook).left(), 0);
+        assert_eq!(charge_from(&env, &webhook).remaining_amount(), 0);
     }
     env.server.store().refunds.clear();
     assert!(new_client(&env, 0).hear(&webhook).is_err());

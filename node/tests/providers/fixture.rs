@@ -12,9 +12,9 @@ use payments::account::wire::Message;
 use proto::channel::v1::Payment;
 use serde_json::Value;
 use tools::load::connect::{Bearer, Tcp};
-use tools::load::keys::Keys;
+use tools::load::keys::IdGenerator;
 use tools::load::{Answer, Client, Line, Payments};
-use tools::local::Local;
+use tools::local::LocalCluster;
 
 use crate::providers::browser;
 use crate::providers::mock_apis::PUBLIC_URL;
@@ -27,11 +27,11 @@ const PLAN: &str = "name = 'Hall'\n[[section]]\nname = 'Floor'\nplaces = 20000\n
 const PRICES: &str = "currency = 'CNY'\n[[type]]\nid = 'adult'\n[prices]\nFloor = 25\n";
 
 pub struct Venue {
-    pub local: Local,
+    pub local: LocalCluster,
     pub env: TestEnv,
     pub events: Vec<u64>,
     pub partner_key: String,
-    keys: Mutex<Keys>,
+    keys: Mutex<IdGenerator>,
     visits: AtomicUsize,
 }
 
@@ -48,7 +48,7 @@ impl Venue {
             local,
             env,
             events: Vec::new(),
-            partner_key: api.partner("A shop").unwrap().key,
+            partner_key: api.create_partner("A shop").unwrap().key,
             keys: Mutex::new(new_keys(7)),
             visits: AtomicUsize::new(0),
         };
@@ -99,7 +99,7 @@ impl Venue {
                 let [hold, order] = [(); 2].map(|()| {
                     let mut keys = self.keys.lock().unwrap();
                     keys.tick(tokio::time::Instant::now());
-                    keys.make()
+                    keys.next_id()
                 });
                 let lines = vec![Line::General {
                     section: 0,
@@ -122,7 +122,7 @@ impl Venue {
         let order = payment.order_id[..].try_into().unwrap();
         self.env.runtime.block_on(async {
             let payments = Payments::new(&net, &nodes, &bearer).unwrap();
-            let payment = payments.stands(self.events[0], &order).await;
+            let payment = payments.status(self.events[0], &order).await;
             payment.unwrap().unwrap()
         })
     }

@@ -1,10 +1,13 @@
 //! Tests the details that Onsale sends to a provider's hosted payment page, and how it finds that payment again.
+//!
+//! `PaymentTerms` are a payment's ID and amount. A provider client's `ask` polls a payment, and `hear` parses a webhook.
+//! `charge_of` asserts that exactly one charge was reported. A mock's `quirk` selects a special behaviour.
 
 use std::collections::BTreeMap;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use payments::account::{AccountConfig, Connect, NextAction, Purchase, Terms, WebhookEvent};
+use payments::account::{AccountConfig, Connect, NextAction, PaymentTerms, Purchase, WebhookEvent};
 use payments::link::Link;
 
 use crate::providers::mock_apis::{now_s, stripe};
@@ -27,7 +30,7 @@ fn concert() -> Purchase {
 }
 
 /// Opens the page through a new client, like a node that has never seen the payment.
-fn visit(env: &TestEnv, terms: &Terms, purchase: &Purchase) -> NextAction {
+fn visit(env: &TestEnv, terms: &PaymentTerms, purchase: &Purchase) -> NextAction {
     new_client(env, 0)
         .begin_for(terms, now_s() + 600, purchase)
         .unwrap()
@@ -115,6 +118,7 @@ fn polling_stripe_from_another_node_creates_nothing_and_lists_once() {
     }
     let leader = new_client(&env, 0);
     assert!(open.iter().all(|terms| leader.ask(terms).unwrap().is_open));
+    // All 120 payments were found in two pages of one listing.
     assert_eq!(env.server.store().listings, 2);
 
     let late = env.terms(5_000, "EUR");
@@ -175,6 +179,7 @@ fn phone_gets_the_mobile_product_where_that_is_possible() {
         assert!(env.pay(&page) && last_request(&env).contains(expected));
         charge_of(&terms, &env.poll(&terms).unwrap());
     }
+    // WeChat Pay falls back to a QR code if the payment began with one, or if mobile web (H5) is not enabled.
     let env = TestEnv::new("wechatpay");
     let terms = env.terms(5_000, "CNY");
     let code = visit(&env, &terms, &concert());
@@ -190,11 +195,11 @@ fn phone_gets_the_mobile_product_where_that_is_possible() {
 fn link_carries_the_purchase_without_showing_it() {
     let link = Link {
         purchase: concert(),
-        ..Link::bare(&TestEnv::new("stripe").terms(5_000, "EUR"))
+        ..Link::for_return(&TestEnv::new("stripe").terms(5_000, "EUR"))
     };
-    let sealed = link.seal(b"secret");
-    assert_eq!(sealed, link.seal(b"secret"));
-    assert_eq!(Link::open(&sealed, b"secret"), Some(link));
+    let sealed = link.sign(b"secret");
+    assert_eq!(sealed, link.sign(b"secret"));
+    assert_eq!(Link::verify(&sealed, b"secret"), Some(link));
     assert!(
         !String::from_utf8_lossy(&URL_SAFE_NO_PAD.decode(sealed).unwrap()).contains("example.org")
     );

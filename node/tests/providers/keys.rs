@@ -69,6 +69,7 @@ impl Key {
             der(0x17, b"200101000000Z"),
             der(0x17, format!("{year}1231235959Z").as_bytes()),
         ];
+        // The X.509 fields: version 3, serial number, algorithm, issuer, validity, subject and public key.
         let fields = [
             der(0xa0, &integer(&[2])),
             integer(&[1]),
@@ -102,6 +103,7 @@ impl Key {
     }
 }
 
+/// Long multiplication: each output byte sums the products of the input bytes whose positions add up to its own.
 fn multiply(a: &[u8], b: &[u8]) -> BigInt {
     let mut carry = 0;
     let digit = |place: usize| {
@@ -132,6 +134,7 @@ fn inverse(small: u64, modulus: &[u8]) -> BigInt {
     let (_, rest) = divide(modulus, small);
     let k = (1..small).find(|k| (k * rest + 1) % small == 0).unwrap();
     let mut multiple = multiply(modulus, &k.to_le_bytes());
+    // Add one, with carry.
     for digit in &mut multiple {
         *digit = digit.wrapping_add(1);
         if *digit != 0 {
@@ -141,6 +144,8 @@ fn inverse(small: u64, modulus: &[u8]) -> BigInt {
     divide(&multiple, small).0
 }
 
+/// Encodes a DER value. The tags used are INTEGER (2), BIT STRING (3), NULL (5), OID (6), UTF8String (0x0c), UTCTime
+/// (0x17), SEQUENCE (0x30), SET (0x31) and a certificate's version (0xa0).
 fn der(tag: u8, content: &[u8]) -> Vec<u8> {
     let head = match (content.len() as u16).to_be_bytes() {
         [0, low @ ..0x80] => vec![tag, low],
@@ -157,6 +162,7 @@ fn integer(number: &[u8]) -> Vec<u8> {
         .copied()
         .skip_while(|byte| *byte == 0)
         .collect();
+    // DER integers are signed, so a leading zero keeps this one positive.
     if bytes.first().is_none_or(|first| *first >= 0x80) {
         bytes.insert(0, 0);
     }

@@ -62,7 +62,7 @@ fn busy_day_is_split_without_gaps_or_overlaps() {
     env.restart(|config| config.account = account);
     let file = env
         .provider()
-        .real()
+        .live_account()
         .unwrap()
         .statement(jiff::civil::date(2026, 9, 1));
     let file = String::from_utf8(file.unwrap()).unwrap();

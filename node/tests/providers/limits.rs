@@ -16,6 +16,7 @@ const LATENCY: Duration = Duration::from_millis(150);
 pub struct Limits {
     is_on: AtomicBool,
     refused: AtomicU32,
+    /// Each endpoint's tokens, and when they were last refilled. The empty name is the overall bucket.
     buckets: Mutex<BTreeMap<String, (f64, Instant)>>,
 }
 

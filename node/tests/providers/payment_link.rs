@@ -15,6 +15,7 @@ fn text(reply: &Reply) -> &str {
 fn page_distinguishes_refusals_outages_and_rate_limits() {
     use PaymentState::{Awaiting, Over};
     let venue = Venue::open("stripe", 1);
+    // The provider's status and `Retry-After`, then the page's expected status and text, and the payment's state.
     for (fault, status, expected, state) in [
         (Fault::Busy(429, 0), 303, "", Awaiting),
         (Fault::Busy(503, 0), 503, "cannot be reached", Awaiting),

@@ -1,13 +1,18 @@
 //! Tests behaviour that is specific to some providers, and the validation of account settings.
 //!
-//! Setting `quirk` in a mock's store switches on the special behaviour of that name.
+//! Setting `quirk` in a mock's store switches on the special behaviour of that name. `PaymentTerms` are a payment's ID and
+//! amount. `poll`, `close` and `receive` (a webhook) return the resulting commands for the sale, or `None` on failure;
+//! `charge_of` asserts that they are exactly one charge. `refund` returns `Some(Some(true))` once the refund is done,
+//! and `Some(None)` while it is not.
 
 use std::sync::Arc;
 
 use onsale::config::Config;
 use onsale_engine::providers::{PaymentConfig, Providers};
 use payments::account::wire::{Request, Response, Transport};
-use payments::account::{Account, Failure, RefundRequest, Shop, Terms, WebhookEvent};
+use payments::account::{
+    Account, AccountContext, Failure, PaymentTerms, RefundRequest, WebhookEvent,
+};
 use payments::sandbox::{DisputeState, RefundState};
 use serde_json::json;
 
@@ -16,8 +21,8 @@ use crate::providers::mock_apis::{PUBLIC_URL, now_s, paypal, stripe, unionpay};
 use crate::providers::server::{Fault, Reply};
 use crate::providers::test_env::{Record, TestEnv, charge_of, refund_result, wait_for};
 
-fn backdate(terms: Terms, hours: u64) -> Terms {
-    Terms {
+fn backdate(terms: PaymentTerms, hours: u64) -> PaymentTerms {
+    PaymentTerms {
         started_s: now_s() - hours * 3_600,
         ..terms
     }
@@ -39,7 +44,11 @@ fn stripe_payment_link_with_our_reference_is_ignored() {
     let terms = env.terms(5_000, "EUR");
     env.server.store().quirk = "a payment link";
     assert!(env.pay(&env.begin(&terms).unwrap()));
-    let result = env.provider().real().unwrap().parse_webhook(env.webhook());
+    let result = env
+        .provider()
+        .live_account()
+        .unwrap()
+        .parse_webhook(env.webhook());
     assert!(matches!(
         env.runtime.block_on(result),
         Ok((WebhookEvent::Nothing, _))
@@ -66,6 +75,7 @@ fn nothing_is_created_once_the_idempotency_key_is_forgotten() {
         let mut env = TestEnv::new(name);
         let terms = env.terms(5_000, "EUR");
         let charge = env.buy(&terms);
+        // The provider forgets its idempotency keys after `hours`.
         env.server.store().trades[0].key.clear();
         env.restart(|_| {});
         let commands = env.close(&backdate(terms.clone(), hours)).unwrap();
@@ -100,6 +110,7 @@ fn a_refund_at_stripe_is_found_without_its_key_and_may_fail_after_it_was_done() 
 #[test]
 fn dispute_webhook_reports_the_current_state() {
     use DisputeState::{Lost, Open, Won};
+    // The expected values are the dispute's state and fee.
     for (name, quirk, expected) in [
         ("stripe", "dispute warning_needs_response", None),
         ("stripe", "dispute needs_response", Some((Open, 1_500))),
@@ -124,9 +135,12 @@ fn dispute_webhook_reports_the_current_state() {
                 json!({ "dispute_id": "PP-D-000000" }),
             ),
         };
-        let result = env
-            .runtime
-            .block_on(env.provider().real().unwrap().parse_webhook(webhook));
+        let result = env.runtime.block_on(
+            env.provider()
+                .live_account()
+                .unwrap()
+                .parse_webhook(webhook),
+        );
         let Ok((WebhookEvent::Stands(status), _)) = result else {
             panic!("{result:?}")
         };
@@ -163,6 +177,7 @@ fn paypal_certificates_are_fetched_only_from_the_configured_api() {
         ("../../oauth2/token", false),
         ("CERT-1", true),
     ] {
+        // The last header is the certificate's URL. Only its file name may be used, never its host.
         webhook.headers.last_mut().unwrap().1 =
             format!("{}/v1/notifications/certs/{name}", other.server.store().api);
         assert_eq!(
@@ -231,6 +246,7 @@ fn message_to_another_merchant_cannot_be_resplit_into_one_to_us() {
         ("queryId", "1"),
         ("respCode", "00"),
     ];
+    // Another merchant has UnionPay sign our fields inside its free-text field.
     let payload = format!("x&{}", unionpay::join_fields(&unionpay::fields(&injected)));
     let original = [
         ("accessType", "0"),
@@ -240,6 +256,7 @@ fn message_to_another_merchant_cannot_be_resplit_into_one_to_us() {
     ];
     let mut forged = unionpay::sign(&env.server.store(), unionpay::fields(&original));
     let genuine = payments::signature::unionpay::signed_text(&forged);
+    // It then moves the field boundaries, so that the injected fields become the real ones.
     forged.remove("reqReserved");
     forged.insert(
         "accessType".into(),
@@ -269,7 +286,7 @@ pub fn new_client(env: &TestEnv, hours: u64) -> Arc<dyn Account> {
             now_s() + self.0 * 3_600
         }
     }
-    let shop = Shop {
+    let shop = AccountContext {
         wire: Box::new(ShiftedWire(hours)),
         title: "Tickets".into(),
         news: format!("{PUBLIC_URL}/payments/{}/news", env.config.name),
@@ -335,7 +352,7 @@ fn wechat_pay_abnormal_refund_stays_pending_and_corrupt_statement_is_rejected() 
     env.server.store().quirk = "damages the bill";
     let bill = env
         .provider()
-        .real()
+        .live_account()
         .unwrap()
         .statement(jiff::civil::date(2026, 9, 1));
     assert!(matches!(bill, Err(Failure::Signature(_))));

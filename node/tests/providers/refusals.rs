@@ -1,4 +1,7 @@
 //! Tests how the provider adapters classify errors, refused payments and payments that are still processing.
+//!
+//! `new_client(env, hours)` is a fresh adapter whose clock is that far ahead. Its `ask` polls a payment, and `hear`
+//! parses a webhook, where `Stands` carries the payment's current status.
 
 use payments::account::{AccountConfig, Failure, NextAction, WebhookEvent};
 use payments::sandbox::RefundState;
@@ -17,6 +20,7 @@ fn refund_errors_are_classified_and_explained() {
         "no usable response:",
         "rate limited:",
     ];
+    // Each provider's HTTP statuses and error codes, in the order of `kinds`.
     let errors: [(&str, &[(u16, &str)]); 5] = [
         (
             "stripe",
@@ -71,6 +75,7 @@ fn refund_errors_are_classified_and_explained() {
                 status == 200 || error.ends_with("(request ID req_1)"),
                 "{error}"
             );
+            // The mock's message quotes the secret key, which must be redacted.
             assert!(
                 name != "stripe" || error.contains("it quotes … "),
                 "{error}"
@@ -147,6 +152,7 @@ fn processing_payment_stays_open_until_it_clears_or_fails() {
         for state in [State::Processing, State::Failed, State::Paid] {
             env.server.store().trades[0].state = state;
             let status = account.close(&terms).unwrap();
+            // Exactly one holds: open while processing, refused once failed, or charged once paid.
             assert_eq!(
                 [
                     status.is_open,

@@ -79,6 +79,7 @@ impl Server {
         let is_allowed = !request.header(BUYER).is_empty() || self.limits.admit(&request);
         let mut store = self.store();
         let mut fault = None;
+        // Only the node's requests are counted and can fail. `/news` receives the sandbox's own webhooks.
         if request.header(BUYER).is_empty() && request.path() != "/news" {
             store.requests += 1;
             let number = store.requests;

@@ -1,8 +1,15 @@
 //! The conformance suite that every payment provider must pass, including the sandbox. `for_providers!` runs each
 //! public function as a test, with the provider's name.
+//!
+//! `PaymentTerms` are a payment's ID and amount, and a `Tally` is what the provider recorded for it. `poll`, `close` and
+//! `receive` (a webhook) return the resulting commands for the sale, or `None` on failure. `charge_of` asserts that
+//! they are exactly one charge.
+//!
+//! `refund(terms, charge, number, amount)` is idempotent by `number`. It returns `Some(Some(succeeded))` once the
+//! refund has finished, and `Some(None)` until then.
 
 use payments::PaymentId;
-use payments::account::Terms;
+use payments::account::PaymentTerms;
 use payments::account::wire::Message;
 use payments::sandbox::RefundState;
 
@@ -71,6 +78,7 @@ pub fn fault_at_any_request_duplicates_nothing(name: &str) {
                 paid_once(5_000, &[1_000]),
                 "{fault:?} at request {nth}"
             );
+            // If the fault never fired, the purchase took fewer than `nth` requests, so all have been covered.
             if env.server.store().fault.take().is_some() {
                 assert!(nth > 2, "polling and refunding each need a request");
                 break;
@@ -86,6 +94,7 @@ pub fn closing_ends_an_unpaid_payment_and_finds_a_paid_one(name: &str) {
 
     let unpaid = env.terms(5_000, "CNY");
     let page = env.begin(&unpaid).unwrap();
+    // Alipay creates a payment only when the buyer opens its page, so open it without paying.
     env.server.store().quirk = "logs in only";
     if name == "alipay" {
         env.pay(&page);
@@ -183,6 +192,7 @@ pub fn pending_refund_finishes_later(name: &str) {
     for &state in env.server.mock.final_refund_states() {
         let (terms, is_done) = (env.terms(5_000, "CNY"), state == RefundState::Done);
         let charge = env.buy(&terms);
+        // Discard the charge's webhook.
         env.webhook();
         env.server.store().new_refunds = RefundState::Pending;
         assert_eq!(env.refund(&terms, &charge, 0, 2_000), Some(None));
@@ -214,7 +224,7 @@ pub fn pending_refund_finishes_later(name: &str) {
 }
 
 /// Pays 150.00 and makes refunds. The tests then act like a sale that lost those refunds in a restore.
-fn with_lost_refunds(env: &TestEnv, amounts: &[i64]) -> (Terms, String) {
+fn with_lost_refunds(env: &TestEnv, amounts: &[i64]) -> (PaymentTerms, String) {
     let terms = env.terms(15_000, "CNY");
     let charge = env.buy(&terms);
     for (number, amount) in (0..).zip(amounts) {
@@ -226,6 +236,7 @@ fn with_lost_refunds(env: &TestEnv, amounts: &[i64]) -> (Terms, String) {
 pub fn reused_refund_number_counts_only_what_was_paid(name: &str) {
     let env = TestEnv::new(name);
     let (terms, charge) = with_lost_refunds(&env, &[5_000]);
+    // Refund 0 has already paid 50.00, so reusing its number settles only a debt of at most that.
     for (owed, result) in [(10_000, None), (5_000, Some(true)), (2_000, Some(true))] {
         assert_eq!(env.refund(&terms, &charge, 0, owed), Some(result), "{owed}");
     }
@@ -242,6 +253,8 @@ pub fn reused_refund_number_of_a_whole_refund_pays_the_rest_once(name: &str) {
         return;
     }
     if name != "sandbox" {
+        // The whole refund stays unfinished while an earlier refund is pending, or the remainder (index 2) is pending
+        // or has failed.
         env.server.store().refunds[0].state = RefundState::Pending;
         assert_eq!(refund(), None);
         env.server.store().refunds[0].state = RefundState::Done;
@@ -311,13 +324,14 @@ pub fn amounts_and_order_numbers_respect_the_providers_limits(name: &str) {
             ),
         }
     }
-    let terms_for = |event| Terms {
+    let terms_for = |event| PaymentTerms {
         id: PaymentId {
             event,
             order: u128::MAX,
         },
         ..env.terms(5_000, "CNY")
     };
+    // The short order numbers of the Chinese providers have room for event IDs of up to 53 bits.
     let longest = terms_for((1 << 53) - 1);
     let charge = env.buy(&longest);
     env.assert_refunded(&longest, &charge, u16::MAX, 100);

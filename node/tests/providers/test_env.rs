@@ -1,6 +1,7 @@
 //! Connects the node's client for one payment provider to a mock of that provider, without running a node.
 //!
 //! The client turns the provider's responses and webhooks into commands for the sale, and tests inspect those commands.
+//! `Terms` are a payment's ID and amount. `provider.real()` is `None` for Onsale's own sandbox provider.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -11,13 +12,13 @@ use domain::Money;
 use domain::command::{Command, PaymentReference};
 use domain::ids::{OrderId, SaleId};
 use domain::sale::PaymentTask;
-use onsale_engine::forward::Forward;
+use onsale_engine::forward::HttpForwarder;
 use onsale_engine::providers::{
     PageOptions, PaymentConfig, Provider, ProviderClient, ProviderConfig, Providers,
 };
 use payments::PaymentId;
 use payments::account::wire::Message;
-use payments::account::{Failure, NextAction, Terms, WebhookEvent};
+use payments::account::{Failure, NextAction, PaymentTerms, WebhookEvent};
 use payments::signature::standard::Headers;
 use tools::load::connect::Tcp;
 
@@ -76,8 +77,8 @@ impl TestEnv {
     }
 
     /// Makes the terms of a new payment.
-    pub fn terms(&self, amount: i64, currency: &str) -> Terms {
-        Terms {
+    pub fn terms(&self, amount: i64, currency: &str) -> PaymentTerms {
+        PaymentTerms {
             id: PaymentId {
                 event: 7,
                 order: self.next_order.fetch_add(1, Ordering::Relaxed).into(),
@@ -89,8 +90,8 @@ impl TestEnv {
     }
 
     /// Returns the URL that `StartPayment` would return.
-    pub fn link(&self, terms: &Terms) -> Option<String> {
-        self.provider().page(
+    pub fn link(&self, terms: &PaymentTerms) -> Option<String> {
+        self.provider().checkout_url(
             terms.clone(),
             (now_s() + 600) * 1_000,
             &PageOptions::default(),
@@ -98,8 +99,8 @@ impl TestEnv {
     }
 
     /// Creates the payment at the provider, and returns the buyer's next action.
-    pub fn begin(&self, terms: &Terms) -> Option<NextAction> {
-        match self.provider().real() {
+    pub fn begin(&self, terms: &PaymentTerms) -> Option<NextAction> {
+        match self.provider().live_account() {
             Some(real) => self
                 .runtime
                 .block_on(real.begin(terms.clone(), now_s() + 600))
@@ -115,38 +116,39 @@ impl TestEnv {
     }
 
     /// Creates a payment, pays it and polls it. Returns the charge's ID.
-    pub fn buy(&self, terms: &Terms) -> String {
+    pub fn buy(&self, terms: &PaymentTerms) -> String {
         assert!(self.pay(&self.begin(terms).unwrap()));
         charge_of(terms, &self.poll(terms).unwrap())
     }
 
     /// Polls a payment's status. Returns `None` if the provider gives no usable response.
-    pub fn poll(&self, terms: &Terms) -> Option<Vec<Record>> {
+    pub fn poll(&self, terms: &PaymentTerms) -> Option<Vec<Record>> {
         self.poll_or_close(terms, false)
     }
 
-    pub fn close(&self, terms: &Terms) -> Option<Vec<Record>> {
+    /// Ends a payment at the provider, unless it was paid, and returns the resulting commands.
+    pub fn close(&self, terms: &PaymentTerms) -> Option<Vec<Record>> {
         self.poll_or_close(terms, true)
     }
 
-    fn poll_or_close(&self, terms: &Terms, is_over: bool) -> Option<Vec<Record>> {
-        let due = PaymentTask::Ask {
+    fn poll_or_close(&self, terms: &PaymentTerms, should_close: bool) -> Option<Vec<Record>> {
+        let task = PaymentTask::Ask {
             order: OrderId(terms.id.order),
             provider: self.provider().name,
-            is_over,
+            is_over: should_close,
         };
-        self.settle(terms, due)
+        self.run_task(terms, task)
     }
 
     /// Requests a refund. Returns `None` without a usable response, and otherwise the result of [`refund_result`].
     pub fn refund(
         &self,
-        terms: &Terms,
+        terms: &PaymentTerms,
         charge: &str,
         number: u16,
         amount: i64,
     ) -> Option<Option<bool>> {
-        let due = PaymentTask::Refund {
+        let task = PaymentTask::Refund {
             order: OrderId(terms.id.order),
             provider: self.provider().name,
             reference: PaymentReference::new(charge.as_bytes()).unwrap(),
@@ -155,26 +157,27 @@ impl TestEnv {
             is_part: amount != terms.amount,
             parts: 0,
         };
-        self.settle(terms, due)
+        self.run_task(terms, task)
             .map(|commands| refund_result(&commands, number))
     }
 
     /// Repeats a refund until it finishes, and asserts that it succeeded.
     #[track_caller]
-    pub fn assert_refunded(&self, terms: &Terms, charge: &str, number: u16, amount: i64) {
+    pub fn assert_refunded(&self, terms: &PaymentTerms, charge: &str, number: u16, amount: i64) {
         let refund = || self.refund(terms, charge, number, amount).unwrap();
         assert!(wait_for("the refund finishes", refund));
     }
 
-    fn settle(&self, terms: &Terms, due: PaymentTask) -> Option<Vec<Record>> {
-        let details = payment_worker::Terms {
+    /// Runs one task of the payment worker against the provider.
+    fn run_task(&self, terms: &PaymentTerms, task: PaymentTask) -> Option<Vec<Record>> {
+        let details = payment_worker::PaymentLookup {
             money: money(terms),
             started_ms: terms.started_s * 1_000,
             numbered_ms: self.created_s * 1_000,
         };
         let commands =
             self.runtime
-                .block_on(self.client.settle(SaleId(terms.id.event), &due, details));
+                .block_on(self.client.settle(SaleId(terms.id.event), &task, details));
         commands.map(simplify)
     }
 
@@ -184,12 +187,13 @@ impl TestEnv {
     }
 
     /// Passes a webhook to the client. Returns the resulting commands, or `None` if its signature is rejected.
-    pub fn receive(&self, terms: &Terms, webhook: &Message) -> Option<Vec<Record>> {
+    pub fn receive(&self, terms: &PaymentTerms, webhook: &Message) -> Option<Vec<Record>> {
         let provider = self.provider();
         let (payment, commands) = match provider
-            .real()
+            .live_account()
             .map(|real| self.runtime.block_on(real.parse_webhook(webhook.clone())))
         {
+            // A webhook has either the payment's current status, or a buyer's approval, which a poll then captures.
             Some(Ok((WebhookEvent::Stands(status), _))) => provider.commands(&status).unwrap(),
             Some(Ok((WebhookEvent::Approved(payment), _))) if payment == terms.id => {
                 return self.poll(terms);
@@ -204,7 +208,7 @@ impl TestEnv {
                     signature: webhook.header("webhook-signature"),
                 };
                 provider
-                    .read(headers, &webhook.body, now_s() * 1_000)
+                    .read_sandbox_webhook(headers, &webhook.body, now_s() * 1_000)
                     .ok()?
             }
         };
@@ -212,7 +216,7 @@ impl TestEnv {
         Some(simplify(commands))
     }
 
-    pub fn tally(&self, terms: &Terms) -> Tally {
+    pub fn tally(&self, terms: &PaymentTerms) -> Tally {
         self.server.mock.tally(&self.server.store(), terms.id)
     }
 }
@@ -224,7 +228,7 @@ fn new_client(config: &ProviderConfig) -> ProviderClient {
     providers.open().unwrap();
     ProviderClient {
         providers,
-        forward: Forward::new(Arc::new(Tcp)),
+        forward: HttpForwarder::new(Arc::new(Tcp)),
     }
 }
 
@@ -251,13 +255,13 @@ fn simplify(commands: Vec<Command<'static>>) -> Vec<Record> {
     records.collect()
 }
 
-pub fn money(terms: &Terms) -> Money {
+pub fn money(terms: &PaymentTerms) -> Money {
     Money::new(&terms.currency, terms.amount)
 }
 
 /// Returns the ID of the only charge, which must have the payment's amount.
 #[track_caller]
-pub fn charge_of(terms: &Terms, commands: &[Record]) -> String {
+pub fn charge_of(terms: &PaymentTerms, commands: &[Record]) -> String {
     match commands {
         [Record::Charge(charge, amount)] if *amount == money(terms) => charge.clone(),
         _ => panic!("{terms:?}: {commands:?}"),

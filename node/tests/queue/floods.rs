@@ -9,7 +9,7 @@ use proto::channel::v1::session_result::Result as Outcome;
 use proto::channel::v1::{JoinRequest, SessionCall, SessionRequest, session_call};
 use tonic_types::StatusExt as _;
 use tools::load::call::Id;
-use tools::load::keys::Keys;
+use tools::load::keys::IdGenerator;
 use tools::load::{Answer, Call, Pass};
 
 use super::session::exchange;
@@ -22,7 +22,7 @@ pub const FLOOD: usize = 21;
 const RELEASES: u32 = 10;
 
 /// Too many joins from one address trigger a challenge, and solving it lets the visitor join.
-pub async fn check_address_flood(event_id: u64, crowd: &Partner, keys: &mut Keys) {
+pub async fn check_address_flood(event_id: u64, crowd: &Partner, keys: &mut IdGenerator) {
     let mut node = crowd.nodes[1].clone();
     let mut join = JoinRequest {
         event_id,
@@ -30,12 +30,12 @@ pub async fn check_address_flood(event_id: u64, crowd: &Partner, keys: &mut Keys
         ..JoinRequest::default()
     };
     for _ in 0..FLOOD - 1 {
-        join.visitor = keys.make().to_vec().into();
+        join.visitor = keys.next_id().to_vec().into();
         // Join at a human pace.
         tokio::time::sleep(Duration::from_millis(25)).await;
         node.join(join.clone()).await.unwrap();
     }
-    let visitor = keys.make();
+    let visitor = keys.next_id();
     join.visitor = visitor.to_vec().into();
     let refused = node
         .join(join.clone())
@@ -52,7 +52,7 @@ pub async fn check_address_flood(event_id: u64, crowd: &Partner, keys: &mut Keys
 
 /// Sends many joins from one device in a single session message, and solves one challenge. Returns how many visitors
 /// joined.
-pub async fn check_device_flood(event_id: u64, crowd: &Partner, keys: &mut Keys) -> usize {
+pub async fn check_device_flood(event_id: u64, crowd: &Partner, keys: &mut IdGenerator) -> usize {
     let join = |call_id, visitor: &Id, answer: &[u8]| SessionCall {
         call_id,
         call: Some(session_call::Call::Join(JoinRequest {
@@ -63,7 +63,7 @@ pub async fn check_device_flood(event_id: u64, crowd: &Partner, keys: &mut Keys)
             ..JoinRequest::default()
         })),
     };
-    let flood: Vec<Id> = (0..2 * FLOOD).map(|_| keys.make()).collect();
+    let flood: Vec<Id> = (0..2 * FLOOD).map(|_| keys.next_id()).collect();
     let calls = (0..).zip(&flood).map(|(i, visitor)| join(i, visitor, &[]));
     let message = SessionRequest {
         calls: calls.collect(),
@@ -91,15 +91,17 @@ pub async fn check_device_flood(event_id: u64, crowd: &Partner, keys: &mut Keys)
 pub async fn check_hold_churn(
     event_id: u64,
     crowd: &Partner,
-    keys: &mut Keys,
+    keys: &mut IdGenerator,
     (visitor, pass): &(Id, Pass),
 ) {
     for _ in 0..RELEASES {
-        let hold = keys.make();
+        let hold = keys.next_id();
         let held = crowd.hold(event_id, hold, *visitor, &pass.text, 1).await;
         assert_eq!(held, Ok(()));
         let release = Call::ReleaseHold { hold };
-        let released = crowd.client.call(event_id, keys.make(), release, TIMEOUT);
+        let released = crowd
+            .client
+            .call(event_id, keys.next_id(), release, TIMEOUT);
         let released = released.await.unwrap();
         assert!(matches!(released, Answer::Done { .. }));
     }

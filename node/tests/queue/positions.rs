@@ -1,6 +1,7 @@
 //! The steps of the waiting-room test that check joining, queue positions and admission across leader failures.
 //!
-//! Visitors who join before the sale opens wait in the *lobby*, which is shuffled at the opening.
+//! Visitors who join before the sale opens wait in the *lobby*, which is shuffled at the opening. A `Place` is a
+//! visitor's status: its `number` is the order of joining, and its `place` the position after the shuffle.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -8,15 +9,22 @@ use std::time::{Duration, Instant};
 use proto::channel::v1::{LeaveRequest, Place, ProofRequest, VisitorPhase, WatchPlaceRequest};
 use tools::load::Pass;
 use tools::load::call::Id;
-use tools::local::Local;
+use tools::local::LocalCluster;
 use tools::local::api::Api;
 
 use super::{CROWD, Partner, TIMEOUT, leader};
 use crate::support::partner::error_reason;
 
 /// Adds all visitors to the lobby, some of them twice, and kills the leader halfway through.
-pub async fn fill_lobby(local: &mut Local, api: &Api, event: u64, crowd: &Partner, club: &Partner) {
+pub async fn fill_lobby(
+    local: &mut LocalCluster,
+    api: &Api,
+    event: u64,
+    crowd: &Partner,
+    club: &Partner,
+) {
     let (first, second) = crowd.ids.split_at(CROWD / 2);
+    // Everyone is a party of one. The last argument of `join` is the class: 0 for the public, 1 for members.
     let singles = |ids: &[Id]| -> Vec<(Id, u8)> { ids.iter().map(|id| (*id, 1)).collect() };
     let (first, second, members) = (singles(first), singles(second), singles(&club.ids));
     crowd.visitors.join(event, &first, 0).await.unwrap();
@@ -38,6 +46,7 @@ pub async fn fill_lobby(local: &mut Local, api: &Api, event: u64, crowd: &Partne
     let numbers: BTreeSet<u32> = places.iter().map(|place| place.number).collect();
     assert_eq!(numbers.len(), CROWD, "visitor numbers are unique");
     assert!(places.iter().all(|it| it.phase() == VisitorPhase::Lobby));
+    // One member leaves, so that the evidence has a removal. These clients do not retry, so try each node in turn.
     let leave = LeaveRequest {
         event_id: event,
         visitor: club.ids[0].to_vec().into(),

@@ -8,8 +8,8 @@ use proto::channel::v1::{
     VisitorPhase, session_call,
 };
 use tools::load::call::Id;
-use tools::load::keys::Keys;
-use tools::load::packed::{Answers, Head, Writer};
+use tools::load::keys::IdGenerator;
+use tools::load::packed::{Answers, CallHeader, Writer};
 use tools::load::{Call, Line};
 
 use super::Partner;
@@ -18,16 +18,18 @@ use super::Partner;
 pub const JOINED: usize = 2;
 
 /// Uses both forms of call: nested protobuf messages, and the packed binary format.
-pub async fn check_calls(event_id: u64, crowd: &Partner, keys: &mut Keys) {
-    let (single, party) = (keys.make(), keys.make());
+pub async fn check_calls(event_id: u64, crowd: &Partner, keys: &mut IdGenerator) {
+    let (single, party) = (keys.next_id(), keys.next_id());
     let mut writer = Writer::default();
-    let head = |call_id, key| Head {
+    let head = |call_id, key| CallHeader {
         call_id,
         event: event_id,
         key,
     };
+    // Calls 1 and 2 are packed: a join, and a hold with an invalid pass. Calls 3 to 5 are nested: a party's join, the
+    // status of a known and an unknown visitor, and an invalid empty query.
     writer.join(head(1, [0; 16]), &single, 0);
-    let key = keys.make();
+    let key = keys.next_id();
     let hold = Call::PlaceHold {
         pass: "of.no.key".into(),
         hold: key,

@@ -14,7 +14,7 @@ use proto::channel::v1::{
 use tools::load::Pass;
 use tools::load::call::Id;
 use tools::load::connect::MachineClock;
-use tools::load::keys::Keys;
+use tools::load::keys::IdGenerator;
 use tools::local::api::Api;
 
 use super::{HoldResult, PASS_TICKETS, Partner, TIMEOUT};
@@ -28,7 +28,7 @@ pub async fn check_pass_ownership(
     event: u64,
     crowd: &Partner,
     club: &Partner,
-    keys: &mut Keys,
+    keys: &mut IdGenerator,
     admitted: &[(Id, Pass)],
 ) {
     let invalid = Err(RejectionReason::PassInvalid);
@@ -38,15 +38,17 @@ pub async fn check_pass_ownership(
     let mut forged = pass.text.clone();
     let flipped = if forged.ends_with('A') { "B" } else { "A" };
     forged.replace_range(forged.len() - 1.., flipped);
-    let forged = crowd.hold(event, keys.make(), *owner, &forged, 1).await;
+    let forged = crowd.hold(event, keys.next_id(), *owner, &forged, 1).await;
     assert_eq!(forged, invalid);
     let borrowed = crowd
-        .hold(event, keys.make(), *owner, &other_pass.text, 1)
+        .hold(event, keys.next_id(), *owner, &other_pass.text, 1)
         .await;
     assert_eq!(borrowed, invalid);
-    let via_club = club.hold(event, keys.make(), *owner, &pass.text, 1).await;
+    let via_club = club
+        .hold(event, keys.next_id(), *owner, &pass.text, 1)
+        .await;
     assert_eq!(via_club, invalid);
-    let without = crowd.hold(event, keys.make(), *other, "", 1).await;
+    let without = crowd.hold(event, keys.next_id(), *other, "", 1).await;
     assert_eq!(without, Err(RejectionReason::QueueRequired));
     let reclaimed = crowd.visitors.claim(event, owner).await.unwrap();
     assert_eq!(reclaimed.unwrap().text, pass.text);
@@ -56,11 +58,11 @@ pub async fn check_pass_ownership(
 pub async fn check_pass_limit(
     event: u64,
     crowd: &Partner,
-    keys: &mut Keys,
+    keys: &mut IdGenerator,
     visitor: Id,
     pass: &Pass,
 ) {
-    let hold_keys: Vec<Id> = (0..6).map(|_| keys.make()).collect();
+    let hold_keys: Vec<Id> = (0..6).map(|_| keys.next_id()).collect();
     let holds = hold_keys
         .iter()
         .map(|key| crowd.hold(event, *key, visitor, &pass.text, 2));
@@ -77,12 +79,12 @@ pub async fn check_external_room(
     event: u64,
     club: &Partner,
     partner_id: u32,
-    keys: &mut Keys,
+    keys: &mut IdGenerator,
 ) {
     let key = SigningKey::from_bytes(&[5; 32]);
-    let buyer = keys.make();
+    let buyer = keys.next_id();
     let token = token(&key, event, &buyer, r#""max":3"#);
-    let untrusted = club.hold(event, keys.make(), buyer, &token, 1).await;
+    let untrusted = club.hold(event, keys.next_id(), buyer, &token, 1).await;
     assert_eq!(untrusted, Err(RejectionReason::PassInvalid));
     let public = key.verifying_key().to_bytes();
     api.trust(event, partner_id, &public, TrustPurpose::Room)
@@ -90,15 +92,15 @@ pub async fn check_external_room(
     let deadline = Instant::now() + TIMEOUT;
     // A node may learn of the key with a short delay.
     while club
-        .hold(event, keys.make(), buyer, &token, 2)
+        .hold(event, keys.next_id(), buyer, &token, 2)
         .await
         .is_err()
     {
         assert!(Instant::now() < deadline, "the token is not accepted");
     }
-    let more = club.hold(event, keys.make(), buyer, &token, 2).await;
+    let more = club.hold(event, keys.next_id(), buyer, &token, 2).await;
     assert_eq!(more, Err(RejectionReason::PassSpent));
-    let last = club.hold(event, keys.make(), buyer, &token, 1).await;
+    let last = club.hold(event, keys.next_id(), buyer, &token, 1).await;
     assert_eq!(last, Ok(()));
 }
 
@@ -109,14 +111,15 @@ pub async fn check_enqueue_tokens(
     event_id: u64,
     club: &Partner,
     partner_id: u32,
-    keys: &mut Keys,
+    keys: &mut IdGenerator,
 ) {
     let key = SigningKey::from_bytes(&[6; 32]);
     let public = key.verifying_key().to_bytes();
     api.trust(event_id, partner_id, &public, TrustPurpose::Enqueue)
         .unwrap();
-    let ids: Vec<Id> = (0..JOINED + 1).map(|_| keys.make()).collect();
+    let ids: Vec<Id> = (0..JOINED + 1).map(|_| keys.next_id()).collect();
     let bytes = |id: &Id| bytes::Bytes::copy_from_slice(id);
+    // The claim `cls` is the visitor's class, and class 1 selects the members' lane.
     let member = |id: &Id| token(&key, event_id, id, r#""cls":1"#);
     let good = JoinRequest {
         event_id,
@@ -154,7 +157,9 @@ pub async fn check_enqueue_tokens(
     assert_eq!([places[0].lane, places[1].lane], [0, 0], "members' lane");
     assert_eq!(places[JOINED].phase(), VisitorPhase::Unknown);
     let as_pass = member(&ids[0]);
-    let held = club.hold(event_id, keys.make(), ids[0], &as_pass, 1).await;
+    let held = club
+        .hold(event_id, keys.next_id(), ids[0], &as_pass, 1)
+        .await;
     assert_eq!(held, Err(RejectionReason::PassInvalid));
 }
 

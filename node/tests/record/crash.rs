@@ -55,7 +55,7 @@ fn start(player: &mut Player) {
 fn send(player: &Player, step: &Step) -> TcpStream {
     let address = &player.local.nodes()[0].http_address;
     let key = player.local.operator_key();
-    let (call, (_, body)) = (player.fill(&step.call), player.body(step));
+    let (call, (_, body)) = (player.fill_placeholders(&step.call), player.body(step));
     let head = format!(
         "{call} HTTP/1.1\r\nhost: {address}\r\nauthorization: Bearer {key}\r\ncontent-length: {}\r\n\r\n",
         body.len()

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use onsale::config::Config;
 use serde_json::{Value, json};
-use tools::local::Local;
+use tools::local::LocalCluster;
 
 use crate::released::fixture::{take_snapshots, wait_for_ports};
 use crate::released::http::HttpClient;
@@ -66,6 +66,7 @@ pub fn record_history() {
     }
 }
 
+/// Records the data of a node that is killed with work in progress, such as open payments, at a fixed clock time.
 pub fn record_unfinished() {
     let directory = tempfile::tempdir().unwrap();
     let directory = directory.path();
@@ -75,6 +76,7 @@ pub fn record_unfinished() {
     // The external provider would forget its open payments. Without it, the shop offers its built-in one.
     let mut player = start(&program, &files, Services::configure_notifications);
     play(&mut player, RELEASE.lines("unfinished.jsonl"));
+    // `known` holds the script's variables, and `answers` the expected response to each query.
     let mut recording = json!({ "known": player.vars, "browsers": player.browsers });
     let caller = HttpClient::new(&player.local.nodes()[0].http_address);
     let read = |path: &str| caller.read(player.local.operator_key(), path);
@@ -96,7 +98,7 @@ fn start(program: &Path, files: &[PathBuf], connect: impl Fn(&Services, &mut Con
         config.node.background_niceness = 0;
         std::fs::write(file, toml::to_string(&config).unwrap()).unwrap();
     }
-    let local = Local::resume(program.into(), files).expect("the released program starts");
+    let local = LocalCluster::resume(program.into(), files).expect("the released program starts");
     let work = tempfile::tempdir().unwrap();
     Player::new(RELEASE, program, local, services, work)
 }
@@ -109,6 +111,7 @@ fn play(player: &mut Player, mut steps: Vec<Step>) {
     });
 }
 
+/// Archives a directory, except for one subdirectory and the processes' log files.
 fn pack_without(directory: &Path, excluded: &str, name: &str) {
     let is_log = |path: &Path| path.iter().count() == 1 && path.extension() == Some("log".as_ref());
     let wanted = |path: &Path| !path.starts_with(excluded) && !is_log(path);
@@ -130,7 +133,7 @@ fn record_nodes(number: u16, name: &str, nodes: u16, snapshots: bool) {
     play(&mut player, steps);
     let events = HttpClient::new(&player.local.nodes()[0].http_address);
     let events = events.read(player.local.operator_key(), "/v1/events");
-    let midway = |local: &Local| {
+    let midway = |local: &LocalCluster| {
         if snapshots {
             wait_for_archive(local);
             take_snapshots(local);
@@ -168,6 +171,7 @@ fn record_nodes(number: u16, name: &str, nodes: u16, snapshots: bool) {
     if name == data_dirs::BACKED_UP {
         pack_without(directory, "node-1", "backup");
         let counts = data_dirs::verify_backup(RELEASE, &program(), directory);
+        // The second count is the number of snapshots.
         assert_eq!(
             counts[1], 0,
             "the backup must be replayed from its first entry"
@@ -180,7 +184,7 @@ fn record_nodes(number: u16, name: &str, nodes: u16, snapshots: bool) {
 /// the paths in `reads.txt`.
 fn read_history(player: &Player, events: &Value, recording: &mut Value) {
     let reads = RELEASE.text("reads.txt");
-    let mut queries = Vec::from_iter(reads.lines().map(|path| player.fill(path)));
+    let mut queries = Vec::from_iter(reads.lines().map(|path| player.fill_placeholders(path)));
     let required = queries.len();
     let orders = recording["answers"]["/v1/orders?page_size=1000"]["orders"].as_array();
     let orders = orders.unwrap();
@@ -215,7 +219,8 @@ fn read_history(player: &Player, events: &Value, recording: &mut Value) {
                 data_dirs::remove_field(&mut answer, field);
             }
         }
-        // Not every event has a policy, and not every order has a payment.
+        // An error has a `detail`. It is tolerated outside `reads.txt`, because not every event has a policy, and not
+        // every order has a payment.
         if answer.get("detail").is_none() {
             recording["answers"][query] = answer;
         } else {
@@ -225,9 +230,10 @@ fn read_history(player: &Player, events: &Value, recording: &mut Value) {
 }
 
 /// Waits until every node has moved a finished event from memory to a file.
-fn wait_for_archive(local: &Local) {
+fn wait_for_archive(local: &LocalCluster) {
     let deadline = Instant::now() + Duration::from_secs(180);
     for node in local.nodes() {
+        // `resting` is the directory of archived events.
         let files = local.folder().join(format!("node-{}/resting", node.id));
         while !files.read_dir().is_ok_and(|files| files.count() > 0) {
             assert!(Instant::now() < deadline, "no event is archived");

@@ -136,6 +136,7 @@ fn differences(released: &[Subcommand], mut root: Command) -> Vec<String> {
     broken
 }
 
+/// Lists the changes to a subcommand that would break a command line which the release accepted.
 fn changes(old: &Subcommand, new: &Command) -> Vec<String> {
     let mut changes = Vec::new();
     if new.is_subcommand_required_set() && !old.needs_subcommand {
@@ -153,6 +154,7 @@ fn changes(old: &Subcommand, new: &Command) -> Vec<String> {
     }
     for group in required_groups(new) {
         let is_member = |name: &String| group.iter().any(|arg| has_name(arg, name));
+        // A required group is harmless if every old command line already had to give one of its members.
         let was_required = (old.needs_one_of.iter()).any(|names| names.iter().all(is_member))
             || (old.arguments.iter()).any(|old_arg| old_arg.required && is_member(&old_arg.name));
         if !was_required {

@@ -7,7 +7,7 @@ use std::process::Command;
 
 use onsale::config::Config;
 use toml::Value;
-use tools::local::{Local, ports};
+use tools::local::{LocalCluster, ports};
 
 use super::release::{D47903F1, DE4AF26, F52B6D6E, Release};
 use crate::support::program::ONSALE;
@@ -57,7 +57,7 @@ pub fn start_all(release: Release, program: &Path) {
             let output = init.output().expect("the program starts");
             assert!(output.status.success(), "release {release}: {output:?}");
         }
-        if let Err(error) = Local::resume(program.to_owned(), &paths) {
+        if let Err(error) = LocalCluster::resume(program.to_owned(), &paths) {
             release.assert_compatible(&[format!("no node starts with {files:?}: {error:#}")]);
         }
     }
@@ -136,7 +136,7 @@ impl Ports {
 
     /// Returns a free address, which is always the same for a given original port.
     fn address(&mut self, port: &str) -> String {
-        let free = || ports::free(|_| false).expect("a port is free")[0];
+        let free = || ports::reserve(|_| false).expect("a port is free")[0];
         let port = self.0.entry(port.to_owned()).or_insert_with(free);
         format!("127.0.0.1:{port}")
     }

@@ -1,7 +1,10 @@
 //! Opens the data directories and backups that released programs wrote. This version must return the responses that
 //! were recorded with them, and continue their sales.
 //!
-//! The events that are named here come from `scenario.rs` and `history.jsonl`.
+//! The events that are named here come from `scenario.rs` and `history.jsonl`. A release is named by its commit hash.
+//! In its JSON *recording*, `answers` maps each query to the response, `keys` has the API keys, and `known` has the
+//! script's variables. A *digest* is a hash of a sale's state, and the *log level* is the version of the log's rules.
+//! `event_linearizable` is a linearizable read.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -13,7 +16,7 @@ use proto::channel::v1::VisitorPhase;
 use serde_json::{Value, json};
 use tools::load::call::Id;
 use tools::load::{Call, Line, Run};
-use tools::local::{Local, Node};
+use tools::local::{LocalCluster, Node};
 
 use super::calls;
 use super::fixture::Fixture;
@@ -267,6 +270,7 @@ fn season_file_applies_during_an_upgrade_and_links_its_events_afterwards() {
     ] {
         std::fs::write(directory.path().join(name), text).unwrap();
     }
+    // Returns the second event's season, and whether the command warned about the unfinished upgrade.
     let apply = || {
         let args = "ctl --json events apply season.toml --yes";
         let mut command = as_operator(fixture.local(), 0, args);
@@ -326,7 +330,7 @@ fn three_nodes_of_de4af26_open_with_a_sold_out_event() {
         let cancelled = shop.send(event, Call::CancelOrder { order }).await;
         cancelled.unwrap();
     });
-    let seats = api.event_proved(event).unwrap().seats;
+    let seats = api.event_linearizable(event).unwrap().seats;
     assert_eq!(seats.free, orders[0]["seats"].as_u64().unwrap());
 }
 
@@ -450,7 +454,7 @@ fn compare(old: &Value, new: &Value, path: &str, diffs: &mut Vec<String>) {
 }
 
 /// Sells more of every event that allows it, as the recorded partners. Returns the number of sold seats by event.
-async fn continue_sales(local: &Local, recording: &Value) -> BTreeMap<u64, u64> {
+async fn continue_sales(local: &LocalCluster, recording: &Value) -> BTreeMap<u64, u64> {
     let nodes = local.partner_addresses();
     let key = |name: &str| recording["keys"][name].as_str().unwrap();
     let mut box_office = Shop::new(&nodes, key("box office"));
@@ -460,6 +464,7 @@ async fn continue_sales(local: &Local, recording: &Value) -> BTreeMap<u64, u64> 
     let events = &recording["answers"]["/v1/events"]["events"];
     for event in events.as_array().unwrap() {
         let id = event["event_id"].as_u64().unwrap();
+        // "Night" has a waiting room that is admitting visitors, and "Tomorrow" one that has not opened.
         match event["name"].as_str().unwrap() {
             "Night" => check_admission(local, id, recording, &mut box_office, &mut web_shop).await,
             "Tomorrow" => check_lobby(id, recording, &mut box_office).await,
@@ -472,6 +477,7 @@ async fn continue_sales(local: &Local, recording: &Value) -> BTreeMap<u64, u64> 
                     "Frozen" => api.command(id, "release").unwrap(),
                     _ => {}
                 }
+                // The empty string means no waiting-room pass.
                 let buyer = (box_office.new_id(), "");
                 let bought = box_office.buy(id, buyer, Line::best(1)).await;
                 let seat = bought.expect("the seats are available").seats[0];
@@ -479,13 +485,19 @@ async fn continue_sales(local: &Local, recording: &Value) -> BTreeMap<u64, u64> 
                 assert!(!was_sold, "{name}: {seat:?} was sold twice");
             }
         }
-        sold.insert(id, api.event_proved(id).unwrap().seats.sold);
+        sold.insert(id, api.event_linearizable(id).unwrap().seats.sold);
     }
     sold
 }
 
 /// Sells every remaining place, and checks that none of them had already been sold.
-async fn sell_out(local: &Local, event: u64, recording: &Value, shop: &mut Shop, other: &mut Shop) {
+async fn sell_out(
+    local: &LocalCluster,
+    event: u64,
+    recording: &Value,
+    shop: &mut Shop,
+    other: &mut Shop,
+) {
     let before = sold_seats(recording, event);
     // "Best available" excludes standing places, and the wheelchair and companion seats.
     let place = |seat| Line::Seats(vec![(STALLS, seat)]);
@@ -503,7 +515,7 @@ async fn sell_out(local: &Local, event: u64, recording: &Value, shop: &mut Shop,
         let twice = places.any(|seat| before.contains(&(run.section, seat)));
         assert!(!twice, "part of {run:?} was sold twice");
     }
-    let counts = local.api().event_proved(event).unwrap().seats;
+    let counts = local.api().event_linearizable(event).unwrap().seats;
     assert_eq!(counts.sold + counts.held, counts.total - counts.blocked);
 }
 
@@ -542,7 +554,7 @@ fn recorded_visitors(recording: &Value, event: u64) -> Vec<(Id, u32)> {
 
 /// Checks that waiting visitors keep their numbers, are admitted and can buy, and that the shuffle still verifies.
 async fn check_admission(
-    local: &Local,
+    local: &LocalCluster,
     event: u64,
     recording: &Value,
     shop: &mut Shop,

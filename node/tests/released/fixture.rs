@@ -10,7 +10,7 @@ use onsale::config::Config;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use tempfile::TempDir;
-use tools::local::Local;
+use tools::local::LocalCluster;
 
 use super::http::HttpClient;
 use super::pack;
@@ -56,18 +56,19 @@ impl Fixture {
                 break;
             };
             let data = directory.path().join(format!("node-{id}"));
-            // Other tests leave no idle CPU time for the index.
+            // Run the search index at normal priority, because parallel tests leave no idle CPU time.
             let settings = format!("data_dir = {data:?}\nbackground_niceness = 0");
             let text = text.replace(&format!("data_dir = \"node-{id}\""), &settings);
             std::fs::write(&file, text).unwrap();
             files.push(file);
         }
         let services = Services::start(wait_for_ports(&files));
-        let local = Local::resume(program.into(), &files);
+        let local = LocalCluster::resume(program.into(), &files);
         let local = local.unwrap_or_else(|error| {
             panic!("the data of release {release} does not open: {error:#}")
         });
         let mut player = Player::new(release, program, local, services, directory);
+        // `known` is the recorded name for the script's variables.
         if let Some(vars) = recording.get("known") {
             player.vars = Deserialize::deserialize(vars).unwrap();
             player.browsers = Deserialize::deserialize(&recording["browsers"]).unwrap();
@@ -80,7 +81,7 @@ impl Fixture {
         }
     }
 
-    pub fn local(&self) -> &Local {
+    pub fn local(&self) -> &LocalCluster {
         &self.player.local
     }
 
@@ -89,7 +90,7 @@ impl Fixture {
         for index in 0..self.files.len() {
             self.player.local.kill(index);
         }
-        let local = Local::resume(self.player.program.clone(), &self.files);
+        let local = LocalCluster::resume(self.player.program.clone(), &self.files);
         self.player.local = local.expect("the nodes restart");
     }
 
@@ -103,7 +104,8 @@ impl Fixture {
         self.restart();
     }
 
-    /// Raises the log level to this version's, and stores the state in its format.
+    /// Raises the cluster's log level (the version of its replicated commands) to this program's, and takes snapshots
+    /// so that the state is stored in the new format.
     pub fn finish_upgrade(&mut self) {
         self.player.play(&Step {
             call: "POST /v1/upgrade/finish".into(),
@@ -117,7 +119,7 @@ impl Fixture {
     /// Checks that each event's ledger still begins with the recorded postings. A posting may gain fields.
     pub fn assert_postings_unchanged(&self) {
         let answers = self.recording["answers"].as_object().unwrap();
-        let caller = HttpClient::new(&self.local().nodes()[0].http_address);
+        let http = HttpClient::new(&self.local().nodes()[0].http_address);
         let mut compared = 0;
         for (path, recorded) in answers
             .iter()
@@ -125,7 +127,7 @@ impl Fixture {
         {
             let started = Instant::now();
             let current = loop {
-                let answer = caller.call(self.local().operator_key(), "GET", path, &[]);
+                let answer = http.call(self.local().operator_key(), "GET", path, &[]);
                 if answer.status == 200 {
                     break answer.json();
                 }
@@ -162,13 +164,13 @@ fn is_subset(recorded: &Value, current: &Value) -> bool {
 }
 
 /// Takes a snapshot of every group on every node.
-pub fn take_snapshots(local: &Local) {
+pub fn take_snapshots(local: &LocalCluster) {
     let groups = local.api().groups().unwrap();
     for node in local.nodes() {
-        let caller = HttpClient::new(&node.http_address);
+        let http = HttpClient::new(&node.http_address);
         for group in &groups {
             let path = format!("/v1/groups/{}/snapshot", group.group_id);
-            let answer = caller.call(local.operator_key(), "POST", &path, b"{}");
+            let answer = http.call(local.operator_key(), "POST", &path, b"{}");
             assert!(answer.status < 300, "{path}: {}", answer.json());
         }
     }

@@ -52,6 +52,7 @@ fn parse(text: &str) -> Metrics {
             metrics.entry(name.to_owned()).or_insert_with(fresh);
         } else if let Some((name, labels)) = line.split_once('{').filter(|_| !line.starts_with('#'))
         {
+            // A histogram's samples add a suffix to the name in its TYPE line.
             let base = ["_bucket", "_sum", "_count"]
                 .iter()
                 .find_map(|end| name.strip_suffix(end));

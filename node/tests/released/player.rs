@@ -1,4 +1,7 @@
 //! Plays the steps of a script against real nodes, as the programs of operators and partners would.
+//!
+//! A script was recorded with an earlier release, and is replayed to check compatibility. Each step is an HTTP call, an
+//! rpc, a command line, a storefront page, an expected webhook, or a set-up action (`act`).
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -13,9 +16,9 @@ use onsale::evidence::hex;
 use serde_json::{Value, json};
 use tools::load::connect::MachineClock;
 use tools::load::{Call, Line};
-use tools::local::Local;
+use tools::local::LocalCluster;
 use tools::local::api::time_in;
-use tools::local::provider::{Running, press};
+use tools::local::provider::{RunningProvider, pay_on_page};
 
 use super::browser::Browser;
 use super::http::{FORM, HttpClient, JSON};
@@ -34,7 +37,7 @@ const PROCESS: &str = "process";
 const GRPC: &str = "application/grpc";
 
 pub struct Player {
-    pub local: Local,
+    pub local: LocalCluster,
     /// The values of the `{name}` placeholders in steps.
     pub vars: BTreeMap<String, Value>,
     pub partner: Partner,
@@ -44,7 +47,7 @@ pub struct Player {
     pub services: Services,
     /// How long a step is repeated until it has the expected answer.
     pub timeout: Duration,
-    provider: Option<Running>,
+    provider: Option<RunningProvider>,
     /// The working directory of command lines.
     directory: tempfile::TempDir,
     runtime: tokio::runtime::Runtime,
@@ -60,7 +63,7 @@ impl Player {
         // Otherwise the second node could not be drained.
         base.cluster.replicas = 1;
         base.node.site = "west".into();
-        // Other tests leave no idle CPU time for emails.
+        // Send emails at normal priority, because parallel tests leave no idle CPU time.
         base.node.background_niceness = 0;
         base.sale.move_pause_max_ms = 20_000;
         base.sale.move_keep_s = 1;
@@ -72,7 +75,7 @@ impl Player {
     pub fn new(
         release: Release,
         program: &Path,
-        local: Local,
+        local: LocalCluster,
         services: Services,
         directory: tempfile::TempDir,
     ) -> Player {
@@ -94,7 +97,7 @@ impl Player {
     /// Repeats a step until its conditions hold, and saves the variables in its `keep`. Returns `None` for an `act`.
     pub fn play(&mut self, step: &Step) -> Option<Outcome> {
         if !step.act.is_empty() {
-            self.act(&self.fill(&step.act), &step.body);
+            self.act(&self.fill_placeholders(&step.act), &step.body);
             return None;
         }
         let (started, mut last) = (Instant::now(), None);
@@ -124,6 +127,7 @@ impl Player {
         }
     }
 
+    /// Checks the step's `until` and `contains` conditions. An expected `null` matches any value that is present.
     pub fn is_expected(&self, step: &Step, answer: &Outcome) -> bool {
         let has_value = |(part, value): (&String, &Value)| {
             let actual = answer.select(part).unwrap_or_default();
@@ -133,15 +137,20 @@ impl Player {
                 actual == self.fill_value(value)
             }
         };
-        let has_text = |text: &String| answer.body.to_string().contains(&self.fill(text));
+        let has_text = |text: &String| {
+            answer
+                .body
+                .to_string()
+                .contains(&self.fill_placeholders(text))
+        };
         step.until.iter().all(has_value) && step.contains.iter().all(has_text)
     }
 
     /// Returns the concatenated metrics of all nodes.
     pub fn metrics(&self) -> String {
         let texts = self.local.nodes().iter().map(|node| {
-            let caller = HttpClient::new(&node.http_address);
-            String::from_utf8(caller.call("", "GET", "/metrics", &[]).body).unwrap()
+            let http = HttpClient::new(&node.http_address);
+            String::from_utf8(http.call("", "GET", "/metrics", &[]).body).unwrap()
         });
         texts.collect()
     }
@@ -152,7 +161,8 @@ impl Player {
             return Some(self.browse(step));
         }
         let node = &self.local.nodes()[0];
-        let key = |default: &str| self.fill(step.by.as_deref().unwrap_or(default));
+        // `step.by` overrides the API key of the caller.
+        let key = |default: &str| self.fill_placeholders(step.by.as_deref().unwrap_or(default));
         let operator = self.local.operator_key();
         if let Some((destination, kind)) = step.webhook.split_once(' ') {
             let webhook = self.services.take_webhook(destination, kind)?;
@@ -160,10 +170,13 @@ impl Player {
             Some(Outcome::new(status, &webhook.content_type, webhook.payload))
         } else if let Some((method, path)) = step.call.split_once(' ') {
             let (kind, body) = self.body(step);
-            let (caller, path) = (HttpClient::new(&node.http_address), self.fill(path));
+            let (http, path) = (
+                HttpClient::new(&node.http_address),
+                self.fill_placeholders(path),
+            );
             let mut headers = vec![("content-type", kind)];
             headers.extend(step.headers.iter().map(|(name, value)| (&**name, &**value)));
-            let answer = caller.send(&key(operator), method, &path, &headers, &body);
+            let answer = http.send(&key(operator), method, &path, &headers, &body);
             Some(Outcome::new(
                 answer.status,
                 &answer.content_type,
@@ -186,7 +199,10 @@ impl Player {
                 command.args(["ctl", "--json", "--url", &url, "--key", &key]);
                 &step.ctl
             };
-            command.args(args.split_whitespace().map(|word| self.fill(word)));
+            command.args(
+                args.split_whitespace()
+                    .map(|word| self.fill_placeholders(word)),
+            );
             let output = command.current_dir(&self.directory).output();
             let output = output.expect("the program starts");
             let status = output.status.code().unwrap();
@@ -205,7 +221,7 @@ impl Player {
             return ("application/octet-stream", content.unwrap());
         }
         let (kind, text) = match (self.fill_value(&step.body), self.fill_value(&step.form)) {
-            _ if !step.text.is_empty() => ("text/plain", self.fill(&step.text)),
+            _ if !step.text.is_empty() => ("text/plain", self.fill_placeholders(&step.text)),
             (Value::Null, Value::Null) => (JSON, String::new()),
             (Value::Null, form) => (FORM, serde_urlencoded::to_string(form).unwrap()),
             (Value::String(text), _) => ("text/plain", text),
@@ -216,7 +232,10 @@ impl Player {
 
     fn browse(&mut self, step: &Step) -> Outcome {
         let config = Config::read(&self.local.folder().join("node-1.toml")).unwrap();
-        let (path, form) = (self.fill(&step.shop), self.fill_value(&step.form));
+        let (path, form) = (
+            self.fill_placeholders(&step.shop),
+            self.fill_value(&step.form),
+        );
         let browser = match &step.by {
             Some(name) => self.browsers.entry(name.clone()).or_default(),
             None => &mut Browser::default(),
@@ -224,16 +243,16 @@ impl Player {
         browser.open(&config.shop.address, &path, &form)
     }
 
-    /// Replaces the `{name}` placeholders. Also moves the events of `de4af26` from 2030 to the year of later
-    /// recordings.
-    pub fn fill(&self, text: &str) -> String {
+    /// Replaces the `{name}` placeholders. Also moves the event date in the scripts of release `de4af26` from 2030 to
+    /// 2099, which later recordings use.
+    pub fn fill_placeholders(&self, text: &str) -> String {
         let text = text.replace("2030-05-01", "2099-05-01");
         let mut filled = String::new();
         let mut rest = text.as_str();
         while let Some((before, name)) = rest.split_once('{') {
             let (name, after) = name.split_once('}').expect("the placeholder is closed");
             filled.push_str(before);
-            match self.value(name) {
+            match self.placeholder_value(name) {
                 Value::String(text) => filled.push_str(&text),
                 value => filled.push_str(&value.to_string()),
             }
@@ -248,7 +267,7 @@ impl Player {
                 .strip_prefix('{')
                 .and_then(|name| name.strip_suffix('}'))
             {
-                Some(name) => self.value(name),
+                Some(name) => self.placeholder_value(name),
                 None => value.clone(),
             },
             Value::Array(elements) => elements
@@ -265,7 +284,7 @@ impl Player {
         }
     }
 
-    fn value(&self, name: &str) -> Value {
+    fn placeholder_value(&self, name: &str) -> Value {
         if let Some(seconds) = name.strip_prefix('+') {
             return time_in(Duration::from_secs(seconds.parse().unwrap())).into();
         }
@@ -304,7 +323,7 @@ impl Player {
                 let running = provider.start(&self.program, &self.local, 0.0);
                 self.provider = Some(running.expect("the provider starts"));
             }
-            ["pay", page] => press(page).expect("the payment page answers"),
+            ["pay", page] => pay_on_page(page).expect("the payment page answers"),
             ["dispute", event, order, state] => {
                 let payment = format!("{event}-{}", order.replace('-', ""));
                 self.provider().dispute(&payment, state).unwrap();
@@ -316,7 +335,7 @@ impl Player {
         }
     }
 
-    fn provider(&self) -> &Running {
+    fn provider(&self) -> &RunningProvider {
         self.provider.as_ref().expect("an earlier act started it")
     }
 
@@ -365,6 +384,7 @@ impl Player {
         let ids = self.runtime.block_on(async {
             let mut last = None;
             for buyer in 1..=8 {
+                // The buyer's ID repeats one byte. The empty string means no waiting-room pass.
                 let bought = shop.buy(event, ([buyer; 16], ""), Line::best(1)).await;
                 last = Some(bought.expect("the seats are available"));
             }

@@ -14,7 +14,7 @@ use prost::encoding::{decode_varint, encode_varint};
 use serde_json::{Value, json};
 use tonic::Status;
 use tonic::codec::{Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
-use tools::load::Counter;
+use tools::load::TicketClient;
 
 use super::release::Release;
 use crate::support::partner::new_runtime;
@@ -60,6 +60,7 @@ struct Field {
     type_name: String,
 }
 
+// Values of `Field::label` (the first) and `Field::kind` (the others).
 const REPEATED: i32 = 3;
 const INT64: i32 = 3;
 const BOOL: i32 = 8;
@@ -67,6 +68,7 @@ const STRING: i32 = 9;
 const MESSAGE: i32 = 11;
 const BYTES: i32 = 12;
 
+// Wire types: the low three bits of a tag. The remaining bits are the field number.
 const VARINT: u64 = 0;
 const FIXED64: u64 = 1;
 const DELIMITED: u64 = 2;
@@ -107,7 +109,8 @@ impl Partner {
         let (_, method) = rpc.split_once('/').expect("SERVICE/METHOD");
         let request = self.encode(&format!(".{PACKAGE}.{method}Request"), request);
         let response = self.runtime.block_on(async {
-            let counter = Counter::new(&[node.to_owned()], key, 0, 0)?;
+            // `TicketClient` is the load tool's partner client, which adds the API key and retries.
+            let counter = TicketClient::new(&[node.to_owned()], key, 0, 0)?;
             let call = (format!("/{PACKAGE}.{rpc}"), request);
             let response = counter.call(call, |node, (path, request)| async move {
                 let mut client = tonic::client::Grpc::new(node);
@@ -180,6 +183,7 @@ impl Partner {
                 STRING => values.push(String::from_utf8_lossy(content).into()),
                 BYTES => values.push(hex(content).into()),
                 _ => {
+                    // A packed repeated field holds several varints.
                     while !content.is_empty() {
                         values.push(scalar(field, varint(&mut content)));
                     }

@@ -1,5 +1,7 @@
 //! The sales scenario in every recorded data directory. The recorder plays it on the released program, and saves the
 //! nodes' final responses for later versions to reproduce.
+//!
+//! A buyer is a pair of an ID and a waiting-room pass, which is empty if the event has no waiting room.
 
 use std::time::{Duration, Instant};
 
@@ -7,7 +9,7 @@ use onsale::evidence::hex;
 use serde_json::{Value, json};
 use tools::load::call::Id;
 use tools::load::{Call, Line};
-use tools::local::Local;
+use tools::local::LocalCluster;
 use tools::local::api::time_in;
 
 use super::http::HttpClient;
@@ -19,8 +21,8 @@ pub const PIT: u16 = 0;
 pub const STALLS: u16 = 1;
 
 struct Scenario<'a> {
-    local: &'a Local,
-    caller: HttpClient,
+    local: &'a LocalCluster,
+    http: HttpClient,
     plan: Value,
     box_office: Shop,
     web_shop: Shop,
@@ -31,13 +33,13 @@ struct Scenario<'a> {
 
 /// Plays the scenario, and returns its keys, visitors and final responses. `midway` runs between its two halves, and
 /// may take snapshots.
-pub async fn play(local: &Local, plan: Value, midway: impl Fn(&Local)) -> Value {
-    let caller = HttpClient::new(&local.nodes()[0].http_address);
+pub async fn play(local: &LocalCluster, plan: Value, midway: impl Fn(&LocalCluster)) -> Value {
+    let http = HttpClient::new(&local.nodes()[0].http_address);
     let key = local.operator_key();
-    let partner = |body: Value| post(&caller, key, "/v1/partners", &body)["partner_id"].clone();
+    let partner = |body: Value| post(&http, key, "/v1/partners", &body)["partner_id"].clone();
     let box_office = partner(json!({"name": "Box office"}));
     let web_shop = partner(json!({"name": "Web shop", "channel": 7}));
-    let new_key = |body: Value| post(&caller, key, "/v1/keys", &body);
+    let new_key = |body: Value| post(&http, key, "/v1/keys", &body);
     let text = |key: Value| key["key"].as_str().unwrap().to_owned();
     let office_key = text(new_key(json!({"partner_id": box_office})));
     let web_key = text(new_key(json!({"partner_id": web_shop})));
@@ -45,8 +47,8 @@ pub async fn play(local: &Local, plan: Value, midway: impl Fn(&Local)) -> Value 
     let revoked = new_key(json!({"partner_id": box_office}));
     let id = revoked["key_id"].as_str().unwrap();
     let path = format!("/v1/keys/{id}");
-    send(&caller, key, "DELETE", &path, &json!({}));
-    post(&caller, key, "/v1/pass-keys", &json!({}));
+    send(&http, key, "DELETE", &path, &json!({}));
+    post(&http, key, "/v1/pass-keys", &json!({}));
 
     let nodes = local.partner_addresses();
     let mut scenario = Scenario {
@@ -56,7 +58,7 @@ pub async fn play(local: &Local, plan: Value, midway: impl Fn(&Local)) -> Value 
         web_shop: Shop::new(&nodes, &web_key),
         web_shop_id: web_shop.as_u64().unwrap(),
         visitors: Vec::new(),
-        caller,
+        http,
     };
     let hall = scenario.add_open_event().await;
     scenario.add_shuffled_room().await;
@@ -75,7 +77,7 @@ pub async fn play(local: &Local, plan: Value, midway: impl Fn(&Local)) -> Value 
 
 impl Scenario<'_> {
     fn post(&self, path: &str, body: &Value) -> Value {
-        post(&self.caller, self.local.operator_key(), path, body)
+        post(&self.http, self.local.operator_key(), path, body)
     }
 
     fn create(&self, name: &str, rules: Value) -> u64 {
@@ -146,6 +148,7 @@ impl Scenario<'_> {
     /// external waiting room, and many keep waiting.
     async fn add_shuffled_room(&mut self) {
         let event = self.create("Night", json!({}));
+        // `at_the_desk` limits how many admitted visitors may have an unused pass.
         let room = json!({
             "lobby_at": time_in(Duration::ZERO), "opens_at": time_in(Duration::from_secs(3)),
             "pass_life_s": 600, "pass_tickets": 4, "at_the_desk": 4, "hold_ms": 250,
@@ -159,6 +162,7 @@ impl Scenario<'_> {
             let pair = self.box_office.buy(event, buyer, Line::best(2));
             pair.await.unwrap();
         }
+        // Remove a visitor whose queue position (`place`) is far enough back that they are still waiting.
         let places = self.box_office.visitors.places(event, &ids).await;
         let mut queue = ids.iter().zip(places.unwrap());
         let waiting = queue.find(|(_, place)| place.place.is_some_and(|place| place > 8));
@@ -166,11 +170,12 @@ impl Scenario<'_> {
         let removal = json!({"visitor": hex(waiting), "reason": 7});
         self.post(&format!("/v1/events/{event}/queue/removals"), &removal);
 
+        // Trust the web shop's own waiting room, and buy with a pass that it signed.
         let public = hex(&shop::external_key().verifying_key().to_bytes());
         let trust = json!({"partner_id": self.web_shop_id, "public_key": public});
         let path = format!("/v1/events/{event}/queue/trust");
         let key = self.local.operator_key();
-        send(&self.caller, key, "PUT", &path, &trust);
+        send(&self.http, key, "PUT", &path, &trust);
         let visitor = self.web_shop.new_id();
         let pass = shop::external_pass(event, &visitor);
         let deadline = Instant::now() + TIMEOUT;
@@ -232,7 +237,7 @@ impl Scenario<'_> {
     /// Reads the resulting state as an operator, and returns the responses by path.
     fn read_state(&self) -> Value {
         let key = self.local.operator_key();
-        let read = |path: &str| self.caller.read(key, path);
+        let read = |path: &str| self.http.read(key, path);
         let orders = "/v1/orders?page_size=1000";
         let count = |list: &Value| list["orders"].as_array().map_or(0, Vec::len);
         let events = read("/v1/events");
@@ -243,6 +248,7 @@ impl Scenario<'_> {
             .iter()
             .map(|id| get_event(id)["orders"].as_u64().unwrap())
             .sum();
+        // Orders are listed from an index that lags behind the sales, so wait for it to catch up.
         let deadline = Instant::now() + TIMEOUT;
         while count(&read(orders)) as u64 != total {
             assert!(
@@ -265,7 +271,7 @@ impl Scenario<'_> {
             // Not every event has a waiting room, and a frozen sale cannot serve a linearizable read.
             for part in ["seats?linearizable=true", "queue"] {
                 let path = format!("/v1/events/{id}/{part}");
-                if self.caller.call(key, "GET", &path, &[]).status == 200 {
+                if self.http.call(key, "GET", &path, &[]).status == 200 {
                     paths.push(path);
                 }
             }
@@ -279,16 +285,16 @@ impl Scenario<'_> {
     }
 }
 
-fn post(caller: &HttpClient, key: &str, path: &str, body: &Value) -> Value {
-    send(caller, key, "POST", path, body)
+fn post(http: &HttpClient, key: &str, path: &str, body: &Value) -> Value {
+    send(http, key, "POST", path, body)
 }
 
 /// Sends a request, and retries on server errors until the cluster is ready.
-fn send(caller: &HttpClient, key: &str, method: &str, path: &str, body: &Value) -> Value {
+fn send(http: &HttpClient, key: &str, method: &str, path: &str, body: &Value) -> Value {
     let deadline = Instant::now() + TIMEOUT;
     let body = serde_json::to_vec(body).unwrap();
     loop {
-        let answer = caller.call(key, method, path, &body);
+        let answer = http.call(key, method, path, &body);
         if answer.status < 300 {
             return answer.json();
         }

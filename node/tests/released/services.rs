@@ -73,6 +73,7 @@ impl Services {
                 "{{ name = '{name}', carries = '{name}', to = 'http://{receiver}/{name}', secret = 'whsec_{secret}' }}"
             )
         });
+        // `post` is the notification configuration, and `inside` lists the private addresses that it may reach.
         let post = format!(
             "inside = ['127.0.0.1']\ndestinations = [{}]",
             destinations.join(", ")

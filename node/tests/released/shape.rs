@@ -66,7 +66,8 @@ pub fn merge(a: &Value, b: &Value) -> Value {
             let (a, b) = (fields(a), fields(b));
             let names: BTreeSet<&str> = a.keys().chain(b.keys()).copied().collect();
             let merged = names.into_iter().map(|name| {
-                // An object that is sometimes `null` is treated as optional.
+                // A field that is `null` in one shape and an object or array in the other becomes optional (second
+                // arm). Any other pair is merged (first arm). Only the shapes of scalars are strings.
                 match (a.get(name).copied(), b.get(name).copied()) {
                     (Some((a, a_required)), Some((b, b_required)))
                         if a.is_string() == b.is_string() || a != "null" && b != "null" =>

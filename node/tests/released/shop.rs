@@ -12,8 +12,8 @@ use onsale::evidence::hex;
 use proto::channel::v1::{RejectionReason, VisitorPhase};
 use tools::load::call::Id;
 use tools::load::connect::{Bearer, MachineClock, Tcp};
-use tools::load::keys::Keys;
-use tools::load::{Answer, Call, Client, Line, Run, Visitors};
+use tools::load::keys::IdGenerator;
+use tools::load::{Answer, Call, Client, Line, Run, WaitingRoomClient};
 
 use crate::support::partner::confirm_call;
 
@@ -21,8 +21,8 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 
 pub struct Shop {
     client: Client,
-    pub visitors: Visitors,
-    keys: Keys,
+    pub visitors: WaitingRoomClient,
+    keys: IdGenerator,
 }
 
 #[derive(Debug)]
@@ -40,14 +40,14 @@ impl Shop {
         let bearer = Bearer::new(key).unwrap();
         Shop {
             client: Client::unary(&net, nodes, bearer.clone()).unwrap(),
-            visitors: Visitors::new(&net, nodes, bearer).unwrap(),
-            keys: Keys::new(wall.now_ms(), &wall),
+            visitors: WaitingRoomClient::new(&net, nodes, bearer).unwrap(),
+            keys: IdGenerator::new(wall.now_ms(), &wall),
         }
     }
 
     pub fn new_id(&mut self) -> Id {
         self.keys.tick(tokio::time::Instant::now());
-        self.keys.make()
+        self.keys.next_id()
     }
 
     /// Sends a call, retrying until the sale accepts or rejects it.

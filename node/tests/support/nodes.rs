@@ -6,28 +6,28 @@ use std::time::{Duration, Instant};
 use onsale::config::Config;
 use onsale_api::requests::MoveQueue;
 use tools::local::api::{NewEvent, time_in};
-use tools::local::{Api, Local, Profile, Settings};
+use tools::local::{Api, LocalCluster, Profile, Settings};
 
 use super::program::ONSALE;
 
-/// Placement and scrubbing advance with the heartbeat. Election timeouts keep their defaults, because a busy machine
-/// exceeds shorter ones.
+/// A short heartbeat speeds up replica placement and background integrity checks, which advance with it. Election
+/// timeouts keep their defaults, because a busy machine exceeds shorter ones.
 const HEARTBEAT_MS_MAX: u64 = 100;
 
 /// An opening time that no test reaches. See [`close_lobby`].
 pub const FAR_AHEAD: Duration = Duration::from_secs(3_600);
 
 /// Starts a cluster and waits until all of its nodes are ready.
-pub fn start(nodes: usize, mut base: Config) -> Local {
+pub fn start(nodes: usize, mut base: Config) -> LocalCluster {
     base.raft.heartbeat_ms = base.raft.heartbeat_ms.min(HEARTBEAT_MS_MAX);
-    // Other tests leave no idle CPU time for the index.
+    // Run the search index at normal priority, because parallel tests leave no idle CPU time.
     base.node.background_niceness = 0;
     start_program(Path::new(ONSALE), nodes, base)
 }
 
 /// Starts a cluster of any build of the program, without adjusting its timing.
-pub fn start_program(program: &Path, nodes: usize, base: Config) -> Local {
-    let started = Local::start(Settings {
+pub fn start_program(program: &Path, nodes: usize, base: Config) -> LocalCluster {
+    let started = LocalCluster::start(Settings {
         executable: program.to_owned(),
         nodes,
         profile: Profile::Default,
@@ -60,6 +60,7 @@ pub fn close_lobby(api: &Api, event: u64) {
     let deadline = Instant::now() + Duration::from_secs(60);
     loop {
         let room = api.queue(event).expect("the event has a waiting room");
+        // The phase is "gathering" while visitors can join the lobby.
         if room.phase != "gathering" {
             return;
         }

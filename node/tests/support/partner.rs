@@ -9,7 +9,7 @@ use tonic::Status;
 use tonic_types::StatusExt as _;
 use tools::load::call::{Call, Id, Line};
 use tools::load::connect::MachineClock;
-use tools::load::keys::Keys;
+use tools::load::keys::IdGenerator;
 
 pub use pb::admission_service_client::AdmissionServiceClient as Admission;
 pub use pb::after_sale_service_client::AfterSaleServiceClient as AfterSale;
@@ -41,9 +41,9 @@ pub fn new_runtime() -> Runtime {
 }
 
 /// Returns a generator of idempotency keys. Clients of one event need different seeds.
-pub fn new_keys(seed: u64) -> Keys {
+pub fn new_keys(seed: u64) -> IdGenerator {
     let clock: Arc<dyn WallClock> = Arc::new(MachineClock);
-    Keys::new(seed, &clock)
+    IdGenerator::new(seed, &clock)
 }
 
 /// Builds a hold without a pass, whose ID also identifies its buyer. A `ttl_s` of 0 selects the event's default.

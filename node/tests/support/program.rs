@@ -2,12 +2,12 @@
 
 use std::process::Command;
 
-use tools::local::Local;
+use tools::local::LocalCluster;
 
 pub const ONSALE: &str = env!("CARGO_BIN_EXE_onsale");
 
 /// Prepares a command that calls the node with this index as the operator. `arguments` is split at spaces.
-pub fn as_operator(local: &Local, node: usize, arguments: &str) -> Command {
+pub fn as_operator(local: &LocalCluster, node: usize, arguments: &str) -> Command {
     let url = format!("http://{}", local.nodes()[node].http_address);
     let mut command = Command::new(ONSALE);
     command.args(arguments.split(' ')).env("ONSALE_URL", url);

@@ -10,7 +10,7 @@ use std::time::Duration;
 use anyhow::{Context as _, bail};
 use onsale::config::TlsConfig;
 
-use crate::local::{Local, Profile, Settings};
+use crate::local::{LocalCluster, Profile, Settings};
 
 mod baseline;
 mod gate;
@@ -185,7 +185,7 @@ impl Args {
     }
 
     fn settings(&self) -> anyhow::Result<Settings> {
-        let mut settings = Settings::of_this_program(self.nodes as usize, self.profile)?;
+        let mut settings = Settings::for_current_exe(self.nodes as usize, self.profile)?;
         settings.base.node.threads = self.threads();
         settings.base.cluster.sale_groups = self.groups;
         settings.base.shedding.automatic = self.shed;
@@ -346,7 +346,7 @@ async fn run_sales_workload(args: &Args) -> anyhow::Result<Report> {
         args.nodes,
         args.workload.name()
     );
-    let local = Local::started(settings).await?;
+    let local = LocalCluster::start_async(settings).await?;
     let mut fixture = setup::prepare(&local, args).await?;
     let mut reports = Vec::new();
     for _ in 0..args.repeat {

@@ -34,9 +34,9 @@ mod watcher;
 
 use example::{Example, Files};
 use kills::Plan;
-use kinds::Kinds;
+use kinds::TicketKinds;
 use report::Report;
-pub(crate) use report::grouped;
+pub(crate) use report::format_count;
 use scenario::{DemoCluster, Scenario};
 
 /// Arguments of the subcommand.
@@ -104,7 +104,7 @@ struct Venue {
     places: u64,
     name: String,
     categories: Vec<String>,
-    example: Option<(Files, Arc<Kinds>)>,
+    example: Option<(Files, Arc<TicketKinds>)>,
 }
 
 pub fn run(args: Args) -> anyhow::Result<()> {
@@ -145,7 +145,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
 }
 
 async fn sell_out(args: &Args, venue: &Venue) -> anyhow::Result<(Report, DemoCluster)> {
-    let mut settings = Settings::of_this_program(NODES, args.profile)?;
+    let mut settings = Settings::for_current_exe(NODES, args.profile)?;
     settings.data.clone_from(&args.data);
     backup::configure(args, &mut settings)?;
     let scenario = Scenario::prepare(settings, args, venue).await?;
@@ -215,9 +215,13 @@ fn load_venue(args: &Args) -> anyhow::Result<Venue> {
     let imported = plan::read(&bytes, &options).map_err(invalid)?;
     let kinds = files
         .as_ref()
-        .map(|files| Kinds::new(files, &imported.seat_map));
+        .map(|files| TicketKinds::new(files, &imported.seat_map));
     let kinds = kinds.transpose()?.map(Arc::new);
-    let uncounted = kinds.as_deref().map(Kinds::uncounted).unwrap_or_default();
+    // Count the places for sale, without the sections that an example event excludes from the sell-out.
+    let uncounted = kinds
+        .as_deref()
+        .map(TicketKinds::uncounted_sections)
+        .unwrap_or_default();
     let seats: u64 = (0..)
         .zip(&imported.seat_map.sections)
         .filter(|(index, _)| !uncounted.contains(index))

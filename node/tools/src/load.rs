@@ -30,9 +30,15 @@ pub mod venue;
 pub mod visitors;
 
 pub use call::{Answer, Call, Line, Rejected, Run};
-pub use client::{Client, GaveUp, Seller};
-pub use counter::Counter;
+pub use client::{Client, ClientTransport, GaveUp};
+pub use counter::TicketClient;
 pub use payment_stream::PaymentStream;
 pub use payments::Payments;
-pub use trips::Trips;
-pub use visitors::{Pass, Visitors};
+pub use trips::TripClient;
+pub use visitors::{Pass, WaitingRoomClient};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{
+    ClientTransport as Seller, TicketClient as Counter, TripClient as Trips,
+    WaitingRoomClient as Visitors,
+};

@@ -24,6 +24,9 @@ pub use api::Api;
 use process::Process;
 pub use process::Usage;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::LocalCluster as Local;
+
 /// How quickly the cluster notices that a leader is gone.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
 pub enum Profile {
@@ -59,7 +62,7 @@ pub struct Settings {
 
 impl Settings {
     /// Returns settings that run the nodes from the current executable.
-    pub fn of_this_program(nodes: usize, profile: Profile) -> anyhow::Result<Settings> {
+    pub fn for_current_exe(nodes: usize, profile: Profile) -> anyhow::Result<Settings> {
         let executable =
             std::env::current_exe().context("cannot find the path of the onsale executable")?;
         Ok(Settings {
@@ -70,10 +73,15 @@ impl Settings {
             base: Config::default(),
         })
     }
+
+    #[deprecated = "renamed to `for_current_exe`"]
+    pub fn of_this_program(nodes: usize, profile: Profile) -> anyhow::Result<Settings> {
+        Self::for_current_exe(nodes, profile)
+    }
 }
 
 /// A running local cluster. Dropping it kills every node at once.
-pub struct Local {
+pub struct LocalCluster {
     executable: PathBuf,
     nodes: Vec<Node>,
     operator_key: String,
@@ -87,12 +95,12 @@ pub struct Local {
 /// Issues a node's certificates, and returns their directory. Creates the CAs if necessary.
 pub fn certificates(base: &Config, node: u64) -> anyhow::Result<PathBuf> {
     let now_s = MachineClock.now_ms() / 1000;
-    let authorities = if base.tls.folder.join(tls::directory::NODES).exists() {
+    let authorities = if base.tls.folder.join(tls::directory::NODE_CA_FILE).exists() {
         Authorities::read(&base.tls.folder)?
     } else {
         Authorities::make(&base.tls.folder, "local", now_s)?
     };
-    Ok(authorities.node(node, &[], now_s)?)
+    Ok(authorities.issue_node(node, &[], now_s)?)
 }
 
 /// One node of a local cluster, which may be stopped.
@@ -119,23 +127,23 @@ fn config_text(config: &Config) -> anyhow::Result<String> {
     Ok(toml::to_string(&tables)?)
 }
 
-impl Local {
+impl LocalCluster {
     /// Starts the nodes, and blocks until all are ready.
-    pub fn start(settings: Settings) -> anyhow::Result<Local> {
-        let mut local = Local::launch(settings)?;
+    pub fn start(settings: Settings) -> anyhow::Result<LocalCluster> {
+        let mut local = LocalCluster::launch(settings)?;
         local.wait_all_ready()?;
         Ok(local)
     }
 
     /// The async form of `start`.
-    pub async fn started(settings: Settings) -> anyhow::Result<Local> {
-        let mut local = Local::launch(settings)?;
+    pub async fn start_async(settings: Settings) -> anyhow::Result<LocalCluster> {
+        let mut local = LocalCluster::launch(settings)?;
         let deadline = Instant::now() + READY_WITHIN;
         for index in 0..local.nodes.len() {
             loop {
                 local.check_all_alive()?;
                 let address = local.nodes[index].http_address.clone();
-                if api::unblock(move || Ok(api::is_ready(&address))).await? {
+                if api::run_blocking(move || Ok(api::is_ready(&address))).await? {
                     break;
                 }
                 if Instant::now() > deadline {
@@ -147,7 +155,7 @@ impl Local {
         Ok(local)
     }
 
-    fn launch(settings: Settings) -> anyhow::Result<Local> {
+    fn launch(settings: Settings) -> anyhow::Result<LocalCluster> {
         let (dir, temporary) = match &settings.data {
             Some(dir) => {
                 std::fs::create_dir_all(dir)
@@ -170,7 +178,7 @@ impl Local {
         };
         let mut base = settings.base;
         settings.profile.apply(&mut base.raft);
-        let mut local = Local {
+        let mut local = LocalCluster {
             executable: settings.executable,
             nodes: Vec::new(),
             operator_key: secret(),
@@ -182,6 +190,7 @@ impl Local {
         for id in 1..=settings.nodes as u64 {
             local.add_node(id)?;
         }
+        // The founders are the cluster's initial members, which every node's configuration lists.
         let founders: Vec<Founder> = local.nodes.iter().map(Node::founder).collect();
         for index in 0..local.nodes.len() {
             local.configure(index, &founders, String::new())?;
@@ -192,13 +201,13 @@ impl Local {
 
     /// Starts existing nodes from their configuration files, and waits until all are ready. Their data is not deleted
     /// afterwards.
-    pub fn resume(executable: PathBuf, files: &[PathBuf]) -> anyhow::Result<Local> {
+    pub fn resume(executable: PathBuf, files: &[PathBuf]) -> anyhow::Result<LocalCluster> {
         let first = files.first().context("no configuration file was given")?;
         let dir = first
             .parent()
             .context("the configuration file has no parent directory")?;
         let base = Config::read(first)?;
-        let mut local = Local {
+        let mut local = LocalCluster {
             executable,
             nodes: Vec::new(),
             operator_key: base.http.operator_key.clone(),
@@ -313,7 +322,7 @@ impl Local {
         let Some(process) = &mut self.nodes[index].process else {
             bail!("node {id} is not running");
         };
-        if let Some(status) = process.ended()? {
+        if let Some(status) = process.try_wait()? {
             bail!("node {id} exited with {status}{}", self.log_tail(index));
         }
         Ok(())
@@ -387,7 +396,7 @@ impl Local {
             .any(|address| address.ends_with(&suffix))
         };
         let is_taken = |port| self.nodes.iter().any(|node| uses_port(node, port));
-        let [peer, partner, http] = ports::free(is_taken).context("no free port on loopback")?;
+        let [peer, partner, http] = ports::reserve(is_taken).context("no free port on loopback")?;
         self.nodes.push(Node {
             id,
             peer_address: format!("127.0.0.1:{peer}"),
@@ -400,6 +409,8 @@ impl Local {
         Ok(())
     }
 
+    /// Writes a node's configuration. It either founds the cluster with `founders`, or joins the node at the address
+    /// `join`.
     fn configure(&self, index: usize, founders: &[Founder], join: String) -> anyhow::Result<()> {
         let node = &self.nodes[index];
         let mut config = self.base.clone();
@@ -443,7 +454,7 @@ impl Local {
         if !self.base.tls.is_on() {
             return Ok(Arc::new(Tcp));
         }
-        let ca_cert = self.base.tls.folder.join(tls::directory::NODES);
+        let ca_cert = self.base.tls.folder.join(tls::directory::NODE_CA_FILE);
         Ok(Arc::new(tls::Client::new(Arc::new(Tcp), &ca_cert, None)?))
     }
 
@@ -467,6 +478,11 @@ impl Local {
         }
         tail
     }
+
+    #[deprecated = "renamed to `start_async`"]
+    pub async fn started(settings: Settings) -> anyhow::Result<LocalCluster> {
+        Self::start_async(settings).await
+    }
 }
 
 impl Node {
@@ -480,7 +496,7 @@ impl Node {
     }
 }
 
-impl Drop for Local {
+impl Drop for LocalCluster {
     fn drop(&mut self) {
         for index in 0..self.nodes.len() {
             // A failing test deletes the nodes' directory, so print their logs first.
@@ -488,7 +504,7 @@ impl Drop for Local {
                 let id = self.nodes[index].id;
                 let state = match &mut self.nodes[index].process {
                     None => "is not running".to_owned(),
-                    Some(process) => match process.ended() {
+                    Some(process) => match process.try_wait() {
                         Ok(None) => "runs".to_owned(),
                         Ok(Some(status)) => format!("exited with {status}"),
                         Err(error) => error.to_string(),

@@ -13,7 +13,7 @@ use actix_web::web::{Data, Form, FormConfig, Path, post};
 use actix_web::{App, HttpResponse, HttpServer};
 use anyhow::Context as _;
 use onsale_auth::captcha::{Service, TOKEN_BYTES_MAX};
-use spent::Spent;
+use spent::UsedTokens;
 use verdict::{Verdict, VerifyForm};
 
 /// Longer than the longest timeout that a node can be configured with.
@@ -56,7 +56,10 @@ pub struct Site {
 pub fn run(Args { listen, site }: Args) -> anyhow::Result<()> {
     let listener = TcpListener::bind(&listen)
         .with_context(|| format!("cannot listen on {listen} (--listen)"))?;
-    let (site, spent) = (Data::new(site), Data::new(Mutex::new(Spent::default())));
+    let (site, spent) = (
+        Data::new(site),
+        Data::new(Mutex::new(UsedTokens::default())),
+    );
     println!(
         "onsale: sandbox CAPTCHAs on http://{}",
         listener.local_addr()?
@@ -81,7 +84,7 @@ async fn siteverify(
     service: Path<Service>,
     form: Form<VerifyForm>,
     site: Data<Site>,
-    spent: Data<Mutex<Spent>>,
+    spent: Data<Mutex<UsedTokens>>,
 ) -> HttpResponse {
     let verdict = {
         let mut spent = spent.lock().unwrap_or_else(PoisonError::into_inner);

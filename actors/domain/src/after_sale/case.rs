@@ -1,10 +1,14 @@
 //! The after-sale record (*case*) of an order: its returns, funds, contact and invoices. Most orders have none.
 //!
 //! A ticket's *place* is its index in the order.
+//!
+//! A *reversal* records tickets or money that left an order, as in a return or refund. An *envelope* is an encrypted
+//! record of personal data in the sale's vault. An order's *shares* are the parts of its price that go to the
+//! organiser, partners, tax and the platform.
 
-use super::{Gathering, Invoice, Lineage, OrderMoney};
+use super::{GroupMembership, Invoice, Lineage, OrderMoney};
 use crate::ids::OrderId;
-use crate::ledger::{Account, Posted};
+use crate::ledger::{Account, PostedShares};
 use crate::outcome::SeatRun;
 use crate::price::sum;
 use crate::till::TillEntry;
@@ -32,7 +36,7 @@ pub struct Case {
     pub receipts: Vec<(String, String)>,
     pub lease: Option<Lease>,
     /// The order's state in group buying.
-    pub gathering: Option<Box<Gathering>>,
+    pub gathering: Option<Box<GroupMembership>>,
     pub money: Option<Box<OrderMoney>>,
     pub lineage: Option<Box<Lineage>>,
     /// Invoices and credit notes, oldest first.
@@ -42,24 +46,24 @@ pub struct Case {
     /// How often the partner has changed the email address. It outlives an erasure, and an exchange inherits it.
     pub email_changes: u32,
     /// The shares of an imported order, which are in another system's ledger. An exchange inherits it, without shares.
-    pub imported: Option<Box<Posted>>,
+    pub imported: Option<Box<PostedShares>>,
     /// The payments at a counter, oldest first.
     pub till: Vec<TillEntry>,
     /// The amount that other partners' counters collected for the order, unless its own partner had collected a part.
     /// An exchange inherits it.
     pub taken_elsewhere: i64,
     /// The exchanges for tickets of other events.
-    pub rebooked: Vec<super::Rebooked>,
+    pub rebooked: Vec<super::RebookDecision>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Fund {
-    pub source: Source,
+    pub source: FundSource,
     pub amount: i64,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Source {
+pub enum FundSource {
     /// Collected by the order's partner.
     Partner,
     /// Collected by a payment provider, for this order or for one that was exchanged.
@@ -98,7 +102,7 @@ pub enum LeaseStage {
 stored!(Case: gone funds heirs returned profit at_partner chosen_at_ms referral contact receipts lease gathering;
     added 1: money lineage invoices exchanges email_changes imported till taken_elsewhere rebooked);
 stored!(Fund: source amount);
-stored!(Source: 1 Partner, 2 Payment { order }, 3 Voucher { key }, 4 Season { order });
+stored!(FundSource: 1 Partner, 2 Payment { order }, 3 Voucher { key }, 4 Season { order });
 stored!(Lease: until_ms stage sold lost);
 stored!(LeaseStage: 1 Open, 2 Reported, 3 Forced);
 
@@ -126,6 +130,7 @@ impl Case {
     /// Returns the retained money that covers a discount for which related orders no longer qualify. It counts as
     /// sales.
     pub fn withheld(&self) -> i64 {
+        // Later refunds may have used up some of the retained (`kept`) money, so that caps the amount.
         let both = self.lineage.as_ref().zip(self.money.as_ref());
         both.map_or(0, |(lineage, money)| {
             lineage.withheld.min(Fund::total(&money.kept))

@@ -4,7 +4,7 @@ use crate::ids::OrderId;
 
 /// An order's state in group buying.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Gathering {
+pub struct GroupMembership {
     /// The order is cancelled at this time, unless it has joined a group.
     pub until_ms: u64,
     /// The name of the order's group, or empty if it has not joined one.
@@ -31,6 +31,6 @@ pub struct Group {
     pub stage: GroupStage,
 }
 
-stored!(Gathering: until_ms group stage);
+stored!(GroupMembership: until_ms group stage);
 stored!(GroupStage: 1 Waiting, 2 Complete, 3 LetGo);
 stored!(Group: until_ms buyers orders stage);

@@ -1,4 +1,7 @@
 //! Invoices and credit notes as they were issued. `sale/invoices.rs` issues them, and nothing changes them afterwards.
+//!
+//! A *log level* is a version of the replicated log's rules. An *envelope* is an encrypted record of personal data in
+//! the sale's vault.
 
 use std::collections::BTreeMap;
 
@@ -48,7 +51,8 @@ pub struct InvoiceLine {
     pub amount: i64,
 }
 
-/// `kind` and `index` refer to the order's price list.
+/// The subject of an invoice line. `kind` (the ticket type) and `index` refer to the order's price list, and `place` is
+/// the ticket's index in its order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum InvoiceItem {
     Ticket {
@@ -128,6 +132,7 @@ impl InvoiceAmounts {
             if line.item == InvoiceItem::Tax {
                 subtotal.tax = subtotal.tax.wrapping_add(line.amount);
             }
+            // Gross lines already include their tax, so a tax line adds to the total only if the lines are net.
             if line.item != InvoiceItem::Tax || self.is_net {
                 subtotal.gross = subtotal.gross.wrapping_add(line.amount);
             }

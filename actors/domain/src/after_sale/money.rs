@@ -1,8 +1,12 @@
 //! Tracks an order's posted, retained and refunded money, starting with its first reversal (such as a return).
+//!
+//! An order's *funds* are the amounts that pay for its tickets, by source. An order's *shares* are the parts of its
+//! price that go to the organiser, partners, tax and the platform. A *goodwill* refund returns money while the tickets
+//! stay valid.
 
 use super::Fund;
 use crate::ids::OrderId;
-use crate::ledger::Posted;
+use crate::ledger::PostedShares;
 use crate::outcome::SeatRun;
 use crate::price::sum;
 
@@ -13,10 +17,11 @@ pub const OCCUPIED: &str = "occupied";
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct OrderMoney {
     /// The ledger shares that are posted for the order's funds.
-    pub posted: Posted,
+    pub posted: PostedShares,
     /// The money that was not refunded when its tickets were returned, such as a cancellation fee.
     pub kept: Vec<Fund>,
-    pub posted_for_kept: Posted,
+    /// The ledger shares that are posted for `kept`.
+    pub posted_for_kept: PostedShares,
     /// How `kept` was divided among tax rates, in millionths, when it last grew.
     pub kept_by_rate: Vec<(u32, i64)>,
     /// The goodwill refunds for tickets that the order still has.

@@ -1,4 +1,7 @@
 //! The outbox: notifications to deliver, and the delivery position of each destination.
+//!
+//! A *destination* is a webhook endpoint, email server or SMS service, and its *position* is its progress through the
+//! outbox. A ticket's *place* is its index in its order. A *log level* is a version of the replicated log's rules.
 
 use super::UndeliveredMessage;
 use crate::features::Feature;
@@ -107,7 +110,7 @@ pub enum OutboxTopic {
     /// The order has no number yet, so the subject is `u32::MAX`. Its ID is in bytes to keep all entries small.
     SlowPayment {
         order: [u8; 16],
-        stage: SlowStage,
+        stage: SlowPaymentStage,
     },
     /// An invoice or a credit note was issued. The number is an index into `Sale::invoices`.
     Invoiced {
@@ -117,7 +120,7 @@ pub enum OutboxTopic {
 
 /// A destination's progress through the outbox.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Position {
+pub struct OutboxCursor {
     pub destination: String,
     /// The number of outbox entries that have been processed.
     pub next: u32,
@@ -135,7 +138,7 @@ pub struct Position {
 
 /// The reason for a message about a bank debit or a bank transfer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum SlowStage {
+pub enum SlowPaymentStage {
     Started,
     Reminder,
     /// A part of the price has arrived.
@@ -163,7 +166,7 @@ pub enum CodeChange {
 
 /// An order that staff should review.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Unusual {
+pub struct FlaggedOrder {
     pub order: OrderId,
     pub at_ms: u64,
     pub why: Anomaly,
@@ -184,10 +187,10 @@ stored!(OutboxTopic: 1 Placed, 2 Addressed { paper invoice }, 3 Reissued, 20 Cod
     12 Given { place generation }, 13 GiftMoved { place }, 14 GiftCancelled { place }, 15 Admitted { until_ms },
     16 AvailableAgain { until_ms }, 18 Invoiced { number }, 22 GiftPassedOn { place contact },
     23 HolderNamed { place }, 30 SlowPayment { order stage });
-stored!(Position: destination next previous set_aside; added 20: retrying failed failed_unlisted);
+stored!(OutboxCursor: destination next previous set_aside; added 20: retrying failed failed_unlisted);
 stored!(CodeChange: 1 Replaced, 2 Given, 3 Offered { price }, 4 Withdrawn);
-stored!(SlowStage: 1 Started, 2 Reminder, 3 Underpaid, 4 Lapsed, 5 Failed, 6 Cancelled);
-stored!(Unusual: order at_ms why);
+stored!(SlowPaymentStage: 1 Started, 2 Reminder, 3 Underpaid, 4 Lapsed, 5 Failed, 6 Cancelled);
+stored!(FlaggedOrder: order at_ms why);
 stored!(Anomaly: 1 PaidSlowly { after_ms }, 2 ManyTries { tries }, 3 SharedAddress { orders });
 
 impl OutboxTopic {

@@ -1,4 +1,8 @@
 //! The records of an exchange for another event. `command/rebook.rs` describes its steps.
+//!
+//! An *envelope* is an encrypted record of personal data in the sale's vault. A ticket's *place* is its index in its
+//! order. The *till* records the money that clerks take or pay out, and a *tender* names the clerk and the payment
+//! method.
 
 use std::sync::Arc;
 
@@ -36,7 +40,7 @@ pub struct TradeIn {
 
 /// The old event's decision, which never changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Rebooked {
+pub struct RebookDecision {
     pub event: SaleId,
     pub order: OrderId,
     /// The index of the reversal that took the old tickets back, or `None` if the exchange was refused.
@@ -45,4 +49,4 @@ pub struct Rebooked {
 
 stored!(Rebooking: old_event trade_in contact holders);
 stored!(TradeIn: order places new_event new_order total credit refund is_overridden note tender);
-stored!(Rebooked: event order reversal);
+stored!(RebookDecision: event order reversal);

@@ -4,14 +4,14 @@ use std::sync::Arc;
 
 use super::ticket_records::TicketRecords;
 use super::{
-    AfterSale, AfterSaleHeader, Case, Group, OutboxEntry, TicketRecord, Unusual, VoucherLabel,
+    AfterSale, AfterSaleHeader, Case, FlaggedOrder, Group, OutboxEntry, TicketRecord, VoucherLabel,
 };
 use crate::chunked_vec::ChunkedVec;
 use crate::id_table::{IdTable, Slab};
 use crate::ids::OrderId;
 use crate::ledger::{Ledger, Posting};
 use crate::orders::Forfeit;
-use crate::price::Word;
+use crate::price::ShortString;
 use crate::schedule::Timetable;
 
 /// The stored form of `AfterSale`, which documents the fields. Some have older names here: `desk` is the header,
@@ -19,7 +19,7 @@ use crate::schedule::Timetable;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AfterSaleState {
     pub desk: AfterSaleHeader,
-    pub providers: Vec<Word>,
+    pub providers: Vec<ShortString>,
     pub postings: Vec<Posting>,
     pub cases: Vec<(u128, Case)>,
     pub stubs: Vec<(u128, TicketRecord)>,
@@ -28,7 +28,7 @@ pub struct AfterSaleState {
     pub transfers: Vec<(u128, u128)>,
     pub reminders: Vec<(u128, u32)>,
     pub watched: Vec<(u128, u32)>,
-    pub unusual: Vec<Unusual>,
+    pub unusual: Vec<FlaggedOrder>,
     pub news: Vec<OutboxEntry>,
     /// These belong to `Orders`, but are stored here because only returns create them.
     pub forfeits: Vec<Forfeit>,
@@ -51,7 +51,7 @@ pub(crate) struct AfterSaleImage {
     transfers: Slab<u128>,
     reminders: Slab<u32>,
     payment_tries: Slab<u32>,
-    unusual: ChunkedVec<Unusual>,
+    unusual: ChunkedVec<FlaggedOrder>,
     outbox: ChunkedVec<OutboxEntry>,
     forfeits: Vec<Forfeit>,
     groups: Slab<Group>,
@@ -74,11 +74,13 @@ impl AfterSale {
             outbox: self.outbox.clone(),
             forfeits,
             groups: self.groups.slab(),
-            gatherings: self.gatherings.clone(),
+            gatherings: self.group_deadlines.clone(),
         }
     }
 
     pub(crate) fn new(seed: u64, state: AfterSaleState) -> AfterSale {
+        // Rebuild the derived indexes, which are not stored. `amending` finds the returns and referrals of orders that
+        // have no money record, because they date from log level 2.
         let cases = table(seed, state.cases);
         let money = |order: &OrderId| cases.get(order.0)?.money.as_deref();
         let orders = cases.entries().map(|(order, _)| OrderId(order));
@@ -113,7 +115,7 @@ impl AfterSale {
             unusual: state.unusual.into_iter().collect(),
             outbox: state.news.into_iter().collect(),
             groups: table(seed, state.groups),
-            gatherings: state.gatherings.into_iter().collect(),
+            group_deadlines: state.gatherings.into_iter().collect(),
             share_cache: Default::default(),
             default_policy: Arc::default(),
         }

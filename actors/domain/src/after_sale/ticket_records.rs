@@ -1,8 +1,10 @@
 //! Per-ticket records: holder, wristband or card, resale offer and scans. Most tickets have none until check-in.
+//!
+//! An *envelope* is an encrypted record of personal data in the sale's vault.
 
 use std::collections::BTreeSet;
 
-use crate::check_in::{Scan, folded};
+use crate::check_in::{Scan, normalize_name};
 use crate::id_table::IdTable;
 use crate::ids::OrderId;
 use crate::ticket::TicketNumber;
@@ -42,7 +44,7 @@ stored!(Offer: price taker);
 
 /// A key of the secondary index over ticket records.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Mark {
+pub enum TicketIndexKey {
     /// The number of the envelope with the holder's name.
     Holder(u32),
     Medium(String),
@@ -53,9 +55,9 @@ pub enum Mark {
     Inside,
 }
 
-impl Mark {
-    pub fn medium(id: &str) -> Mark {
-        Mark::Medium(folded(id))
+impl TicketIndexKey {
+    pub fn medium(id: &str) -> TicketIndexKey {
+        TicketIndexKey::Medium(normalize_name(id))
     }
 }
 
@@ -66,7 +68,7 @@ impl TicketRecord {
 
     /// Returns the holder's last entry or exit.
     pub fn last_scan(&self) -> Option<&Scan> {
-        self.scans.iter().rfind(|scan| scan.counts())
+        self.scans.iter().rfind(|scan| scan.used_valid_code())
     }
 
     pub fn is_inside(&self) -> bool {
@@ -87,15 +89,15 @@ impl TicketRecord {
         }
     }
 
-    fn marks(&self) -> impl Iterator<Item = Mark> {
+    fn marks(&self) -> impl Iterator<Item = TicketIndexKey> {
         let is_offline = self.scans.iter().any(|scan| scan.is_offline);
         let marks = [
-            self.holder.map(Mark::Holder),
-            (!self.medium.is_empty()).then(|| Mark::medium(&self.medium)),
-            self.offer.map(|_| Mark::Offered),
-            self.is_inside().then_some(Mark::Inside),
-            is_offline.then_some(Mark::Offline),
-            (self.barcode != 0).then_some(Mark::Barcode(self.barcode)),
+            self.holder.map(TicketIndexKey::Holder),
+            (!self.medium.is_empty()).then(|| TicketIndexKey::medium(&self.medium)),
+            self.offer.map(|_| TicketIndexKey::Offered),
+            self.is_inside().then_some(TicketIndexKey::Inside),
+            is_offline.then_some(TicketIndexKey::Offline),
+            (self.barcode != 0).then_some(TicketIndexKey::Barcode(self.barcode)),
         ];
         marks.into_iter().flatten()
     }
@@ -105,7 +107,7 @@ impl TicketRecord {
 pub(crate) struct TicketRecords {
     pub(super) records: IdTable<TicketRecord>,
     /// Derived from `records`.
-    index: BTreeSet<(Mark, TicketNumber)>,
+    index: BTreeSet<(TicketIndexKey, TicketNumber)>,
 }
 
 fn key(TicketNumber { order, place }: TicketNumber) -> u128 {
@@ -141,9 +143,9 @@ impl TicketRecords {
     }
 
     /// Returns the tickets that have `mark`, starting at `from`.
-    pub(crate) fn marked(
+    pub(crate) fn indexed_under(
         &self,
-        mark: Mark,
+        mark: TicketIndexKey,
         from: TicketNumber,
     ) -> impl Iterator<Item = TicketNumber> {
         let range = (mark.clone(), from)..=(mark, number(u128::MAX));

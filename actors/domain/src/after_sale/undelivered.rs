@@ -1,8 +1,11 @@
 //! The messages that a destination's position has passed without delivering them: those to retry, and those that failed.
+//!
+//! A *destination* is a webhook endpoint, email server or SMS service, and its *position* is its progress through the
+//! outbox. `OutboxCursor::set_aside` is the list of failed messages that older releases (log level 2) wrote.
 
 use std::sync::Arc;
 
-use super::{OutboxTopic, Position};
+use super::{OutboxCursor, OutboxTopic};
 use crate::ids::OrderId;
 use crate::sale::Sale;
 
@@ -30,7 +33,7 @@ pub struct UndeliveredMessage {
 
 stored!(UndeliveredMessage: sequence previous order attempts due_ms cause);
 
-impl Position {
+impl OutboxCursor {
     /// Returns the number of messages that have failed permanently.
     pub fn failed_count(&self) -> u32 {
         let listed = self.set_aside.len().saturating_add(self.failed.len());
@@ -44,7 +47,7 @@ impl Position {
     }
 
     pub(crate) fn retry(&mut self, message: UndeliveredMessage) {
-        // The margin is for a leader's messages in flight while staff fill the list.
+        // Allow twice the limit, because staff may fill the list while the leader still has messages in flight.
         if self.retrying.len() < 2 * RETRYING_MAX {
             insert(&mut self.retrying, message);
         } else {
@@ -89,13 +92,13 @@ fn remove(list: &mut Vec<UndeliveredMessage>, sequence: u32) -> bool {
 }
 
 impl Sale {
-    pub fn position(&self, destination: &str) -> Option<&Position> {
+    pub fn position(&self, destination: &str) -> Option<&OutboxCursor> {
         let mut positions = self.after_sale_header().positions.iter();
         positions.find(|it| it.destination == destination)
     }
 
     /// Returns a destination's failed messages. Those from log level 2 have no cause.
-    pub fn failed_messages(&self, position: &Position) -> Vec<UndeliveredMessage> {
+    pub fn failed_messages(&self, position: &OutboxCursor) -> Vec<UndeliveredMessage> {
         let order = |sequence: u32| {
             let entry = self.outbox_entry(sequence.checked_sub(1)?)?;
             match entry.what {
@@ -116,7 +119,11 @@ impl Sale {
     }
 
     /// Returns a message that has failed or is being retried.
-    pub fn undelivered(&self, position: &Position, sequence: u32) -> Option<UndeliveredMessage> {
+    pub fn undelivered(
+        &self,
+        position: &OutboxCursor,
+        sequence: u32,
+    ) -> Option<UndeliveredMessage> {
         let failed = self.failed_messages(position);
         let mut all = position.retrying.iter().chain(&failed);
         all.find(|message| message.sequence == sequence).cloned()
@@ -129,7 +136,8 @@ mod tests {
 
     #[test]
     fn overflowing_messages_are_counted_as_failed() {
-        let mut position = Position::default();
+        let mut position = OutboxCursor::default();
+        // 10,000 messages fill the retry list, 10,000 fill the failed list, and 7 are only counted.
         for sequence in 1..=20_007 {
             position.retry(UndeliveredMessage {
                 sequence,

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::service::{SeatsResult, at_most, no_seats};
+use super::service::{SeatsResult, check_len, no_seats};
 use crate::price::ID_MAX;
 use crate::promo_codes::{ADDED_MAX, Codes, Target};
 use crate::rejection::Rejection;
@@ -13,14 +13,15 @@ impl Sale {
         let prices = self.orders.prices_mut().ok_or(Rejection::NoPrices)?;
         let added = &mut prices.codes.added;
         for text in codes.keys().chain(codes.values()).chain([&target.id]) {
-            at_most(text.len(), ID_MAX)?;
+            check_len(text.len(), ID_MAX)?;
         }
-        // An existing code keeps its spelling, under which its uses are counted.
+        // `Codes` maps each normalized code to its spelling. An existing code keeps its spelling, under which its uses
+        // are counted.
         let mut new = codes.clone();
         if let Some(existing) = added.0.get(target) {
             new.retain(|key, _| !existing.contains_key(key));
         }
-        at_most(added.count().saturating_add(new.len()), ADDED_MAX)?;
+        check_len(added.count().saturating_add(new.len()), ADDED_MAX)?;
 
         self.changing = true;
         if !new.is_empty() {

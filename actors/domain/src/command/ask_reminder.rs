@@ -1,8 +1,12 @@
 //! `AskReminder`: subscribes a visitor to a reminder before the sale opens. Subscribing twice yields one reminder.
+//!
+//! An *envelope* is an encrypted record of personal data in the sale's vault. Its `tags` are keyed hashes of single
+//! fields (0 if absent), and `print` is a hash of all its contents. The flag that accompanies the partner ID says
+//! whether staff entered the data.
 
 use std::sync::Arc;
 
-use super::service::{SeatsResult, at_most, no_seats};
+use super::service::{SeatsResult, check_len, no_seats};
 use crate::after_sale::ROWS_MAX;
 use crate::features::Feature;
 use crate::ids::PartnerId;
@@ -41,11 +45,12 @@ impl Sale {
         if times.is_none_or(|(_, opens_ms)| self.now_ms >= opens_ms) {
             return Err(Rejection::NoReminders);
         }
-        at_most(self.after_sale.reminders.len(), ROWS_MAX)?;
+        check_len(self.after_sale.reminders.len(), ROWS_MAX)?;
+        // Update an earlier subscription in place. A new one is keyed by the next envelope number.
         let row = match self.earlier_reminder(partner, contact) {
             Some((_, existing)) if existing.print == contact.print => return no_seats(),
             Some((row, _)) => row,
-            None => self.vault.taken().into(),
+            None => self.vault.total_stored().into(),
         };
 
         self.changing = true;
@@ -59,6 +64,7 @@ impl Sale {
     /// Finds the partner's existing reminder for the same addresses, and returns its row and encrypted contact.
     fn earlier_reminder(&self, partner: PartnerId, new: &Envelope) -> Option<(u128, &Envelope)> {
         let addresses = (new.tags.mail, new.tags.phone);
+        // Search by either address. `max` picks one that is present.
         let similar = self.vault.tagged(addresses.0.max(addresses.1), 0);
         similar.rev().take(SEARCH_MAX).find_map(|number| {
             let entry = self.vault.get(number)?;

@@ -11,6 +11,7 @@ impl Sale {
     pub(super) fn cancel_event(&mut self, changes: &mut Vec<Change>) -> SeatsResult {
         self.changing = true;
         let header = &mut self.after_sale.header;
+        // `fate` is the event's status. Resetting `swept` makes `SweepOrders` start again at the first order.
         if header.fate != EventStatus::Cancelled {
             (header.fate, header.swept) = (EventStatus::Cancelled, 0);
         }

@@ -6,7 +6,7 @@ use crate::after_sale::ReversalReason;
 use crate::change::{Change, Fact, SeatState};
 use crate::command::Request;
 use crate::ids::{ChannelId, OrderId};
-use crate::orders::Cancellable;
+use crate::orders::CancellableOrder;
 use crate::outcome::{Done, SeatRuns};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
@@ -41,7 +41,7 @@ impl Sale {
     pub(crate) fn end_order(
         &mut self,
         id: OrderId,
-        order: Cancellable,
+        order: CancellableOrder,
         changes: &mut Vec<Change>,
     ) -> SeatRuns {
         self.changing = true;

@@ -3,21 +3,25 @@
 //!
 //! Success means only that this event's part is pinned (locked). `DecideSeason` commits or aborts the cancellation
 //! later.
+//!
+//! A season ticket has one *part* (a hold or an order) in each of its events. A *round* is one attempt to buy or cancel
+//! all parts by two-phase commit, during which they are *pinned* (locked). A season ticket's `standing` says whether it
+//! is unsold, sold or cancelled. It is *at rest* while no round is in progress.
 
 use super::service::{SeatsResult, no_seats};
 use crate::ids::{OrderId, PartnerId};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
-use crate::season::Standing;
+use crate::season::SeasonStatus;
 
 impl Sale {
     pub(super) fn cancel_season(&mut self, partner: PartnerId, order: OrderId) -> SeatsResult {
         let season = self.season_of(order, partner)?;
         match season.standing {
-            _ if !season.is_at_rest() => return Err(Rejection::SeasonUnderWay),
-            Standing::Unsold => return Err(Rejection::UnknownOrder),
-            Standing::Cancelled => return Err(Rejection::OrderCancelled),
-            Standing::Sold => {}
+            _ if !season.is_idle() => return Err(Rejection::SeasonUnderWay),
+            SeasonStatus::Unsold => return Err(Rejection::UnknownOrder),
+            SeasonStatus::Cancelled => return Err(Rejection::OrderCancelled),
+            SeasonStatus::Sold => {}
         }
         let round = season.round.checked_add(1);
         let round = round.ok_or(Rejection::TooMuchToKeep { max: u32::MAX })?;

@@ -3,6 +3,10 @@
 //! The new lines are decided like a `PlaceHold` for which the hold's own seats, limits and discounts are available.
 //! The hold keeps the price list and the time by which it was priced, unless it costs less now.
 //! Only additional tickets need a waiting-room pass. Watchers see only the seats that differ.
+//!
+//! `wishes` are the buyer's purchase options, such as ticket types and promo codes. With inventory rules (`has_inventory`),
+//! a ticket can span several places, of which the first is its *head*. A *weight* counts both tickets and places, for
+//! limits and quotas.
 
 use crate::change::{Change, Fact, SeatState};
 use crate::command::Request;
@@ -15,7 +19,7 @@ use crate::outcome::Done;
 use crate::price::{Price, PurchaseOptions};
 use crate::rejection::Rejection;
 use crate::sale::{Sale, SaleAction};
-use crate::seating::{Composed, Picked, SaleContext, Weight};
+use crate::seating::{LimitUsage, Picked, PickedTickets, SaleContext};
 
 /// The new contents of a hold. The lists are those of `PlaceHold`.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -44,7 +48,7 @@ impl<'a> ChangeHold<'a> {
     }
 
     /// Returns the request for a new hold with these contents.
-    pub fn ask(&self, buyer: BuyerId) -> PlaceHold<'a> {
+    pub fn to_place_hold(&self, buyer: BuyerId) -> PlaceHold<'a> {
         PlaceHold {
             hold: self.hold,
             buyer,
@@ -55,6 +59,11 @@ impl<'a> ChangeHold<'a> {
             token: None,
             wishes: self.wishes,
         }
+    }
+
+    #[deprecated = "renamed to `to_place_hold`"]
+    pub fn ask(&self, buyer: BuyerId) -> PlaceHold<'a> {
+        self.to_place_hold(buyer)
     }
 }
 
@@ -81,7 +90,8 @@ impl Sale {
             let pick = |sale: &mut Sale, cmd: &PlaceHold<'_>| {
                 sale.pick_replacement(&request, cmd, &old, old_price, change.by_post)
             };
-            let cmd = change.ask(old.buyer);
+            let cmd = change.to_place_hold(old.buyer);
+            // If admission has ended for some sections or ticket types, keep those out of the hold.
             if sale.may_lack_entry(sale.now_ms) {
                 sale.with_open_entry(&cmd, sale.now_ms, pick)
             } else {
@@ -101,7 +111,7 @@ impl Sale {
         // Unlike other commands, this one mutates the sale before it validates, so a rejection must roll back.
         self.changing = true;
         let owner = self.seating.buyer(old.partner, old.buyer);
-        let lifted = self.seating.detach(old.id)?;
+        let detached = self.seating.detach(old.id)?;
         let old_price = self
             .orders
             .prices_mut()
@@ -109,24 +119,26 @@ impl Sale {
         let (picked, price) = match pick(self, old_price.as_deref()) {
             Ok(picked) => picked,
             Err(rejection) => {
-                self.seating.reattach(lifted, None);
+                self.seating.reattach(detached, None);
                 if let Some((prices, price)) = self.orders.prices_mut().zip(old_price) {
-                    prices.put_back(old.id, price, owner);
+                    prices.undo_release(old.id, price, owner);
                 }
                 return Err(rejection);
             }
         };
 
-        let seats = self.seating.reattach(lifted, Some(picked));
+        let seats = self.seating.reattach(detached, Some(picked));
         if let Some((prices, price)) = self.orders.prices_mut().zip(price) {
             self.digest = mix(self.digest, price.total() as u64);
             prices.reserve(price, old.id, owner);
         }
-        let [before, after] = [&old.seats, &seats].map(|seats| self.seating.weigh(seats).tickets);
+        // Charge added tickets to the buyer's waiting-room pass, or credit removed ones back.
+        let [before, after] =
+            [&old.seats, &seats].map(|seats| self.seating.limit_usage(seats).tickets);
         if after > before {
             self.spend_pass(old.buyer, old.partner, None, after.abs_diff(before));
         } else if let Some(room) = &mut self.room {
-            room.give_back(VisitorId(old.buyer.0), old.partner, after.abs_diff(before));
+            room.credit_tickets(VisitorId(old.buyer.0), old.partner, after.abs_diff(before));
         }
         let freed = self.seating.difference(&old.seats, &seats);
         let taken = self.seating.difference(&seats, &old.seats);
@@ -143,7 +155,9 @@ impl Sale {
 
     fn change_delivery(&mut self, hold: Hold, change: &ChangeHold<'_>) -> Result<Done, Rejection> {
         let prices = self.orders.prices_mut().ok_or(Rejection::NoPrices)?;
-        let price = prices.copy_of_hold(hold.id).ok_or(Rejection::NoPrices)?;
+        let price = prices
+            .clone_hold_price(hold.id)
+            .ok_or(Rejection::NoPrices)?;
         let price = prices.check_delivery(price, hold.channel, change.by_post, change.wishes)?;
 
         self.changing = true;
@@ -161,13 +175,13 @@ impl Sale {
         old_price: Option<&Price>,
         by_post: bool,
     ) -> Result<(Picked, Option<NewPrice>), Rejection> {
-        let Composed {
+        let PickedTickets {
             picked,
             heads,
             trip,
             weight,
         } = self.pick_tickets(cmd, old)?;
-        let old_tickets = self.seating.weigh(&old.seats).tickets;
+        let old_tickets = self.seating.limit_usage(&old.seats).tickets;
         let added = weight.tickets.saturating_sub(old_tickets);
         let check = || -> Result<Option<NewPrice>, Rejection> {
             if added > 0 {
@@ -193,9 +207,13 @@ impl Sale {
         }
     }
 
-    fn pick_tickets(&mut self, cmd: &PlaceHold<'_>, old: &Hold) -> Result<Composed, Rejection> {
+    fn pick_tickets(
+        &mut self,
+        cmd: &PlaceHold<'_>,
+        old: &Hold,
+    ) -> Result<PickedTickets, Rejection> {
         let now_ms = self.now_ms;
-        if self.seating.has_roles() {
+        if self.seating.has_inventory() {
             self.seating
                 .check_composed_terms(cmd, old.channel, now_ms)?;
             let channel = Some(old.channel);
@@ -210,11 +228,11 @@ impl Sale {
         }
         let terms = self.seating.check_terms(cmd, old.channel, now_ms)?;
         let picked = self.seating.pick(cmd, &self.exclusions(cmd))?;
-        Ok(Composed {
+        Ok(PickedTickets {
             heads: self.seating.places(cmd, &picked),
             picked,
             trip: None,
-            weight: Weight::from_seats(terms.seats),
+            weight: LimitUsage::from_seats(terms.seats),
         })
     }
 }

@@ -1,6 +1,6 @@
 //! `CheckOut`: records an exit for each listed ticket that is still inside, even if it has been refunded or blocked.
 
-use super::service::{SeatsResult, at_most, no_seats};
+use super::service::{SeatsResult, check_len, no_seats};
 use crate::after_sale::TicketRecord;
 use crate::check_in::{CHECK_OUT_MAX, Scan};
 use crate::sale::Sale;
@@ -8,7 +8,7 @@ use crate::ticket::TicketNumber;
 
 impl Sale {
     pub(super) fn check_out(&mut self, tickets: &[TicketNumber]) -> SeatsResult {
-        at_most(tickets.len(), CHECK_OUT_MAX)?;
+        check_len(tickets.len(), CHECK_OUT_MAX)?;
 
         self.changing = true;
         let at_ms = self.now_ms;

@@ -5,7 +5,7 @@ use crate::change::Change;
 use crate::ids::OrderId;
 use crate::orders::Payment;
 use crate::outcome::{Done, SeatRuns};
-use crate::price::Word;
+use crate::price::ShortString;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 
@@ -13,13 +13,15 @@ impl Sale {
     pub(crate) fn close_payment(
         &mut self,
         order: OrderId,
-        provider: Word,
+        provider: ShortString,
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
         self.changing = true;
+        // A slow payment (a bank transfer or debit) also ends its wait. Contact details that are no longer needed are
+        // dropped.
         let was_processing = self.payment(order).is_some_and(Payment::is_processing);
         self.orders.payments_mut()?.close(order, provider);
-        self.after_report(order, was_processing, changes);
+        self.update_slow_payment_wait(order, was_processing, changes);
         self.drop_if_abandoned(order);
         Ok(self.done(0, SeatRuns::default()))
     }

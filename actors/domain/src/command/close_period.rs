@@ -1,6 +1,6 @@
 //! `ClosePeriod`: ends a settlement period. Postings carry log time, so no later posting can fall into it.
 
-use super::service::{SeatsResult, at_most, no_seats};
+use super::service::{SeatsResult, check_len, no_seats};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 
@@ -18,7 +18,7 @@ impl Sale {
         if !(closed_until_ms..=self.now_ms).contains(&until_ms) {
             return Err(Rejection::PeriodInvalid { closed_until_ms });
         }
-        at_most(closed.len(), PERIODS_MAX)?;
+        check_len(closed.len(), PERIODS_MAX)?;
 
         self.changing = true;
         self.after_sale.header.closed_ms.push(until_ms);

@@ -35,14 +35,14 @@ macro_rules! commands {
 
             /// Returns the properties of this kind of command.
             #[inline(always)]
-            pub const fn about(self) -> About {
+            pub const fn about(self) -> CommandInfo {
                 match self {
-                    $( CommandKind::$kind => About {
+                    $( CommandKind::$kind => CommandInfo {
                         name: $name,
-                        asked_by: AskedBy::$by,
-                        seats: Seats::$seats,
+                        asked_by: CallerKind::$by,
+                        seats: SeatEffect::$seats,
                         retry: Retry::$retry,
-                        load: Load::$load,
+                        load: MetricCategory::$load,
                         level: $level,
                     }, )*
                 }

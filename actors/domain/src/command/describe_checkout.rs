@@ -1,9 +1,12 @@
 //! `DescribeCheckout`: stores the contact and the holders of an order that is not paid yet. It precedes the command that
 //! starts the payment. The command that places the order applies them; otherwise `DropCheckouts` removes them.
+//!
+//! An *envelope* is an encrypted record of personal data in the sale's vault. The flag that accompanies the partner ID
+//! says whether staff entered the data. A ticket's *place* is its index in its order.
 
 use std::sync::Arc;
 
-use super::service::{SeatsResult, at_most, no_seats};
+use super::service::{SeatsResult, check_len, no_seats};
 use crate::ids::{HoldId, OrderId, PartnerId};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
@@ -19,7 +22,7 @@ impl Sale {
         holders: &[(u16, Arc<Envelope>)],
         group: u64,
     ) -> SeatsResult {
-        at_most(holders.len(), CHECKOUT_HOLDERS_MAX)?;
+        check_len(holders.len(), CHECKOUT_HOLDERS_MAX)?;
         let contact = contact.map(|contact| (None, contact));
         let named = holders.iter().map(|(place, holder)| (Some(*place), holder));
         // The contact comes last, so that the holders are already set when it triggers the confirmation.
@@ -40,6 +43,7 @@ impl Sale {
         self.check_documents(order, hold, holders)?;
 
         self.changing = true;
+        // Replace any details that this partner stored for the order earlier.
         self.take_checkout(order, |_, entry| entry.partner == partner);
         for (place, envelope) in people {
             let origin = Origin::Checkout {
@@ -63,6 +67,7 @@ impl Sale {
             let Origin::Checkout { hold, place, .. } = entry.origin else {
                 continue;
             };
+            // Ignore details that were stored for a different hold under the same order ID.
             if hold.is_some() && hold != self.orders.get(order).map(|it| it.hold) {
                 continue;
             }

@@ -1,4 +1,8 @@
 //! `DescribeOrder`: sets an order's referral code and the buyer's contact details, which triggers its notifications.
+//!
+//! An order's *case* is its after-sale record. An *envelope* is an encrypted record of personal data in the sale's
+//! vault. Its `tags` are keyed hashes of single fields (0 if absent), and `print` is a hash of all its contents. The
+//! flag that accompanies the partner ID says whether staff entered the data.
 
 use std::sync::Arc;
 
@@ -33,10 +37,12 @@ impl Sale {
         }
 
         self.changing = true;
+        // A referral earns commission, which changes how the order's price is divided among the ledger's accounts. Post
+        // the difference: from the recorded division if the order has a money history, and otherwise from its price.
         if is_referred && self.has(Feature::Reversals) && self.has_money_history(order) {
             let mut money = self.money_of(order);
             self.change_case(order, |case| case.referral.clone_from(referral));
-            let before = core::mem::replace(&mut money.posted, self.earned(order));
+            let before = core::mem::replace(&mut money.posted, self.earned_shares(order));
             self.draft_debits(&before.minus(&money.posted));
             self.put_money(order, money);
             self.post(Cause::Referral, order);
@@ -51,15 +57,18 @@ impl Sale {
         let old = self.contact(order).cloned().unwrap_or_default();
         if let Some(contact) = contact.filter(|contact| contact.print != old.print) {
             let (new, old) = (&contact.tags, &old.tags);
+            // Flag the order if too many others share a changed email or postal address, and collect the addresses that
+            // the vault must count for that check.
             let counted = [(new.mailbox, old.mailbox), (new.paper_to, old.paper_to)]
                 .into_iter()
-                .filter(|(new, old)| new != old && self.watch_address(order, *new))
+                .filter(|(new, old)| new != old && self.flag_shared_address(order, *new))
                 .map(|(new, _)| new)
                 .collect();
             let origin = Origin::Order { order };
             let number =
                 self.store_envelope((partner, false), origin, contact, old_case.contact, counted);
             self.set_contact(order, number);
+            // Counting the change invalidates the links that were sent to the old email address.
             if self.has(Feature::EmailChanges) && old_case.contact.is_some() && new.mail != old.mail
             {
                 self.change_case(order, |case| {

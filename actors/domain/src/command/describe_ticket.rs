@@ -2,11 +2,15 @@
 //!
 //! The name can be set only once. Changing the holder needs `GiveTicket`, even after an erasure. The same holder may
 //! add a data-subject ID, and may add a document number once. An empty medium unbinds a lost one.
+//!
+//! An *envelope* is an encrypted record of personal data in the sale's vault. Its `tags` are keyed hashes of single
+//! fields (0 if absent), and `print` is a hash of all its contents. The flag that accompanies the partner ID says
+//! whether staff entered the data. A ticket's *place* is its index in its order.
 
 use std::sync::Arc;
 
 use super::service::{SeatsResult, check_texts, no_seats};
-use crate::after_sale::{Mark, OutboxTopic};
+use crate::after_sale::{OutboxTopic, TicketIndexKey};
 use crate::features::Feature;
 use crate::ids::{OrderId, PartnerId};
 use crate::rejection::Rejection;
@@ -26,6 +30,7 @@ impl Sale {
         let number = self.ticket_of(order, place).ok().map(|it| it.number);
         let unnamed = number.filter(|number| self.holder(*number).is_none());
         let done = self.describe_ticket(caller, (order, place), holder, medium)?;
+        // Send the newly named ticket to its gift recipient, or else to the buyer.
         if let Some(number) =
             unnamed.filter(|_| self.has(Feature::TicketNotifications) && holder.is_some())
         {
@@ -59,8 +64,9 @@ impl Sale {
         }
         let holder = holder.filter(|new| current.is_none_or(|old| old.print != new.print));
         holder.map_or(Ok(()), |holder| self.check_document(&ticket, holder))?;
+        // A wristband or card can belong to only one ticket.
         let bound = medium.and_then(|id| {
-            self.marked(Mark::medium(id), TicketNumber::default())
+            self.tickets_indexed_under(TicketIndexKey::medium(id), TicketNumber::default())
                 .next()
         });
         if bound.is_some_and(|other| other != number) {

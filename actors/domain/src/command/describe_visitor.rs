@@ -1,4 +1,8 @@
 //! `DescribeVisitor`: stores a waiting-room visitor's contact details, to notify them when they are admitted.
+//!
+//! A visitor's `turn` is their state in the waiting room. An *envelope* is an encrypted record of personal data in the
+//! sale's vault. Its `tags` are keyed hashes of single fields (0 if absent), and `print` is a hash of all its contents.
+//! The flag that accompanies the partner ID says whether staff entered the data.
 
 use std::sync::Arc;
 
@@ -7,7 +11,7 @@ use crate::ids::{PartnerId, VisitorId};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::vault::{Envelope, Origin};
-use crate::waiting_room::Turn;
+use crate::waiting_room::QueueState;
 
 impl Sale {
     pub(super) fn describe_visitor(
@@ -24,10 +28,17 @@ impl Sale {
         if status.partner != partner {
             return Err(Rejection::VisitorOfAnotherPartner);
         }
+        // A visitor is waitlisted if too few tickets are on sale for their party. One who has finished needs no
+        // message.
         let is_waitlisted = match status.turn {
-            Turn::Lobby | Turn::Admitted { .. } => false,
-            Turn::Waiting { .. } => self.tickets_left(self.now_ms).0 < u32::from(status.party),
-            Turn::Served | Turn::Expired | Turn::Left | Turn::Removed { .. } => return no_seats(),
+            QueueState::Lobby | QueueState::Admitted { .. } => false,
+            QueueState::Waiting { .. } => {
+                self.tickets_left(self.now_ms).0 < u32::from(status.party)
+            }
+            QueueState::Served
+            | QueueState::Expired
+            | QueueState::Left
+            | QueueState::Removed { .. } => return no_seats(),
         };
         let number = status.number;
         let existing = self.vault.visitor(number);
@@ -42,7 +53,7 @@ impl Sale {
             is_waitlisted,
         };
         self.store_envelope((partner, false), origin, contact, None, Vec::new());
-        if let Turn::Admitted { ends_ms, .. } = status.turn {
+        if let QueueState::Admitted { ends_ms, .. } = status.turn {
             self.notify_visitor(number, ends_ms);
         }
         no_seats()

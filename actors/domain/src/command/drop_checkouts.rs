@@ -1,14 +1,15 @@
 //! `DropCheckouts`: removes the contacts and holders of orders that can no longer be paid.
 //!
-//! Abandoned checkouts are common during a sale, so this starts no scrub of the nodes' files. The next erasure does.
+//! Abandoned checkouts are common during a sale, so this does not make the nodes purge the data from their old logs and
+//! snapshots. The next erasure does.
 
-use super::service::{SeatsResult, at_most, no_seats};
+use super::service::{SeatsResult, check_len, no_seats};
 use crate::idempotency::RETENTION_MS;
 use crate::ids::OrderId;
-use crate::orders::{Payment, Stage, Wait};
+use crate::orders::{Payment, Stage, WaitStage};
 use crate::sale::Sale;
 use crate::season::Season;
-use crate::vault::{AT_ONCE_MAX, Origin, VaultEntry};
+use crate::vault::{ENVELOPES_PER_COMMAND_MAX, Origin, VaultEntry};
 
 /// A bank debit can take this long, and still buys the seats of an expired hold.
 const LATE_PAYMENT_MS: u64 = 14 * 86_400_000;
@@ -17,7 +18,7 @@ const LAST_MESSAGE_MS: u64 = 3 * 86_400_000;
 
 impl Sale {
     pub(super) fn drop_checkouts(&mut self, orders: &[OrderId]) -> SeatsResult {
-        at_most(orders.len(), AT_ONCE_MAX)?;
+        check_len(orders.len(), ENVELOPES_PER_COMMAND_MAX)?;
 
         self.changing = true;
         for order in orders {
@@ -37,7 +38,7 @@ impl Sale {
         now_ms: u64,
     ) -> (Vec<OrderId>, Option<OrderId>) {
         let mut entries = self.vault.checkouts(from..=OrderId(u128::MAX));
-        let page = entries.by_ref().take(AT_ONCE_MAX);
+        let page = entries.by_ref().take(ENVELOPES_PER_COMMAND_MAX);
         let abandoned = page.filter(|(_, _, entry)| self.is_abandoned(entry, now_ms));
         let mut orders: Vec<OrderId> = abandoned.map(|(order, ..)| order).collect();
         orders.dedup();
@@ -51,14 +52,18 @@ impl Sale {
         let Origin::Checkout { order, hold, .. } = entry.origin else {
             return false;
         };
+        // Count the age from the end of the wait for a slow payment (a bank transfer or debit), or else from the
+        // checkout.
         let since_ms = match self.payment(order).map(Payment::wait) {
-            Some(Wait::Running { .. }) => return false,
-            Some(Wait::Ended { at_ms }) => at_ms,
-            Some(Wait::NotStarted) | None => entry.at_ms,
+            Some(WaitStage::Running { .. }) => return false,
+            Some(WaitStage::Ended { at_ms }) => at_ms,
+            Some(WaitStage::NotStarted) | None => entry.at_ms,
         };
         let age_ms = now_ms.saturating_sub(since_ms);
         match (self.payment(order), hold) {
+            // The purchase of a season ticket is still being decided.
             _ if self.season(order).is_some_and(Season::is_pinned) => false,
+            // The hold has expired, but late money can still buy its seats.
             (Some(payment), _) if payment.lapsed.is_some() => age_ms >= LATE_PAYMENT_MS,
             (Some(payment), _) if payment.was_processing() => age_ms >= LAST_MESSAGE_MS,
             (Some(payment), _) => payment.stage != Stage::Awaiting,

@@ -1,6 +1,8 @@
 //! `EndLease`: reclaims the tickets leased to an offline box office that has not reported its sales. The lease must
 //! have expired. The operator must confirm the number of unreported tickets, which may have been sold and become
 //! invalid.
+//!
+//! `planted(..)` enables a deliberate bug for mutation tests, and is always false in production.
 
 use super::service::{SeatsResult, no_seats};
 use crate::after_sale::{Lease, LeaseStage};

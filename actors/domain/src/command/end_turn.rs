@@ -6,13 +6,15 @@ use crate::command::Request;
 use crate::ids::VisitorId;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
-use crate::waiting_room::Turn;
+use crate::waiting_room::QueueState;
 
 impl Sale {
     pub(super) fn end_turn(&mut self, request: &Request<'_>, visitor: VisitorId) -> SeatsResult {
         let room = self.room().ok_or(Rejection::NoRoom)?;
         let status = room.status(visitor, request.partner);
-        if status.is_some_and(|status| matches!(status.turn, Turn::Served | Turn::Expired)) {
+        if status
+            .is_some_and(|status| matches!(status.turn, QueueState::Served | QueueState::Expired))
+        {
             self.leave_room(request, visitor)?;
         }
         no_seats()

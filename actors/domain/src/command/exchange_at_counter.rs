@@ -1,6 +1,9 @@
 //! `ExchangeAtCounter`: staff exchange tickets of any partner's order for other places in the same event.
 //!
 //! It is a `Deal::Move` whose difference goes through the till. It adds no ticket, so the sale need not be open.
+//!
+//! The *till* records the money that clerks take or pay out, and a *tender* names the clerk and the payment method.
+//! *House seats* are blocked for the venue's own use.
 
 use std::sync::Arc;
 
@@ -53,7 +56,7 @@ impl Sale {
 
         let orders = [cmd.new_order, cmd.order];
         self.with_reversal_note(cmd.order, cmd.note.as_ref(), |sale| {
-            sale.at_till(&cmd.tender, Purpose::Exchange, &orders, |sale| {
+            sale.with_till_entries(&cmd.tender, Purpose::Exchange, &orders, |sale| {
                 sale.with_house_seats(&house_seats, changes, |sale, changes| {
                     Ok(sale.execute_deal(deal, (cmd.new_order, new), &cmd.payment, changes))
                 })

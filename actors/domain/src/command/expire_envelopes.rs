@@ -4,12 +4,14 @@
 
 use super::service::{SeatsResult, no_seats};
 use crate::sale::Sale;
-use crate::vault::AT_ONCE_MAX;
+use crate::vault::ENVELOPES_PER_COMMAND_MAX;
 
 impl Sale {
     pub(super) fn expire_envelopes(&mut self, starts_at_ms: u64) -> SeatsResult {
-        let overdue = self.vault.overdue(self.ends_ms(starts_at_ms), self.now_ms);
-        let overdue: Vec<u32> = overdue.take(AT_ONCE_MAX).collect();
+        let overdue = self
+            .vault
+            .overdue(self.retention_starts_ms(starts_at_ms), self.now_ms);
+        let overdue: Vec<u32> = overdue.take(ENVELOPES_PER_COMMAND_MAX).collect();
 
         self.changing = true;
         let expired = self.vault.erase(&overdue);

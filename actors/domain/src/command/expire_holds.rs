@@ -1,6 +1,8 @@
 //! Expires overdue holds, ordered by deadline and ID.
 //!
 //! This runs before every command, so no command sees an overdue hold. `ExpireHolds` itself only advances log time.
+//!
+//! `planted(..)` enables a deliberate bug for mutation tests, and is always false in production.
 
 use crate::bugs::{Bug, planted};
 use crate::change::{Change, Fact, SeatState};
@@ -18,6 +20,7 @@ impl Sale {
             self.orders.expire_hold(&hold, &self.seating);
             let seats = hold.seats.as_slice();
             self.emit_seats(seats, SeatState::Held, SeatState::Free, changes);
+            // The tickets no longer count against the buyer's waiting-room pass.
             self.credit_pass(hold.buyer, hold.partner, &hold.seats);
             let expired = Fact::HoldExpired {
                 hold: hold.id,

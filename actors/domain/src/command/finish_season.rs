@@ -15,9 +15,11 @@ impl Sale {
     ) -> SeatsResult {
         let is_decided = |it: &&Season| it.round == round && it.stage == Stage::Decided;
         if let Some(mut season) = self.season(order).filter(is_decided).cloned() {
+            // `AtRest` means that no purchase or cancellation is in progress.
             season.stage = Stage::AtRest;
             self.put_season(order, season);
         }
+        // A chargeback that arrived during the round can only be acted on now.
         self.revoke_if_charged_back(order, changes)
     }
 }

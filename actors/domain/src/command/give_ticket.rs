@@ -1,4 +1,8 @@
 //! `GiveTicket`: transfers a ticket to a new holder with a new code. The old code and wristband stop working at once.
+//!
+//! An *envelope* is an encrypted record of personal data in the sale's vault. The flag that accompanies the partner ID
+//! says whether staff entered the data. A ticket's *place* is its index in its order. `planted(..)` enables a
+//! deliberate bug for mutation tests, and is always false in production.
 
 use std::sync::Arc;
 
@@ -53,6 +57,7 @@ impl Sale {
         let number = self.orders.check_paid(order, partner)?.index();
         let ticket = self.ticket_of(order, place)?;
         let allowed = self.after_sale.policy_at(number).handover;
+        // Each transfer policy includes the lower ones. High-demand mode forbids all transfers.
         if allowed < required || required > TransferPolicy::None && self.is_high_demand() {
             return Err(Rejection::HandoverForbidden);
         }

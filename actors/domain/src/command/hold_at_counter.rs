@@ -3,6 +3,10 @@
 //! Complimentary tickets and carts of only house seats (seats blocked for the venue's own use) are *exempt*: they
 //! ignore the sale's opening, release batches, the waiting room, and the limits per hold and per buyer. Other carts
 //! follow the rules of `PlaceHold`.
+//!
+//! With inventory rules (`has_inventory`), a ticket can span several places, of which the first is its *head*. A *weight*
+//! counts both tickets and places, for limits and quotas. A *reservation* is a cart that is kept under a customer's
+//! name, to be paid later. Counter buyers are anonymous (`BuyerId(0)`).
 
 use super::service::SeatsResult;
 use super::{CategoryChoice, HoldLine, PlaceHold, Request};
@@ -14,7 +18,7 @@ use crate::outcome::{SeatRun, SeatRuns};
 use crate::price::{Price, PurchaseOptions, TICKETS_MAX};
 use crate::rejection::Rejection;
 use crate::sale::{Sale, SaleAction};
-use crate::seating::{Composed, Picked, SaleContext, Terms, Weight};
+use crate::seating::{LimitUsage, Picked, PickedTickets, SaleContext, Terms};
 
 /// The contents of a cart. `lines` and `seats` are those of `PlaceHold`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -39,6 +43,7 @@ stored_as! {
     CategoryChoice: |choice| pack(*choice), Some(unpack(choice));
 }
 
+/// Returns the stored form: the category, and whether cheaper ones are also accepted.
 fn pack(choice: CategoryChoice) -> Option<(u16, bool)> {
     match choice {
         CategoryChoice::Any => None,
@@ -98,6 +103,7 @@ impl Sale {
             .as_ref()
             .is_some_and(|old| self.is_within_reservation(old, cart, &named));
 
+        // Temporarily unblock (*lend*) the named house seats. If no other seat is named, the cart has only house seats.
         self.with_house_seats(&house_seats, changes, |sale, changes| {
             let is_named = |line: &HoldLine| matches!(line, HoldLine::Seats { .. });
             let is_all_named = cart.lines.iter().all(is_named);
@@ -167,6 +173,7 @@ impl Sale {
         old_price: Option<&Price>,
     ) -> Result<(Terms, (Picked, Option<NewPrice>)), Rejection> {
         let (partner, channel) = (request.partner, request.channel);
+        // An exempt cart may exceed the limit per hold, up to the most tickets that can be priced.
         let terms = match self.seating.check_composed_terms(cmd, channel, self.now_ms) {
             Err(Rejection::TooManySeats { asked, .. })
                 if is_exempt && asked as usize <= TICKETS_MAX =>
@@ -178,20 +185,27 @@ impl Sale {
             }
             checked => checked?,
         };
+        // A counter must not jump the queue: only the venue itself may sell, and only while nobody is waiting.
         let room = self.room();
-        if !is_exempt && room.is_some_and(|room| !cart.is_in_house || room.census().waiting > 0) {
+        if !is_exempt
+            && room.is_some_and(|room| !cart.is_in_house || room.visitor_counts().waiting > 0)
+        {
             return Err(Rejection::QueueRequired);
         }
-        let Composed {
+        let PickedTickets {
             picked,
             heads,
             trip,
             weight,
         } = self.pick_places(cmd, channel, is_exempt)?;
+        // Zero tickets skips the buyer's limit. The places still count against the channel's quota.
         let tickets = if is_exempt { 0 } else { weight.tickets };
-        let limits =
-            self.seating
-                .check_limits(partner, cmd.buyer, channel, Weight { tickets, ..weight });
+        let limits = self.seating.check_limits(
+            partner,
+            cmd.buyer,
+            channel,
+            LimitUsage { tickets, ..weight },
+        );
         let priced = limits.and_then(|()| {
             if cart.is_complimentary {
                 let prices = self.orders.prices();
@@ -217,13 +231,13 @@ impl Sale {
         cmd: &PlaceHold<'_>,
         channel: ChannelId,
         is_exempt: bool,
-    ) -> Result<Composed, Rejection> {
+    ) -> Result<PickedTickets, Rejection> {
         let closed = self.exclusions(cmd);
-        if !self.seating.has_roles() {
+        if !self.seating.has_inventory() {
             let picked = self.seating.pick(cmd, &closed)?;
             let heads = self.seating.places(cmd, &picked);
-            return Ok(Composed {
-                weight: Weight::from_seats(heads.len() as u32),
+            return Ok(PickedTickets {
+                weight: LimitUsage::from_seats(heads.len() as u32),
                 picked,
                 heads,
                 trip: None,

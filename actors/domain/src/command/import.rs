@@ -1,11 +1,14 @@
 //! `Import`: one step of an import. `crate::import` describes the protocol, and `items` what happens to each row.
+//!
+//! An import is a two-phase commit: batches of rows are *staged*, one event (the *home*) records the decision, and each
+//! event then applies or undoes its rows.
 
 mod items;
 
 use std::sync::Arc;
 
 use super::Request;
-use super::service::{SeatsResult, at_most, no_seats};
+use super::service::{SeatsResult, check_len, no_seats};
 use crate::after_sale::EventStatus;
 use crate::change::Change;
 use crate::ids::SaleId;
@@ -30,14 +33,18 @@ impl Sale {
         let current = imports.current.as_ref().filter(|import| import.id == id);
         let decision = current.map_or_else(|| imports.outcome(id), |import| import.is_committed);
         let staged = current.map(|import| import.batches.len());
+        // `decision` is whether the import was committed, once that is decided. `staged` is its number of batches while
+        // it is in progress.
         match (step, decision, staged) {
             (Step::Apply, Some(is_committed), Some(_)) => {
                 self.apply_import(request, is_committed, changes)
             }
             (Step::Begin { event, home }, None, None) => self.begin_import(id, *event, *home)?,
+            // A repeated `Begin` is a heartbeat.
             (Step::Begin { .. }, None, Some(_)) => self.change_import(|_| {}),
             (Step::Stage { batch, items }, None, Some(staged)) => {
-                at_most(*batch as usize, staged.min(BATCHES_MAX))?;
+                // Reject a gap in the batch numbers, and ignore a batch that is already staged.
+                check_len(*batch as usize, staged.min(BATCHES_MAX))?;
                 if *batch as usize == staged {
                     self.stage_batch(items, changes);
                 }
@@ -46,6 +53,7 @@ impl Sale {
                 self.change_import(|import| import.is_committed = Some(*is_committed));
             }
             (Step::Check, None, Some(_)) => return Err(Rejection::ImportUnderWay),
+            // Repeated steps of a committed import, an `Apply` with nothing to do, and repeated aborts all succeed.
             (_, Some(true), _) | (Step::Apply, ..) => {}
             (Step::Decide { is_committed }, ..) if !*is_committed => {}
             _ => return Err(Rejection::ImportAborted),
@@ -61,7 +69,7 @@ impl Sale {
     }
 
     /// Dry run: stages items in this copy of a sale, and returns the index and rejection of each item that fails.
-    pub fn rehearse_import<'a>(
+    pub fn dry_run_import<'a>(
         mut self,
         items: impl Iterator<Item = &'a Item>,
     ) -> Vec<(usize, Rejection)> {
@@ -88,6 +96,7 @@ impl Sale {
         Ok(())
     }
 
+    /// Updates the current import, and restarts its timeout.
     fn change_import(&mut self, change: impl FnOnce(&mut Import)) {
         self.changing = true;
         if let Some(import) = &mut self.after_sale.header.imports.current {
@@ -104,6 +113,7 @@ impl Sale {
         self.change_import(|import| match failed_at {
             None => import.batches.push(Arc::clone(items)),
             Some(at) => {
+                // Abort, but keep the items that were staged so that they can be undone.
                 let staged = items.iter().take(at).cloned().collect();
                 import.batches.push(Arc::new(staged));
                 import.is_committed = Some(false);
@@ -136,5 +146,13 @@ impl Sale {
             imports.ended.push((ended.id, is_committed));
             self.guard_import();
         }
+    }
+
+    #[deprecated = "renamed to `dry_run_import`"]
+    pub fn rehearse_import<'a>(
+        self,
+        items: impl Iterator<Item = &'a Item>,
+    ) -> Vec<(usize, Rejection)> {
+        self.dry_run_import(items)
     }
 }

@@ -1,9 +1,12 @@
 //! `JoinGroup`: adds a paid group-buying order to one of its partner's groups, creating the group if needed. All
 //! members' tickets become valid when the group has enough buyers.
+//!
+//! An order's *case* is its after-sale record. Its `gathering` is its state in group buying. Group names are compared
+//! *folded*, ignoring case and punctuation.
 
 use super::service::{SeatsResult, check_texts, no_seats};
 use crate::after_sale::{Group, GroupStage};
-use crate::check_in::folded;
+use crate::check_in::normalize_name;
 use crate::ids::{BuyerId, OrderId, PartnerId};
 use crate::rejection::Rejection;
 use crate::sale::{Sale, group_key};
@@ -17,12 +20,15 @@ impl Sale {
     ) -> SeatsResult {
         check_texts([name])?;
         let number = self.orders.check_paid(order, partner)?.index();
-        let state = self.gathering(order).ok_or(Rejection::NotForGroups)?;
+        let state = self
+            .group_membership(order)
+            .ok_or(Rejection::NotForGroups)?;
         let buyer = |order: &OrderId| self.order(*order).map(|order| order.buyer);
-        if folded(name).is_empty() || buyer(&order) == Some(BuyerId(0)) {
+        // Members must be distinct buyers, so an anonymous one (ID 0) cannot join.
+        if normalize_name(name).is_empty() || buyer(&order) == Some(BuyerId(0)) {
             return Err(Rejection::NotForGroups);
         }
-        if folded(&state.group) == folded(name) {
+        if normalize_name(&state.group) == normalize_name(name) {
             return no_seats();
         }
         if !state.group.is_empty() {
@@ -39,6 +45,7 @@ impl Sale {
         if group.stage != GroupStage::Waiting || group.until_ms.min(state.until_ms) <= self.now_ms {
             return Err(Rejection::GroupClosed);
         }
+        // Cancelled orders no longer count as members.
         group.orders.retain(|other| self.is_paid(*other));
         if group.orders.iter().any(|it| buyer(it) == buyer(&order)) {
             return Err(Rejection::InGroupAlready);

@@ -26,6 +26,6 @@ impl Sale {
             class,
             party,
         };
-        self.in_room(|room, now_ms| room.join(&arrival, now_ms).map(|_| ()))
+        self.update_room(|room, now_ms| room.join(&arrival, now_ms).map(|_| ()))
     }
 }

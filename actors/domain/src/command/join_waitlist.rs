@@ -1,13 +1,17 @@
 //! `JoinWaitlist`: subscribes a person to one message when tickets are available again. An event with a waiting room
 //! uses its queue instead.
 //!
-//! `SweepOrders` notifies as many parties as the tickets cover, oldest first, and gives them a head start on the next.
+//! In each *round*, `SweepOrders` notifies as many parties as there are tickets for, oldest first. The next round waits
+//! for `HEAD_START_MS`, to give them time to buy.
+//!
+//! An *envelope* is an encrypted record of personal data in the sale's vault. Its `tags` are keyed hashes of single
+//! fields (0 if absent). The flag that accompanies the partner ID says whether staff entered the data.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::service::{SeatsResult, at_most, no_seats};
-use crate::after_sale::{EventStatus, Mark, ROWS_MAX};
+use super::service::{SeatsResult, check_len, no_seats};
+use crate::after_sale::{EventStatus, ROWS_MAX, TicketIndexKey};
 use crate::command::Request;
 use crate::ids::{ChannelId, PartnerId};
 use crate::rejection::{Phase, Rejection};
@@ -42,7 +46,7 @@ impl Sale {
         };
         let existing = self.waitlist_entry(request.partner, contact);
         if existing.is_none() {
-            at_most(self.vault.waitlist().len(), ROWS_MAX)?;
+            check_len(self.vault.waitlist().len(), ROWS_MAX)?;
         }
 
         self.changing = true;
@@ -57,6 +61,7 @@ impl Sale {
 
     fn waitlist_entry(&self, partner: PartnerId, contact: &Envelope) -> Option<u32> {
         let addresses = (contact.tags.mail, contact.tags.phone);
+        // Search by either address. `max` picks one that is present.
         let similar = self.vault.tagged(addresses.0.max(addresses.1), 0);
         similar.rev().take(SEARCH_MAX).find(|number| {
             self.vault.get(*number).is_some_and(|entry| {
@@ -112,17 +117,18 @@ impl Sale {
             .iter()
             .filter(|it| add_ons.iter().all(|spot| spot.section != Some(it.section)));
         let tickets = admission.map(|it| it.tickets).reduce(u32::saturating_add);
+        // An event without inventory rules lists no sections, so use its total.
         tickets
-            .unwrap_or(self.free_to_admit())
+            .unwrap_or(self.available_admissions())
             .min(self.seating.quota_left(channel))
     }
 
     fn resale_count(&self, channel: ChannelId, now_ms: u64) -> u32 {
         let offered = self
-            .marked(Mark::Offered, Default::default())
+            .tickets_indexed_under(TicketIndexKey::Offered, Default::default())
             .take(SEARCH_MAX);
         let tickets = offered
-            .filter(|number| !self.is_taken(*number, now_ms))
+            .filter(|number| !self.has_pending_resale(*number, now_ms))
             .filter_map(|number| self.ticket(number).ok());
         tickets
             .filter(|ticket| self.check_resellable(ticket, Some(channel), now_ms).is_ok())

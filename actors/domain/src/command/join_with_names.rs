@@ -2,19 +2,22 @@
 //!
 //! A document is in the queue at most once, across all partners. The names on a queue position never change, so that a
 //! good position cannot be sold after the shuffle.
+//!
+//! An *envelope* is an encrypted record of personal data in the sale's vault. Its `tags` are keyed hashes of single
+//! fields (0 if absent). A visitor's `turn` is their state in the waiting room.
 
 use std::sync::Arc;
 
-use super::service::{SeatsResult, at_most, no_seats};
+use super::service::{SeatsResult, check_len, no_seats};
 use crate::command::Request;
 use crate::ids::VisitorId;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::vault::{CHECKOUT_HOLDERS_MAX, Envelope, Origin, Tag};
-use crate::waiting_room::Turn;
+use crate::waiting_room::QueueState;
 
 /// An identity document's registration in the waiting room.
-struct Entry {
+struct Registration {
     envelope: u32,
     visitor: u32,
     name: Tag,
@@ -28,7 +31,7 @@ impl Sale {
         class: u8,
         holders: &[Arc<Envelope>],
     ) -> SeatsResult {
-        at_most(holders.len(), CHECKOUT_HOLDERS_MAX)?;
+        check_len(holders.len(), CHECKOUT_HOLDERS_MAX)?;
         self.vault.check_all(holders.iter())?;
         let room = self.room().ok_or(Rejection::NoRoom)?;
         if holders.is_empty() || holders.iter().any(|holder| holder.tags.document == 0) {
@@ -36,7 +39,7 @@ impl Sale {
         }
         let party = holders.len() as u8;
         let status = room.status(visitor, request.partner);
-        let status = status.filter(|it| it.turn != Turn::Left);
+        let status = status.filter(|it| it.turn != QueueState::Left);
         if status.is_some_and(|it| it.partner != request.partner || !room.is_present(it.number)) {
             // This never creates a position: either it is rejected, or the visitor must leave first.
             return self
@@ -51,10 +54,12 @@ impl Sale {
                 return Err(Rejection::DocumentQueued { at });
             }
             match (status, self.entry_of_document(document)) {
+                // A visitor who joins again must repeat the same names.
                 (Some(status), Some(entry))
                     if (entry.visitor, entry.name, party)
                         == (status.number, holder.tags.name, status.party) => {}
                 (Some(_), _) => return Err(Rejection::NamesDiffer),
+                // A new visitor's document must be neither in the queue nor on a ticket.
                 (None, Some(entry)) if room.is_present(entry.visitor) => {
                     return Err(Rejection::DocumentQueued { at });
                 }
@@ -63,13 +68,14 @@ impl Sale {
                         place: at.saturating_add(1),
                     });
                 }
+                // Any earlier registration belongs to a visitor who is no longer there, and is replaced.
                 (None, entry) => outdated.extend(entry.map(|entry| entry.envelope)),
             }
         }
         if status.is_some() {
             return no_seats();
         }
-        let number = room.census().joined as u32;
+        let number = room.visitor_counts().joined as u32;
         self.join_room(request, visitor, class, party)?;
 
         for envelope in outdated {
@@ -86,17 +92,19 @@ impl Sale {
     fn document_has_ticket(&self, document: Tag) -> bool {
         self.is_high_demand()
             && self.vault.terms().real_names
-            && !self.seating.has_roles()
-            && self.held_by(document).any(|it| self.ticket(it).is_ok())
+            && !self.seating.has_inventory()
+            && self
+                .tickets_by_holder(document)
+                .any(|it| self.ticket(it).is_ok())
     }
 
-    fn entry_of_document(&self, document: Tag) -> Option<Entry> {
+    fn entry_of_document(&self, document: Tag) -> Option<Registration> {
         self.vault.tagged(document, 0).find_map(|envelope| {
             let entry = self.vault.get(envelope)?;
             let Origin::Entrant { number } = entry.origin else {
                 return None;
             };
-            Some(Entry {
+            Some(Registration {
                 envelope,
                 visitor: number,
                 name: entry.envelope.tags.name,

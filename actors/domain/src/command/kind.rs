@@ -4,7 +4,7 @@ use super::CommandKind;
 
 /// The kind of caller that may send a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum AskedBy {
+pub enum CallerKind {
     Partner,
     Operator,
     /// The sale's leader, on its own initiative.
@@ -15,7 +15,7 @@ pub enum AskedBy {
 
 /// A command's effect on seat availability. The leader needs it to reject requests early, without a log entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Seats {
+pub enum SeatEffect {
     /// Takes available seats. A retry must not be rejected early while the first attempt is undecided.
     Takes,
     /// May make seats available, so the early rejection of a later request must wait for it.
@@ -34,42 +34,48 @@ pub enum Retry {
 
 /// A command's category in the gateway's metrics. The set is fixed, so that a new command adds no time series.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Load {
+pub enum MetricCategory {
     Hold,
     Checkout,
     Join,
     Other,
 }
 
-impl Load {
-    pub const ALL: [Load; 4] = [Load::Hold, Load::Checkout, Load::Join, Load::Other];
+impl MetricCategory {
+    pub const ALL: [MetricCategory; 4] = [
+        MetricCategory::Hold,
+        MetricCategory::Checkout,
+        MetricCategory::Join,
+        MetricCategory::Other,
+    ];
 
     /// Returns the value of the `command` metric label.
     pub fn label(self) -> &'static str {
         match self {
-            Load::Hold => "hold",
-            Load::Checkout => "confirm",
-            Load::Join => "join",
-            Load::Other => "other",
+            MetricCategory::Hold => "hold",
+            MetricCategory::Checkout => "confirm",
+            MetricCategory::Join => "join",
+            MetricCategory::Other => "other",
         }
     }
 }
 
 /// One row of the table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct About {
+pub struct CommandInfo {
     /// The command's name in files, metrics and spans.
     pub name: &'static str,
-    pub asked_by: AskedBy,
-    pub seats: Seats,
+    pub asked_by: CallerKind,
+    pub seats: SeatEffect,
     pub retry: Retry,
-    pub load: Load,
+    pub load: MetricCategory,
     /// The first log level that allows the command.
     pub level: u32,
 }
 
 impl CommandKind {
-    /// Returns whether such a command erases personal data, which every node then has to scrub from its files.
+    /// Returns whether such a command erases personal data, which every node must then purge from old logs and
+    /// snapshots.
     #[inline]
     pub const fn erases(self) -> bool {
         matches!(
@@ -87,6 +93,6 @@ impl CommandKind {
             self,
             CommandKind::PlaceHoldWithPass | CommandKind::PlaceHoldWithToken
         );
-        matches!(self.about().seats, Seats::Takes) && !has_pass
+        matches!(self.about().seats, SeatEffect::Takes) && !has_pass
     }
 }

@@ -2,8 +2,11 @@
 //!
 //! The places count as sold, so nothing is sold twice, and their codes are valid at once. They cost the list price of
 //! the first ticket type, without fees. `ReportLease` and `EndLease` return the unsold ones.
+//!
+//! An order's *case* is its after-sale record. `priced.by` is the price list that priced an order. A ticket type's
+//! `who` is the audience that may buy it.
 
-use super::service::{SeatsResult, at_most};
+use super::service::{SeatsResult, check_len};
 use super::{PaymentReference, Request};
 use crate::after_sale::{Lease, LeaseStage};
 use crate::change::Change;
@@ -31,8 +34,9 @@ impl Sale {
         if seller.is_none_or(|seller| seller.kind != SellerKind::PointOfSale) {
             return Err(Rejection::NoPointOfSale);
         }
-        at_most(self.after_sale_header().leases.len(), LEASES_MAX)?;
+        check_len(self.after_sale_header().leases.len(), LEASES_MAX)?;
         let new = self.orders.check_new(order)?;
+        // The order is placed through a temporary hold with an anonymous buyer.
         let id = HoldId(order.0);
         let hold = self.transient_hold(id, BuyerId(0), request.partner, request.channel);
         if self.seating.hold(hold.id).is_some() {
@@ -55,6 +59,7 @@ impl Sale {
 
         let reference = PaymentReference::new(b"lease").unwrap_or_default();
         let sold = self.sell(held, (order, new), &reference, changes);
+        // The lease lasts for as long as any of its tickets may be sold.
         let ends = self.sale_ends_ms(order, until_ms);
         let lease = Lease {
             until_ms: ends.into_iter().max().unwrap_or(until_ms),
@@ -77,7 +82,7 @@ impl Sale {
             let slot = self.after_sale.timetable.slot(ticket.place.section);
             let ends = [
                 slot.map(|slot| slot.sold_until_ms),
-                self.entry_ends_ms(self.bearer(ticket)),
+                self.entry_ends_ms(self.ticket_class(ticket)),
                 type_end.filter(|end_ms| *end_ms > 0),
             ];
             ends.into_iter()

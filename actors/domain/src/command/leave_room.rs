@@ -14,9 +14,10 @@ impl Sale {
         visitor: VisitorId,
     ) -> Result<Done, Rejection> {
         let may_rejoin = self.has(Feature::RejoiningQueue);
-        let done = self.in_room(|room, now_ms| {
+        let done = self.update_room(|room, now_ms| {
             room.leave(visitor, request.partner, now_ms)?;
             if may_rejoin {
+                // `leave` does not cover a visitor whose pass has already ended. `depart` lets them join again too.
                 room.depart(visitor, request.partner, now_ms);
             }
             Ok(())

@@ -29,7 +29,8 @@ impl Sale {
         self.phase = Phase::Open;
         let reset = self.reopen_sale(changes);
         assert!(reset.is_ok(), "an open sale in test mode can be reset");
-        for number in 0..self.vault.taken() {
+        // Delete every record of personal data that was ever stored.
+        for number in 0..self.vault.total_stored() {
             self.vault.remove(number);
         }
         if self.has_used_room() {
@@ -52,8 +53,9 @@ impl Sale {
 
     /// Returns whether the waiting room has had a visitor or reached its opening time.
     pub fn has_used_room(&self) -> bool {
-        self.room()
-            .is_some_and(|room| room.census().joined > 0 || room.plan().open_at_ms <= self.now_ms)
+        self.room().is_some_and(|room| {
+            room.visitor_counts().joined > 0 || room.plan().open_at_ms <= self.now_ms
+        })
     }
 
     fn release_all_holds(&mut self, request: &Request<'_>, changes: &mut Vec<Change>) {

@@ -3,6 +3,11 @@
 //! If nothing is left to pay, or the partner collects it, the deal is executed at once. Otherwise it is stored with its
 //! payment, and `RecordCharge` validates it again and executes it, or refunds the money if it has become invalid. Old
 //! tickets are returned and new ones issued in one command, so a buyer never has both or neither.
+//!
+//! An order's *case* is its after-sale record. An order's *funds* are the amounts that pay for its tickets, by source.
+//! A *premium* is the amount paid above face value for a resold ticket. Ledger entries are first *drafted*, and `post`
+//! then writes them as one posting. A *lineage* links the new order to the purchase whose discounts and refund terms it
+//! inherits. `planted(..)` enables a deliberate bug for mutation tests, and is always false in production.
 
 mod check;
 mod counter;
@@ -11,12 +16,12 @@ mod inherit;
 mod quote;
 
 pub(super) use check::CheckedDeal;
-use check::{Target, Trade};
+use check::{Redemption, Target};
 pub use quote::{DealQuote, ResaleQuote};
 
 use super::service::{SeatsResult, no_seats};
 use super::{PaymentReference, Request};
-use crate::after_sale::{Fund, Source, TicketRecord};
+use crate::after_sale::{Fund, FundSource, TicketRecord};
 use crate::bugs::{Bug, planted};
 use crate::change::Change;
 use crate::features::Feature;
@@ -24,7 +29,7 @@ use crate::ids::{BuyerId, HoldId, OrderId};
 use crate::ledger::{Account, Cause};
 use crate::orders::{Deal, Money, NewOrder, Payment};
 use crate::outcome::SeatRuns;
-use crate::price::Word;
+use crate::price::ShortString;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 
@@ -49,11 +54,11 @@ pub enum Payer {
         most: i64,
     },
     Provider {
-        provider: Word,
+        provider: ShortString,
     },
     /// A provider, if the deal is no worse than the quote that the buyer accepted. Needs log level 3.
     Quoted {
-        provider: Word,
+        provider: ShortString,
         most: i64,
         refund_least: i64,
     },
@@ -93,9 +98,11 @@ impl Sale {
             }
             Payer::Provider { provider } | Payer::Quoted { provider, .. } => *provider,
         };
+        // A provider must collect the rest, so store the deal with a new payment. `slow` has the terms for a bank
+        // transfer or debit, if one is allowed.
         self.orders.check_payment_capacity()?;
         let hold = self.seating.hold(cmd.hold).unwrap_or(&checked.owner);
-        let slow = self.check_slow((cmd.order, hold), provider, Some(&cmd.deal))?;
+        let slow = self.check_slow_payment((cmd.order, hold), provider, Some(&cmd.deal))?;
 
         self.changing = true;
         let money = Money {
@@ -105,6 +112,7 @@ impl Sale {
         let deal = Some(Box::new(cmd.deal.clone()));
         self.orders
             .await_payment(new, &checked.owner, provider, money, deal, self.now_ms);
+        // Reserve the offered ticket for this buyer while they pay.
         if let Deal::Resale { ticket, .. } = cmd.deal {
             self.after_sale.ticket_records.update(ticket, |record| {
                 if let Some(offer) = &mut record.offer {
@@ -112,8 +120,8 @@ impl Sale {
                 }
             });
         }
-        self.allow_slow(cmd.order, slow, changes);
-        self.watch_attempt(cmd.order, checked.owner.partner, checked.owner.buyer);
+        self.enable_slow_payment(cmd.order, slow, changes);
+        self.flag_excess_attempts(cmd.order, checked.owner.partner, checked.owner.buyer);
         no_seats()
     }
 
@@ -150,23 +158,25 @@ impl Sale {
             price,
             mut lineage,
         } = checked;
-        if let Trade::Tickets { old, .. } | Trade::Resold { old, .. } = &trade {
+        // 1. Record what the new order inherits, while the old tickets still exist.
+        if let Redemption::Tickets { old, .. } | Redemption::Resold { old, .. } = &trade {
             if let Some(price) = &price {
                 self.share_discounts(old, order, price);
             }
             self.record_retained(old);
         }
+        // 2. Consume the voucher or the old tickets, and collect the funds and details that move to the new order.
         let partner = owner.partner;
         let (mut amount, mut inherited, mut holders) = (due, None, Vec::new());
         let (mut chosen_at_ms, mut premium) = (None, None);
         let (mut exchanged, mut moved_premium) = (None, None);
         let (cause, mut funds) = match trade {
-            Trade::Voucher { key, credit } => {
-                self.load_voucher(key, credit.saturating_neg());
-                let (source, amount) = (Source::Voucher { key }, credit);
+            Redemption::Voucher { key, credit } => {
+                self.credit_voucher(key, credit.saturating_neg());
+                let (source, amount) = (FundSource::Voucher { key }, credit);
                 (Cause::Sale, vec![Fund { source, amount }])
             }
-            Trade::Tickets {
+            Redemption::Tickets {
                 old,
                 credit,
                 goodwill,
@@ -176,18 +186,18 @@ impl Sale {
                 inherited = case.map(|it| (it.contact, it.email_changes, it.referral.clone()));
                 chosen_at_ms = Some(self.chosen_at_ms(id));
                 holders.extend(old.tickets.iter().map(|ticket| {
-                    let kind = self.bearer(ticket).kind.to_owned();
+                    let kind = self.ticket_class(ticket).kind.to_owned();
                     (kind, self.ticket_record(ticket.number).cloned())
                 }));
                 let tickets = old.tickets.len() as u32;
-                let (_, funds) = self.take_back(old, credit, changes);
+                let (_, funds) = self.apply_removal(old, credit, changes);
                 self.record_exchange(id, order);
                 (exchanged, moved_premium) = (Some((id, goodwill)), self.take_premium(id));
                 let tally = &mut self.after_sale.header.tally;
                 tally.exchanged = tally.exchanged.saturating_add(tickets);
                 (Cause::Exchange, funds)
             }
-            Trade::Resold { old, profit } => {
+            Redemption::Resold { old, profit } => {
                 // The inherited price has the time of the first purchase.
                 chosen_at_ms = lineage.is_some().then_some(self.now_ms);
                 premium = Some((old.order.id, profit));
@@ -197,13 +207,14 @@ impl Sale {
                     case.profit = case.profit.saturating_add(profit)
                 });
                 let seller = old.order.id;
-                self.take_back(old, 0, changes);
+                self.apply_removal(old, 0, changes);
                 self.record_resale(seller, profit);
                 let tally = &mut self.after_sale.header.tally;
                 tally.resold = tally.resold.saturating_add(1);
                 (Cause::Resale, Vec::new())
             }
         };
+        // 3. Place the new order.
         let has_hold = matches!(target, Target::Hold(_));
         let held = match target {
             Target::Hold(held) => {
@@ -219,8 +230,9 @@ impl Sale {
         let seats = held.map(|held| self.place_order(held, (order, new), reference, changes));
         self.inherit_holders(order, holders);
         if let Some(lineage) = &mut lineage {
-            self.place_notices(order, lineage);
+            self.resolve_notice_places(order, lineage);
         }
+        // 4. Record its funding. Each earlier payment lists the order as an *heir*, so that a chargeback can find it.
         let mut sources = funds.clone();
         let extra = moved_premium.map(|premium| premium.fund);
         sources.extend(extra.filter(|it| funds.iter().all(|fund| fund.source != it.source)));
@@ -229,9 +241,9 @@ impl Sale {
         }
         let source = self
             .payment(order)
-            .map_or(Source::Partner, |_| Source::Payment { order });
+            .map_or(FundSource::Partner, |_| FundSource::Payment { order });
         let mut at_partner = Vec::new();
-        if source == Source::Partner && due > 0 {
+        if source == FundSource::Partner && due > 0 {
             at_partner.push((self.now_ms, due));
             self.draft(Account::Partner { partner }, due);
         }
@@ -239,13 +251,14 @@ impl Sale {
         funds.retain(|fund| fund.amount > 0);
         let (contact, email_changes, referral) = inherited.unwrap_or_default();
         let is_imported = exchanged.is_some_and(|(old, _)| self.is_imported(old));
-        let taken_elsewhere = exchanged.map_or(0, |(old, _)| self.taken_elsewhere(old));
+        let taken_elsewhere = exchanged.map_or(0, |(old, _)| self.collected_by_other_counters(old));
         self.change_case(order, |case| {
             (case.email_changes, case.taken_elsewhere) = (email_changes, taken_elsewhere);
             case.imported = is_imported.then(Box::default);
             (case.chosen_at_ms, case.lineage) = (chosen_at_ms, lineage.map(Box::new));
             (case.funds, case.at_partner, case.referral) = (funds, at_partner, referral)
         });
+        // 5. Draft the earnings, attach the contact details, and post to the ledger.
         if let Some((_, goodwill)) = exchanged.filter(|_| self.has(Feature::ExchangesKeepTerms)) {
             self.draft_exchange(order, goodwill, moved_premium);
         } else {
@@ -261,6 +274,7 @@ impl Sale {
             self.set_contact(order, contact);
         }
         self.post(cause, order);
+        // 6. Update the old order's invoice and withheld money, and start group buying if it applies.
         if let Some((old, _)) = exchanged {
             self.inherit_invoice(old, order);
             self.release_withheld(old);
@@ -280,7 +294,7 @@ impl Sale {
         let mut new = self.tickets(order).unwrap_or_default();
         let (mut pairs, mut others) = (Vec::new(), Vec::new());
         for (kind, record) in old {
-            match new.iter().position(|it| self.bearer(it).kind == kind) {
+            match new.iter().position(|it| self.ticket_class(it).kind == kind) {
                 Some(at) => pairs.push((new.remove(at), record)),
                 None => others.push(record),
             }
@@ -305,7 +319,7 @@ impl Sale {
 /// Returns the orders whose payments are among the funds.
 fn funding_orders(funds: &[Fund]) -> impl Iterator<Item = OrderId> {
     funds.iter().filter_map(|fund| match fund.source {
-        Source::Payment { order } => Some(order),
-        Source::Partner | Source::Voucher { .. } | Source::Season { .. } => None,
+        FundSource::Payment { order } => Some(order),
+        FundSource::Partner | FundSource::Voucher { .. } | FundSource::Season { .. } => None,
     })
 }

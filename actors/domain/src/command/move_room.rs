@@ -11,9 +11,9 @@ impl Sale {
         lobby_at_ms: u64,
         open_at_ms: u64,
     ) -> Result<Done, Rejection> {
-        self.in_room(|room, now_ms| {
+        self.update_room(|room, now_ms| {
             if open_at_ms > now_ms {
-                room.move_times(lobby_at_ms, open_at_ms)
+                room.reschedule(lobby_at_ms, open_at_ms)
             } else {
                 Err(Refusal::PlanInvalid)
             }

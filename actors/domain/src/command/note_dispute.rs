@@ -1,12 +1,15 @@
 //! `NoteDispute`: spreads a season ticket's dispute status. The first event, which holds the payment, sends this to the
 //! other events, and then applies it to itself to record that they were informed.
+//!
+//! A season ticket's `standing` says whether it is unsold, sold or cancelled. Dispute statuses are ordered and only
+//! advance, so a repeated or late command changes nothing.
 
 use super::service::{SeatsResult, no_seats};
 use crate::after_sale::OutboxTopic;
 use crate::features::Feature;
 use crate::ids::{OrderId, SaleId};
 use crate::sale::Sale;
-use crate::season::{DisputeStatus, Season, Standing};
+use crate::season::{DisputeStatus, Season, SeasonStatus};
 
 impl Sale {
     pub(super) fn note_dispute(
@@ -21,7 +24,7 @@ impl Sale {
                 && season.dispute.announced < status
         };
         if let Some(mut season) = self.season(order).filter(is_newer).cloned() {
-            if season.dispute.status < status && season.standing == Standing::Sold {
+            if season.dispute.status < status && season.standing == SeasonStatus::Sold {
                 self.mark_order_changed(order);
                 self.notify(order, OutboxTopic::PaymentChanged);
             }

@@ -1,11 +1,13 @@
 //! `NotePayment`: records a status update for an open payment that involves no money. A late update is ignored.
+//!
+//! A payment's `lapsed` holds the seats and price of its expired hold, which late money can still buy.
 
 use super::service::{SeatsResult, check_texts, no_seats};
 use crate::after_sale::TEXT_MAX;
 use crate::change::Change;
 use crate::ids::OrderId;
 use crate::orders::{Payment, Stage};
-use crate::price::Word;
+use crate::price::ShortString;
 use crate::sale::Sale;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -36,13 +38,14 @@ impl Sale {
     pub(super) fn note_payment(
         &mut self,
         order: OrderId,
-        provider: Word,
+        provider: ShortString,
         note: &PaymentNote,
         changes: &mut Vec<Change>,
     ) -> SeatsResult {
         if let PaymentNote::Refused { reason } = note {
             check_texts([reason])?;
         }
+        // Bank transfers have no provider that could send updates.
         let applies = |it: &&Payment| {
             it.is_open
                 && it.provider == provider

@@ -1,13 +1,13 @@
 //! `NoteReading`: audits an access to unmasked personal data. A node reveals the data only after this is in the log.
 
-use super::service::{SeatsResult, at_most, no_seats};
+use super::service::{SeatsResult, check_len, no_seats};
 use crate::sale::Sale;
-use crate::vault::AT_ONCE_MAX;
+use crate::vault::ENVELOPES_PER_COMMAND_MAX;
 
 impl Sale {
     /// `numbers` lists the vault entries, if specific ones are read.
     pub(super) fn note_reading(&mut self, numbers: &[u32]) -> SeatsResult {
-        at_most(numbers.len(), AT_ONCE_MAX)?;
+        check_len(numbers.len(), ENVELOPES_PER_COMMAND_MAX)?;
 
         self.changing = true;
         let header = self.vault.header_mut();

@@ -2,6 +2,9 @@
 //! tickets.
 //!
 //! A note can name a person, so it is kept in the vault and is erased with any other personal data of its order.
+//!
+//! An *envelope* is an encrypted record of personal data in the sale's vault. The flag that accompanies the partner ID
+//! says whether staff entered the data. An order's *case* is its after-sale record.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -1,14 +1,18 @@
 //! `OfferTicket`: offers a ticket for resale, or withdraws the offer if there is no price. Both give the ticket a new
 //! code, and it cannot be checked in while it is offered. `MakeDeal` buys it.
+//!
+//! `priced.by` is the price list that priced an order. An order's *funds* are the amounts that pay for its tickets, by
+//! source. Amounts must be multiples of the price list's *step*, to which `round_down_to_step` rounds down. *High-demand mode*
+//! forbids transfers and resales. An offer's `taker` is the order that is paying for it.
 
 use super::service::{SeatsResult, no_seats};
 use crate::after_sale::{CodeChange, Fund, Offer};
 use crate::features::Feature;
 use crate::ids::{ChannelId, OrderId, PartnerId};
 use crate::policy::TransferPolicy;
-use crate::price::{AMOUNT_MAX, Paid, part_of, sum};
+use crate::price::{AMOUNT_MAX, PricedTicket, prorate, sum};
 use crate::rejection::Rejection;
-use crate::sale::{Priced, Repricing, Sale, SaleAction};
+use crate::sale::{PriceWithList, Repricing, Sale, SaleAction};
 use crate::seating::SaleContext;
 use crate::ticket::{Ticket, TicketNumber};
 
@@ -53,9 +57,10 @@ impl Sale {
             self.resale_cap(&ticket).unwrap_or(0).max(face.price)
         };
         match price {
+            // The price must be within the cap, and a multiple of the step unless it is exactly the face value.
             Some(price)
                 if !(0..=max).contains(&price)
-                    || price != face.price && priced.by.list.chargeable(price) != price =>
+                    || price != face.price && priced.by.list.round_down_to_step(price) != price =>
             {
                 return Err(Rejection::AmountNotAllowed {
                     most: max.unsigned_abs(),
@@ -86,7 +91,7 @@ impl Sale {
         now_ms: u64,
     ) -> Result<(), Rejection> {
         let now_ms = now_ms.max(self.now_ms);
-        self.check_on_sale(SaleAction::Resale, [self.bearer(ticket)], now_ms)?;
+        self.check_on_sale(SaleAction::Resale, [self.ticket_class(ticket)], now_ms)?;
         self.check_unused(ticket.order, &[*ticket])?;
         if !self.has(Feature::ResaleLimits) {
             return Ok(());
@@ -127,11 +132,11 @@ impl Sale {
 
     /// Checks that a ticket is valid as an order by itself, and that the rest of its order is valid without it.
     fn check_separable(&self, ticket: &Ticket) -> Result<(), Rejection> {
-        if !self.seating.has_roles() {
+        if !self.seating.has_inventory() {
             return Ok(());
         }
         self.seating
-            .check_whole(&self.places_of_tickets(&[*ticket]))?;
+            .check_valid_combination(&self.places_of_tickets(&[*ticket]))?;
         self.check_removal(ticket.order, &[ticket.number.place], Repricing::Keep)
             .map(drop)
     }
@@ -141,7 +146,7 @@ impl Sale {
         let order = self
             .order(ticket.order)
             .filter(|_| self.has(Feature::ResaleLimits))?;
-        let Priced { price, by, .. } = self.listed_price_of_order(order.id)?;
+        let PriceWithList { price, by, .. } = self.listed_price_of_order(order.id)?;
         let tickets = self.tickets(order.id).ok()?;
         let index = tickets.iter().position(|other| other == ticket)?;
         let paid = sum([
@@ -151,13 +156,18 @@ impl Sale {
         ]);
         let reduced = by.list.reduced_to(&price, paid, order.channel);
         let face = reduced.tickets.get(index)?.price;
+        // A ticket that was bought below face value has a *markdown*. Money paid beyond its price raises the cap by up
+        // to that amount.
         let markdown = self.lineage(order.id).map_or(0, |lineage| lineage.markdown);
         let excess = paid.saturating_sub(price.total).min(markdown).max(0);
-        Some(self.chargeable(order.id, face.saturating_add(excess)))
+        Some(self.round_down_to_step(order.id, face.saturating_add(excess)))
     }
 
     /// Returns what was paid for a ticket, without fees.
-    pub(super) fn face_value(&self, ticket: &Ticket) -> Result<(Priced, Paid), Rejection> {
+    pub(super) fn face_value(
+        &self,
+        ticket: &Ticket,
+    ) -> Result<(PriceWithList, PricedTicket), Rejection> {
         let priced = self
             .price_of_order(ticket.order)
             .ok_or(Rejection::NoPrices)?;
@@ -165,16 +175,17 @@ impl Sale {
         let index = tickets.iter().position(|other| other == ticket);
         let paid = index.and_then(|it| priced.price.tickets.get(it)).copied();
         let mut paid = paid.ok_or(Rejection::UnknownTicket)?;
+        // Scale the price down if refunds have left the order with less money than it cost.
         let funds = Fund::total(&self.funds(ticket.order));
-        paid.price = part_of(paid.price, funds, priced.price.total);
+        paid.price = prorate(paid.price, funds, priced.price.total);
         if self.has(Feature::ChargeableAmounts) {
-            paid.price = self.chargeable(ticket.order, paid.price);
+            paid.price = self.round_down_to_step(ticket.order, paid.price);
         }
         Ok((priced, paid))
     }
 
     /// Returns whether a buyer is paying for a ticket on offer.
-    pub fn is_taken(&self, ticket: TicketNumber, now_ms: u64) -> bool {
+    pub fn has_pending_resale(&self, ticket: TicketNumber, now_ms: u64) -> bool {
         let taker = self
             .ticket_record(ticket)
             .and_then(|record| self.payment(record.offer?.taker?));
@@ -182,9 +193,14 @@ impl Sale {
     }
 
     pub(super) fn check_no_pending_resale(&self, ticket: TicketNumber) -> Result<(), Rejection> {
-        if self.is_taken(ticket, self.now_ms) {
+        if self.has_pending_resale(ticket, self.now_ms) {
             return Err(Rejection::OfferTaken);
         }
         Ok(())
+    }
+
+    #[deprecated = "renamed to `has_pending_resale`"]
+    pub fn is_taken(&self, ticket: TicketNumber, now_ms: u64) -> bool {
+        self.has_pending_resale(ticket, now_ms)
     }
 }

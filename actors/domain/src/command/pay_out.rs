@@ -1,4 +1,6 @@
 //! `PayOut`: a clerk hands a buyer the whole refund that is owed. A second attempt finds nothing owed, and is rejected.
+//!
+//! The *till* records the money that clerks take or pay out, and a *tender* names the clerk and the payment method.
 
 use super::service::{SeatsResult, no_seats};
 use crate::after_sale::Creditor;
@@ -10,6 +12,7 @@ use crate::till::{Purpose, Tender};
 impl Sale {
     pub(super) fn pay_out(&mut self, order: OrderId, amount: i64, tender: &Tender) -> SeatsResult {
         self.orders.get(order).ok_or(Rejection::UnknownOrder)?;
+        // Pay nothing out while an exchange from another event may still be refused.
         self.check_credited(order)?;
         let owed = self.debt(Creditor::Buyer { order });
         if amount != owed || owed == 0 {

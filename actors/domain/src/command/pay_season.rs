@@ -6,7 +6,7 @@
 use super::service::{SeatsResult, no_seats};
 use crate::ids::{HoldId, OrderId, PartnerId, SaleId};
 use crate::orders::{Deal, Money};
-use crate::price::Word;
+use crate::price::ShortString;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::season::first_and_others;
@@ -19,13 +19,14 @@ impl Sale {
         hold: HoldId,
         order: OrderId,
         parts: &[(SaleId, i64)],
-        provider: Word,
+        provider: ShortString,
     ) -> SeatsResult {
         let (events, prices): (Vec<SaleId>, Vec<i64>) = parts.iter().copied().unzip();
         first_and_others(&events)?;
         let held = self.check_season_hold(order, hold, partner)?;
         let new = self.orders.check_new(order)?;
         let local = self.orders.owed_for(hold).ok_or(Rejection::NoPrices)?;
+        // No price may be negative, the total must be positive, and the first price must be that of this event's hold.
         let add = |sum: i64, price: &i64| sum.checked_add(*price).filter(|_| *price >= 0);
         let amount = (prices.iter().try_fold(0, add))
             .filter(|total| *total > 0 && prices.first() == Some(&local.amount))
@@ -33,13 +34,14 @@ impl Sale {
         self.orders.check_payment_capacity()?;
         let parts = parts.to_vec();
         let deal = Some(Box::new(Deal::Season { parts }));
-        self.check_slow((order, held.hold()), provider, deal.as_deref())?;
+        // Reject a bank transfer, which would lock all the events for days.
+        self.check_slow_payment((order, held.hold()), provider, deal.as_deref())?;
 
         self.changing = true;
         let (hold, money) = (held.hold(), Money { amount, ..local });
         self.orders
             .await_payment(new, hold, provider, money, deal, self.now_ms);
-        self.watch_attempt(order, partner, hold.buyer);
+        self.flag_excess_attempts(order, partner, hold.buyer);
         no_seats()
     }
 }

@@ -1,6 +1,9 @@
 //! `PinSeason`: the prepare step of a season ticket's two-phase commit, which the first event sends to the others.
 //!
 //! Success pins (locks) this event's hold or order until `SettleSeason`. A pin for a finished round is rejected.
+//!
+//! A season ticket's `standing` says whether it is unsold, sold or cancelled. A *round* is one attempt to buy or cancel
+//! it, and rounds after `PURCHASE_ROUND` are cancellations.
 
 use super::service::{SeatsResult, no_seats};
 use crate::change::Change;
@@ -9,7 +12,7 @@ use crate::orders::Money;
 use crate::outcome::SeatRun;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
-use crate::season::{PURCHASE, Season, Share, Standing, Terms};
+use crate::season::{PURCHASE_ROUND, Season, SeasonStatus, Share, Terms};
 
 impl Sale {
     /// In a purchase, `seats` are those of the first event's hold. `paid` names this event and the money that a provider
@@ -24,11 +27,13 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> SeatsResult {
         match self.season(order) {
-            None if round == PURCHASE => {
+            None if round == PURCHASE_ROUND => {
                 let held = self.check_season_hold(order, terms.hold, terms.partner)?;
                 if held.hold().seats.as_slice() != seats {
                     return Err(Rejection::SeasonSeatsDiffer);
                 }
+                // The money that was collected for this event must equal its hold's price, or be 0 if the hold has
+                // none.
                 let price = self.orders.owed_for(terms.hold);
                 if paid
                     .is_some_and(|(_, paid)| paid != price.unwrap_or(Money { amount: 0, ..paid }))
@@ -42,13 +47,14 @@ impl Sale {
                 Ok(self.pin_hold(held, order, season, changes))
             }
             None => Err(Rejection::UnknownOrder),
-            Some(season) if season.terms != *terms || season.is_first() => {
+            Some(season) if season.terms != *terms || season.is_coordinator() => {
                 Err(Rejection::OrderIdInUse)
             }
+            // A repeated pin succeeds.
             Some(season) if season.round == round && season.is_pinned() => no_seats(),
             Some(season) if season.round >= round => Err(Rejection::SeasonTimedOut),
             Some(season) if season.is_pinned() => Err(Rejection::SeasonUnderWay),
-            Some(season) if season.standing == Standing::Unsold => Err(Rejection::UnknownOrder),
+            Some(season) if season.standing == SeasonStatus::Unsold => Err(Rejection::UnknownOrder),
             Some(season) => {
                 self.pin_order(order, season.clone(), round)?;
                 no_seats()

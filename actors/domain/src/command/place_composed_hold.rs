@@ -3,13 +3,16 @@
 //!
 //! The checks are those of `place_hold.rs`, but the channel's quota is checked after picking seats, because only then
 //! is the number of places known.
+//!
+//! *Composing* picks all the places of each ticket. `heads` has each ticket's first place, and `weight` counts the
+//! tickets and places for limits and quotas.
 
 use super::{PlaceHold, Request};
 use crate::change::Change;
 use crate::outcome::Done;
 use crate::rejection::Rejection;
 use crate::sale::{Sale, SaleAction};
-use crate::seating::{Composed, SaleContext, Terms, Weight};
+use crate::seating::{LimitUsage, PickedTickets, SaleContext, Terms};
 
 impl Sale {
     #[inline(never)]
@@ -20,7 +23,7 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
         let (terms, composed) = self.compose(request, cmd, self.now_ms)?;
-        let Composed {
+        let PickedTickets {
             picked,
             heads,
             trip,
@@ -43,13 +46,18 @@ impl Sale {
         request: &Request<'_>,
         cmd: &PlaceHold<'_>,
         now_ms: u64,
-    ) -> Result<(Terms, Composed), Rejection> {
+    ) -> Result<(Terms, PickedTickets), Rejection> {
         self.check_on_sale(SaleAction::Purchase, [], now_ms)?;
         let (partner, channel) = (request.partner, request.channel);
         let terms = self.seating.check_composed_terms(cmd, channel, now_ms)?;
         self.check_pass(cmd, partner, terms.seats)?;
         let tickets = terms.seats;
-        (self.seating).check_limits(partner, cmd.buyer, channel, Weight { tickets, places: 0 })?;
+        (self.seating).check_limits(
+            partner,
+            cmd.buyer,
+            channel,
+            LimitUsage { tickets, places: 0 },
+        )?;
         let channel = Some(channel);
         let composed =
             (self.seating).compose(cmd, &self.exclusions(cmd), SaleContext { channel, now_ms })?;

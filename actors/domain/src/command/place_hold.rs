@@ -9,6 +9,8 @@
 //! 6. The price list, if any, lets the buyer have these tickets, and prices them.
 //!
 //! Events with inventory rules use `place_composed_hold.rs`.
+//!
+//! `wishes` are the buyer's purchase options, such as ticket types and promo codes.
 
 use crate::change::{Change, Fact, SeatState};
 use crate::command::Request;
@@ -20,10 +22,10 @@ use crate::ids::SeatRef;
 use crate::inventory::Trip;
 use crate::orders::{NewPrice, PriceQuery};
 use crate::outcome::{Done, SeatRuns};
-use crate::price::{PurchaseOptions, Spot, TICKETS_MAX};
+use crate::price::{PriceLocation, PurchaseOptions, TICKETS_MAX};
 use crate::rejection::Rejection;
 use crate::sale::{Sale, SaleAction};
-use crate::seating::{ClosedCategories, Picked, Seating, Terms, Weight};
+use crate::seating::{ClosedCategories, LimitUsage, Picked, Seating, Terms};
 use crate::venue::SectionPlan;
 
 impl Sale {
@@ -34,6 +36,7 @@ impl Sale {
         cmd: &PlaceHold<'_>,
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
+        // If admission has ended for some sections or ticket types, keep those out of the hold.
         if self.may_lack_entry(self.now_ms) {
             return self.with_open_entry(cmd, self.now_ms, |sale, cmd| {
                 sale.pick_and_hold(request, cmd, changes)
@@ -49,7 +52,8 @@ impl Sale {
         cmd: &PlaceHold<'_>,
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
-        if self.seating.has_roles() {
+        // Sections have roles only under inventory rules.
+        if self.seating.has_inventory() {
             return self.place_composed_hold(request, cmd, changes);
         }
         let terms = self.check_place_hold(request, cmd)?;
@@ -173,7 +177,7 @@ impl Sale {
             });
         }
         spots.clear();
-        spots.extend(places.iter().map(|place| Spot {
+        spots.extend(places.iter().map(|place| PriceLocation {
             category: self.category(*place),
             section: Some(place.section),
         }));
@@ -199,10 +203,11 @@ impl Sale {
         if !self.has(Feature::PromoCodeUses) {
             price.clear_codes();
         }
+        // A hold's seats are sorted, so put the ticket prices in the same order.
         if !places.is_sorted() {
             let mut order: Vec<u16> = (0_u16..).take(places.len()).collect();
             order.sort_by_key(|at| places.get(usize::from(*at)));
-            price.arrange(&order);
+            price.reorder(&order);
         }
         self.pricing_buffers = (places, spots);
         Ok(Some(price))
@@ -234,7 +239,7 @@ impl Sale {
             request.partner,
             cmd.buyer,
             request.channel,
-            Weight::from_seats(terms.seats),
+            LimitUsage::from_seats(terms.seats),
         )?;
         Ok(terms)
     }

@@ -2,10 +2,14 @@
 //!
 //! The new tickets are sold first, so the buyer is never without a seat. Each step is idempotent, and the new event's
 //! leader completes an interrupted exchange. The credit passes through the counter's account in both ledgers.
+//!
+//! The *till* records the money that clerks take or pay out, and a *tender* names the clerk and the payment method. An
+//! order's *case* is its after-sale record. A *reversal* records tickets or money that left an order, as in a return or
+//! refund. The *credit* is the value of the old tickets that goes towards the new ones.
 
 use super::PaymentReference;
-use super::service::{SeatsResult, at_most, no_seats};
-use crate::after_sale::{Rebooked, Rebooking, TradeIn};
+use super::service::{SeatsResult, check_len, no_seats};
+use crate::after_sale::{RebookDecision, Rebooking, TradeIn};
 use crate::change::Change;
 use crate::ids::{HoldId, OrderId, PartnerId, SeatRef};
 use crate::ledger::{Account, Cause};
@@ -58,7 +62,7 @@ impl Sale {
     }
 
     /// Returns the decision about exchanging tickets of `order` for `new_order`, once there is one.
-    pub fn rebooked(&self, order: OrderId, new_order: OrderId) -> Option<Rebooked> {
+    pub fn rebooked(&self, order: OrderId, new_order: OrderId) -> Option<RebookDecision> {
         let decisions = &self.case(order)?.rebooked;
         decisions.iter().find(|it| it.order == new_order).copied()
     }
@@ -118,7 +122,7 @@ impl Sale {
         if pending.iter().any(is_same) {
             return no_seats();
         }
-        at_most(pending.len().saturating_add(1), PENDING_MAX)?;
+        check_len(pending.len().saturating_add(1), PENDING_MAX)?;
         // Unlike a sale, an exchange cannot take another seller's reservation.
         let _own = self.seating.check_hold(hold, partner)?;
         let held = self.check_cart(hold, partner)?;
@@ -135,6 +139,7 @@ impl Sale {
             return Err(Rejection::AnotherCurrency);
         }
         let cost = self.price_of_hold(hold).map_or(0, |it| it.price.total);
+        // Both quoted amounts must equal the hold's price, and the credit cannot exceed it.
         if [price.amount, total] != [cost; 2] || !(0..=cost).contains(&credit) {
             return Err(Rejection::AmountNotAllowed {
                 most: cost.unsigned_abs(),
@@ -156,13 +161,14 @@ impl Sale {
     }
 
     fn decide_rebooking(&mut self, cmd: &TradeIn, changes: &mut Vec<Change>) -> SeatsResult {
+        // Decide only once. A repeated command returns the stored decision.
         if self.orders.get(cmd.order).is_some() && self.rebooked(cmd.order, cmd.new_order).is_none()
         {
             let index = self.reversals(cmd.order).len() as u32;
             let result = self.with_reversal_note(cmd.order, cmd.note.as_ref(), |sale| {
                 sale.trade_in(cmd, changes)
             });
-            let decision = Rebooked {
+            let decision = RebookDecision {
                 event: cmd.new_event,
                 order: cmd.new_order,
                 reversal: result.is_ok().then_some(index),
@@ -191,8 +197,8 @@ impl Sale {
         }
 
         let (partner, tickets) = (old.order.partner, old.tickets.len() as u32);
-        let seats = self.at_till(&cmd.tender, Purpose::Exchange, &[order], |sale| {
-            let (seats, _) = sale.take_back(old, credit, changes);
+        let seats = self.with_till_entries(&cmd.tender, Purpose::Exchange, &[order], |sale| {
+            let (seats, _) = sale.apply_removal(old, credit, changes);
             sale.draft(Account::Partner { partner }, credit.saturating_neg());
             sale.post(Cause::Exchange, order);
             Ok(seats)
@@ -228,6 +234,7 @@ impl Sale {
             self.copy_personal_data(partner, order, rebooking);
             return no_seats();
         }
+        // The old event has refused, so cancel the new order and reverse its till entries.
         let plan = self.check_take_back(order, &[]).ok();
         let seats = plan.map(|plan| self.refund(plan, changes));
         // The buyer has paid nothing, so nothing is owed, even if the event was cancelled in between.
@@ -244,7 +251,9 @@ impl Sale {
     fn copy_personal_data(&mut self, partner: PartnerId, order: OrderId, rebooking: Rebooking) {
         let mut tickets = self.tickets(order).unwrap_or_default();
         for (kind, holder) in rebooking.holders.iter().take(tickets.len()) {
-            let at = tickets.iter().position(|it| self.bearer(it).kind == kind);
+            let at = tickets
+                .iter()
+                .position(|it| self.ticket_class(it).kind == kind);
             let place = tickets.remove(at.unwrap_or(0)).number.place;
             if holder.is_some() {
                 let _refusal =

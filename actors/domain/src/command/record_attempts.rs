@@ -1,7 +1,10 @@
 //! `RecordAttempts`: records the results of a leader's delivery attempts to one destination. It replaces
 //! `RecordDelivery` from log level 3 on. Both are ignored unless the destination's outbox position is still `from`.
+//!
+//! A *destination* is a webhook endpoint, email server or SMS service, and its *position* is its progress through the
+//! outbox.
 
-use super::service::{SeatsResult, at_most, no_seats};
+use super::service::{SeatsResult, check_len, no_seats};
 use crate::after_sale::{CAUSE_MAX, UndeliveredMessage};
 use crate::sale::Sale;
 
@@ -30,7 +33,7 @@ impl Sale {
         let retrying = attempts.retrying.iter().map(|message| (message, false));
         let messages = retrying.chain(attempts.failed.iter().map(|message| (message, true)));
         for (message, _) in messages.clone() {
-            at_most(message.cause.len(), CAUSE_MAX)?;
+            check_len(message.cause.len(), CAUSE_MAX)?;
         }
         let is_valid = attempts.trials == self.reset_count()
             && (attempts.from..=self.outbox_len()).contains(&attempts.next);

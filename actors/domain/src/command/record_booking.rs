@@ -2,9 +2,13 @@
 //!
 //! Instalments add up in one unmatched charge, which has the name of the first. It pays for the order when it reaches the
 //! price. Any excess becomes a charge of its own that is owed back, as does money after the payment has ended.
+//!
+//! A charge's `lot` says how it is used: it pays for the order, is owed back, was refunded, or is unmatched.
+//! `update_payment_and_draft` changes a payment and drafts the matching ledger entries, which `post` then writes. `Cause::Stray` marks
+//! postings of money that pays for no order. A *booking* is one line of a bank statement.
 
-use super::service::at_most;
-use crate::after_sale::SlowStage;
+use super::service::check_len;
+use crate::after_sale::SlowPaymentStage;
 use crate::change::Change;
 use crate::ids::OrderId;
 use crate::ledger::Cause;
@@ -20,6 +24,7 @@ impl Payment {
     /// Returns the part of a bank transfer that has arrived and waits for the rest.
     pub fn instalments(&self) -> Option<(ChargeName, Money)> {
         let bookings = &self.transfer()?.bookings;
+        // Find the unmatched charge that came from this transfer, and has no refund or dispute (`later`).
         let charge = self.charges.iter().find(|it| {
             it.lot == ChargeDisposition::Unmatched
                 && it.later.is_none()
@@ -52,7 +57,8 @@ impl Sale {
         if money.currency != payment.money.currency || money.amount <= 0 {
             return self.apply_charge(order, name, money, true, changes);
         }
-        at_most(bookings.len().max(payment.charges.len()), BOOKINGS_MAX)?;
+        check_len(bookings.len().max(payment.charges.len()), BOOKINGS_MAX)?;
+        // An excess is recorded under the booking's reference with a `+` appended, which must be unused.
         let excess_name = PaymentReference::new(&[name.reference.as_bytes(), b"+"].concat());
         let excess_name = ChargeName {
             provider: name.provider,
@@ -67,20 +73,21 @@ impl Sale {
 
         let mut seats = SeatRuns::default();
         if !payment.is_processing() {
-            self.keep_booking(order, name, (money, ChargeDisposition::Owed));
+            // No seats are waiting for this money any more.
+            self.store_unused_charge(order, name, (money, ChargeDisposition::Owed));
         } else if excess < 0 {
-            self.keep_booking(
+            self.store_unused_charge(
                 order,
                 &first,
                 (money_of(total), ChargeDisposition::Unmatched),
             );
-            self.notify_payer(order, SlowStage::Underpaid);
+            self.notify_payer(order, SlowPaymentStage::Underpaid);
         } else {
             seats = self
                 .apply_charge(order, &first, payment.money, false, changes)?
                 .seats;
             if excess > 0 {
-                self.keep_booking(
+                self.store_unused_charge(
                     order,
                     &excess_name,
                     (money_of(excess), ChargeDisposition::Owed),
@@ -98,7 +105,7 @@ impl Sale {
     }
 
     /// Adds or replaces a charge that does not pay for its order, and posts the difference.
-    pub(crate) fn keep_booking(
+    pub(crate) fn store_unused_charge(
         &mut self,
         order: OrderId,
         name: &ChargeName,
@@ -106,7 +113,8 @@ impl Sale {
     ) {
         self.changing = true;
         let now = self.now_ms;
-        let _unplaced = self.with_cash(order, |it| it.record_charge(order, name, charge, now));
+        let _unplaced =
+            self.update_payment_and_draft(order, |it| it.record_charge(order, name, charge, now));
         self.post(Cause::Stray, order);
     }
 }

@@ -3,6 +3,10 @@
 //! The charge pays for the order whose hold awaits it. If the hold has ended but the payment is still open, the order
 //! gets the same places if they are still available. Any other money is refunded, or left unmatched for staff to
 //! review.
+//!
+//! A payment's `lapsed` holds the seats and price of its expired hold, which late money can still buy. `update_payment_and_draft`
+//! changes a payment and drafts the matching ledger entries, which `post` then writes. `Cause::Stray` marks postings of
+//! money that pays for no order. A *deal* is an exchange, a resale, a voucher payment or a season ticket.
 
 use super::make_deal::CheckedDeal;
 use crate::change::Change;
@@ -10,7 +14,9 @@ use crate::digest::mix;
 use crate::features::Feature;
 use crate::ids::OrderId;
 use crate::ledger::{Account, Cause};
-use crate::orders::{ChargeDisposition, ChargeName, Deal, Lapsed, Money, Payment, Verdict};
+use crate::orders::{
+    ChargeDisposition, ChargeMatch, ChargeName, Deal, ExpiredHold, Money, Payment,
+};
 use crate::outcome::{Done, SeatRuns};
 use crate::rejection::Rejection;
 use crate::sale::{Sale, SaleAction};
@@ -39,7 +45,7 @@ impl Sale {
             Some(payment) => self.record_booking(&payment, name, money, changes),
             None => self.apply_charge(order, name, money, is_open, changes),
         }?;
-        self.after_report(order, was_processing, changes);
+        self.update_slow_payment_wait(order, was_processing, changes);
         Ok(self.done(0, done.seats))
     }
 
@@ -60,13 +66,15 @@ impl Sale {
         }
         let verdict = self.orders.classify_charge(order, name, money)?;
         let payment = self.payment(order).cloned();
+        // Find the purchase that the charge pays for. `Err` says what happens to the money instead.
         let purchase = match (verdict, &payment) {
-            (Verdict::Duplicate, _) => {
+            (ChargeMatch::Duplicate, _) => {
                 self.changing = true;
-                self.orders.close_unless(is_open, order, name.provider);
+                self.orders
+                    .close_payment_unless_open(is_open, order, name.provider);
                 return Ok(self.done(0, SeatRuns::default()));
             }
-            (Verdict::Pays, Some(payment)) => match payment.deal.as_deref() {
+            (ChargeMatch::Pays, Some(payment)) => match payment.deal.as_deref() {
                 None => {
                     let held = self.seating.check_hold(payment.hold, payment.partner)?;
                     match self.check_checkout(held.hold()) {
@@ -86,19 +94,20 @@ impl Sale {
                 }
             },
             // The partner has seen the payment end, and may have sold the buyer other tickets.
-            (Verdict::Late(_), Some(payment))
+            (ChargeMatch::Late(_), Some(payment))
                 if self.has(Feature::LateMoneyIsRefunded) && !payment.is_open =>
             {
                 Err(ChargeDisposition::Owed)
             }
-            (Verdict::Late(lapsed), Some(payment)) => {
+            (ChargeMatch::Late(lapsed), Some(payment)) => {
                 let held = self.restore_hold(payment, &lapsed, changes);
                 held.map(Purchase::Hold).ok_or(ChargeDisposition::Owed)
             }
-            (Verdict::Unused(disposition), _) => Err(disposition),
-            (Verdict::Pays | Verdict::Late(_), None) => Err(ChargeDisposition::Unmatched),
+            (ChargeMatch::Unused(disposition), _) => Err(disposition),
+            (ChargeMatch::Pays | ChargeMatch::Late(_), None) => Err(ChargeDisposition::Unmatched),
         };
 
+        // Store the charge, and then complete the purchase.
         self.changing = true;
         self.has_after_sale = true;
         let disposition = purchase
@@ -106,12 +115,13 @@ impl Sale {
             .map_or_else(|it| *it, |_| ChargeDisposition::Pays);
         self.digest = mix(self.digest, disposition as u64);
         let now = self.now_ms;
-        let new = self.with_cash(order, |orders| {
+        let new = self.update_payment_and_draft(order, |orders| {
             orders.record_charge(order, name, (money, disposition), now)
         });
-        self.orders.close_unless(is_open, order, name.provider);
+        self.orders
+            .close_payment_unless_open(is_open, order, name.provider);
         if let Some(payment) = payment.filter(|_| disposition == ChargeDisposition::Pays) {
-            self.watch_paid(&payment);
+            self.flag_late_payment(&payment);
         }
         let seats = match purchase {
             Ok(Purchase::Hold(held)) => {
@@ -140,7 +150,7 @@ impl Sale {
     pub(super) fn restore_hold(
         &mut self,
         payment: &Payment,
-        lapsed: &Lapsed,
+        lapsed: &ExpiredHold,
         changes: &mut Vec<Change>,
     ) -> Option<CheckedHold> {
         let on_sale =
@@ -156,7 +166,7 @@ impl Sale {
         if self.seating.tickets_in(&lapsed.seats) as usize != lapsed.price.tickets.len() {
             return None;
         }
-        let weight = self.seating.weigh(&lapsed.seats);
+        let weight = self.seating.limit_usage(&lapsed.seats);
         let count = weight.tickets;
         let limits = self.seating.check_limits(partner, buyer, channel, weight);
         limits.ok()?;

@@ -4,9 +4,13 @@
 //! pays for is cancelled, and the buyer is refunded what they cost beyond the disputed amount.
 //!
 //! A dispute's stage only advances, so webhooks may arrive twice and in any order.
+//!
+//! A charge's `lot` says how it is used: it pays for the order, is owed back, was refunded, or is unmatched. An order's
+//! *funds* are the amounts that pay for its tickets, by source. A *premium* is the amount paid above face value for a
+//! resold ticket. `update_payment_and_draft` changes a payment and drafts the matching ledger entries, which `post` then writes.
 
 use super::service::{SeatsResult, no_seats};
-use crate::after_sale::{Fund, OutboxTopic, ReversalReason, Source};
+use crate::after_sale::{Fund, FundSource, OutboxTopic, ReversalReason};
 use crate::change::Change;
 use crate::features::Feature;
 use crate::ids::OrderId;
@@ -24,6 +28,7 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> SeatsResult {
         let (index, charge) = self.orders.payments_mut()?.charge(order, name)?;
+        // An existing dispute changes only when it is decided, or when a lost one is won after all.
         let is_decided = charge.is_disputed() && dispute.stage != DisputeStage::Open;
         if charge.dispute().is_some() && !is_decided {
             let is_late_win = dispute.stage == DisputeStage::Won
@@ -34,7 +39,7 @@ impl Sale {
             if is_late_win && self.has(Feature::DisputeSettlement) {
                 // The seats may have been sold again, so only the money comes back.
                 self.change_charge(order, index, |charge| {
-                    charge.outside_mut().reinstated = dispute.amount
+                    charge.outside_refunds_mut().reinstated = dispute.amount
                 });
             }
             return no_seats();
@@ -43,45 +48,48 @@ impl Sale {
         let owed = charge.owed();
         let record = self.orders.get(order);
         let is_orders_payment = record.is_some_and(|it| it.payment == name.reference);
-        let is_reversed = self.has(Feature::DisputeSettlement)
+        let settles_loss = self.has(Feature::DisputeSettlement)
             && dispute.stage == DisputeStage::Lost
             && is_orders_payment;
+        // Find the orders that the charge pays for, including through exchanges, each with its amount.
         let related = self.orders_funded_by(order);
         let funded = related.iter().filter_map(|id| {
             let source = self.premium_source(*id);
             let premium = source.map(|source| Fund { source, amount: 0 });
             let mut funds = self.funds(*id).into_iter().chain(premium);
-            let fund = funds.find(|fund| pays && fund.source == Source::Payment { order })?;
+            let fund = funds.find(|fund| pays && fund.source == FundSource::Payment { order })?;
             Some((*id, fund.amount))
         });
         let funded: Vec<(OrderId, i64)> = funded.collect();
 
         self.changing = true;
-        let (mut premium, mut holder) = (0, None);
-        if is_reversed && pays {
+        let (mut premium, mut premium_order) = (0, None);
+        if settles_loss && pays {
             // Money that was retained at log level 2 can be derived only before the charge is lost.
             self.put_money(order, self.money_of(order));
             let mut ids = funded.iter().map(|(id, _)| *id);
-            holder = ids.find(|id| self.has_premium_from(*id, order));
-            premium = holder.map_or(0, |holder| self.premium(holder));
+            premium_order = ids.find(|id| self.has_premium_from(*id, order));
+            premium = premium_order.map_or(0, |holder| self.premium(holder));
         }
         if pays {
             self.dispute_season(order, dispute.stage);
         }
         let now_ms = self.now_ms;
         let season_loss = if pays && dispute.stage == DisputeStage::Lost {
-            self.lose_season_money(order)
+            self.write_off_season_shares(order)
         } else {
             0
         };
+        // Store the dispute, with the total that the charge still pays for.
         let amounts = funded.iter().map(|(_, amount)| *amount);
         let claimed = sum(amounts.chain([season_loss, premium]));
-        self.with_cash(order, |orders| {
+        self.update_payment_and_draft(order, |orders| {
             if let Ok(payments) = orders.payments_mut() {
                 payments.record_dispute(order, index, dispute, claimed, now_ms);
             }
         });
-        let season = Source::Season { order };
+        // Report the change for each affected order, and cancel its tickets if the dispute is lost.
+        let season = FundSource::Season { order };
         if pays && self.funds(order).iter().any(|fund| fund.source == season) {
             self.mark_order_changed(order);
             self.notify(order, OutboxTopic::PaymentChanged);
@@ -92,21 +100,26 @@ impl Sale {
             if dispute.stage == DisputeStage::Lost
                 && let Ok(mut plan) = self.check_removal(id, &[], Repricing::Keep)
             {
-                plan.premium = if Some(id) == holder { premium } else { 0 };
-                self.take_back(plan.with_reason(ReversalReason::Dispute), 0, changes);
+                plan.premium = if Some(id) == premium_order {
+                    premium
+                } else {
+                    0
+                };
+                self.apply_removal(plan.with_reason(ReversalReason::Dispute), 0, changes);
             }
         }
-        if is_reversed && pays {
+        if settles_loss && pays {
             let disputed = self.charge_at(order, index).map_or(0, Charge::disputed);
             let excess = disputed.saturating_sub(owed).saturating_sub(claimed);
             self.reverse_excess(order, &related, excess);
         }
+        // The organiser bears any loss that the cancellations do not cover.
         if dispute.stage == DisputeStage::Lost {
             self.after_sale.ledger.draft_loss();
         }
         self.post(Cause::Dispute, order);
         let seats = self.revoke_if_charged_back(order, changes);
-        if is_reversed && let Some(charge) = self.charge_at(order, index) {
+        if settles_loss && let Some(charge) = self.charge_at(order, index) {
             // The other events of a season ticket correct their own refunds.
             let elsewhere = self
                 .season(order)
@@ -114,13 +127,14 @@ impl Sale {
             let change = charge.owed().saturating_sub(owed);
             self.correct_returned(&related, change.saturating_add(elsewhere));
         }
+        // Refunds that were made at the provider may now offset what the charge owes.
         self.assign_advance(order, index, changes)?;
         seats
     }
 
     pub(super) fn has_premium_from(&self, order: OrderId, payment: OrderId) -> bool {
         let premium = self.recorded_money(order).and_then(|money| money.premium);
-        premium.is_some_and(|premium| premium.fund.source == Source::Payment { order: payment })
+        premium.is_some_and(|premium| premium.fund.source == FundSource::Payment { order: payment })
     }
 
     /// Reverses the part of a lost dispute that exceeds the tickets: first a resale premium, then retained money.
@@ -134,7 +148,7 @@ impl Sale {
                 excess = reversal.repay_premium(excess);
             }
             excess = reversal.repay_retained(excess, |source| {
-                source == Source::Payment { order: payment }
+                source == FundSource::Payment { order: payment }
             });
             self.reverse(reversal);
         }
@@ -146,6 +160,8 @@ impl Sale {
         let now_ms = self.now_ms;
         for &order in related {
             self.change_case(order, |case| {
+                // A decrease comes off the order's refunded total, down to 0. An increase turns disputed money into a
+                // refund, in the reversal that this command has just added.
                 let mut part = change.max(case.returned.saturating_neg()).min(0);
                 let last = case.money.as_mut().and_then(|it| it.reversals.last_mut());
                 if let Some(last) = last.filter(|last| change > 0 && last.at_ms == now_ms) {

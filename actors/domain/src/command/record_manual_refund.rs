@@ -1,7 +1,10 @@
 //! `RecordManualRefund`: staff have paid a buyer from other funds, or in the dashboard of a provider that does not report it.
+//!
+//! A charge is *lost* if its dispute was lost. `at_provider` selects the dashboard. A *stopped* refund is one that the
+//! provider has refused and that is no longer retried.
 
 use super::record_outside_refund::ENTRIES_MAX;
-use super::service::{SeatsResult, at_most, check_texts, no_seats};
+use super::service::{SeatsResult, check_len, check_texts, no_seats};
 use crate::after_sale::OutboxTopic;
 use crate::change::Change;
 use crate::ids::OrderId;
@@ -22,14 +25,16 @@ impl Sale {
     ) -> SeatsResult {
         check_texts([reference])?;
         let (index, charge) = self.orders.payments_mut()?.charge(order, name)?;
+        // A bank transfer has no provider, so staff always refund it from other funds.
         let is_transfer = name.provider.is(Payment::BANK_TRANSFER);
         let (at_provider, force) = (at_provider && !is_transfer, force || is_transfer);
-        let outside = charge.outside();
+        let outside = charge.outside_refunds();
         let recorded = if at_provider {
             &outside.refunds
         } else {
             &outside.manual
         };
+        // A known reference is either a harmless repeat or a conflict.
         let same = recorded.iter().find(|(_, it)| it.reference == *reference);
         if let Some((_, earlier)) = same.filter(|_| !reference.is_empty()) {
             let is_repeat = [0, earlier.amount].contains(&amount) && !earlier.has_failed;
@@ -39,7 +44,7 @@ impl Sale {
                 Err(Rejection::AmountNotAllowed { most: 0 })
             };
         }
-        at_most(recorded.len().saturating_add(1), ENTRIES_MAX)?;
+        check_len(recorded.len().saturating_add(1), ENTRIES_MAX)?;
         if charge.is_disputed() && !force {
             return Err(Rejection::OrderDisputed);
         }
@@ -47,12 +52,13 @@ impl Sale {
         if at_provider && !force && outside.reported() > 0 {
             return Err(Rejection::AmountNotAllowed { most: 0 });
         }
-        let stopped = sum(charge.stopped().map(|(refund, _)| refund.amount));
+        let stopped = sum(charge.stopped_refunds().map(|(refund, _)| refund.amount));
         let due = charge.unmatched().saturating_add(if force || at_provider {
             charge.owed()
         } else {
             stopped
         });
+        // A provider can refund all that is left of the charge. Other funds may only cover what is due.
         let max = if at_provider {
             let lost = if charge.is_lost() {
                 charge.disputed()

@@ -3,9 +3,14 @@
 //! Until it is assigned, the money is an *advance* on the charge. It first offsets refunds that are owed. The rest
 //! counts as goodwill, unless the charge is now fully refunded, in which case its tickets are cancelled. Webhooks may
 //! arrive twice and in any order.
+//!
+//! A charge's `lot` says how it is used: it pays for the order, is owed back, was refunded, or is unmatched. A charge
+//! is *lost* if its dispute was lost. `update_payment_and_draft` changes a payment and drafts the matching ledger entries, which
+//! `post` then writes. An order's *funds* are the amounts that pay for its tickets, by source. *Goodwill* is a refund
+//! that leaves the tickets valid.
 
-use super::service::{SeatsResult, at_most, check_texts, no_seats};
-use crate::after_sale::{OutboxTopic, ReversalReason, Source};
+use super::service::{SeatsResult, check_len, check_texts, no_seats};
+use crate::after_sale::{FundSource, OutboxTopic, ReversalReason};
 use crate::change::Change;
 use crate::ids::OrderId;
 use crate::ledger::Cause;
@@ -13,7 +18,7 @@ use crate::orders::{Charge, ChargeDisposition, ChargeName, OutsideKind, OutsideR
 use crate::outcome::SeatRuns;
 use crate::rejection::Rejection;
 use crate::sale::{Repricing, Sale};
-use crate::season::{DisputeStatus, Season, Standing};
+use crate::season::{DisputeStatus, Season, SeasonStatus};
 
 /// The most outside refunds, manual refunds or retries of one charge.
 pub(super) const ENTRIES_MAX: usize = 256;
@@ -29,11 +34,11 @@ impl Sale {
         check_texts([&refund.reference])?;
         let (index, charge) = self.orders.payments_mut()?.charge(order, name)?;
         let others = charge
-            .outside()
+            .outside_refunds()
             .refunds
             .iter()
             .filter(|(_, it)| it.reference.is_empty() || it.reference != refund.reference);
-        at_most(others.count().saturating_add(1), ENTRIES_MAX)?;
+        check_len(others.count().saturating_add(1), ENTRIES_MAX)?;
         if !(1..=charge.money.amount).contains(&refund.amount) {
             return Err(Rejection::AmountNotAllowed {
                 most: charge.money.amount.unsigned_abs(),
@@ -64,7 +69,7 @@ impl Sale {
         change: impl FnOnce(&mut Charge),
     ) {
         self.changing = true;
-        self.with_cash(order, |orders| {
+        self.update_payment_and_draft(order, |orders| {
             if let Ok(payments) = orders.payments_mut() {
                 payments.update_charge(order, index, change);
             }
@@ -93,12 +98,15 @@ impl Sale {
             return no_seats();
         }
         let now_ms = self.now_ms;
+        // First offset the owed refunds that the advance clearly replaces.
         self.change_charge(order, index, |charge| charge.offset_owed(false, now_ms));
         let charge = self.charge_at(order, index);
         let pays = charge.is_some_and(|it| it.lot == ChargeDisposition::Pays);
         let payment = self.payment(order).filter(|_| pays);
-        let left = payment.map_or(0, Payment::left);
+        let left = payment.map_or(0, Payment::refundable);
         let (amount, mut seats) = (advance(self), SeatRuns::default());
+        // Then take the rest from the tickets, and cancel them if it covers all that is `left` of the payment. A season
+        // ticket's `kept` lists each event's unrefunded share.
         if amount > 0 && left > 0 {
             if let Some(season) = self.season(order).filter(|it| !it.kept.is_empty()).cloned() {
                 if amount < left {
@@ -111,10 +119,11 @@ impl Sale {
                     seats = self.end_refunded_orders(order, changes);
                 }
                 for id in self.orders_funded_by(order) {
-                    self.refund_from(id, Source::Payment { order }, advance(self));
+                    self.refund_from(id, FundSource::Payment { order }, advance(self));
                 }
             }
         }
+        // As a last resort, offset any refund that is still owed.
         self.change_charge(order, index, |charge| charge.offset_owed(true, now_ms));
         if pays {
             self.refund_unrecorded(order, advance(self));
@@ -125,11 +134,14 @@ impl Sale {
     /// Charges the organiser for refunding money that was retained at log level 2, of which no order has a record.
     fn refund_unrecorded(&mut self, order: OrderId, advance: i64) {
         let payment = self.payment(order).filter(|it| !it.is_for_season());
-        let (amount, now_ms) = (advance.min(payment.map_or(0, Payment::left)), self.now_ms);
+        let (amount, now_ms) = (
+            advance.min(payment.map_or(0, Payment::refundable)),
+            self.now_ms,
+        );
         if amount > 0 {
-            self.with_cash(order, |orders| {
+            self.update_payment_and_draft(order, |orders| {
                 if let Ok(payments) = orders.payments_mut() {
-                    payments.owe(order, amount, false, now_ms);
+                    payments.schedule_refund(order, amount, false, now_ms);
                 }
             });
             self.after_sale.ledger.draft_loss();
@@ -140,9 +152,11 @@ impl Sale {
     /// Returns whether the merchant has given back only what an exchange cost on top of the old tickets.
     fn is_waived_surcharge(&self, order: OrderId, index: usize) -> bool {
         let charge = self.charge_at(order, index);
-        let mut refunds = charge.into_iter().flat_map(|it| &it.outside().refunds);
+        let mut refunds = charge
+            .into_iter()
+            .flat_map(|it| &it.outside_refunds().refunds);
         let is_credit = |source| {
-            source != Source::Payment { order } && !matches!(source, Source::Voucher { .. })
+            source != FundSource::Payment { order } && !matches!(source, FundSource::Voucher { .. })
         };
         self.funds(order).iter().any(|fund| is_credit(fund.source))
             && refunds.all(|(_, it)| it.kind != OutsideKind::Reversal)
@@ -160,14 +174,14 @@ impl Sale {
     }
 
     /// Refunds up to `max` of one source's funds for an order, as goodwill.
-    fn refund_from(&mut self, order: OrderId, source: Source, max: i64) {
+    fn refund_from(&mut self, order: OrderId, source: FundSource, max: i64) {
         if max <= 0 || self.orders.get(order).is_none() {
             return;
         }
         let mut reversal = self.begin_reversal(order, ReversalReason::Goodwill);
         let left = reversal.repay_retained(max, |it| it == source);
         let left = reversal.repay_source_as_goodwill(left, source);
-        if matches!(source, Source::Payment { order: payment } if self.has_premium_from(order, payment))
+        if matches!(source, FundSource::Payment { order: payment } if self.has_premium_from(order, payment))
         {
             reversal.repay_premium(left);
         }
@@ -177,13 +191,16 @@ impl Sale {
 
     /// Takes a partial refund of a season ticket off this event's share. The rest stays an advance on later refunds.
     fn refund_first_share(&mut self, order: OrderId, season: &Season, advance: i64) {
-        let Some(share) = season.share.filter(|_| season.standing == Standing::Sold) else {
+        let Some(share) = season
+            .share
+            .filter(|_| season.standing == SeasonStatus::Sold)
+        else {
             return;
         };
-        // `RefundShare` is about to offset what the share has lost already.
+        // Skip the part that a pending `RefundShare` will offset, for tickets that were already returned.
         let pending = season.clone().lower_share(share.event, share.left);
         let amount = advance.saturating_sub(pending);
-        self.refund_from(order, Source::Season { order }, amount);
+        self.refund_from(order, FundSource::Season { order }, amount);
     }
 
     fn end_refunded_season(

@@ -1,4 +1,8 @@
 //! `RecordRefund`: records a refund's result as reported by the payment provider. A failed refund is owed again.
+//!
+//! A charge is *lost* if its dispute was lost. `update_payment_and_draft` changes a payment and drafts the matching ledger entries,
+//! which `post` then writes. An *advance* is money that was refunded outside the sale and has not yet been offset
+//! against a refund that is owed.
 
 use crate::after_sale::OutboxTopic;
 use crate::change::Change;
@@ -25,7 +29,7 @@ impl Sale {
 
         self.changing = true;
         let now_ms = self.now_ms;
-        let is_new = self.with_cash(order, |orders| {
+        let is_new = self.update_payment_and_draft(order, |orders| {
             orders
                 .payments_mut()?
                 .record_refund(order, name, number, is_done, now_ms)
@@ -35,6 +39,7 @@ impl Sale {
         }
         self.post(Cause::Refund, order);
         let mut seats = SeatRuns::default();
+        // After a lost dispute, a failed refund is forgotten, so that stale webhooks about it are ignored.
         if is_lost && !is_done && self.has(Feature::RefundFailures) {
             self.change_charge(order, index, |charge| charge.remove_part(number));
         }

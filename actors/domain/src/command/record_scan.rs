@@ -3,8 +3,10 @@
 //!
 //! An online scan may be refused, and log order decides between concurrent ones. An offline scan has already happened,
 //! so it is always stored, with its own timestamp, and may be reported as a conflict.
+//!
+//! `planted(..)` enables a deliberate bug for mutation tests, and is always false in production.
 
-use super::service::{SeatsResult, at_most, check_texts, no_seats};
+use super::service::{SeatsResult, check_len, check_texts, no_seats};
 use crate::bugs::{Bug, planted};
 use crate::check_in::{Reason, Scan};
 use crate::rejection::Rejection;
@@ -16,7 +18,9 @@ pub(super) const SCANS_MAX: usize = 1_000;
 
 impl Sale {
     pub(super) fn check_issued(&self, number: TicketNumber) -> Result<(), Rejection> {
-        let issued = self.nth_order(number.order).map_or(0, |it| self.issued(it));
+        let issued = self
+            .nth_order(number.order)
+            .map_or(0, |it| self.issued_ticket_count(it));
         if u32::from(number.place) >= issued {
             return Err(Rejection::UnknownTicket);
         }
@@ -31,6 +35,7 @@ impl Sale {
     ) -> SeatsResult {
         check_texts([&scan.gate])?;
         self.check_issued(number)?;
+        // A scan that staff have undone must not come back through a retry or a repeated upload.
         if self
             .ticket_record(number)
             .is_some_and(|it| it.has_undone(scan))
@@ -47,8 +52,8 @@ impl Sale {
         if before.iter().any(|it| it.is_same(scan)) && !planted(Bug::UploadCountsTwice) {
             return no_seats();
         }
-        at_most(before.len().saturating_add(1), SCANS_MAX)?;
-        let ticket = self.good_ticket(number, generation);
+        check_len(before.len().saturating_add(1), SCANS_MAX)?;
+        let ticket = self.valid_ticket(number, generation);
         let at_ms = if scan.is_offline {
             scan.at_ms.min(self.now_ms)
         } else {
@@ -65,8 +70,11 @@ impl Sale {
             ..scan.clone()
         };
         let entry = &self.policy().entry;
-        let passes =
-            ticket.is_ok_and(|ticket| entry.evaluate(self.bearer(&ticket), before, &scan).is_ok());
+        let passes = ticket.is_ok_and(|ticket| {
+            entry
+                .evaluate(self.ticket_class(&ticket), before, &scan)
+                .is_ok()
+        });
         if !passes && !scan.is_offline {
             return Err(Rejection::EntryRefused);
         }
@@ -76,6 +84,7 @@ impl Sale {
         let tally = &mut self.after_sale.header.tally;
         tally.entered = tally.entered.saturating_add(is_first.into());
         self.after_sale.ticket_records.update(number, |record| {
+            // A used ticket can no longer be resold.
             record.offer.take_if(|_| is_first);
             record.scans.reserve_exact(1);
             record.scans.push(scan);

@@ -1,12 +1,12 @@
 //! `RecordTransfer`: posts a movement of money that belongs to no order. Each reference is posted once, and a negative
 //! amount corrects a mistake.
 
-use super::service::{SeatsResult, at_most, no_seats};
-use crate::after_sale::{EventStatus, ROWS_MAX, TEXT_MAX, key_of};
+use super::service::{SeatsResult, check_len, no_seats};
+use crate::after_sale::{EventStatus, ROWS_MAX, TEXT_MAX, hash_key};
 use crate::features::Feature;
 use crate::ids::{OrderId, PartnerId};
 use crate::ledger::{Account, Cause};
-use crate::price::{AMOUNT_MAX, Word};
+use crate::price::{AMOUNT_MAX, ShortString};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::stored::Stored as _;
@@ -14,10 +14,10 @@ use crate::stored::Stored as _;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Transfer {
     ProviderFee {
-        provider: Word,
+        provider: ShortString,
     },
     ProviderPayout {
-        provider: Word,
+        provider: ShortString,
     },
     OrganiserPaid,
     /// A negative amount means that the partner has paid in what it collected.
@@ -34,7 +34,7 @@ pub enum Transfer {
     /// Without a provider, the money was paid into the bank account.
     VoucherSold {
         key: u128,
-        provider: Option<Word>,
+        provider: Option<ShortString>,
     },
 }
 
@@ -49,20 +49,23 @@ impl Sale {
         amount: i64,
     ) -> SeatsResult {
         self.orders.prices().ok_or(Rejection::NoPrices)?;
-        let (id, hash) = (key_of(reference), key_of((transfer, amount).to_bytes()));
+        let (id, hash) = (hash_key(reference), hash_key((transfer, amount).to_bytes()));
         match self.after_sale.transfers.get(id) {
             Some(existing) if *existing == hash => return no_seats(),
             Some(_) => return Err(Rejection::ReferenceInUse),
-            None => at_most(self.after_sale.transfers.len(), ROWS_MAX)?,
+            None => check_len(self.after_sale.transfers.len(), ROWS_MAX)?,
         }
+        // A correction cannot take more off a voucher than its balance.
         let max = match transfer {
             Transfer::VoucherSold { key, .. } if amount < 0 => self.voucher(key).unwrap_or(0),
             _ => AMOUNT_MAX,
         };
+        // Voucher amounts must be multiples of the price list's smallest unit (its step), unless they empty the
+        // voucher.
         let is_off_step = self.has(Feature::ChargeableAmounts)
             && matches!(transfer, Transfer::VoucherSold { .. })
             && amount != max.saturating_neg()
-            && !self.is_on_step(None, amount);
+            && !self.is_multiple_of_step(None, amount);
         if amount.saturating_abs() > max || is_off_step {
             return Err(Rejection::AmountNotAllowed {
                 most: max.unsigned_abs(),
@@ -75,7 +78,7 @@ impl Sale {
             _ => None,
         };
         if sold.is_some() {
-            at_most(reference.len(), TEXT_MAX)?;
+            check_len(reference.len(), TEXT_MAX)?;
             if self.after_sale_header().fate == EventStatus::Cancelled {
                 return Err(Rejection::EventCancelled);
             }

@@ -1,8 +1,12 @@
 //! `RefundAmount`: staff refund an amount as goodwill. The order's tickets stay valid.
 //!
 //! Money retained from earlier returns is refunded first, then the tickets' funds, and last a resale premium.
+//!
+//! An order's *funds* are the amounts that pay for its tickets, by source. *Kept* (retained) money was not refunded
+//! when its tickets were returned, such as a cancellation fee. A *premium* is the amount paid above face value for a
+//! resold ticket. Amounts must be multiples of the price list's *step*, to which `round_down_to_step` rounds down.
 
-use super::service::{SeatsResult, at_most, no_seats};
+use super::service::{SeatsResult, check_len, no_seats};
 use crate::after_sale::{Fund, ReversalReason};
 use crate::features::Feature;
 use crate::ids::OrderId;
@@ -22,7 +26,7 @@ impl Sale {
         let money = self.money_of(order);
         let reversals = money.reversals.iter();
         let earlier = reversals.filter(|it| it.reason == ReversalReason::Goodwill);
-        at_most(earlier.count().saturating_add(1), REFUNDS_MAX)?;
+        check_len(earlier.count().saturating_add(1), REFUNDS_MAX)?;
         let mut funds = [self.funds(order), money.kept].concat();
         funds.extend(money.premium.map(|premium| premium.fund));
         if self.is_disputed(order) || funds.iter().any(|fund| self.has_open_dispute(fund.source)) {
@@ -34,7 +38,7 @@ impl Sale {
 
     pub(super) fn refund_amount(&mut self, order: OrderId, amount: i64) -> SeatsResult {
         let max = self.refundable(order)?;
-        let is_on_step = amount == max || self.chargeable(order, amount) == amount;
+        let is_on_step = amount == max || self.round_down_to_step(order, amount) == amount;
         if !self.has(Feature::GoodwillRefunds) || !(1..=max).contains(&amount) || !is_on_step {
             return Err(Rejection::AmountNotAllowed {
                 most: max.unsigned_abs(),

@@ -1,4 +1,7 @@
 //! `RefundAtCounter`: staff take tickets of any partner's order back, and pay the buyer from the till.
+//!
+//! The *till* records the money that clerks take or pay out, and a *tender* names the clerk and the payment method. A
+//! `Removal` is a validated plan to take tickets out of an order, with their refund.
 
 use std::sync::Arc;
 
@@ -102,7 +105,7 @@ impl Sale {
             purpose == Purpose::Void && (quote.at_counter == 0 || cmd.tender.defers_refund);
 
         let seats = self.with_reversal_note(cmd.order, cmd.note.as_ref(), |sale| {
-            sale.at_till(&cmd.tender, purpose, &[cmd.order], |sale| {
+            sale.with_till_entries(&cmd.tender, purpose, &[cmd.order], |sale| {
                 Ok(sale.refund(plan, changes))
             })
         })?;

@@ -1,4 +1,7 @@
 //! `RefundCharge`: refunds an unmatched charge, one that pays for no order, after staff have reviewed it.
+//!
+//! `update_payment_and_draft` changes a payment and drafts the matching ledger entries, which `post` then writes. `Cause::Stray` marks
+//! postings of money that pays for no order.
 
 use crate::ids::OrderId;
 use crate::ledger::Cause;
@@ -15,7 +18,7 @@ impl Sale {
     ) -> Result<Done, Rejection> {
         self.changing = true;
         let now_ms = self.now_ms;
-        let refunded = self.with_cash(order, |orders| {
+        let refunded = self.update_payment_and_draft(order, |orders| {
             orders.payments_mut()?.refund(order, reference, now_ms)
         });
         self.post(Cause::Stray, order);

@@ -1,7 +1,7 @@
 //! `ReissueTicket`: replaces a lost or leaked ticket code, in any phase. The old code stops working, and the ticket
 //! keeps its holder and its scans.
 
-use super::service::at_most;
+use super::service::check_len;
 use crate::after_sale::{CodeChange, OutboxTopic};
 use crate::command::Request;
 use crate::features::Feature;
@@ -31,7 +31,7 @@ impl Sale {
     /// Rejects a ticket whose generation counter is exhausted, because its old code would stay valid.
     pub(super) fn check_reissue(&self, ticket: &Ticket) -> Result<(), Rejection> {
         let next = usize::from(ticket.generation).saturating_add(1);
-        at_most(next, u16::MAX.into())
+        check_len(next, u16::MAX.into())
     }
 
     pub(super) fn reissue(&mut self, ticket: &Ticket, cause: CodeChange) {

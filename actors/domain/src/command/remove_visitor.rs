@@ -12,6 +12,6 @@ impl Sale {
         partner: Option<PartnerId>,
         reason: u32,
     ) -> Result<Done, Rejection> {
-        self.in_room(|room, now_ms| room.remove(visitor, partner, reason, now_ms))
+        self.update_room(|room, now_ms| room.remove(visitor, partner, reason, now_ms))
     }
 }

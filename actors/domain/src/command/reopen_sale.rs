@@ -66,6 +66,7 @@ impl Sale {
         if let Some((_, policy)) = policy {
             self.put_policy(policy);
         }
+        // Payments outlive the reset, so carry their balances over, and charge the difference to the organiser.
         for payment in self.orders.payments().into_iter().flat_map(Payments::all) {
             self.after_sale.ledger.draft_cash(payment, 1);
         }

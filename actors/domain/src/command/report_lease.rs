@@ -3,6 +3,10 @@
 //!
 //! Reports are cumulative, so repeating one is harmless. A ticket that was reclaimed before it was reported is listed
 //! as lost, and the box office owes its buyer a refund.
+//!
+//! A ticket's *place* is its index in its order. An order's *case* is its after-sale record. A *reversal* records
+//! tickets or money that left an order, as in a return or refund. A *lease* is an order that assigns tickets to such a
+//! box office. `planted(..)` enables a deliberate bug for mutation tests, and is always false in production.
 
 use super::service::{SeatsResult, no_seats};
 use crate::after_sale::{Lease, LeaseStage, Reversal, ReversalReason, TicketRecord};
@@ -11,7 +15,7 @@ use crate::change::Change;
 use crate::features::Feature;
 use crate::ids::OrderId;
 use crate::ledger::Cause;
-use crate::price::{part_of, sum};
+use crate::price::{prorate, sum};
 use crate::rejection::Rejection;
 use crate::sale::{Repricing, Sale};
 
@@ -24,7 +28,7 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> SeatsResult {
         let is_open = self.lease(order)?.stage == LeaseStage::Open;
-        let issued = self.issued(order);
+        let issued = self.issued_ticket_count(order);
         if sold.iter().any(|place| u32::from(*place) >= issued) {
             return Err(Rejection::UnknownTicket);
         }
@@ -83,6 +87,7 @@ impl Sale {
         self.put_money(order, money);
         self.change_case(order, |case| {
             case.returned = case.returned.saturating_add(amount);
+            // The first entry is the money that the box office collected, and negative ones are its refunds.
             if let Some((_, collected)) = case.at_partner.first_mut() {
                 *collected = collected.saturating_add(amount);
             }
@@ -128,16 +133,17 @@ impl Sale {
         match self.check_removal(order, &unsold, Repricing::Keep) {
             Ok(plan) if !unsold.is_empty() => {
                 if self.has(Feature::UnsoldLeaseTickets) {
+                    // Remember each ticket's gross price, in case it is reported as sold later.
                     let (gross, net) = (plan.refund(), sum(plan.prices.values().copied()));
                     let mut money = self.money_of(order);
                     for (place, price) in &plan.prices {
-                        let price = self.chargeable(order, part_of(*price, gross, net));
+                        let price = self.round_down_to_step(order, prorate(*price, gross, net));
                         money.unsold.push((*place, price));
                     }
                     self.put_money(order, money);
                 }
                 let (seats, _) =
-                    self.take_back(plan.with_reason(ReversalReason::Unsold), 0, changes);
+                    self.apply_removal(plan.with_reason(ReversalReason::Unsold), 0, changes);
                 self.post(Cause::Return, order);
                 Ok(seats)
             }

@@ -3,10 +3,13 @@
 //!
 //! A reservation is a hold in every other way. Its contact is stored as the checkout of an order with the hold's ID, so
 //! `DropCheckouts` removes it after the hold has ended.
+//!
+//! An *envelope* is an encrypted record of personal data in the sale's vault. The flag that accompanies the partner ID
+//! says whether staff entered the data.
 
 use std::sync::Arc;
 
-use super::service::{SeatsResult, at_most};
+use super::service::{SeatsResult, check_len};
 use crate::bounds::{PINNED_MS, TIME_MAX_MS};
 use crate::change::Change;
 use crate::hold::Hold;
@@ -40,7 +43,7 @@ impl Sale {
         }
         if !self.is_reservation(held.hold()) {
             let count = self.reservations().len().saturating_add(1);
-            at_most(count, RESERVATIONS_MAX)?;
+            check_len(count, RESERVATIONS_MAX)?;
         }
 
         self.changing = true;
@@ -76,6 +79,8 @@ impl Sale {
             && (self.seating.is_overlong(hold) || self.reservation_contact(hold.id).is_some())
     }
 
+    /// Returns whether a hold could come from a counter: it is anonymous, is not locked by an import or a season
+    /// ticket, and has no open payment.
     fn may_be_cart(&self, hold: &Hold) -> bool {
         hold.buyer == BuyerId(0)
             && hold.deadline_ms != PINNED_MS

@@ -1,4 +1,7 @@
 //! `ResolveMessages`: staff resend or dismiss one undelivered message, or all that have failed.
+//!
+//! A *destination* is a webhook endpoint, email server or SMS service, and its *position* is its progress through the
+//! outbox. A *guest* is a recipient other than the order's buyer, such as the recipient of a gift.
 
 use std::sync::Arc;
 

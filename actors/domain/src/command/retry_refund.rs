@@ -1,7 +1,7 @@
 //! `RetryRefund`: restarts a charge's stopped refunds at the request of staff.
 
 use super::record_outside_refund::ENTRIES_MAX;
-use super::service::{SeatsResult, at_most, no_seats};
+use super::service::{SeatsResult, check_len, no_seats};
 use crate::ids::OrderId;
 use crate::orders::ChargeName;
 use crate::rejection::Rejection;
@@ -10,11 +10,11 @@ use crate::sale::Sale;
 impl Sale {
     pub(super) fn retry_refund(&mut self, order: OrderId, name: &ChargeName) -> SeatsResult {
         let (index, charge) = self.orders.payments_mut()?.charge(order, name)?;
-        if charge.stopped().next().is_none() {
+        if charge.stopped_refunds().next().is_none() {
             return Err(Rejection::AmountNotAllowed { most: 0 });
         }
-        let retries = charge.outside().withdrawn.len();
-        at_most(retries.saturating_add(1), ENTRIES_MAX)?;
+        let retries = charge.outside_refunds().withdrawn.len();
+        check_len(retries.saturating_add(1), ENTRIES_MAX)?;
 
         let now_ms = self.now_ms;
         self.change_charge(order, index, |charge| charge.retry(now_ms));

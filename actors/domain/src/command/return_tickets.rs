@@ -32,7 +32,7 @@ impl Sale {
     pub(crate) fn refund(&mut self, plan: Removal, changes: &mut Vec<Change>) -> SeatRuns {
         let (order, reason) = (plan.order.id, plan.reason);
         let tickets = plan.tickets.len() as u32;
-        let (seats, _) = self.take_back(plan, 0, changes);
+        let (seats, _) = self.apply_removal(plan, 0, changes);
         let tally = &mut self.after_sale.header.tally;
         tally.returned = tally.returned.saturating_add(tickets);
         self.post(Cause::Return, order);

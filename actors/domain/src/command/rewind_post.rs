@@ -2,7 +2,7 @@
 //! If `next` is not behind the current position, the destination's failed messages are dismissed instead.
 
 use super::service::{SeatsResult, no_seats};
-use crate::after_sale::Position;
+use crate::after_sale::OutboxCursor;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 
@@ -10,11 +10,14 @@ impl Sale {
     pub(super) fn rewind_post(&mut self, destination: &str, next: u32) -> SeatsResult {
         let position = self.position_mut(destination)?;
         if next < position.next {
+            // The later messages will be sent again, so drop them from the failure and retry lists. `set_aside` is the
+            // failure list of older releases.
             (position.next, position.previous) = (next, 0);
             position.set_aside.retain(|sequence| *sequence <= next);
             position.retrying.retain(|message| message.sequence <= next);
             let listed = position.failed.len();
             position.failed.retain(|message| message.sequence <= next);
+            // Failures that overflowed the list are newer than the listed ones, so they are resent too.
             if position.failed.len() < listed || next == 0 {
                 position.failed_unlisted = 0;
             }
@@ -24,7 +27,10 @@ impl Sale {
         no_seats()
     }
 
-    pub(super) fn position_mut(&mut self, destination: &str) -> Result<&mut Position, Rejection> {
+    pub(super) fn position_mut(
+        &mut self,
+        destination: &str,
+    ) -> Result<&mut OutboxCursor, Rejection> {
         let mut positions = self.after_sale.header.positions.iter_mut();
         let found = positions.find(|it| it.destination == destination);
         found.ok_or(Rejection::UnknownDestination)

@@ -1,23 +1,27 @@
 //! `RewrapEnvelopes`: replaces the wrapped data keys of encrypted personal data after a rotation of the master key.
 //!
 //! It counts as an erasure, so that every node scrubs the old wrapped keys from its files.
+//!
+//! An *envelope* is an encrypted record of personal data in the sale's vault. To *scrub* files is to rewrite or delete
+//! the logs and snapshots that still contain erased data.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::service::{SeatsResult, at_most, no_seats};
+use super::service::{SeatsResult, check_len, no_seats};
 use crate::import::Item;
 use crate::sale::Sale;
-use crate::vault::{AT_ONCE_MAX, Envelope};
+use crate::vault::{ENVELOPES_PER_COMMAND_MAX, Envelope};
 
 impl Sale {
     pub(super) fn rewrap_envelopes(&mut self, keys: &[((u32, u128), Vec<u8>)]) -> SeatsResult {
-        at_most(keys.len(), AT_ONCE_MAX)?;
+        check_len(keys.len(), ENVELOPES_PER_COMMAND_MAX)?;
 
         self.changing = true;
         for ((number, fingerprint), key) in keys {
             self.vault.rewrap(*number, *fingerprint, key);
         }
+        // Erasing nothing still triggers the scrub.
         self.vault.erase(&[]);
         no_seats()
     }
@@ -26,7 +30,7 @@ impl Sale {
     /// although they can be rewrapped only once they are in the vault.
     #[doc(hidden)]
     pub fn envelopes_by_key(&self) -> BTreeMap<u64, u32> {
-        let mut counts = self.vault.by_key().clone();
+        let mut counts = self.vault.counts_by_master_key().clone();
         let mut count = |envelope: Option<&Arc<Envelope>>| {
             if let Some(envelope) = envelope {
                 let count = counts.entry(envelope.key_id()).or_default();

@@ -2,6 +2,8 @@
 //!
 //! A reservation becomes an order of the seller who takes the money, and passes its contact on unless another is given.
 //! With a voucher, the sale is a `MakeDeal` of the partner who placed the hold, and only the rest goes through the till.
+//!
+//! The *till* records the money that clerks take or pay out, and a *tender* names the clerk and the payment method.
 
 use std::sync::Arc;
 
@@ -19,7 +21,9 @@ impl Sale {
     /// Returns the most that a voucher can pay, or 0 if it is unknown.
     pub fn spendable(&self, voucher: u128) -> i64 {
         let found = self.voucher(voucher).zip(self.price_list());
-        found.map_or(0, |(left, (_, prices))| prices.list.chargeable(left))
+        found.map_or(0, |(left, (_, prices))| {
+            prices.list.round_down_to_step(left)
+        })
     }
 
     pub(super) fn sell_at_counter(
@@ -31,7 +35,7 @@ impl Sale {
         contact: Option<&Arc<Envelope>>,
         changes: &mut Vec<Change>,
     ) -> SeatsResult {
-        self.at_till(tender, Purpose::Sale, &[order], |sale| {
+        self.with_till_entries(tender, Purpose::Sale, &[order], |sale| {
             let held = sale.check_counter_hold(hold, request.partner)?;
             sale.check_checkout(held.hold())?;
             sale.orders.check_no_open_payment(hold)?;

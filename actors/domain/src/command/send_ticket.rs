@@ -1,4 +1,7 @@
 //! `SendTicket`: gives a ticket away, and stores the contact of its recipient, who is sent this code and every later one.
+//!
+//! An *envelope* is an encrypted record of personal data in the sale's vault. The flag that accompanies the partner ID
+//! says whether staff entered the data. A ticket's *place* is its index in its order.
 
 use std::sync::Arc;
 

@@ -53,7 +53,7 @@ pub(super) fn no_seats() -> SeatsResult {
 }
 
 /// Rejects a length above the limit of what a sale stores.
-pub(super) fn at_most(len: usize, max: usize) -> Result<(), Rejection> {
+pub(super) fn check_len(len: usize, max: usize) -> Result<(), Rejection> {
     if len > max {
         return Err(Rejection::TooMuchToKeep { max: max as u32 });
     }
@@ -65,5 +65,5 @@ pub(super) fn check_texts<'a>(
 ) -> Result<(), Rejection> {
     texts
         .into_iter()
-        .try_for_each(|text| at_most(text.len(), TEXT_MAX))
+        .try_for_each(|text| check_len(text.len(), TEXT_MAX))
 }

@@ -12,7 +12,7 @@ impl Sale {
         beacon: Hash,
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
-        self.in_room(|room, _| room.set_beacon(beacon))?;
+        self.update_room(|room, _| room.set_beacon(beacon))?;
         self.open_with_room(changes);
         Ok(self.done(0, SeatRuns::default()))
     }

@@ -1,6 +1,9 @@
 //! `SetDefaultEmail`: names the destination that gets the event's messages while its policy lists none.
 //!
 //! A new name takes over the position of the old one, so no message is repeated or lost.
+//!
+//! A *destination* is a webhook endpoint, email server or SMS service, and its *position* is its progress through the
+//! outbox.
 
 use super::service::{SeatsResult, check_texts, no_seats};
 use crate::sale::Sale;

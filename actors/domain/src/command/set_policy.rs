@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use super::service::{SeatsResult, at_most, no_seats};
-use crate::after_sale::Position;
+use super::service::{SeatsResult, check_len, no_seats};
+use crate::after_sale::OutboxCursor;
 use crate::policy::Policy;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
@@ -20,7 +20,7 @@ impl Sale {
         if self.policy() == policy {
             return no_seats();
         }
-        at_most(self.after_sale_header().policies.len(), VERSIONS_MAX)?;
+        check_len(self.after_sale_header().policies.len(), VERSIONS_MAX)?;
         let roles = self
             .seating
             .check_inventory(&policy.inventory, &self.venue)?;
@@ -35,6 +35,7 @@ impl Sale {
         let from = self.orders_placed();
         self.after_sale.timetable = Timetable::new(&policy);
         let header = &mut self.after_sale.header;
+        // Drop a previous policy under which no order was placed.
         header.policies.retain(|(first, _)| *first < from);
         header.policies.push((from, policy));
         self.index_entry();
@@ -52,10 +53,10 @@ impl Sale {
         positions.retain(|it| names.contains(&it.destination));
         for name in &names {
             if positions.iter().all(|it| it.destination != *name) {
-                positions.push(Position {
+                positions.push(OutboxCursor {
                     destination: name.clone(),
                     next,
-                    ..Position::default()
+                    ..OutboxCursor::default()
                 });
             }
         }

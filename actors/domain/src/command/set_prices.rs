@@ -34,6 +34,8 @@ impl Sale {
                 return Err(Rejection::AnotherCurrency);
             }
         }
+        // If the stored versions take too much memory, unused ones are dropped, and old ones are *abridged* to the
+        // parts that existing holds and orders need.
         let abridges = self.has(Feature::AbridgedPriceLists);
         let prices = self.orders.prices();
         let has_room = self.orders.has_room_for(list)

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use super::service::{SeatsResult, at_most, no_seats};
+use super::service::{SeatsResult, check_len, no_seats};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::vault::{KEEP_DAYS_MAX, Terms};
@@ -16,10 +16,11 @@ impl Sale {
             let max = KEEP_DAYS_MAX.into();
             return Err(Rejection::TooMuchToKeep { max });
         }
-        let from = self.vault.taken();
+        // Each version applies from a vault entry number on. One under which nothing was stored is replaced.
+        let from = self.vault.total_stored();
         let versions = self.vault.header().terms.iter();
         let used = versions.filter(|(first, _)| *first < from).count();
-        at_most(used.saturating_add(1), VERSIONS_MAX)?;
+        check_len(used.saturating_add(1), VERSIONS_MAX)?;
 
         self.changing = true;
         let versions = &mut self.vault.header_mut().terms;

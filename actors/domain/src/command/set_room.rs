@@ -3,7 +3,7 @@
 use crate::outcome::Done;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
-use crate::waiting_room::pace::Ceilings;
+use crate::waiting_room::pace::AdmissionLimits;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SetRoom<'a> {
@@ -11,14 +11,14 @@ pub struct SetRoom<'a> {
     pub is_paused: bool,
     /// Stops new visitors from joining.
     pub is_closed: bool,
-    pub ceilings: Ceilings,
+    pub ceilings: AdmissionLimits,
     /// The weight of each lane, or empty to keep the current weights.
     pub weights: &'a [u16],
 }
 
 impl Sale {
     pub(crate) fn set_room(&mut self, settings: &SetRoom<'_>) -> Result<Done, Rejection> {
-        self.in_room(|room, _| {
+        self.update_room(|room, _| {
             if !settings.weights.is_empty() {
                 room.set_weights(settings.weights)?;
             }

@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use super::service::{SeatsResult, at_most, check_texts, no_seats};
+use super::service::{SeatsResult, check_len, check_texts, no_seats};
 use crate::change::{Change, Fact};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
@@ -21,10 +21,10 @@ impl Sale {
     ) -> SeatsResult {
         self.room().ok_or(Rejection::NoRoom)?;
         let texts = message.unwrap_or_default();
-        at_most(texts.len(), MESSAGE_LANGUAGES_MAX)?;
+        check_len(texts.len(), MESSAGE_LANGUAGES_MAX)?;
         for (language, text) in texts {
             check_texts([language])?;
-            at_most(text.len(), MESSAGE_BYTES_MAX)?;
+            check_len(text.len(), MESSAGE_BYTES_MAX)?;
         }
         if high_demand == Some(true) && !self.is_high_demand() {
             self.tighten_for_high_demand(alias_secret, changes)?;
@@ -50,7 +50,7 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> Result<(), Rejection> {
         let room = self.room().ok_or(Rejection::NoRoom)?;
-        if room.census().joined > 0 {
+        if room.visitor_counts().joined > 0 {
             return Err(Rejection::VisitorsJoined);
         }
         let room = room.for_high_demand(self.hash_seed, alias_secret)?;

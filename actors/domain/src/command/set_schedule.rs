@@ -16,6 +16,7 @@ impl Sale {
         self.changing = true;
         let stored = &mut self.after_sale.header.schedule;
         let before = stored.replace(schedule).unwrap_or_default();
+        // `moves` counts the changes of date or venue. Offer refunds if there is a new one, and buyers are affected.
         if schedule.moves > before.moves
             && (self.orders_placed() > 0 || self.seating.holds_len() > 0)
             && self.after_sale_header().fate != EventStatus::Cancelled

@@ -1,10 +1,14 @@
 //! `SettleDebts`: staff record that they have paid refunds or voucher balances out. All of them are recorded, or none.
 //!
 //! A partner's account was credited with the refund already, so only vouchers and resale profits need a posting.
+//!
+//! An order's *case* is its after-sale record. `fate` is the event's status: as planned, postponed or cancelled. Ledger
+//! entries are first *drafted*, and `post` then writes them as one posting. A resale profit is *unmarked* until it is
+//! recorded as paid on its seller's order.
 
 use std::collections::BTreeMap;
 
-use super::service::{SeatsResult, at_most, no_seats};
+use super::service::{SeatsResult, check_len, no_seats};
 use crate::after_sale::{Case, Creditor, DEBTS_MAX, Debt, EventStatus};
 use crate::ids::OrderId;
 use crate::ledger::{Account, Cause};
@@ -75,7 +79,7 @@ impl Sale {
         }
     }
 
-    pub(super) fn is_on_step(&self, order: Option<OrderId>, amount: i64) -> bool {
+    pub(super) fn is_multiple_of_step(&self, order: Option<OrderId>, amount: i64) -> bool {
         amount.checked_rem(self.price_step(order)).unwrap_or(0) == 0
     }
 
@@ -103,11 +107,12 @@ impl Sale {
     }
 
     pub(super) fn settle_debts(&mut self, debts: &[(Creditor, i64)]) -> SeatsResult {
-        at_most(debts.len(), DEBTS_MAX)?;
+        check_len(debts.len(), DEBTS_MAX)?;
+        // Validate all payments first, and compute what each creditor is still owed afterwards.
         let mut left = BTreeMap::new();
         for &(creditor, amount) in debts {
             let owed = left.entry(creditor).or_insert_with(|| self.debt(creditor));
-            let is_on_step = amount == *owed || self.is_on_step(creditor.order(), amount);
+            let is_on_step = amount == *owed || self.is_multiple_of_step(creditor.order(), amount);
             if !(1..=*owed).contains(&amount) || !is_on_step {
                 return Err(Rejection::AmountNotAllowed {
                     most: owed.unsigned_abs(),
@@ -141,7 +146,7 @@ impl Sale {
                 }
                 Creditor::Voucher { key } => {
                     let change = unpaid.saturating_sub(self.debt(creditor));
-                    self.load_voucher(key, change);
+                    self.credit_voucher(key, change);
                     self.draft(Account::Bank, change);
                     self.post(Cause::Transfer, OrderId(0));
                 }

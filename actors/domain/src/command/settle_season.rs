@@ -4,13 +4,17 @@
 //! ever release that pin.
 //!
 //! A cancellation needs no pin if the season ticket's payment is gone: see `season::money`.
+//!
+//! A season ticket has one *part* (a hold or an order) in each of its events. A *round* is one attempt to buy or cancel
+//! all parts by two-phase commit, during which they are *pinned* (locked). A season ticket's `standing` says whether it
+//! is unsold, sold or cancelled. It is *at rest* while no round is in progress.
 
 use super::service::{SeatsResult, no_seats};
 use crate::change::Change;
 use crate::ids::OrderId;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
-use crate::season::{PURCHASE, Season, Stage, Standing, Terms};
+use crate::season::{PURCHASE_ROUND, Season, SeasonStatus, Stage, Terms};
 
 impl Sale {
     pub(super) fn settle_season(
@@ -21,19 +25,23 @@ impl Sale {
         is_agreed: bool,
         changes: &mut Vec<Change>,
     ) -> SeatsResult {
-        let matches = |old: &Season| old.terms == *terms && !old.is_first();
+        let matches = |old: &Season| old.terms == *terms && !old.is_coordinator();
         let mut season = match self.season(order) {
+            // The usual case: this round has pinned the part.
             Some(old) if matches(old) && old.round == round && old.is_pinned() => old.clone(),
+            // A repeated or outdated decision.
             Some(old) if matches(old) && old.round >= round => return no_seats(),
+            // A cancellation after a chargeback, which arrives without a pin.
             Some(old) if matches(old) && is_agreed && old.is_revocable() => {
                 old.clone().pinned_for(round, self.now_ms)
             }
             _ if is_agreed => return Err(Rejection::UnknownOrder),
-            Some(old) if matches(old) && old.is_at_rest() => match old.standing {
-                Standing::Unsold => return no_seats(),
-                Standing::Sold | Standing::Cancelled => old.clone(),
+            // The remaining cases are aborts that have overtaken their pin.
+            Some(old) if matches(old) && old.is_idle() => match old.standing {
+                SeasonStatus::Unsold => return no_seats(),
+                SeasonStatus::Sold | SeasonStatus::Cancelled => old.clone(),
             },
-            None if round == PURCHASE && self.check_season_capacity().is_ok() => {
+            None if round == PURCHASE_ROUND && self.check_season_capacity().is_ok() => {
                 Season::unsold(terms.clone())
             }
             // The ID belongs to another season ticket, or the table is full, so a late pin will always be rejected.

@@ -10,7 +10,7 @@ use crate::bounds::TIME_MAX_MS;
 use crate::change::Change;
 use crate::hold::Hold;
 use crate::ids::HoldId;
-use crate::orders::{Payment, Payments, Stage, Wait};
+use crate::orders::{Payment, Payments, Stage, WaitStage};
 use crate::sale::Sale;
 
 impl Sale {
@@ -68,8 +68,8 @@ fn postpone(payment: &mut Payment, gap_ms: u64) {
         return;
     };
     let reminder = match &mut details.wait {
-        Wait::Running { remind_at_ms } => remind_at_ms.as_mut(),
-        Wait::NotStarted | Wait::Ended { .. } => None,
+        WaitStage::Running { remind_at_ms } => remind_at_ms.as_mut(),
+        WaitStage::NotStarted | WaitStage::Ended { .. } => None,
     };
     let due = details.transfer.as_mut().map(|it| &mut it.due_ms);
     let times = [Some(&mut details.keep_until_ms), due, reminder];

@@ -1,5 +1,8 @@
 //! `StartPayment`: makes a hold await payment through a provider. A free order is placed at once. While the provider
 //! may still collect money, the hold can neither be confirmed by its partner nor lose seats.
+//!
+//! A *slow* payment is a bank transfer or direct debit, which takes days. `planted(..)` enables a deliberate bug for
+//! mutation tests, and is always false in production.
 
 use crate::bugs::{Bug, planted};
 use crate::change::Change;
@@ -8,7 +11,7 @@ use crate::features::Feature;
 use crate::ids::{HoldId, OrderId};
 use crate::outcome::Done;
 use crate::payment_reference::PaymentReference;
-use crate::price::Word;
+use crate::price::ShortString;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 
@@ -21,7 +24,7 @@ impl Sale {
         request: &Request<'_>,
         id: HoldId,
         order: OrderId,
-        provider: Word,
+        provider: ShortString,
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
         let held = self.seating.check_hold(id, request.partner)?;
@@ -41,15 +44,16 @@ impl Sale {
             return Err(Rejection::PriceAboveMaximum { total });
         }
         self.orders.check_payment_capacity()?;
-        let slow = self.check_slow((order, held.hold()), provider, None)?;
+        let slow = self.check_slow_payment((order, held.hold()), provider, None)?;
 
         self.changing = true;
         let hold = held.hold();
         let (deadline_ms, seats) = (hold.deadline_ms, hold.seats.clone());
         self.orders
             .await_payment(new, hold, provider, money, None, self.now_ms);
-        self.watch_attempt(order, hold.partner, hold.buyer);
-        self.allow_slow(order, slow, changes);
+        // Flag a buyer who starts too many payments.
+        self.flag_excess_attempts(order, hold.partner, hold.buyer);
+        self.enable_slow_payment(order, slow, changes);
         Ok(self.done(deadline_ms, seats))
     }
 }

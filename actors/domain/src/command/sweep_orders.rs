@@ -1,6 +1,10 @@
 //! `SweepOrders`: runs the next batch of background work: refunds for a cancelled event, notifications for a postponed
 //! one, reminders, slow payments, the waiting list, and expired buying groups. Progress is stored in the sale, so a new
 //! leader continues it.
+//!
+//! `fate` is the event's status: as planned, postponed or cancelled. A *premium* is the amount paid above face value
+//! for a resold ticket. `swept` and `reminded` count the orders and reminders that have been processed. `planted(..)`
+//! enables a deliberate bug for mutation tests, and is always false in production.
 
 use super::service::{SeatsResult, no_seats};
 use crate::after_sale::{EventStatus, LeaseStage, OutboxTopic, ReversalReason};
@@ -18,11 +22,12 @@ impl Sale {
     pub(super) fn sweep_orders(&mut self, changes: &mut Vec<Change>) -> SeatsResult {
         self.changing = true;
         let first = self.after_sale_header().swept;
-        let end = first.saturating_add(self.unswept().min(BATCH_MAX));
+        let end = first.saturating_add(self.orders_to_sweep().min(BATCH_MAX));
         for number in (first..end).skip(planted(Bug::SweepSkipsOne).into()) {
             match self.nth_order(number) {
                 Some(order) if self.is_paid(order) => self.sweep(order, changes),
                 Some(order) => {
+                    // An order that has ended may still hold money that cancelling the event refunds.
                     self.sweep_premium(order);
                     if self.after_sale_header().fate == EventStatus::Cancelled {
                         self.release_withheld(order);
@@ -61,6 +66,7 @@ impl Sale {
         }
     }
 
+    /// Notifies a paid order of the postponement or cancellation. A cancellation also refunds it.
     fn sweep(&mut self, order: OrderId, changes: &mut Vec<Change>) {
         if self.after_sale_header().fate != EventStatus::Cancelled {
             self.notify_recipients(order, |place| OutboxTopic::GiftMoved { place });
@@ -68,6 +74,7 @@ impl Sale {
         }
         self.notify_recipients(order, |place| OutboxTopic::GiftCancelled { place });
         self.notify(order, OutboxTopic::EventCancelled);
+        // End an offline box office's open lease, which would block the refund.
         if self.check_unleased(order).is_err() {
             self.change_lease(order, |lease| lease.stage = LeaseStage::Forced);
             if self.has(Feature::UnsoldLeaseTickets) {

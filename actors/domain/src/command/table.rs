@@ -1,6 +1,6 @@
 //! The table of commands. One row declares a command; the file named in the row carries it out.
 //!
-//! A row begins with the number, the kind and the columns of `About`: name, caller, effect on seats, retries, load and
+//! A row begins with the number, the kind and the columns of `CommandInfo`: name, caller, effect on seats, retries, load and
 //! log level. After `=>` follow:
 //!
 //! - the fields of its `Service` variant, in their stored order. A place is a ticket's index in its order.
@@ -15,9 +15,9 @@ use std::sync::Arc;
 
 use super::service::SeatsResult;
 use super::{
-    About, AskedBy, Attempts, CounterCart, CounterExchange, CounterRefund, Delivery, Load,
-    MakeDeal, PaymentNote, PaymentReference, RebookStep, Request, Resolution, Retry, Seats,
-    Transfer,
+    Attempts, CallerKind, CommandInfo, CounterCart, CounterExchange, CounterRefund, Delivery,
+    MakeDeal, MetricCategory, PaymentNote, PaymentReference, RebookStep, Request, Resolution,
+    Retry, SeatEffect, Transfer,
 };
 use crate::after_sale::Creditor;
 use crate::change::Change;
@@ -27,7 +27,7 @@ use crate::import::Step;
 use crate::orders::{ChargeName, Dispute, Money, OutsideRefund};
 use crate::outcome::SeatRun;
 use crate::policy::Policy;
-use crate::price::Word;
+use crate::price::ShortString;
 use crate::promo_codes::{Codes, Target};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
@@ -35,7 +35,7 @@ use crate::schedule::Schedule;
 use crate::season::{DisputeStatus, Refusal, Terms};
 use crate::ticket::TicketNumber;
 use crate::till::Tender;
-use crate::vault::{Envelope, Reading, Terms as Privacy};
+use crate::vault::{DisclosureKind, Envelope, Terms as Privacy};
 
 commands! {
     |sale, request, partner, changes|
@@ -176,7 +176,7 @@ commands! {
         { order: OrderId, round: u32 }
         seasons: Ok(()), apply: sale.finish_season(*order, *round, changes);
     92 PaySeason "pay_season" Partner Neither Remembered Checkout 2 =>
-        { hold: HoldId, order: OrderId, parts: Vec<(SaleId, i64)>, provider: Word }
+        { hold: HoldId, order: OrderId, parts: Vec<(SaleId, i64)>, provider: ShortString }
         seasons: Ok(()), apply: sale.pay_season(partner, *hold, *order, parts, *provider);
     // Sent by the leader of an event whose part of a season ticket was returned, to the first event and to its own.
     93 RefundShare "refund_share" Leader Neither Repeated Other 2 =>
@@ -193,7 +193,7 @@ commands! {
         { numbers: Vec<u32> }
         seasons: Ok(()), apply: sale.erase_envelopes(numbers);
     97 NoteReading "note_reading" Operator Neither Repeated Other 2 =>
-        { reading: Reading, numbers: Vec<u32> }
+        { reading: DisclosureKind, numbers: Vec<u32> }
         seasons: Ok(()), apply: sale.note_reading(numbers);
     98 ExpireEnvelopes "expire_envelopes" Leader Neither Repeated Other 2 =>
         { starts_at_ms: u64 }
@@ -337,7 +337,7 @@ commands! {
         // The command runs the season checks itself, because its quote needs them too.
         seasons: Ok(()), apply: sale.rebook(partner, step, changes);
     170 NotePayment "note_payment" Provider Neither Repeated Other 3 =>
-        { order: OrderId, provider: Word, note: PaymentNote }
+        { order: OrderId, provider: ShortString, note: PaymentNote }
         seasons: Ok(()), apply: sale.note_payment(*order, *provider, note, changes);
     171 RecordOutsideRefund "record_outside_refund" Provider Frees Repeated Other 3 =>
         { order: OrderId, charge: ChargeName, refund: OutsideRefund }

@@ -1,4 +1,6 @@
 //! `TakeBack`: lets staff cancel tickets with a full refund, regardless of the policy and even if they were used.
+//!
+//! A `Removal` is a validated plan to take tickets out of an order, with their refund.
 
 use super::service::SeatsResult;
 use crate::change::Change;
@@ -43,6 +45,7 @@ impl Sale {
     ) -> Result<Removal, Rejection> {
         self.check_unleased(order)?;
         let plan = self.check_removal(order, places, Repricing::Keep)?;
+        // Also refund any amount paid above face value in a resale, and withheld money that becomes refundable.
         Ok(self.with_released(self.with_premium(plan)))
     }
 

@@ -32,6 +32,7 @@ impl Sale {
         {
             return TicketActions::default();
         }
+        // Parts of season tickets, and orders that wait for a buying group, can be neither exchanged nor resold.
         let is_independent = self.check_standalone(order, partner).is_ok()
             && self.check_not_awaiting_group(order).is_ok();
         let tiers = self.refund_terms(ticket).0;

@@ -3,7 +3,7 @@
 //! The ticket remembers the scan's ID and gate, so an upload that is repeated or arrives later does not bring it back.
 
 use super::record_scan::SCANS_MAX;
-use super::service::{SeatsResult, at_most, check_texts, no_seats};
+use super::service::{SeatsResult, check_len, check_texts, no_seats};
 use crate::sale::Sale;
 use crate::ticket::TicketNumber;
 
@@ -21,7 +21,7 @@ impl Sale {
             return no_seats();
         };
         check_texts([&scan.1])?;
-        at_most(record.undone.len().saturating_add(1), SCANS_MAX)?;
+        check_len(record.undone.len().saturating_add(1), SCANS_MAX)?;
         let had_entered = record.has_entered();
         record.undo(scan);
         let is_unused_again = had_entered && !record.has_entered();

@@ -15,6 +15,7 @@ impl Sale {
     ) -> SeatsResult {
         self.check_credited(order)?;
         let mut plan = self.check_take_back(order, places)?;
+        // Use the plan of a full refund, with every refunded amount set to zero.
         (plan.ticket_refund, plan.fee_refund, plan.premium) = (0, 0, 0);
         (plan.released, plan.released_refund) = (0, 0);
         Ok(self.refund(plan.with_reason(ReversalReason::Voided), changes))

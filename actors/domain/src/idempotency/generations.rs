@@ -113,7 +113,7 @@ mod tests {
     /// Inserts and evicts keys in a sliding window. One in 1,024 is never evicted, like a rare rejection.
     fn run(time: impl Fn(u32) -> u64) {
         let mut keys = Generations::default();
-        let stays = |key: u32| key.trailing_zeros() >= 10;
+        let is_permanent = |key: u32| key.trailing_zeros() >= 10;
         let has = |keys: &Generations, key| {
             keys.for_time(time(key))
                 .find(hash(key), |it| it == key)
@@ -122,12 +122,16 @@ mod tests {
         for key in 0..230_000_u32 {
             assert!(!has(&keys, key));
             keys.insert(time(key), hash(key), key);
-            if let Some(old) = key.checked_sub(WINDOW).filter(|old| !stays(*old)) {
+            if let Some(old) = key.checked_sub(WINDOW).filter(|old| !is_permanent(*old)) {
                 assert!(has(&keys, old), "{old}");
-                keys.remove(time(old), || (hash(old), old), |it| it > old || stays(it));
+                keys.remove(
+                    time(old),
+                    || (hash(old), old),
+                    |it| it > old || is_permanent(it),
+                );
             }
         }
-        let mut left = (0..230_000).filter(|key| *key >= 200_000 || stays(*key));
+        let mut left = (0..230_000).filter(|key| *key >= 200_000 || is_permanent(*key));
         assert_eq!(keys.len(), left.clone().count());
         assert!(left.all(|key| has(&keys, key)));
         let generations = keys.older.iter().chain([&keys.young]);

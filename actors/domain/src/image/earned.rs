@@ -1,4 +1,8 @@
-//! Earnings of paid orders, by category, type of ticket and channel. Cancelled orders add only `Case::withheld`.
+//! Sums the earnings of paid orders by category, ticket type and channel. A cancelled order adds only the money that
+//! was *withheld* from its refund to pay for a discount that related orders no longer qualify for.
+//!
+//! An order's *case* is its after-sale record. A ticket that spans several places, such as a festival pass, is
+//! identified by the first one, its *head*.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +14,7 @@ use crate::venue::{SectionPlan, Venue};
 
 /// Tickets of one type in one category and channel.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Earned {
+pub struct EarningsLine {
     pub category: u16,
     pub channel: ChannelId,
     /// The index of the ticket type in the order's price list.
@@ -25,7 +29,7 @@ pub struct Earned {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Earnings {
     /// One entry for each category, channel, list version and type, sorted in that order.
-    pub earned: Vec<Earned>,
+    pub earned: Vec<EarningsLine>,
     pub orders: u32,
     /// Orders that were placed before there was a price list.
     pub without_price: u32,
@@ -72,11 +76,12 @@ impl SaleImage {
             let Some(version) = lists.get((price.version as usize).wrapping_sub(1)) else {
                 continue;
             };
+            // Scale the price down to the money that the order still has. `false` says that it is not cancelled.
             let paid = cases.get(&order.id).and_then(|case| case.paid(false));
             let price = version.list.net_price(price, paid, order.channel);
             earnings.total = earnings.total.saturating_add(price.total);
             earnings.tax = earnings.tax.saturating_add(price.tax);
-            let heads = self.seating.heads(&order.seats);
+            let heads = self.seating.primary_places(&order.seats);
             let places = heads.iter().flat_map(|run| {
                 let is_general = matches!(
                     self.venue.sections.get(usize::from(run.section)),
@@ -88,7 +93,7 @@ impl SaleImage {
                 })
             });
             for (place, paid) in places.zip(&price.tickets) {
-                earned.push(Earned {
+                earned.push(EarningsLine {
                     category: category(place),
                     channel: order.channel,
                     kind: paid.kind,
@@ -98,12 +103,13 @@ impl SaleImage {
                 });
             }
         }
-        let key = |it: &Earned| (it.category, it.channel, it.list_version, it.kind);
+        // Merge the rows of single tickets.
+        let key = |it: &EarningsLine| (it.category, it.channel, it.list_version, it.kind);
         earned.sort_unstable_by_key(key);
         for group in earned.chunk_by(|a, b| key(a) == key(b)) {
             if let Some(first) = group.first() {
                 let amounts = group.iter().map(|it| it.amount);
-                earnings.earned.push(Earned {
+                earnings.earned.push(EarningsLine {
                     tickets: group.len() as u32,
                     amount: amounts.fold(0, i64::saturating_add),
                     ..*first

@@ -1,17 +1,21 @@
 //! The invariants of the ledger, funds and tickets.
+//!
+//! An order's *funds* are the amounts that pay for its tickets, by source. *Kept* (retained) money was not refunded
+//! when its tickets were returned, such as a cancellation fee. A *premium* is the amount paid above face value for a
+//! resold ticket. Each check calls `claim` with the invariant's name, whether it holds, and details for the report.
 
 use std::collections::BTreeMap;
 
-use crate::after_sale::Source;
+use crate::after_sale::FundSource;
 use crate::ids::OrderId;
 use crate::ledger::{Account, Cause};
 use crate::order::OrderState;
 use crate::price::sum;
 use crate::sale::Sale;
-use crate::violation::Claim;
+use crate::violation::InvariantReporter;
 
 impl Sale {
-    pub(crate) fn check_after_sale(&self, claim: &mut Claim<'_>) {
+    pub(crate) fn check_after_sale(&self, claim: &mut InvariantReporter<'_>) {
         let mut check = |invariant, violation: Option<String>| {
             claim(
                 invariant,
@@ -28,12 +32,12 @@ impl Sale {
             unbalanced.map(|posting| format!("{posting:?}")),
         );
         check(
-            "the providers' accounts are what the payments say",
+            "provider account balances match the payments",
             self.provider_mismatch(),
         );
-        check("no more can go back than was taken", self.overdrawn());
+        check("refundable funds are covered", self.overdrawn());
         check(
-            "the vouchers' account is what is left on them",
+            "the voucher account equals the sum of voucher balances",
             self.voucher_mismatch(),
         );
         let records = &self.after_sale.ticket_records;
@@ -41,7 +45,7 @@ impl Sale {
             (record.offer.is_some() || !record.medium.is_empty()) && self.ticket(*number).is_err()
         });
         check(
-            "only a good ticket is on offer or has a medium",
+            "only a valid ticket has a resale offer, wristband or card",
             invalid.map(|ticket| format!("{ticket:?}")),
         );
         let entered = records.all().filter(|(_, it)| it.has_entered()).count();
@@ -91,15 +95,16 @@ impl Sale {
                 .filter(|it| !self.has_lost_dispute(it.source))
                 .chain(funds)
             {
-                if let Source::Payment { order } = fund.source {
+                if let FundSource::Payment { order } = fund.source {
                     let amount = claimed.entry(order).or_default();
                     *amount = amount.saturating_add(fund.amount);
                 }
             }
         }
         let mut payments = self.all_payments();
-        let overdrawn = payments
-            .find(|payment| payment.left() < claimed.get(&payment.order).copied().unwrap_or(0));
+        let overdrawn = payments.find(|payment| {
+            payment.refundable() < claimed.get(&payment.order).copied().unwrap_or(0)
+        });
         overdrawn.map(|payment| format!("{payment:?}"))
     }
 

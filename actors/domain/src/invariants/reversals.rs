@@ -1,15 +1,20 @@
 //! Checks that reversals (returns and refunds) keep orders, invoices and the ledger consistent, from log level 3 on.
+//!
+//! An order's *funds* are the amounts that pay for its tickets, by source. *Kept* (retained) money was not refunded
+//! when its tickets were returned, such as a cancellation fee. A *premium* is the amount paid above face value for a
+//! resold ticket. An order's *shares* are the parts of its price that go to the organiser, partners, tax and the
+//! platform. `claim` takes an invariant's name, whether it holds, and details for the report.
 
 use crate::after_sale::{Fund, Invoice};
 use crate::features::Feature;
 use crate::ids::OrderId;
-use crate::ledger::{Account, Cause, Posted};
+use crate::ledger::{Account, Cause, PostedShares};
 use crate::price::sum;
 use crate::sale::Sale;
-use crate::violation::Claim;
+use crate::violation::InvariantReporter;
 
 impl Sale {
-    pub(super) fn check_reversals(&self, claim: &mut Claim<'_>) {
+    pub(super) fn check_reversals(&self, claim: &mut InvariantReporter<'_>) {
         if !self.has(Feature::Reversals) || self.orders.prices().is_none() {
             return;
         }
@@ -20,11 +25,12 @@ impl Sale {
                 claim(invariant, false, detail);
             }
         }
+        // Returns at log level 2 did not record their shares, so the ledger cannot be reconciled if there are any.
         if !orders().any(|order| self.lost_tickets_at_level_2(order)) {
             let difference = self.share_mismatch();
             claim(
                 "the ledger has the shares of its orders",
-                difference == Posted::default(),
+                difference == PostedShares::default(),
                 format!("{difference:?}"),
             );
         }
@@ -49,12 +55,14 @@ impl Sale {
         // The platform may fund all of a valid ticket.
         let is_free = self.is_paid(order) && self.listed_price_of_order(order)?.price.total == 0;
         let posted = money.posted.plus(&money.posted_for_kept);
-        if (funds, kept) == (0, 0) && !is_free && posted != Posted::default() {
+        if (funds, kept) == (0, 0) && !is_free && posted != PostedShares::default() {
             return Some("a fully refunded order leaves every account at zero");
         }
         if (money.posted.total(), money.posted_for_kept.total()) != (funds, kept) {
             return Some("an order's shares add up to its money");
         }
+        // A partner cannot owe more than the refunds that it had to pay, and the index lists exactly the orders with a
+        // debt.
         let refunded = sum(money.reversals.iter().map(|reversal| reversal.by_partner));
         let is_listed = self.after_sale.unpaid.contains(&order);
         (!(0..=refunded).contains(&money.unpaid) || is_listed != (money.unpaid > 0))
@@ -62,7 +70,9 @@ impl Sale {
     }
 
     /// Returns the difference between orders and postings. The organiser is left out, because it also bears lost disputes.
-    fn share_mismatch(&self) -> Posted {
+    fn share_mismatch(&self) -> PostedShares {
+        // Credits are negative in postings and positive in orders, so the two cancel out. Imported shares were never
+        // posted, and the money that a partner collected is not a share.
         let postings = self.ledger().postings();
         let mut amounts: Vec<_> = postings
             .filter(|it| it.cause != Cause::Transfer)
@@ -71,15 +81,18 @@ impl Sale {
             .collect();
         for (order, record) in self.orders.records() {
             let (money, partner) = (self.money_of(order), record.partner);
-            let collected = sum(self.at_partner(order).into_iter().map(|(_, amount)| amount));
+            let collected = sum(self
+                .partner_cash_flows(order)
+                .into_iter()
+                .map(|(_, amount)| amount));
             amounts.extend(money.posted.credits());
             amounts.extend(money.posted_for_kept.credits());
             if let Some(imported) = self.case(order).and_then(|case| case.imported.as_deref()) {
-                amounts.extend(Posted::default().minus(imported).credits());
+                amounts.extend(PostedShares::default().minus(imported).credits());
             }
             amounts.push((Account::Partner { partner }, collected.wrapping_neg()));
         }
-        amounts.retain(|(account, _)| account.shares_prices() && *account != Account::Organiser);
+        amounts.retain(|(account, _)| account.has_price_share() && *account != Account::Organiser);
         amounts.into_iter().collect()
     }
 }

@@ -1,9 +1,11 @@
 //! Scales a price down to the money that still pays for it, after a lost discount or a goodwill refund.
+//!
+//! A ticket is *underpaid* if it is marked to bear its order's shortfall. `off` lists a price's discounts.
 
 use std::sync::Arc;
 
 use crate::ids::ChannelId;
-use crate::price::{List, Price, part_of, sum};
+use crate::price::{List, Price, prorate, sum};
 
 impl List {
     /// Returns the price with a total of at most `funds`.
@@ -17,7 +19,7 @@ impl List {
             return Arc::clone(price);
         };
         let mut net = self.reduced_to(price, funds, channel);
-        (net.tax, net.total) = (part_of(net.tax, funds, net.total), funds);
+        (net.tax, net.total) = (prorate(net.tax, funds, net.total), funds);
         Arc::new(net)
     }
 
@@ -37,6 +39,7 @@ impl List {
             let amount = i64::midpoint(low, high);
             let mut tickets = price.tickets.clone();
             let underpaid = whole.saturating_sub(others);
+            // Divide the candidate amount: the other tickets get their full prices first, and underpaid ones the rest.
             for (is_underpaid, amount, whole) in [
                 (false, amount.min(others), others),
                 (true, amount.saturating_sub(others).max(0), underpaid),
@@ -46,13 +49,13 @@ impl List {
                 let group = tickets.iter_mut();
                 for paid in group.filter(|paid| paid.marks.is_underpaid == is_underpaid) {
                     running = running.saturating_add(paid.price);
-                    let due = self.chargeable(part_of(amount, running, whole));
+                    let due = self.round_down_to_step(prorate(amount, running, whole));
                     (paid.price, assigned) = (due.saturating_sub(assigned), due);
                 }
             }
-            let mut guess = self.price_plainly(price.version, price.at_ms, tickets);
+            let mut guess = self.price_without_fees(price.version, price.at_ms, tickets);
             if !is_waived {
-                self.add_up(&mut guess, channel);
+                self.recompute_totals(&mut guess, channel);
             }
             if guess.total >= funds {
                 (best.tickets, best.tax, best.total) = (guess.tickets, guess.tax, guess.total);
@@ -62,7 +65,7 @@ impl List {
             }
         }
         for off in &mut best.off {
-            off.amount = part_of(off.amount, funds, price.total);
+            off.amount = prorate(off.amount, funds, price.total);
         }
         best
     }

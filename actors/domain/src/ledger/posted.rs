@@ -1,19 +1,19 @@
 //! The amounts that an order has credited to each account that shares its price. A refund debits the same accounts.
 
 use super::Account;
-use crate::price::{part_of, sum};
+use crate::price::{prorate, sum};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Posted {
+pub struct PostedShares {
     /// Sorted by account, without zeros.
     credits: Vec<(Account, i64)>,
 }
 
-stored!(Posted: credits);
+stored!(PostedShares: credits);
 
 impl Account {
     /// Returns whether the account has a share in prices.
-    pub(crate) fn shares_prices(self) -> bool {
+    pub(crate) fn has_price_share(self) -> bool {
         use Account::*;
         matches!(
             self,
@@ -22,7 +22,7 @@ impl Account {
     }
 }
 
-impl Posted {
+impl PostedShares {
     pub fn credits(&self) -> impl Iterator<Item = (Account, i64)> {
         self.credits.iter().copied()
     }
@@ -31,11 +31,11 @@ impl Posted {
         sum(self.credits().map(|(_, amount)| amount))
     }
 
-    pub(crate) fn plus(&self, other: &Posted) -> Posted {
+    pub(crate) fn plus(&self, other: &PostedShares) -> PostedShares {
         self.credits().chain(other.credits()).collect()
     }
 
-    pub(crate) fn minus(&self, other: &Posted) -> Posted {
+    pub(crate) fn minus(&self, other: &PostedShares) -> PostedShares {
         let debits = other
             .credits()
             .map(|(account, amount)| (account, amount.wrapping_neg()));
@@ -43,11 +43,11 @@ impl Posted {
     }
 
     /// Returns each account's part of `amount`. The largest share absorbs the rounding difference.
-    pub(crate) fn portion(&self, amount: i64) -> Posted {
+    pub(crate) fn portion(&self, amount: i64) -> PostedShares {
         let total = self.total();
         let parts = || {
             self.credits()
-                .map(|(account, credit)| (account, part_of(credit, amount, total)))
+                .map(|(account, credit)| (account, prorate(credit, amount, total)))
         };
         let rounding = amount.wrapping_sub(sum(parts().map(|(_, part)| part)));
         let largest = self.credits().max_by_key(|(_, credit)| *credit);
@@ -56,8 +56,8 @@ impl Posted {
     }
 }
 
-impl FromIterator<(Account, i64)> for Posted {
-    fn from_iter<I: IntoIterator<Item = (Account, i64)>>(credits: I) -> Posted {
+impl FromIterator<(Account, i64)> for PostedShares {
+    fn from_iter<I: IntoIterator<Item = (Account, i64)>>(credits: I) -> PostedShares {
         let mut credits = Vec::from_iter(credits);
         credits.sort_unstable();
         credits.dedup_by(|next, first| {
@@ -69,6 +69,6 @@ impl FromIterator<(Account, i64)> for Posted {
         });
         credits.retain(|(_, amount)| *amount != 0);
         credits.shrink_to_fit();
-        Posted { credits }
+        PostedShares { credits }
     }
 }

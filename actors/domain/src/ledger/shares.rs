@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use super::{Account, Currency, Ledger, Leg, Posted, sum};
+use super::{Account, Currency, Ledger, Leg, PostedShares, sum};
 use crate::ids::{ChannelId, PartnerId};
 use crate::policy::Policy;
-use crate::price::{List, Price, WHOLE_PPM, part_of};
+use crate::price::{List, Price, WHOLE_PPM, prorate};
 
 /// The parties to one order.
 #[derive(Clone, Copy)]
@@ -53,7 +53,7 @@ impl Split {
         let parts = self
             .parts
             .iter()
-            .map(|(account, part)| (*account, part_of(*part, amount, self.whole)));
+            .map(|(account, part)| (*account, prorate(*part, amount, self.whole)));
         Split {
             whole: amount,
             parts: parts.collect(),
@@ -86,7 +86,7 @@ impl Split {
             let part = if amount == self.whole {
                 *part
             } else {
-                part_of(*part, amount, self.whole)
+                prorate(*part, amount, self.whole)
             };
             ledger.draft(*account, currency, part.wrapping_mul(sign));
             left = left.wrapping_sub(part);
@@ -103,10 +103,11 @@ impl Shares {
         sections: &[u16],
         parties: Parties<'_>,
     ) -> Shares {
-        let paid = list.taxed(price);
+        let paid = list.prices_with_tax_rates(price);
         let mut shares = Shares::default();
         shares.tickets.whole = list.gross(&paid);
         shares.fees.whole = price.total.wrapping_sub(shares.tickets.whole);
+        // Add back the discounts that the platform funds, because everybody else's share is based on the full price.
         let mut full = paid.clone();
         for off in &price.off {
             let rule = list.limits.get(usize::from(off.rule));
@@ -141,7 +142,7 @@ impl Shares {
     ) {
         let mut earn = |partner, items: &[(i64, u32)], share_ppm: u32, per_ticket: i64| {
             let net = list.gross(items).wrapping_sub(list.tax(items));
-            let share = part_of(net, share_ppm.into(), WHOLE_PPM.into());
+            let share = prorate(net, share_ppm.into(), WHOLE_PPM.into());
             let fixed = sum(items.iter().map(|(amount, _)| per_ticket.min(*amount)));
             self.tickets
                 .add(Account::Partner { partner }, share.wrapping_add(fixed));
@@ -175,7 +176,7 @@ impl Shares {
     }
 
     /// Returns what `credit` drafts.
-    pub(crate) fn posted(&self) -> Posted {
+    pub(crate) fn posted(&self) -> PostedShares {
         self.tickets
             .credits(Account::Organiser)
             .chain(self.fees.credits(Account::FeeIncome))

@@ -1,4 +1,7 @@
 //! The discounts of a price list that was set before `Feature::CorrectedPrices`.
+//!
+//! A rule's *stock* is what remains of its budget, its uses and its early-bird tier. A *log level* is a version of the
+//! replicated log's rules. `off` is a discount amount, and a ticket's `kind` is its type.
 
 use crate::price::{Kind, RULES_MAX, Rule, RuleInputs, Scratch, Skip, Step, Terms, Ticket, share};
 
@@ -13,7 +16,7 @@ impl Terms {
     ) {
         let mut rules = (0_u8..).zip(self.rules()).peekable();
         while let Some((number, rule)) = rules.next() {
-            let result = self.reduce(number, rule, inputs, tickets, scratch);
+            let result = self.evaluate_rule(number, rule, inputs, tickets, scratch);
             if rule.best_of.is_none() {
                 match result {
                     Ok(_) => self.apply_at_level_2(number, tickets, &scratch.off, &mut on_step),
@@ -25,25 +28,26 @@ impl Terms {
             let mut best = result.ok().map(|sum| (sum, number));
             core::mem::swap(&mut scratch.off, &mut scratch.best);
             let mut skipped = [None; RULES_MAX];
-            let mut note = |number: u8, why: Option<Skip>| {
+            let mut note_skip = |number: u8, why: Option<Skip>| {
                 if let Some(slot) = skipped.get_mut(usize::from(number)) {
                     *slot = why;
                 }
             };
-            note(number, result.err());
+            note_skip(number, result.err());
             let mut last = number;
             while let Some((number, rule)) = rules.next_if(|(_, next)| next.best_of == rule.best_of)
             {
                 last = number;
-                match self.reduce(number, rule, inputs, tickets, scratch) {
+                match self.evaluate_rule(number, rule, inputs, tickets, scratch) {
                     Ok(sum) if best.is_none_or(|(max, _)| sum > max) => {
                         best = Some((sum, number));
                         core::mem::swap(&mut scratch.off, &mut scratch.best);
                     }
                     Ok(_) => {}
-                    Err(why) => note(number, Some(why)),
+                    Err(why) => note_skip(number, Some(why)),
                 }
             }
+            // Apply the winner, and report the others as skipped, in rule order.
             for number in number..=last {
                 let why = skipped.get(usize::from(number)).copied().flatten();
                 match best {
@@ -89,7 +93,7 @@ impl Terms {
     }
 
     /// Fills `scratch.off` with the rule's discount on each ticket, and returns the sum.
-    fn reduce(
+    fn evaluate_rule(
         &self,
         number: u8,
         rule: &Rule,
@@ -153,6 +157,8 @@ impl Terms {
                 indexed().for_each(|(at, ticket)| set(at, ticket.price.saturating_sub(*price)));
             }
             Kind::First { until_sold, price } => {
+                // An early-bird tier. Tickets that remain after a return (`are_rest`) keep it if they had it, even if
+                // it is sold out.
                 let left = if inputs.are_rest {
                     usize::MAX
                 } else {
@@ -174,6 +180,7 @@ impl Terms {
                 take: per_group,
                 off_ppm,
             } => {
+                // As in "three for two": discount `per_group` of the cheapest tickets for each complete group.
                 let groups = count.checked_div(usize::from(*group)).unwrap_or(0);
                 order.clear();
                 order.extend(indexed().map(|(at, _)| at));
@@ -202,6 +209,7 @@ impl Terms {
                 of: contents,
                 price,
             } => {
+                // Fill one bundle with the first tickets of each type, and divide its saving among them by price.
                 let chosen = order;
                 chosen.clear();
                 for (kind, count) in contents {

@@ -1,11 +1,14 @@
 //! Invoices that were requested before `Feature::StoredInvoices`. They are reconstructed from the outbox.
+//!
+//! A *log level* is a version of the replicated log's rules. At level 2, an outbox entry with a new invoice address
+//! (`Addressed`) stood for an invoice, and a later return (`Returned`) for a credit note.
 
 use crate::after_sale::{
     Invoice, InvoiceAmounts, InvoiceItem, InvoiceKind, OutboxEntry, OutboxTopic, Reversal,
     TaxSubtotal,
 };
 use crate::ids::OrderId;
-use crate::price::part_of;
+use crate::price::prorate;
 use crate::sale::{IssuedInvoice, Sale, apportion, with_tax};
 
 impl Sale {
@@ -18,6 +21,7 @@ impl Sale {
         }
     }
 
+    /// Returns the balance of an order's level-2 invoice after all level-2 returns, if it had an invoice.
     fn level_2_remainder(&self, order: OrderId) -> Option<Invoice> {
         if let Some(first) = self.invoices(order).first() {
             return (first.kind == InvoiceKind::CarriedOver).then(|| first.clone());
@@ -45,6 +49,7 @@ impl Sale {
             .skip_while(|(_, topic)| !matches!(topic, OutboxTopic::Addressed { .. }))
     }
 
+    /// Reconstructs the invoice or credit note that the outbox entry at `index` stood for.
     pub(crate) fn level_2_document(&self, index: u32, entry: OutboxEntry) -> Option<IssuedInvoice> {
         let order = self
             .nth_order(entry.subject)
@@ -53,6 +58,7 @@ impl Sale {
         let is_first = entries.position(|(at, _)| at == index)? == 0;
         let remainder = self.level_2_remainder(order)?;
         let credited = |topic| self.level_2_credit(order, &remainder.amounts, topic);
+        // Add the later returns back, to get the balance as of this entry.
         let later = self.level_2_entries(order).filter(|(at, _)| *at > index);
         let later = Vec::from_iter(later.map(|(_, topic)| credited(topic)));
         let balance =
@@ -112,7 +118,7 @@ impl Sale {
         };
         let weights = rates.into_iter().map(|(rate_ppm, it)| (rate_ppm, it.gross));
         for (rate_ppm, gross) in apportion(amount.saturating_add(credit), weights) {
-            let tax = part_of(gross, rate_ppm.into(), with_tax(rate_ppm));
+            let tax = prorate(gross, rate_ppm.into(), with_tax(rate_ppm));
             let subtotal = TaxSubtotal { gross, tax };
             amounts.push(InvoiceItem::Unitemised, rate_ppm, subtotal);
         }

@@ -1,8 +1,11 @@
 //! Reconstructs the money of an order that was resold or refunded before `Feature::Reversals` recorded it.
+//!
+//! A *log level* is a version of the replicated log's rules. *Kept* (retained) money was not refunded when its tickets
+//! were returned, such as a cancellation fee. An order's *case* is its after-sale record.
 
-use crate::after_sale::{Deal, Fund, OrderMoney, Premium, Source};
+use crate::after_sale::{Deal, Fund, FundSource, OrderMoney, Premium};
 use crate::ids::OrderId;
-use crate::ledger::{Account, Cause, Posted, Posting};
+use crate::ledger::{Account, Cause, PostedShares, Posting};
 use crate::price::sum;
 use crate::sale::Sale;
 
@@ -12,6 +15,7 @@ impl Sale {
         if self.has_money_history(order)
             && let Some(posted) = self.posted_in_ledger(order)
         {
+            // Any amount that the ledger has beyond the current tickets must have been retained from a return.
             let amount = posted.total().saturating_sub(money.posted.total());
             if amount == 0 {
                 money.posted = posted;
@@ -32,8 +36,12 @@ impl Sale {
             return None;
         };
         let face_value = self.orders.price_of(order)?.total;
-        let amount = payment.paying()?.money.amount.saturating_sub(face_value);
-        let (seller, source) = (self.nth_order(ticket.order)?, Source::Payment { order });
+        let amount = payment
+            .paying_charge()?
+            .money
+            .amount
+            .saturating_sub(face_value);
+        let (seller, source) = (self.nth_order(ticket.order)?, FundSource::Payment { order });
         (amount > 0).then_some(Premium {
             seller,
             fund: Fund { source, amount },
@@ -42,7 +50,7 @@ impl Sale {
 
     /// Adds up an order's sale, referral and returns. The posting of an exchange or a resale mixes two orders and is
     /// left out, so the caller has to check the total.
-    fn posted_in_ledger(&self, order: OrderId) -> Option<Posted> {
+    fn posted_in_ledger(&self, order: OrderId) -> Option<PostedShares> {
         let (record, ledger) = (self.orders.get(order)?, self.ledger());
         let is_sale = |posting: &&Posting| (posting.order, posting.cause) == (order, Cause::Sale);
         let sale = ledger
@@ -53,13 +61,17 @@ impl Sale {
         let later = index.range((order, 0)..=(order, u32::MAX));
         let later = later.filter_map(|(_, number)| ledger.posting(*number));
         let returns = later.clone().filter(|it| it.cause == Cause::Return);
-        let collected = self.at_partner(order).into_iter().map(|(_, amount)| amount);
+        let collected = self
+            .partner_cash_flows(order)
+            .into_iter()
+            .map(|(_, amount)| amount);
+        // More partner refunds than return postings means that one was part of an exchange or a resale.
         if collected.clone().filter(|amount| *amount < 0).count() > returns.count() {
             return None;
         }
         let legs = later.chain([sale]).flat_map(|posting| posting.legs.iter());
         let credits = legs
-            .filter(|leg| leg.account.shares_prices())
+            .filter(|leg| leg.account.has_price_share())
             .map(|leg| (leg.account, leg.amount.wrapping_neg()));
         // The partner's account also has the money that the partner collected.
         let partner = record.partner;
@@ -68,14 +80,15 @@ impl Sale {
     }
 
     /// Returns the source that holds all of `amount` for this order, if no exchange can have used any of it.
-    fn sole_source(&self, order: OrderId, amount: i64) -> Option<Source> {
+    fn sole_source(&self, order: OrderId, amount: i64) -> Option<FundSource> {
         let case = self.case(order)?;
         if let Some(payment) = self.payment(order) {
             let is_sole = case.heirs.is_empty() && !payment.is_for_season();
-            return (is_sole && payment.left() == amount).then_some(Source::Payment { order });
+            return (is_sole && payment.refundable() == amount)
+                .then_some(FundSource::Payment { order });
         }
         let collected = sum(case.at_partner.iter().map(|(_, amount)| *amount));
         (self.after_sale_header().tally.exchanged == 0 && collected == amount)
-            .then_some(Source::Partner)
+            .then_some(FundSource::Partner)
     }
 }

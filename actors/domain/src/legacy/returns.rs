@@ -1,13 +1,18 @@
 //! Returns and refunds tickets as releases before `Feature::Reversals` did.
+//!
+//! A *log level* is a version of the replicated log's rules. An order's *funds* are the amounts that pay for its
+//! tickets, by source. An order's *shares* are the parts of its price that go to the organiser, partners, tax and the
+//! platform. An order's *case* is its after-sale record. `planted(..)` enables a deliberate bug for mutation tests, and
+//! is always false in production.
 
-use crate::after_sale::{Fund, OutboxTopic, Source};
+use crate::after_sale::{Fund, FundSource, OutboxTopic};
 use crate::bugs::{Bug, planted};
 use crate::change::Change;
 use crate::ids::OrderId;
 use crate::ledger::Shares;
 use crate::outcome::SeatRuns;
 use crate::price::{Price, sum};
-use crate::sale::{Removal, Sale, draw};
+use crate::sale::{Removal, Sale, withdraw_funds};
 
 impl Sale {
     /// Debits the shares of the order's price in proportion to the refund, regardless of what was originally posted.
@@ -20,14 +25,18 @@ impl Sale {
     ) -> (SeatRuns, Vec<Fund>) {
         let (id, partner) = (plan.order.id, plan.order.partner);
         let mut funds = self.funds(id);
-        let repaid = draw(&mut funds, plan.refund().saturating_sub(credit));
-        let credited = draw(&mut funds, credit);
+        // `withdraw_funds` takes an amount out of the funds: first the refund, then the credit, and last the money that is
+        // retained.
+        let repaid = withdraw_funds(&mut funds, plan.refund().saturating_sub(credit));
+        let credited = withdraw_funds(&mut funds, credit);
         if !planted(Bug::KeptFeeRefundedLater) {
-            draw(&mut funds, plan.retained());
+            withdraw_funds(&mut funds, plan.retained());
         }
         let amount = sum(repaid.iter().map(|fund| fund.amount));
         let now_ms = self.now_ms;
-        let by_partner = repaid.iter().filter(|fund| fund.source == Source::Partner);
+        let by_partner = repaid
+            .iter()
+            .filter(|fund| fund.source == FundSource::Partner);
         self.change_case(id, |case| {
             case.at_partner
                 .extend(by_partner.map(|fund| (now_ms, fund.amount.saturating_neg())));
@@ -66,7 +75,7 @@ impl Sale {
             let lost = if self.is_paid(order) {
                 case.gone.len() as u32
             } else {
-                self.issued(order)
+                self.issued_ticket_count(order)
             };
             lost > self.reversals(order).iter().map(|it| it.tickets).sum()
         })

@@ -10,7 +10,7 @@ use super::Orders;
 
 /// A cursor in the feed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct OrderMark {
+pub struct OrderCursor {
     /// The epoch. It changes when test data is reset, and in a restore.
     pub trials: u32,
     /// The number of new orders that have been read.
@@ -25,7 +25,7 @@ pub struct OrderUpdates {
     /// The new or changed orders, without duplicates. The caller reads their current state.
     pub orders: Vec<OrderId>,
     /// The cursor for the next page.
-    pub next: OrderMark,
+    pub next: OrderCursor,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -70,12 +70,16 @@ impl Orders {
 
     /// Returns at most `max` updates after a cursor. A cursor of another epoch, or beyond the end, starts from the
     /// beginning.
-    pub(crate) fn orders_after(&self, mark: OrderMark, max: usize) -> OrderUpdates {
+    pub(crate) fn orders_after(&self, mark: OrderCursor, max: usize) -> OrderUpdates {
         let epoch = self.feed.epoch;
         let is_valid = mark.trials == epoch
             && mark.placed as usize <= self.len()
             && mark.changed as usize <= self.feed.changes.len();
-        let mark = if is_valid { mark } else { OrderMark::default() };
+        let mark = if is_valid {
+            mark
+        } else {
+            OrderCursor::default()
+        };
         let (placed, changed) = (mark.placed, mark.changed);
         let changes = (changed as usize..self.feed.changes.len()).take(max);
         let changed = changed.saturating_add(changes.len() as u32);
@@ -89,7 +93,7 @@ impl Orders {
         let orders = numbers.into_iter().chain(placed..end);
         OrderUpdates {
             orders: orders.filter_map(|number| self.nth(number)).collect(),
-            next: OrderMark {
+            next: OrderCursor {
                 trials: epoch,
                 placed: end,
                 changed,

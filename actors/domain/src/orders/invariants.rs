@@ -1,27 +1,29 @@
 //! Checks the invariants of prices and discount usage by recounting them. See `crate::invariants`.
+//!
+//! `claim` takes an invariant's name, whether it holds, and details for the report.
 
 // This never runs while a command is applied, and an overflow here would itself reveal a violation.
 #![allow(clippy::arithmetic_side_effects)]
 
 use super::Orders;
-use super::prices::{Owners, Prices, RuleUsage};
+use super::prices::{BuyerLookup, Prices, RuleUsage};
 use crate::price::Kind;
 use crate::seating::{Buyer, Seating};
-use crate::violation::Claim;
+use crate::violation::InvariantReporter;
 
 impl Orders {
-    pub(crate) fn check(&self, seating: &Seating, claim: &mut Claim<'_>) {
+    pub(crate) fn check(&self, seating: &Seating, claim: &mut InvariantReporter<'_>) {
         let Some(prices) = self.prices() else { return };
         let fits = |places: Option<u32>, tickets: usize| {
             places.is_some_and(|places| places as usize == tickets)
         };
-        for (id, price) in prices.of_holds() {
+        for (id, price) in prices.hold_prices() {
             let places = seating.hold(id).map(|hold| seating.tickets_in(&hold.seats));
             let is_valid = fits(places, price.tickets.len());
             let detail = format!("{id:?} {price:?}");
             claim("a hold has a price for each place", is_valid, detail);
         }
-        for (id, price) in prices.of_orders() {
+        for (id, price) in prices.order_prices() {
             let sold = self.get(id).and_then(|record| seating.sold(record.sold));
             let places = sold.map(|sold| seating.tickets_in(&sold.seats));
             let is_valid = fits(places, price.tickets.len());
@@ -29,7 +31,7 @@ impl Orders {
             claim("an order has a price for each place", is_valid, detail);
         }
         let records = &self.records;
-        let owners = Owners { seating, records };
+        let owners = BuyerLookup { seating, records };
         let counted = prices.recounted(&owners);
         claim(
             "promo codes have the uses of their holds and orders",
@@ -38,7 +40,7 @@ impl Orders {
         );
         let counted = counted.usage();
         claim(
-            "discounts have given away what holds and orders have of them",
+            "discount usage matches the holds and orders",
             counted == prices.usage(),
             format!("{counted:?}, not {:?}", prices.usage()),
         );
@@ -55,6 +57,7 @@ impl Orders {
 impl Prices {
     /// Returns the name of a limit that a rule exceeds even in the most generous version of the price list.
     fn overspent(&self, usage: &RuleUsage) -> Option<&'static str> {
+        // `None` means unlimited, and `zip` keeps it that way once any version has no limit.
         let (mut budget, mut uses, mut tier, mut per_buyer) = (Some(0), Some(0), Some(0), Some(0));
         for version in 1..=self.version() {
             let Some(prices) = self.list(version) else {

@@ -2,14 +2,17 @@
 //!
 //! Only a payment's current state is stored, not its webhooks. An update that changes nothing is ignored, so updates
 //! may be duplicated, delayed or reordered.
+//!
+//! `planted(..)` enables a deliberate bug for mutation tests, and is always false in production.
 
 mod details;
 mod history;
 mod index_keys;
 
-pub use details::{BankTransfer, PaymentDetails, Wait, mod_97};
+pub use details::{BankTransfer, PaymentDetails, WaitStage, mod_97};
 pub use history::{
-    ChargeHistory, Dispute, DisputeStage, Outside, OutsideKind, OutsideRefund, Refund, RefundStop,
+    ChargeHistory, Dispute, DisputeStage, OutsideKind, OutsideRefund, OutsideRefunds, Refund,
+    RefundStop,
 };
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,7 +25,7 @@ use crate::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
 use crate::orders::Deal;
 use crate::outcome::SeatRuns;
 use crate::payment_reference::PaymentReference;
-use crate::price::{Price, Word};
+use crate::price::{Price, ShortString};
 use crate::rejection::Rejection;
 use index_keys::{IndexKeys, replace_key};
 
@@ -76,7 +79,7 @@ pub enum ChargeDisposition {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ChargeName {
     /// The provider's name in the node configuration.
-    pub provider: Word,
+    pub provider: ShortString,
     /// The provider's ID for the charge.
     pub reference: PaymentReference,
 }
@@ -88,19 +91,21 @@ stored!(Money: currency amount);
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Charge {
     /// The provider that collected it, if that differs from the payment's provider.
-    pub elsewhere: Option<Box<Word>>,
+    pub elsewhere: Option<Box<ShortString>>,
     /// The provider's ID for the charge.
     pub reference: PaymentReference,
     pub money: Money,
+    /// How the charge is used.
     pub lot: ChargeDisposition,
     /// The next refund number. Each failed or partial refund uses one up.
     pub failed: u16,
+    /// The charge's partial refunds and dispute, if it has any.
     pub later: Option<Box<ChargeHistory>>,
 }
 
 /// The contents of an expired hold. A late payment still buys these seats if they are available.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Lapsed {
+pub struct ExpiredHold {
     pub seats: SeatRuns,
     pub price: Arc<Price>,
 }
@@ -114,7 +119,7 @@ pub struct Payment {
     pub partner: PartnerId,
     pub channel: ChannelId,
     /// The provider's name in the node configuration.
-    pub provider: Word,
+    pub provider: ShortString,
     /// The price.
     pub money: Money,
     /// The log time at which the payment was started, in Unix milliseconds.
@@ -122,7 +127,7 @@ pub struct Payment {
     pub stage: Stage,
     /// Whether the provider may still collect money.
     pub is_open: bool,
-    pub lapsed: Option<Box<Lapsed>>,
+    pub lapsed: Option<Box<ExpiredHold>>,
     pub charges: Vec<Charge>,
     pub deal: Option<Box<Deal>>,
     pub details: Option<Box<PaymentDetails>>,
@@ -134,7 +139,10 @@ impl Payment {
 
     /// Returns whether a refund is due or stopped.
     pub(crate) fn is_owing(&self) -> bool {
-        self.charges.iter().any(|it| it.due().next().is_some()) || self.has_stopped_refund()
+        self.charges
+            .iter()
+            .any(|it| it.due_refunds().next().is_some())
+            || self.has_stopped_refund()
     }
 
     /// Returns when a deal without a hold has to be paid. Other payments end with their hold.
@@ -153,7 +161,7 @@ impl Payment {
     }
 
     /// Returns whether the payment is closed, and all its charges have been refunded or lost in disputes.
-    pub fn is_at_rest(&self) -> bool {
+    pub fn is_closed_and_repaid(&self) -> bool {
         let is_repaid = |charge: &Charge| {
             (charge.lot == ChargeDisposition::Refunded || charge.is_lost()) && charge.owed() == 0
                 || charge.lot == ChargeDisposition::Pays && charge.refunded() >= charge.money.amount
@@ -170,7 +178,7 @@ impl Payment {
     }
 
     /// Returns the provider that collected a charge.
-    pub fn taker(&self, charge: &Charge) -> Word {
+    pub fn provider_of(&self, charge: &Charge) -> ShortString {
         *charge.elsewhere.as_deref().unwrap_or(&self.provider)
     }
 
@@ -182,12 +190,22 @@ impl Payment {
 
     fn index_of(&self, name: &ChargeName) -> Option<usize> {
         (self.charges.iter()).position(|charge| {
-            charge.reference == name.reference && self.taker(charge) == name.provider
+            charge.reference == name.reference && self.provider_of(charge) == name.provider
         })
     }
 
     fn find(&self, name: &ChargeName) -> Option<&Charge> {
         self.charges.get(self.index_of(name)?)
+    }
+
+    #[deprecated = "renamed to `is_closed_and_repaid`"]
+    pub fn is_at_rest(&self) -> bool {
+        self.is_closed_and_repaid()
+    }
+
+    #[deprecated = "renamed to `provider_of`"]
+    pub fn taker(&self, charge: &Charge) -> ShortString {
+        self.provider_of(charge)
     }
 }
 
@@ -228,12 +246,12 @@ pub(crate) struct NewPayment(Payment);
 
 /// The classification of an incoming charge.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Verdict {
+pub(crate) enum ChargeMatch {
     Duplicate,
     /// The order's hold awaits it.
     Pays,
     /// The hold has expired. The charge pays for the order if the same places are still available.
-    Late(Box<Lapsed>),
+    Late(Box<ExpiredHold>),
     /// The charge pays for nothing, and is refunded or left for review.
     Unused(ChargeDisposition),
 }
@@ -363,7 +381,7 @@ impl Payments {
 
     /// Returns the payments that outlast test mode, because their money may be real or a season ticket refers to them.
     /// None of them can become an order any more.
-    pub(super) fn after_test(&self, hash_seed: u64) -> Payments {
+    pub(super) fn retained_after_test_mode(&self, hash_seed: u64) -> Payments {
         let mut remaining = Payments::new(hash_seed);
         let mut all = Vec::from_iter(self.all().cloned());
         all.sort_unstable_by_key(|payment| payment.order);
@@ -389,7 +407,7 @@ impl Payments {
         self.update(order, |payment| {
             payment.stage = Stage::Over;
             payment.lapsed = price.filter(|_| payment.deal.is_none()).map(|price| {
-                Box::new(Lapsed {
+                Box::new(ExpiredHold {
                     seats: hold.seats.clone(),
                     price,
                 })
@@ -403,10 +421,10 @@ impl Payments {
         order: OrderId,
         name: &ChargeName,
         money: Money,
-    ) -> Result<Verdict, Rejection> {
+    ) -> Result<ChargeMatch, Rejection> {
         let Some(payment) = self.get(order) else {
             self.check_capacity()?;
-            return Ok(Verdict::Unused(ChargeDisposition::Unmatched));
+            return Ok(ChargeMatch::Unused(ChargeDisposition::Unmatched));
         };
         match payment.find(name) {
             // An unmatched charge is reported again with a different amount, so it is classified again.
@@ -415,21 +433,21 @@ impl Payments {
                     && existing.money != money
                     && existing.later.is_none() => {}
             Some(_) if planted(Bug::ChargeCountedTwice) => {}
-            Some(_) => return Ok(Verdict::Duplicate),
+            Some(_) => return Ok(ChargeMatch::Duplicate),
             None if payment.charges.len() >= CHARGES_MAX => return Err(Rejection::TooManyPayments),
             None => {}
         }
-        let is_right = money == payment.money || planted(Bug::AmountNotCompared);
+        let has_right_amount = money == payment.money || planted(Bug::AmountNotCompared);
         Ok(match payment.stage {
-            Stage::Unknown => Verdict::Unused(ChargeDisposition::Unmatched),
-            _ if !is_right => Verdict::Unused(ChargeDisposition::Unmatched),
-            Stage::Awaiting => Verdict::Pays,
-            Stage::Paid if planted(Bug::SecondPaymentKept) => Verdict::Duplicate,
-            Stage::Paid => Verdict::Unused(ChargeDisposition::Owed),
-            Stage::Over if planted(Bug::LateMoneyForgotten) => Verdict::Duplicate,
+            Stage::Unknown => ChargeMatch::Unused(ChargeDisposition::Unmatched),
+            _ if !has_right_amount => ChargeMatch::Unused(ChargeDisposition::Unmatched),
+            Stage::Awaiting => ChargeMatch::Pays,
+            Stage::Paid if planted(Bug::SecondPaymentKept) => ChargeMatch::Duplicate,
+            Stage::Paid => ChargeMatch::Unused(ChargeDisposition::Owed),
+            Stage::Over if planted(Bug::LateMoneyForgotten) => ChargeMatch::Duplicate,
             Stage::Over => match &payment.lapsed {
-                Some(lapsed) => Verdict::Late(lapsed.clone()),
-                None => Verdict::Unused(ChargeDisposition::Owed),
+                Some(lapsed) => ChargeMatch::Late(lapsed.clone()),
+                None => ChargeMatch::Unused(ChargeDisposition::Owed),
             },
         })
     }
@@ -442,6 +460,7 @@ impl Payments {
         (money, lot): (Money, ChargeDisposition),
         at_ms: u64,
     ) {
+        // Money for an unknown order gets a placeholder payment, whose IDs are all 0.
         if !self.contains(order) {
             self.add(Payment {
                 order,
@@ -483,7 +502,7 @@ impl Payments {
 
     /// Closes a payment if `provider` is its own, after which the hold can be paid in another way. Returns whether
     /// anything changed.
-    pub(crate) fn close(&mut self, order: OrderId, provider: Word) -> bool {
+    pub(crate) fn close(&mut self, order: OrderId, provider: ShortString) -> bool {
         let payment = self.get(order);
         if payment.is_none_or(|payment| !payment.is_open || payment.provider != provider) {
             return false;
@@ -505,6 +524,7 @@ impl Payments {
         self.all().filter(move |payment| {
             let charges = payment.charges.iter();
             let mut paying = charges.filter(|charge| charge.lot == ChargeDisposition::Pays);
+            // A paid payment has exactly one paying charge, for the full price. No other payment has any.
             let fits = match (payment.stage, paying.next()) {
                 (Stage::Paid, Some(charge)) => charge.money == payment.money && pays(payment),
                 (Stage::Awaiting, None) => payment.is_open && pays(payment),
@@ -529,7 +549,7 @@ impl NewPayment {
     pub(super) fn new(
         order: OrderId,
         hold: &Hold,
-        provider: Word,
+        provider: ShortString,
         money: Money,
         deal: Option<Box<Deal>>,
         at_ms: u64,

@@ -56,7 +56,7 @@ impl PriceList {
         self == other || self.is_abridged() && *self == other.abridged()
     }
 
-    pub(super) fn weight(&self) -> usize {
+    pub(super) fn size_bytes(&self) -> usize {
         let codes = self
             .audiences()
             .map(|it| it.codes.len().saturating_mul(TEXT_WEIGHT));
@@ -64,11 +64,11 @@ impl PriceList {
         let table = rows.map(|row| row.len().saturating_mul(NUMBER_WEIGHT));
         codes
             .chain(table)
-            .chain([self.source.len(), self.abridged_weight()])
+            .chain([self.source.len(), self.abridged_size_bytes()])
             .sum()
     }
 
-    pub(super) fn abridged_weight(&self) -> usize {
+    pub(super) fn abridged_size_bytes(&self) -> usize {
         let List {
             types, fees, terms, ..
         } = &self.list;

@@ -2,6 +2,9 @@
 //!
 //! A hold reserves its part of a rule's *stock* (budget, uses and tier), and releases it if it ends unpaid. Price lists
 //! are immutable: a change adds a version, and a rule's usage carries over by its ID.
+//!
+//! `Price::off` lists a price's discounts, and a rule *reopens* if a cancellation makes them available again.
+//! `planted(..)` enables a deliberate bug for mutation tests, and is always false in production.
 
 mod cache;
 mod change;
@@ -13,7 +16,7 @@ mod usage;
 mod warm;
 
 pub use remainder::Forfeit;
-pub(crate) use usage::{Owners, RuleUsage};
+pub(crate) use usage::{BuyerLookup, RuleUsage};
 
 use std::sync::Arc;
 
@@ -23,10 +26,11 @@ use crate::ids::{ChannelId, HoldId, OrderId, SeatRef};
 use crate::ledger::Currency;
 use crate::orders::{Money, PriceList};
 use crate::price::{
-    Basket, List, Paid, Price, PurchaseOptions, Scratch, Spot, Step, Stock, TICKETS_MAX, Unpriced,
+    Basket, List, Price, PriceLocation, PricedTicket, PricingError, PurchaseOptions, RuleStock,
+    Scratch, Step, TICKETS_MAX,
 };
 use crate::promo_codes::{AddedCodes, CodeBook, EnteredCodes};
-use crate::recent::Recent;
+use crate::recent::RecentCache;
 use crate::rejection::Rejection;
 use crate::seating::{Buyer, SoldNumber};
 use of_orders::OrderPrices;
@@ -38,7 +42,8 @@ struct Version {
     sells_all: bool,
     /// The index in `Prices::usage` of each rule.
     usage: Vec<u16>,
-    scarce: Vec<cache::Scarce>,
+    /// The rules that can run out.
+    limited_rules: Vec<cache::LimitedRule>,
     currency: Currency,
 }
 
@@ -48,15 +53,15 @@ pub(crate) struct Prices {
     versions: Vec<Version>,
     usage: Vec<RuleUsage>,
     pub(crate) codes: CodeBook,
-    of_holds: IdTable<Arc<Price>>,
+    hold_prices: IdTable<Arc<Price>>,
     /// Includes cancelled orders.
-    of_orders: OrderPrices,
+    order_prices: OrderPrices,
     forfeits: Vec<Forfeit>,
     /// Lets holds with equal prices share one allocation.
-    recent: Recent<Arc<Price>>,
+    recent: RecentCache<Arc<Price>>,
     cache: cache::PriceCache,
     scratch: Scratch,
-    stock: Vec<Stock>,
+    stock: Vec<RuleStock>,
 }
 
 /// A request to price tickets.
@@ -67,11 +72,11 @@ pub(crate) struct PriceQuery<'a> {
     pub(crate) buyer: Buyer,
     pub(crate) options: &'a PurchaseOptions,
     /// The location of each ticket, in request order.
-    pub(crate) spots: &'a [Spot],
+    pub(crate) spots: &'a [PriceLocation],
     /// See `Basket::fares`.
     pub(crate) fares: &'a [u16],
     /// See `Basket::add_ons`.
-    pub(crate) add_ons: &'a [Spot],
+    pub(crate) add_ons: &'a [PriceLocation],
 }
 
 /// A validated price that is not yet attached to its hold.
@@ -83,8 +88,8 @@ impl NewPrice {
         NewPrice(Arc::new(price))
     }
 
-    /// See `Price::arrange`.
-    pub(crate) fn arrange(&mut self, places: &[u16]) {
+    /// See `Price::reorder`.
+    pub(crate) fn reorder(&mut self, places: &[u16]) {
         Arc::make_mut(&mut self.0).reorder(places);
     }
 
@@ -126,23 +131,23 @@ impl Prices {
             versions: Vec::new(),
             usage: Vec::new(),
             codes: CodeBook::default(),
-            of_holds: IdTable::new(hash_seed),
-            of_orders: OrderPrices::default(),
+            hold_prices: IdTable::new(hash_seed),
+            order_prices: OrderPrices::default(),
             forfeits: Vec::new(),
-            recent: Recent::default(),
+            recent: RecentCache::default(),
             cache: cache::PriceCache::default(),
             scratch: Scratch::default(),
             stock: Vec::new(),
         };
         // There is no usage to recount yet.
-        let _ = prices.put(first);
+        let _ = prices.push_version(first);
         prices
     }
 
     /// Makes a list the current version. Returns whether usage must be recounted, because the list adds a per-buyer
     /// limit to a rule that has been used.
     #[must_use]
-    pub(crate) fn put(&mut self, list: Arc<PriceList>) -> bool {
+    pub(crate) fn push_version(&mut self, list: Arc<PriceList>) -> bool {
         let mut indexes = Vec::with_capacity(list.list.limits.len());
         let mut needs_recount = false;
         for limits in &list.list.limits {
@@ -161,7 +166,7 @@ impl Prices {
         let mut prices = list.list.prices.iter().flatten();
         self.versions.push(Version {
             sells_all: prices.all(Option::is_some),
-            scarce: cache::Scarce::all_of(&list.list),
+            limited_rules: cache::LimitedRule::from_list(&list.list),
             currency: Money::new(&list.list.currency, 0).currency,
             stored: list,
             usage: indexes,
@@ -170,8 +175,8 @@ impl Prices {
     }
 
     /// Replaces unused versions with tombstones, so that version numbers stay the same.
-    pub(crate) fn drop_unused(&mut self, lapsed: &[u32], owners: &Owners<'_>) {
-        let used = self.used(lapsed);
+    pub(crate) fn drop_unused(&mut self, lapsed: &[u32], owners: &BuyerLookup<'_>) {
+        let used = self.used_versions(lapsed);
         let tombstone = Arc::new(PriceList::tombstone());
         self.usage.clear();
         let versions = core::mem::take(&mut self.versions);
@@ -182,16 +187,16 @@ impl Prices {
                 Arc::clone(&tombstone)
             };
             // Everything is recounted below.
-            let _ = self.put(list);
+            let _ = self.push_version(list);
         }
         self.recount(owners);
     }
 
     /// Returns for each version whether a hold, an order or a possible late payment (`lapsed`) uses it.
-    fn used(&self, lapsed: &[u32]) -> Vec<bool> {
+    fn used_versions(&self, lapsed: &[u32]) -> Vec<bool> {
         let mut used = vec![false; self.versions.len()];
-        let of_orders = self.of_orders.iter().map(|(_, price)| price);
-        let prices = self.of_holds.iter().chain(of_orders);
+        let of_orders = self.order_prices.iter().map(|(_, price)| price);
+        let prices = self.hold_prices.iter().chain(of_orders);
         let versions = prices.map(|price| price.version);
         for version in versions.chain(lapsed.iter().copied()) {
             if let Some(used) = used.get_mut((version as usize).wrapping_sub(1)) {
@@ -203,7 +208,7 @@ impl Prices {
 
     /// Works like `size`, but skips unused versions. The number of rules is an upper bound.
     pub(crate) fn size_of_used(&self, lapsed: &[u32]) -> (usize, usize) {
-        let used = self.versions.iter().zip(self.used(lapsed));
+        let used = self.versions.iter().zip(self.used_versions(lapsed));
         let used = used.filter(|(_, used)| *used);
         used.fold((0, 0), |(rules, bytes), (version, _)| {
             let PriceList { list, source } = &*version.stored;
@@ -216,7 +221,7 @@ impl Prices {
 
     /// Returns whether a hold or an order has a price.
     pub(crate) fn are_used(&self) -> bool {
-        self.of_holds.len() > 0 || !self.of_orders.is_empty()
+        self.hold_prices.len() > 0 || !self.order_prices.is_empty()
     }
 
     /// Returns the number of distinct rules in all versions, and the bytes of their source files.
@@ -240,14 +245,14 @@ impl Prices {
         self.versions.get(at).map(|version| &version.stored)
     }
 
-    pub(crate) fn of_hold(&self, id: HoldId) -> Option<&Arc<Price>> {
-        self.of_holds.get(id.0)
+    pub(crate) fn hold_price(&self, id: HoldId) -> Option<&Arc<Price>> {
+        self.hold_prices.get(id.0)
     }
 
     /// See `Orders::price_of`.
     #[inline]
-    pub(crate) fn of_order(&self, sold: SoldNumber) -> Option<&Arc<Price>> {
-        self.of_orders.get(sold)
+    pub(crate) fn order_price(&self, sold: SoldNumber) -> Option<&Arc<Price>> {
+        self.order_prices.get(sold)
     }
 
     /// Returns whether each type of ticket is sold in each category.
@@ -286,7 +291,7 @@ impl Prices {
         &self,
         query: &PriceQuery<'_>,
         on_step: impl FnMut(Step),
-    ) -> Result<Price, Unpriced> {
+    ) -> Result<Price, PricingError> {
         let mut stock = Vec::new();
         self.count_stock(self.version(), Some(query.buyer), &[], &mut stock);
         let basket = query.basket(&stock);
@@ -303,10 +308,11 @@ impl Prices {
     }
 
     /// Returns the stock of each current rule, for a buyer who has not used any.
-    pub(crate) fn stock_for_new_buyer(&self) -> Vec<Stock> {
+    pub(crate) fn stock_for_new_buyer(&self) -> Vec<RuleStock> {
         let mut stock = Vec::new();
         self.count_stock(self.version(), None, &[], &mut stock);
         for rule in &mut stock {
+            // `is_had` means that the per-buyer limit is reached, which is assumed for an unknown buyer.
             rule.is_had = false;
         }
         stock
@@ -318,7 +324,7 @@ impl Prices {
         list: &List,
         basket: &Basket<'_>,
         on_step: impl FnMut(Step),
-    ) -> Result<Price, Unpriced> {
+    ) -> Result<Price, PricingError> {
         let mut stock = basket.stock.to_vec();
         for (stock, limits) in stock.iter_mut().zip(&list.limits) {
             if let Some(usage) = self.usage.iter().find(|usage| usage.is_for(&limits.id)) {
@@ -366,8 +372,10 @@ impl Prices {
         let list = &self.list(self.version()).ok_or(Rejection::NoPrices)?.list;
         let mut kinds = Vec::from_iter(heads.iter().zip(list.kinds(options, heads.len())?));
         kinds.sort_by_key(|(head, _)| **head);
-        let tickets = kinds.into_iter().map(|(_, kind)| Paid::new(kind, 0));
-        let price = list.price_plainly(self.version(), now_ms, tickets.collect());
+        let tickets = kinds
+            .into_iter()
+            .map(|(_, kind)| PricedTicket::new(kind, 0));
+        let price = list.price_without_fees(self.version(), now_ms, tickets.collect());
         Ok(NewPrice::new(price))
     }
 
@@ -384,12 +392,12 @@ impl Prices {
                 None => self.recent.add(Arc::clone(&price)),
             }
         }
-        self.of_holds.insert(hold.0, price);
+        self.hold_prices.insert(hold.0, price);
     }
 
     /// Removes and returns a hold's price, and releases its discounts.
     pub(crate) fn release(&mut self, hold: HoldId, buyer: Buyer) -> Option<Arc<Price>> {
-        let price = self.of_holds.remove(hold.0)?;
+        let price = self.hold_prices.remove(hold.0)?;
         if !planted(Bug::BudgetLost) {
             self.count(&price, Some(buyer), false);
         }
@@ -398,27 +406,29 @@ impl Prices {
 
     /// Moves a hold's price to its order.
     pub(crate) fn sell(&mut self, hold: HoldId, order: OrderId, sold: SoldNumber) {
-        if let Some(price) = self.of_holds.remove(hold.0) {
-            self.of_orders.insert(sold, order, price);
+        if let Some(price) = self.hold_prices.remove(hold.0) {
+            self.order_prices.insert(sold, order, price);
         }
     }
 
-    /// Reprices a hold that releases some seats, and rejects a higher total. See `List::price_rest` for `stays`.
+    /// Reprices a hold that releases some seats, and rejects a higher total. `remaining` has the section of each ticket
+    /// that is kept, and `None` for each released one.
     pub(crate) fn check_shrink_hold(
         &mut self,
         hold: HoldId,
         channel: ChannelId,
         buyer: Buyer,
-        stays: &[Option<u16>],
-        add_ons: &[Spot],
+        remaining: &[Option<u16>],
+        add_ons: &[PriceLocation],
     ) -> Result<Option<NewPrice>, Rejection> {
-        let Some(price) = self.of_hold(hold).cloned() else {
+        let Some(price) = self.hold_price(hold).cloned() else {
             return Ok(None);
         };
         let mut stock = core::mem::take(&mut self.stock);
         self.count_stock(price.version, Some(buyer), &price.off, &mut stock);
         let list = self.list(price.version).map(|it| &it.list);
-        let rest = list.map(|list| list.price_remaining(&price, stays, channel, &stock, add_ons));
+        let rest =
+            list.map(|list| list.price_remaining(&price, remaining, channel, &stock, add_ons));
         self.stock = stock;
         match rest {
             Some(rest) if rest.total > price.total => Err(Rejection::PriceAboveMaximum {
@@ -436,25 +446,25 @@ impl Prices {
 
     /// Releases a cancelled order's discounts, for the rules that reopen.
     pub(crate) fn cancel(&mut self, sold: SoldNumber, buyer: Option<Buyer>) {
-        if let Some(price) = self.of_order(sold).cloned() {
-            let reopened = self.reopened(&price);
+        if let Some(price) = self.order_price(sold).cloned() {
+            let reopened = self.released_on_cancel(&price);
             self.count(&reopened, buyer, false);
         }
     }
 
-    pub(crate) fn clear_orders(&mut self, owners: &Owners<'_>) {
-        self.of_orders.clear();
+    pub(crate) fn clear_orders(&mut self, owners: &BuyerLookup<'_>) {
+        self.order_prices.clear();
         self.forfeits.clear();
         self.recount(owners);
     }
 
-    pub(crate) fn of_holds(&self) -> impl Iterator<Item = (HoldId, &Arc<Price>)> {
-        let prices = self.of_holds.entries();
+    pub(crate) fn hold_prices(&self) -> impl Iterator<Item = (HoldId, &Arc<Price>)> {
+        let prices = self.hold_prices.entries();
         prices.map(|(id, price)| (HoldId(id), price))
     }
 
-    pub(crate) fn of_orders(&self) -> impl Iterator<Item = (OrderId, &Arc<Price>)> {
-        self.of_orders.iter()
+    pub(crate) fn order_prices(&self) -> impl Iterator<Item = (OrderId, &Arc<Price>)> {
+        self.order_prices.iter()
     }
 
     pub(crate) fn image(&self) -> PricesImage {
@@ -462,17 +472,17 @@ impl Prices {
             lists: (self.versions.iter())
                 .map(|version| Arc::clone(&version.stored))
                 .collect(),
-            of_holds: self.of_holds.slab(),
-            of_orders: self.of_orders.clone(),
+            of_holds: self.hold_prices.slab(),
+            of_orders: self.order_prices.clone(),
             codes: self.codes.added.clone(),
         }
     }
 
     /// Restores a hold's price. Returns `false` if it is invalid or a duplicate.
     pub(super) fn restore_hold(&mut self, id: HoldId, price: Arc<Price>) -> bool {
-        let is_new = !self.of_holds.contains(id.0) && self.is_valid(&price);
+        let is_new = !self.hold_prices.contains(id.0) && self.is_valid(&price);
         if is_new {
-            self.of_holds.insert(id.0, price);
+            self.hold_prices.insert(id.0, price);
         }
         is_new
     }
@@ -484,9 +494,9 @@ impl Prices {
         sold: SoldNumber,
         price: Arc<Price>,
     ) -> bool {
-        let is_new = self.of_order(sold).is_none() && self.is_valid(&price);
+        let is_new = self.order_price(sold).is_none() && self.is_valid(&price);
         if is_new {
-            self.of_orders.insert(sold, id, price);
+            self.order_prices.insert(sold, id, price);
         }
         is_new
     }
@@ -509,7 +519,7 @@ impl Prices {
 }
 
 impl<'a> PriceQuery<'a> {
-    fn basket(&self, stock: &'a [Stock]) -> Basket<'a> {
+    fn basket(&self, stock: &'a [RuleStock]) -> Basket<'a> {
         let PriceQuery {
             now_ms,
             channel,
@@ -550,20 +560,24 @@ impl PricesImage {
     }
 }
 
-impl From<Unpriced> for Rejection {
-    fn from(error: Unpriced) -> Rejection {
+impl From<PricingError> for Rejection {
+    fn from(error: PricingError) -> Rejection {
         match error {
-            Unpriced::Uneven { named, tickets } => Rejection::TicketTypesUneven { named, tickets },
-            Unpriced::UnknownType { at } => Rejection::UnknownTicketType { at },
-            Unpriced::UnknownCode { at } => Rejection::UnknownCode { at },
-            Unpriced::CodeUsedUp { at } => Rejection::CodeUsedUp { at },
-            Unpriced::NotSoldHere { category, kind } => Rejection::TicketTypeNotSoldHere {
+            PricingError::Uneven { named, tickets } => {
+                Rejection::TicketTypesUneven { named, tickets }
+            }
+            PricingError::UnknownType { at } => Rejection::UnknownTicketType { at },
+            PricingError::UnknownCode { at } => Rejection::UnknownCode { at },
+            PricingError::CodeUsedUp { at } => Rejection::CodeUsedUp { at },
+            PricingError::NotSoldHere { category, kind } => Rejection::TicketTypeNotSoldHere {
                 ticket_type: kind,
                 category,
             },
-            Unpriced::NotNow { kind } => Rejection::TicketTypeNotOnSale { ticket_type: kind },
-            Unpriced::ForOthers { kind } => Rejection::TicketTypeForOthers { ticket_type: kind },
-            Unpriced::TooMany { kind, most: limit } => Rejection::TooManyOfTicketType {
+            PricingError::NotNow { kind } => Rejection::TicketTypeNotOnSale { ticket_type: kind },
+            PricingError::ForOthers { kind } => {
+                Rejection::TicketTypeForOthers { ticket_type: kind }
+            }
+            PricingError::TooMany { kind, most: limit } => Rejection::TooManyOfTicketType {
                 ticket_type: kind,
                 most: limit,
             },

@@ -1,24 +1,31 @@
 //! Carries discounts over to the new tickets of an exchange, and reclaims those for which tickets no longer qualify.
+//!
+//! `Price::off` lists the discounts, by rule and ticket. Sets of rules are bit masks, and `Price::open` has those for
+//! which the buyer was eligible. A `PricedTicket` is one ticket's type (`kind`) and price, and its *marks* are flags such as
+//! waived fees.
 
 use core::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::discount::bit;
-use super::{Kind, List, Off, Paid, Price, PurchaseOptions, Rule, RuleInputs, Spot, part_of, sum};
+use super::{
+    AppliedDiscount, Kind, List, Price, PriceLocation, PricedTicket, PurchaseOptions, Rule,
+    RuleInputs, prorate, sum,
+};
 use crate::ids::ChannelId;
 
 /// A price with the section of each ticket.
 #[derive(Clone, Default)]
-pub(crate) struct Located {
+pub(crate) struct PriceWithSections {
     pub(crate) price: Price,
     pub(crate) sections: Vec<u16>,
 }
 
-impl Located {
+impl PriceWithSections {
     /// Appends the tickets of a price that descends from the same purchase. Totals are not updated.
     pub(crate) fn join(&mut self, price: &Price, sections: &[u16]) {
         let first = self.price.tickets.len() as u16;
-        let shift = |off: &Off| Off {
+        let shift = |off: &AppliedDiscount| AppliedDiscount {
             ticket: off.ticket.saturating_add(first),
             ..*off
         };
@@ -34,8 +41,8 @@ fn covers(rule: &Rule, section: u16) -> bool {
 }
 
 /// Returns the index of the old ticket that each new one replaces, matching by type and then by descending price.
-fn pair(old: &Price, new: &[Paid]) -> Vec<Option<usize>> {
-    let listed = old.listed();
+fn pair_tickets(old: &Price, new: &[PricedTicket]) -> Vec<Option<usize>> {
+    let listed = old.list_prices();
     let mut unpaired: BTreeMap<u16, Vec<usize>> = BTreeMap::new();
     for (at, paid) in old.tickets.iter().enumerate() {
         unpaired.entry(paid.kind).or_default().push(at);
@@ -50,6 +57,7 @@ fn pair(old: &Price, new: &[Paid]) -> Vec<Option<usize>> {
         **old = unpaired.get_mut(&paid.kind).and_then(Vec::pop);
         old.is_none()
     });
+    // New tickets without an old one of their type take any that is left.
     for ((_, old), at) in waiting.into_iter().zip(unpaired.into_values().flatten()) {
         *old = Some(at);
     }
@@ -60,22 +68,23 @@ impl List {
     /// Gives new tickets the marks of those that they replace, and adds their price up.
     pub(crate) fn inherit_marks(&self, old: &Price, new: &mut Price, channel: ChannelId) {
         let waives_order_fee = old.tickets.iter().any(|paid| paid.marks.waives_order_fee);
-        let listed = new.tickets.iter().zip(new.listed());
-        let listed = Vec::from_iter(listed.map(|(paid, price)| Paid::new(paid.kind, price)));
-        for (paid, from) in new.tickets.iter_mut().zip(pair(old, &listed)) {
+        let listed = new.tickets.iter().zip(new.list_prices());
+        let listed =
+            Vec::from_iter(listed.map(|(paid, price)| PricedTicket::new(paid.kind, price)));
+        for (paid, from) in new.tickets.iter_mut().zip(pair_tickets(old, &listed)) {
             let source = from.and_then(|at| old.tickets.get(at));
             paid.marks = source.map(|source| source.marks).unwrap_or_default();
             paid.marks.waives_order_fee = waives_order_fee;
         }
-        self.add_up(new, channel);
+        self.recompute_totals(new, channel);
     }
 
     /// Applies the unrestricted rules that depend on the section or time slot, such as weekday prices, to list prices.
     pub(crate) fn price_by_place(
         &self,
-        mut new: Located,
+        mut new: PriceWithSections,
         channel: ChannelId,
-        add_ons: &[Spot],
+        add_ons: &[PriceLocation],
     ) -> Price {
         for ((number, rule), limits) in (0_u8..).zip(&self.terms.rules).zip(&self.limits) {
             if !rule.sections.is_empty()
@@ -85,28 +94,36 @@ impl List {
                 new.price.open |= bit(number);
             }
         }
-        let stays = Vec::from_iter(new.sections.into_iter().map(Some));
-        self.price_remaining(&new.price, &stays, channel, &[], add_ons)
+        let sections = Vec::from_iter(new.sections.into_iter().map(Some));
+        self.price_remaining(&new.price, &sections, channel, &[], add_ons)
     }
 
     /// Applies the discounts of `old`, which this list priced, to the list prices of `new`, which `newer` priced. The
     /// caller computes the totals. Returns `None` if this list lacks one of the new ticket types.
-    pub(crate) fn carry(&self, old: &Located, new: &Located, newer: &List) -> Option<Price> {
+    pub(crate) fn carry_over_discounts(
+        &self,
+        old: &PriceWithSections,
+        new: &PriceWithSections,
+        newer: &List,
+    ) -> Option<Price> {
         let (old, old_sections) = (&old.price, &old.sections);
         let place_rules = self.place_rules(old, newer, new.price.at_ms);
-        let undiscounted = |(paid, price): (&Paid, i64)| {
+        // Start from the new list prices, with the ticket types renumbered for this list.
+        let undiscounted = |(paid, price): (&PricedTicket, i64)| {
             let id = &newer.types.get(usize::from(paid.kind))?.id;
             let mut types = self.types.iter();
             let kind = types.position(|kind| kind.id.eq_ignore_ascii_case(id))? as u16;
-            Some(Paid::new(kind, price))
+            Some(PricedTicket::new(kind, price))
         };
-        let tickets = new.price.tickets.iter().zip(new.price.listed());
-        let mut tickets: Vec<Paid> = tickets.map(undiscounted).collect::<Option<_>>()?;
-        let (listed, prior, mut off) = (old.listed(), old.off_by_ticket(), Vec::new());
-        let pairs = pair(old, &tickets).into_iter().zip(&new.sections);
+        let tickets = new.price.tickets.iter().zip(new.price.list_prices());
+        let mut tickets: Vec<PricedTicket> = tickets.map(undiscounted).collect::<Option<_>>()?;
+        let (listed, prior, mut off) = (old.list_prices(), old.discounts_by_ticket(), Vec::new());
+        let pairs = pair_tickets(old, &tickets).into_iter().zip(&new.sections);
+        // Replay each old ticket's rules on its replacement, with those that it gains in its new section. `source`
+        // tracks the old ticket's price before each rule.
         for ((ticket, paid), (from, section)) in (0..=u16::MAX).zip(&mut tickets).zip(pairs) {
             let Some(from) = from else { continue };
-            let mut source = Paid {
+            let mut source = PricedTicket {
                 price: *listed.get(from)?,
                 ..*old.tickets.get(from)?
             };
@@ -116,7 +133,7 @@ impl List {
             let rules = prior
                 .iter()
                 .fold(gained, |rules, prior| rules | bit(prior.rule));
-            for (rule, terms) in self.terms.numbered(rules) {
+            for (rule, terms) in self.terms.rules_in_mask(rules) {
                 let prior = prior.iter().find(|prior| prior.rule == rule);
                 let amount = match (prior, &terms.kind) {
                     (Some(prior), _) => self
@@ -134,7 +151,7 @@ impl List {
                     .saturating_sub(prior.map_or(0, |prior| prior.amount));
                 if amount > 0 {
                     paid.price = paid.price.saturating_sub(amount);
-                    off.push(Off {
+                    off.push(AppliedDiscount {
                         rule,
                         ticket,
                         amount,
@@ -178,12 +195,18 @@ impl List {
     }
 
     /// Returns those of `rules` that a ticket gains by moving between sections, unless it keeps a competing discount.
-    fn gained_rules(&self, rules: u64, prior: &[Off], kind: u16, (from, to): (u16, u16)) -> u64 {
+    fn gained_rules(
+        &self,
+        rules: u64,
+        prior: &[AppliedDiscount],
+        kind: u16,
+        (from, to): (u16, u16),
+    ) -> u64 {
         let prior = prior.iter().fold(0, |rules, prior| rules | bit(prior.rule));
         let applies = |(_, rule): &(u8, &Rule)| covers(rule, to) && rule.is_for_type(kind);
-        let retained = self.terms.numbered(prior).filter(applies);
+        let retained = self.terms.rules_in_mask(prior).filter(applies);
         let mut groups = BTreeSet::from_iter(retained.filter_map(|(_, rule)| rule.best_of));
-        let new = self.terms.numbered(rules).filter(applies);
+        let new = self.terms.rules_in_mask(rules).filter(applies);
         new.filter(|(_, rule)| {
             !covers(rule, from) && rule.best_of.is_none_or(|name| groups.insert(name))
         })
@@ -195,9 +218,9 @@ impl List {
     /// budget.
     fn carried_amount(
         &self,
-        prior: Off,
-        source: Paid,
-        new: Paid,
+        prior: AppliedDiscount,
+        source: PricedTicket,
+        new: PricedTicket,
         section: u16,
         newer: &List,
     ) -> Option<i64> {
@@ -235,7 +258,11 @@ impl List {
     }
 
     /// Returns how much more discount the tickets have, per rule, than they would get as one order.
-    pub(crate) fn unearned(&self, mut all: Located, add_ons: &[Spot]) -> Unearned {
+    pub(crate) fn unearned(
+        &self,
+        mut all: PriceWithSections,
+        add_ons: &[PriceLocation],
+    ) -> UnearnedDiscounts {
         let mut by_rule: BTreeMap<u8, i64> = BTreeMap::new();
         for off in &all.price.off {
             let amount = by_rule.entry(off.rule).or_default();
@@ -247,18 +274,19 @@ impl List {
                 all.price.open &= !bit(rule);
             }
         }
-        let stays: Vec<Option<u16>> = all.sections.into_iter().map(Some).collect();
-        let earned = self.price_remaining(&all.price, &stays, ChannelId(0), &[], add_ons);
+        let sections: Vec<Option<u16>> = all.sections.into_iter().map(Some).collect();
+        // Only the discounts are needed, so the channel, which selects the fees, does not matter.
+        let earned = self.price_remaining(&all.price, &sections, ChannelId(0), &[], add_ons);
         for off in earned.off {
             let amount = by_rule.entry(off.rule).or_default();
             *amount = amount.saturating_sub(off.amount);
         }
         let net = sum(by_rule.values().copied()).max(0);
-        let mut taxed = self.taxed(&all.price);
-        for ((amount, _), listed) in taxed.iter_mut().zip(all.price.listed()) {
+        let mut taxed = self.prices_with_tax_rates(&all.price);
+        for ((amount, _), listed) in taxed.iter_mut().zip(all.price.list_prices()) {
             *amount = listed;
         }
-        Unearned {
+        UnearnedDiscounts {
             by_rule,
             net,
             listed_gross: self.gross(&taxed),
@@ -269,7 +297,7 @@ impl List {
 
 /// Discounts for which the remaining tickets no longer qualify.
 #[derive(Default)]
-pub(crate) struct Unearned {
+pub(crate) struct UnearnedDiscounts {
     by_rule: BTreeMap<u8, i64>,
     net: i64,
     /// The tickets' list prices with and without added tax, whose ratio converts between net and gross.
@@ -277,15 +305,15 @@ pub(crate) struct Unearned {
     listed_net: i64,
 }
 
-impl Unearned {
+impl UnearnedDiscounts {
     /// Returns the amount with added tax.
     pub(crate) fn gross(&self) -> i64 {
-        part_of(self.net, self.listed_gross, self.listed_net)
+        prorate(self.net, self.listed_gross, self.listed_net)
     }
 
     /// Subtracts a gross amount that is accounted for elsewhere.
-    pub(crate) fn minus(mut self, gross: i64) -> Unearned {
-        let net = part_of(gross, self.listed_net, self.listed_gross);
+    pub(crate) fn minus(mut self, gross: i64) -> UnearnedDiscounts {
+        let net = prorate(gross, self.listed_net, self.listed_gross);
         self.net = self.net.saturating_sub(net).max(0);
         self
     }
@@ -294,7 +322,7 @@ impl Unearned {
     pub(crate) fn take_from(&mut self, price: &mut Price, list: &List, channel: ChannelId) {
         for off in &mut price.off {
             let excess = self.by_rule.entry(off.rule).or_default();
-            let limit = list.chargeable(self.net).min(*excess);
+            let limit = list.round_down_to_step(self.net).min(*excess);
             let amount = off.amount.min(limit).max(0);
             for left in [excess, &mut self.net, &mut off.amount] {
                 *left = left.saturating_sub(amount);
@@ -304,6 +332,6 @@ impl Unearned {
             }
         }
         price.off.retain(|off| off.amount > 0);
-        list.add_up(price, channel);
+        list.recompute_totals(price, channel);
     }
 }

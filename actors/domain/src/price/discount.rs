@@ -3,12 +3,16 @@
 //!
 //! Sets of rules are bit masks. *Rivals* are rules with the same `best_of`, of which only the best applies. A rule and
 //! its rivals form one *stage*.
+//!
+//! *Planned* rules are evaluated for each group of tickets separately, and all others for the whole order. An *add-on*,
+//! such as parking, is a ticket that admits no person.
 
 use std::collections::BTreeMap;
 
 use super::groups::EFFORT_MAX;
 use super::{
-    Kind, List, Off, RULES_MAX, Rule, RuleInputs, Scratch, Skip, Spot, Step, Terms, Ticket,
+    AppliedDiscount, Kind, List, PriceLocation, RULES_MAX, Rule, RuleInputs, Scratch, Skip, Step,
+    Terms, Ticket,
 };
 
 /// The facts about the list and the event that rules depend on.
@@ -16,7 +20,7 @@ use super::{
 pub(super) struct Context<'a> {
     /// The rules that have promo codes or limits, as bits.
     restricted: u64,
-    add_ons: &'a [Spot],
+    add_ons: &'a [PriceLocation],
     /// The ticket types that are sold only as add-ons.
     add_on_types: Vec<u16>,
 }
@@ -69,7 +73,7 @@ pub(super) fn bit(rule: u8) -> u64 {
 }
 
 impl List {
-    pub(super) fn context<'a>(&self, add_ons: &'a [Spot]) -> Context<'a> {
+    pub(super) fn context<'a>(&self, add_ons: &'a [PriceLocation]) -> Context<'a> {
         let limits = (0_u8..).zip(&self.limits);
         let restricted = limits.filter(|(_, limits)| limits.is_restricted());
         let mut context = Context {
@@ -81,7 +85,7 @@ impl List {
             let is_add_on = |category| add_ons.iter().any(|spot| spot.category == category);
             let is_add_on_type = |kind: &u16| {
                 let categories = (0..=u16::MAX).take(self.prices.len());
-                let mut sold = categories.filter(|at| self.listed(*at, *kind).is_some());
+                let mut sold = categories.filter(|at| self.list_price(*at, *kind).is_some());
                 sold.next().is_some_and(is_add_on) && sold.all(is_add_on)
             };
             // The default type always admits a person.
@@ -146,7 +150,10 @@ impl Ticket {
 
 impl Terms {
     /// Iterates over the rules in a mask, with their numbers.
-    pub(super) fn numbered(&self, mut rules: u64) -> impl Iterator<Item = (u8, &Rule)> + Clone {
+    pub(super) fn rules_in_mask(
+        &self,
+        mut rules: u64,
+    ) -> impl Iterator<Item = (u8, &Rule)> + Clone {
         core::iter::from_fn(move || {
             let number = rules.trailing_zeros() as u8;
             rules &= rules.wrapping_sub(1);
@@ -155,7 +162,7 @@ impl Terms {
     }
 
     /// Returns a rule and its rivals: those with the same `best_of`.
-    pub(super) fn stage(&self, number: u8) -> u64 {
+    pub(super) fn competing_rules(&self, number: u8) -> u64 {
         let rule = self.rules.get(usize::from(number));
         match rule.and_then(|rule| rule.best_of) {
             None => bit(number),
@@ -164,11 +171,12 @@ impl Terms {
     }
 
     fn select(&self, mut predicate: impl FnMut(u8, &Rule) -> bool) -> u64 {
-        let all = self.numbered(u64::MAX);
+        let all = self.rules_in_mask(u64::MAX);
         let selected = all.filter(|(number, rule)| predicate(*number, rule));
         selected.fold(0, |rules, (number, _)| rules | bit(number))
     }
 
+    /// Discounts the tickets in place, and reports each discount and each skipped rule, in rule order.
     pub(super) fn discount(
         &self,
         (inputs, context): (&RuleInputs<'_>, &Context<'_>),
@@ -196,13 +204,14 @@ impl Terms {
         }
         discounts.sort_unstable_by_key(|off| (off.rule, off.ticket));
         let mut by_rule = discounts.chunk_by(|a, b| a.rule == b.rule).peekable();
-        for ((rule, _), why) in self.numbered(u64::MAX).zip(pricing.skips) {
-            let is_next = |all: &&[Off]| all.first().is_some_and(|off| off.rule == rule);
+        for ((rule, _), why) in self.rules_in_mask(u64::MAX).zip(pricing.skips) {
+            let is_next =
+                |all: &&[AppliedDiscount]| all.first().is_some_and(|off| off.rule == rule);
             let Some(all) = by_rule.next_if(is_next) else {
                 on_step(Step::Skipped { rule, why });
                 continue;
             };
-            for &Off { ticket, amount, .. } in all {
+            for &AppliedDiscount { ticket, amount, .. } in all {
                 if let Some(ticket) = tickets.get_mut(usize::from(ticket)) {
                     ticket.price = ticket.price.saturating_sub(amount);
                     ticket.rules |= bit(rule);
@@ -222,7 +231,7 @@ impl Pricing<'_> {
     /// Activates those of `rules` that pass a check, and notes why the others do not.
     fn activate<T>(&mut self, rules: u64, check: impl Fn(u8, &Rule) -> Result<T, Skip>) {
         self.active = 0;
-        for (number, rule) in self.terms.numbered(rules) {
+        for (number, rule) in self.terms.rules_in_mask(rules) {
             match check(number, rule) {
                 Ok(_) => self.active |= bit(number),
                 Err(reason) => self.note_skip(number, reason),
@@ -277,7 +286,7 @@ impl Pricing<'_> {
     /// slots.
     fn follow_slots(&self, context: &Context<'_>, tickets: &[Ticket], items: &mut [Item]) {
         let is_add_on = |ticket: &Ticket| ticket.section.is_some_and(|at| context.is_add_on(at));
-        for (number, rule) in self.terms.numbered(self.active) {
+        for (number, rule) in self.terms.rules_in_mask(self.active) {
             let Some(follows) = &rule.add_on_slots else {
                 continue;
             };
@@ -309,13 +318,15 @@ impl Pricing<'_> {
         let unlimited = terms.select(|number, _| self.inputs.stock_of(number).budget.is_none());
         let automatic = self.active & !context.restricted & unlimited;
         let offers = automatic & terms.select(|_, rule| rule.is_repeatable());
+        // Plan the group offers without codes or limits, repeatable bundles without rivals, and the per-ticket rules
+        // without codes or limits that stand alone or compete with a group offer.
         offers
             | terms.select(|number, rule| {
                 if matches!(rule.kind, Kind::Bundle { .. }) {
                     return rule.is_repeatable() && rule.best_of.is_none();
                 }
                 // Rivals of which none is a group offer compete for the whole order.
-                let stage = terms.stage(number) & automatic;
+                let stage = terms.competing_rules(number) & automatic;
                 rule.is_per_ticket()
                     && stage & bit(number) != 0
                     && (stage == bit(number) || stage & offers != 0)
@@ -323,22 +334,22 @@ impl Pricing<'_> {
     }
 
     /// Applies the active rules. Groups are formed from the prices that the first group offer sees.
-    fn apply(&mut self, items: &mut [Item], emit: &mut impl FnMut(Off)) {
+    fn apply(&mut self, items: &mut [Item], emit: &mut impl FnMut(AppliedDiscount)) {
         let mut rules = self.active;
-        let mut planned = self.terms.numbered(self.planned);
+        let mut planned = self.terms.rules_in_mask(self.planned);
         if self.grouping != 0
             && let Some((first, _)) = planned.find(|(_, rule)| rule.is_repeatable())
         {
-            self.run(items, rules & self.rules_before(first), emit);
+            self.apply_rules(items, rules & self.rules_before(first), emit);
             rules &= !self.rules_before(first);
             self.form_groups(items, rules & self.planned);
         }
-        self.run(items, rules, emit);
+        self.apply_rules(items, rules, emit);
     }
 
     /// Records a skip reason for each group-forming rule, in case it gets no group.
     pub(super) fn explain_groups(&mut self, items: &mut [Item]) {
-        for (number, rule) in self.terms.numbered(self.grouping) {
+        for (number, rule) in self.terms.rules_in_mask(self.grouping) {
             let offered = self.offer(number, rule, items, self.budget(number));
             self.note_skip(number, offered.err().unwrap_or(Skip::BestOf));
         }
@@ -348,26 +359,31 @@ impl Pricing<'_> {
         self.inputs.stock_of(number).budget.unwrap_or(i64::MAX)
     }
 
-    /// Applies rules in file order. A repeating amount waits for the last planned rule, which could otherwise cancel the
-    /// shares of some tickets.
-    pub(super) fn run(&mut self, items: &mut [Item], mut rules: u64, emit: &mut impl FnMut(Off)) {
-        let groups = self.terms.numbered(rules & self.grouping);
+    /// Applies rules in file order, one stage at a time. A fixed amount per group is deferred until after the last
+    /// planned rule, because such a rule could otherwise wipe out some tickets' parts of that amount.
+    pub(super) fn apply_rules(
+        &mut self,
+        items: &mut [Item],
+        mut rules: u64,
+        emit: &mut impl FnMut(AppliedDiscount),
+    ) {
+        let groups = self.terms.rules_in_mask(rules & self.grouping);
         let amounts = groups.filter(|(_, rule)| matches!(rule.kind, Kind::Amount { .. }));
         let amounts = amounts.fold(0, |amounts, (number, _)| amounts | bit(number));
-        let mut waiting = 0;
+        let mut deferred = 0;
         while rules != 0 {
-            let stage = rules & self.terms.stage(rules.trailing_zeros() as u8);
+            let stage = rules & self.terms.competing_rules(rules.trailing_zeros() as u8);
             rules &= !stage;
             self.offer_by_group(stage & self.planned, items);
-            if !self.outbid(stage & !self.planned, items) {
-                waiting |= stage & amounts;
+            if !self.offer_for_order(stage & !self.planned, items) {
+                deferred |= stage & amounts;
             }
             for item in items.iter_mut() {
-                item.best.take_if(|(rule, _)| waiting & bit(*rule) != 0);
+                item.best.take_if(|(rule, _)| deferred & bit(*rule) != 0);
                 self.accept(item, emit);
             }
-            if waiting != 0 && rules & self.planned == 0 {
-                self.offer_by_group(core::mem::take(&mut waiting), items);
+            if deferred != 0 && rules & self.planned == 0 {
+                self.offer_by_group(core::mem::take(&mut deferred), items);
                 items.iter_mut().for_each(|item| self.accept(item, emit));
             }
         }
@@ -376,7 +392,7 @@ impl Pricing<'_> {
     /// Gives each ticket the best offer that its group gets from these rules.
     fn offer_by_group(&mut self, rules: u64, items: &mut [Item]) {
         items.sort_by_key(|item| item.group);
-        for (number, rule) in self.terms.numbered(rules) {
+        for (number, rule) in self.terms.rules_in_mask(rules) {
             let (mut budget, mut reason) = (self.budget(number), Skip::Floor);
             for group in items.chunk_by_mut(|a, b| a.group == b.group) {
                 if group.iter().all(|item| item.waived & bit(number) != 0) {
@@ -398,17 +414,18 @@ impl Pricing<'_> {
     }
 
     /// Lets rules for the whole order compete with the offers so far. Returns whether one of them wins.
-    fn outbid(&mut self, rules: u64, items: &mut [Item]) -> bool {
+    fn offer_for_order(&mut self, rules: u64, items: &mut [Item]) -> bool {
         let mut has_won = false;
-        for (number, rule) in self.terms.numbered(rules) {
+        for (number, rule) in self.terms.rules_in_mask(rules) {
             let offered = rule
                 .check_size(number, items)
                 .and_then(|_| self.offer(number, rule, items, self.budget(number)));
             self.note_skip(number, offered.err().unwrap_or(Skip::BestOf));
-            let mut leaders = items.iter().filter_map(|item| item.best);
-            let best = super::sum(leaders.clone().map(|(_, amount)| amount));
+            let mut best_offers = items.iter().filter_map(|item| item.best);
+            let best = super::sum(best_offers.clone().map(|(_, amount)| amount));
+            // The larger total discount wins, and a tie goes to the earlier rule.
             if offered.is_ok_and(|sum| {
-                sum > best || (sum == best && leaders.all(|(rule, _)| number < rule))
+                sum > best || (sum == best && best_offers.all(|(rule, _)| number < rule))
             }) {
                 has_won = true;
                 for item in items.iter_mut() {
@@ -419,7 +436,8 @@ impl Pricing<'_> {
         has_won
     }
 
-    fn accept(&self, item: &mut Item, emit: &mut impl FnMut(Off)) {
+    /// Subtracts a ticket's best offer from its price.
+    fn accept(&self, item: &mut Item, emit: &mut impl FnMut(AppliedDiscount)) {
         let Some((rule, amount)) = item.best.take() else {
             return;
         };
@@ -432,7 +450,7 @@ impl Pricing<'_> {
         if amount > 0 {
             item.price = item.price.saturating_sub(amount);
             let ticket = item.at;
-            emit(Off {
+            emit(AppliedDiscount {
                 rule,
                 ticket,
                 amount,

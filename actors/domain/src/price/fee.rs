@@ -1,6 +1,6 @@
 //! Fees: which tickets and orders pay them, and how much. Totals, breakdowns and the ledger all use `List::fee_lines`.
 
-use super::{List, Paid, WHOLE_PPM};
+use super::{List, PricedTicket, WHOLE_PPM};
 use crate::ids::ChannelId;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -59,7 +59,7 @@ impl List {
     /// Returns what these tickets are charged in a channel, fee by fee.
     pub fn fee_lines<'a>(
         &'a self,
-        tickets: &'a [Paid],
+        tickets: &'a [PricedTicket],
         channel: ChannelId,
     ) -> impl Iterator<Item = FeeLine<'a>> {
         self.all_fees_in(channel).flat_map(move |fee| {
@@ -76,7 +76,7 @@ impl List {
     }
 
     /// Returns one charge for these tickets together, or `None` if none of them pays the fee.
-    fn fee_on(&self, fee: &Fee, tickets: &[Paid]) -> Option<i64> {
+    fn fee_on(&self, fee: &Fee, tickets: &[PricedTicket]) -> Option<i64> {
         let paying = tickets.iter().filter(|paid| {
             !paid.marks.waives_fees
                 && (paid.marks.by_post || !fee.by_post)
@@ -84,12 +84,14 @@ impl List {
                 && (fee.types.is_empty() || fee.types.binary_search(&paid.kind).is_ok())
         });
         let base = paying.map(|paid| paid.price).reduce(i64::saturating_add)?;
+        // The fixed part of a per-order fee is not charged again after an exchange.
         let is_waived =
             fee.per == FeePer::Order && tickets.iter().all(|paid| paid.marks.waives_order_fee);
         let fixed = (!is_waived).then_some(fee.amount);
         if fee.share_ppm == 0 {
             return fixed;
         }
+        // Compute the share as the price that remains after the opposite discount, so that it is rounded like a price.
         let rest = self
             .terms
             .percent_off(base, WHOLE_PPM.saturating_sub(fee.share_ppm));

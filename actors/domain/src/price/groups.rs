@@ -3,6 +3,9 @@
 //! A ticket is in at most one group, a group's price depends only on its own tickets, and `min_count` counts the whole
 //! order. The groups of two baskets are therefore also possible in their union, so the cheapest division never costs
 //! more than separate orders do. One offer finds that division greedily; `packing` finds it where offers compete.
+//!
+//! Sets of rules are bit masks. *Planned* rules apply to each group separately, and `grouping` has those of them that
+//! form groups. A group *waives* the rules that it does not get. *Rivals* are rules of which only the best applies.
 
 use super::discount::{Item, Pricing, bit};
 use super::{Kind, Rule, sum};
@@ -10,7 +13,7 @@ use super::{Kind, Rule, sum};
 /// The work that one order may spend on its groups, in cells of the solver's tableau.
 pub(super) const EFFORT_MAX: usize = 4_000_000;
 /// The work of applying one rule to one ticket, in the same unit.
-pub(super) const VISIT: usize = 16;
+pub(super) const VISIT_COST: usize = 16;
 
 /// Tickets that get an offer together.
 pub(super) struct Group {
@@ -58,6 +61,7 @@ impl Pricing<'_> {
             alone: Vec::new(),
             rules,
         };
+        // The baseline is each ticket's price without any group-forming rule.
         let mut alone = self.items_after(&order, &Vec::from_iter(0..items.len()), !self.grouping);
         alone.sort_unstable_by_key(|item| item.at);
         order.alone = alone.iter().map(|item| item.price).collect();
@@ -65,6 +69,7 @@ impl Pricing<'_> {
         if self.offers_compete(rules) {
             groups = self.pack(&order, saving).unwrap_or(groups);
         }
+        // Tickets outside all groups get no group offer.
         items
             .iter_mut()
             .for_each(|item| item.waived = self.grouping);
@@ -86,16 +91,20 @@ impl Pricing<'_> {
             }
             _ => false,
         };
-        self.terms.numbered(self.grouping).any(|(number, rule)| {
-            rules & !self.rules_before(number) != bit(number) || undercuts_floor(rule)
-        })
+        // Greedy grouping is optimal only if an offer has no rival or later rule, and the minimum price does not cap
+        // it.
+        self.terms
+            .rules_in_mask(self.grouping)
+            .any(|(number, rule)| {
+                rules & !self.rules_before(number) != bit(number) || undercuts_floor(rule)
+            })
     }
 
     /// Lets each offer in turn take the most expensive tickets that are left. Returns the saving too.
     fn group_greedily(&mut self, order: &Order<'_>) -> (i64, Vec<Group>) {
         let (mut saving, mut groups) = (0_i64, Vec::new());
         let mut left = Vec::from_iter(0..order.items.len());
-        for (number, rule) in self.terms.numbered(self.grouping) {
+        for (number, rule) in self.terms.rules_in_mask(self.grouping) {
             if self.effort == 0 {
                 break;
             }
@@ -123,12 +132,12 @@ impl Pricing<'_> {
 
     /// Returns the rules that the tickets in a rule's groups cannot have.
     pub(super) fn excluded_by(&self, number: u8) -> u64 {
-        (self.grouping | self.terms.stage(number)) & self.planned & !bit(number)
+        (self.grouping | self.terms.competing_rules(number)) & self.planned & !bit(number)
     }
 
     /// Returns the rules that apply before a rule and its rivals.
     pub(super) fn rules_before(&self, number: u8) -> u64 {
-        bit(number).wrapping_sub(1) & !self.terms.stage(number)
+        bit(number).wrapping_sub(1) & !self.terms.competing_rules(number)
     }
 
     /// Returns copies of some tickets with the prices that these rules leave.
@@ -160,9 +169,11 @@ impl Pricing<'_> {
         let visits = items
             .len()
             .saturating_mul(rules.count_ones().max(1) as usize);
-        self.effort = self.effort.saturating_sub(visits.saturating_mul(VISIT));
+        self.effort = self
+            .effort
+            .saturating_sub(visits.saturating_mul(VISIT_COST));
         let (grouping, mut discount) = (self.grouping, 0_i64);
-        self.run(&mut items, rules, &mut |off| {
+        self.apply_rules(&mut items, rules, &mut |off| {
             if grouping & bit(off.rule) != 0 {
                 discount = discount.saturating_add(off.amount);
             }
@@ -187,6 +198,7 @@ impl Rule {
             Vec::from_iter(pool.chunks_exact(size.max(1).into()).map(<[usize]>::to_vec))
         };
         match &self.kind {
+            // The nth bundle joins the nth chunk of each of its ticket types.
             Kind::Bundle { of, .. } => (of.iter().map(|(kind, count)| chunks(Some(*kind), *count)))
                 .reduce(|all, more| {
                     all.into_iter()

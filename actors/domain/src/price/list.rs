@@ -1,7 +1,7 @@
 //! A price list: the price of each ticket type in each category, eligibility, discount rules, fees and taxes.
 
-use super::options::{PurchaseOptions, Word};
-use super::{AMOUNT_MAX, Fee, Kind, Per, Price, Round, Taxes, Terms, WHOLE_PPM};
+use super::options::{PurchaseOptions, ShortString};
+use super::{AMOUNT_MAX, Fee, Kind, Price, TaxRounding, TaxRoundingLevel, Taxes, Terms, WHOLE_PPM};
 use crate::features::Feature;
 use crate::ids::ChannelId;
 use crate::promo_codes::{EnteredCodes, TargetKind};
@@ -10,7 +10,7 @@ pub const TYPES_MAX: usize = 100;
 pub const CATEGORIES_MAX: usize = 1_000;
 pub const FEES_MAX: usize = 20;
 /// The longest type ID, rule ID or promo code, in bytes.
-pub const ID_MAX: usize = Word::LEN_MAX;
+pub const ID_MAX: usize = ShortString::LEN_MAX;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct List {
@@ -80,7 +80,7 @@ pub struct Limits {
 
 /// The reason why tickets cannot be priced. `kind` is an index into the list's types, and `at` one into the request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Unpriced {
+pub enum PricingError {
     /// The counts of the chosen types do not add up to the number of tickets.
     Uneven {
         named: u32,
@@ -125,7 +125,7 @@ impl Audience {
     /// Returns whether a buyer is eligible.
     pub fn has(&self, channel: ChannelId, options: &PurchaseOptions) -> bool {
         self.admits(channel, options)
-            && (!self.needs_code() || options.codes.iter().any(|code| self.knows(code)))
+            && (!self.needs_code() || options.codes.iter().any(|code| self.contains_code(code)))
     }
 
     /// Checks the conditions other than promo codes.
@@ -135,7 +135,7 @@ impl Audience {
     }
 
     /// Returns whether `codes` contains a code, ignoring ASCII case.
-    pub fn knows(&self, code: &Word) -> bool {
+    pub fn contains_code(&self, code: &ShortString) -> bool {
         let uppercase = || code.as_str().bytes().map(|it| it.to_ascii_uppercase());
         let compare = |listed: &String| listed.bytes().cmp(uppercase());
         self.codes.binary_search_by(compare).is_ok()
@@ -146,6 +146,11 @@ impl Audience {
         self.codes.iter().all(is_uppercase)
             && self.codes.is_sorted_by(|a, b| a < b)
             && self.codes.iter().chain(&self.members).all(|id| is_id(id))
+    }
+
+    #[deprecated = "renamed to `contains_code`"]
+    pub fn knows(&self, code: &ShortString) -> bool {
+        self.contains_code(code)
     }
 }
 
@@ -183,8 +188,8 @@ impl List {
             decimals: 2,
             taxes: Taxes {
                 included: true,
-                per: Per::Rate,
-                round: Round::HalfUp,
+                per: TaxRoundingLevel::Rate,
+                round: TaxRounding::HalfUp,
             },
             types: vec![adult],
             prices: prices.iter().map(|price| vec![Some(*price)]).collect(),
@@ -252,7 +257,7 @@ impl List {
         &self,
         options: &PurchaseOptions,
         tickets: usize,
-    ) -> Result<Vec<u16>, Unpriced> {
+    ) -> Result<Vec<u16>, PricingError> {
         if options.tickets.is_empty() {
             return Ok(vec![0; tickets]);
         }
@@ -261,7 +266,7 @@ impl List {
         let named = counts.fold(0, u32::saturating_add);
         if usize::try_from(named) != Ok(tickets) {
             let tickets = u32::try_from(tickets).unwrap_or(u32::MAX);
-            return Err(Unpriced::Uneven { named, tickets });
+            return Err(PricingError::Uneven { named, tickets });
         }
         for (at, choice) in (0_u16..).zip(&options.tickets) {
             let mut types = (0_u16..).zip(&self.types);
@@ -271,14 +276,14 @@ impl List {
                     .find(|(_, it)| choice.kind.is(&it.id))
                     .map(|(kind, _)| kind),
             };
-            let kind = found.ok_or(Unpriced::UnknownType { at })?;
+            let kind = found.ok_or(PricingError::UnknownType { at })?;
             kinds.extend(core::iter::repeat_n(kind, choice.count.into()));
         }
         Ok(kinds)
     }
 
     /// Returns the list price of a ticket, if it is sold there.
-    pub fn listed(&self, category: u16, kind: u16) -> Option<i64> {
+    pub fn list_price(&self, category: u16, kind: u16) -> Option<i64> {
         let row = self.prices.get(usize::from(category))?;
         row.get(usize::from(kind)).copied().flatten()
     }
@@ -291,31 +296,31 @@ impl List {
         channel: ChannelId,
         now_ms: u64,
         codes: &EnteredCodes,
-    ) -> Result<(), Unpriced> {
+    ) -> Result<(), PricingError> {
         for (kind, ticket_type) in (0_u16..).zip(&self.types) {
             let count = kinds.iter().filter(|other| **other == kind).count();
             if count == 0 {
                 continue;
             }
             if !ticket_type.is_on_sale(now_ms) {
-                return Err(Unpriced::NotNow { kind });
+                return Err(PricingError::NotNow { kind });
             }
             if !ticket_type.who.admits(channel, options) {
-                return Err(Unpriced::ForOthers { kind });
+                return Err(PricingError::ForOthers { kind });
             }
             if ticket_type.who.needs_code() {
                 codes.check_type(kind, &ticket_type.id)?;
             }
             let most = ticket_type.most;
             if most > 0 && count > usize::from(most) {
-                return Err(Unpriced::TooMany { kind, most });
+                return Err(PricingError::TooMany { kind, most });
             }
         }
         Ok(())
     }
 
     /// Returns the bit mask of the rules for which the buyer is eligible.
-    pub(super) fn open_to(
+    pub(super) fn eligible_rules(
         &self,
         options: &PurchaseOptions,
         channel: ChannelId,
@@ -346,7 +351,7 @@ impl List {
     }
 
     /// Recomputes a price's tax and total from its tickets and fees.
-    pub(crate) fn add_up(&self, price: &mut Price, channel: ChannelId) {
+    pub(crate) fn recompute_totals(&self, price: &mut Price, channel: ChannelId) {
         let mut taxed = Vec::with_capacity(price.tickets.len().saturating_mul(2));
         for ticket in &price.tickets {
             let kind = self.types.get(usize::from(ticket.kind));
@@ -362,5 +367,10 @@ impl List {
         } else {
             sum.saturating_add(price.tax)
         };
+    }
+
+    #[deprecated = "renamed to `list_price`"]
+    pub fn listed(&self, category: u16, kind: u16) -> Option<i64> {
+        self.list_price(category, kind)
     }
 }

@@ -1,10 +1,10 @@
 //! Per-ticket pricing flags that delivery, exchanges, resales and returns set, from log level 3 on.
 
-use super::{Paid, Price};
+use super::{Price, PricedTicket};
 
-/// These fit into the padding of `Paid`, so they cost a plain order no memory.
+/// These fit into the padding of `PricedTicket`, so they cost a plain order no memory.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Marks {
+pub struct TicketFlags {
     /// The ticket has no booking fees, because it comes from a resale or a lease.
     pub(crate) waives_fees: bool,
     /// The order that it was exchanged from has paid the fixed fees per order.
@@ -20,12 +20,12 @@ const WAIVES_ORDER_FEE: u16 = 1 << 14;
 const IS_UNDERPAID: u16 = 1 << 13;
 const BY_POST: u16 = 1 << 12;
 
-impl Paid {
-    pub fn new(kind: u16, price: i64) -> Paid {
-        Paid {
+impl PricedTicket {
+    pub fn new(kind: u16, price: i64) -> PricedTicket {
+        PricedTicket {
             kind,
             price,
-            marks: Marks::default(),
+            marks: TicketFlags::default(),
         }
     }
 
@@ -40,11 +40,11 @@ impl Paid {
     }
 
     /// Reverses `packed_kind`.
-    pub fn unpack(packed: u16, price: i64) -> Paid {
-        Paid {
+    pub fn unpack(packed: u16, price: i64) -> PricedTicket {
+        PricedTicket {
             kind: packed & !(WAIVES_FEES | WAIVES_ORDER_FEE | IS_UNDERPAID | BY_POST),
             price,
-            marks: Marks {
+            marks: TicketFlags {
                 waives_fees: packed & WAIVES_FEES != 0,
                 waives_order_fee: packed & WAIVES_ORDER_FEE != 0,
                 is_underpaid: packed & IS_UNDERPAID != 0,

@@ -1,5 +1,8 @@
 //! Computes a single rule's *offer*: the discount that it would give each ticket. Offers are multiples of the list's
 //! price step, and never take a ticket below the minimum price (the floor).
+//!
+//! An item's `matches` and `counts` are bit masks of the rules that cover it, and of those towards whose group size it
+//! counts. Its *room* is the discount that it can still take above the floor.
 
 use core::cmp::Reverse;
 
@@ -63,7 +66,7 @@ impl Terms {
     }
 
     /// Caps a discount so that the ticket stays at or above the floor.
-    pub(super) fn fit(&self, item: &Item, off: i64) -> i64 {
+    pub(super) fn cap_discount(&self, item: &Item, off: i64) -> i64 {
         self.in_steps(off.min(item.price.saturating_sub(self.floor)))
     }
 }
@@ -84,13 +87,16 @@ impl Pricing<'_> {
         let (terms, stock) = (self.terms, self.inputs.stock_of(number));
         let is_matching = |item: &Item| item.matches & bit(number) != 0;
         let matching = items.iter_mut().filter(|item| is_matching(item));
-        let down_to = |item: &Item, price: i64| terms.fit(item, item.price.saturating_sub(price));
+        let down_to =
+            |item: &Item, price: i64| terms.cap_discount(item, item.price.saturating_sub(price));
         match rule.kind {
             Kind::Percent { off_ppm } => percent(terms, matching, off_ppm),
             Kind::Set { price } => {
                 matching.for_each(|item| item.offer = Some(down_to(item, price)))
             }
             Kind::First { until_sold, price } => {
+                // An early-bird tier. Tickets that remain after a return keep it if they had it, even if it is sold
+                // out.
                 let is_remainder = self.inputs.are_rest;
                 let left = if is_remainder {
                     u32::MAX
@@ -115,9 +121,10 @@ impl Pricing<'_> {
                 cheapest(terms, members.collect(), group, take, off_ppm, budget)?;
             }
             Kind::Amount { off } => {
+                // As a group offer, the amount repeats for every `min_count` tickets. Otherwise it applies once.
                 let groups = count.checked_div(rule.min_count.into());
                 let times = groups.filter(|_| self.grouping & bit(number) != 0);
-                let room = matching.map(|item| terms.fit(item, i64::MAX));
+                let room = matching.map(|item| terms.cap_discount(item, i64::MAX));
                 let amount = off
                     .saturating_mul(times.unwrap_or(1) as i64)
                     .min(room.fold(0, i64::saturating_add));
@@ -161,7 +168,7 @@ impl Pricing<'_> {
         let mut left = budget;
         for group in groups {
             let members = || group.iter().filter_map(|at| items.get(*at));
-            let room = sum(members().map(|item| self.terms.fit(item, i64::MAX)));
+            let room = sum(members().map(|item| self.terms.cap_discount(item, i64::MAX)));
             let saving = sum(members().map(|item| item.price)).saturating_sub(price);
             let saving = self.terms.in_steps(saving.min(room));
             if saving > left {
@@ -183,8 +190,9 @@ impl Pricing<'_> {
             shares,
             ..
         } = self.scratch;
-        let room =
-            |item: &Item| (terms.fit(item, i64::MAX)).saturating_sub(item.offer.unwrap_or(0));
+        let room = |item: &Item| {
+            (terms.cap_discount(item, i64::MAX)).saturating_sub(item.offer.unwrap_or(0))
+        };
         for by_price in [true, false] {
             let steps = amount.checked_div(terms.step).unwrap_or(0);
             if steps <= 0 {
@@ -205,7 +213,8 @@ impl Pricing<'_> {
     }
 }
 
-/// Shares of a common price are rounded as a running sum, so the total does not depend on how that price was divided.
+/// Offers a percentage off each ticket. Parts of a common price, such as a bundle's, are rounded as a running sum, so
+/// that the total does not depend on how that price was divided.
 fn percent<'a>(terms: &Terms, items: impl Iterator<Item = &'a mut Item>, off_ppm: u32) {
     let mut shared = 0_i64;
     for item in items {
@@ -216,7 +225,7 @@ fn percent<'a>(terms: &Terms, items: impl Iterator<Item = &'a mut Item>, off_ppm
         } else {
             terms.percent_off(item.price, off_ppm)
         };
-        item.offer = Some(terms.fit(item, off));
+        item.offer = Some(terms.cap_discount(item, off));
     }
 }
 
@@ -229,7 +238,7 @@ fn cheapest(
     off_ppm: u32,
     budget: i64,
 ) -> Result<(), Skip> {
-    let off = |item: &Item| terms.fit(item, terms.percent_off(item.price, off_ppm));
+    let off = |item: &Item| terms.cap_discount(item, terms.percent_off(item.price, off_ppm));
     let (mut left, mut is_short) = (budget, false);
     for group in members.chunks_exact_mut(size.max(1).into()) {
         group.sort_by_key(|item| item.price);

@@ -4,21 +4,21 @@ use core::fmt;
 
 /// A short inline string whose comparison ignores ASCII case.
 #[derive(Clone, Copy)]
-pub struct Word {
+pub struct ShortString {
     len: u8,
-    bytes: [u8; Word::LEN_MAX],
+    bytes: [u8; ShortString::LEN_MAX],
 }
 
-impl Word {
+impl ShortString {
     pub const LEN_MAX: usize = 47;
 
     /// Trims the text, and returns `None` if it is too long.
-    pub fn new(text: &str) -> Option<Word> {
+    pub fn new(text: &str) -> Option<ShortString> {
         let text = text.trim().as_bytes();
-        let mut bytes = [0; Word::LEN_MAX];
+        let mut bytes = [0; ShortString::LEN_MAX];
         bytes.get_mut(..text.len())?.copy_from_slice(text);
         let len = u8::try_from(text.len()).ok()?;
-        Some(Word { len, bytes })
+        Some(ShortString { len, bytes })
     }
 
     pub fn as_str(&self) -> &str {
@@ -40,25 +40,25 @@ impl Word {
     }
 }
 
-impl Default for Word {
-    fn default() -> Word {
-        Word {
+impl Default for ShortString {
+    fn default() -> ShortString {
+        ShortString {
             len: 0,
-            bytes: [0; Word::LEN_MAX],
+            bytes: [0; ShortString::LEN_MAX],
         }
     }
 }
 
-impl PartialEq for Word {
+impl PartialEq for ShortString {
     #[inline]
-    fn eq(&self, other: &Word) -> bool {
+    fn eq(&self, other: &ShortString) -> bool {
         self.as_bytes().eq_ignore_ascii_case(other.as_bytes())
     }
 }
 
-impl Eq for Word {}
+impl Eq for ShortString {}
 
-impl fmt::Debug for Word {
+impl fmt::Debug for ShortString {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:?}", self.as_str())
     }
@@ -69,13 +69,13 @@ pub struct PurchaseOptions {
     /// The ticket types of the requested places, in order. If empty, all get the default type.
     pub tickets: Vec<TicketChoice>,
     /// Promo codes. Empty ones are ignored.
-    pub codes: Vec<Word>,
+    pub codes: Vec<ShortString>,
     /// The buyer's membership class, or empty.
-    pub member: Word,
+    pub member: ShortString,
     /// The highest total that the buyer accepts.
     pub total_max: Option<i64>,
     /// The stops at which the travellers get on and off a line.
-    pub trip: Option<(Word, Word)>,
+    pub trip: Option<(ShortString, ShortString)>,
 }
 
 impl PurchaseOptions {
@@ -100,7 +100,7 @@ impl PurchaseOptions {
 /// A number of tickets of one type. An empty `kind` means the default type.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TicketChoice {
-    pub kind: Word,
+    pub kind: ShortString,
     pub count: u16,
 }
 
@@ -108,9 +108,9 @@ stored!(PurchaseOptions: tickets codes member total_max trip);
 stored!(TicketChoice: kind count);
 
 stored_as! {
-    Word: |text| text.as_str().to_owned(), word(text);
+    ShortString: |text| text.as_str().to_owned(), word(text);
 }
 
-fn word(text: String) -> Option<Word> {
-    Word::new(&text).filter(|word| word.as_str() == text)
+fn word(text: String) -> Option<ShortString> {
+    ShortString::new(&text).filter(|word| word.as_str() == text)
 }

@@ -3,10 +3,10 @@
 
 use core::cmp::Reverse;
 
-use super::list::{List, Unpriced};
-use super::marks::Marks;
+use super::list::{List, PricingError};
+use super::marks::TicketFlags;
 use super::options::PurchaseOptions;
-use super::{AMOUNT_MAX, RuleInputs, Scratch, Step, Stock, Ticket};
+use super::{AMOUNT_MAX, RuleInputs, RuleStock, Scratch, Step, Ticket};
 use crate::ids::ChannelId;
 use crate::promo_codes::{CodeBook, EnteredCodes};
 
@@ -22,9 +22,9 @@ pub struct Price {
     /// A bit for each discount rule that the buyer was eligible for.
     pub open: u64,
     /// In the order of the hold's seats.
-    pub tickets: Vec<Paid>,
+    pub tickets: Vec<PricedTicket>,
     /// The discounts, sorted by rule.
-    pub off: Vec<Off>,
+    pub off: Vec<AppliedDiscount>,
     /// Included in `total`.
     pub tax: i64,
     /// The amount that the buyer pays, including fees and taxes.
@@ -35,15 +35,15 @@ pub struct Price {
 
 /// One ticket's type and its price after discounts, without fees.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Paid {
+pub struct PricedTicket {
     pub kind: u16,
     pub price: i64,
-    pub marks: Marks,
+    pub marks: TicketFlags,
 }
 
 /// The discount that one rule gave on one ticket.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Off {
+pub struct AppliedDiscount {
     pub rule: u8,
     pub ticket: u16,
     pub amount: i64,
@@ -57,18 +57,18 @@ pub struct Basket<'a> {
     /// The buyer's choices, such as ticket types and promo codes.
     pub wishes: &'a PurchaseOptions,
     /// The location of each ticket, in request order.
-    pub spots: &'a [Spot],
+    pub spots: &'a [PriceLocation],
     /// The multiplier of each ticket's list price. Missing entries count as 1.
     pub fares: &'a [u16],
     /// The event's add-on sections, whose tickets do not count as people.
-    pub add_ons: &'a [Spot],
+    pub add_ons: &'a [PriceLocation],
     /// The remaining budget and uses of each rule. Rules without an entry are unlimited.
-    pub stock: &'a [Stock],
+    pub stock: &'a [RuleStock],
 }
 
 /// The parts of a ticket's location that affect its price.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Spot {
+pub struct PriceLocation {
     pub category: u16,
     /// `None` if it is not known yet. Rules that are restricted to sections then skip the ticket.
     pub section: Option<u16>,
@@ -81,7 +81,7 @@ pub(crate) fn apply_fare(list_price: i64, fare: u16) -> i64 {
 
 impl Price {
     /// Returns each ticket's list price, before discounts.
-    pub fn listed(&self) -> Vec<i64> {
+    pub fn list_prices(&self) -> Vec<i64> {
         let mut listed: Vec<i64> = self.tickets.iter().map(|paid| paid.price).collect();
         for off in &self.off {
             if let Some(price) = listed.get_mut(usize::from(off.ticket)) {
@@ -92,7 +92,7 @@ impl Price {
     }
 
     /// Returns the discounts of each ticket.
-    pub fn off_by_ticket(&self) -> Vec<Vec<Off>> {
+    pub fn discounts_by_ticket(&self) -> Vec<Vec<AppliedDiscount>> {
         let mut by_ticket = vec![Vec::new(); self.tickets.len()];
         for off in &self.off {
             if let Some(discounts) = by_ticket.get_mut(usize::from(off.ticket)) {
@@ -107,7 +107,7 @@ impl Price {
         let tickets = order
             .iter()
             .filter_map(|from| self.tickets.get(usize::from(*from)));
-        let tickets: Vec<Paid> = tickets.copied().collect();
+        let tickets: Vec<PricedTicket> = tickets.copied().collect();
         let mut new_indexes = vec![0_u16; order.len()];
         for (to, from) in (0_u16..).zip(order) {
             if let Some(index) = new_indexes.get_mut(usize::from(*from)) {
@@ -123,6 +123,16 @@ impl Price {
         self.off.sort_by_key(|off| (off.rule, off.ticket));
         self.tickets = tickets;
     }
+
+    #[deprecated = "renamed to `list_prices`"]
+    pub fn listed(&self) -> Vec<i64> {
+        self.list_prices()
+    }
+
+    #[deprecated = "renamed to `discounts_by_ticket`"]
+    pub fn off_by_ticket(&self) -> Vec<Vec<AppliedDiscount>> {
+        self.discounts_by_ticket()
+    }
 }
 
 impl List {
@@ -132,7 +142,7 @@ impl List {
         basket: &Basket<'_>,
         scratch: &mut Scratch,
         on_step: impl FnMut(Step),
-    ) -> Result<Price, Unpriced> {
+    ) -> Result<Price, PricingError> {
         self.price_with_codes(&CodeBook::default(), basket, scratch, on_step)
     }
 
@@ -143,7 +153,7 @@ impl List {
         basket: &Basket<'_>,
         scratch: &mut Scratch,
         mut on_step: impl FnMut(Step),
-    ) -> Result<Price, Unpriced> {
+    ) -> Result<Price, PricingError> {
         let Basket {
             now_ms,
             channel,
@@ -156,15 +166,15 @@ impl List {
         let kinds = self.kinds(options, spots.len())?;
         let mut tickets = Vec::with_capacity(kinds.len());
         for (spot, kind) in spots.iter().zip(kinds.iter().copied()) {
-            let Spot { category, section } = *spot;
+            let PriceLocation { category, section } = *spot;
             let fare = fares.get(tickets.len()).copied().unwrap_or(1);
             let price = self
-                .listed(category, kind)
+                .list_price(category, kind)
                 .map(|listed| apply_fare(listed, fare));
             tickets.push(Ticket {
                 kind,
                 section,
-                price: price.ok_or(Unpriced::NotSoldHere { category, kind })?,
+                price: price.ok_or(PricingError::NotSoldHere { category, kind })?,
                 rules: 0,
             });
         }
@@ -172,7 +182,7 @@ impl List {
         self.check_buyer(&kinds, options, channel, now_ms, &codes)?;
         let mut price = Price {
             at_ms: now_ms,
-            open: self.open_to(options, channel, &codes),
+            open: self.eligible_rules(options, channel, &codes),
             ..Price::default()
         };
         let inputs = RuleInputs {
@@ -190,7 +200,7 @@ impl List {
             &mut |step| on_step(codes.explain(step, self)),
         );
         price.codes = codes;
-        self.add_up(&mut price, channel);
+        self.recompute_totals(&mut price, channel);
         Ok(price)
     }
 
@@ -202,7 +212,7 @@ impl List {
         price: &Price,
         remaining: &[Option<u16>],
         channel: ChannelId,
-        stock: &[Stock],
+        stock: &[RuleStock],
     ) -> Price {
         self.price_remaining(price, remaining, channel, stock, &[])
     }
@@ -213,8 +223,8 @@ impl List {
         price: &Price,
         remaining: &[Option<u16>],
         channel: ChannelId,
-        stock: &[Stock],
-        add_ons: &[Spot],
+        stock: &[RuleStock],
+        add_ons: &[PriceLocation],
     ) -> Price {
         let mut rules = vec![0_u64; price.tickets.len()];
         for off in &price.off {
@@ -222,7 +232,7 @@ impl List {
                 *rules |= 1_u64.wrapping_shl(off.rule.into());
             }
         }
-        let listed = price.listed();
+        let listed = price.list_prices();
         let all = remaining.iter().zip(&price.tickets);
         let all = all.zip(listed.iter().zip(&rules));
         let tickets = all
@@ -250,7 +260,7 @@ impl List {
         let scratch = &mut Scratch::default();
         self.apply_discounts(&mut rest, tickets, &inputs, add_ons, scratch, &mut |_| {});
         rest.set_by_post(price.is_by_post());
-        self.add_up(&mut rest, channel);
+        self.recompute_totals(&mut rest, channel);
         rest
     }
 
@@ -261,7 +271,7 @@ impl List {
         price: &mut Price,
         mut tickets: Vec<Ticket>,
         inputs: &RuleInputs<'_>,
-        add_ons: &[Spot],
+        add_ons: &[PriceLocation],
         scratch: &mut Scratch,
         on_step: &mut impl FnMut(Step),
     ) {
@@ -294,7 +304,7 @@ impl List {
                         amount,
                     } => {
                         let ticket = original_index(ticket);
-                        off.push(Off {
+                        off.push(AppliedDiscount {
                             rule,
                             ticket,
                             amount,
@@ -309,7 +319,7 @@ impl List {
                 });
             });
         off.sort_by_key(|off| (off.rule, off.ticket));
-        price.tickets = vec![Paid::new(0, 0); tickets.len()];
+        price.tickets = vec![PricedTicket::new(0, 0); tickets.len()];
         for (at, ticket) in (0_u16..).zip(&tickets) {
             if let Some(paid) = price.tickets.get_mut(usize::from(original_index(at))) {
                 (paid.kind, paid.price) = (ticket.kind, ticket.price);

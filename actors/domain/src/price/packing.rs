@@ -2,12 +2,17 @@
 //!
 //! The program is over *classes* of interchangeable tickets, so its size depends on the number of different prices, not
 //! of tickets. Methods return `None` when the work budget runs out, and the caller then keeps its greedy grouping.
+//!
+//! Each variable counts how often a choice of tickets is used, and its *gain* is the saving, in price steps. A `Sum` is
+//! a linear expression, and each of the program's `limits` is a constraint `sum <= bound`. A group consists of a *core*
+//! (a whole bundle, or the discounted tickets of a "three for two") and the *members* that complete it. `waived` is the
+//! bit mask of the rules that a group does not get.
 
 use core::ops::Range;
 use std::collections::BTreeMap;
 
 use super::discount::{Item, Pricing, bit};
-use super::groups::{Group, Order, VISIT};
+use super::groups::{Group, Order, VISIT_COST};
 use super::solver::{Program, Sum};
 use super::{Kind, Rule};
 
@@ -57,7 +62,7 @@ impl Pricing<'_> {
             classes.insert(first, first..end);
             first = end;
         }
-        let rules = self.terms.numbered(self.grouping);
+        let rules = self.terms.rules_in_mask(self.grouping);
         let mut packing = Packing {
             pricing: self,
             order,
@@ -89,8 +94,8 @@ impl Packing<'_, '_> {
         amount.checked_div(self.pricing.terms.step).unwrap_or(0)
     }
 
-    fn spend(&mut self, visits: usize) -> Option<()> {
-        let cost = visits.saturating_mul(VISIT);
+    fn spend_effort(&mut self, visits: usize) -> Option<()> {
+        let cost = visits.saturating_mul(VISIT_COST);
         self.pricing.effort = self.pricing.effort.checked_sub(cost)?;
         Some(())
     }
@@ -103,7 +108,7 @@ impl Packing<'_, '_> {
         self.classes.keys().copied().filter(is_match).collect()
     }
 
-    fn choice(&mut self, tickets: Pattern, waived: u64, saving: i64) -> Choice {
+    fn add_choice(&mut self, tickets: Pattern, waived: u64, saving: i64) -> Choice {
         let variable = self.program.add_variable(self.steps(saving));
         Choice {
             variable,
@@ -113,11 +118,11 @@ impl Packing<'_, '_> {
     }
 
     /// Adds a variable for the tickets of a class that join a rule's groups. They lose the discounts of its rivals.
-    fn member(&mut self, number: u8, class: usize, waived: u64) -> (Choice, i64) {
+    fn add_member(&mut self, number: u8, class: usize, waived: u64) -> (Choice, i64) {
         let excluded = waived | bit(number);
         let estimate = self.pricing.try_group(self.order, &[class], excluded);
         let saving = estimate.saving;
-        (self.choice([(class, 1)].into(), waived, saving), saving)
+        (self.add_choice([(class, 1)].into(), waived, saving), saving)
     }
 
     /// Returns every way to add `count` tickets from these classes to one of the patterns, sorted by their last class.
@@ -135,8 +140,9 @@ impl Packing<'_, '_> {
         for (class, size) in classes.iter().zip(sizes) {
             later = later.saturating_sub(size);
             for (pattern, needed) in core::mem::take(&mut open) {
+                // Take at least as many as the later classes cannot supply.
                 for taken in needed.saturating_sub(later)..=needed.min(size) {
-                    self.spend(1)?;
+                    self.spend_effort(1)?;
                     let mut pattern = pattern.clone();
                     pattern.extend((taken > 0).then_some((*class, taken)));
                     match needed.saturating_sub(taken) {
@@ -157,17 +163,19 @@ impl Packing<'_, '_> {
     fn waivers(&self, number: u8) -> Vec<u64> {
         let (terms, before) = (self.pricing.terms, self.pricing.rules_before(number));
         let mut waivers = vec![self.pricing.excluded_by(number)];
-        let others = self.order.rules & !self.pricing.grouping & !terms.stage(number);
+        let others = self.order.rules & !self.pricing.grouping & !terms.competing_rules(number);
         let is_uniform = |rule: &Rule| {
             matches!(rule.kind, Kind::Percent { .. })
                 && rule.types.is_empty()
                 && rule.sections.is_empty()
                 && terms.floor == 0
         };
-        let mut later = terms.numbered(others & !before);
+        // If all later rules are plain percentages, the division does not matter. Otherwise try every subset of the
+        // earlier group discounts.
+        let mut later = terms.rules_in_mask(others & !before);
         if !later.all(|(_, rule)| is_uniform(rule)) {
             let earlier = terms
-                .numbered(others & before)
+                .rules_in_mask(others & before)
                 .filter(|(_, rule)| rule.min_count > 1);
             for (earlier, _) in earlier.take(WAIVERS_MAX) {
                 waivers = waivers
@@ -179,6 +187,7 @@ impl Packing<'_, '_> {
         waivers
     }
 
+    /// Adds a variable for each way to fill a bundle that saves money, and a constraint for the rule's budget.
     fn add_bundle(&mut self, number: u8, contents: &[(u16, u16)]) -> Option<()> {
         let mut patterns = vec![Pattern::new()];
         for (kind, count) in contents {
@@ -192,7 +201,7 @@ impl Packing<'_, '_> {
             ..Offer::default()
         };
         for pattern in patterns {
-            self.spend(1)?;
+            self.spend_effort(1)?;
             let tickets = expand(&pattern);
             let estimates = waivers.iter().rev().map(|waived| {
                 let estimate = self.pricing.try_group(self.order, &tickets, *waived);
@@ -200,7 +209,7 @@ impl Packing<'_, '_> {
             });
             let (estimate, waived) = estimates.max_by_key(|(estimate, _)| estimate.saving)?;
             if estimate.saving > 0 {
-                let choice = self.choice(pattern, waived, estimate.saving);
+                let choice = self.add_choice(pattern, waived, estimate.saving);
                 costs.insert(choice.variable, self.steps(estimate.off));
                 offer.cores.push(choice);
             }
@@ -213,6 +222,7 @@ impl Packing<'_, '_> {
         Some(())
     }
 
+    /// Adds the variables of an offer that discounts the cheapest `take` of every `size` tickets.
     fn add_cheapest(&mut self, number: u8, size: u16, take: u16) -> Option<()> {
         let classes = self.classes_with(|item| item.counts & bit(number) != 0);
         let others = size.saturating_sub(take);
@@ -235,27 +245,29 @@ impl Packing<'_, '_> {
             };
             let mut patterns =
                 self.extend(vec![Pattern::new()], &ranking, take.min(size).into())?;
-            // From each price up, there must be enough members for the cores.
+            // A core's members must cost at least as much as it does. So at each price, the members at or above that
+            // price must suffice for the cores at or above it.
             let mut shortage = Sum::new();
             for class in ranking.iter().rev() {
-                let (member, saving) = self.member(number, *class, waived);
+                let (member, saving) = self.add_member(number, *class, waived);
                 shortage.insert(member.variable, -1);
                 offer.members.push(member);
                 let first_new = offer.cores.len();
                 while let Some(core) = patterns.pop_if(|core| core.contains_key(class)) {
-                    self.spend(1)?;
+                    self.spend_effort(1)?;
                     let tickets = [expand(&core), vec![*class; others.into()]].concat();
                     let estimate = self.pricing.try_group(self.order, &tickets, waived);
+                    // The members have their own variables, so leave their saving out of the core's.
                     let saving = estimate
                         .saving
                         .saturating_sub(saving.saturating_mul(others.into()));
                     if saving > 0 {
-                        let core = self.choice(core, waived, saving);
+                        let core = self.add_choice(core, waived, saving);
                         shortage.insert(core.variable, others.into());
                         offer.cores.push(core);
                     }
                 }
-                self.spend(shortage.len())?;
+                self.spend_effort(shortage.len())?;
                 if offer.cores.len() > first_new {
                     self.program.limits.push((shortage.clone(), 0));
                     self.add_branch(&offer.cores, first_new);
@@ -267,6 +279,7 @@ impl Packing<'_, '_> {
         Some(())
     }
 
+    /// Adds the variables of an offer that takes `off` off for every `size` tickets.
     fn add_amount(&mut self, number: u8, off: i64, size: u16) -> Option<()> {
         let (waived, off) = (self.pricing.excluded_by(number), self.steps(off));
         let (times, lost) = (
@@ -278,15 +291,15 @@ impl Packing<'_, '_> {
         let mut excess = Sum::from([(times, off), (lost, -1)]);
         let mut offer = Offer::default();
         for class in self.classes_with(|item| item.matches & bit(number) != 0) {
-            self.spend(1)?;
-            let (member, _) = self.member(number, class, waived);
+            self.spend_effort(1)?;
+            let (member, _) = self.add_member(number, class, waived);
             let rules = !(waived | bit(number));
             let item = self
                 .pricing
                 .items_after(self.order, &[class], rules)
                 .pop()?;
             shortage.extend((item.counts & bit(number) != 0).then_some((member.variable, -1)));
-            let room = self.steps(self.pricing.terms.fit(&item, i64::MAX));
+            let room = self.steps(self.pricing.terms.cap_discount(&item, i64::MAX));
             excess.insert(member.variable, room.saturating_neg());
             offer.members.push(member);
         }
@@ -333,6 +346,7 @@ impl Packing<'_, '_> {
             .extend(used.into_iter().map(|(class, sum)| (sum, size(class))));
     }
 
+    /// Turns the solver's counts into groups of actual tickets.
     fn groups(mut self, solution: &Sum) -> Option<Vec<Group>> {
         let times = |choice: &Choice| solution.get(&choice.variable).map_or(0, |n| *n as usize);
         let (mut groups, mut amounts) = (Vec::new(), Vec::new());

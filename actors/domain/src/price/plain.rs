@@ -1,10 +1,10 @@
 //! Pricing without discount rules, for leased and resold tickets and the rest of their orders, and shared arithmetic.
 
-use super::{List, Off, Paid, Price};
+use super::{AppliedDiscount, List, Price, PricedTicket};
 use crate::ids::ChannelId;
 
 /// Returns `amount * part / whole`, rounded half up, or 0 if `whole` is not positive.
-pub(crate) fn part_of(amount: i64, part: i64, whole: i64) -> i64 {
+pub(crate) fn prorate(amount: i64, part: i64, whole: i64) -> i64 {
     let exact = i128::from(amount).saturating_mul(part.into());
     let twice = exact.saturating_mul(2).saturating_add(whole.into());
     twice
@@ -14,8 +14,8 @@ pub(crate) fn part_of(amount: i64, part: i64, whole: i64) -> i64 {
 
 impl List {
     /// Returns each ticket's price and tax rate.
-    pub(crate) fn taxed(&self, price: &Price) -> Vec<(i64, u32)> {
-        let with_rate = |paid: &Paid| {
+    pub(crate) fn prices_with_tax_rates(&self, price: &Price) -> Vec<(i64, u32)> {
+        let with_rate = |paid: &PricedTicket| {
             let kind = self.types.get(usize::from(paid.kind));
             (paid.price, kind.map_or(0, |kind| kind.tax_ppm))
         };
@@ -36,46 +36,60 @@ impl List {
     pub fn waives_fees(&self, price: &Price, channel: ChannelId) -> bool {
         self.fee_lines(&price.tickets, channel)
             .any(|line| line.amount > 0)
-            && price.total == self.gross(&self.taxed(price))
+            && price.total == self.gross(&self.prices_with_tax_rates(price))
     }
 
     /// Adds up tickets at the given prices, without fees.
-    pub(crate) fn price_plainly(&self, version: u32, at_ms: u64, tickets: Vec<Paid>) -> Price {
+    pub(crate) fn price_without_fees(
+        &self,
+        version: u32,
+        at_ms: u64,
+        tickets: Vec<PricedTicket>,
+    ) -> Price {
         let mut price = Price {
             version,
             at_ms,
             tickets,
             ..Price::default()
         };
-        let taxed = self.taxed(&price);
+        let taxed = self.prices_with_tax_rates(&price);
         (price.tax, price.total) = (self.tax(&taxed), self.gross(&taxed));
         price
     }
 
-    /// Works like `price_rest`, but each ticket that stays keeps its price, and an order without fees gets none.
+    /// Prices the tickets whose entry in `selected` is `Some`. Unlike in `price_rest`, each keeps its price and
+    /// discounts, and an order without fees gets none.
     pub(crate) fn price_subset(
         &self,
         price: &Price,
-        stays: &[Option<u16>],
+        selected: &[Option<u16>],
         channel: ChannelId,
     ) -> Price {
-        let all = price.tickets.iter().zip(price.off_by_ticket()).zip(stays);
+        let all = price
+            .tickets
+            .iter()
+            .zip(price.discounts_by_ticket())
+            .zip(selected);
         let (mut tickets, mut off) = (Vec::new(), Vec::new());
         for (ticket, ((paid, prior), _)) in
-            (0..=u16::MAX).zip(all.filter(|(_, stays)| stays.is_some()))
+            (0..=u16::MAX).zip(all.filter(|(_, selected)| selected.is_some()))
         {
             tickets.push(*paid);
-            off.extend(prior.into_iter().map(|off| Off { ticket, ..off }));
+            off.extend(
+                prior
+                    .into_iter()
+                    .map(|off| AppliedDiscount { ticket, ..off }),
+            );
         }
         off.sort_by_key(|off| (off.rule, off.ticket));
         let mut rest = Price {
             open: price.open,
             codes: price.codes.clone(),
             off,
-            ..self.price_plainly(price.version, price.at_ms, tickets)
+            ..self.price_without_fees(price.version, price.at_ms, tickets)
         };
         if !self.waives_fees(price, channel) {
-            self.add_up(&mut rest, channel);
+            self.recompute_totals(&mut rest, channel);
         }
         rest
     }
@@ -89,11 +103,11 @@ impl List {
             && fees
                 .chain(of_rules)
                 .chain([self.terms.floor()])
-                .any(|amount| self.chargeable(amount) != amount)
+                .any(|amount| self.round_down_to_step(amount) != amount)
     }
 
     /// Rounds down to an amount that can be charged.
-    pub(crate) fn chargeable(&self, amount: i64) -> i64 {
+    pub(crate) fn round_down_to_step(&self, amount: i64) -> i64 {
         amount.saturating_sub(amount.checked_rem(self.terms.step).unwrap_or(0))
     }
 }

@@ -1,5 +1,8 @@
 //! Solves small integer linear programs by branch and bound. The simplex method runs on integers with a common
 //! denominator (fraction-free pivoting), so every replica gets the same result.
+//!
+//! `effort` is the remaining work budget, counted in cell updates. The helpers return `None` when it runs out or a
+//! number overflows, which ends the search.
 
 use core::cmp::Ordering;
 use std::collections::BTreeMap;
@@ -24,6 +27,7 @@ const STEEPEST_PIVOTS_MAX: usize = 64;
 const CELLS_MAX: usize = 1 << 20;
 /// Copying this many cells counts as the work of updating one.
 const COPIES_PER_UPDATE: usize = 4;
+/// Stands in for the basic variable of the objective row.
 const OBJECTIVE: usize = usize::MAX;
 
 /// Each row says: `denominator * basic variable = value - sum of (cell * column's variable)`. Row 0 is the objective.
@@ -67,6 +71,7 @@ impl Program {
         if self.gains.len().saturating_mul(self.limits.len()) > CELLS_MAX {
             return None;
         }
+        // Solve the relaxation, in which variables may be fractional.
         let column = |(variable, gain): (usize, &i64)| Column {
             variable,
             denominator: 1,
@@ -95,10 +100,12 @@ impl Program {
                 cell(&column.cells, 0).saturating_mul(node.denominator)
                     <= margin.saturating_mul(column.denominator)
             });
+            // Look for a fraction among the program's own variables. The higher-numbered ones are slack variables.
             let rows = node.basis.iter().zip(&node.values);
             let rows = rows.filter(|(variable, _)| **variable < self.gains.len());
             let is_fraction = |value: i128| value.checked_rem(node.denominator) != Some(0);
             let Some((variable, _)) = rows.clone().find(|(_, value)| is_fraction(**value)) else {
+                // The solution is integral, so it is the new best. Prune the branches that cannot beat it.
                 best_gain = node.bound()?;
                 waiting.retain(|other: &Tableau| other.bound() > Some(best_gain));
                 let to_integer =
@@ -108,6 +115,7 @@ impl Program {
                     .collect();
                 continue;
             };
+            // Branch on the first fractional sum: one child has `sum <= below`, the other `sum >= below + 1`.
             let single = Sum::from([(*variable, 1)]);
             let (sum, value) = self.branches.iter().chain([&single]).find_map(|sum| {
                 let value = weighted_sum(&node.weights(sum), &node.values)?;
@@ -119,7 +127,7 @@ impl Program {
                 let mut child = node.clone();
                 child.constrain(sum, sign, limit)?;
                 *effort = effort.checked_sub(child.size().div_ceil(COPIES_PER_UPDATE))?;
-                if child.restore(best_gain, effort)? {
+                if child.reoptimise(best_gain, effort)? {
                     children.push(child);
                 }
             }
@@ -129,6 +137,7 @@ impl Program {
                 let at = waiting.partition_point(|other| other.bound() <= child.bound());
                 waiting.insert(at, child);
             }
+            // `waiting` is sorted by bound, so the memory limit drops the least promising branches.
             while waiting.iter().map(Tableau::size).sum::<usize>() > CELLS_MAX {
                 waiting.remove(0);
             }
@@ -213,7 +222,7 @@ impl Tableau {
     }
 
     /// Runs the dual simplex method after a new constraint. Returns whether a solution can still beat `best_gain`.
-    fn restore(&mut self, best_gain: i128, effort: &mut usize) -> Option<bool> {
+    fn reoptimise(&mut self, best_gain: i128, effort: &mut usize) -> Option<bool> {
         let mut pivots = 0_usize;
         while self.margin(best_gain)? >= 0 {
             let values = self.basis.iter().copied().zip(self.values.iter().copied());
@@ -233,6 +242,7 @@ impl Tableau {
         Some(false)
     }
 
+    /// Swaps the variable of `column` into the basis in place of the variable of `row`.
     fn pivot(&mut self, row: usize, column: usize, effort: &mut usize) -> Option<()> {
         *effort = effort.checked_sub(self.columns.len())?;
         let old = self.denominator;
@@ -252,6 +262,7 @@ impl Tableau {
         *cells.get_mut(row)? = *denominator;
         let sign = cell(&entering, row).signum();
         let pivot = cell(&entering, row).checked_abs()?;
+        // Eliminate the entering variable from the other rows. A column with 0 in the pivot row does not change.
         let changing = self
             .columns
             .iter_mut()
@@ -297,6 +308,7 @@ fn most_negative(entries: impl Iterator<Item = (usize, i128)>, pivots: usize) ->
 /// Returns the position of the lowest ratio with a positive divisor, given each variable, dividend and divisor.
 fn lowest_ratio(ratios: impl Iterator<Item = (usize, i128, i128)>) -> Option<usize> {
     let compare = |a: (usize, i128, i128), b: (usize, i128, i128)| -> Ordering {
+        // Cross-multiply to compare the ratios without dividing. Ties go to the lower variable.
         (a.1.saturating_mul(b.2), a.0).cmp(&(b.1.saturating_mul(a.2), b.0))
     };
     let positive = ratios.enumerate().filter(|(_, ratio)| ratio.2 > 0);

@@ -8,20 +8,20 @@ use super::{List, WHOLE_PPM};
 pub struct Taxes {
     /// Whether prices include tax. Otherwise tax is added to them.
     pub included: bool,
-    pub per: Per,
-    pub round: Round,
+    pub per: TaxRoundingLevel,
+    pub round: TaxRounding,
 }
 
 /// The level at which tax is rounded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Per {
+pub enum TaxRoundingLevel {
     Ticket,
     /// Once for all tickets with the same rate, as e-invoices require.
     Rate,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Round {
+pub enum TaxRounding {
     HalfUp,
     Down,
 }
@@ -45,11 +45,11 @@ impl Taxes {
     fn total_tax(&self, prices: &[(i64, u32)], step: i64) -> i64 {
         let add = |sum: i64, tax: i64| sum.saturating_add(tax);
         match self.per {
-            Per::Ticket => prices
+            TaxRoundingLevel::Ticket => prices
                 .iter()
                 .map(|(price, rate)| self.tax(*price, *rate, step))
                 .fold(0, add),
-            Per::Rate => {
+            TaxRoundingLevel::Rate => {
                 let mut sorted = Cow::from(prices);
                 if !prices.is_sorted_by_key(|(_, rate)| *rate) {
                     sorted.to_mut().sort_by_key(|(_, rate)| *rate);
@@ -75,8 +75,8 @@ impl Taxes {
         let divisor = divisor.saturating_mul(step.into());
         let product = i128::from(price).saturating_mul(rate);
         let rounded = match self.round {
-            Round::Down => product.checked_div_euclid(divisor),
-            Round::HalfUp => product
+            TaxRounding::Down => product.checked_div_euclid(divisor),
+            TaxRounding::HalfUp => product
                 .saturating_mul(2)
                 .saturating_add(divisor)
                 .checked_div_euclid(divisor.saturating_mul(2)),

@@ -1,10 +1,13 @@
-//! Looks up entered codes and counts their uses. The counts follow from the prices of holds and orders, so no snapshot
-//! has them.
+//! Looks up the promo codes that a buyer entered, and counts their uses. The counts are rebuilt from the prices of
+//! holds and orders, so snapshots omit them.
+//!
+//! A code unlocks a *target*: a discount rule or a ticket type. A *serial* identifies one use of a code. Orders that
+//! descend from one purchase share it, so they count as one use.
 
 use std::collections::BTreeMap;
 
 use super::{AddedCodes, CodeState, EnteredCode, EnteredCodes, Target, TargetKind};
-use crate::price::{Audience, List, Price, Skip, Unpriced, Word};
+use crate::price::{Audience, List, Price, PricingError, ShortString, Skip};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct CodeBook {
@@ -37,8 +40,8 @@ impl CodeBook {
     }
 
     /// Returns the stored spelling of a code, if it is one of the target's.
-    fn find(&self, target: &Target, audience: &Audience, typed: &Word) -> Option<String> {
-        if audience.knows(typed) {
+    fn find(&self, target: &Target, audience: &Audience, typed: &ShortString) -> Option<String> {
+        if audience.contains_code(typed) {
             return Some(typed.as_str().to_ascii_uppercase());
         }
         let added = self.added.0.get(target)?;
@@ -54,9 +57,9 @@ impl CodeBook {
     pub(crate) fn enter(
         &self,
         list: &List,
-        codes: &[Word],
+        codes: &[ShortString],
         kinds: &[u16],
-    ) -> Result<EnteredCodes, Unpriced> {
+    ) -> Result<EnteredCodes, PricingError> {
         let mut entered: Vec<EnteredCode> = Vec::new();
         for (at, typed) in (0_u16..).zip(codes).filter(|(_, code)| !code.is_empty()) {
             let before = entered.len();
@@ -91,7 +94,7 @@ impl CodeBook {
                 });
             }
             if entered.len() == before {
-                return Err(Unpriced::UnknownCode { at });
+                return Err(PricingError::UnknownCode { at });
             }
         }
         Ok(EnteredCodes::new(entered))
@@ -101,7 +104,7 @@ impl CodeBook {
     pub(crate) fn enter_again(&self, list: &List, codes: &EnteredCodes) -> Option<EnteredCodes> {
         let mut codes = codes.clone();
         for entry in codes.all_mut().filter(|it| it.is_counted()) {
-            if self.is_used_up(&entry.target, &entry.code, entry.target.who_in(list)?) {
+            if self.is_used_up(&entry.target, &entry.code, entry.target.audience_in(list)?) {
                 return None;
             }
             entry.serial = 0;
@@ -118,6 +121,7 @@ impl CodeBook {
             // If the remaining tickets would cost more than was paid, the buyer still has some of the discount.
             let is_spent =
                 paid.is_some_and(|paid| price.total > paid.total || !target.reopens_in(list));
+            // A code that no longer affects the price gives up its use, unless it is a discount code that is spent.
             entry.state = match entry.state {
                 CodeState::Used | CodeState::Skipped { .. } if has_effect => CodeState::Used,
                 CodeState::Used if target.kind == TargetKind::TicketType => {
@@ -142,9 +146,13 @@ impl CodeBook {
             }
             // Another buyer may take a limited code now, so its rule must not apply when this price is recalculated.
             if matches!(entry.state, CodeState::Skipped { .. })
-                && target.who_in(list).and_then(Audience::code_limit).is_some()
+                && target
+                    .audience_in(list)
+                    .and_then(Audience::code_limit)
+                    .is_some()
                 && let Some(rule) = target.rule_in(list)
             {
+                // `open` has one bit for each rule that the buyer is eligible for.
                 price.open &= !1_u64.wrapping_shl(rule.into());
             }
         }

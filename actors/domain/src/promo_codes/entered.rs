@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::{Target, TargetKind};
-use crate::price::{List, Price, Skip, Step, Unpriced};
+use crate::price::{List, Price, PricingError, Skip, Step};
 
 /// One pointer wide, because every price has it and most have no code.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -102,7 +102,7 @@ impl EnteredCodes {
     }
 
     /// Checks that a code unlocks the ticket type with this position and ID.
-    pub(crate) fn check_type(&self, kind: u16, id: &str) -> Result<(), Unpriced> {
+    pub(crate) fn check_type(&self, kind: u16, id: &str) -> Result<(), PricingError> {
         if self.unlocks(TargetKind::TicketType, id) {
             return Ok(());
         }
@@ -110,11 +110,9 @@ impl EnteredCodes {
             .all()
             .iter()
             .find(|it| it.target.matches(TargetKind::TicketType, id));
-        Err(
-            entry.map_or(Unpriced::ForOthers { kind }, |it| Unpriced::CodeUsedUp {
-                at: it.at,
-            }),
-        )
+        Err(entry.map_or(PricingError::ForOthers { kind }, |it| {
+            PricingError::CodeUsedUp { at: it.at }
+        }))
     }
 
     /// Records why an unlocked rule was skipped. Returns the step as the buyer should see it.
@@ -129,6 +127,7 @@ impl EnteredCodes {
                 .filter(|it| it.target.matches(TargetKind::Rule, &rule.id))
             {
                 if !is_unlocked {
+                    // The buyer entered a code for this rule, but it has no uses left.
                     *reason = Skip::Budget;
                 } else if entry.is_counted() {
                     entry.state = CodeState::Skipped { why: *reason };
@@ -140,6 +139,7 @@ impl EnteredCodes {
 
     /// Takes over the code uses of the old order in an exchange.
     pub(crate) fn inherit(&mut self, old: &EnteredCodes) {
+        // Where the old order already unlocks a target, a new entry stays only if it uses a different code.
         let is_own = |it: &&EnteredCode| {
             old.counted().all(|inherited| {
                 inherited.target != it.target || it.is_counted() && inherited.code != it.code

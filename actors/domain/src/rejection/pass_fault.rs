@@ -54,7 +54,7 @@ impl PassFault {
     }
 
     /// Returns a human-readable explanation.
-    pub const fn sentence(self) -> &'static str {
+    pub const fn description(self) -> &'static str {
         match self {
             PassFault::Unsaid => "no reason was given",
             PassFault::Missing => "a token is required",
@@ -74,5 +74,10 @@ impl PassFault {
             PassFault::LivesTooLong => "its lifetime exceeds the maximum for a token",
             PassFault::AnotherPassUsed => "the visitor has used another pass for this event",
         }
+    }
+
+    #[deprecated = "renamed to `description`"]
+    pub const fn sentence(self) -> &'static str {
+        self.description()
     }
 }

@@ -34,7 +34,7 @@ pub enum Retry {
 
 /// One row of the table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct About {
+pub struct RejectionInfo {
     /// The same as in `onsale.channel.v1.RejectionReason`.
     pub number: u16,
     pub class: Class,
@@ -46,7 +46,7 @@ pub struct About {
 
 /// The value of one detail of a rejection, such as the seat that is taken.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fact {
+pub enum DetailValue {
     Number(u64),
     Seat(SeatRef),
     Phase(Phase),
@@ -56,9 +56,9 @@ pub enum Fact {
 macro_rules! facts {
     ($( $kind:ident of $type:ty ),*) => {
         $(
-            impl From<$type> for Fact {
-                fn from(fact: $type) -> Fact {
-                    Fact::$kind(fact.into())
+            impl From<$type> for DetailValue {
+                fn from(fact: $type) -> DetailValue {
+                    DetailValue::$kind(fact.into())
                 }
             }
         )*
@@ -84,9 +84,9 @@ macro_rules! rejections {
 
             /// Returns the rejection's row of the table.
             #[inline]
-            pub const fn about(self) -> About {
+            pub const fn about(self) -> RejectionInfo {
                 match self {
-                    $( Rejection::$name { .. } => About {
+                    $( Rejection::$name { .. } => RejectionInfo {
                         number: $number,
                         class: Class::$class,
                         retry: Retry::$retry,
@@ -96,7 +96,7 @@ macro_rules! rejections {
             }
 
             /// Returns the rejection's details with their field names.
-            pub fn facts(self) -> Vec<(&'static str, Fact)> {
+            pub fn facts(self) -> Vec<(&'static str, DetailValue)> {
                 match self {
                     $( Rejection::$name $({ $( $fact ),* })? => {
                         vec![ $( $( (stringify!($fact), $fact.into()) ),* )? ]

@@ -1,11 +1,14 @@
 //! Read access to the after-sale state: the policy, the ledger, per-order records, the outbox of notifications, and the
 //! background work that the leader has left to do.
+//!
+//! That work is done in batches by the command `SweepOrders`. A `OutboxCursor` is a notification destination's cursor in
+//! the outbox. The event's `fate` says whether it is postponed or cancelled.
 
 use std::sync::Arc;
 
 use crate::after_sale::{
-    AfterSaleHeader, Case, EventStatus, LeaseStage, OutboxEntry, OutboxTopic, Position, Tally,
-    Unusual,
+    AfterSaleHeader, Case, EventStatus, FlaggedOrder, LeaseStage, OutboxCursor, OutboxEntry,
+    OutboxTopic, TicketCounts,
 };
 use crate::ids::OrderId;
 use crate::ledger::Ledger;
@@ -20,7 +23,7 @@ const PENDING_REFUNDS_MAX: u32 = 4_000;
 /// The after-sale metrics that nodes publish.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct AfterSaleCounts {
-    pub tally: Tally,
+    pub tally: TicketCounts,
     pub imbalance: u64,
     /// Flagged orders that have not been reviewed.
     pub unusual: u32,
@@ -104,6 +107,7 @@ impl Sale {
         let outbox = self.after_sale.outbox.clone();
         (0..self.outbox_len()).filter_map(move |index| {
             let entry = outbox.get(index as usize)?.without_id_flag();
+            // In the excluded topics, `subject` numbers a posting, a reminder or a visitor rather than an order.
             let is_own = entry.subject == order
                 && !matches!(entry.what, OutboxTopic::Posting | OutboxTopic::Reminder)
                 && !entry.what.is_for_visitor();
@@ -121,7 +125,8 @@ impl Sale {
         self.vault.get(*envelope)
     }
 
-    pub fn unusual(&self, number: u32) -> Option<Unusual> {
+    /// Returns an entry of the list of orders that were flagged for review.
+    pub fn flagged_order(&self, number: u32) -> Option<FlaggedOrder> {
         self.after_sale.unusual.get(number as usize).copied()
     }
 
@@ -130,7 +135,7 @@ impl Sale {
     }
 
     /// Returns the cursors of the destinations that have unprocessed outbox entries.
-    pub fn pending_destinations(&self) -> impl Iterator<Item = &Position> {
+    pub fn pending_destinations(&self) -> impl Iterator<Item = &OutboxCursor> {
         self.after_sale_header()
             .positions
             .iter()
@@ -138,7 +143,7 @@ impl Sale {
     }
 
     /// Returns the number of orders that `SweepOrders` has yet to process after a postponement or cancellation.
-    pub fn unswept(&self) -> u32 {
+    pub fn orders_to_sweep(&self) -> u32 {
         let affected = match self.after_sale_header().fate {
             EventStatus::AsPlanned => 0,
             EventStatus::Postponed { orders, .. } => orders,
@@ -147,6 +152,7 @@ impl Sale {
         affected.saturating_sub(self.after_sale_header().swept)
     }
 
+    /// Returns whether unsent reminders are due at `now_ms`.
     pub(crate) fn has_reminders_at(&self, now_ms: u64) -> bool {
         (self.after_sale_header().reminded as usize) < self.after_sale.reminders.len()
             && self
@@ -160,7 +166,7 @@ impl Sale {
         self.has_reminders_at(now_ms)
             || self.slow_payment_due(now_ms).is_some()
             || !self.waitlist_round(now_ms).is_empty()
-            || (self.unswept() > 0 || self.due_group_order(now_ms).is_some())
+            || (self.orders_to_sweep() > 0 || self.due_group_order(now_ms).is_some())
                 && self.pending_refunds() < PENDING_REFUNDS_MAX
     }
 
@@ -168,7 +174,7 @@ impl Sale {
     #[inline]
     pub fn has_background_work(&self) -> bool {
         self.has_after_sale
-            && (self.unswept() > 0
+            && (self.orders_to_sweep() > 0
                 || self.has_reminders_at(u64::MAX)
                 || self.slow_payment_due(u64::MAX).is_some()
                 || self.has_waitlist()
@@ -195,7 +201,7 @@ impl Sale {
             set_aside: header
                 .positions
                 .iter()
-                .map(Position::failed_count)
+                .map(OutboxCursor::failed_count)
                 .fold(0, u32::saturating_add),
             post_behind_ms: waiting
                 .map(|entry| now_ms.saturating_sub(entry.at_ms))
@@ -230,7 +236,7 @@ impl Sale {
     }
 
     #[deprecated = "renamed to `pending_destinations`"]
-    pub fn post_due(&self) -> impl Iterator<Item = &Position> {
+    pub fn post_due(&self) -> impl Iterator<Item = &OutboxCursor> {
         self.pending_destinations()
     }
 
@@ -242,5 +248,15 @@ impl Sale {
     #[deprecated = "renamed to `after_sale_counts`"]
     pub fn office_counts(&self, now_ms: u64) -> AfterSaleCounts {
         self.after_sale_counts(now_ms)
+    }
+
+    #[deprecated = "renamed to `flagged_order`"]
+    pub fn unusual(&self, number: u32) -> Option<FlaggedOrder> {
+        self.flagged_order(number)
+    }
+
+    #[deprecated = "renamed to `orders_to_sweep`"]
+    pub fn unswept(&self) -> u32 {
+        self.orders_to_sweep()
     }
 }

@@ -8,7 +8,12 @@ use crate::vault::Tag;
 
 impl Sale {
     /// Counts a buyer's payment attempt, and flags the first one above the limit.
-    pub(crate) fn watch_attempt(&mut self, order: OrderId, partner: PartnerId, buyer: BuyerId) {
+    pub(crate) fn flag_excess_attempts(
+        &mut self,
+        order: OrderId,
+        partner: PartnerId,
+        buyer: BuyerId,
+    ) {
         let max = self.policy().watch.tries_max;
         if max > 0
             && let Some(person) = self.seating.buyer(partner, buyer).person()
@@ -22,8 +27,9 @@ impl Sale {
     }
 
     /// Flags a payment that took too long, and resets the buyer's count of attempts.
-    pub(crate) fn watch_paid(&mut self, payment: &Payment) {
+    pub(crate) fn flag_late_payment(&mut self, payment: &Payment) {
         let after_ms = self.now_ms.saturating_sub(payment.asked_at_ms);
+        // A limit of 0 disables the check. Bank debits and transfers are exempt, because they are always slow.
         if (1..after_ms).contains(&self.policy().watch.paying_max_ms) && !payment.was_processing() {
             self.after_sale.flag_unusual(
                 payment.order,
@@ -39,10 +45,13 @@ impl Sale {
     }
 
     /// Flags an order if too many others share its new address. Returns whether the vault must count the address.
-    pub(crate) fn watch_address(&mut self, order: OrderId, address: Tag) -> bool {
+    pub(crate) fn flag_shared_address(&mut self, order: OrderId, address: Tag) -> bool {
         let max = self.policy().watch.per_address_max;
         let is_counted = max > 0 && address != 0;
-        let orders = self.vault.orders_to(address).saturating_add(1);
+        let orders = self
+            .vault
+            .order_count_for_address(address)
+            .saturating_add(1);
         if is_counted && orders > max {
             self.after_sale
                 .flag_unusual(order, self.now_ms, Anomaly::SharedAddress { orders });

@@ -1,5 +1,7 @@
 //! Applies one command: advances log time, expires due holds, looks up the idempotency key, decides the command,
 //! records the outcome and updates the digest.
+//!
+//! `planted` switches on a deliberate bug for mutation tests.
 
 use crate::bounds::TIME_MAX_MS;
 use crate::bugs::{Bug, planted};
@@ -32,6 +34,7 @@ impl Sale {
         }
         let first = changes.len();
         let outcome = self.decide_once(request, changes);
+        // House seats that the command released must be blocked again before the public can buy them.
         if self.seating.has_lent_seats() {
             self.recall_house_seats(first, changes);
         }
@@ -82,7 +85,9 @@ impl Sale {
         self.digest
     }
 
+    /// Decides a command, or returns the cached outcome if it is a retry.
     fn decide_once(&mut self, request: &Request<'_>, changes: &mut Vec<Change>) -> Outcome {
+        // Commands that are safe to repeat bypass the idempotency cache.
         if request.command.kind().about().retry == Retry::Repeated {
             let result = match self.seasons {
                 Some(_) => self.decide_guarded(request, changes),

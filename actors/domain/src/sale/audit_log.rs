@@ -1,4 +1,6 @@
 //! Records the commands that staff issue in the audit log, and reads that log.
+//!
+//! The *principal* identifies who issued a command. A record stores it as `byline`.
 
 use std::sync::Arc;
 
@@ -16,7 +18,7 @@ impl Sale {
     /// Works like `apply`, and records the command under `principal`. A retry that is answered from the idempotency
     /// cache changes nothing and gets no second record.
     #[cold]
-    pub fn apply_by(
+    pub fn apply_audited(
         &mut self,
         at_ms: u64,
         request: &Request<'_>,
@@ -73,5 +75,16 @@ impl Sale {
     #[deprecated = "renamed to `final_audit_log`"]
     pub fn last_trails(&self, at_ms: u64, principal: Vec<u8>) -> AuditLog {
         self.final_audit_log(at_ms, principal)
+    }
+
+    #[deprecated = "renamed to `apply_audited`"]
+    pub fn apply_by(
+        &mut self,
+        at_ms: u64,
+        request: &Request<'_>,
+        principal: &[u8],
+        changes: &mut Vec<Change>,
+    ) -> Outcome {
+        self.apply_audited(at_ms, request, principal, changes)
     }
 }

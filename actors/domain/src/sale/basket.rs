@@ -1,4 +1,6 @@
 //! Reads what a shop needs to show a hold as a basket and to change it.
+//!
+//! A ticket's *head* is the seat or standing place that carries its price.
 
 use crate::hold::Hold;
 use crate::ids::{OrderId, SeatRef};
@@ -30,7 +32,7 @@ pub struct HeldTicket {
 
 impl Sale {
     pub fn hold_details(&self, hold: &Hold) -> HoldDetails {
-        let heads = self.seating.heads(&hold.seats);
+        let heads = self.seating.primary_places(&hold.seats);
         let trip = self.seating.trip_of(&hold.seats);
         let ticket = |place: SeatRef| HeldTicket {
             place,
@@ -42,8 +44,12 @@ impl Sale {
         let tickets = self.places_of(&heads).map(ticket).collect();
         let total = |by_post| {
             let prices = self.orders.prices()?;
-            let price =
-                prices.check_delivery(prices.copy_of_hold(hold.id)?, hold.channel, by_post, None);
+            let price = prices.check_delivery(
+                prices.clone_hold_price(hold.id)?,
+                hold.channel,
+                by_post,
+                None,
+            );
             Some(price.ok()?.total())
         };
         HoldDetails {

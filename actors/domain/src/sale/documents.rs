@@ -2,6 +2,9 @@
 //!
 //! Add-ons do not count. If sections stand for days, time slots or legs, the limit applies to each section. A document
 //! that was entered for a payment is reserved while that payment can be made.
+//!
+//! Documents are compared by `Tag`, a keyed hash of their number. The *vault* stores personal data in encrypted
+//! *envelopes*. A ticket's *head* is the seat or standing place that carries its price.
 
 use std::sync::Arc;
 
@@ -18,6 +21,7 @@ struct Claim {
     order: OrderId,
     /// Set until the order is paid, except for an exchange or resale without a hold.
     hold: Option<HoldId>,
+    /// The ticket's index in its order.
     place: u16,
     section: Option<u16>,
 }
@@ -61,12 +65,13 @@ impl Sale {
             return Ok(());
         }
         for (at, (new, document)) in claims.iter().enumerate() {
+            // The document may already be used earlier in this request, by another paid ticket, or in a checkout.
             let earlier = claims
                 .iter()
                 .take(at)
                 .filter(|(_, other)| other == document);
             let paid = self
-                .held_by(*document)
+                .tickets_by_holder(*document)
                 .filter_map(|number| Some(Claim::from_ticket(&self.ticket(number).ok()?)));
             let paid = paid.filter(|old| (old.order, old.place) != (new.order, new.place));
             // Another attempt to pay for the same hold replaces the earlier ones.
@@ -84,7 +89,7 @@ impl Sale {
     }
 
     fn unpaid_claim(&self, order: OrderId, hold: Option<HoldId>, place: u16) -> Claim {
-        let heads = hold.and_then(|id| Some(self.seating.heads(&self.hold(id)?.seats)));
+        let heads = hold.and_then(|id| Some(self.seating.primary_places(&self.hold(id)?.seats)));
         let head = heads
             .as_deref()
             .and_then(|heads| self.places_of(heads).nth(place.into()));
@@ -114,6 +119,7 @@ impl Sale {
         })
     }
 
+    /// Returns whether one document cannot have both tickets, according to the rule at the top of this file.
     fn claims_conflict(&self, old: Claim, new: Claim) -> bool {
         let inventory = self.inventory();
         let is_one_visit =

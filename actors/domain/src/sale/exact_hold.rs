@@ -6,7 +6,7 @@ use crate::hold::Hold;
 use crate::hold_request::{HoldLine, PlaceHold};
 use crate::ids::{BuyerId, ChannelId, HoldId, PartnerId, SeatRef};
 use crate::outcome::{SeatRun, SeatRuns};
-use crate::price::{Paid, Price, TICKETS_MAX, apply_fare};
+use crate::price::{Price, PricedTicket, TICKETS_MAX, apply_fare};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::seating::{CheckedHold, ClosedCategories};
@@ -104,7 +104,10 @@ impl Sale {
         let Some((version, current)) = self.price_list() else {
             return Ok(None);
         };
-        let (heads, trip) = (self.seating.heads(places), self.seating.trip_of(places));
+        let (heads, trip) = (
+            self.seating.primary_places(places),
+            self.seating.trip_of(places),
+        );
         let tickets = self.places_of(&heads).zip(kinds).map(|(place, name)| {
             let kind = current
                 .list
@@ -117,14 +120,16 @@ impl Sale {
                 ticket_type: kind,
                 category,
             };
-            let listed = current.list.listed(category, kind).ok_or(unsold)?;
+            let listed = current.list.list_price(category, kind).ok_or(unsold)?;
             let fare = self.seating.fare(place.section, trip);
-            Ok(Paid::new(kind, apply_fare(listed, fare)))
+            Ok(PricedTicket::new(kind, apply_fare(listed, fare)))
         });
         let tickets = tickets.collect::<Result<_, Rejection>>()?;
-        let mut price = current.list.price_plainly(version, self.now_ms, tickets);
+        let mut price = current
+            .list
+            .price_without_fees(version, self.now_ms, tickets);
         if let Some(channel) = fee_channel {
-            current.list.add_up(&mut price, channel);
+            current.list.recompute_totals(&mut price, channel);
         }
         Ok(Some(price))
     }

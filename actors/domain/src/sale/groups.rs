@@ -2,11 +2,14 @@
 //!
 //! Such an order is paid like any other, so its seats are safe. Its tickets are not valid for entry until the group is
 //! complete.
+//!
+//! A `GroupMembership` is one order's wait for its group, stored in its after-sale record (*case*). `group_deadlines` queues the
+//! deadlines of those waits, and `gathered` counts the ones that have been processed.
 
 use super::Repricing;
-use crate::after_sale::{Gathering, Group, GroupStage, key_of};
+use crate::after_sale::{Group, GroupMembership, GroupStage, hash_key};
 use crate::change::Change;
-use crate::check_in::folded;
+use crate::check_in::normalize_name;
 use crate::ids::{OrderId, PartnerId};
 use crate::price::Price;
 use crate::rejection::Rejection;
@@ -14,7 +17,7 @@ use crate::sale::Sale;
 
 /// A group as a partner sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct GroupNow {
+pub struct BuyingGroupView {
     /// `LetGo` (dissolved) as soon as the deadline has passed, even if the refunds have not been made yet.
     pub stage: GroupStage,
     pub until_ms: u64,
@@ -25,11 +28,17 @@ pub struct GroupNow {
 
 /// Returns the key of a partner's group, however its name is typed.
 pub(crate) fn group_key(partner: PartnerId, name: &str) -> u128 {
-    key_of([&partner.0.to_le_bytes()[..], folded(name).as_bytes()].concat())
+    hash_key(
+        [
+            &partner.0.to_le_bytes()[..],
+            normalize_name(name).as_bytes(),
+        ]
+        .concat(),
+    )
 }
 
 impl Sale {
-    pub fn group(&self, partner: PartnerId, name: &str, now_ms: u64) -> Option<GroupNow> {
+    pub fn group(&self, partner: PartnerId, name: &str, now_ms: u64) -> Option<BuyingGroupView> {
         let group = self.after_sale.groups.get(group_key(partner, name))?;
         let Group {
             until_ms,
@@ -41,7 +50,7 @@ impl Sale {
             stage = GroupStage::LetGo;
         }
         orders.retain(|order| stage != GroupStage::Waiting || self.is_paid(*order));
-        Some(GroupNow {
+        Some(BuyingGroupView {
             stage,
             until_ms,
             buyers_needed: buyers,
@@ -50,13 +59,16 @@ impl Sale {
     }
 
     /// Returns an order's group-buying state, if it has a group ticket.
-    pub fn gathering(&self, order: OrderId) -> Option<&Gathering> {
+    pub fn group_membership(&self, order: OrderId) -> Option<&GroupMembership> {
         self.case(order)?.gathering.as_deref()
     }
 
     /// Refuses an order that waits for its group.
     pub(crate) fn check_not_awaiting_group(&self, order: OrderId) -> Result<(), Rejection> {
-        match self.gathering(order).map(|gathering| gathering.stage) {
+        match self
+            .group_membership(order)
+            .map(|gathering| gathering.stage)
+        {
             Some(GroupStage::Waiting) => Err(Rejection::GroupOpen),
             _ => Ok(()),
         }
@@ -92,12 +104,13 @@ impl Sale {
         }
         let last_ms = self
             .after_sale
-            .gatherings
+            .group_deadlines
             .last()
             .map_or(0, |(until_ms, _)| *until_ms);
+        // Keep the queue sorted, even if the policy's time limit has been shortened.
         let until_ms = self.now_ms.saturating_add(within_ms).max(last_ms);
-        self.after_sale.gatherings.push((until_ms, order));
-        let gathering = Gathering {
+        self.after_sale.group_deadlines.push((until_ms, order));
+        let gathering = GroupMembership {
             until_ms,
             group: String::new(),
             stage: GroupStage::Waiting,
@@ -109,7 +122,7 @@ impl Sale {
     pub(crate) fn due_group_order(&self, now_ms: u64) -> Option<OrderId> {
         let (until_ms, order) = self
             .after_sale
-            .gatherings
+            .group_deadlines
             .get(self.after_sale_header().gathered as usize)?;
         (*until_ms <= now_ms).then_some(*order)
     }
@@ -123,11 +136,12 @@ impl Sale {
         {
             self.after_sale.header.gathered = self.after_sale_header().gathered.saturating_add(1);
             let mut orders = vec![order];
-            let waiting = (self.gathering(order)).filter(|it| it.stage == GroupStage::Waiting);
+            let waiting =
+                (self.group_membership(order)).filter(|it| it.stage == GroupStage::Waiting);
             let named = waiting
                 .filter(|it| !it.group.is_empty())
                 .zip(self.orders.get(order));
-            if let Some(key) = named.map(|(it, bill)| group_key(bill.partner, &it.group)) {
+            if let Some(key) = named.map(|(it, record)| group_key(record.partner, &it.group)) {
                 // An order that is older than its group uses the deadline of the group's creator.
                 let now_ms = self.now_ms;
                 self.after_sale.groups.update(key, |group| {
@@ -159,5 +173,10 @@ impl Sale {
             });
         }
         is_waiting
+    }
+
+    #[deprecated = "renamed to `group_membership`"]
+    pub fn gathering(&self, order: OrderId) -> Option<&GroupMembership> {
+        self.group_membership(order)
     }
 }

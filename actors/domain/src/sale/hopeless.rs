@@ -15,7 +15,7 @@ impl Sale {
     /// Returns the rejection that a `PlaceHold` is certain to get at `now_ms`: `SoldOut`, `NoSuchSeats`, `SeatTaken`,
     /// `SeatBlocked`, `NotEnoughAdjacent`, `EntryEnded`, `NoEntry` or `NotOnSale`. Returns `None` if the hold may
     /// succeed, a timer is due, the idempotency key may not be fresh, or the command is of another kind.
-    pub fn hopeless(&mut self, request: &Request<'_>, now_ms: u64) -> Option<Rejection> {
+    pub fn early_rejection(&mut self, request: &Request<'_>, now_ms: u64) -> Option<Rejection> {
         let Command::PlaceHold(params) = &request.command else {
             return None;
         };
@@ -50,11 +50,13 @@ impl Sale {
         params: &PlaceHold<'_>,
         now_ms: u64,
     ) -> Option<Rejection> {
-        if self.seating.has_roles() {
+        if self.seating.has_inventory() {
             return self.hopeless_composed(request, params, now_ms);
         }
         match self.check_place_hold(request, params) {
-            Ok(_) => self.seating.hopeless_line(params, &self.exclusions(params)),
+            Ok(_) => self
+                .seating
+                .first_line_rejection(params, &self.exclusions(params)),
             Err(rejection @ Rejection::NotOnSale { .. }) => Some(rejection),
             Err(_) => None,
         }
@@ -83,5 +85,10 @@ impl Sale {
             ) => Some(rejection),
             Err(_) => None,
         }
+    }
+
+    #[deprecated = "renamed to `early_rejection`"]
+    pub fn hopeless(&mut self, request: &Request<'_>, now_ms: u64) -> Option<Rejection> {
+        self.early_rejection(request, now_ms)
     }
 }

@@ -16,10 +16,10 @@ impl Sale {
     ) -> Result<T, Rejection> {
         let (revision, count) = (self.revision, changes.len());
         self.changing = true;
-        let lent = self.seating.lend(places.as_slice());
+        let lent = self.seating.unblock_house_seats(places.as_slice());
         self.emit_seats(&lent, SeatState::Blocked, SeatState::Free, changes);
         take(self, changes).inspect_err(|_| {
-            self.seating.recall(&lent);
+            self.seating.reblock_house_seats(&lent);
             self.revision = revision;
             changes.truncate(count);
         })
@@ -41,7 +41,7 @@ impl Sale {
             });
         let freed: Vec<SeatRun> = freed.collect();
         self.changing = true;
-        let blocked = self.seating.recall(&freed);
+        let blocked = self.seating.reblock_house_seats(&freed);
         self.emit_seats(&blocked, SeatState::Free, SeatState::Blocked, changes);
     }
 }

@@ -5,11 +5,11 @@
 
 use std::collections::BTreeMap;
 
-use crate::check_in::Bearer;
+use crate::check_in::TicketClass;
 use crate::ids::{ChannelId, SeatRef};
 use crate::inventory::{Inventory, Trip};
 use crate::outcome::{SeatRun, SeatRuns};
-use crate::price::{PurchaseOptions, Spot};
+use crate::price::{PriceLocation, PurchaseOptions};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::seating::{Availability, SaleContext};
@@ -56,7 +56,7 @@ impl Sale {
     /// Returns whether some ticket type still has entry to a section.
     fn admits_to(&self, section: u16, now_ms: u64) -> bool {
         let section = Some(section);
-        let admits = |kind: &str| self.has_entry(Bearer { kind, section }, now_ms);
+        let admits = |kind: &str| self.has_entry(TicketClass { kind, section }, now_ms);
         match self.price_list() {
             Some((_, current)) => current.list.types.iter().any(|kind| admits(&kind.id)),
             None => admits(""),
@@ -71,8 +71,8 @@ impl Sale {
 
     /// Returns the number of available places that grant admission. This is very cheap, and 0 means sold out.
     #[inline]
-    pub fn free_to_admit(&self) -> u32 {
-        self.seating.free_to_admit()
+    pub fn available_admissions(&self) -> u32 {
+        self.seating.available_admissions()
     }
 
     /// Returns the number of tickets in paid orders, including add-ons.
@@ -82,12 +82,12 @@ impl Sale {
 
     /// Returns how many tickets these places count as towards a buyer's limit and a waiting-room pass.
     pub fn counted_tickets(&self, places: &SeatRuns) -> u32 {
-        self.seating.weigh(places).tickets
+        self.seating.limit_usage(places).tickets
     }
 
     /// Returns the head of each ticket, in the order of `Price::tickets`.
-    pub fn heads(&self, places: &SeatRuns) -> SeatRuns {
-        self.seating.heads(places).into_owned()
+    pub fn primary_places(&self, places: &SeatRuns) -> SeatRuns {
+        self.seating.primary_places(places).into_owned()
     }
 
     /// Returns all places of a ticket, its head first.
@@ -102,19 +102,19 @@ impl Sale {
     }
 
     /// Returns the heads of the sorted `places`, in the order of `requested`.
-    pub(crate) fn heads_in_request_order(
+    pub(crate) fn primary_places_in_request_order(
         &self,
         requested: &SeatRuns,
         places: &SeatRuns,
     ) -> Vec<SeatRef> {
-        self.partition_places(requested, &self.seating.heads(places))
+        self.partition_places(requested, &self.seating.primary_places(places))
             .0
     }
 
     /// Returns the places that must be free for an exchange. In an event with an inventory, new tickets may take over
     /// places of the old ones, as a longer trip does.
     pub(crate) fn extra_places(&self, new: &SeatRuns, old: &SeatRuns) -> SeatRuns {
-        if !self.seating.has_roles() {
+        if !self.seating.has_inventory() {
             return new.clone();
         }
         self.seating
@@ -141,6 +141,7 @@ impl Sale {
             };
             SeatRef { section, seat }
         };
+        // Each entry of `subset` matches only once, because a section's standing places all compare equal.
         self.places_of(all).map(normalize).partition(|place| {
             let count = counts.get_mut(place).filter(|count| **count > 0);
             count
@@ -163,16 +164,26 @@ impl Sale {
 
     /// Returns `Basket::fares` for tickets on a trip. A ticket whose section is not known yet pays the trip's fare.
     #[inline]
-    pub(crate) fn fares(&self, spots: &[Spot], trip: Option<Trip>) -> Vec<u16> {
+    pub(crate) fn fares(&self, spots: &[PriceLocation], trip: Option<Trip>) -> Vec<u16> {
         let Some((trip, line)) =
             trip.and_then(|trip| Some((trip, self.inventory().line.as_ref()?)))
         else {
             return Vec::new();
         };
-        let fare = |spot: &Spot| match spot.section {
+        let fare = |spot: &PriceLocation| match spot.section {
             Some(section) => self.seating.fare(section, Some(trip)),
             None => line.fare(trip),
         };
         spots.iter().map(fare).collect()
+    }
+
+    #[deprecated = "renamed to `available_admissions`"]
+    pub fn free_to_admit(&self) -> u32 {
+        self.available_admissions()
+    }
+
+    #[deprecated = "renamed to `primary_places`"]
+    pub fn heads(&self, places: &SeatRuns) -> SeatRuns {
+        self.primary_places(places)
     }
 }

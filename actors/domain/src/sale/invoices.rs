@@ -2,6 +2,10 @@
 //!
 //! A command marks an order before it changes the order's money or contact. When the command ends, the difference between
 //! what is invoiced and what is paid becomes a credit note. No way of refunding therefore needs code of its own here.
+//!
+//! A *log level* is a version of the replicated log's rules. An order's *case* is its after-sale record. A *reversal*
+//! records one refund, exchange or chargeback. Contacts are encrypted (`Envelope`), so they are compared by their
+//! `tags`, which are keyed hashes.
 
 mod amounts;
 
@@ -103,6 +107,7 @@ impl Sale {
     pub(super) fn issue_invoices(&mut self) {
         for (order, (contact, reversals)) in core::mem::take(&mut self.after_sale.to_invoice) {
             self.credit_invoice(order, reversals);
+            // If the command changed the customer, cancel any existing invoice and issue a new one.
             if let Some(customer) = self.case(order).and_then(|case| case.contact)
                 && Some(customer) != contact
                 && self
@@ -209,12 +214,12 @@ impl Sale {
             // Store the amounts now: money retained at log level 2 is inferred from state that other orders can change.
             self.put_money(order, self.money_of(order));
         }
-        if let Some(bill) = self.orders.get(order)
+        if let Some(record) = self.orders.get(order)
             && document.kind != InvoiceKind::CarriedOver
         {
             let number = self.invoices(order).len() as u32;
             let topic = OutboxTopic::Invoiced { number };
-            let entry = OutboxEntry::new(self.level, self.now_ms, bill.sold.index(), topic);
+            let entry = OutboxEntry::new(self.level, self.now_ms, record.sold.index(), topic);
             // Append even without a destination, so that one added later can be rewound to this entry.
             self.after_sale.outbox.push(entry);
         }

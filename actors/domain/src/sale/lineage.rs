@@ -5,11 +5,15 @@
 //! discount is first removed from the returning order's remaining tickets. The rest is *withheld* from its refund, and
 //! is repaid when the other orders' tickets are returned too. A discount that tickets kept for another reason, such as
 //! a refund by staff, is never charged.
+//!
+//! If the refund is too small to withhold it all, the shortfall is *uncovered*, and is charged to later returns. A
+//! `Removal` is a planned return, and `PriceWithSections` is a set of priced tickets with their sections. *Retained* money
+//! (`kept`) was not refunded when tickets left an order. `round_down_to_step` rounds an amount down to the price list's step.
 
 use crate::after_sale::{EventStatus, Fund, Lineage, ReversalReason};
 use crate::features::Feature;
 use crate::ids::{ChannelId, OrderId};
-use crate::price::{Located, Price, Unearned, sum};
+use crate::price::{Price, PriceWithSections, UnearnedDiscounts, sum};
 use crate::sale::{Removal, Sale};
 use crate::ticket::Ticket;
 
@@ -31,19 +35,20 @@ impl Sale {
 
     /// Returns the number of the order whose policy sets the refund terms.
     pub(crate) fn terms_number(&self, order: OrderId) -> u32 {
-        let bill = self
+        let record = self
             .orders
             .get(self.first_order(order))
             .or(self.orders.get(order));
-        bill.map_or(u32::MAX, |bill| bill.sold.index())
+        record.map_or(u32::MAX, |record| record.sold.index())
     }
 
+    /// Returns whether the order's discounts came with a resold ticket. Its buyer is never charged for them.
     pub(crate) fn is_second_hand(&self, order: OrderId) -> bool {
         self.lineage(order)
             .is_some_and(|lineage| lineage.is_second_hand)
     }
 
-    /// See `Lineage::notices_ms`.
+    /// If a ticket was moved to a later time slot, returns how long before its old slot that happened.
     pub(crate) fn notice_ms(&self, ticket: &Ticket) -> Option<u64> {
         let all = &self.lineage(ticket.order)?.notices_ms;
         let at = all.binary_search_by_key(&ticket.number.place, |(place, _)| *place);
@@ -52,6 +57,7 @@ impl Sale {
 
     /// Returns the order that first got the discounts that this one shares.
     fn origin(&self, order: OrderId) -> Option<OrderId> {
+        // `Price::origin` is that order's number plus 1, or 0 if the discounts are not shared.
         self.nth_order(self.orders.price_of(order)?.origin.checked_sub(1)?)
     }
 
@@ -73,11 +79,12 @@ impl Sale {
     }
 
     /// Collects the valid tickets of the related orders. `with_own` includes those of `order` itself.
-    pub(crate) fn shared_tickets(&self, order: OrderId, with_own: bool) -> Located {
-        let mut all = Located::default();
+    pub(crate) fn shared_tickets(&self, order: OrderId, with_own: bool) -> PriceWithSections {
+        let mut all = PriceWithSections::default();
         for (other, price) in self.related_orders(order) {
             if self.is_paid(other) && (with_own || other != order) {
                 all.join(price, &self.sections_of(other));
+                // Count a ticket that was resold for less at its original price.
                 if let Some((paid, lineage)) = all.price.tickets.last_mut().zip(self.lineage(other))
                 {
                     paid.price = paid.price.saturating_add(lineage.markdown);
@@ -88,7 +95,7 @@ impl Sale {
     }
 
     /// Collects the purchase's tickets that remain after a return.
-    pub(crate) fn remaining_tickets(&self, removal: &Removal) -> Located {
+    pub(crate) fn remaining_tickets(&self, removal: &Removal) -> PriceWithSections {
         let mut all = self.shared_tickets(removal.order.id, false);
         if let Some(rest) = &removal.remaining_price {
             let sections = removal.remaining.iter().map(|ticket| ticket.place.section);
@@ -97,7 +104,12 @@ impl Sale {
         all
     }
 
-    pub(crate) fn unearned(&self, order: OrderId, tickets: Located) -> Unearned {
+    /// Returns the discounts that `tickets` have but no longer qualify for.
+    pub(crate) fn unearned_discounts(
+        &self,
+        order: OrderId,
+        tickets: PriceWithSections,
+    ) -> UnearnedDiscounts {
         let priced = self
             .listed_price_of_order(order)
             .filter(|_| !tickets.price.off.is_empty());
@@ -118,7 +130,7 @@ impl Sale {
     }
 
     /// Returns the unearned discount that earlier returns could not withhold.
-    pub(crate) fn uncovered(&self, order: OrderId) -> i64 {
+    pub(crate) fn uncovered_discount(&self, order: OrderId) -> i64 {
         let lineage = self.origin(order).and_then(|origin| self.lineage(origin));
         lineage.map_or(0, |lineage| lineage.uncovered)
     }
@@ -132,14 +144,14 @@ impl Sale {
         {
             all.join(&own.price, &self.sections_of(order));
         }
-        self.unearned(order, all).gross()
+        self.unearned_discounts(order, all).gross()
     }
 
     /// Returns the part of the unearned discount that a return is not charged, because it was already paid or waived.
-    pub(super) fn covered(&self, order: OrderId) -> i64 {
+    pub(super) fn covered_discount(&self, order: OrderId) -> i64 {
         let settled = self
             .unearned_now(order)
-            .saturating_sub(self.uncovered(order));
+            .saturating_sub(self.uncovered_discount(order));
         settled.max(self.total_withheld(order))
     }
 
@@ -160,7 +172,9 @@ impl Sale {
             &rest,
             &Vec::from_iter(remaining_sections.iter().flatten().copied()),
         );
-        let mut unearned = self.unearned(order, all).minus(self.covered(order));
+        let mut unearned = self
+            .unearned_discounts(order, all)
+            .minus(self.covered_discount(order));
         unearned.take_from(&mut rest, &priced.by.list, channel);
         Some(rest)
     }
@@ -169,8 +183,12 @@ impl Sale {
     pub(super) fn withhold_unearned(&self, removal: &mut Removal) {
         let order = removal.order.id;
         if self.origin(order).is_some() {
-            let unearned = self.unearned(order, self.remaining_tickets(removal));
-            self.withhold(removal, unearned.minus(self.covered(order)).gross(), 0);
+            let unearned = self.unearned_discounts(order, self.remaining_tickets(removal));
+            self.withhold(
+                removal,
+                unearned.minus(self.covered_discount(order)).gross(),
+                0,
+            );
         }
     }
 
@@ -178,7 +196,7 @@ impl Sale {
     pub(crate) fn withhold(&self, removal: &mut Removal, lost: i64, deferred: i64) {
         let order = removal.order.id;
         if !self.is_second_hand(order) {
-            removal.withheld = self.chargeable(order, lost.min(removal.ticket_refund));
+            removal.withheld = self.round_down_to_step(order, lost.min(removal.ticket_refund));
         }
         removal.ticket_refund = removal.ticket_refund.saturating_sub(removal.withheld);
         removal.uncovered = Some(
@@ -226,11 +244,12 @@ impl Sale {
         }
         let needed = match removal {
             Some(removal) => self
-                .unearned(order, self.remaining_tickets(removal))
+                .unearned_discounts(order, self.remaining_tickets(removal))
                 .gross(),
             None => self.unearned_now(order),
         };
-        let mut excess = self.chargeable(order, withheld.saturating_sub(needed).max(0));
+        // Release what was withheld beyond the discount that is still unearned, starting with this order.
+        let mut excess = self.round_down_to_step(order, withheld.saturating_sub(needed).max(0));
         let mut all = self.related_orders(order);
         all.sort_by_key(|(other, _)| *other != order);
         Vec::from_iter(all.into_iter().filter_map(|(order, _)| {
@@ -256,6 +275,7 @@ impl Sale {
         removal
     }
 
+    /// Deducts `amount` from the order's withheld money first, and then from its retained money.
     fn release(&mut self, order: OrderId, amount: i64) {
         if amount > 0 {
             self.change_lineage(order, |lineage| {

@@ -3,12 +3,15 @@
 //!
 //! Batches, limits and passes depend on counts, so `seating` and `waiting_room` check them.
 //! `docs/reference/sale-conditions.md` has the whole table.
+//!
+//! A `TicketClass` is a ticket's type and section, which entry rules match on. The event's `fate` says whether it is
+//! postponed or cancelled.
 
 mod entry;
 mod hold;
 
 use crate::after_sale::EventStatus;
-use crate::check_in::Bearer;
+use crate::check_in::TicketClass;
 use crate::features::Feature;
 use crate::hold::Hold;
 use crate::outcome::SeatRuns;
@@ -37,7 +40,7 @@ impl Sale {
     pub(crate) fn check_on_sale<'a>(
         &self,
         action: SaleAction,
-        tickets: impl IntoIterator<Item = Bearer<'a>>,
+        tickets: impl IntoIterator<Item = TicketClass<'a>>,
         now_ms: u64,
     ) -> Result<(), Rejection> {
         let phase = self.phase_until(self.scheduled_close_ms(), now_ms);
@@ -71,7 +74,7 @@ impl Sale {
     fn check_ticket_deadlines(
         &self,
         action: SaleAction,
-        ticket: Bearer<'_>,
+        ticket: TicketClass<'_>,
         now_ms: u64,
     ) -> Result<(), Rejection> {
         if !self.has(Feature::SalesGuard) {
@@ -125,7 +128,7 @@ impl Sale {
         let price = self
             .orders
             .prices()
-            .and_then(|prices| prices.of_hold(hold.id));
+            .and_then(|prices| prices.hold_price(hold.id));
         self.check_places_at(
             SaleAction::Checkout,
             &hold.seats,
@@ -151,22 +154,22 @@ impl Sale {
         price: Option<&Price>,
         now_ms: u64,
     ) -> Result<(), Rejection> {
-        let heads = self.seating.heads(places);
+        let heads = self.seating.primary_places(places);
         let sections = self.places_of(&heads).map(|place| Some(place.section));
-        self.check_on_sale(action, self.bearers(sections, price), now_ms)
+        self.check_on_sale(action, self.ticket_classes(sections, price), now_ms)
     }
 
     /// Pairs the sections of tickets with the types in their price.
-    pub(super) fn bearers(
+    pub(super) fn ticket_classes(
         &self,
         sections: impl Iterator<Item = Option<u16>>,
         price: Option<&Price>,
-    ) -> impl Iterator<Item = Bearer<'_>> {
+    ) -> impl Iterator<Item = TicketClass<'_>> {
         let kind = move |at: usize| {
             let types = &self.orders.prices()?.list(price?.version)?.list.types;
             types.get(usize::from(price?.tickets.get(at)?.kind))
         };
-        sections.enumerate().map(move |(at, section)| Bearer {
+        sections.enumerate().map(move |(at, section)| TicketClass {
             kind: kind(at).map_or("", |kind| &kind.id),
             section,
         })

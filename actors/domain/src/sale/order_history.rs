@@ -1,4 +1,6 @@
 //! Summarises an order's history: its number, why it ended, and the orders that it was exchanged for.
+//!
+//! An order's *case* is its after-sale record. A *reversal* records one refund, exchange or chargeback.
 
 use crate::after_sale::{EventStatus, GroupStage, ReversalReason};
 use crate::features::Feature;
@@ -53,6 +55,7 @@ impl Sale {
         };
         let mut reversals = self.reversals(order).iter().enumerate();
         let (index, last) = reversals.rfind(|(_, reversal)| reversal.tickets > 0)?;
+        // The last tickets may have been exchanged within this event, or rebooked for another one.
         let is_exchange = case
             .exchanges
             .last()
@@ -61,6 +64,7 @@ impl Sale {
                 .rebooked
                 .iter()
                 .any(|it| it.reversal == Some(index as u32));
+        // `Imposed` means that the buyer did not ask for the refund. `LetGo` is a buying group that was dissolved.
         let group = case.gathering.as_ref().map(|gathering| gathering.stage);
         Some(match last.reason {
             _ if is_exchange => OrderEnding::Exchanged,

@@ -2,9 +2,9 @@
 
 use crate::features::Feature;
 use crate::ids::OrderId;
-use crate::orders::{Money, OrderMark, OrderUpdates, Payment, Payments, Stage};
+use crate::orders::{Money, OrderCursor, OrderUpdates, Payment, Payments, Stage};
 use crate::payment_reference::PaymentReference;
-use crate::price::Word;
+use crate::price::ShortString;
 use crate::sale::Sale;
 
 /// A request to make to a payment provider. It is safe to repeat, because the provider deduplicates it by its IDs.
@@ -13,12 +13,12 @@ pub enum PaymentTask {
     /// Polls a payment's status. If `is_over`, the payment is no longer awaited and should be closed.
     Ask {
         order: OrderId,
-        provider: Word,
+        provider: ShortString,
         is_over: bool,
     },
     Refund {
         order: OrderId,
-        provider: Word,
+        provider: ShortString,
         reference: PaymentReference,
         /// The zero-based index among the charge's refunds.
         number: u16,
@@ -67,7 +67,7 @@ impl PaymentTask {
         }
     }
 
-    pub fn provider(&self) -> &Word {
+    pub fn provider(&self) -> &ShortString {
         match self {
             PaymentTask::Ask { provider, .. } | PaymentTask::Refund { provider, .. } => provider,
         }
@@ -85,12 +85,13 @@ impl Sale {
         self.orders.payments()?.get(order)
     }
 
-    /// Returns the payment at an index below `payment_places`. Indexes are stable, but differ between replicas.
+    /// Returns the payment at an index below `payment_slot_count`. Indexes are stable, but differ between replicas.
     pub fn payment_at(&self, index: u32) -> Option<&Payment> {
         Some(self.orders.payments()?.table().nth(index)?.1)
     }
 
-    pub fn payment_places(&self) -> u32 {
+    /// Returns the exclusive upper bound of the indexes for `payment_at`.
+    pub fn payment_slot_count(&self) -> u32 {
         self.orders
             .payments()
             .map_or(0, |it| it.table().slot_count())
@@ -105,7 +106,7 @@ impl Sale {
     }
 
     /// Returns up to `limit` orders that were placed or changed after the cursor `mark`. Cursors never expire.
-    pub fn orders_after(&self, mark: OrderMark, limit: usize) -> OrderUpdates {
+    pub fn orders_after(&self, mark: OrderCursor, limit: usize) -> OrderUpdates {
         self.orders.orders_after(mark, limit)
     }
 
@@ -121,6 +122,7 @@ impl Sale {
         let Some(payments) = self.orders.payments() else {
             return Vec::new();
         };
+        // Bank transfers have no provider to poll.
         let stale = payments
             .open()
             .filter(|payment| payment.transfer().is_none())
@@ -138,10 +140,10 @@ impl Sale {
         });
         let refunds = owing.flat_map(|payment| {
             let owed = (payment.charges.iter())
-                .flat_map(|charge| charge.due().map(move |refund| (charge, refund)));
+                .flat_map(|charge| charge.due_refunds().map(move |refund| (charge, refund)));
             owed.map(|(charge, refund)| PaymentTask::Refund {
                 order: payment.order,
-                provider: payment.taker(charge),
+                provider: payment.provider_of(charge),
                 reference: charge.reference.clone(),
                 number: refund.number,
                 money: Money {
@@ -149,7 +151,7 @@ impl Sale {
                     ..charge.money
                 },
                 parts: refund_count(payment),
-                is_part: !charge.parts().is_empty(),
+                is_part: !charge.partial_refunds().is_empty(),
             })
         });
         refunds.take(limit).chain(polls.take(limit)).collect()
@@ -167,7 +169,7 @@ impl Sale {
     }
 
     /// Returns each unsettled payment once: first the unmatched, then those with pending refunds, then the open ones.
-    pub fn busy_payments(&self) -> impl Iterator<Item = &Payment> {
+    pub fn unsettled_payments(&self) -> impl Iterator<Item = &Payment> {
         let payments = self.orders.payments().into_iter();
         payments.flat_map(|payments| {
             let unmatched = payments.unmatched();
@@ -200,8 +202,19 @@ impl Sale {
             unmatched,
         }
     }
+
+    #[deprecated = "renamed to `payment_slot_count`"]
+    pub fn payment_places(&self) -> u32 {
+        self.payment_slot_count()
+    }
+
+    #[deprecated = "renamed to `unsettled_payments`"]
+    pub fn busy_payments(&self) -> impl Iterator<Item = &Payment> {
+        self.unsettled_payments()
+    }
 }
 
+/// Returns the `parts` of `Step::Refund`, so that each new refund makes a new step.
 fn refund_count(payment: &Payment) -> usize {
     // A bank transfer often has several charges to refund, and staff should see each one immediately.
     if payment.transfer().is_some() {
@@ -210,6 +223,11 @@ fn refund_count(payment: &Payment) -> usize {
     payment
         .charges
         .iter()
-        .flat_map(|charge| charge.parts().iter().chain(&charge.outside().withdrawn))
+        .flat_map(|charge| {
+            charge
+                .partial_refunds()
+                .iter()
+                .chain(&charge.outside_refunds().withdrawn)
+        })
         .count()
 }

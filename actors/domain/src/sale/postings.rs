@@ -2,10 +2,13 @@
 //!
 //! A command first *drafts* the legs of a ledger entry, and then *posts* them as one balanced entry. *Shares* are the
 //! parts of a price that go to the organiser, the platform, the tax authority and others.
+//!
+//! An order's *case* is its after-sale record. Many orders have none, and their funding is derived from their price and
+//! payment.
 
 use std::sync::Arc;
 
-use crate::after_sale::{Case, Fund, OutboxTopic, Source};
+use crate::after_sale::{Case, Fund, FundSource, OutboxTopic};
 use crate::features::Feature;
 use crate::ids::{ChannelId, OrderId, PartnerId};
 use crate::ledger::{Account, CachedShares, Cause, Currency, Leg, Parties, Shares};
@@ -27,8 +30,8 @@ impl Sale {
         let price = self.orders.price_of(order);
         let source = self
             .payment(order)
-            .and_then(Payment::paying)
-            .map_or(Source::Partner, |_| Source::Payment { order });
+            .and_then(Payment::paying_charge)
+            .map_or(FundSource::Partner, |_| FundSource::Payment { order });
         let price = price.filter(|price| price.total > 0 && self.is_paid(order));
         price
             .map(|price| Fund {
@@ -40,22 +43,25 @@ impl Sale {
     }
 
     /// Returns the time and amount of each sum that the order's partner collected (positive) or must refund (negative).
-    pub fn at_partner(&self, order: OrderId) -> Vec<(u64, i64)> {
+    pub fn partner_cash_flows(&self, order: OrderId) -> Vec<(u64, i64)> {
         if let Some(case) = self.case(order) {
             return case.at_partner.clone();
         }
-        let at_ms = self.orders.get(order).map_or(0, |bill| bill.placed_at_ms);
+        let at_ms = self
+            .orders
+            .get(order)
+            .map_or(0, |record| record.placed_at_ms);
         let collected = self
             .funds(order)
             .into_iter()
-            .filter(|fund| fund.source == Source::Partner);
+            .filter(|fund| fund.source == FundSource::Partner);
         collected.map(|fund| (at_ms, fund.amount)).collect()
     }
 
     pub(crate) fn is_paid(&self, order: OrderId) -> bool {
         self.orders
             .get(order)
-            .is_some_and(|bill| bill.state == OrderState::Paid)
+            .is_some_and(|record| record.state == OrderState::Paid)
     }
 
     /// Updates an order's after-sale record, creating it if necessary.
@@ -63,11 +69,12 @@ impl Sale {
         if self.case(order).is_none() {
             let case = Case {
                 funds: self.funds(order),
-                at_partner: self.at_partner(order),
+                at_partner: self.partner_cash_flows(order),
                 ..Case::default()
             };
             self.after_sale.cases.insert(order.0, case);
         }
+        // Keep the event-wide total of overpaid resale profit in step with this record.
         let overpaid = &mut self.after_sale.overpaid_profit;
         self.after_sale.cases.update(order.0, |case| {
             *overpaid = overpaid.wrapping_sub(case.overpaid_profit());
@@ -78,11 +85,11 @@ impl Sale {
 
     /// Splits a price among the parties to an order.
     pub(crate) fn shares(&self, order: OrderId, price: &Price, sections: &[u16]) -> Option<Shares> {
-        let bill = self.orders.get(order)?;
+        let record = self.orders.get(order)?;
         let parties = Parties {
-            policy: self.after_sale.policy_at(bill.sold.index()),
-            partner: bill.partner,
-            channel: self.seating.sold(bill.sold)?.channel,
+            policy: self.after_sale.policy_at(record.sold.index()),
+            partner: record.partner,
+            channel: self.seating.sold(record.sold)?.channel,
             referral: self.case(order).map_or("", |case| &case.referral),
         };
         let price_list = self.orders.prices()?.list(price.version)?;
@@ -108,8 +115,8 @@ impl Sale {
         let sold = self
             .orders
             .get(order)
-            .and_then(|bill| self.seating.sold(bill.sold));
-        let heads = sold.map(|sold| self.seating.heads(&sold.seats));
+            .and_then(|record| self.seating.sold(record.sold));
+        let heads = sold.map(|sold| self.seating.primary_places(&sold.seats));
         let places = heads.iter().flat_map(|heads| self.places_of(heads));
         places.map(|place| place.section).collect()
     }
@@ -129,13 +136,13 @@ impl Sale {
     /// Drafts the shares through a cache of recent identical orders. Returns `None` if they cannot be cached because
     /// they depend on the order's seats or after-sale record.
     fn draft_cached_earnings(&mut self, order: OrderId, currency: Currency) -> Option<i64> {
-        let bill = self.orders.get(order)?;
-        let policy = self.after_sale.policy_at(bill.sold.index());
+        let record = self.orders.get(order)?;
+        let policy = self.after_sale.policy_at(record.sold.index());
         if !policy.suppliers.is_empty() || self.case(order).is_some() {
             return None;
         }
         let price = self.orders.price_of(order)?;
-        let seller = (bill.partner, self.seating.sold(bill.sold)?.channel);
+        let seller = (record.partner, self.seating.sold(record.sold)?.channel);
         if let Some(cached) = self
             .after_sale
             .share_cache
@@ -151,7 +158,7 @@ impl Sale {
             price: Arc::clone(price),
             policy: Arc::clone(policy),
             seller,
-            collected: shares.collected_by(bill.partner, currency),
+            collected: shares.collected_by(record.partner, currency),
             shares,
         };
         cached.shares.credit(&mut self.after_sale.ledger, currency);
@@ -196,7 +203,7 @@ impl Sale {
         }
         let sold = self.seating.last_sold()?;
         let policy = self.after_sale.policy_at(sold.index());
-        let price = self.orders.prices()?.of_order(sold)?;
+        let price = self.orders.prices()?.order_price(sold)?;
         let cache = &self.after_sale.share_cache;
         let legs = &cache
             .find(|cached| cached.matches(price, policy, seller))?
@@ -210,7 +217,7 @@ impl Sale {
     }
 
     /// Changes an order's payment, and drafts the resulting difference in cash.
-    pub(crate) fn with_cash<T>(
+    pub(crate) fn update_payment_and_draft<T>(
         &mut self,
         order: OrderId,
         change: impl FnOnce(&mut Orders) -> T,
@@ -230,27 +237,28 @@ impl Sale {
     /// Refunds money to its source.
     pub(crate) fn repay(&mut self, partner: PartnerId, Fund { source, amount }: Fund) {
         match source {
-            Source::Partner => self.draft(Account::Partner { partner }, amount.wrapping_neg()),
-            Source::Voucher { key } => self.load_voucher(key, amount),
-            Source::Season { order } => self.return_share(order, amount),
-            Source::Payment { order } => {
+            FundSource::Partner => self.draft(Account::Partner { partner }, amount.wrapping_neg()),
+            FundSource::Voucher { key } => self.credit_voucher(key, amount),
+            FundSource::Season { order } => self.return_share(order, amount),
+            FundSource::Payment { order } => {
                 let (is_over, now_ms) = (!self.is_paid(order), self.now_ms);
-                self.with_cash(order, |orders| {
+                self.update_payment_and_draft(order, |orders| {
                     if let Ok(payments) = orders.payments_mut() {
-                        payments.owe(order, amount, is_over, now_ms);
+                        payments.schedule_refund(order, amount, is_over, now_ms);
                     }
                 });
             }
         }
     }
 
-    pub(crate) fn load_voucher(&mut self, key: u128, amount: i64) {
+    pub(crate) fn credit_voucher(&mut self, key: u128, amount: i64) {
         self.after_sale
             .vouchers
             .update(key, |balance| *balance = balance.wrapping_add(amount));
         self.draft(Account::Vouchers, amount.wrapping_neg());
     }
 
+    /// Posts the drafted legs as one ledger entry, and announces it in the outbox.
     pub(crate) fn post(&mut self, cause: Cause, order: OrderId) {
         if let Some(number) = self.after_sale.ledger.post(self.now_ms, cause, order) {
             if !self.has(Feature::Reversals) && cause.amends_a_sale() {
@@ -264,18 +272,23 @@ impl Sale {
     /// Appends an entry about an order to the outbox.
     pub(crate) fn notify(&mut self, order: OrderId, topic: OutboxTopic) {
         // Without personal data there is nobody to email.
-        if self.vault.taken() == 0 && !self.after_sale_header().has_chosen_destinations() {
+        if self.vault.total_stored() == 0 && !self.after_sale_header().has_chosen_destinations() {
             return;
         }
-        if let Some(bill) = self.orders.get(order) {
+        if let Some(record) = self.orders.get(order) {
             self.after_sale
-                .notify(self.level, self.now_ms, bill.sold.index(), topic);
+                .notify(self.level, self.now_ms, record.sold.index(), topic);
         }
+    }
+
+    #[deprecated = "renamed to `partner_cash_flows`"]
+    pub fn at_partner(&self, order: OrderId) -> Vec<(u64, i64)> {
+        self.partner_cash_flows(order)
     }
 }
 
 /// Withdraws up to `amount` from `funds`, starting with the last fund. Returns the parts withdrawn.
-pub(crate) fn draw(funds: &mut Vec<Fund>, mut amount: i64) -> Vec<Fund> {
+pub(crate) fn withdraw_funds(funds: &mut Vec<Fund>, mut amount: i64) -> Vec<Fund> {
     let mut drawn = Vec::new();
     for fund in funds.iter_mut().rev() {
         let part = fund.amount.min(amount);

@@ -1,4 +1,6 @@
 //! Price queries: price lists, the prices of holds and orders, quotes and previews.
+//!
+//! A `PriceLocation` is a ticket's price category and, if known, its section.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -7,21 +9,23 @@ use crate::features::Feature;
 use crate::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
 use crate::orders::{PriceList, PriceQuery};
 use crate::outcome::SeatRuns;
-use crate::price::{Basket, List, Price, PurchaseOptions, Scratch, Spot, Step, Unpriced};
+use crate::price::{
+    Basket, List, Price, PriceLocation, PricingError, PurchaseOptions, Scratch, Step,
+};
 use crate::rejection::Rejection;
-use crate::sale::{HoldNow, Sale, SaleAction};
+use crate::sale::{HoldLookup, Sale, SaleAction};
 use crate::venue::SectionPlan;
 
 /// A price, together with the price list that produced it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Priced {
+pub struct PriceWithList {
     pub price: Arc<Price>,
     pub by: Arc<PriceList>,
 }
 
 /// A request for a quote.
 #[derive(Clone, Copy, Debug)]
-pub struct Enquiry<'a> {
+pub struct QuoteQuery<'a> {
     /// Unix milliseconds. The log time is used instead if it is later.
     pub now_ms: u64,
     pub partner: PartnerId,
@@ -31,7 +35,7 @@ pub struct Enquiry<'a> {
     /// The buyer's choices, such as ticket types and promo codes.
     pub wishes: &'a PurchaseOptions,
     /// The location of each ticket, in request order.
-    pub spots: &'a [Spot],
+    pub spots: &'a [PriceLocation],
 }
 
 impl Sale {
@@ -48,8 +52,8 @@ impl Sale {
     }
 
     /// Returns a hold's price, which is locked against later changes to the list.
-    pub fn price_of_hold(&self, id: HoldId) -> Option<Priced> {
-        self.priced(self.orders.prices()?.of_hold(id)?)
+    pub fn price_of_hold(&self, id: HoldId) -> Option<PriceWithList> {
+        self.priced(self.orders.prices()?.hold_price(id)?)
     }
 
     /// Returns the price to report to the partner that placed a hold, even if the hold has since become an order.
@@ -59,12 +63,12 @@ impl Sale {
         id: HoldId,
         partner: PartnerId,
         places: &SeatRuns,
-    ) -> Option<Priced> {
+    ) -> Option<PriceWithList> {
         let is_same = |owner: PartnerId, seats: &SeatRuns| owner == partner && seats == places;
         self.orders.prices()?;
-        match self.hold_now(id) {
-            HoldNow::Held(hold) if is_same(hold.partner, &hold.seats) => self.price_of_hold(id),
-            HoldNow::Ordered(order) if is_same(order.partner, &order.seats) => {
+        match self.look_up_hold(id) {
+            HoldLookup::Held(hold) if is_same(hold.partner, &hold.seats) => self.price_of_hold(id),
+            HoldLookup::Ordered(order) if is_same(order.partner, &order.seats) => {
                 self.price_of_order(order.id)
             }
             _ => None,
@@ -72,7 +76,7 @@ impl Sale {
     }
 
     /// Returns the price of an order's tickets. From log level 3 on it is at most the money that pays for them.
-    pub fn price_of_order(&self, id: OrderId) -> Option<Priced> {
+    pub fn price_of_order(&self, id: OrderId) -> Option<PriceWithList> {
         let mut priced = self.listed_price_of_order(id)?;
         if let Some(case) = self.case(id).filter(|_| self.has(Feature::NetOrderPrices)) {
             let channel = self.seating.sold(self.orders.get(id)?.sold)?.channel;
@@ -83,15 +87,15 @@ impl Sale {
     }
 
     /// Returns the price of an order's tickets according to the list and its rules, regardless of what was paid.
-    pub(crate) fn listed_price_of_order(&self, id: OrderId) -> Option<Priced> {
+    pub(crate) fn listed_price_of_order(&self, id: OrderId) -> Option<PriceWithList> {
         self.priced(self.orders.price_of(id)?)
     }
 
     /// Returns the add-on sections with their categories.
     #[inline]
-    pub(crate) fn add_ons(&self) -> Vec<Spot> {
+    pub(crate) fn add_ons(&self) -> Vec<PriceLocation> {
         let spot = |section: u16| match self.venue.sections.get(usize::from(section))? {
-            SectionPlan::General { category, .. } => Some(Spot {
+            SectionPlan::General { category, .. } => Some(PriceLocation {
                 category: *category,
                 section: Some(section),
             }),
@@ -107,16 +111,17 @@ impl Sale {
     fn assign_sections(
         &self,
         list: &List,
-        spots: &[Spot],
-        add_ons: &[Spot],
+        spots: &[PriceLocation],
+        add_ons: &[PriceLocation],
         now_ms: u64,
-    ) -> Vec<Spot> {
+    ) -> Vec<PriceLocation> {
         let unknown = spots.iter().filter(|spot| spot.section.is_none());
         let mut sections: BTreeMap<u16, Vec<u16>> =
             unknown.map(|spot| (spot.category, Vec::new())).collect();
         if sections.is_empty() || !self.has(Feature::QuotesFindSections) {
             return spots.to_vec();
         }
+        // Collect the sections that contain each of those categories. `last` skips repeated lookups along a row.
         for (index, section) in (0..=u16::MAX).zip(&self.venue.sections) {
             let mut last = None;
             let mut add = |category| {
@@ -130,7 +135,7 @@ impl Sale {
             };
             match section {
                 SectionPlan::General { category, .. } => add(*category),
-                // On a line, the trip decides the sections.
+                // On a train or bus line, the trip decides the sections.
                 SectionPlan::Seated { .. } if self.inventory().line.is_some() => {}
                 SectionPlan::Seated { rows, .. } => rows
                     .iter()
@@ -139,26 +144,28 @@ impl Sale {
             }
         }
         let is_on_sale = |index: &u16| {
-            let ticket = self.bearers([Some(*index)].into_iter(), None);
+            let ticket = self.ticket_classes([Some(*index)].into_iter(), None);
             // The ticket has no type yet, which an entry rule may need.
             matches!(
                 self.check_on_sale(SaleAction::Quote, ticket, now_ms),
                 Ok(()) | Err(Rejection::NoEntry)
             )
         };
+        // A section affects the price only through the rules that list it, and by being an add-on.
         let price_factors = |index: u16| {
             let lists = list.terms.rules().iter().flat_map(|rule| {
-                let follows = rule
+                let slot_lists = rule
                     .add_on_slots
                     .iter()
-                    .flat_map(|follows| [&follows.untimed, &follows.slots]);
-                follows.chain([&rule.sections])
+                    .flat_map(|slot_lists| [&slot_lists.untimed, &slot_lists.slots]);
+                slot_lists.chain([&rule.sections])
             });
             let is_add_on = add_ons.iter().any(|spot| spot.section == Some(index));
             lists
                 .map(move |sections| sections.binary_search(&index).is_ok())
                 .chain([is_add_on])
         };
+        // One section can represent a category if all its sections on sale have the same price factors.
         let typical = |all: Vec<u16>| {
             let mut on_sale = all.iter().copied().filter(is_on_sale);
             let Some(last) = on_sale.next_back() else {
@@ -172,7 +179,7 @@ impl Sale {
             .into_iter()
             .map(|(category, all)| (category, typical(all)))
             .collect();
-        let locate = |spot: &Spot| Spot {
+        let locate = |spot: &PriceLocation| PriceLocation {
             section: spot.section.or_else(|| *typical.get(&spot.category)?),
             ..*spot
         };
@@ -185,7 +192,7 @@ impl Sale {
         list: &List,
         basket: &Basket<'_>,
         on_step: impl FnMut(Step),
-    ) -> Result<Price, Unpriced> {
+    ) -> Result<Price, PricingError> {
         let add_ons = &self.add_ons();
         let spots = &self.assign_sections(list, basket.spots, add_ons, basket.now_ms);
         let basket = Basket {
@@ -199,8 +206,8 @@ impl Sale {
         }
     }
 
-    fn priced(&self, price: &Arc<Price>) -> Option<Priced> {
-        Some(Priced {
+    fn priced(&self, price: &Arc<Price>) -> Option<PriceWithList> {
+        Some(PriceWithList {
             price: Arc::clone(price),
             by: self.price_list_of(price.version)?,
         })
@@ -209,10 +216,10 @@ impl Sale {
     /// Prices tickets, reporting each pricing step to `on_step`. A quote is not binding: only a hold locks the price.
     pub fn quote(
         &self,
-        enquiry: &Enquiry<'_>,
+        enquiry: &QuoteQuery<'_>,
         on_step: impl FnMut(Step),
-    ) -> Result<Priced, Rejection> {
-        let Enquiry {
+    ) -> Result<PriceWithList, Rejection> {
+        let QuoteQuery {
             now_ms,
             partner,
             channel,
@@ -222,7 +229,7 @@ impl Sale {
         } = *enquiry;
         let prices = self.orders.prices().ok_or(Rejection::NoPrices)?;
         let (categories, sections) = (self.venue.categories(), self.venue.sections.len());
-        let exists = |spot: &Spot| {
+        let exists = |spot: &PriceLocation| {
             let section = spot.section.map_or(0, usize::from);
             usize::from(spot.category) < categories && section < sections
         };
@@ -244,8 +251,8 @@ impl Sale {
             add_ons: &add_ons,
         };
         let price = prices.quote(&request, on_step)?;
-        let check = |spots: &[Spot]| {
-            let tickets = self.bearers(spots.iter().map(|spot| spot.section), Some(&price));
+        let check = |spots: &[PriceLocation]| {
+            let tickets = self.ticket_classes(spots.iter().map(|spot| spot.section), Some(&price));
             self.check_on_sale(SaleAction::Quote, tickets, request.now_ms)
         };
         match check(spots) {
@@ -258,7 +265,12 @@ impl Sale {
     }
 
     #[deprecated = "renamed to `reported_price`"]
-    pub fn price_told(&self, id: HoldId, partner: PartnerId, places: &SeatRuns) -> Option<Priced> {
+    pub fn price_told(
+        &self,
+        id: HoldId,
+        partner: PartnerId,
+        places: &SeatRuns,
+    ) -> Option<PriceWithList> {
         self.reported_price(id, partner, places)
     }
 }

@@ -1,7 +1,11 @@
 //! Removes tickets from an order. Returns, exchanges, resales and cancellations all use this code.
 //!
 //! `check_removal` validates the tickets and calculates their value without changing anything. The caller may reduce
-//! the refund according to the policy, and then passes the `Removal` to `take_back`.
+//! the refund according to the policy, and then passes the `Removal` to `apply_removal`.
+//!
+//! An order's *funds* are the amounts that pay for its current tickets, each with its source. `Shares` divide an amount
+//! among the organiser, the platform and taxes. An order's *case* is its after-sale record. `planted` switches on a
+//! deliberate bug for mutation tests.
 
 mod counter;
 mod occupied;
@@ -16,8 +20,8 @@ pub use overview::{BuyerTerms, DatedTier, TicketTerms};
 
 use std::collections::BTreeMap;
 
-use super::postings::draw;
-use crate::after_sale::{Fund, LeaseStage, ReversalReason, Source, TicketRecord};
+use super::postings::withdraw_funds;
+use crate::after_sale::{Fund, FundSource, LeaseStage, ReversalReason, TicketRecord};
 use crate::bugs::{Bug, planted};
 use crate::change::{Change, Fact, SeatState};
 use crate::features::Feature;
@@ -25,7 +29,7 @@ use crate::ids::OrderId;
 use crate::ledger::Shares;
 use crate::order::Order;
 use crate::outcome::SeatRuns;
-use crate::price::{Price, part_of, sum};
+use crate::price::{Price, prorate, sum};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::ticket::Ticket;
@@ -128,8 +132,10 @@ impl Sale {
                 .is_err()
         };
         if let Some(place) = places.iter().find(is_missing) {
+            // This fails with the specific reason: the ticket was returned, or never existed.
             self.ticket_of(id, *place)?;
         }
+        // Separate the removed tickets from the remaining ones.
         let is_removed = |ticket: &Ticket| {
             places.is_empty() || places.binary_search(&ticket.number.place).is_ok()
         };
@@ -152,10 +158,12 @@ impl Sale {
             // Otherwise the order could count towards its group without having a group ticket.
             self.check_not_awaiting_group(id)?;
         }
-        if self.seating.has_roles() && !remaining.is_empty() {
+        if self.seating.has_inventory() && !remaining.is_empty() {
+            // The remainder must not be a partial table, or an add-on without its ticket.
             self.seating
-                .check_whole(&self.places_of_tickets(&remaining))?;
+                .check_valid_combination(&self.places_of_tickets(&remaining))?;
         }
+        // Price the remaining tickets. Whatever they do not need of the order's funds is refundable.
         let priced = priced.filter(|_| !remaining.is_empty());
         let rest = priced
             .and_then(|priced| self.remainder(&order, &priced, &remaining_sections, repricing));
@@ -212,7 +220,7 @@ impl Sale {
 
     /// Releases the seats, invalidates the ticket codes and refunds everything except `credit`. Returns the seats and
     /// the funds that make up the credit. The caller must post the ledger draft.
-    pub(crate) fn take_back(
+    pub(crate) fn apply_removal(
         &mut self,
         removal: Removal,
         credit: i64,
@@ -227,12 +235,13 @@ impl Sale {
         };
         if !self.is_paid(id) {
             // A refund of 0 marks the order as ended on a charge that is partly retained or credited.
-            let source = Source::Payment { order: id };
+            let source = FundSource::Payment { order: id };
             self.repay(partner, Fund { source, amount: 0 });
         }
         result
     }
 
+    /// Implements `apply_removal` by recording a reversal, which divides the money into refunded, credited and retained.
     fn reverse_tickets(
         &mut self,
         removal: Removal,
@@ -248,8 +257,9 @@ impl Sale {
                 !self.has_lost_dispute(source)
             });
         }
-        let credited = draw(&mut reversal.funds, credit);
+        let credited = withdraw_funds(&mut reversal.funds, credit);
         let (order, retained_shares) = (removal.order.id, removal.retained_shares());
+        // Remember the current amounts, so that the retained money can be split by tax rate afterwards.
         let before = (retained_shares.total() > 0).then(|| {
             (
                 self.funded_amounts(order),
@@ -263,14 +273,16 @@ impl Sale {
         let places = removal.tickets.iter().map(|ticket| ticket.place);
         reversal.record.seats = places.map(|place| (place.section, place.seat)).collect();
         reversal.record.credit = credit;
+        // Earlier goodwill refunds stay with the remaining tickets in proportion to their funds.
         let money = &mut reversal.money;
         money.goodwill = match &removal.remaining_price {
             // Everything was refunded as goodwill, so there are no funds to divide it by.
             Some(rest) if funds == 0 => money.goodwill.min(rest.total),
-            _ => part_of(money.goodwill, Fund::total(&reversal.funds), funds),
+            _ => prorate(money.goodwill, Fund::total(&reversal.funds), funds),
         };
         money.last_funds = removal.remaining.is_empty().then_some(funds);
         self.record_withheld(&removal);
+        // A place whose visitor is still inside the venue must stay off sale.
         let occupied = self.occupied_places(&removal.tickets);
         let seats = self.vacate(removal, changes);
         money.occupied.extend(self.occupy(&occupied, changes));
@@ -303,6 +315,7 @@ impl Sale {
                 case.gone.sort_unstable();
             }
         });
+        // Reset each removed ticket's record, except for its scan history, gift recipient and barcode.
         for ticket in &tickets {
             if self.ticket_record(ticket.number).is_some() {
                 self.after_sale

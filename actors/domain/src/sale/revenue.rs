@@ -2,6 +2,8 @@
 //!
 //! A partner's account nets its commission against the money that it collected, and no account has discounts or
 //! tickets. Orders supply those three. From log level 3 on, a later command never changes the lines of an earlier time.
+//!
+//! An order's *case* is its after-sale record. A *reversal* records one refund, exchange or chargeback.
 
 use core::ops::{Range, RangeInclusive};
 
@@ -53,7 +55,7 @@ impl Sale {
         let placed = self.nth_order(0).and_then(|order| self.orders.get(order));
         let first = posted
             .into_iter()
-            .chain(placed.map(|bill| bill.placed_at_ms));
+            .chain(placed.map(|record| record.placed_at_ms));
         first.min().unwrap_or(u64::MAX)..=self.now_ms
     }
 
@@ -82,6 +84,7 @@ impl Sale {
                 });
                 self.read_collected(order, |at_ms, item, amount| {
                     add(at_ms, currency, item, amount);
+                    // `read_posting` counts the partner's net balance as commission, so add the collected money back.
                     add(at_ms, currency, RevenueItem::Commission, amount);
                 });
             }
@@ -94,10 +97,11 @@ impl Sale {
         price.map_or(0, |price| sum(price.off.iter().map(|off| off.amount)))
     }
 
+    /// Reports an order's tickets and discounts at the time of its sale, and each returned ticket at its return.
     fn read_tickets(&self, order: OrderId, mut add: impl FnMut(u64, RevenueItem, i64)) {
         let case = self.case(order);
         let mut tickets = if self.is_paid(order) {
-            self.issued(order)
+            self.issued_ticket_count(order)
                 .saturating_sub(case.map_or(0, |case| case.gone.len() as u32))
         } else {
             0
@@ -111,7 +115,10 @@ impl Sale {
         if is_purchase && self.is_imported(order) {
             return;
         }
-        let at_ms = self.orders.get(order).map_or(0, |bill| bill.placed_at_ms);
+        let at_ms = self
+            .orders
+            .get(order)
+            .map_or(0, |record| record.placed_at_ms);
         add(at_ms, RevenueItem::Tickets, tickets.into());
         // An exchanged or resold ticket inherits a discount that is already counted.
         if is_purchase {
@@ -123,8 +130,9 @@ impl Sale {
 
     /// Reports each amount that the order's partner collected or refunded, at the time it was posted.
     fn read_collected(&self, order: OrderId, mut add: impl FnMut(u64, RevenueItem, i64)) {
-        let mut movements = self.at_partner(order);
-        // A lease is posted as sold. Its end and late reports then rewrite the first movement.
+        let mut movements = self.partner_cash_flows(order);
+        // Seats leased to an offline box office are posted as sold, and unsold ones are later deducted from the first
+        // movement. Undo that, and report each deduction at its own time.
         if let Some((_, first)) = movements.first_mut() {
             for reversal in self.reversals(order) {
                 *first = first.wrapping_add(reversal.uncollected);

@@ -1,7 +1,7 @@
 //! Computes the start and end times of the event, its sales window, its sections and its tickets, in Unix milliseconds.
 
 use crate::change::Change;
-use crate::check_in::Bearer;
+use crate::check_in::TicketClass;
 use crate::features::Feature;
 use crate::rejection::Phase;
 use crate::sale::Sale;
@@ -103,12 +103,12 @@ impl Sale {
 
     /// Returns the end of the ticket's slot or entry rules, or else that of the event.
     pub fn ticket_ends_ms(&self, ticket: &Ticket) -> Option<u64> {
-        self.entry_ends_ms(self.bearer(ticket))
+        self.entry_ends_ms(self.ticket_class(ticket))
             .or(self.event_ends_ms())
     }
 
     /// Returns the time from which no gate admits a ticket.
-    pub(crate) fn entry_ends_ms(&self, ticket: Bearer<'_>) -> Option<u64> {
+    pub(crate) fn entry_ends_ms(&self, ticket: TicketClass<'_>) -> Option<u64> {
         self.after_sale
             .timetable
             .entry_ends_ms(self.policy(), ticket)

@@ -1,18 +1,21 @@
 //! Holds seats during *slow payments* (bank debits and bank transfers), which take days to arrive. Notifies the buyer
 //! when the wait starts, nears its deadline and ends.
+//!
+//! The *vault* stores personal data in encrypted *envelopes*. The event's `fate` says whether it is postponed or
+//! cancelled.
 
 use std::sync::Arc;
 
-use crate::after_sale::{EventStatus, OutboxEntry, OutboxTopic, SlowStage};
+use crate::after_sale::{EventStatus, OutboxEntry, OutboxTopic, SlowPaymentStage};
 use crate::change::Change;
 use crate::features::Feature;
 use crate::hold::Hold;
 use crate::ids::OrderId;
 use crate::orders::{
-    BankTransfer, ChargeDisposition, Deal, Payment, PaymentDetails, Payments, Stage, Wait,
+    BankTransfer, ChargeDisposition, Deal, Payment, PaymentDetails, Payments, Stage, WaitStage,
 };
 use crate::policy::BankTransferPolicy;
-use crate::price::Word;
+use crate::price::ShortString;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::vault::{Envelope, Origin, VaultEntry};
@@ -59,10 +62,14 @@ impl Sale {
             return None;
         };
         let is_current = match stage {
-            SlowStage::Started | SlowStage::Reminder | SlowStage::Underpaid => {
+            SlowPaymentStage::Started
+            | SlowPaymentStage::Reminder
+            | SlowPaymentStage::Underpaid => {
                 payment.is_processing() && self.after_sale_header().fate != EventStatus::Cancelled
             }
-            SlowStage::Failed | SlowStage::Lapsed | SlowStage::Cancelled => true,
+            SlowPaymentStage::Failed | SlowPaymentStage::Lapsed | SlowPaymentStage::Cancelled => {
+                true
+            }
         };
         let mut entries = self.vault.checkouts(payment.order..=payment.order);
         let (_, number, record) = entries.find(|(_, _, record)| {
@@ -88,6 +95,7 @@ impl Sale {
             |section| until_ms <= self.latest_wait_ms(self.section_starts_ms(section), self.now_ms);
         let mut runs = hold.seats.as_slice().iter();
         let can_wait = wait_ms > 0
+            // A restore rejects a hold whose lifetime does not fit in 32 bits.
             && u32::try_from(until_ms.saturating_sub(hold.placed_at_ms)).is_ok()
             && runs.all(|run| is_in_time(run.section))
             && self.check_checkout_at(hold, until_ms).is_ok();
@@ -96,10 +104,10 @@ impl Sale {
 
     /// Decides whether a new payment may be slow. Exchanges, resales and season tickets may not, because they would
     /// lock other tickets or events as well as the hold.
-    pub(crate) fn check_slow(
+    pub(crate) fn check_slow_payment(
         &self,
         (order, hold): (OrderId, &Hold),
-        provider: Word,
+        provider: ShortString,
         deal: Option<&Deal>,
     ) -> Result<Option<Box<PaymentDetails>>, Rejection> {
         let is_plain = matches!(deal, None | Some(Deal::Voucher { .. }));
@@ -132,8 +140,8 @@ impl Sale {
         Ok(Some(details(until_ms, Some(transfer))))
     }
 
-    /// Gives a new payment the result of `check_slow`. A bank transfer is processing from the start.
-    pub(crate) fn allow_slow(
+    /// Gives a new payment the result of `check_slow_payment`. A bank transfer is processing from the start.
+    pub(crate) fn enable_slow_payment(
         &mut self,
         order: OrderId,
         details: Option<Box<PaymentDetails>>,
@@ -163,13 +171,13 @@ impl Sale {
         let until_ms = payment.keep_until_ms();
         if let Ok(held) = self.seating.check_hold(payment.hold, payment.partner) {
             self.move_deadline(held, until_ms, changes);
-            self.set_wait(order, Wait::Running { remind_at_ms });
-            self.notify_payer(order, SlowStage::Started);
+            self.set_wait(order, WaitStage::Running { remind_at_ms });
+            self.notify_payer(order, SlowPaymentStage::Started);
         }
     }
 
     /// Updates the wait after a provider reports a payment's status. `was_processing` is the state before the report.
-    pub(crate) fn after_report(
+    pub(crate) fn update_slow_payment_wait(
         &mut self,
         order: OrderId,
         was_processing: bool,
@@ -184,6 +192,7 @@ impl Sale {
         if payment.stage == Stage::Paid {
             return self.end_wait(order, None);
         }
+        // No more money can arrive, so the expired hold's seats and price need not be remembered.
         if !payment.is_open && payment.lapsed.is_some() {
             return self.change_payment(order, |payment| payment.lapsed = None);
         }
@@ -194,10 +203,11 @@ impl Sale {
             return;
         };
         if payment.charges.is_empty() && payment.transfer().is_none() {
+            // The debit failed. Keep the seats briefly, so that the buyer can pay in another way.
             let until_ms = self.now_ms.saturating_add(RETRY_MS);
             let until_ms = until_ms.min(held.hold().deadline_ms);
             self.move_deadline(held, until_ms, changes);
-            self.end_wait(order, Some(SlowStage::Failed));
+            self.end_wait(order, Some(SlowPaymentStage::Failed));
         } else {
             // Money arrived but did not complete the purchase. A provider's report never releases seats directly, so
             // let the hold expire.
@@ -212,6 +222,7 @@ impl Sale {
         self.orders.payments()?.slow_due(now_ms)
     }
 
+    /// Sends the reminder or ends the wait for up to `max` slow payments that are due.
     pub(crate) fn sweep_slow_payments(&mut self, max: u32, changes: &mut Vec<Change>) {
         for _ in 0..max {
             let Some(payment) = self.slow_payment_due(self.now_ms) else {
@@ -224,32 +235,33 @@ impl Sale {
                 {
                     self.release_held(held, changes);
                 }
-                self.end_wait(order, Some(SlowStage::Cancelled));
+                self.end_wait(order, Some(SlowPaymentStage::Cancelled));
             } else if is_processing {
-                self.set_wait(order, Wait::Running { remind_at_ms: None });
-                self.notify_payer(order, SlowStage::Reminder);
+                self.set_wait(order, WaitStage::Running { remind_at_ms: None });
+                self.notify_payer(order, SlowPaymentStage::Reminder);
             } else {
-                self.end_wait(order, Some(SlowStage::Lapsed));
+                self.end_wait(order, Some(SlowPaymentStage::Lapsed));
             }
         }
     }
 
     /// Ends a running wait. Instalments that did not reach the price are owed back.
-    fn end_wait(&mut self, order: OrderId, notice: Option<SlowStage>) {
+    fn end_wait(&mut self, order: OrderId, notice: Option<SlowPaymentStage>) {
         let payment = self.payment(order);
-        let Some(payment) = payment.filter(|it| matches!(it.wait(), Wait::Running { .. })) else {
+        let Some(payment) = payment.filter(|it| matches!(it.wait(), WaitStage::Running { .. }))
+        else {
             return;
         };
         if let Some((name, money)) = payment.instalments() {
-            self.keep_booking(order, &name, (money, ChargeDisposition::Owed));
+            self.store_unused_charge(order, &name, (money, ChargeDisposition::Owed));
         }
-        self.set_wait(order, Wait::Ended { at_ms: self.now_ms });
+        self.set_wait(order, WaitStage::Ended { at_ms: self.now_ms });
         if let Some(stage) = notice {
             self.notify_payer(order, stage);
         }
     }
 
-    fn set_wait(&mut self, order: OrderId, wait: Wait) {
+    fn set_wait(&mut self, order: OrderId, wait: WaitStage) {
         self.change_payment(order, |it| it.details.get_or_insert_default().wait = wait);
     }
 
@@ -259,10 +271,11 @@ impl Sale {
         }
     }
 
-    pub(crate) fn notify_payer(&mut self, order: OrderId, stage: SlowStage) {
+    pub(crate) fn notify_payer(&mut self, order: OrderId, stage: SlowPaymentStage) {
         if self.vault.checkouts(order..=order).next().is_some() {
             let order = order.0.to_be_bytes();
             let topic = OutboxTopic::SlowPayment { order, stage };
+            // The order has no number until it is paid, so `u32::MAX` is a placeholder.
             self.after_sale
                 .notify(self.level, self.now_ms, u32::MAX, topic);
         }

@@ -1,7 +1,7 @@
 //! Queries for what is left to sell: places, channel quotas and limited discounts.
 
 use crate::ids::ChannelId;
-use crate::price::Stock;
+use crate::price::RuleStock;
 use crate::sale::Sale;
 use crate::seating::{ChannelLimits, Supply};
 
@@ -16,7 +16,7 @@ impl Sale {
     }
 
     /// Returns what is left of each rule of the price list for a buyer who has bought nothing yet.
-    pub fn rule_stock(&self) -> Vec<Stock> {
+    pub fn rule_stock(&self) -> Vec<RuleStock> {
         let prices = self.orders.prices();
         prices.map_or_else(Vec::new, |prices| prices.stock_for_new_buyer())
     }

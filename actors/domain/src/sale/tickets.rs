@@ -2,10 +2,13 @@
 //!
 //! Tickets are not stored. A paid order has one for each of its priced places, called *heads* (see
 //! `seating/tickets.rs`). A ticket's *generation* increases when its code is reissued.
+//!
+//! `TicketNumber::place` is a ticket's index in its order, whereas `Ticket::place` is its seat. An order's *case* is
+//! its after-sale record. `planted` switches on a deliberate bug for mutation tests.
 
-use crate::after_sale::{EventStatus, Mark, Source, TicketRecord};
+use crate::after_sale::{EventStatus, FundSource, TicketIndexKey, TicketRecord};
 use crate::bugs::{Bug, planted};
-use crate::check_in::{Bearer, Conflict, Reason};
+use crate::check_in::{Conflict, Reason, TicketClass};
 use crate::ids::{OrderId, SeatRef};
 use crate::order::OrderState;
 use crate::outcome::SeatRuns;
@@ -21,9 +24,9 @@ impl Sale {
 
     /// Returns whether an order's tickets have only rotating codes.
     pub fn is_rotating_only(&self, order: OrderId) -> bool {
-        self.orders.get(order).is_some_and(|bill| {
-            let policy = self.after_sale.policy_at(bill.sold.index());
-            policy.is_rotating_only_for(bill.partner)
+        self.orders.get(order).is_some_and(|record| {
+            let policy = self.after_sale.policy_at(record.sold.index());
+            policy.is_rotating_only_for(record.partner)
         })
     }
 
@@ -59,26 +62,27 @@ impl Sale {
         id: OrderId,
         is_wanted: impl Fn(u16) -> bool,
     ) -> Result<Vec<Ticket>, Rejection> {
-        let bill = self.orders.get(id).ok_or(Rejection::UnknownOrder)?;
-        if bill.state != OrderState::Paid {
+        let record = self.orders.get(id).ok_or(Rejection::UnknownOrder)?;
+        if record.state != OrderState::Paid {
             return Err(Rejection::OrderCancelled);
         }
         let sold = self
             .seating
-            .sold(bill.sold)
+            .sold(record.sold)
             .ok_or(Rejection::UnknownOrder)?;
         let price = self.orders.price_of(id);
         let case = self.case(id).filter(|_| !planted(Bug::TicketsRenumbered));
         let removed = case.map_or(&[][..], |case| &case.gone);
+        // Skip the indexes of returned tickets, so that the others keep their numbers.
         let numbers = (0..=u16::MAX).filter(|place| removed.binary_search(place).is_err());
-        let heads = self.seating.heads(&sold.seats);
+        let heads = self.seating.primary_places(&sold.seats);
         let trip = self.seating.trip_of(&sold.seats);
         let all = numbers.zip(self.places_of(&heads).enumerate());
         let tickets = all
             .filter(|(number, _)| is_wanted(*number))
             .map(|(number, (at, place))| {
                 let number = TicketNumber {
-                    order: bill.sold.index(),
+                    order: record.sold.index(),
                     place: number,
                 };
                 Ticket {
@@ -105,17 +109,19 @@ impl Sale {
     pub(crate) fn ticket_of(&self, order: OrderId, place: u16) -> Result<Ticket, Rejection> {
         match self.filter_tickets(order, |other| other == place)?.pop() {
             Some(ticket) => Ok(ticket),
-            None if u32::from(place) < self.issued(order) => Err(Rejection::TicketReturned),
+            None if u32::from(place) < self.issued_ticket_count(order) => {
+                Err(Rejection::TicketReturned)
+            }
             None => Err(Rejection::UnknownTicket),
         }
     }
 
     /// Returns the number of tickets that an order had when it was placed.
-    pub fn issued(&self, order: OrderId) -> u32 {
+    pub fn issued_ticket_count(&self, order: OrderId) -> u32 {
         let sold = self
             .orders
             .get(order)
-            .and_then(|bill| self.seating.sold(bill.sold));
+            .and_then(|record| self.seating.sold(record.sold));
         let removed = self.case(order).map_or(0, |case| case.gone.len() as u32);
         sold.map_or(0, |sold| {
             self.seating.tickets_in(&sold.seats).saturating_add(removed)
@@ -123,12 +129,12 @@ impl Sale {
     }
 
     /// Returns a ticket's type and section. The type of a ticket without a price is empty.
-    pub fn bearer(&self, ticket: &Ticket) -> Bearer<'_> {
+    pub fn ticket_class(&self, ticket: &Ticket) -> TicketClass<'_> {
         let kind = self.orders.prices().and_then(|prices| {
             let price_list = prices.list(self.orders.price_of(ticket.order)?.version)?;
             price_list.list.types.get(usize::from(ticket.kind?))
         });
-        Bearer {
+        TicketClass {
             kind: kind.map_or("", |kind| &kind.id),
             section: Some(ticket.place.section),
         }
@@ -139,8 +145,12 @@ impl Sale {
     }
 
     /// Returns the tickets that are indexed under `mark`, starting at `from`.
-    pub fn marked(&self, mark: Mark, from: TicketNumber) -> impl Iterator<Item = TicketNumber> {
-        self.after_sale.ticket_records.marked(mark, from)
+    pub fn tickets_indexed_under(
+        &self,
+        mark: TicketIndexKey,
+        from: TicketNumber,
+    ) -> impl Iterator<Item = TicketNumber> {
+        self.after_sale.ticket_records.indexed_under(mark, from)
     }
 
     /// Returns whether some of the money that pays for an order is disputed.
@@ -151,7 +161,7 @@ impl Sale {
         }
         self.funds(order).iter().any(|fund| {
             // A lost dispute cancels a season ticket only after the current two-phase commit has finished.
-            let is_season = matches!(fund.source, Source::Season { .. });
+            let is_season = matches!(fund.source, FundSource::Season { .. });
             self.has_open_dispute(fund.source)
                 || is_season
                     && (self.has_lost_dispute(fund.source)
@@ -159,10 +169,10 @@ impl Sale {
         })
     }
 
-    pub(crate) fn has_open_dispute(&self, source: Source) -> bool {
+    pub(crate) fn has_open_dispute(&self, source: FundSource) -> bool {
         match (self.charge_of(source), source) {
             (Some(charge), _) => charge.is_disputed(),
-            (None, Source::Season { order }) => {
+            (None, FundSource::Season { order }) => {
                 self.season(order).is_some_and(|it| it.is_disputed())
             }
             (None, _) => false,
@@ -170,7 +180,7 @@ impl Sale {
     }
 
     /// Returns why a paid ticket is currently refused at every gate, regardless of the entry rules.
-    pub fn barred(&self, ticket: &Ticket) -> Option<Reason> {
+    pub fn entry_block_reason(&self, ticket: &Ticket) -> Option<Reason> {
         let is_offered = self
             .ticket_record(ticket.number)
             .is_some_and(|record| record.offer.is_some());
@@ -183,7 +193,7 @@ impl Sale {
     }
 
     /// Returns the ticket if `generation` is current and the ticket is not barred.
-    pub fn good_ticket(&self, number: TicketNumber, generation: u16) -> Result<Ticket, Reason> {
+    pub fn valid_ticket(&self, number: TicketNumber, generation: u16) -> Result<Ticket, Reason> {
         let ticket = self.ticket(number).map_err(|rejection| match rejection {
             Rejection::UnknownTicket => Reason::Invalid,
             _ => Reason::Canceled,
@@ -191,7 +201,7 @@ impl Sale {
         if ticket.generation != generation {
             return Err(Reason::Revoked);
         }
-        self.barred(&ticket).map_or(Ok(ticket), Err)
+        self.entry_block_reason(&ticket).map_or(Ok(ticket), Err)
     }
 
     /// Returns the scans of a ticket that offline gates accepted but should have refused.
@@ -200,11 +210,11 @@ impl Sale {
             .ticket_record(number)
             .map_or(&[][..], |record| &record.scans);
         let ticket = self.ticket(number).ok();
-        let unknown = Bearer {
+        let unknown = TicketClass {
             kind: "",
             section: None,
         };
-        let bearer = ticket.map_or(unknown, |ticket| self.bearer(&ticket));
+        let bearer = ticket.map_or(unknown, |ticket| self.ticket_class(&ticket));
         let mut conflicts = self.policy().entry.conflicts(bearer, scans);
         // The type of a returned ticket is no longer known, so ignore conflicts about it.
         conflicts.retain(|conflict| ticket.is_some() || conflict.reason != Reason::Product);
@@ -214,5 +224,34 @@ impl Sale {
     #[deprecated = "renamed to `ticket_record`"]
     pub fn stub(&self, ticket: TicketNumber) -> Option<&TicketRecord> {
         self.ticket_record(ticket)
+    }
+
+    #[deprecated = "renamed to `issued_ticket_count`"]
+    pub fn issued(&self, order: OrderId) -> u32 {
+        self.issued_ticket_count(order)
+    }
+
+    #[deprecated = "renamed to `ticket_class`"]
+    pub fn bearer(&self, ticket: &Ticket) -> TicketClass<'_> {
+        self.ticket_class(ticket)
+    }
+
+    #[deprecated = "renamed to `tickets_indexed_under`"]
+    pub fn marked(
+        &self,
+        mark: TicketIndexKey,
+        from: TicketNumber,
+    ) -> impl Iterator<Item = TicketNumber> {
+        self.tickets_indexed_under(mark, from)
+    }
+
+    #[deprecated = "renamed to `entry_block_reason`"]
+    pub fn barred(&self, ticket: &Ticket) -> Option<Reason> {
+        self.entry_block_reason(ticket)
+    }
+
+    #[deprecated = "renamed to `valid_ticket`"]
+    pub fn good_ticket(&self, number: TicketNumber, generation: u16) -> Result<Ticket, Reason> {
+        self.valid_ticket(number, generation)
     }
 }

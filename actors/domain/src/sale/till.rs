@@ -1,7 +1,9 @@
 //! Writes and reads till entries, which record the money that a box-office clerk takes or pays out. Each amount is
 //! derived from the change to the order rather than passed in, so it cannot differ from the ledger.
+//!
+//! A `Tender` says who handled the money and how. An order's *case* is its after-sale record.
 
-use crate::after_sale::{Creditor, Source};
+use crate::after_sale::{Creditor, FundSource};
 use crate::ids::OrderId;
 use crate::ledger::{Account, Cause};
 use crate::price::sum;
@@ -27,7 +29,7 @@ impl Sale {
     }
 
     /// Runs `work`, and records what it collects or refunds for `orders` without a provider or a voucher.
-    pub(crate) fn at_till<T>(
+    pub(crate) fn with_till_entries<T>(
         &mut self,
         tender: &Tender,
         purpose: Purpose,
@@ -42,6 +44,8 @@ impl Sale {
         let result = work(self)?;
         for (order, collected, owed) in before {
             let amount = self.net_collected(order).saturating_sub(collected);
+            // A negative amount is a refund. If it is deferred, it adds to the debt to the buyer. Otherwise the clerk
+            // pays it now, and the debt stays as it was.
             if amount < 0 && tender.defers_refund {
                 self.set_unpaid(order, owed.saturating_sub(amount));
                 continue;
@@ -57,7 +61,10 @@ impl Sale {
     }
 
     fn net_collected(&self, order: OrderId) -> i64 {
-        sum(self.at_partner(order).into_iter().map(|(_, amount)| amount))
+        sum(self
+            .partner_cash_flows(order)
+            .into_iter()
+            .map(|(_, amount)| amount))
     }
 
     pub(crate) fn set_unpaid(&mut self, order: OrderId, unpaid: i64) {
@@ -73,7 +80,7 @@ impl Sale {
         order: OrderId,
         amount: i64,
     ) {
-        let Some(partner) = self.orders.get(order).map(|bill| bill.partner) else {
+        let Some(partner) = self.orders.get(order).map(|record| record.partner) else {
             return;
         };
         self.changing = true;
@@ -96,7 +103,10 @@ impl Sale {
             self.post(Cause::Transfer, order);
             self.change_case(order, |case| {
                 let taken = case.taken_elsewhere.saturating_add(amount.max(0));
-                let direct = case.funds.iter().filter(|it| it.source == Source::Partner);
+                let direct = case
+                    .funds
+                    .iter()
+                    .filter(|it| it.source == FundSource::Partner);
                 // A partner that collected a part itself pays the refunds that it requests, so no counter owes them.
                 if sum(direct.map(|fund| fund.amount)) <= taken {
                     case.taken_elsewhere = taken;
@@ -106,7 +116,12 @@ impl Sale {
     }
 
     /// Returns the amount that a counter other than the order's partner collected for it.
-    pub fn taken_elsewhere(&self, order: OrderId) -> i64 {
+    pub fn collected_by_other_counters(&self, order: OrderId) -> i64 {
         self.case(order).map_or(0, |case| case.taken_elsewhere)
+    }
+
+    #[deprecated = "renamed to `collected_by_other_counters`"]
+    pub fn taken_elsewhere(&self, order: OrderId) -> i64 {
+        self.collected_by_other_counters(order)
     }
 }

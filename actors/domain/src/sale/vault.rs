@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::after_sale::{EventStatus, Mark};
+use crate::after_sale::{EventStatus, TicketIndexKey};
 use crate::bounds::TIME_MAX_MS;
 use crate::ids::{OrderId, PartnerId};
 use crate::rejection::Rejection;
@@ -26,14 +26,16 @@ impl Sale {
     }
 
     /// Returns the tickets whose holder matches `tag`, a keyed hash of a value such as a document number.
-    pub fn held_by(&self, tag: Tag) -> impl Iterator<Item = TicketNumber> {
+    pub fn tickets_by_holder(&self, tag: Tag) -> impl Iterator<Item = TicketNumber> {
         let envelopes = self.vault.tagged(tag, 0);
-        envelopes.flat_map(|number| self.marked(Mark::Holder(number), TicketNumber::default()))
+        envelopes.flat_map(|number| {
+            self.tickets_indexed_under(TicketIndexKey::Holder(number), TicketNumber::default())
+        })
     }
 
     /// Returns the time from which retention counts: the event's start, its end or the end of its entry, whichever is last.
     /// `starts_at_ms` is the start that the cluster map has.
-    pub fn ends_ms(&self, starts_at_ms: u64) -> u64 {
+    pub fn retention_starts_ms(&self, starts_at_ms: u64) -> u64 {
         let postponed_ms = match self.after_sale_header().fate {
             EventStatus::Postponed { starts_at_ms, .. } => starts_at_ms,
             EventStatus::AsPlanned | EventStatus::Cancelled => 0,
@@ -71,6 +73,7 @@ impl Sale {
         counted: Vec<Tag>,
     ) -> u32 {
         let old = self.vault.envelope(replaces);
+        // `subject` identifies the person, and is 0 if they are unknown.
         let is_same = old.is_some_and(|old| [0, envelope.tags.subject].contains(&old.tags.subject));
         self.vault.push(Some(VaultEntry {
             envelope: Arc::clone(envelope),
@@ -83,5 +86,15 @@ impl Sale {
             misses: 0,
             missed_ms: 0,
         }))
+    }
+
+    #[deprecated = "renamed to `tickets_by_holder`"]
+    pub fn held_by(&self, tag: Tag) -> impl Iterator<Item = TicketNumber> {
+        self.tickets_by_holder(tag)
+    }
+
+    #[deprecated = "renamed to `retention_starts_ms`"]
+    pub fn ends_ms(&self, starts_at_ms: u64) -> u64 {
+        self.retention_starts_ms(starts_at_ms)
     }
 }

@@ -30,7 +30,7 @@ pub struct Counts {
 
 /// The status of a hold. Only recently ended holds are remembered: see `seating/ended.rs`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum HoldNow {
+pub enum HoldLookup {
     Held(Hold),
     /// The hold became this order.
     Ordered(Order),
@@ -124,25 +124,25 @@ impl Sale {
     }
 
     /// Returns a hold's status at the current log time.
-    pub fn hold_now(&self, id: HoldId) -> HoldNow {
+    pub fn look_up_hold(&self, id: HoldId) -> HoldLookup {
         match self.hold(id) {
-            Some(hold) if hold.deadline_ms > self.now_ms => return HoldNow::Held(hold.clone()),
-            Some(_) => return HoldNow::Gone(Rejection::HoldExpired),
+            Some(hold) if hold.deadline_ms > self.now_ms => return HoldLookup::Held(hold.clone()),
+            Some(_) => return HoldLookup::Gone(Rejection::HoldExpired),
             None => {}
         }
         match self.seating.missing_hold_error(id) {
             Rejection::HoldConfirmed => match self.order_of(id) {
-                Some(order) => HoldNow::Ordered(order),
-                None => HoldNow::Gone(Rejection::HoldConfirmed),
+                Some(order) => HoldLookup::Ordered(order),
+                None => HoldLookup::Gone(Rejection::HoldConfirmed),
             },
-            rejection => HoldNow::Gone(rejection),
+            rejection => HoldLookup::Gone(rejection),
         }
     }
 
     /// Finds the latest order made from a recently confirmed hold. Only `ENDED_MAX` endings are remembered and each
     /// adds at most one order, so older orders need not be searched.
     fn order_of(&self, hold: HoldId) -> Option<Order> {
-        let mut latest = self.orders.latest().take(ENDED_MAX);
+        let mut latest = self.orders.newest_first().take(ENDED_MAX);
         let (id, record) = latest.find(|(_, record)| record.hold == hold)?;
         self.build_order(id, record)
     }
@@ -171,7 +171,7 @@ impl Sale {
     }
 
     /// Returns whether the outcome of the request with this key is still cached.
-    pub fn remembers(&self, partner: PartnerId, key: IdempotencyKey) -> bool {
+    pub fn has_cached_outcome(&self, partner: PartnerId, key: IdempotencyKey) -> bool {
         self.idempotency.contains(partner, key)
     }
 
@@ -200,5 +200,15 @@ impl Sale {
     /// Returns a channel's remaining quota, regardless of whether that many seats are available.
     pub fn channel_left(&self, channel: ChannelId) -> u32 {
         self.seating.quota_left(channel)
+    }
+
+    #[deprecated = "renamed to `look_up_hold`"]
+    pub fn hold_now(&self, id: HoldId) -> HoldLookup {
+        self.look_up_hold(id)
+    }
+
+    #[deprecated = "renamed to `has_cached_outcome`"]
+    pub fn remembers(&self, partner: PartnerId, key: IdempotencyKey) -> bool {
+        self.has_cached_outcome(partner, key)
     }
 }

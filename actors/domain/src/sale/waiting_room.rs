@@ -1,5 +1,8 @@
 //! Connects a sale to its waiting room. The sale opens when the room does, and only admitted visitors may hold seats.
 //! Within one partner, a buyer and a visitor with the same ID are the same person.
+//!
+//! An admitted visitor has a *pass* for a number of tickets. A `Token` is a pass from an external queue, which the
+//! `*_outside` methods handle. `planted` switches on a deliberate bug for mutation tests.
 
 use crate::bugs::{Bug, planted};
 use crate::change::Change;
@@ -17,7 +20,7 @@ impl Sale {
         if let Some(room) = &mut self.room
             && (room.next_event_ms()).is_some_and(|event_ms| event_ms <= self.now_ms)
         {
-            room.pass_time(self.now_ms);
+            room.run_timers(self.now_ms);
             self.open_with_room(changes);
         }
     }
@@ -29,7 +32,7 @@ impl Sale {
     }
 
     /// Runs `action` on the waiting room with the current log time.
-    pub(crate) fn in_room(
+    pub(crate) fn update_room(
         &mut self,
         action: impl FnOnce(&mut WaitingRoom, u64) -> Result<(), Refusal>,
     ) -> Result<Done, Rejection> {
@@ -55,9 +58,9 @@ impl Sale {
         let visitor = VisitorId(params.buyer.0);
         let result = match (&self.room, params.token) {
             (None, _) => Ok(()),
-            (Some(room), None) => room.may_spend(visitor, partner, seats),
+            (Some(room), None) => room.check_pass(visitor, partner, seats),
             (Some(room), Some(token)) => {
-                room.may_take_outside(visitor, partner, token, seats, self.now_ms)
+                room.check_external_token(visitor, partner, token, seats, self.now_ms)
             }
         };
         result.map_err(|refusal| match refusal {
@@ -83,7 +86,7 @@ impl Sale {
         match (&mut self.room, token) {
             (None, _) => {}
             (Some(room), None) => room.spend(visitor, partner, seats),
-            (Some(room), Some(token)) => room.take_outside(visitor, partner, token, seats),
+            (Some(room), Some(token)) => room.spend_external_token(visitor, partner, token, seats),
         }
     }
 
@@ -91,8 +94,8 @@ impl Sale {
     #[inline]
     pub(crate) fn credit_pass(&mut self, buyer: BuyerId, partner: PartnerId, seats: &SeatRuns) {
         if let Some(room) = &mut self.room {
-            let tickets = self.seating.weigh(seats).tickets;
-            room.give_back(VisitorId(buyer.0), partner, tickets);
+            let tickets = self.seating.limit_usage(seats).tickets;
+            room.credit_tickets(VisitorId(buyer.0), partner, tickets);
         }
     }
 }

@@ -2,23 +2,23 @@
 //! speed, and never changes the sale.
 
 use crate::ids::{BuyerId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
+use crate::prefetch::CacheLines;
 use crate::sale::Sale;
-use crate::warm::CacheLines;
 
 /// Shorter batches skip the second pass: they have few cache misses to overlap.
 const SECOND_PASS_MIN: usize = 16;
 
 /// The header of a command that is about to be applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Upcoming {
+pub struct PrefetchHint {
     pub partner: PartnerId,
     pub key: IdempotencyKey,
-    pub touches: Touches,
+    pub touches: PrefetchIds,
 }
 
 /// The IDs that a command will look up, besides its idempotency key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Touches {
+pub enum PrefetchIds {
     Unknown,
     NewHold(HoldId, BuyerId),
     NewOrder(HoldId, OrderId),
@@ -26,16 +26,16 @@ pub enum Touches {
 
 impl Sale {
     /// Prefetches the state that every command needs. Calling it once per batch helps a sale with little traffic.
-    pub fn warm(&self) {
-        self.idempotency.warm();
-        self.seating.warm();
-        self.orders.warm();
+    pub fn prefetch(&self) {
+        self.idempotency.prefetch();
+        self.seating.prefetch();
+        self.orders.prefetch();
     }
 
     /// Prefetches the table slots that these commands will read. This helps a large sale, whose tables do not fit in
     /// the CPU caches.
-    pub fn warm_for(&self, commands: &[Option<Upcoming>]) {
-        CacheLines::warm(|lines| self.collect_lines(commands, lines));
+    pub fn prefetch_for(&self, commands: &[Option<PrefetchHint>]) {
+        CacheLines::prefetch(|lines| self.collect_lines(commands, lines));
         if commands.len() >= SECOND_PASS_MIN {
             self.warm_holds(commands);
         }
@@ -43,47 +43,64 @@ impl Sale {
 
     /// Prefetches the holds themselves. This is a second pass, because finding them needs the index slots from the
     /// first.
-    fn warm_holds(&self, commands: &[Option<Upcoming>]) {
+    fn warm_holds(&self, commands: &[Option<PrefetchHint>]) {
         let touches = commands.iter().flatten().map(|command| command.touches);
         let new = touches
             .clone()
-            .filter(|it| matches!(it, Touches::NewHold(..)))
+            .filter(|it| matches!(it, PrefetchIds::NewHold(..)))
             .count();
-        self.seating.warm_sales(touches.filter_map(|it| match it {
-            Touches::NewOrder(hold, _) => Some(hold),
-            Touches::Unknown | Touches::NewHold(..) => None,
-        }));
-        self.seating.warm_new_holds(new);
+        self.seating
+            .prefetch_holds_to_sell(touches.filter_map(|it| match it {
+                PrefetchIds::NewOrder(hold, _) => Some(hold),
+                PrefetchIds::Unknown | PrefetchIds::NewHold(..) => None,
+            }));
+        self.seating.prefetch_new_holds(new);
         if let Some(prices) = self.orders.prices() {
-            prices.warm_new_holds(new);
+            prices.prefetch_new_holds(new);
         }
     }
 
     /// Prefetches the rows of up to 32 chosen seats, ignoring seats that do not exist.
-    pub fn warm_seats(&self, seats: &[SeatRef]) {
-        self.seating.warm_seats(seats);
+    pub fn prefetch_seats(&self, seats: &[SeatRef]) {
+        self.seating.prefetch_seats(seats);
     }
 
-    fn collect_lines<'a>(&'a self, commands: &[Option<Upcoming>], lines: &mut CacheLines<'a>) {
+    fn collect_lines<'a>(&'a self, commands: &[Option<PrefetchHint>], lines: &mut CacheLines<'a>) {
         for command in commands.iter().flatten() {
             self.idempotency
-                .warm_key(command.partner, command.key, lines);
+                .prefetch_key(command.partner, command.key, lines);
             if let Some(prices) = self.orders.prices()
-                && let Touches::NewHold(hold, _) | Touches::NewOrder(hold, _) = command.touches
+                && let PrefetchIds::NewHold(hold, _) | PrefetchIds::NewOrder(hold, _) =
+                    command.touches
             {
-                prices.warm_hold(hold, lines);
+                prices.prefetch_hold(hold, lines);
             }
             match command.touches {
-                Touches::Unknown => {}
-                Touches::NewHold(hold, buyer) => {
-                    self.seating.warm_hold(hold, lines);
-                    self.seating.warm_buyer(command.partner, buyer, lines);
+                PrefetchIds::Unknown => {}
+                PrefetchIds::NewHold(hold, buyer) => {
+                    self.seating.prefetch_hold(hold, lines);
+                    self.seating.prefetch_buyer(command.partner, buyer, lines);
                 }
-                Touches::NewOrder(hold, order) => {
-                    self.seating.warm_hold(hold, lines);
-                    self.orders.warm_order(order, lines);
+                PrefetchIds::NewOrder(hold, order) => {
+                    self.seating.prefetch_hold(hold, lines);
+                    self.orders.prefetch_order(order, lines);
                 }
             }
         }
+    }
+
+    #[deprecated = "renamed to `prefetch`"]
+    pub fn warm(&self) {
+        self.prefetch()
+    }
+
+    #[deprecated = "renamed to `prefetch_for`"]
+    pub fn warm_for(&self, commands: &[Option<PrefetchHint>]) {
+        self.prefetch_for(commands)
+    }
+
+    #[deprecated = "renamed to `prefetch_seats`"]
+    pub fn warm_seats(&self, seats: &[SeatRef]) {
+        self.prefetch_seats(seats)
     }
 }

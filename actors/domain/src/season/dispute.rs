@@ -1,6 +1,8 @@
 //! Propagates a dispute over a season ticket's payment from its first event to the others, from log level 3 on.
 //!
 //! A lost dispute stays `Open` here, because the cancellation that follows it informs the other events.
+//!
+//! `Season::kept` lists each event's unrefunded share of the payment, and is set only in the first event.
 
 use super::Season;
 use crate::features::Feature;
@@ -61,7 +63,7 @@ impl Sale {
 
     /// Stops counting the refunds that a lost dispute has replaced. In the first event, `RecordDispute` does that.
     pub(super) fn drop_refunds_on_hold(&mut self, order: OrderId, season: &Season) {
-        if season.is_disputed() && !season.is_first() {
+        if season.is_disputed() && !season.is_coordinator() {
             let amount = sum(self.reversals(order).iter().map(|it| it.on_hold));
             self.change_case(order, |case| {
                 case.returned = case.returned.saturating_sub(amount)

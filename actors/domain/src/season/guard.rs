@@ -5,7 +5,7 @@
 //! part on its own, unless that event was postponed or cancelled; the organiser always can. Every command declares its
 //! check, either here or in the table of commands.
 
-use super::{PINNED_MS, Standing};
+use super::{PINNED_MS, SeasonStatus};
 use crate::change::Change;
 use crate::check_in::Scan;
 use crate::command::{Command, MakeDeal, Request};
@@ -150,9 +150,9 @@ impl Sale {
     ) -> Result<(), Rejection> {
         match self.season(order) {
             Some(season)
-                if season.standing == Standing::Sold && season.terms.partner == partner =>
+                if season.standing == SeasonStatus::Sold && season.terms.partner == partner =>
             {
-                Err(season.redirect_to_first())
+                Err(season.redirect_to_coordinator())
             }
             _ => Ok(()),
         }

@@ -6,9 +6,14 @@
 //!
 //! If the whole payment is lost, through a dispute or a test-mode reset, the first event cancels the season ticket
 //! without a vote.
+//!
+//! A season ticket has one order (*part*) in each of its events. The first event coordinates its purchase or
+//! cancellation as a *round* of two-phase commit, in which each part is *pinned* (prepared) until the decision.
+//! `SeasonStatus` says whether the season ticket is unsold, sold or cancelled. `Season::kept` lists each event's unrefunded
+//! share of the payment, and is set only in the first event.
 
-use super::{Season, Stage, Standing, Terms};
-use crate::after_sale::{Fund, Source};
+use super::{Season, SeasonStatus, Stage, Terms};
+use crate::after_sale::{Fund, FundSource};
 use crate::change::Change;
 use crate::ids::{OrderId, SaleId};
 use crate::ledger::{Account, Cause};
@@ -51,7 +56,7 @@ impl Season {
 
     /// Returns whether a cancellation may begin without a pin.
     pub(crate) fn is_revocable(&self) -> bool {
-        self.share.is_some() && self.standing != Standing::Unsold && self.is_at_rest()
+        self.share.is_some() && self.standing != SeasonStatus::Unsold && self.is_idle()
     }
 
     /// Lowers an event's share to `left`, and returns the reduction.
@@ -100,7 +105,7 @@ impl Sale {
     /// Posts the sale of this event's part.
     pub(super) fn post_share(&mut self, order: OrderId, share: Share) {
         let fund = Fund {
-            source: Source::Season { order },
+            source: FundSource::Season { order },
             amount: share.left,
         };
         self.change_case(order, |case| {
@@ -137,9 +142,9 @@ impl Sale {
         self.changing = true;
         let is_over = season.kept.iter().all(|(_, share)| *share == 0);
         let now_ms = self.now_ms;
-        self.with_cash(order, |orders| {
+        self.update_payment_and_draft(order, |orders| {
             if let Ok(payments) = orders.payments_mut() {
-                payments.owe(order, amount, is_over, now_ms);
+                payments.schedule_refund(order, amount, is_over, now_ms);
             }
         });
         self.draft(Account::Seasons, amount);
@@ -147,7 +152,7 @@ impl Sale {
     }
 
     /// Clears all shares after a lost dispute, and returns their total. The caller must post the ledger draft.
-    pub(crate) fn lose_season_money(&mut self, order: OrderId) -> i64 {
+    pub(crate) fn write_off_season_shares(&mut self, order: OrderId) -> i64 {
         let Some(mut season) = self.season(order).cloned() else {
             return 0;
         };
@@ -159,7 +164,7 @@ impl Sale {
 
     /// Returns whether a season ticket that this sale coordinates lost its payment to a dispute or an external refund.
     pub(crate) fn is_charged_back(&self, order: OrderId, season: &Season) -> bool {
-        let paying = self.payment(order).and_then(Payment::paying);
+        let paying = self.payment(order).and_then(Payment::paying_charge);
         !season.kept.is_empty() && (season.is_refunded() || paying.is_some_and(Charge::is_lost))
     }
 
@@ -170,7 +175,7 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> Result<SeatRuns, Rejection> {
         let is_due = |season: &&Season| {
-            season.standing == Standing::Sold
+            season.standing == SeasonStatus::Sold
                 && season.is_revocable()
                 && self.is_charged_back(order, season)
         };

@@ -1,7 +1,11 @@
 //! One event's side of a season ticket's two-phase commit. Its part of the ticket is first *pinned* (prepared), and
 //! later *settled* (committed or aborted).
+//!
+//! Each such commit is a *round*: `PURCHASE_ROUND` is the first, and later ones are attempts to cancel. `SeasonStatus` says
+//! whether the season ticket is unsold, sold or cancelled. A `Share` is this event's portion of a single provider
+//! payment.
 
-use super::{PINNED_MS, PURCHASE, Season, Share, Stage, Standing};
+use super::{PINNED_MS, PURCHASE_ROUND, Season, SeasonStatus, Share, Stage};
 use crate::after_sale::{EventStatus, ReversalReason};
 use crate::change::{Change, Fact};
 use crate::features::Feature;
@@ -88,11 +92,12 @@ impl Sale {
         now_ms: u64,
     ) -> Result<i64, Rejection> {
         // The first event would refund the whole share, including the money that staff retained.
-        if self.has(Feature::Reversals) && season.share.is_some() && self.kept(order) > 0 {
+        if self.has(Feature::Reversals) && season.share.is_some() && self.retained_amount(order) > 0
+        {
             let refund = self.quote_take_back(order, &[]).unwrap_or(0).unsigned_abs();
             return Err(Rejection::RefundTooSmall { refund });
         }
-        if season.standing == Standing::Sold && self.is_paid(order) {
+        if season.standing == SeasonStatus::Sold && self.is_paid(order) {
             let removal = self.check_return(order, &[], season.terms.partner, now_ms)?;
             if removal.retained() > 0 {
                 return Err(Rejection::RefundTooSmall {
@@ -114,12 +119,13 @@ impl Sale {
         let Stage::Pinned { deadline_ms, .. } = season.stage else {
             return Ok(SeatRuns::default());
         };
-        if season.round != PURCHASE {
-            let is_sold = season.standing == Standing::Sold;
+        // A cancellation: on commit, refund the part. An abort changes nothing.
+        if season.round != PURCHASE_ROUND {
+            let is_sold = season.standing == SeasonStatus::Sold;
             if !is_agreed || !is_sold {
                 return Ok(SeatRuns::default());
             }
-            season.standing = Standing::Cancelled;
+            season.standing = SeasonStatus::Cancelled;
             let removal = self.check_removal(order, &[], Repricing::Keep).ok();
             // A part is cancelled without having been pinned only when the payment was lost.
             let was_pinned = self.season(order).is_some_and(Season::is_pinned);
@@ -141,7 +147,8 @@ impl Sale {
             season.share = season.share.map(|share| Share::new(share.event, 0));
             return Ok(freed.unwrap_or_default());
         }
-        // These checks cannot fail, because the pin protected both the hold and the order ID.
+        // A purchase: sell the hold on commit, or restore its deadline on abort. The checks cannot fail, because the
+        // pin protected both the hold and the order ID.
         let terms = &season.terms;
         let held = self.seating.check_hold(terms.hold, terms.partner)?;
         if !is_agreed {
@@ -150,7 +157,7 @@ impl Sale {
             return Ok(SeatRuns::default());
         }
         let new = self.orders.check_unplaced(order)?;
-        season.standing = Standing::Sold;
+        season.standing = SeasonStatus::Sold;
         let Some(share) = season.share else {
             let done = self.sell(held, (order, new), &terms.payment, changes);
             self.apply_checkout(order);

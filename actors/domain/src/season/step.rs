@@ -2,8 +2,12 @@
 //! events, and the command that records their replies.
 //!
 //! A step depends only on replicated state, so a new leader continues where the last one stopped.
+//!
+//! A season ticket has one order (*part*) in each of its events. The first event coordinates its purchase or
+//! cancellation as a *round* of two-phase commit, in which each part is *pinned* (prepared) until the decision.
+//! `Season::kept` lists each event's unrefunded share of the payment, and is set only in the first event.
 
-use super::{PURCHASE, Refusal, Season, Share, Stage};
+use super::{PURCHASE_ROUND, Refusal, Season, Share, Stage};
 use crate::command::Service;
 use crate::ids::{OrderId, SaleId};
 use crate::orders::Money;
@@ -83,16 +87,16 @@ impl Sale {
     /// Returns whether this sale's leader has a step to run.
     #[inline]
     pub fn has_seasons_due(&self) -> bool {
-        self.seasons.iter().any(|it| !it.led.is_empty())
+        self.seasons.iter().any(|it| !it.with_step.is_empty())
     }
 
     /// Returns the orders with a step to run, starting after `last` and wrapping around.
     pub fn seasons_due(&self, last: OrderId) -> impl Iterator<Item = OrderId> {
-        (self.seasons.iter()).flat_map(move |it| it.led_after(last))
+        (self.seasons.iter()).flat_map(move |it| it.with_step_after(last))
     }
 
     /// Returns the next step for a season ticket. Refunds take priority, because they depend only on the first event.
-    pub fn season_errand(&self, order: OrderId) -> Option<SeasonStep> {
+    pub fn next_season_step(&self, order: OrderId) -> Option<SeasonStep> {
         let season = self.season(order).filter(|season| season.has_step())?;
         let (home, round) = (season.terms.first, season.round);
         if let Some(Share { event, left, .. }) = season.unreported() {
@@ -104,11 +108,13 @@ impl Sale {
             });
         }
         let goal = match season.stage {
+            // Send the decision. An external refund must be announced first, or it would look like a chargeback.
             Stage::Decided
                 if !season.is_refunded() || season.dispute.announced == season.dispute.status =>
             {
                 Goal::Record(Service::FinishSeason { order, round })
             }
+            // The other events have not yet acknowledged the dispute's latest status.
             Stage::AtRest | Stage::Decided => {
                 let note = Service::NoteDispute {
                     order,
@@ -148,9 +154,11 @@ impl Sale {
                 is_agreed: season.refusal.is_none(),
             };
         }
-        let held = self.hold(terms.hold).filter(|_| round == PURCHASE);
+        let held = self.hold(terms.hold).filter(|_| round == PURCHASE_ROUND);
         let share = season.kept.iter().find(|(it, _)| *it == event);
-        let paid = share.zip(self.payment(order)).filter(|_| round == PURCHASE);
+        let paid = share
+            .zip(self.payment(order))
+            .filter(|_| round == PURCHASE_ROUND);
         Service::PinSeason {
             order,
             round,
@@ -161,5 +169,10 @@ impl Sale {
                 (event, Money { amount, ..money })
             }),
         }
+    }
+
+    #[deprecated = "renamed to `next_season_step`"]
+    pub fn season_errand(&self, order: OrderId) -> Option<SeasonStep> {
+        self.next_season_step(order)
     }
 }

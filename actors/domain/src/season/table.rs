@@ -2,11 +2,16 @@
 //!
 //! Records are never removed, because the record of an aborted purchase is needed to reject a late `PinSeason`. Their
 //! order is therefore the same on every replica and after a restore.
+//!
+//! A season ticket has one order (*part*) in each of its events. The first event coordinates its purchase or
+//! cancellation as a *round* of two-phase commit, in which each part is *pinned* (prepared) until the decision.
+//! `SeasonStatus` says whether the season ticket is unsold, sold or cancelled. `Season::kept` lists each event's unrefunded
+//! share of the payment, and is set only in the first event.
 
 use std::collections::BTreeSet;
 use std::ops::Bound::{Excluded, Unbounded};
 
-use super::{Season, Stage, Standing};
+use super::{Season, SeasonStatus, Stage};
 use crate::after_sale::ROWS_MAX;
 use crate::id_table::{IdTable, Slab};
 use crate::ids::OrderId;
@@ -17,9 +22,9 @@ use crate::sale::Sale;
 pub(crate) struct Seasons {
     rows: IdTable<Season>,
     /// Index of the orders for which this sale coordinates a round or must report a refund.
-    pub(super) led: BTreeSet<OrderId>,
+    pub(super) with_step: BTreeSet<OrderId>,
     /// Index of the orders in a round that another sale coordinates.
-    pub(super) followed: BTreeSet<OrderId>,
+    pub(super) awaiting_coordinator: BTreeSet<OrderId>,
 }
 
 impl Seasons {
@@ -36,19 +41,19 @@ impl Seasons {
     }
 
     pub(super) fn is_idle(&self) -> bool {
-        self.led.is_empty() && self.followed.is_empty()
+        self.with_step.is_empty() && self.awaiting_coordinator.is_empty()
     }
 
-    /// Returns the orders in `led`, starting after `last` and wrapping around.
-    pub(super) fn led_after(&self, last: OrderId) -> impl Iterator<Item = OrderId> {
-        let later = self.led.range((Excluded(last), Unbounded));
-        later.chain(self.led.range(..=last)).copied()
+    /// Returns the orders in `with_step`, starting after `last` and wrapping around.
+    pub(super) fn with_step_after(&self, last: OrderId) -> impl Iterator<Item = OrderId> {
+        let later = self.with_step.range((Excluded(last), Unbounded));
+        later.chain(self.with_step.range(..=last)).copied()
     }
 
     fn put(&mut self, order: OrderId, season: Season) {
         for (orders, is_listed) in [
-            (&mut self.led, season.has_step()),
-            (&mut self.followed, season.is_followed()),
+            (&mut self.with_step, season.has_step()),
+            (&mut self.awaiting_coordinator, season.awaits_coordinator()),
         ] {
             if is_listed {
                 orders.insert(order);
@@ -66,13 +71,13 @@ impl Seasons {
 impl Season {
     /// Returns whether this event's leader has something to send.
     pub(super) fn has_step(&self) -> bool {
-        self.is_first() && !self.is_at_rest()
+        self.is_coordinator() && !self.is_idle()
             || self.unreported().is_some()
             || self.dispute.announced < self.dispute.status
     }
 
-    pub(super) fn is_followed(&self) -> bool {
-        !self.is_first() && !self.is_at_rest()
+    pub(super) fn awaits_coordinator(&self) -> bool {
+        !self.is_coordinator() && !self.is_idle()
     }
 }
 
@@ -106,8 +111,8 @@ impl Sale {
         self.seasons.get_or_insert_with(|| {
             Box::new(Seasons {
                 rows: IdTable::new(self.hash_seed),
-                led: BTreeSet::new(),
-                followed: BTreeSet::new(),
+                with_step: BTreeSet::new(),
+                awaiting_coordinator: BTreeSet::new(),
             })
         })
     }
@@ -115,10 +120,10 @@ impl Sale {
     /// Marks sold season tickets as cancelled after a test-mode reset. No round may be in progress.
     pub(crate) fn forget_season_orders(&mut self) {
         let all = self.seasons.iter().flat_map(|it| it.all());
-        let sold = all.filter(|(_, season)| season.standing == Standing::Sold);
+        let sold = all.filter(|(_, season)| season.standing == SeasonStatus::Sold);
         let sold: Vec<_> = sold.map(|(id, season)| (id, season.clone())).collect();
         for (order, mut season) in sold {
-            (season.standing, season.refusal) = (Standing::Cancelled, None);
+            (season.standing, season.refusal) = (SeasonStatus::Cancelled, None);
             if let Some(share) = &mut season.share {
                 share.left = 0;
             }

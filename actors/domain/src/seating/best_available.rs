@@ -32,8 +32,8 @@ pub(crate) use filter::SeatFilter;
 pub(crate) use split::SplitPlan;
 
 use crate::outcome::SeatRun;
+use crate::prefetch::prefetch_first;
 use crate::seating::seats::{Layout, Seats, Stretch, Word};
-use crate::warm::warm_first;
 use tree::Tree;
 
 /// The largest party with a tree of its own.
@@ -42,7 +42,7 @@ pub(crate) const TREE_SIZE_MAX: u16 = 8;
 /// Tree 0 keeps the longest free runs, tree `n` the best windows of `n` seats.
 const TREES: usize = TREE_SIZE_MAX as usize + 1;
 
-const LONGEST: u16 = 0;
+const LONGEST_RUN_TREE: u16 = 0;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Finder {
@@ -67,16 +67,16 @@ impl Finder {
         }
     }
 
-    /// See `Sale::warm`.
+    /// See `Sale::prefetch`.
     #[inline]
-    pub(crate) fn warm(&self) {
-        warm_first(&self.dirty_bits);
-        warm_first(&self.ranges);
+    pub(crate) fn prefetch(&self) {
+        prefetch_first(&self.dirty_bits);
+        prefetch_first(&self.ranges);
         for dirty in &self.dirty {
-            warm_first(dirty);
+            prefetch_first(dirty);
         }
         for tree in self.trees.iter().flatten() {
-            tree.warm();
+            tree.prefetch();
         }
     }
 
@@ -98,7 +98,7 @@ impl Finder {
 
     /// Prefetches what `mark_dirty` reads.
     #[inline]
-    pub(crate) fn warm_stretch(&self, stretch: u32) {
+    pub(crate) fn prefetch_stretch(&self, stretch: u32) {
         core::hint::black_box(self.dirty_bits.get(stretch as usize).copied());
     }
 
@@ -138,7 +138,7 @@ fn leaf(layout: &Layout, words: &[Word], id: u32, size: u16) -> (u64, u16) {
         return (tree::NO_FIT, 0);
     };
     match size {
-        LONGEST => (long::longest_key(layout, words, id, stretch), 0),
+        LONGEST_RUN_TREE => (long::longest_key(layout, words, id, stretch), 0),
         _ => window::best(layout, words, id, stretch, size),
     }
 }
@@ -164,9 +164,14 @@ impl Seats {
     }
 
     fn best_long(&mut self, filter: &SeatFilter<'_>, size: u16) -> Option<SeatRun> {
-        self.finder.refresh(&self.layout, &self.words, LONGEST);
+        self.finder
+            .refresh(&self.layout, &self.words, LONGEST_RUN_TREE);
         filter.ranges(&self.layout, &mut self.finder.ranges);
-        let tree = self.finder.trees.get(usize::from(LONGEST))?.as_ref()?;
+        let tree = self
+            .finder
+            .trees
+            .get(usize::from(LONGEST_RUN_TREE))?
+            .as_ref()?;
         let mut best: Option<(long::Score, u32, u16)> = None;
         for (first, end) in &self.finder.ranges {
             for id in *first..*end {
@@ -189,9 +194,10 @@ impl Seats {
 
     /// Returns the length of the longest available run that matches. Accessible runs must include a wheelchair place.
     pub(crate) fn longest(&mut self, filter: &SeatFilter<'_>) -> u16 {
-        self.finder.refresh(&self.layout, &self.words, LONGEST);
+        self.finder
+            .refresh(&self.layout, &self.words, LONGEST_RUN_TREE);
         filter.ranges(&self.layout, &mut self.finder.ranges);
-        let Some(Some(tree)) = self.finder.trees.get(usize::from(LONGEST)) else {
+        let Some(Some(tree)) = self.finder.trees.get(usize::from(LONGEST_RUN_TREE)) else {
             return 0;
         };
         let ranges = self.finder.ranges.iter();

@@ -1,4 +1,6 @@
 //! Blocks and unblocks seats. A blocked seat is off sale, optionally for a named purpose such as "press".
+//!
+//! A blocked seat that staff have held or sold is *lent*: it keeps its purpose, and is blocked again when released.
 
 use crate::change::SeatState;
 use crate::ids::SeatRef;
@@ -101,7 +103,7 @@ impl Seating {
 
     /// Takes seats off sale, for a purpose if there is one. Returns those that were on sale.
     pub(crate) fn block(&mut self, checked: CheckedSeats, purpose: Option<&str>) -> Vec<SeatRun> {
-        self.shift_all(&checked.runs, SeatState::Free, SeatState::Blocked);
+        self.transition_all(&checked.runs, SeatState::Free, SeatState::Blocked);
         self.lent
             .retain(|seat| checked.seats.binary_search(seat).is_err());
         if let Some(purpose) = purpose {
@@ -112,7 +114,7 @@ impl Seating {
 
     /// Puts blocked seats on sale again, and returns them.
     pub(crate) fn unblock(&mut self, checked: CheckedSeats) -> Vec<SeatRun> {
-        self.shift_all(&checked.runs, SeatState::Blocked, SeatState::Free);
+        self.transition_all(&checked.runs, SeatState::Blocked, SeatState::Free);
         self.lent
             .retain(|seat| checked.seats.binary_search(seat).is_err());
         self.purposes.forget(&checked.seats);

@@ -15,8 +15,8 @@ pub(crate) struct DetachedHold(HoldEntry);
 impl Seating {
     pub(crate) fn detach(&mut self, id: HoldId) -> Result<DetachedHold, Rejection> {
         let entry = self.holds.remove(id.0).ok_or(Rejection::UnknownHold)?;
-        let (hold, weight) = (&entry.hold, self.weigh(&entry.hold.seats));
-        self.shift_all(hold.seats.as_slice(), SeatState::Held, SeatState::Free);
+        let (hold, weight) = (&entry.hold, self.limit_usage(&entry.hold.seats));
+        self.transition_all(hold.seats.as_slice(), SeatState::Held, SeatState::Free);
         self.usage
             .subtract(hold.partner, hold.buyer, hold.channel, weight);
         Ok(DetachedHold(entry))
@@ -31,9 +31,9 @@ impl Seating {
         let hold = &mut entry.hold;
         match picked {
             Some(picked) => hold.seats = self.take_picked(picked),
-            None => self.shift_all(hold.seats.as_slice(), SeatState::Free, SeatState::Held),
+            None => self.transition_all(hold.seats.as_slice(), SeatState::Free, SeatState::Held),
         }
-        let (id, seats, weight) = (hold.id, hold.seats.clone(), self.weigh(&hold.seats));
+        let (id, seats, weight) = (hold.id, hold.seats.clone(), self.limit_usage(&hold.seats));
         self.usage
             .add(hold.partner, hold.buyer, hold.channel, weight);
         self.holds.insert(id.0, entry);

@@ -9,7 +9,7 @@ use core::hint::black_box;
 use std::collections::{BTreeSet, VecDeque};
 
 use crate::ids::HoldId;
-use crate::warm::CacheLines;
+use crate::prefetch::CacheLines;
 
 /// The queue is compacted when gaps outnumber holds by more than this.
 const GAPS_MIN: usize = 1_024;
@@ -33,16 +33,16 @@ pub(crate) struct Deadlines {
 }
 
 impl Deadlines {
-    /// See `Sale::warm`.
+    /// See `Sale::prefetch`.
     #[inline]
-    pub(crate) fn warm(&self) {
+    pub(crate) fn prefetch(&self) {
         black_box(self.queue.front().copied());
         black_box(self.queue.back().copied());
     }
 
     /// Prefetches the entry that `remove` changes.
     #[inline]
-    pub(crate) fn warm_slot<'a>(&'a self, slot: DeadlineSlot, lines: &mut CacheLines<'a>) {
+    pub(crate) fn prefetch_slot<'a>(&'a self, slot: DeadlineSlot, lines: &mut CacheLines<'a>) {
         if let DeadlineSlot::Queue(number) = slot
             && let Some((deadline_ms, _)) = self.queue.get(number.wrapping_sub(self.first) as usize)
         {

@@ -45,9 +45,9 @@ pub(crate) struct EndedHolds {
 }
 
 impl EndedHolds {
-    /// See `Sale::warm`.
+    /// See `Sale::prefetch`.
     #[inline]
-    pub(crate) fn warm(&self) {
+    pub(crate) fn prefetch(&self) {
         black_box(self.confirmed.back().copied());
     }
 
@@ -73,7 +73,7 @@ impl EndedHolds {
     }
 
     /// Returns the rejection for a hold that no longer exists.
-    pub(crate) fn explain(&self, hold: HoldId) -> Rejection {
+    pub(crate) fn rejection_for(&self, hold: HoldId) -> Rejection {
         let endings = self.entries().filter(|entry| entry.hold == hold);
         match endings
             .max_by_key(|entry| entry.serial)

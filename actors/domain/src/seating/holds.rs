@@ -1,17 +1,21 @@
 //! The life cycle of holds, which reserve seats until a deadline: placing, extending, shrinking, releasing and
 //! expiring.
+//!
+//! `usage` counts the tickets and places of each buyer and channel, and `limit_usage` returns how many a set of seats adds. A
+//! ticket's *head* is the seat or standing place that carries its price. `Roles` says which sections are multi-day
+//! passes, add-ons, tables or legs of a trip. `planted` switches on a deliberate bug for mutation tests.
 
 use crate::bugs::{Bug, planted};
 use crate::change::SeatState;
 use crate::hold::Hold;
 use crate::ids::{HoldId, PartnerId, SeatRef};
 use crate::outcome::{SeatRun, SeatRuns};
+use crate::prefetch::CacheLines;
 use crate::rejection::Rejection;
 use crate::seating::Seating;
 use crate::seating::deadlines::DeadlineSlot;
 use crate::seating::ended::Ending;
 use crate::seating::pick::Picked;
-use crate::warm::CacheLines;
 
 /// The number of expiring holds to prefetch at once, so that their cache misses overlap.
 const PREFETCH_CHUNK: usize = 16;
@@ -97,7 +101,7 @@ impl Seating {
     }
 
     pub(crate) fn missing_hold_error(&self, id: HoldId) -> Rejection {
-        self.ended.explain(id)
+        self.ended.rejection_for(id)
     }
 
     /// Forgets that a hold ended, because its seats are held again.
@@ -153,9 +157,9 @@ impl Seating {
             SeatRuns::from_slice(&freed),
             SeatRuns::from_slice(&remaining),
         );
-        if self.has_roles() && !remaining.as_slice().is_empty() {
+        if self.has_inventory() && !remaining.as_slice().is_empty() {
             self.check_complete(&freed)?;
-            self.check_whole(&remaining)?;
+            self.check_valid_combination(&remaining)?;
             // Both halves of a split trip would pass as whole tickets, so compare the counts too.
             let both = self
                 .tickets_in(&freed)
@@ -172,7 +176,7 @@ impl Seating {
     #[inline]
     pub(crate) fn place(&mut self, picked: Picked, mut hold: Hold) -> SeatRuns {
         let seats = self.take_picked(picked);
-        let weight = self.weigh(&seats);
+        let weight = self.limit_usage(&seats);
         self.usage
             .add(hold.partner, hold.buyer, hold.channel, weight);
         hold.seats = seats.clone();
@@ -222,8 +226,8 @@ impl Seating {
         if let Some(entry) = self.holds.get_mut(hold.id.0) {
             entry.hold.seats = remaining;
         }
-        self.shift_all(freed.as_slice(), SeatState::Held, SeatState::Free);
-        let weight = self.weigh(&freed);
+        self.transition_all(freed.as_slice(), SeatState::Held, SeatState::Free);
+        let weight = self.limit_usage(&freed);
         self.usage
             .subtract(hold.partner, hold.buyer, hold.channel, weight);
         (freed, left)
@@ -236,7 +240,7 @@ impl Seating {
         before: &SeatRuns,
         freed: &SeatRuns,
     ) -> Vec<Option<u16>> {
-        let (before, freed) = (self.heads(before), self.heads(freed));
+        let (before, freed) = (self.primary_places(before), self.primary_places(freed));
         let mut sections = Vec::new();
         for run in before.as_slice() {
             let section = |remains: bool| remains.then_some(run.section);
@@ -268,9 +272,9 @@ impl Seating {
     /// Frees the hold's seats. Returns the hold as it was.
     pub(crate) fn release(&mut self, held: CheckedHold) -> Hold {
         let hold = self.end(held, Ending::Released);
-        self.shift_all(hold.seats.as_slice(), SeatState::Held, SeatState::Free);
+        self.transition_all(hold.seats.as_slice(), SeatState::Held, SeatState::Free);
         if !planted(Bug::ReleaseKeepsLimit) {
-            let weight = self.weigh(&hold.seats);
+            let weight = self.limit_usage(&hold.seats);
             self.usage
                 .subtract(hold.partner, hold.buyer, hold.channel, weight);
         }
@@ -313,8 +317,8 @@ impl Seating {
                 let Some(HoldEntry { hold, .. }) = self.holds.remove(id.0) else {
                     continue;
                 };
-                self.shift_all(hold.seats.as_slice(), SeatState::Held, SeatState::Free);
-                let weight = self.weigh(&hold.seats);
+                self.transition_all(hold.seats.as_slice(), SeatState::Held, SeatState::Free);
+                let weight = self.limit_usage(&hold.seats);
                 self.usage
                     .subtract(hold.partner, hold.buyer, hold.channel, weight);
                 self.ended.record(*id, Ending::Expired);
@@ -325,8 +329,8 @@ impl Seating {
     }
 
     /// Prefetches holds that are about to be sold, then their deadlines and seats. See `Sale::warm_for`.
-    pub(crate) fn warm_sales(&self, ids: impl Iterator<Item = HoldId>) {
-        let mut holds = [None; crate::warm::AHEAD];
+    pub(crate) fn prefetch_holds_to_sell(&self, ids: impl Iterator<Item = HoldId>) {
+        let mut holds = [None; crate::prefetch::PREFETCH_SEATS_MAX];
         for (entry, id) in holds.iter_mut().zip(ids) {
             *entry = self.holds.likely_slot(id.0);
         }
@@ -338,38 +342,38 @@ impl Seating {
         let mut seats = [SeatRef {
             section: 0,
             seat: 0,
-        }; crate::warm::AHEAD];
+        }; crate::prefetch::PREFETCH_SEATS_MAX];
         let mut count = 0_usize;
-        CacheLines::warm(|lines| {
+        CacheLines::prefetch(|lines| {
             for (seat, (_, entry)) in seats.iter_mut().zip(holds) {
-                self.deadlines.warm_slot(entry.slot, lines);
+                self.deadlines.prefetch_slot(entry.slot, lines);
                 if let Some(run) = entry.hold.seats.as_slice().first() {
                     (seat.section, seat.seat) = (run.section, run.first);
                 }
                 count = count.wrapping_add(1);
             }
         });
-        self.warm_seats(seats.get(..count).unwrap_or_default());
+        self.prefetch_seats(seats.get(..count).unwrap_or_default());
     }
 
     /// Prefetches expiring holds, then their buyers. The second pass depends on the reads of the first.
     fn warm_due(&self, due: &[(u64, HoldId)]) {
-        CacheLines::warm(|lines| {
+        CacheLines::prefetch(|lines| {
             for (_, id) in due {
-                self.holds.warm_id(id.0, lines);
+                self.holds.prefetch_id(id.0, lines);
             }
         });
-        CacheLines::warm(|lines| {
+        CacheLines::prefetch(|lines| {
             for hold in due.iter().filter_map(|(_, id)| self.hold(*id)) {
-                self.usage.warm_buyer(hold.partner, hold.buyer, lines);
+                self.usage.prefetch_buyer(hold.partner, hold.buyer, lines);
             }
         });
     }
 
     #[inline]
-    pub(super) fn shift_all(&mut self, runs: &[SeatRun], from: SeatState, to: SeatState) {
+    pub(super) fn transition_all(&mut self, runs: &[SeatRun], from: SeatState, to: SeatState) {
         for run in runs {
-            self.seats.shift(*run, from, to);
+            self.seats.transition(*run, from, to);
         }
     }
 }

@@ -26,23 +26,23 @@ impl Seating {
     }
 
     /// Makes the house seats among sorted places available, and returns them.
-    pub(crate) fn lend(&mut self, places: &[SeatRun]) -> Vec<SeatRun> {
+    pub(crate) fn unblock_house_seats(&mut self, places: &[SeatRun]) -> Vec<SeatRun> {
         let seats = Vec::from_iter(seats_of(places).filter(|seat| self.is_house_seat(*seat)));
         let lent = to_runs(&seats);
-        self.shift_all(&lent, SeatState::Blocked, SeatState::Free);
+        self.transition_all(&lent, SeatState::Blocked, SeatState::Free);
         self.lent.extend(seats);
         lent
     }
 
     /// Blocks the places that are lent and available, and returns them.
-    pub(crate) fn recall(&mut self, places: &[SeatRun]) -> Vec<SeatRun> {
+    pub(crate) fn reblock_house_seats(&mut self, places: &[SeatRun]) -> Vec<SeatRun> {
         let is_back = |seat: &SeatRef| {
             self.seats.state(*seat) == Some(SeatState::Free) && self.lent.remove(seat)
         };
         let mut seats = Vec::from_iter(seats_of(places).filter(is_back));
         seats.sort_unstable();
         let recalled = to_runs(&seats);
-        self.shift_all(&recalled, SeatState::Free, SeatState::Blocked);
+        self.transition_all(&recalled, SeatState::Free, SeatState::Blocked);
         recalled
     }
 

@@ -11,19 +11,19 @@ use crate::seating::Seating;
 use crate::seating::ended::EndedHold;
 use crate::seating::holds::HoldEntry;
 use crate::seating::purposes::{Purpose, Purposes};
-use crate::seating::roles::Roles;
+use crate::seating::roles::SectionRoles;
 use crate::seating::seats::SectionPlanes;
-use crate::seating::sold::{Sold, SoldNumber};
+use crate::seating::sold::{SoldNumber, SoldSeats};
 
 #[derive(Clone, Debug)]
 pub(crate) struct SeatingImage {
     rules: SaleRules,
     planes: Vec<SectionPlanes>,
     holds: Slab<HoldEntry>,
-    sold: ChunkedVec<Sold>,
+    sold: ChunkedVec<SoldSeats>,
     ended: Vec<EndedHold>,
     purposes: Purposes,
-    roles: Option<Arc<Roles>>,
+    roles: Option<Arc<SectionRoles>>,
 }
 
 impl Seating {
@@ -60,14 +60,14 @@ impl SeatingImage {
         self.purposes.all()
     }
 
-    pub(crate) fn sold(&self, number: SoldNumber) -> Option<&Sold> {
+    pub(crate) fn sold(&self, number: SoldNumber) -> Option<&SoldSeats> {
         self.sold.get(number.0 as usize)
     }
 
-    /// See `Seating::heads`.
-    pub(crate) fn heads(&self, places: &SeatRuns) -> Vec<SeatRun> {
+    /// See `Seating::primary_places`.
+    pub(crate) fn primary_places(&self, places: &SeatRuns) -> Vec<SeatRun> {
         let runs = places.as_slice();
-        (self.roles.as_ref()).map_or_else(|| runs.to_vec(), |roles| roles.heads(runs))
+        (self.roles.as_ref()).map_or_else(|| runs.to_vec(), |roles| roles.primary_places(runs))
     }
 
     /// Returns the number of active and ended holds.

@@ -1,5 +1,9 @@
 //! Checks the seating's invariants by recomputing its counters and indexes from the holds, orders and seat bitmaps
 //! (*planes*). Each `claim` call takes an invariant's name, whether it holds, and details for the failure report.
+//!
+//! A *stretch* is a row segment, and a *pool* is a section's stretches with the same price category and accessibility.
+//! A *group* joins such pools across sections. A *purpose* is the reason why a seat is blocked, and a blocked seat is
+//! *lent* while staff have held or sold it.
 
 // This never runs during a command, and an overflow here would itself reveal a violation.
 #![allow(clippy::arithmetic_side_effects)]
@@ -12,10 +16,10 @@ use crate::outcome::SeatRun;
 use crate::seating::Seating;
 use crate::seating::runs::seats_of;
 use crate::seating::seats::{Seats, Section, SectionPlanes};
-use crate::violation::{Claim, Violation};
+use crate::violation::{InvariantReporter, Violation};
 
 impl Seating {
-    pub(crate) fn check(&self, now_ms: u64, claim: &mut Claim<'_>) {
+    pub(crate) fn check(&self, now_ms: u64, claim: &mut InvariantReporter<'_>) {
         check_words(&self.seats, claim);
         check_tallies(&self.seats, claim);
         self.check_owners(claim);
@@ -27,7 +31,7 @@ impl Seating {
         claim("nothing is oversold", oversold == 0, format!("{oversold}"));
         let stale = self.seats.stale_leaves();
         let detail = format!("{stale:?}");
-        claim("trees equal recomputation", stale.is_empty(), detail);
+        claim("search trees are up to date", stale.is_empty(), detail);
         let detail = format!("{:?}", self.scratch);
         claim("nothing stays picked", !self.is_picking(), detail);
     }
@@ -51,10 +55,10 @@ impl Seating {
     }
 
     /// Checks that passes and trips have all their places, no table is shared, and every add-on has a ticket.
-    fn check_tickets(&self, claim: &mut Claim<'_>) {
+    fn check_tickets(&self, claim: &mut InvariantReporter<'_>) {
         let held = self.holds.iter().map(|entry| &entry.hold.seats);
         let mut all = held.chain(self.sold.iter().map(|sold| &sold.seats));
-        let broken = all.find(|places| self.check_whole(places).is_err());
+        let broken = all.find(|places| self.check_valid_combination(places).is_err());
         let detail = format!("{broken:?}");
         claim(
             "holds and orders are whole tickets",
@@ -63,12 +67,12 @@ impl Seating {
         );
         let sold = self.sold.iter().filter(|sold| !sold.is_returned);
         let tickets: u32 = sold.map(|sold| self.tickets_in(&sold.seats)).sum();
-        let is_counted = !self.has_roles() || tickets == self.tickets_sold();
+        let is_counted = !self.has_inventory() || tickets == self.tickets_sold();
         claim("sold tickets are counted", is_counted, format!("{tickets}"));
     }
 
     /// Checks that a seat has at most one purpose, and only if it is blocked or is a house seat in use.
-    fn check_purposes(&self, claim: &mut Claim<'_>) {
+    fn check_purposes(&self, claim: &mut InvariantReporter<'_>) {
         let mut with_purpose = BTreeSet::new();
         for purpose in self.purposes() {
             for seat in seats_of(&purpose.seats) {
@@ -78,7 +82,7 @@ impl Seating {
                     self.seats.state(seat) == Some(SeatState::Blocked)
                 };
                 claim(
-                    "a seat with a purpose is blocked or lent, and has one",
+                    "a seat has at most one purpose, and only while blocked or lent",
                     is_off_sale && with_purpose.insert(seat),
                     format!("{seat:?} for {:?}", purpose.name),
                 );
@@ -92,7 +96,7 @@ impl Seating {
     }
 
     /// Checks that each held seat belongs to exactly one hold, and each sold seat to exactly one order.
-    fn check_owners(&self, claim: &mut Claim<'_>) {
+    fn check_owners(&self, claim: &mut InvariantReporter<'_>) {
         let held = self.holds.iter().flat_map(|it| it.hold.seats.as_slice());
         let held: Vec<SeatRun> = held.copied().collect();
         let sold = self.sold.iter().filter(|sold| !sold.is_returned);
@@ -137,7 +141,7 @@ impl Seating {
         }
     }
 
-    fn check_deadlines(&self, now_ms: u64, claim: &mut Claim<'_>) {
+    fn check_deadlines(&self, now_ms: u64, claim: &mut InvariantReporter<'_>) {
         let holds = || self.holds.iter().map(|entry| &entry.hold);
         let mut expected = Vec::from_iter(holds().map(|hold| (hold.deadline_ms, hold.id)));
         expected.sort_unstable();
@@ -155,11 +159,15 @@ impl Seating {
         claim("nothing due remains", none_due, detail);
         for hold in holds() {
             let life_ms = hold.deadline_ms - hold.placed_at_ms.min(hold.deadline_ms);
-            claim("a hold has a life", life_ms > 0, format!("{:?}", hold.id));
+            claim(
+                "a hold's lifetime is positive",
+                life_ms > 0,
+                format!("{:?}", hold.id),
+            );
         }
     }
 
-    fn check_usage(&self, claim: &mut Claim<'_>) {
+    fn check_usage(&self, claim: &mut InvariantReporter<'_>) {
         let (counted, stored) = (self.counted_usage().sorted(), self.usage.sorted());
         let detail = format!("{counted:?} {stored:?}");
         claim("seats per buyer and channel", counted == stored, detail);
@@ -167,7 +175,7 @@ impl Seating {
 }
 
 /// Checks that each seat is in exactly one plane, and that padding bits are in none.
-fn check_words(seats: &Seats, claim: &mut Claim<'_>) {
+fn check_words(seats: &Seats, claim: &mut InvariantReporter<'_>) {
     for (id, stretch) in seats.layout.stretches.iter().enumerate() {
         let len = u32::from(stretch.len);
         let words = seats.words.iter().skip(stretch.word as usize);
@@ -184,7 +192,7 @@ fn check_words(seats: &Seats, claim: &mut Claim<'_>) {
 }
 
 /// Checks that the counters of each pool, each group and the whole venue match the planes.
-fn check_tallies(seats: &Seats, claim: &mut Claim<'_>) {
+fn check_tallies(seats: &Seats, claim: &mut InvariantReporter<'_>) {
     let mut totals = [0_u32; 4];
     for (number, (pool, tally)) in seats.layout.pools.iter().zip(&seats.tallies).enumerate() {
         let mut counted = [0_u32; 4];

@@ -2,21 +2,24 @@
 //!
 //! A channel has a guaranteed minimum (`floor`) and a maximum (`cap`), which default to 0 and unlimited. Seats beyond
 //! its floor come from a shared pool: all unblocked seats, minus all floors, minus what the channels already use beyond
-//! their floors. The buyer limit counts tickets, whereas a quota counts places: see `Weight`.
+//! their floors. The buyer limit counts tickets, whereas a quota counts places: see `LimitUsage`.
 //!
 //! The counts are derived from holds and orders, and are not stored. Buyers are counted only while the rules limit
 //! them, because that costs a table access on every hold. `buyer.rs` defines which keys are the same person.
+//!
+//! A *corporate* channel has its own hold lifetime and no buyer limit. To *warm* data is to prefetch it into the CPU
+//! cache. `planted` switches on a deliberate bug for mutation tests.
 
 use crate::bugs::{Bug, planted};
 use crate::features::Feature;
 use crate::id_table::IdTable;
 use crate::ids::{BuyerId, ChannelId, PartnerId};
+use crate::prefetch::{CacheLines, prefetch_first};
 use crate::rejection::Rejection;
 use crate::rules::{ChannelRules, SaleRules};
 use crate::seating::buyer::KeyScope;
 use crate::seating::holds::HoldEntry;
-use crate::seating::{Seating, Weight};
-use crate::warm::{CacheLines, warm_first};
+use crate::seating::{LimitUsage, Seating};
 
 #[derive(Clone, Debug)]
 pub(crate) struct Usage {
@@ -47,18 +50,18 @@ impl Usage {
         }
     }
 
-    /// See `Sale::warm`.
+    /// See `Sale::prefetch`.
     #[inline]
-    pub(crate) fn warm(&self) {
-        warm_first(&self.channels);
+    pub(crate) fn prefetch(&self) {
+        prefetch_first(&self.channels);
         if self.counts_buyers {
-            self.buyers.warm();
+            self.buyers.prefetch();
         }
     }
 
     /// Prefetches the entry of a buyer who is about to be counted.
     #[inline]
-    pub(crate) fn warm_buyer<'a>(
+    pub(crate) fn prefetch_buyer<'a>(
         &'a self,
         partner: PartnerId,
         buyer: BuyerId,
@@ -67,7 +70,7 @@ impl Usage {
         if self.counts_buyers
             && let Some(person) = self.scope.person(partner, buyer)
         {
-            self.buyers.warm_id(person, lines);
+            self.buyers.prefetch_id(person, lines);
         }
     }
 
@@ -92,7 +95,7 @@ impl Usage {
         partner: PartnerId,
         buyer: BuyerId,
         channel: ChannelId,
-        Weight { tickets, places }: Weight,
+        LimitUsage { tickets, places }: LimitUsage,
     ) {
         match self.channel_index(channel) {
             Ok(at) => {
@@ -120,7 +123,7 @@ impl Usage {
         partner: PartnerId,
         buyer: BuyerId,
         channel: ChannelId,
-        Weight { tickets, places }: Weight,
+        LimitUsage { tickets, places }: LimitUsage,
     ) {
         if let Ok(at) = self.channel_index(channel)
             && let Some((_, used)) = self.channels.get_mut(at)
@@ -176,11 +179,11 @@ impl Seating {
     pub(crate) fn counted_usage(&self) -> Usage {
         let mut usage = Usage::new(self.hash_seed, &self.rules, self.level);
         for HoldEntry { hold, .. } in self.holds.iter() {
-            let weight = self.weigh(&hold.seats);
+            let weight = self.limit_usage(&hold.seats);
             usage.add(hold.partner, hold.buyer, hold.channel, weight);
         }
         for sold in self.sold.iter().filter(|sold| !sold.is_returned) {
-            let weight = self.weigh(&sold.seats);
+            let weight = self.limit_usage(&sold.seats);
             usage.add(sold.partner, sold.buyer, sold.channel, weight);
         }
         usage
@@ -197,7 +200,7 @@ impl Seating {
         partner: PartnerId,
         buyer: BuyerId,
         channel: ChannelId,
-        Weight { tickets, places }: Weight,
+        LimitUsage { tickets, places }: LimitUsage,
     ) -> Result<(), Rejection> {
         let limit = self.rules.buyer_limit;
         if limit > 0 {
@@ -219,6 +222,7 @@ impl Seating {
 
     /// Returns the channel's remaining quota, regardless of whether that many seats are available.
     pub(crate) fn quota_left(&self, channel: ChannelId) -> u32 {
+        // The sections of passes and add-ons (`uncounted`) are outside all quotas.
         let [free, held, sold, _] = self.seats.totals;
         let mut shared = u64::from(free)
             .saturating_add(u64::from(held))

@@ -2,13 +2,16 @@
 //!
 //! A section is restricted by its time slot and its *batches*, which release a number of places to some channels for a
 //! period. No timer starts or ends a batch: each request is checked against the log time.
+//!
+//! `SectionRoles` says which sections are multi-day passes, add-ons, tables or legs of a trip. A ticket's *head* is the seat
+//! or standing place that carries its price.
 
 use crate::ids::ChannelId;
 use crate::inventory::Trip;
 use crate::outcome::{SeatRun, SeatRuns};
 use crate::rejection::Rejection;
 use crate::seating::Seating;
-use crate::seating::roles::{Role, Roles};
+use crate::seating::roles::{Role, SectionRoles};
 
 /// The channel and time of a request.
 #[derive(Clone, Copy, Debug)]
@@ -31,8 +34,8 @@ pub struct Availability {
 }
 
 /// The remaining stock of every batch, computed for one command.
-pub(super) struct OnSale<'a> {
-    roles: &'a Roles,
+pub(super) struct BatchAvailability<'a> {
+    roles: &'a SectionRoles,
     context: SaleContext,
     /// One for each batch.
     stocks: Vec<BatchStock>,
@@ -51,7 +54,7 @@ const UNLIMITED: BatchStock = BatchStock {
     held: 0,
 };
 
-impl OnSale<'_> {
+impl BatchAvailability<'_> {
     /// Returns the largest stock among a section's running batches, and when its next batch starts (0 for never).
     fn status(&self, section: u16) -> (Option<BatchStock>, u64) {
         let SaleContext { channel, now_ms } = self.context;
@@ -88,6 +91,7 @@ impl OnSale<'_> {
     pub(super) fn check(&self, head: u16, trip: Option<Trip>, count: u32) -> Result<(), Rejection> {
         let check = |section| match self.status(section) {
             (Some(stock), _) if stock.places >= count.into() => Ok(()),
+            // The running batch has too few places, and no later batch follows.
             (Some(BatchStock { places, held }), 0) => Err(Rejection::SoldOut {
                 free: places.max(0) as u32,
                 held,
@@ -120,7 +124,7 @@ impl OnSale<'_> {
 
     /// Checks that sorted places, which `count` has already deducted, are within their batches.
     pub(super) fn check_counted(&self, runs: &[SeatRun]) -> Result<(), Rejection> {
-        let (mut heads, trip) = (self.roles.heads(runs), self.roles.trip_of(runs));
+        let (mut heads, trip) = (self.roles.primary_places(runs), self.roles.trip_of(runs));
         heads.dedup_by_key(|head| head.section);
         heads
             .iter()
@@ -130,7 +134,7 @@ impl OnSale<'_> {
 
 impl Seating {
     /// Returns the free, the held and the sold places of a section.
-    fn tally(&self, roles: &Roles, section: u16) -> [u32; 3] {
+    fn tally(&self, roles: &SectionRoles, section: u16) -> [u32; 3] {
         if let Some(general) = self.seats.general(section) {
             return [general.free(), general.held, general.sold];
         }
@@ -145,7 +149,11 @@ impl Seating {
         })
     }
 
-    pub(super) fn on_sale<'a>(&self, roles: &'a Roles, context: SaleContext) -> OnSale<'a> {
+    pub(super) fn batch_availability<'a>(
+        &self,
+        roles: &'a SectionRoles,
+        context: SaleContext,
+    ) -> BatchAvailability<'a> {
         let stocks = roles.inventory.batches.iter().map(|batch| {
             if batch.up_to == 0 || !batch.is_running(context.now_ms) {
                 return UNLIMITED;
@@ -162,7 +170,7 @@ impl Seating {
             }
             stock
         });
-        OnSale {
+        BatchAvailability {
             roles,
             context,
             stocks: stocks.collect(),
@@ -180,8 +188,8 @@ impl Seating {
         let Some(roles) = &self.roles else {
             return Ok(());
         };
-        self.check_whole(places)?;
-        let mut on_sale = self.on_sale(roles, context);
+        self.check_valid_combination(places)?;
+        let mut on_sale = self.batch_availability(roles, context);
         on_sale.count(replaced, -1);
         on_sale.count(places.as_slice(), 1);
         on_sale.check_counted(places.as_slice())
@@ -197,7 +205,7 @@ impl Seating {
         let Some(roles) = &self.roles else {
             return Vec::new();
         };
-        let on_sale = self.on_sale(roles, context);
+        let on_sale = self.batch_availability(roles, context);
         let is_head = |section: &u16| match (roles.role(*section), trip) {
             (Role::Leg { leg, .. }, Some(trip)) => *leg == trip.from,
             _ => true,
@@ -215,6 +223,7 @@ impl Seating {
                 .required_sections(section, trip)
                 .into_iter()
                 .map(|it| on_sale.status(it));
+            // The most restricted leg limits a trip.
             let (running, next_batch_ms) = status.min().unwrap_or_default();
             let tickets = running.map_or(0, |stock| stock.places.clamp(0, free.into()) as u32);
             Availability {
@@ -253,7 +262,7 @@ impl Seating {
 
     /// Returns the number of available places, excluding the sections of passes and add-ons.
     #[inline]
-    pub(crate) fn free_to_admit(&self) -> u32 {
+    pub(crate) fn available_admissions(&self) -> u32 {
         let [free, ..] = self.seats.totals;
         match &self.roles {
             None => free,

@@ -1,11 +1,11 @@
-//! Picks the seats for each line of a hold request, or explains why it cannot.
-//!
-//! Each line's seats are reserved while the later lines are picked. Either every line succeeds or nothing changes.
+//! Picks the seats for each *line* of a hold request: chosen seats, best available seats or standing places. Each line
+//! takes its part of the flat lists of seats and sections, and its seats are reserved while later lines are picked.
+//! Either every line succeeds or nothing changes. `planted` switches on a deliberate bug for mutation tests.
 
 mod composed;
 mod trip;
 
-pub(crate) use composed::Composed;
+pub(crate) use composed::PickedTickets;
 
 use crate::bugs::{Bug, planted};
 use crate::change::SeatState;
@@ -239,7 +239,7 @@ impl Seating {
             } else {
                 SeatState::Free
             };
-            self.seats.shift(*run, from, SeatState::Held);
+            self.seats.transition(*run, from, SeatState::Held);
         }
         *reserved = 0;
         if picked.len() > 1 {
@@ -258,7 +258,7 @@ impl Seating {
         // Update the count first, so that `is_picking` detects a panic in the loop.
         let before = core::mem::replace(reserved, picked.len());
         for run in picked.iter().skip(before) {
-            self.seats.shift(*run, SeatState::Free, RESERVED);
+            self.seats.transition(*run, SeatState::Free, RESERVED);
         }
     }
 
@@ -270,7 +270,7 @@ impl Seating {
             if planted(Bug::HalfAHold) {
                 break;
             }
-            self.seats.shift(*run, RESERVED, SeatState::Free);
+            self.seats.transition(*run, RESERVED, SeatState::Free);
         }
         *reserved = 0;
         picked.clear();
@@ -483,7 +483,7 @@ impl Seating {
     }
 
     /// Returns the rejection of the first line that would fail even on its own.
-    pub(crate) fn hopeless_line(
+    pub(crate) fn first_line_rejection(
         &mut self,
         params: &PlaceHold<'_>,
         closed: &ClosedCategories,

@@ -11,12 +11,14 @@ use crate::seating::ended::{ENDED_MAX, EndedHold, Ending};
 use crate::seating::purposes::{Purpose, Purposes};
 use crate::seating::runs::seats_of;
 use crate::seating::seats::{Section, SectionPlanes};
-use crate::seating::sold::{Sold, SoldNumber};
+use crate::seating::sold::{SoldNumber, SoldSeats};
 
 impl Seating {
     /// Adds a hold if its times are valid at `now_ms` and nothing else has claimed its seats.
     pub(crate) fn restore_hold(&mut self, hold: Hold, now_ms: u64) -> bool {
         let life_ms = hold.deadline_ms.saturating_sub(hold.placed_at_ms);
+        // A lifetime fits in 32 bits, except for staff reservations, which have no buyer, and for holds that a
+        // two-phase commit has pinned.
         let may_be_reservation = Feature::HouseSeats.is_active_at(self.level)
             && hold.buyer.0 == 0
             && hold.deadline_ms <= crate::bounds::TIME_MAX_MS;
@@ -35,7 +37,7 @@ impl Seating {
     }
 
     /// Adds an order's seats. They must be unclaimed, unless the order has returned them.
-    pub(crate) fn restore_sold(&mut self, sold: Sold) -> Option<SoldNumber> {
+    pub(crate) fn restore_sold(&mut self, sold: SoldSeats) -> Option<SoldNumber> {
         let is_valid = if sold.is_returned {
             self.are_valid_runs(&sold.seats)
         } else {
@@ -44,6 +46,8 @@ impl Seating {
         is_valid.then(|| self.push_sold(sold))
     }
 
+    /// Loads the recently ended holds. Confirmed and unpaid ones are each limited to `ENDED_MAX`, and older snapshots
+    /// must list the confirmed ones first.
     pub(crate) fn restore_ended(&mut self, ended: &[EndedHold]) -> bool {
         let mut counts = [0_usize; 2];
         for hold in ended {
@@ -96,6 +100,7 @@ impl Seating {
                     },
                 ) => {
                     let words = seats.div_ceil(64) as usize;
+                    // No bit may be set beyond the section's last seat.
                     let last = match seats & 63 {
                         0 => u64::MAX,
                         bits => low_bits(bits),
@@ -116,7 +121,8 @@ impl Seating {
                         count: 1,
                         first: seat,
                     };
-                    self.seats.shift(run, SeatState::Free, SeatState::Blocked);
+                    self.seats
+                        .transition(run, SeatState::Free, SeatState::Blocked);
                 }
             }
         }
@@ -139,7 +145,7 @@ impl Seating {
             if !is_free {
                 return false;
             }
-            self.seats.shift(*run, SeatState::Free, to);
+            self.seats.transition(*run, SeatState::Free, to);
         }
         true
     }

@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use crate::ids::ChannelId;
-use crate::inventory::{Corporate, Inventory, SEAT_LEGS_MAX, Slot};
+use crate::inventory::{CorporateChannel, Inventory, SEAT_LEGS_MAX, Slot};
 use crate::outcome::SeatRun;
 use crate::rejection::Rejection;
 use crate::seating::Seating;
@@ -13,7 +13,7 @@ use crate::seating::seats::{Layout, Section};
 use crate::venue::{SectionPlan, Venue};
 
 #[derive(Debug)]
-pub(crate) struct Roles {
+pub(crate) struct SectionRoles {
     pub(super) inventory: Inventory,
     sections: Vec<SectionInfo>,
     /// The capacity of the sections that no quota counts.
@@ -34,9 +34,11 @@ pub(super) enum Role {
     #[default]
     Plain,
     Pass {
+        /// The sections in which each pass also takes a place.
         includes: Vec<u16>,
     },
     AddOn {
+        /// The sections whose tickets qualify for the add-on. Empty means any.
         with: Vec<u16>,
     },
     /// The tables in seat order.
@@ -49,12 +51,12 @@ pub(super) enum Role {
 
 /// Validated roles to pass to `set_roles`.
 #[must_use]
-pub(crate) struct NewRoles(Option<Arc<Roles>>);
+pub(crate) struct NewRoles(Option<Arc<SectionRoles>>);
 
-impl Roles {
+impl SectionRoles {
     /// Returns `None` if a section is missing, of the wrong kind, or has two roles.
-    fn new(inventory: &Inventory, venue: &Venue, layout: &Layout) -> Option<Roles> {
-        let mut roles = Roles {
+    fn new(inventory: &Inventory, venue: &Venue, layout: &Layout) -> Option<SectionRoles> {
+        let mut roles = SectionRoles {
             inventory: inventory.clone(),
             sections: vec![SectionInfo::default(); venue.sections.len()],
             uncounted: 0,
@@ -79,6 +81,7 @@ impl Roles {
             roles.assign(*section, Role::Tables(tables(*section, plan(*section)?)?))?;
         }
         roles.assign_legs(inventory, layout)?;
+        // A pass may include only general-admission sections without a role of their own.
         for included in inventory.passes.iter().flat_map(|pass| &pass.includes) {
             capacity(*included).filter(|_| *roles.role(*included) == Role::Plain)?;
         }
@@ -139,7 +142,7 @@ impl Roles {
         found.map_or(&[], Vec::as_slice)
     }
 
-    pub(super) fn corporate(&self, channel: ChannelId) -> Option<Corporate> {
+    pub(super) fn corporate(&self, channel: ChannelId) -> Option<CorporateChannel> {
         let mut all = self.inventory.corporate.iter().copied();
         all.find(|terms| terms.channel == channel)
     }
@@ -165,7 +168,7 @@ fn tables(section: u16, plan: &SectionPlan) -> Option<Vec<SeatRun>> {
 impl Seating {
     /// Returns whether the event has an inventory.
     #[inline]
-    pub(crate) fn has_roles(&self) -> bool {
+    pub(crate) fn has_inventory(&self) -> bool {
         self.roles.is_some()
     }
 
@@ -177,7 +180,7 @@ impl Seating {
     ) -> Result<NewRoles, Rejection> {
         let plain = Inventory::default();
         let roles = (*inventory != plain).then(|| {
-            let roles = Roles::new(inventory, venue, &self.seats.layout);
+            let roles = SectionRoles::new(inventory, venue, &self.seats.layout);
             roles.map(Arc::new).ok_or(Rejection::RulesInvalid)
         });
         let roles = roles.transpose()?;
@@ -195,7 +198,7 @@ impl Seating {
 
     /// Returns the held and sold places that no quota counts.
     pub(super) fn taken_uncounted(&self) -> u64 {
-        let Some(Roles { inventory, .. }) = self.roles.as_deref() else {
+        let Some(SectionRoles { inventory, .. }) = self.roles.as_deref() else {
             return 0;
         };
         let passes = inventory.passes.iter().map(|pass| pass.section);
@@ -204,7 +207,7 @@ impl Seating {
         (generals.map(|general| u64::from(general.held.saturating_add(general.sold)))).sum()
     }
 
-    pub(super) fn corporate(&self, channel: ChannelId) -> Option<Corporate> {
+    pub(super) fn corporate(&self, channel: ChannelId) -> Option<CorporateChannel> {
         self.roles.as_ref()?.corporate(channel)
     }
 }

@@ -116,6 +116,8 @@ impl Seats {
         let mut remaining = Vec::new();
         let mut freed = freed.iter().copied();
         let mut next = freed.next();
+        // Walk both lists together. Each freed run cuts a held run into the seats before it, which remain, the overlap,
+        // which is dropped, and a tail, which is compared with the next freed run.
         for run in held {
             let is_general = self.general(run.section).is_some();
             let mut run = *run;

@@ -15,9 +15,9 @@ use crate::bits::low_bits;
 use crate::change::SeatState;
 use crate::ids::SeatRef;
 use crate::outcome::SeatRun;
+use crate::prefetch::{CacheLines, PREFETCH_SEATS_MAX, prefetch_first};
 use crate::seating::best_available::Finder;
 use crate::venue::{Venue, VenueError};
-use crate::warm::{AHEAD, CacheLines, warm_first};
 
 /// The planes of up to 64 seats of one stretch, indexed by `SeatState`. A seat's bit is set in
 /// exactly one of them; bits past the stretch's end are set in none, so they are never free.
@@ -97,25 +97,25 @@ impl Seats {
         })
     }
 
-    /// See `Sale::warm`.
+    /// See `Sale::prefetch`.
     #[inline]
-    pub(crate) fn warm(&self) {
-        self.layout.warm();
-        warm_first(&self.words);
-        warm_first(&self.tallies);
-        warm_first(&self.group_tallies);
-        self.finder.warm();
+    pub(crate) fn prefetch(&self) {
+        self.layout.prefetch();
+        prefetch_first(&self.words);
+        prefetch_first(&self.tallies);
+        prefetch_first(&self.group_tallies);
+        self.finder.prefetch();
     }
 
-    /// See `Sale::warm_seats`. The second pass depends on the reads of the first.
-    pub(crate) fn warm_seats(&self, seats: &[SeatRef]) {
-        let mut ids = [None; AHEAD];
+    /// See `Sale::prefetch_seats`. The second pass depends on the reads of the first.
+    pub(crate) fn prefetch_seats(&self, seats: &[SeatRef]) {
+        let mut ids = [None; PREFETCH_SEATS_MAX];
         for (id, seat) in ids.iter_mut().zip(seats) {
             *id = self.layout.stretch_of(*seat);
         }
-        CacheLines::warm(|lines| {
+        CacheLines::prefetch(|lines| {
             for id in ids.into_iter().flatten() {
-                self.finder.warm_stretch(id);
+                self.finder.prefetch_stretch(id);
                 if let Some(stretch) = self.layout.stretches.get(id as usize)
                     && let Some([free, .., blocked]) = self.words.get(stretch.word as usize)
                 {
@@ -147,7 +147,7 @@ impl Seats {
     }
 
     /// Moves a run's seats from one state to another. The caller must have checked that they are all in `from`.
-    pub(crate) fn shift(&mut self, run: SeatRun, from: SeatState, to: SeatState) {
+    pub(crate) fn transition(&mut self, run: SeatRun, from: SeatState, to: SeatState) {
         let moved = match self.layout.sections.get(usize::from(run.section)) {
             None => return,
             Some(Section::General { number }) => {
@@ -161,6 +161,7 @@ impl Seats {
         shift_tally(&mut self.totals, from, to, moved);
     }
 
+    /// Updates the bitmaps and counters one stretch at a time. Returns the number of seats moved.
     fn shift_seats(&mut self, run: SeatRun, from: SeatState, to: SeatState) -> u32 {
         let mut seat = run.first;
         let mut left = u32::from(run.count);

@@ -1,5 +1,8 @@
 //! Records the seats of each order, and releases them when the order is returned. An order refers to its record by
 //! `SoldNumber`.
+//!
+//! A pass or a trip is one ticket with several places. `sold_extra` counts the sold places that are not tickets of
+//! their own. `planted` switches on a deliberate bug for mutation tests.
 
 use crate::bugs::{Bug, planted};
 use crate::change::SeatState;
@@ -12,7 +15,7 @@ use crate::seating::ended::Ending;
 use crate::seating::holds::CheckedHold;
 
 #[derive(Clone, Debug)]
-pub(crate) struct Sold {
+pub(crate) struct SoldSeats {
     pub(crate) partner: PartnerId,
     pub(crate) buyer: BuyerId,
     pub(crate) channel: ChannelId,
@@ -37,8 +40,8 @@ impl Seating {
     #[inline]
     pub(crate) fn sell(&mut self, held: CheckedHold) -> (SoldNumber, Hold) {
         let hold = self.end(held, Ending::Confirmed);
-        self.shift_all(hold.seats.as_slice(), SeatState::Held, SeatState::Sold);
-        let number = self.push_sold(Sold {
+        self.transition_all(hold.seats.as_slice(), SeatState::Held, SeatState::Sold);
+        let number = self.push_sold(SoldSeats {
             partner: hold.partner,
             buyer: hold.buyer,
             channel: hold.channel,
@@ -48,9 +51,9 @@ impl Seating {
         (number, hold)
     }
 
-    pub(super) fn push_sold(&mut self, sold: Sold) -> SoldNumber {
+    pub(super) fn push_sold(&mut self, sold: SoldSeats) -> SoldNumber {
         let number = SoldNumber(self.sold.len() as u32);
-        if self.has_roles() && !sold.is_returned {
+        if self.has_inventory() && !sold.is_returned {
             self.sold_extra = self
                 .sold_extra
                 .saturating_add(self.count_extra(&sold.seats));
@@ -79,7 +82,7 @@ impl Seating {
         Some(SoldNumber((self.sold.len() as u32).checked_sub(1)?))
     }
 
-    pub(crate) fn sold(&self, SoldNumber(number): SoldNumber) -> Option<&Sold> {
+    pub(crate) fn sold(&self, SoldNumber(number): SoldNumber) -> Option<&SoldSeats> {
         self.sold.get(number as usize)
     }
 
@@ -89,7 +92,7 @@ impl Seating {
             return SeatRuns::default();
         };
         sold.is_returned = true;
-        let Sold {
+        let SoldSeats {
             partner,
             buyer,
             channel,
@@ -97,10 +100,10 @@ impl Seating {
             ..
         } = sold.clone();
         if !planted(Bug::CancelForgetsSeats) {
-            self.shift_all(seats.as_slice(), SeatState::Sold, SeatState::Free);
+            self.transition_all(seats.as_slice(), SeatState::Sold, SeatState::Free);
         }
         self.sold_extra = self.sold_extra.saturating_sub(self.count_extra(&seats));
-        let weight = self.weigh(&seats);
+        let weight = self.limit_usage(&seats);
         self.usage.subtract(partner, buyer, channel, weight);
         seats
     }
@@ -113,12 +116,12 @@ impl Seating {
         remaining: SeatRuns,
     ) {
         self.sold_extra = self.sold_extra.saturating_sub(self.count_extra(freed));
-        let weight = self.weigh(freed);
+        let weight = self.limit_usage(freed);
         if let Some(sold) = self.sold.get_mut(number as usize) {
             sold.seats = remaining;
             self.usage
                 .subtract(sold.partner, sold.buyer, sold.channel, weight);
-            self.shift_all(freed.as_slice(), SeatState::Sold, SeatState::Free);
+            self.transition_all(freed.as_slice(), SeatState::Sold, SeatState::Free);
         }
     }
 
@@ -127,7 +130,7 @@ impl Seating {
         let general = self.seats.general(run.section);
         let is_available = general.is_some_and(|general| general.free() >= run.count.into());
         if is_available {
-            self.shift_all(&[run], SeatState::Free, SeatState::Sold);
+            self.transition_all(&[run], SeatState::Free, SeatState::Sold);
             self.sold_extra = self.sold_extra.saturating_add(run.count.into());
             self.occupied.push(run);
         }
@@ -165,7 +168,7 @@ impl Seating {
                 }
             }
         }
-        self.shift_all(&runs, SeatState::Sold, SeatState::Free);
+        self.transition_all(&runs, SeatState::Sold, SeatState::Free);
         self.sold.clear();
         self.occupied.clear();
         self.sold_extra = 0;

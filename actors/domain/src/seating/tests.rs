@@ -30,7 +30,9 @@ fn stranded_single_seats_are_counted() {
             first,
             count,
         };
-        seating.seats.shift(run, SeatState::Free, SeatState::Held);
+        seating
+            .seats
+            .transition(run, SeatState::Free, SeatState::Held);
         seating.orphan_seats()
     };
     assert_eq!(take(1, 1), 1, "the first of the row");
@@ -52,7 +54,7 @@ fn oversold_seats_are_counted() {
         PartnerId(1),
         BuyerId(1),
         ChannelId(1),
-        Weight::from_seats(2),
+        LimitUsage::from_seats(2),
     );
     assert_eq!(seating.oversold_seats(), 2, "usage without held seats");
     for general in &mut seating.seats.generals {

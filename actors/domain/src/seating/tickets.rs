@@ -11,22 +11,22 @@ use crate::inventory::Trip;
 use crate::outcome::{SeatRun, SeatRuns};
 use crate::rejection::Rejection;
 use crate::seating::Seating;
-use crate::seating::roles::{Role, Roles};
+use crate::seating::roles::{Role, SectionRoles};
 
 /// How much a set of places counts towards limits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Weight {
+pub(crate) struct LimitUsage {
     /// Counts towards buyer limits and waiting-room passes. Excludes add-ons.
     pub(crate) tickets: u32,
     /// Counts towards channel quotas. A pass counts as the places that it includes, and add-ons are excluded.
     pub(crate) places: u32,
 }
 
-impl Weight {
+impl LimitUsage {
     /// Returns the weight of ordinary seats, each of which is one ticket.
     #[inline]
-    pub(crate) fn from_seats(seats: u32) -> Weight {
-        Weight {
+    pub(crate) fn from_seats(seats: u32) -> LimitUsage {
+        LimitUsage {
             tickets: seats,
             places: seats,
         }
@@ -37,7 +37,7 @@ fn count<'a>(runs: impl Iterator<Item = &'a SeatRun>) -> u32 {
     runs.fold(0, |sum, run| sum.saturating_add(run.count.into()))
 }
 
-impl Roles {
+impl SectionRoles {
     /// Returns the trip that the sorted runs cover, if any.
     pub(super) fn trip_of(&self, runs: &[SeatRun]) -> Option<Trip> {
         let legs = runs.iter().filter_map(|run| match self.role(run.section) {
@@ -51,13 +51,14 @@ impl Roles {
     }
 
     /// Returns the heads among sorted runs.
-    pub(crate) fn heads(&self, runs: &[SeatRun]) -> Vec<SeatRun> {
+    pub(crate) fn primary_places(&self, runs: &[SeatRun]) -> Vec<SeatRun> {
         let from = self.trip_of(runs).map(|trip| trip.from);
         let mut heads = runs.to_vec();
         heads.retain(|run| match self.role(run.section) {
             Role::Leg { leg, .. } => Some(*leg) == from,
             _ => true,
         });
+        // The places that a pass includes are not tickets of their own, so deduct them.
         for pass in runs {
             let Role::Pass { includes } = self.role(pass.section) else {
                 continue;
@@ -102,15 +103,15 @@ impl Roles {
     }
 
     #[cold]
-    fn weigh(&self, runs: &[SeatRun]) -> Weight {
-        let heads = self.heads(runs);
+    fn weigh(&self, runs: &[SeatRun]) -> LimitUsage {
+        let heads = self.primary_places(runs);
         let is_counted = |run: &&SeatRun| {
             !matches!(
                 self.role(run.section),
                 Role::Pass { .. } | Role::AddOn { .. }
             )
         };
-        Weight {
+        LimitUsage {
             tickets: count(heads.iter().filter(|run| !self.is_add_on(run.section))),
             places: count(runs.iter().filter(is_counted)),
         }
@@ -147,22 +148,24 @@ impl Roles {
 impl Seating {
     /// Returns the head of each ticket, in seat order.
     #[inline]
-    pub(crate) fn heads<'a>(&self, places: &'a SeatRuns) -> Cow<'a, SeatRuns> {
+    pub(crate) fn primary_places<'a>(&self, places: &'a SeatRuns) -> Cow<'a, SeatRuns> {
         match &self.roles {
             None => Cow::Borrowed(places),
-            Some(roles) => Cow::Owned(SeatRuns::from_slice(&roles.heads(places.as_slice()))),
+            Some(roles) => Cow::Owned(SeatRuns::from_slice(
+                &roles.primary_places(places.as_slice()),
+            )),
         }
     }
 
     /// Counts the tickets, including add-ons, which also have a price and a code.
     pub(crate) fn tickets_in(&self, places: &SeatRuns) -> u32 {
-        self.heads(places).seats()
+        self.primary_places(places).seats()
     }
 
     #[inline]
-    pub(crate) fn weigh(&self, places: &SeatRuns) -> Weight {
+    pub(crate) fn limit_usage(&self, places: &SeatRuns) -> LimitUsage {
         match &self.roles {
-            None => Weight::from_seats(places.seats()),
+            None => LimitUsage::from_seats(places.seats()),
             Some(roles) => roles.weigh(places.as_slice()),
         }
     }
@@ -204,12 +207,12 @@ impl Seating {
     }
 
     /// Checks that the sorted places form a valid hold or order on their own.
-    pub(crate) fn check_whole(&self, places: &SeatRuns) -> Result<(), Rejection> {
+    pub(crate) fn check_valid_combination(&self, places: &SeatRuns) -> Result<(), Rejection> {
         let Some(roles) = &self.roles else {
             return Ok(());
         };
         self.check_complete(places)?;
-        roles.check_heads(&roles.heads(places.as_slice()))
+        roles.check_heads(&roles.primary_places(places.as_slice()))
     }
 
     /// Checks that every ticket among sorted places has all its places.
@@ -217,7 +220,8 @@ impl Seating {
         let (Some(roles), runs) = (&self.roles, places.as_slice()) else {
             return Ok(());
         };
-        let expected = roles.expand(&roles.heads(runs), roles.trip_of(runs));
+        // Expanding the heads must reproduce the places exactly.
+        let expected = roles.expand(&roles.primary_places(runs), roles.trip_of(runs));
         let expected = self.seats.normalize(&expected)?;
         let mut all = expected.iter().chain(runs);
         let mismatch = all.find(|run| {

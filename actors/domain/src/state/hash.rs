@@ -1,9 +1,12 @@
 //! Hashes a sale's state with XXH3, field by field in a fixed order.
 //!
-//! Snapshots from the first release are verified with `released_hash`, so it must never change. `hash` extends it with
+//! Snapshots from the first release are verified with `legacy_hash`, so it must never change. `hash` extends it with
 //! the fields that were added later, when they are set.
 //!
 //! Every struct is destructured exhaustively, so that a new field does not compile until it is hashed.
+//!
+//! Some fields keep their released names: `trail` is the audit log, `gate` the ticket codes, `office` the after-sale
+//! state, `planes` the seat bitmaps, and `trials` the number of test-mode resets.
 
 mod payments;
 mod prices;
@@ -24,12 +27,12 @@ use crate::ticket::{Reissued, TicketCodes, TicketNumber};
 use crate::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
 
 /// A hasher that buffers its input, because hashing one word at a time is slow.
-struct Words {
+struct WordHasher {
     hasher: Xxh3,
     buffer: Vec<u8>,
 }
 
-impl Words {
+impl WordHasher {
     fn add(&mut self, word: u64) {
         self.buffer.extend_from_slice(&word.to_le_bytes());
         if self.buffer.len() >= 64 * 1024 {
@@ -51,11 +54,11 @@ impl Words {
 impl SaleState {
     /// Hashes the complete state.
     pub fn hash(&self) -> u64 {
-        let mut base = self.released_hash();
+        let mut base = self.legacy_hash();
         if !self.trail.is_empty() {
             base = xxh3_64_with_seed(&self.trail.to_bytes(), base);
         }
-        if self.ended != self.released_endings() {
+        if self.ended != self.legacy_ended_holds() {
             let order: Vec<u8> = self.ended.iter().map(|hold| hold.ending as u8).collect();
             base = xxh3_64_with_seed(&order, base);
         }
@@ -75,7 +78,7 @@ impl SaleState {
         {
             return base;
         }
-        let mut words = Words {
+        let mut words = WordHasher {
             hasher: Xxh3::with_seed(base),
             buffer: Vec::new(),
         };
@@ -121,14 +124,14 @@ impl SaleState {
     }
 
     /// Returns the ended holds in the order that the first release requires: the confirmed ones first.
-    pub fn released_endings(&self) -> Vec<EndedHold> {
+    pub fn legacy_ended_holds(&self) -> Vec<EndedHold> {
         let mut ended = self.ended.clone();
         ended.sort_by_key(|hold| hold.ending != Ending::Confirmed);
         ended
     }
 
     /// Hashes the fields that the first release had, exactly as that release did.
-    pub fn released_hash(&self) -> u64 {
+    pub fn legacy_hash(&self) -> u64 {
         let SaleState {
             venue,
             rules,
@@ -158,7 +161,7 @@ impl SaleState {
             seasons: _,
             vault: _,
         } = self;
-        let mut words = Words {
+        let mut words = WordHasher {
             hasher: Xxh3::with_seed(*hash_seed),
             buffer: Vec::new(),
         };
@@ -170,7 +173,7 @@ impl SaleState {
         hash_all(planes, &mut words, hash_planes);
         hash_all(holds, &mut words, hash_hold);
         hash_all(orders, &mut words, hash_order);
-        hash_all(&self.released_endings(), &mut words, hash_ended);
+        hash_all(&self.legacy_ended_holds(), &mut words, hash_ended);
         hash_all(successes, &mut words, hash_success);
         hash_all(rejections, &mut words, hash_rejection);
         hash_all(
@@ -192,17 +195,27 @@ impl SaleState {
         words.flush();
         words.hasher.digest()
     }
+
+    #[deprecated = "renamed to `legacy_ended_holds`"]
+    pub fn released_endings(&self) -> Vec<EndedHold> {
+        self.legacy_ended_holds()
+    }
+
+    #[deprecated = "renamed to `legacy_hash`"]
+    pub fn released_hash(&self) -> u64 {
+        self.legacy_hash()
+    }
 }
 
 /// Hashes a list, prefixed with its length so that different states cannot produce the same input.
-fn hash_all<T>(items: &[T], words: &mut Words, hash: impl Fn(&T, &mut Words)) {
+fn hash_all<T>(items: &[T], words: &mut WordHasher, hash: impl Fn(&T, &mut WordHasher)) {
     words.add(items.len() as u64);
     for item in items {
         hash(item, words);
     }
 }
 
-fn hash_ticket_codes(TicketCodes { secret, reissued }: &TicketCodes, words: &mut Words) {
+fn hash_ticket_codes(TicketCodes { secret, reissued }: &TicketCodes, words: &mut WordHasher) {
     let secret = secret.as_ref().map_or(&[][..], |secret| secret);
     hash_all(secret, words, |byte, words| words.add(u64::from(*byte)));
     hash_all(reissued, words, |entry, words| {
@@ -214,13 +227,13 @@ fn hash_ticket_codes(TicketCodes { secret, reissued }: &TicketCodes, words: &mut
     });
 }
 
-fn hash_text(text: &str, words: &mut Words) {
+fn hash_text(text: &str, words: &mut WordHasher) {
     hash_all(text.as_bytes(), words, |byte, words| {
         words.add(u64::from(*byte))
     });
 }
 
-fn hash_venue(Venue { sections }: &Venue, words: &mut Words) {
+fn hash_venue(Venue { sections }: &Venue, words: &mut WordHasher) {
     hash_all(sections, words, |section, words| match section {
         SectionPlan::Seated {
             focal_x,
@@ -250,13 +263,13 @@ fn hash_seat(
         attributes,
         aisle_after,
     }: &SeatPlan,
-    words: &mut Words,
+    words: &mut WordHasher,
 ) {
     words.add(u64::from(*x as u32) << 32 | u64::from(*y as u32));
     words.add(u64::from(*category) << 16 | u64::from(attributes.0) << 8 | u64::from(*aisle_after));
 }
 
-fn hash_rules(rules: &SaleRules, words: &mut Words) {
+fn hash_rules(rules: &SaleRules, words: &mut WordHasher) {
     let SaleRules {
         hold_ttl_ms,
         hold_life_max_ms,
@@ -292,7 +305,7 @@ fn hash_rules(rules: &SaleRules, words: &mut Words) {
     );
 }
 
-fn hash_planes(planes: &SectionPlanes, words: &mut Words) {
+fn hash_planes(planes: &SectionPlanes, words: &mut WordHasher) {
     match planes {
         SectionPlanes::Seated {
             seats,
@@ -317,11 +330,11 @@ fn hash_planes(planes: &SectionPlanes, words: &mut Words) {
     }
 }
 
-fn hash_runs(seats: &SeatRuns, words: &mut Words) {
+fn hash_runs(seats: &SeatRuns, words: &mut WordHasher) {
     hash_all(seats.as_slice(), words, |run, words| words.add(run.word()));
 }
 
-fn hash_hold(hold: &Hold, words: &mut Words) {
+fn hash_hold(hold: &Hold, words: &mut WordHasher) {
     let Hold {
         id,
         buyer,
@@ -344,7 +357,7 @@ fn hash_hold(hold: &Hold, words: &mut Words) {
     hash_runs(seats, words);
 }
 
-fn hash_order(order: &Order, words: &mut Words) {
+fn hash_order(order: &Order, words: &mut WordHasher) {
     let Order {
         id,
         hold,
@@ -377,7 +390,7 @@ fn hash_order(order: &Order, words: &mut Words) {
     hash_runs(seats, words);
 }
 
-fn hash_ended(EndedHold { hold, ending }: &EndedHold, words: &mut Words) {
+fn hash_ended(EndedHold { hold, ending }: &EndedHold, words: &mut WordHasher) {
     words.add_id(hold.0);
     words.add(match ending {
         Ending::Confirmed => 1,
@@ -386,7 +399,7 @@ fn hash_ended(EndedHold { hold, ending }: &EndedHold, words: &mut Words) {
     });
 }
 
-fn hash_success(success: &RememberedSuccess, words: &mut Words) {
+fn hash_success(success: &RememberedSuccess, words: &mut WordHasher) {
     let RememberedSuccess {
         partner,
         key,
@@ -412,7 +425,7 @@ fn hash_success(success: &RememberedSuccess, words: &mut Words) {
     hash_runs(seats, words);
 }
 
-fn hash_rejection(remembered: &RememberedRejection, words: &mut Words) {
+fn hash_rejection(remembered: &RememberedRejection, words: &mut WordHasher) {
     let RememberedRejection {
         partner,
         key,

@@ -1,6 +1,8 @@
 //! Rebuilds a sale from its exported state, including its caches and counters.
 //!
 //! All input is validated: an inconsistent state returns an error and never panics.
+//!
+//! `planted` switches on a deliberate bug for mutation tests.
 
 use crate::after_sale::AfterSale;
 use crate::bounds::TIME_MAX_MS;
@@ -8,7 +10,7 @@ use crate::bugs::{Bug, planted};
 use crate::order::{Order, OrderState};
 use crate::orders::OrderRecord;
 use crate::sale::Sale;
-use crate::seating::Sold;
+use crate::seating::SoldSeats;
 use crate::state::SaleState;
 use crate::vault::Vault;
 use crate::venue::VenueError;
@@ -136,6 +138,7 @@ impl Sale {
             sale.seating
                 .set_roles(roles.and_then(Result::ok).ok_or(StateError::Office)?);
         }
+        // Rebuild the seat states from blocks, holds and orders, and then compare them with the stored bitmaps.
         let restored = sale.seating.restore_blocked(&planes);
         restored.map_err(|section| StateError::Planes { section })?;
 
@@ -148,6 +151,7 @@ impl Sale {
         for (at, order) in orders.into_iter().enumerate() {
             sale.restore_order(order).ok_or(StateError::Order { at })?;
         }
+        // The standing places of cancelled tickets stay taken while their visitors are inside.
         let cases = after_sale.iter().flat_map(|it| &it.cases);
         for run in cases.flat_map(|(_, case)| case.occupied()) {
             if !sale.seating.occupy_standing(*run) {
@@ -202,7 +206,11 @@ impl Sale {
             }
             *sale.after_sale = AfterSale::new(hash_seed, after_sale);
         }
-        let places = |number| sale.orders.nth(number).map(|order| sale.issued(order));
+        let places = |number| {
+            sale.orders
+                .nth(number)
+                .map(|order| sale.issued_ticket_count(order))
+        };
         if !ticket_codes.is_valid(places) {
             return Err(StateError::Gate);
         }
@@ -238,7 +246,7 @@ impl Sale {
             state,
         } = order;
         let new = self.orders.check_new(id).ok()?;
-        let sold = self.seating.restore_sold(Sold {
+        let sold = self.seating.restore_sold(SoldSeats {
             partner,
             buyer,
             channel,

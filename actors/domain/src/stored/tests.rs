@@ -1,4 +1,8 @@
 //! Tests that adding fields to a stored record keeps its released encoding, and that encodings stay canonical.
+//!
+//! In `stored!`, `[ID: TAG field]` declares extension fields. Those that are set are encoded as a *block*: a marker,
+//! each 16-bit tag with its value, and the tag 0. An enum variant's marker is `0xfe` and its number. `added` is an
+//! older way to append fields.
 
 use super::*;
 
@@ -103,6 +107,7 @@ fn unset_extensions_leave_the_released_bytes() {
 #[test]
 fn block_holds_only_the_fields_that_are_set() {
     let marker = [0xff, 0xfe, 0xfe, 0xfe, 0xe9, 0xfd, 0, 0x80];
+    // Tag 1, the value 5 and the end tag come before the released bytes.
     let expected = [&marker[..], &[1, 0, 5, 0, 0], &row(0).to_bytes()].concat();
     assert_eq!(noted(0, 5).to_bytes(), expected);
     assert_eq!(

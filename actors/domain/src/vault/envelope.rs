@@ -58,7 +58,7 @@ impl Envelope {
     /// Identifies the ciphertext, and reveals nothing about the texts.
     #[doc(hidden)]
     pub fn fingerprint(&self) -> u128 {
-        crate::after_sale::key_of(&self.sealed)
+        crate::after_sale::hash_key(&self.sealed)
     }
 
     pub(crate) fn is_valid(&self) -> bool {

@@ -2,6 +2,8 @@
 //! that a token buys no more than it allows, whichever node it is presented to.
 //!
 //! These visitors never joined this room, so they appear in no lane and in no evidence.
+//!
+//! `planted` switches on a deliberate bug for mutation tests.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,7 +20,7 @@ pub struct Token {
 }
 
 /// Tokens with a longer lifetime are rejected, so that their usage need not be stored indefinitely.
-pub const TOKEN_LIFE_MAX_MS: u64 = 86_400_000;
+pub const TOKEN_TTL_MAX_MS: u64 = 86_400_000;
 
 /// The tickets held or bought with each unexpired token.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -31,7 +33,7 @@ pub(super) struct TokenUsage {
 
 /// The stored form of one visitor's token usage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct OutsideState {
+pub struct TokenUsageState {
     pub partner: PartnerId,
     pub visitor: VisitorId,
     pub ends_ms: u64,
@@ -50,7 +52,7 @@ impl TokenUsage {
         if token.ends_ms <= now_ms {
             return Err(Refusal::PassExpired);
         }
-        if token.ends_ms > now_ms.saturating_add(TOKEN_LIFE_MAX_MS) {
+        if token.ends_ms > now_ms.saturating_add(TOKEN_TTL_MAX_MS) {
             return Err(Refusal::PassInvalid(PassFault::LivesTooLong));
         }
         let entry = self.taken.get(&(partner, visitor));
@@ -112,10 +114,10 @@ impl TokenUsage {
         self.expiries.first().map(|(ends_ms, ..)| *ends_ms)
     }
 
-    pub(super) fn export(&self) -> Vec<OutsideState> {
+    pub(super) fn export(&self) -> Vec<TokenUsageState> {
         let taken = self.taken.iter();
         taken
-            .map(|((partner, visitor), (ends_ms, taken))| OutsideState {
+            .map(|((partner, visitor), (ends_ms, taken))| TokenUsageState {
                 partner: *partner,
                 visitor: *visitor,
                 ends_ms: *ends_ms,
@@ -125,14 +127,14 @@ impl TokenUsage {
     }
 
     /// Returns `None` if the list is unsorted or has duplicates.
-    pub(super) fn restore(states: &[OutsideState]) -> Option<TokenUsage> {
-        let key = |state: &OutsideState| (state.partner, state.visitor);
+    pub(super) fn restore(states: &[TokenUsageState]) -> Option<TokenUsage> {
+        let key = |state: &TokenUsageState| (state.partner, state.visitor);
         if !states.is_sorted_by(|a, b| key(a) < key(b)) {
             return None;
         }
         let mut usage = TokenUsage::default();
         for state in states {
-            let OutsideState {
+            let TokenUsageState {
                 partner,
                 visitor,
                 ends_ms,

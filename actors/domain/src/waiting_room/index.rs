@@ -101,6 +101,7 @@ impl Segment {
         block.get_mut(at & ((1 << BLOCK_BITS) - 1))
     }
 
+    /// Returns the first bucket to probe. It scales bits 24 to 55 of the hash, because the top 8 select the segment.
     fn home(&self, hash: u64) -> usize {
         let share = (hash >> 24) & u64::from(u32::MAX);
         (share.wrapping_mul(self.bucket_count() as u64) >> 32) as usize

@@ -3,6 +3,9 @@
 //!
 //! A party is skipped while too few tickets are left for all of it. It stays ahead of everyone who was behind it, and
 //! is admitted as soon as there are enough.
+//!
+//! A visitor's *number* is their arrival order across all lanes. `planted` switches on a deliberate bug for mutation
+//! tests.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -95,13 +98,14 @@ impl Lane {
     }
 
     /// Adds the weight to the credit; returns the weight.
-    pub(super) fn earn(&mut self) -> i64 {
+    pub(super) fn accrue_credit(&mut self) -> i64 {
         self.credit = self.credit.saturating_add(self.weight);
         self.weight
     }
 
-    pub(super) fn pay(&mut self, price: i64) {
-        self.credit = self.credit.saturating_sub(price);
+    /// Charges the lane for one admission.
+    pub(super) fn charge_credit(&mut self, total_weight: i64) {
+        self.credit = self.credit.saturating_sub(total_weight);
         if self.waiting <= 1 {
             // The lane is about to be empty, so its next visitor starts without debt or savings.
             self.credit = 0;
@@ -185,7 +189,7 @@ impl Lane {
 
     /// Replays an admission during a restore. Returns `false` if it is out of order, unless the visitor had been
     /// skipped.
-    pub(super) fn restore_release(&mut self, number: u32, was_skipped: bool) -> bool {
+    pub(super) fn restore_admission(&mut self, number: u32, was_skipped: bool) -> bool {
         match self.place(number) {
             Some(place) if place >= self.cursor => {
                 self.cursor = place.saturating_add(1);

@@ -1,5 +1,8 @@
 //! Takes visitors out of the waiting room when they leave or an operator removes them. Both are recorded in the
 //! published evidence from which anyone can verify the queue.
+//!
+//! An admitted visitor has a *pass* to hold tickets. `visitor_counts` counts the visitors in each state, and its `at_the_desk`
+//! counts those with an unused pass. `planted` switches on a deliberate bug for mutation tests.
 
 use super::visitors::{KeyMatch, Visitor};
 use super::{Reason, Refusal, Removal, VisitorPhase, WaitingRoom};
@@ -88,23 +91,24 @@ impl WaitingRoom {
                 if let Some(lane) = self.lanes.get_mut(usize::from(lane)) {
                     lane.drop_out(number);
                 }
-                self.census.waiting = self.census.waiting.saturating_sub(1);
+                self.visitor_counts.waiting = self.visitor_counts.waiting.saturating_sub(1);
             }
             VisitorPhase::Admitted => {
                 let spent = self.passes.remove(&number).map_or(0, |pass| pass.spent);
                 if spent == 0 {
-                    self.census.at_the_desk = self.census.at_the_desk.saturating_sub(1);
+                    self.visitor_counts.at_the_desk =
+                        self.visitor_counts.at_the_desk.saturating_sub(1);
                 }
                 self.drop_stale_expiries();
             }
         }
         let phase = match reason {
             Reason::Left => {
-                self.census.left = self.census.left.saturating_add(1);
+                self.visitor_counts.left = self.visitor_counts.left.saturating_add(1);
                 VisitorPhase::Left
             }
             Reason::Rule(_) => {
-                self.census.removed = self.census.removed.saturating_add(1);
+                self.visitor_counts.removed = self.visitor_counts.removed.saturating_add(1);
                 VisitorPhase::Removed
             }
         };

@@ -11,15 +11,21 @@
 //! 3. **Latency.** The rate grows by at most 50% per second, and falls by 20% per second while holds are too slow.
 //!
 //! The controller uses no clock, floats or randomness. The leader's admission task samples about four times per second,
-//! and stops the controller's time while visitors cannot use their passes (`Pace::stand_still`). After a failover, the
+//! and stops the controller's time while visitors cannot use their passes (`AdmissionPacer::sample_while_paused`). After a failover, the
 //! new leader resumes at the room's recent rate without a burst, and relearns its estimates.
+//!
+//! To *release* a visitor is to admit them, which gives them a *pass* to hold tickets. `at_the_desk` counts unused
+//! passes. `ShowUpEstimator` estimates how many of them will still be used.
 
 mod presence;
 
-use presence::{ONE, Presence};
+use presence::{ONE, ShowUpEstimator};
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::LoadSample as Look;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{AdmissionLimits as Ceilings, AdmissionPacer as Pace};
 
 /// The fixed-point unit. Rates and fractions in this file are in thousandths.
 const WHOLE: u64 = 1000;
@@ -38,23 +44,23 @@ const RATE_MIN: u64 = 1_000;
 const GROWTH: u64 = 1_500;
 const FALL: u64 = 800;
 
-/// Admissions may exceed supply by what the sale serves in this time, plus `OVER_TICKETS`. Otherwise the last seats
+/// Admissions may exceed supply by what the sale serves in this time, plus `EXCESS_TICKETS`. Otherwise the last seats
 /// would be offered to one visitor at a time.
-const OVER_MS: u64 = 2_000;
-const OVER_TICKETS: u64 = 10;
-/// Caps that excess, in thousandths of the passes used. A fast sale could otherwise admit everyone within `OVER_MS`,
+const EXCESS_MS: u64 = 2_000;
+const EXCESS_TICKETS: u64 = 10;
+/// Caps that excess, in thousandths of the passes used. A fast sale could otherwise admit everyone within `EXCESS_MS`,
 /// and the quickest would win.
-const OVER_OF_USES: u64 = 10;
+const EXCESS_SHARE_MAX: u64 = 10;
 
 /// A visitor's expected time to choose seats, in thousandths of the pass's lifetime.
-const CHOOSING_OF_LIFE: u64 = 200;
+const CHOOSING_SHARE: u64 = 200;
 const CHOOSING_MAX_MS: u64 = 300_000;
 /// The number of purchases after which their mean size is used as a prediction.
 const USES_TYPICAL: u64 = 5;
 
 /// The operator's limits on admission.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Ceilings {
+pub struct AdmissionLimits {
     /// The maximum number of admissions per minute.
     pub per_minute: Option<u32>,
     /// The maximum number of visitors with an unused pass.
@@ -63,9 +69,9 @@ pub struct Ceilings {
     pub hold_ms: u32,
 }
 
-impl Default for Ceilings {
-    fn default() -> Ceilings {
-        Ceilings {
+impl Default for AdmissionLimits {
+    fn default() -> AdmissionLimits {
+        AdmissionLimits {
             per_minute: None,
             at_the_desk: None,
             hold_ms: 250,
@@ -101,7 +107,7 @@ pub struct LoadSample<'a> {
 
 /// Returns how long a newly admitted visitor is expected to need to choose seats.
 pub fn choosing_ms(pass_life_ms: u32) -> u64 {
-    ratio(pass_life_ms.into(), CHOOSING_OF_LIFE, WHOLE).min(CHOOSING_MAX_MS)
+    ratio(pass_life_ms.into(), CHOOSING_SHARE, WHOLE).min(CHOOSING_MAX_MS)
 }
 
 impl LoadSample<'_> {
@@ -111,14 +117,14 @@ impl LoadSample<'_> {
 }
 
 #[derive(Clone, Debug)]
-pub struct Pace {
-    ceilings: Ceilings,
+pub struct AdmissionPacer {
+    ceilings: AdmissionLimits,
     rate: u64,
     capacity: u64,
-    aim: u64,
+    effective_rate: u64,
     /// Admissions that have accrued but not been used, in thousandths of a visitor.
     credit: u64,
-    presence: Presence,
+    presence: ShowUpEstimator,
     /// The time and `released` count of the last sample.
     last: Option<(u64, u64)>,
     /// The time of the first sample. Earlier passes are not tracked.
@@ -128,15 +134,15 @@ pub struct Pace {
     was_paused: bool,
 }
 
-impl Pace {
-    pub fn new(ceilings: Ceilings) -> Pace {
-        Pace {
+impl AdmissionPacer {
+    pub fn new(ceilings: AdmissionLimits) -> AdmissionPacer {
+        AdmissionPacer {
             ceilings,
             rate: RATE_INITIAL,
             capacity: 0,
-            aim: 0,
+            effective_rate: 0,
             credit: 0,
-            presence: Presence::default(),
+            presence: ShowUpEstimator::default(),
             last: None,
             began_ms: 0,
             first_release_ms: None,
@@ -145,12 +151,12 @@ impl Pace {
     }
 
     /// Starts from the previous leader's rate, in thousandths of a visitor per second.
-    pub fn resume(mut self, rate: u64) -> Pace {
+    pub fn resume(mut self, rate: u64) -> AdmissionPacer {
         self.rate = self.rate.max(rate);
         self
     }
 
-    pub fn set_ceilings(&mut self, ceilings: Ceilings) {
+    pub fn set_ceilings(&mut self, ceilings: AdmissionLimits) {
         self.ceilings = ceilings;
     }
 
@@ -161,8 +167,8 @@ impl Pace {
 
     /// Returns the effective rate: `rate`, or less if few visitors or tickets are left. It is 0 until the second
     /// sample.
-    pub fn aim(&self) -> u64 {
-        self.aim
+    pub fn effective_rate(&self) -> u64 {
+        self.effective_rate
     }
 
     /// Returns the estimated capacity, in thousandths of a pass per second, if there is an estimate yet.
@@ -170,7 +176,7 @@ impl Pace {
         (self.capacity > 0).then_some(self.capacity)
     }
 
-    /// Processes a sample, and returns the cumulative number of visitors to admit: see `WaitingRoom::release`.
+    /// Processes a sample, and returns the cumulative number of visitors to admit: see `WaitingRoom::record_admitted`.
     pub fn sample(&mut self, sample: &LoadSample<'_>) -> u64 {
         self.presence.set_choosing_time(sample.choosing_ms());
         self.presence.advance(sample.at_ms);
@@ -186,7 +192,7 @@ impl Pace {
             return sample.released;
         };
         self.presence
-            .release(sample.released.saturating_sub(released));
+            .record_admitted(sample.released.saturating_sub(released));
         if sample.released > released {
             self.first_release_ms.get_or_insert(sample.at_ms);
         }
@@ -204,7 +210,7 @@ impl Pace {
             .min(self.rate.saturating_add(WHOLE));
         let limit = sample.waiting.min(self.headroom(sample));
         let limit_rate = ratio(limit.saturating_mul(WHOLE), 1000, elapsed_ms);
-        self.aim = self.rate.min(limit_rate);
+        self.effective_rate = self.rate.min(limit_rate);
         let admitted = ratio(self.credit, 1, WHOLE).min(limit);
         self.credit = self.credit.saturating_sub(admitted.saturating_mul(WHOLE));
         sample.released.saturating_add(admitted)
@@ -212,7 +218,7 @@ impl Pace {
 
     /// Processes a sample taken while visitors cannot see their turn or use their passes. No credit accrues, the rate
     /// stays the same, and the time does not count towards no-shows.
-    pub fn stand_still(&mut self, sample: &LoadSample<'_>) {
+    pub fn sample_while_paused(&mut self, sample: &LoadSample<'_>) {
         let now = (sample.at_ms, sample.released);
         if self.last.is_none() {
             self.began_ms = sample.at_ms;
@@ -221,7 +227,7 @@ impl Pace {
         // The admissions decided at the previous sample appear only in this one.
         if sample.released > released {
             self.presence
-                .release(sample.released.saturating_sub(released));
+                .record_admitted(sample.released.saturating_sub(released));
             self.first_release_ms.get_or_insert(last_ms);
         }
         sample
@@ -233,7 +239,7 @@ impl Pace {
         let halted_ms = sample.at_ms.saturating_sub(last_ms);
         self.began_ms = self.began_ms.saturating_add(halted_ms);
         self.first_release_ms = self.first_release_ms.map(|ms| ms.saturating_add(halted_ms));
-        (self.credit, self.aim, self.was_paused) = (0, 0, true);
+        (self.credit, self.effective_rate, self.was_paused) = (0, 0, true);
     }
 
     /// Updates the capacity estimate from throughput and utilisation.
@@ -259,7 +265,7 @@ impl Pace {
     fn adjust_rate(&mut self, sample: &LoadSample<'_>, elapsed_ms: u64) {
         let grown = scaled(self.rate, GROWTH, elapsed_ms);
         let fallen = scaled(self.rate, FALL, elapsed_ms);
-        let aim = match self.capacity {
+        let target = match self.capacity {
             0 => grown,
             capacity => ratio(ratio(capacity, BUSY_TARGET, WHOLE), ONE, self.turnout()),
         };
@@ -269,7 +275,7 @@ impl Pace {
         self.rate = if sample.hold_p99_ms > self.ceilings.hold_ms {
             fallen
         } else {
-            grown.min(aim)
+            grown.min(target)
         }
         .max(RATE_MIN)
         .min(ceiling);
@@ -284,20 +290,21 @@ impl Pace {
             return 0;
         }
         // Work out how many more purchases would sell out, and how many admissions yield that many.
-        let may_promise = sample.free.saturating_add(OVER_TICKETS);
+        let ticket_budget = sample.free.saturating_add(EXCESS_TICKETS);
         if !self.presence.covers_choosing_time() {
-            let passes = may_promise.div_ceil(self.tickets_per_chooser(sample));
+            // The no-show rate is not known yet, so assume that everyone who is still choosing will buy.
+            let passes = ticket_budget.div_ceil(self.tickets_per_chooser(sample));
             return by_operator.min(passes.saturating_sub(self.still_choosing(sample)));
         }
         let passes = match sample.uses {
-            0 => may_promise,
-            uses => ratio(may_promise, uses, sample.tickets.max(1)),
+            0 => ticket_budget,
+            uses => ratio(ticket_budget, uses, sample.tickets.max(1)),
         };
-        let over = ratio(self.capacity, OVER_MS, WHOLE.saturating_mul(1000));
-        let over = over.min(ratio(sample.uses, OVER_OF_USES, WHOLE));
+        let excess = ratio(self.capacity, EXCESS_MS, WHOLE.saturating_mul(1000));
+        let excess = excess.min(ratio(sample.uses, EXCESS_SHARE_MAX, WHOLE));
         // The estimate does not know about expired passes, so cap it by the actual number of unused ones.
         let expected = self.presence.expected().min(sample.at_the_desk);
-        let more = passes.saturating_add(over).saturating_sub(expected);
+        let more = passes.saturating_add(excess).saturating_sub(expected);
         by_operator.min(ratio(more, ONE, self.turnout()))
     }
 
@@ -333,6 +340,16 @@ impl Pace {
     #[deprecated = "renamed to `sample`"]
     pub fn look(&mut self, sample: &LoadSample<'_>) -> u64 {
         self.sample(sample)
+    }
+
+    #[deprecated = "renamed to `effective_rate`"]
+    pub fn aim(&self) -> u64 {
+        self.effective_rate()
+    }
+
+    #[deprecated = "renamed to `sample_while_paused`"]
+    pub fn stand_still(&mut self, sample: &LoadSample<'_>) {
+        self.sample_while_paused(sample)
     }
 }
 

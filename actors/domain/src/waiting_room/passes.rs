@@ -1,5 +1,7 @@
 //! A *pass* lets an admitted visitor hold a limited number of tickets until it expires. This file charges holds to
 //! passes, credits unpaid tickets back, and expires passes.
+//!
+//! `census.at_the_desk` counts the passes with no tickets charged to them.
 
 use crate::ids::{PartnerId, VisitorId};
 use crate::rejection::PassFault;
@@ -34,6 +36,7 @@ impl WaitingRoom {
             .expiries
             .partition_point(|(ends_ms, _)| *ends_ms <= since);
         let admitted = self.expiries.len().saturating_sub(before) as u64;
+        // Convert from visitors per millisecond to thousandths of a visitor per second.
         admitted
             .saturating_mul(1_000_000)
             .checked_div(RECENT_MS)
@@ -41,7 +44,7 @@ impl WaitingRoom {
     }
 
     /// Counts the visitors who were admitted so recently that they may still be choosing seats.
-    pub fn let_in_lately(&self, now_ms: u64) -> u64 {
+    pub fn recently_admitted(&self, now_ms: u64) -> u64 {
         let life_ms = self.plan.pass_life_ms;
         let ends_ms = now_ms.saturating_add(life_ms.into());
         let since = ends_ms.saturating_sub(super::pace::choosing_ms(life_ms));
@@ -52,7 +55,7 @@ impl WaitingRoom {
     }
 
     /// Checks that a visitor's pass covers this many more tickets.
-    pub fn may_spend(
+    pub fn check_pass(
         &self,
         visitor: VisitorId,
         partner: PartnerId,
@@ -83,8 +86,8 @@ impl WaitingRoom {
         }
     }
 
-    /// Works like `may_spend` for a token from a partner's own waiting room.
-    pub fn may_take_outside(
+    /// Works like `check_pass` for a token from a partner's own waiting room.
+    pub fn check_external_token(
         &self,
         visitor: VisitorId,
         partner: PartnerId,
@@ -103,7 +106,7 @@ impl WaitingRoom {
             .check(visitor, partner, token, tickets, now_ms)
     }
 
-    pub fn take_outside(
+    pub fn spend_external_token(
         &mut self,
         visitor: VisitorId,
         partner: PartnerId,
@@ -113,7 +116,7 @@ impl WaitingRoom {
         self.external.take(visitor, partner, token, tickets);
     }
 
-    /// Charges tickets to a visitor's pass. The caller must have checked `may_spend`.
+    /// Charges tickets to a visitor's pass. The caller must have checked `check_pass`.
     pub fn spend(&mut self, visitor: VisitorId, partner: PartnerId, tickets: u32) {
         let tickets = u16::try_from(tickets).unwrap_or(u16::MAX);
         let Some((number, _)) = self.visitors.find(visitor, partner) else {
@@ -123,13 +126,13 @@ impl WaitingRoom {
             return;
         };
         if pass.spent == 0 && tickets > 0 {
-            self.census.at_the_desk = self.census.at_the_desk.saturating_sub(1);
+            self.visitor_counts.at_the_desk = self.visitor_counts.at_the_desk.saturating_sub(1);
         }
         pass.spent = pass.spent.saturating_add(tickets);
     }
 
     /// Credits unpaid tickets back to a visitor's token or pass, unless it has expired.
-    pub fn give_back(&mut self, visitor: VisitorId, partner: PartnerId, tickets: u32) {
+    pub fn credit_tickets(&mut self, visitor: VisitorId, partner: PartnerId, tickets: u32) {
         if self.external.credit(visitor, partner, tickets) {
             return;
         }
@@ -141,7 +144,7 @@ impl WaitingRoom {
             return;
         };
         if pass.spent > 0 && pass.spent <= tickets {
-            self.census.at_the_desk = self.census.at_the_desk.saturating_add(1);
+            self.visitor_counts.at_the_desk = self.visitor_counts.at_the_desk.saturating_add(1);
         }
         pass.spent = pass.spent.saturating_sub(tickets);
     }
@@ -152,15 +155,58 @@ impl WaitingRoom {
         };
         let phase = match pass.spent {
             0 => {
-                self.census.at_the_desk = self.census.at_the_desk.saturating_sub(1);
-                self.census.expired = self.census.expired.saturating_add(1);
+                self.visitor_counts.at_the_desk = self.visitor_counts.at_the_desk.saturating_sub(1);
+                self.visitor_counts.expired = self.visitor_counts.expired.saturating_add(1);
                 VisitorPhase::Expired
             }
             _ => {
-                self.census.served = self.census.served.saturating_add(1);
+                self.visitor_counts.served = self.visitor_counts.served.saturating_add(1);
                 VisitorPhase::Served
             }
         };
         self.visitors.set_phase(number, phase);
+    }
+
+    #[deprecated = "renamed to `recently_admitted`"]
+    pub fn let_in_lately(&self, now_ms: u64) -> u64 {
+        self.recently_admitted(now_ms)
+    }
+
+    #[deprecated = "renamed to `check_pass`"]
+    pub fn may_spend(
+        &self,
+        visitor: VisitorId,
+        partner: PartnerId,
+        tickets: u32,
+    ) -> Result<(), Refusal> {
+        self.check_pass(visitor, partner, tickets)
+    }
+
+    #[deprecated = "renamed to `check_external_token`"]
+    pub fn may_take_outside(
+        &self,
+        visitor: VisitorId,
+        partner: PartnerId,
+        token: Token,
+        tickets: u32,
+        now_ms: u64,
+    ) -> Result<(), Refusal> {
+        self.check_external_token(visitor, partner, token, tickets, now_ms)
+    }
+
+    #[deprecated = "renamed to `spend_external_token`"]
+    pub fn take_outside(
+        &mut self,
+        visitor: VisitorId,
+        partner: PartnerId,
+        token: Token,
+        tickets: u32,
+    ) {
+        self.spend_external_token(visitor, partner, token, tickets)
+    }
+
+    #[deprecated = "renamed to `credit_tickets`"]
+    pub fn give_back(&mut self, visitor: VisitorId, partner: PartnerId, tickets: u32) {
+        self.credit_tickets(visitor, partner, tickets)
     }
 }

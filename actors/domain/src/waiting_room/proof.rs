@@ -1,5 +1,8 @@
 //! Produces the evidence from which anyone can verify the waiting room's shuffle, and each visitor's Merkle proof of
 //! having been in it.
+//!
+//! The *lobby* is everyone who joined before the sale opened. The *commitment* is the seed's hash, published in
+//! advance, and the *beacon* is a public random value that is mixed into the seed.
 
 use sha2::{Digest as _, Sha256};
 
@@ -29,7 +32,11 @@ impl WaitingRoom {
     }
 
     /// Returns a visitor's number and Merkle proof, or `None` if they joined after the lobby closed.
-    pub fn path(&self, visitor: VisitorId, partner: PartnerId) -> Option<(u32, Vec<Hash>)> {
+    pub fn inclusion_proof(
+        &self,
+        visitor: VisitorId,
+        partner: PartnerId,
+    ) -> Option<(u32, Vec<Hash>)> {
         let (number, _) = self.visitors.find(visitor, partner)?;
         let leaf = |number: u64| self.leaf(number as u32);
         Some((number, self.tree.path(u64::from(number), leaf)?))
@@ -45,14 +52,19 @@ impl WaitingRoom {
     }
 
     /// Returns the ID under which the evidence lists a visitor.
-    pub(super) fn listed_as(&self, number: u32, visitor: VisitorId) -> VisitorId {
-        shuffle::listed_as(visitor, self.salt(number))
+    pub(super) fn published_id(&self, number: u32, visitor: VisitorId) -> VisitorId {
+        shuffle::published_id(visitor, self.salt(number))
     }
 
     fn leaf(&self, number: u32) -> Hash {
         self.visitors.get(number).map_or([0; 32], |visitor| {
-            let id = self.listed_as(number, visitor.id());
+            let id = self.published_id(number, visitor.id());
             shuffle::leaf(number, id, visitor.lane, visitor.party)
         })
+    }
+
+    #[deprecated = "renamed to `inclusion_proof`"]
+    pub fn path(&self, visitor: VisitorId, partner: PartnerId) -> Option<(u32, Vec<Hash>)> {
+        self.inclusion_proof(visitor, partner)
     }
 }

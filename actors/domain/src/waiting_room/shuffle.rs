@@ -23,6 +23,9 @@ use crate::waiting_room::{Reason, Removal};
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::Mismatch as Misfit;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{EvidenceEntry as Line, published_id as listed_as};
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Seed(pub Hash);
 
@@ -74,7 +77,7 @@ impl Seed {
 
 /// Returns the visitor's key or, with a salt, their alias: the first 16 bytes of SHA-256(salt ‖ key). The salt stops
 /// readers from guessing a customer number, and the hash stops the seller from assigning one entry to two visitors.
-pub fn listed_as(visitor: VisitorId, salt: Option<Hash>) -> VisitorId {
+pub fn published_id(visitor: VisitorId, salt: Option<Hash>) -> VisitorId {
     let Some(salt) = salt else { return visitor };
     let hash: Hash = Sha256::new()
         .chain_update(salt)
@@ -115,7 +118,7 @@ pub struct Evidence {
 
 /// One visitor's entry in the published list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Line {
+pub struct EvidenceEntry {
     pub visitor: VisitorId,
     pub lane: u8,
     /// The position in the lane that the room claims.
@@ -160,7 +163,7 @@ pub enum Mismatch {
 }
 
 /// Recomputes the queue from the evidence and checks it against `lines`, which must be in arrival order.
-pub fn verify(evidence: &Evidence, lines: &[Line]) -> Result<(), Mismatch> {
+pub fn verify(evidence: &Evidence, lines: &[EvidenceEntry]) -> Result<(), Mismatch> {
     let seed = evidence.seed.ok_or(Mismatch::SeedHidden)?;
     if seed.commitment() != evidence.commitment {
         return Err(Mismatch::Commitment);
@@ -174,7 +177,7 @@ pub fn verify(evidence: &Evidence, lines: &[Line]) -> Result<(), Mismatch> {
     Ok(())
 }
 
-fn verify_lobby(evidence: &Evidence, lines: &[Line]) -> Result<(), Mismatch> {
+fn verify_lobby(evidence: &Evidence, lines: &[EvidenceEntry]) -> Result<(), Mismatch> {
     let mut tree = merkle::Tree::default();
     let lobby = usize::try_from(evidence.lobby_len).map_err(|_| Mismatch::LobbyLen)?;
     let lobby = lines.get(..lobby).ok_or(Mismatch::LobbyLen)?;
@@ -192,7 +195,7 @@ fn verify_lobby(evidence: &Evidence, lines: &[Line]) -> Result<(), Mismatch> {
 fn verify_places(
     shuffled_by: &Seed,
     evidence: &Evidence,
-    lines: &[Line],
+    lines: &[EvidenceEntry],
 ) -> Result<Vec<Vec<u32>>, Mismatch> {
     let mut members: Vec<Vec<u32>> = vec![Vec::new(); evidence.lane_lens.len()];
     let mut lobby_lens = vec![0_u32; evidence.lane_lens.len()];
@@ -234,7 +237,7 @@ fn verify_places(
 }
 
 /// Returns whether each visitor left or was removed.
-fn verify_removals(evidence: &Evidence, lines: &[Line]) -> Result<Vec<bool>, Mismatch> {
+fn verify_removals(evidence: &Evidence, lines: &[EvidenceEntry]) -> Result<Vec<bool>, Mismatch> {
     let mut removed = vec![false; lines.len()];
     for Removal { number, reason, .. } in &evidence.removals {
         let entry = match reason {
@@ -249,7 +252,11 @@ fn verify_removals(evidence: &Evidence, lines: &[Line]) -> Result<Vec<bool>, Mis
 }
 
 /// Checks that a lane was admitted in queue order, apart from parties that were too large for the remaining tickets.
-fn verify_admissions(queue: &[u32], lines: &[Line], removed: &[bool]) -> Result<(), Mismatch> {
+fn verify_admissions(
+    queue: &[u32],
+    lines: &[EvidenceEntry],
+    removed: &[bool],
+) -> Result<(), Mismatch> {
     let mut last: Option<u64> = None;
     let mut has_waiting = false;
     for number in queue {

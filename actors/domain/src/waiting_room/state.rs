@@ -1,23 +1,31 @@
 //! Exports a waiting room as plain values for snapshots, and restores it. A restore validates its input and rebuilds
 //! the lanes, queue positions, Merkle tree and counters.
+//!
+//! The *lobby* is everyone who joined before the opening. It is shuffled with a seed and an optional public random
+//! value, the *beacon*. *Released* means admitted, and `at_the_desk` counts admitted visitors who have not used their
+//! pass. `planted` switches on a deliberate bug for mutation tests.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use crate::bugs::{Bug, planted};
 use crate::ids::ChannelId;
-pub use crate::waiting_room::external::OutsideState;
 use crate::waiting_room::external::TokenUsage;
+pub use crate::waiting_room::external::TokenUsageState;
 use crate::waiting_room::lane::Lane;
 use crate::waiting_room::merkle::{self, Hash};
 use crate::waiting_room::shuffle;
 use crate::waiting_room::visitors::{Visitor, Visitors};
 pub use crate::waiting_room::visitors::{VisitorList, VisitorState};
 use crate::waiting_room::{
-    Arrival, Census, Pass, Plan, Reason, Removal, RoomPhase, VisitorPhase, WaitingRoom, is_valid,
+    Arrival, Pass, Plan, Reason, Removal, RoomPhase, VisitorCounts, VisitorPhase, WaitingRoom,
+    is_valid,
 };
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::RoomError as RoomFault;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::TokenUsageState as OutsideState;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RoomState {
@@ -41,7 +49,7 @@ pub struct RoomState {
     /// Sorted by visitor number.
     pub passes: Vec<PassState>,
     /// The usage of tokens from partners' own waiting rooms, sorted by partner and visitor.
-    pub outside: Vec<OutsideState>,
+    pub outside: Vec<TokenUsageState>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -91,7 +99,7 @@ impl WaitingRoom {
             visitors: self.visitors.list(),
             credits: self.lanes.iter().map(Lane::credit).collect(),
             removals: self.removals.clone(),
-            released: self.released.clone(),
+            released: self.admitted_visitors.clone(),
             passes: self
                 .passes
                 .iter()
@@ -145,14 +153,15 @@ impl WaitingRoom {
             beacon,
             removals,
             departed: BTreeSet::new(),
-            released: Vec::new(),
+            admitted_visitors: Vec::new(),
             passes: BTreeMap::new(),
             expiries: VecDeque::new(),
             external: TokenUsage::restore(&outside).ok_or(RoomError::Outside)?,
-            census: Census::default(),
+            visitor_counts: VisitorCounts::default(),
             plan,
         };
         room.visitors.own_keys = own_keys;
+        // Replay the room's history: the joins, the closing and shuffle of the lobby, and then the admissions.
         let is_lobby_open = phase == RoomPhase::Gathering;
         if lobby_len as usize > visitors.len()
             || is_lobby_open && lobby_len as usize != visitors.len()
@@ -199,6 +208,7 @@ impl WaitingRoom {
             party,
             passed_with,
         } = *visitor;
+        // `passed_with` is the number of tickets that were left when the party was skipped for being too large.
         if party == 0 || passed_with >= party {
             return Err(RoomError::Visitor { number });
         }
@@ -206,6 +216,7 @@ impl WaitingRoom {
             return Err(RoomError::Visitor { number });
         };
         queue.add(number);
+        // The channel and class only select a lane, which is already known.
         let arrival = Arrival {
             visitor: id,
             partner,
@@ -222,10 +233,10 @@ impl WaitingRoom {
         self.visitors.set_phase(number, phase);
         self.visitors.set_skipped_with(number, passed_with);
         if is_in_lobby {
-            let listed = self.listed_as(number, id);
+            let listed = self.published_id(number, id);
             self.tree.push(shuffle::leaf(number, listed, lane, party));
         }
-        let Census {
+        let VisitorCounts {
             joined,
             waiting,
             released: _,
@@ -234,7 +245,7 @@ impl WaitingRoom {
             expired,
             left,
             removed,
-        } = &mut self.census;
+        } = &mut self.visitor_counts;
         *joined = joined.saturating_add(1);
         let count = match phase {
             VisitorPhase::Waiting => waiting,
@@ -264,7 +275,7 @@ impl WaitingRoom {
             let lane = self.lanes.get_mut(usize::from(visitor.lane)).ok_or(error)?;
             if self.phase != RoomPhase::Open
                 || visitor.phase() == VisitorPhase::Waiting
-                || !lane.restore_release(*number, visitor.skipped_with().is_some())
+                || !lane.restore_admission(*number, visitor.skipped_with().is_some())
             {
                 return Err(error);
             }
@@ -279,7 +290,8 @@ impl WaitingRoom {
                     self.passes.insert(*number, Pass { ends_ms, spent });
                     self.expiries.push_back((ends_ms, *number));
                     if spent == 0 {
-                        self.census.at_the_desk = self.census.at_the_desk.saturating_add(1);
+                        self.visitor_counts.at_the_desk =
+                            self.visitor_counts.at_the_desk.saturating_add(1);
                     }
                 }
                 None if visitor.phase() != VisitorPhase::Admitted => {}
@@ -293,8 +305,8 @@ impl WaitingRoom {
             let number = pass.number;
             return Err(RoomError::Pass { number });
         }
-        self.census.released = released.len() as u64;
-        self.released = released;
+        self.visitor_counts.released = released.len() as u64;
+        self.admitted_visitors = released;
         Ok(())
     }
 
@@ -330,7 +342,7 @@ impl WaitingRoom {
             }
         }
         let mut was_released = vec![false; visitors.len()];
-        for number in &self.released {
+        for number in &self.admitted_visitors {
             if let Some(was_released) = was_released.get_mut(*number as usize) {
                 *was_released = true;
             }
@@ -341,6 +353,7 @@ impl WaitingRoom {
             let (Some(entry), Some(lane)) = (entry, lane) else {
                 return Err(RoomError::Visitor { number });
             };
+            // Each phase must agree with the admissions. A visitor whose turn has come can be waiting only if skipped.
             match visitor.phase {
                 VisitorPhase::Waiting
                     if entry.skipped_with().is_some() || !lane.is_before_cursor(number) => {}

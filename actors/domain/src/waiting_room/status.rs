@@ -15,12 +15,12 @@ pub struct Status {
     pub rank: u32,
     /// The number of tickets wanted.
     pub party: u8,
-    pub turn: Turn,
+    pub turn: QueueState,
 }
 
 /// A visitor's progress through the waiting room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Turn {
+pub enum QueueState {
     /// The lobby has not been shuffled yet, so the visitor has no position.
     Lobby,
     Waiting {
@@ -54,13 +54,13 @@ impl WaitingRoom {
         let turn = match entry.phase() {
             VisitorPhase::Waiting => self.waiting(number, entry),
             VisitorPhase::Admitted => self.admitted(number),
-            _ if self.departed.contains(&number) => Turn::Left,
-            VisitorPhase::Served => Turn::Served,
-            VisitorPhase::Expired => Turn::Expired,
-            VisitorPhase::Left => Turn::Left,
+            _ if self.departed.contains(&number) => QueueState::Left,
+            VisitorPhase::Served => QueueState::Served,
+            VisitorPhase::Expired => QueueState::Expired,
+            VisitorPhase::Left => QueueState::Left,
             VisitorPhase::Removed => match self.removal_of(number) {
-                Refusal::Removed { reason } => Turn::Removed { reason },
-                _ => Turn::Left,
+                Refusal::Removed { reason } => QueueState::Removed { reason },
+                _ => QueueState::Left,
             },
         };
         Some(Status {
@@ -73,19 +73,19 @@ impl WaitingRoom {
         })
     }
 
-    fn waiting(&self, number: u32, entry: &Visitor) -> Turn {
+    fn waiting(&self, number: u32, entry: &Visitor) -> QueueState {
         let lane = self.lanes.get(usize::from(entry.lane));
         match lane.and_then(|lane| Some((lane, lane.place(number)?))) {
             Some((lane, place)) => {
                 let ahead = lane.ahead_of(place);
-                Turn::Waiting {
+                QueueState::Waiting {
                     place,
                     ahead,
                     before: self.total_ahead(entry.lane, ahead),
                     passed_with: entry.skipped_with(),
                 }
             }
-            None => Turn::Lobby,
+            None => QueueState::Lobby,
         }
     }
 
@@ -103,20 +103,20 @@ impl WaitingRoom {
         })
     }
 
-    fn admitted(&self, number: u32) -> Turn {
+    fn admitted(&self, number: u32) -> QueueState {
         match self.passes.get(&number) {
-            Some(pass) => Turn::Admitted {
+            Some(pass) => QueueState::Admitted {
                 ends_ms: pass.ends_ms,
                 tickets_left: self.plan.pass_tickets.saturating_sub(pass.spent),
             },
-            None => Turn::Expired,
+            None => QueueState::Expired,
         }
     }
 
     /// Returns the list of all visitors that is published after the shuffle.
-    pub fn lines(&self) -> Vec<super::shuffle::Line> {
-        let mut released_as = vec![None; self.census.joined as usize];
-        for (ordinal, number) in (0_u64..).zip(&self.released) {
+    pub fn evidence_entries(&self) -> Vec<super::shuffle::EvidenceEntry> {
+        let mut released_as = vec![None; self.visitor_counts.joined as usize];
+        for (ordinal, number) in (0_u64..).zip(&self.admitted_visitors) {
             if let Some(line) = released_as.get_mut(*number as usize) {
                 *line = Some(ordinal);
             }
@@ -126,8 +126,8 @@ impl WaitingRoom {
             .filter_map(|(number, released_as)| {
                 let visitor = self.visitors.get(number)?;
                 let lane = self.lanes.get(usize::from(visitor.lane))?;
-                Some(super::shuffle::Line {
-                    visitor: self.listed_as(number, visitor.id()),
+                Some(super::shuffle::EvidenceEntry {
+                    visitor: self.published_id(number, visitor.id()),
                     lane: visitor.lane,
                     place: lane.place(number)?,
                     party: visitor.party,
@@ -136,5 +136,10 @@ impl WaitingRoom {
                 })
             })
             .collect()
+    }
+
+    #[deprecated = "renamed to `evidence_entries`"]
+    pub fn lines(&self) -> Vec<super::shuffle::EvidenceEntry> {
+        self.evidence_entries()
     }
 }

@@ -150,6 +150,7 @@ impl Visitors {
                     _ => KeyMatch::Ambiguous,
                 };
             }
+            // Accept no entry, so that the search visits all of them.
             false
         });
         result

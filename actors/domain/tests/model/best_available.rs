@@ -1,4 +1,8 @@
 //! Checks by brute force that best-available seating is optimal, both for adjacent seats and for split parties.
+//!
+//! `seating` is the brute-force model, in which a seat is `joined` if a party can continue into the next one.
+//! `best_line` takes the party size, category, number of sections, and whether the party needs accessible seats and may
+//! split. `level` is the log level, the version of the sale's rules.
 
 use domain::command::CategoryChoice;
 use domain::ids::SeatRef;
@@ -145,6 +149,7 @@ fn fewest_pieces(sections: &[Section], n: u32) -> Option<usize> {
     (0_u32..1 << count)
         .filter(|set| set.count_ones() == n)
         .map(|set| {
+            // A chosen seat starts a piece unless it adjoins the previous chosen seat.
             let starts = |at: usize| {
                 set >> at & 1 == 1
                     && !(at > 0 && joined_to_next[at - 1] && set >> (at - 1) & 1 == 1)
@@ -165,6 +170,7 @@ fn assert_minimal_split(seed: u64, level: u32) {
         sections: &[],
     };
     let Stock { free, runs, .. } = seating::stock(&sections, &filter);
+    // `fewest_pieces` takes exponential time.
     if free > 16 {
         return;
     }

@@ -1,4 +1,6 @@
 //! Tests the per-buyer limit when two partners use the same buyer IDs, and when buyers are anonymous.
+//!
+//! Buyer 0 is anonymous. `level` is the log level, the version of the sale's rules.
 
 use domain::Sale;
 use domain::outcome::Outcome;

@@ -16,6 +16,7 @@ fn sale() -> Sale {
     standing_sale(10, SaleRules::default())
 }
 
+/// Builds request number `n`, with a key that was created at `at_ms`.
 fn step(at_ms: u64, n: u64, action: Action) -> Step {
     Step {
         partner: 1,
@@ -61,11 +62,12 @@ fn request_whose_key_would_expire_is_not_rejected_early() {
     let place = step(start, 3, Action::hold_standing(1, 1, 0, 1));
     let phase = Phase::Paused;
     let late = start + 24 * HOUR_MS;
+    // `early_rejection` predicts a rejection without applying the request.
     assert_eq!(
-        sale.hopeless(&place.request(), late - 1),
+        sale.early_rejection(&place.request(), late - 1),
         Some(Rejection::NotOnSale { phase })
     );
-    assert_eq!(sale.hopeless(&place.request(), late), None);
+    assert_eq!(sale.early_rejection(&place.request(), late), None);
     assert_eq!(
         apply(&mut sale, late, &place),
         Outcome::Rejected(Rejection::KeyExpired)
@@ -186,6 +188,8 @@ fn successes_are_kept_for_65536_entries() {
     assert_eq!(domain::invariants::check(&sale), []);
 }
 
+/// Log time is *provisional* while it lags behind the real clock, until the jump forward is confirmed. Keys that
+/// callers create meanwhile look as if they came from the future.
 #[test]
 fn key_from_provisional_time_is_remembered_after_the_confirmation() {
     let (mut sale, real_ms) = (sale(), 400 * HOUR_MS);
@@ -198,6 +202,7 @@ fn key_from_provisional_time_is_remembered_after_the_confirmation() {
     assert_eq!(apply(&mut sale, real_ms + 24 * HOUR_MS, &open), expired);
 }
 
+/// `SkipGap` moves log time forward, and the skipped time must not age the keys.
 #[test]
 fn skipped_gap_expires_no_keys_of_the_provisional_time() {
     let (mut sale, since_ms, to_ms) = (sale(), 0, 400 * HOUR_MS);
@@ -229,6 +234,7 @@ fn forgotten_key_from_the_future_expires_no_new_keys() {
         };
         step(HOUR_MS + n, n + 2, action)
     };
+    // Overflow the table, so that the oldest keys are evicted.
     for n in 0..66_000 {
         let outcome = apply(&mut sale, HOUR_MS + n, &toggle(n));
         assert!(matches!(outcome, Outcome::Done(_)), "{n}: {outcome:?}");

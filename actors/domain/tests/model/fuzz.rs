@@ -185,7 +185,8 @@ fn fuzz_apply(seed: u64) {
                 any_action(&mut rng)
             },
         };
-        let _ = sale.hopeless(&step.request(), at_ms);
+        // `early_rejection` predicts rejections, and must not panic either.
+        let _ = sale.early_rejection(&step.request(), at_ms);
         let _ = sale.apply(at_ms, &step.request(), &mut changes);
         assert!(!sale.is_changing(), "seed {seed}, step {number}");
     }

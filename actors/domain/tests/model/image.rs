@@ -10,6 +10,7 @@ use crate::model::steps::{Action, Step, key, standing_sale};
 const HOLDS: u32 = 6_000;
 const START_MS: u64 = 1_000_000;
 
+/// Applies an action that must succeed. `n` makes its idempotency key, so each phase uses its own range.
 fn apply(sale: &mut Sale, at_ms: u64, n: u64, action: Action) {
     let step = Step {
         partner: 1,
@@ -43,6 +44,7 @@ fn image_is_unchanged_by_later_commands() {
         apply(&mut sale, START_MS + 1, order as u64, confirm);
     }
     let late = (sale.image(), sale.export());
+    // Change the sale in every way after taking the images: cancel, extend, release, expire and place.
     for number in 1..=HOLDS {
         let id = u128::from(number);
         let action = match number % 6 {

@@ -1,6 +1,9 @@
 //! A naive reference model of a sale. It uses plain vectors and maps, recomputes every total, and caches nothing.
 //!
 //! It shares types with the domain, but no logic. Its idempotency table has no size limit, which `eviction` tests.
+//!
+//! A *run* is a range of consecutive seats. `revision` counts the changes that the real sale emits: one for each run
+//! whose state changes, and one for the hold, order, phase or rules.
 
 use std::collections::BTreeMap;
 
@@ -82,7 +85,7 @@ impl Reference {
             .is_some_and(|hold| hold.deadline_ms <= self.now_ms)
         {
             let hold = self.holds.remove(0);
-            self.set(&hold.runs, State::Held, State::Free);
+            self.set_state(&hold.runs, State::Held, State::Free);
             self.revision += hold.runs.len() as u64 + 1;
             self.ended.push((hold.id, Rejection::HoldExpired));
         }
@@ -100,6 +103,7 @@ impl Reference {
                 Outcome::Rejected(Rejection::KeyReused)
             };
         }
+        // A key's top 48 bits are its creation time, which may be at most five minutes ahead.
         let created_at_ms = (step.key >> 80) as u64;
         if created_at_ms > self.now_ms + 300_000 {
             return Outcome::Rejected(Rejection::KeyFromFuture);
@@ -119,6 +123,7 @@ impl Reference {
         outcome
     }
 
+    /// Forgets successes after 24 hours, and raises their partners' watermarks.
     fn evict_old_keys(&mut self) {
         let now_ms = self.now_ms;
         let is_old = |at_ms: u64, outcome: &Outcome| {
@@ -154,8 +159,8 @@ impl Reference {
             ),
             Action::Reopen => self.reopen(),
             Action::SetRules(rules) => self.set_rules(rules),
-            Action::Block(seats) => self.mark(seats, State::Free, State::Blocked),
-            Action::Unblock(seats) => self.mark(seats, State::Blocked, State::Free),
+            Action::Block(seats) => self.block_or_unblock(seats, State::Free, State::Blocked),
+            Action::Unblock(seats) => self.block_or_unblock(seats, State::Blocked, State::Free),
             Action::Place {
                 hold,
                 buyer,
@@ -168,7 +173,7 @@ impl Reference {
             Action::Release { hold } => {
                 let at = self.find_hold(step, *hold)?;
                 let hold = self.holds.remove(at);
-                self.set(&hold.runs, State::Held, State::Free);
+                self.set_state(&hold.runs, State::Held, State::Free);
                 self.ended.push((hold.id, Rejection::HoldReleased));
                 self.revision += hold.runs.len() as u64 + 1;
                 Ok(self.done(0, &hold.runs))
@@ -186,7 +191,7 @@ impl Reference {
                     runs,
                     ..
                 } = self.holds.remove(at);
-                self.set(&runs, State::Held, State::Sold);
+                self.set_state(&runs, State::Held, State::Sold);
                 self.ended.push((id, Rejection::HoldConfirmed));
                 self.revision += runs.len() as u64 + 1;
                 let outcome = self.done(0, &runs);
@@ -214,7 +219,7 @@ impl Reference {
                 }
                 self.orders[at].paid = false;
                 let runs = self.orders[at].runs.clone();
-                self.set(&runs, State::Sold, State::Free);
+                self.set_state(&runs, State::Sold, State::Free);
                 self.revision += runs.len() as u64 + 1;
                 Ok(self.done(0, &runs))
             }
@@ -231,6 +236,7 @@ impl Reference {
         Ok(self.done(0, &[]))
     }
 
+    /// Resets a test-mode sale: deletes the orders and frees each run of sold seats.
     fn reopen(&mut self) -> Result<Outcome, Rejection> {
         if !self.rules.test_mode {
             return Err(Rejection::OnlyInTestMode);
@@ -298,16 +304,16 @@ impl Reference {
         Ok(self.done(0, &[]))
     }
 
-    fn seat(&self, seat: &SeatRef) -> Result<State, Rejection> {
-        match self.sections.get(usize::from(seat.section)) {
+    fn seat_state(&self, seat_state: &SeatRef) -> Result<State, Rejection> {
+        match self.sections.get(usize::from(seat_state.section)) {
             None => Err(Rejection::UnknownSection {
-                section: seat.section,
+                section: seat_state.section,
             }),
             Some(Section::General { .. }) => Err(Rejection::WrongSectionKind {
-                section: seat.section,
+                section: seat_state.section,
             }),
-            Some(Section::Seats(seats)) => match seats.get(seat.seat as usize) {
-                None => Err(Rejection::UnknownSeat { seat: *seat }),
+            Some(Section::Seats(seats)) => match seats.get(seat_state.seat as usize) {
+                None => Err(Rejection::UnknownSeat { seat: *seat_state }),
                 Some(found) => Ok(found.state),
             },
         }
@@ -316,7 +322,7 @@ impl Reference {
     /// Checks that the seats exist and are distinct, and returns them sorted.
     fn check_seats(&self, seats: &[SeatRef]) -> Result<Vec<SeatRef>, Rejection> {
         for seat in seats {
-            self.seat(seat)?;
+            self.seat_state(seat)?;
         }
         let mut sorted = seats.to_vec();
         sorted.sort();
@@ -326,13 +332,18 @@ impl Reference {
         }
     }
 
-    fn mark(&mut self, seats: &[SeatRef], from: State, to: State) -> Result<Outcome, Rejection> {
+    fn block_or_unblock(
+        &mut self,
+        seats: &[SeatRef],
+        from: State,
+        to: State,
+    ) -> Result<Outcome, Rejection> {
         if seats.is_empty() {
             return Err(Rejection::EmptyHold);
         }
         let sorted = self.check_seats(seats)?;
         for seat in seats {
-            if self.seat(seat)? != from {
+            if self.seat_state(seat)? != from {
                 return Err(match from {
                     State::Free => Rejection::SeatNotFree { seat: *seat },
                     _ => Rejection::SeatNotBlocked { seat: *seat },
@@ -340,7 +351,7 @@ impl Reference {
             }
         }
         let runs = self.to_runs(&sorted, &BTreeMap::new());
-        self.set(&runs, from, to);
+        self.set_state(&runs, from, to);
         self.revision += runs.len() as u64;
         Ok(self.done(0, &runs))
     }
@@ -372,7 +383,7 @@ impl Reference {
         runs
     }
 
-    fn set(&mut self, runs: &[SeatRun], from: State, to: State) {
+    fn set_state(&mut self, runs: &[SeatRun], from: State, to: State) {
         for run in runs {
             match &mut self.sections[usize::from(run.section)] {
                 Section::Seats(seats) => {
@@ -550,6 +561,7 @@ impl Reference {
         if self.holds.iter().any(|hold| hold.id == id) {
             return Err(Rejection::HoldIdInUse);
         }
+        // Validate in the same order as the real sale, so that both report the same rejection.
         let (mut requested, mut chosen, mut listed, mut empty) = (0_u32, 0_usize, 0_usize, false);
         for line in lines {
             let n = match line {
@@ -602,13 +614,14 @@ impl Reference {
             }
         }
         self.check_limits(buyer, step.channel, requested)?;
+        // Pick the seats, undo the temporary marks, and then hold them.
         let before = self.sections.clone();
         let result = self.pick(lines, seats, sections);
         self.sections = before;
         let (mut picked, general) = result?;
         picked.sort();
         let runs = self.to_runs(&picked, &general);
-        self.set(&runs, State::Free, State::Held);
+        self.set_state(&runs, State::Free, State::Held);
         self.revision += runs.len() as u64 + 1;
         let deadline_ms = self.now_ms + ttl_ms;
         let outcome = self.done(deadline_ms, &runs);
@@ -652,7 +665,7 @@ impl Reference {
                         chosen
                             .iter()
                             .copied()
-                            .filter(|seat| states.contains(&self.seat(seat).unwrap()))
+                            .filter(|seat| states.contains(&self.seat_state(seat).unwrap()))
                             .collect()
                     };
                     let taken = in_state(&[State::Held, State::Sold]);
@@ -672,7 +685,7 @@ impl Reference {
                         });
                     }
                     for seat in &chosen {
-                        self.sell(
+                        self.mark_picked(
                             usize::from(seat.section),
                             seat.seat as usize,
                             1,
@@ -725,7 +738,7 @@ impl Reference {
         Ok((picked, general))
     }
 
-    fn sell(&mut self, section: usize, first: usize, n: usize, picked: &mut Vec<SeatRef>) {
+    fn mark_picked(&mut self, section: usize, first: usize, n: usize, picked: &mut Vec<SeatRef>) {
         let Section::Seats(seats) = &mut self.sections[section] else {
             unreachable!()
         };
@@ -746,7 +759,7 @@ impl Reference {
         picked: &mut Vec<SeatRef>,
     ) -> Result<(), Rejection> {
         if let Some((section, first)) = seating::best(&self.sections, filter, n) {
-            self.sell(section, first, n, picked);
+            self.mark_picked(section, first, n, picked);
             return Ok(());
         }
         let Stock { free, held, runs } = seating::stock(&self.sections, filter);
@@ -774,7 +787,7 @@ impl Reference {
         for size in sizes {
             let (section, first) =
                 seating::best(&self.sections, &narrowed, size).expect("a piece fits");
-            self.sell(section, first, size, picked);
+            self.mark_picked(section, first, size, picked);
         }
         Ok(())
     }

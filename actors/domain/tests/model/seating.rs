@@ -58,6 +58,7 @@ pub fn sections(venue: &Venue) -> Vec<Section> {
                         wheelchair,
                         accessible_class: wheelchair
                             || plan.attributes.contains(Attributes::COMPANION),
+                        // The penalty exceeds the capped distance, so any clear view beats a restricted one.
                         weight: distance.min((1 << 22) - 1) + if restricted { 1 << 26 } else { 0 },
                         joined: !plan.aisle_after,
                     });
@@ -92,6 +93,7 @@ impl Filter<'_> {
             && match self.category {
                 CategoryChoice::Any => true,
                 CategoryChoice::Exactly(category) => seat.category == category,
+                // Better categories have lower numbers.
                 CategoryChoice::AtMost(category) => seat.category >= category,
             }
     }
@@ -224,6 +226,7 @@ type SplitScore = (usize, bool, Vec<i64>, Option<usize>);
 /// Finds the best way to split a party of `n` over `runs` by trying all partitions. Returns the section, if one can
 /// take the whole party, and the sizes of the pieces in descending order.
 pub fn split(runs: &[(usize, usize)], n: usize) -> Option<(Option<usize>, Vec<usize>)> {
+    // Each piece needs a run of its own, so pair the largest piece with the longest run, and so on.
     let fits = |sizes: &[usize], section: Option<usize>| {
         let mut lengths: Vec<usize> = runs
             .iter()
@@ -233,6 +236,7 @@ pub fn split(runs: &[(usize, usize)], n: usize) -> Option<(Option<usize>, Vec<us
         lengths.sort_by(|a, b| b.cmp(a));
         sizes.len() <= lengths.len() && sizes.iter().zip(lengths).all(|(size, len)| *size <= len)
     };
+    // Try each section alone, and then `None`, which allows all sections.
     let mut numbers: Vec<Option<usize>> = runs.iter().map(|(number, _)| Some(*number)).collect();
     numbers.sort();
     numbers.dedup();

@@ -153,6 +153,7 @@ pub fn best_line(
     }
 }
 
+/// Builds an idempotency key with its creation time in the top 48 bits, as in a UUIDv7.
 pub fn key(at_ms: u64, n: u64) -> u128 {
     u128::from(at_ms) << 80 | u128::from(n)
 }

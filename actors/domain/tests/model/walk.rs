@@ -16,6 +16,7 @@ use crate::model::reference::Reference;
 use crate::model::seating::{Section, State};
 use crate::model::steps::{Action, Step, best_line, key};
 
+/// Picks a seat, which occasionally does not exist.
 fn seat_ref(rng: &mut Rng, venue: &Venue) -> SeatRef {
     let section = pick_section(rng, venue, true);
     let seats = match venue.sections.get(usize::from(section)) {
@@ -63,7 +64,8 @@ fn pick_section(rng: &mut Rng, venue: &Venue, seated: bool) -> u16 {
     candidates[rng.below(candidates.len() as u64) as usize]
 }
 
-fn place(rng: &mut Rng, venue: &Venue, hold: u128) -> Action {
+/// Returns a random request for a hold.
+fn random_hold(rng: &mut Rng, venue: &Venue, hold: u128) -> Action {
     let (mut lines, mut seats, mut sections) = (Vec::new(), Vec::new(), Vec::new());
     let lines_max = if rng.one_in(3) { 3 } else { 1 };
     for _ in 0..1 + rng.below(lines_max) {
@@ -99,6 +101,7 @@ fn place(rng: &mut Rng, venue: &Venue, hold: u128) -> Action {
             }
         }
     }
+    // Occasionally make the request malformed, with fewer seats than its lines announce.
     if rng.one_in(30) {
         seats.pop();
     }
@@ -127,7 +130,8 @@ fn action(rng: &mut Rng, venue: &Venue, reference: &Reference, number: u64) -> A
     if !orders.is_empty() && !rng.one_in(4) {
         order = orders[rng.below(orders.len() as u64) as usize].id;
     }
-    let fresh = if rng.one_in(15) {
+    // New IDs occasionally collide with existing ones.
+    let new_order = if rng.one_in(15) {
         order
     } else {
         1_000 + u128::from(number)
@@ -138,8 +142,11 @@ fn action(rng: &mut Rng, venue: &Venue, reference: &Reference, number: u64) -> A
         1 + u128::from(number)
     };
     match rng.below(100) {
-        0..55 => place(rng, venue, new_hold),
-        55..70 => Action::Confirm { hold, order: fresh },
+        0..55 => random_hold(rng, venue, new_hold),
+        55..70 => Action::Confirm {
+            hold,
+            order: new_order,
+        },
         70..76 => Action::Release { hold },
         76..80 => Action::Extend {
             hold,
@@ -166,6 +173,7 @@ fn assert_same_state(sale: &Sale, reference: &Reference, context: &str) {
     let orders: Vec<_> = sale.orders().map(|order| order.id.0).collect();
     let expected: Vec<_> = reference.orders.iter().map(|order| order.id).collect();
     assert_eq!(orders, expected, "{context}");
+    // A section's `planes` are its bitmaps of held, sold and blocked seats.
     for (number, section) in (0..).zip(&reference.sections) {
         match (section, sale.planes(number).unwrap()) {
             (
@@ -239,6 +247,7 @@ fn walk(seed: u64, steps: usize) {
     let mut snapshot = None;
     let mut at_ms = 1_000_000_u64;
     for number in 0..steps as u64 {
+        // Time mostly advances a little, but sometimes jumps ahead or goes back.
         at_ms = match rng.below(60) {
             0 => at_ms + 3_000,
             1 => at_ms - at_ms.min(5_000),
@@ -256,6 +265,7 @@ fn walk(seed: u64, steps: usize) {
                 action(&mut rng, &venue, &reference, number)
             },
         };
+        // Occasionally retry an earlier request, or use an idempotency key that is reused, zero or from the future.
         match rng.below(25) {
             0 if !past.is_empty() => step = past[rng.below(past.len() as u64) as usize].clone(),
             1 if !past.is_empty() => step.key = past[rng.below(past.len() as u64) as usize].key,
@@ -267,9 +277,13 @@ fn walk(seed: u64, steps: usize) {
         let mut changes = Vec::new();
         let before = sale.revision().0;
         // `hopeless` predicts a rejection. It must be right, and must not change the sale.
-        let hopeless = sale.clone().hopeless(&step.request(), at_ms);
+        let hopeless = sale.clone().early_rejection(&step.request(), at_ms);
         let digest_before = sale.digest();
-        assert_eq!(sale.hopeless(&step.request(), at_ms), hopeless, "{context}");
+        assert_eq!(
+            sale.early_rejection(&step.request(), at_ms),
+            hopeless,
+            "{context}"
+        );
         assert_eq!(sale.digest(), digest_before);
         let outcome = sale.apply(at_ms, &step.request(), &mut changes);
         let expected = reference.apply(at_ms, &step);
@@ -288,6 +302,7 @@ fn walk(seed: u64, steps: usize) {
         assert_same_state(&sale, &reference, &context);
         assert_eq!(invariants::check(&sale), [], "{context}");
 
+        // An `image` is a snapshot that shares memory with the sale. Later commands must not alter it.
         if rng.one_in(20)
             && let Some((image, state)) = snapshot.replace((sale.image(), sale.export()))
         {

@@ -1,4 +1,8 @@
 //! Tests changes to a hold, postage, reused hold IDs, and the limit of one ticket per identity document.
+//!
+//! `Shop` is the fixture: `buy` takes a quantity and a promo code, `hold` takes a section before those, and `run`
+//! applies a command that must succeed. Amounts are in cents. A `level` is the version of the log's rules; older levels
+//! keep their old results so that old logs replay.
 
 use std::sync::Arc;
 
@@ -7,14 +11,14 @@ use domain::after_sale::GroupStage;
 use domain::command::{ChangeHold, Command, HoldLine, PaymentReference, Service};
 use domain::ids::{BuyerId, HoldId, OrderId};
 use domain::outcome::{SeatRun, SeatRuns};
-use domain::price::{PurchaseOptions, Word};
+use domain::price::{PurchaseOptions, ShortString};
 use domain::rejection::Rejection;
 use domain::rules::SaleRules;
-use domain::sale::HoldNow;
+use domain::sale::HoldLookup;
 use domain::vault::{Envelope, Terms};
 
 use crate::policy::contacts::email;
-use crate::policy::shop::{DAY_MS, NEWEST, PARTNER, PRICES, Rng, Shop, charge};
+use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, PARTNER, PRICES, Rng, Shop, charge};
 use crate::policy::vault::envelope;
 
 const LIST: &str = r#"currency = "EUR"
@@ -61,7 +65,8 @@ fn change_equals_a_release_and_a_new_hold_or_changes_nothing() {
         "",
         "pass = { section = 'A', includes = ['B'] }\naddition = { section = 'C' }",
     ] {
-        let (mut shop, mut rng, mut accepted) = (Shop::at_level(NEWEST, LIST, policy), Rng(1), 0);
+        let (mut shop, mut rng, mut accepted) =
+            (Shop::at_level(NEWEST_LEVEL, LIST, policy), Rng(1), 0);
         shop.run(Command::SetRules(Box::new(SaleRules {
             buyer_limit: 8,
             ..shop.sale.rules().clone()
@@ -73,7 +78,9 @@ fn change_equals_a_release_and_a_new_hold_or_changes_nothing() {
                 section: rng.below(3) as u16,
                 quantity: 1 + rng.below(3) as u16,
             });
-            let codes = Vec::from_iter(Word::new(["", "HALF", "HALF", "WRONG"][rng.below(4)]));
+            let codes = Vec::from_iter(ShortString::new(
+                ["", "HALF", "HALF", "WRONG"][rng.below(4)],
+            ));
             let options = PurchaseOptions {
                 codes,
                 ..PurchaseOptions::default()
@@ -82,10 +89,11 @@ fn change_equals_a_release_and_a_new_hold_or_changes_nothing() {
                 wishes: Some(&options),
                 ..change(hold, &lines)
             };
+            // The model releases the hold and places a new one. `to_place_hold` converts the change into that `PlaceHold`.
             let (before, mut model) = (shop.clone(), shop.clone());
             model.run(Command::ReleaseHold { hold });
             let is_possible = model
-                .apply(Command::PlaceHold(change.ask(BuyerId(1))))
+                .apply(Command::PlaceHold(change.to_place_hold(BuyerId(1))))
                 .is_ok();
 
             assert_eq!(shop.apply(Command::ChangeHold(change)).is_ok(), is_possible);
@@ -114,18 +122,20 @@ fn changed_hold_keeps_its_prices_unless_they_have_fallen() {
     let early = format!(
         "type = {{ id = 'adult' }}\nrule = {{ id = 'early', kind = 'percent', off = 10, until = {end} }}"
     );
-    let mut shop = Shop::at_level(NEWEST, &list(100, &early), "");
+    let mut shop = Shop::at_level(NEWEST_LEVEL, &list(100, &early), "");
     let hold = shop.hold(0, 1, "");
     shop.now_ms += 2_000;
+    // The early discount has ended, but the hold keeps it: 3 x 90.00.
     assert_eq!(resize(&mut shop, hold, 3), Ok(27_000));
     for (price, expected) in [(200, 18_000), (50, 10_000)] {
-        let other = Shop::at_level(NEWEST, &list(price, &early), "");
+        let other = Shop::at_level(NEWEST_LEVEL, &list(price, &early), "");
         shop.run(Command::SetPrices(other.sale.price_list().unwrap().1));
         assert_eq!(resize(&mut shop, hold, 2), Ok(expected));
     }
 
+    // After a ticket type goes off sale, a hold of it can shrink but not grow.
     let prices = list(100, &format!("type = {{ id = 'adult', until = {end} }}"));
-    let mut shop = Shop::at_level(NEWEST, &prices, "");
+    let mut shop = Shop::at_level(NEWEST_LEVEL, &prices, "");
     let hold = shop.hold(0, 3, "");
     shop.now_ms += 2_000;
     assert_eq!(resize(&mut shop, hold, 2), Ok(20_000));
@@ -140,7 +150,9 @@ fn payment_joins_the_group_of_its_checkout_unless_that_is_closed() {
     let mut shop = Shop::new("groups = { types = 'adult', buyers = 2, within = '48 h' }");
     let orders = [1, 2, 3].map(|buyer| {
         let (hold, lines) = (HoldId(buyer), [standing(0, 1)]);
-        shop.run(Command::PlaceHold(change(hold, &lines).ask(BuyerId(buyer))));
+        shop.run(Command::PlaceHold(
+            change(hold, &lines).to_place_hold(BuyerId(buyer)),
+        ));
         shop.run(Service::DescribeCheckout {
             order: OrderId(hold.0),
             hold: Some(hold),
@@ -156,12 +168,13 @@ fn payment_joins_the_group_of_its_checkout_unless_that_is_closed() {
         (group.stage, &group.orders[..]),
         (GroupStage::Complete, &orders[..2])
     );
-    assert_eq!(shop.sale.gathering(orders[2]).unwrap().group, "");
+    // The third buyer paid after the group was complete, so their group purchase (`group_membership`) is in no group.
+    assert_eq!(shop.sale.group_membership(orders[2]).unwrap().group, "");
 }
 
 #[test]
 fn postage_applies_only_to_paper_and_is_refunded_with_the_last_ticket() {
-    let mut shop = Shop::at_level(NEWEST, LIST, "");
+    let mut shop = Shop::at_level(NEWEST_LEVEL, LIST, "");
     let hold = shop.hold(0, 4, "");
     assert_eq!(total(&shop, hold), 36_000);
     let delivery = |by_post| {
@@ -201,7 +214,7 @@ fn reused_hold_id_reports_its_latest_ending_from_level_3() {
         let mut shop = Shop::at_level(level, PRICES, "");
         let hold = shop.hold(0, 1, "");
         let lines = [standing(0, 1)];
-        let place = change(hold, &lines).ask(BuyerId(1));
+        let place = change(hold, &lines).to_place_hold(BuyerId(1));
         shop.run(Command::ReleaseHold { hold });
         shop.run(Command::PlaceHold(place));
         let payment = PaymentReference::new(b"cash").unwrap();
@@ -211,15 +224,15 @@ fn reused_hold_id_reports_its_latest_ending_from_level_3() {
             payment,
         });
         assert_eq!(
-            matches!(shop.sale.hold_now(hold), HoldNow::Ordered(_)),
+            matches!(shop.sale.look_up_hold(hold), HoldLookup::Ordered(_)),
             shop.sale.has(Feature::LatestHoldEnding)
         );
 
         shop.run(Command::PlaceHold(place));
         shop.run(Command::ReleaseHold { hold });
         assert_eq!(
-            shop.sale.hold_now(hold),
-            HoldNow::Gone(Rejection::HoldReleased)
+            shop.sale.look_up_hold(hold),
+            HoldLookup::Gone(Rejection::HoldReleased)
         );
     }
 }
@@ -228,8 +241,9 @@ fn person(document: &str) -> Arc<Envelope> {
     envelope(document, |tags, tag| (tags.name, tags.document) = (1, tag))
 }
 
+/// Opens a sale in high-demand mode, which allows one ticket per identity document.
 fn with_high_demand(policy: &str) -> Shop {
-    let mut shop = with_real_names(NEWEST, policy);
+    let mut shop = with_real_names(NEWEST_LEVEL, policy);
     // Set the flag directly, because its command requires a waiting room, which is irrelevant here.
     let mut state = shop.sale.export();
     let after_sale = state.office.as_mut().unwrap();
@@ -262,6 +276,7 @@ fn name_holders(shop: &mut Shop, hold: HoldId, documents: &[&str]) -> Result<(),
 #[test]
 fn document_has_one_ticket_until_that_is_returned_or_left_unpaid() {
     let mut shop = with_high_demand("");
+    // This rejection numbers the tickets from 1.
     let in_use = |place| Err(Rejection::DocumentInUse { place });
     let (first, second) = (shop.hold(0, 2, ""), shop.hold(1, 1, ""));
     assert_eq!(name_holders(&mut shop, first, &["X1", "X1"]), in_use(2));

@@ -3,10 +3,10 @@
 use domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request};
 use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId};
 use domain::outcome::Outcome;
-use domain::price::{PurchaseOptions, TicketChoice, Word};
+use domain::price::{PurchaseOptions, ShortString, TicketChoice};
 use domain::{Sale, invariants};
 
-use crate::policy::shop::{NEWEST, PARTNER, Rng, Shop};
+use crate::policy::shop::{NEWEST_LEVEL, PARTNER, Rng, Shop};
 
 const LIST: &str = "currency = 'EUR'\ntax = 7\ntype = [{ id = 'adult' }, { id = 'child' }]
 prices = { A = { adult = 100, child = 40 }, B = { adult = 50, child = 20 }, C = 10 }
@@ -45,7 +45,7 @@ fn a_sale_with_caches_decides_like_one_without() {
         "kind = 'percent'\noff = 20\nuses_per_buyer = 2",
         "kind = 'percent'\noff = 20\nbudget = 500",
     ] {
-        let shop = Shop::at_level(NEWEST, &format!("{LIST}{rule}"), "");
+        let shop = Shop::at_level(NEWEST_LEVEL, &format!("{LIST}{rule}"), "");
         let mut replicas = Replicas {
             cached: shop.sale.clone(),
             uncached: shop.sale,
@@ -57,7 +57,7 @@ fn a_sale_with_caches_decides_like_one_without() {
             let (hold, quantity) = (HoldId(number), 1 + rng.below(2) as u16);
             let children = PurchaseOptions {
                 tickets: vec![TicketChoice {
-                    kind: Word::new("child").unwrap(),
+                    kind: ShortString::new("child").unwrap(),
                     count: quantity,
                 }],
                 ..PurchaseOptions::default()

@@ -1,4 +1,9 @@
 //! Tests the contact details stored for unpaid orders, gift recipients and waiting-room visitors.
+//!
+//! The *vault* stores personal data as encrypted, numbered *envelopes*, and its `live_count()` counts them. `Shop` is the
+//! fixture: `buy` takes a quantity and a promo code, `hold` takes a section before those, and `run` applies a command
+//! that must succeed. A ticket's `place` is its index within its order. A *sweep* is the background pass over the
+//! orders that issues the refunds and notices that are due.
 
 use std::sync::Arc;
 
@@ -13,7 +18,7 @@ use domain::waiting_room::shuffle::Seed;
 use domain::waiting_room::{LaneRules, Plan};
 use domain::{Sale, TicketNumber};
 
-use crate::policy::shop::{DAY_MS, NEWEST, START_MS, Shop, charge};
+use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, START_MS, Shop, charge};
 use crate::policy::vault::{envelope, named};
 
 const POLICY: &str = "post = 'mail'\nhandover = 'free'\nreturns = { exchange = { before = 0 } }";
@@ -23,6 +28,7 @@ pub fn email(address: &str) -> Arc<Envelope> {
     envelope(address, |tags, tag| tags.mail = tag)
 }
 
+/// Returns the command that sets `name` as a checkout's contact, and as the holder of the ticket at `place`.
 fn describe(hold: HoldId, name: &str, place: u16) -> Service {
     Service::DescribeCheckout {
         order: OrderId(hold.0),
@@ -52,7 +58,7 @@ fn entries_after(shop: &mut Shop, days: u64) -> u32 {
     shop.run(Command::ExpireHolds);
     let (orders, _) = shop.sale.abandoned_checkouts(OrderId(0), shop.now_ms);
     shop.run(Service::DropCheckouts { orders });
-    shop.sale.vault().held()
+    shop.sale.vault().live_count()
 }
 
 fn confirmations(sale: &Sale) -> usize {
@@ -73,7 +79,7 @@ pub fn guest_messages(sale: &Sale) -> Vec<(OutboxTopic, Arc<Envelope>)> {
 fn assert_owned_by_ada(sale: &Sale, order: OrderId) {
     assert_eq!(sale.contact(order), Some(&email("Ada")));
     assert_eq!(sale.holder(FIRST), Some(&named("Ada")));
-    assert_eq!((confirmations(sale), sale.vault().held()), (1, 2));
+    assert_eq!((confirmations(sale), sale.vault().live_count()), (1, 2));
 }
 
 #[test]
@@ -95,24 +101,25 @@ fn payment_applies_contact_and_holders_once_even_if_it_is_late() {
 #[test]
 fn free_order_gets_its_contact_at_once() {
     let prices = "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { A = 0, B = 1, C = 1 }";
-    let mut shop = Shop::at_level(NEWEST, prices, POLICY);
+    let mut shop = Shop::at_level(NEWEST_LEVEL, prices, POLICY);
     let order = check_out(&mut shop);
     assert_owned_by_ada(&shop.sale, order);
 }
 
 #[test]
-fn unpaid_checkouts_are_dropped_without_a_scrub() {
+fn dropping_unpaid_checkouts_does_not_count_as_an_erasure() {
     let mut shop = Shop::new(POLICY);
     let (order, provider) = (check_out(&mut shop), charge().provider);
     shop.run(Command::ReleaseHold {
         hold: HoldId(order.0),
     });
     shop.run(Command::ClosePayment { order, provider });
-    assert_eq!(shop.sale.vault().held(), 0);
+    assert_eq!(shop.sale.vault().live_count(), 0);
 
     check_out(&mut shop);
     let never_started = shop.hold(0, 1, "");
     shop.run(describe(never_started, "Bob", 0));
+    // Each checkout has two envelopes. Bob's go once his hold has expired; Ada's wait two weeks for a late payment.
     assert_eq!(
         [0, 1, 13].map(|days| entries_after(&mut shop, days)),
         [4, 2, 0]
@@ -128,7 +135,10 @@ fn erased_checkout_stays_erased_after_payment() {
         numbers: vec![0, 1],
     });
     shop.pay(order);
-    assert_eq!((shop.sale.tickets_sold(), shop.sale.vault().held()), (1, 0));
+    assert_eq!(
+        (shop.sale.tickets_sold(), shop.sale.vault().live_count()),
+        (1, 0)
+    );
 }
 
 #[test]
@@ -148,7 +158,7 @@ fn wrong_holders_are_refused_before_payment() {
         shop.apply(describe(hold, "Ada", 0)),
         Err(Rejection::DocumentNeeded)
     );
-    assert_eq!(shop.sale.vault().held(), 0);
+    assert_eq!(shop.sale.vault().live_count(), 0);
 }
 
 #[test]
@@ -216,6 +226,7 @@ fn latest_recipient_gets_each_code_and_each_change_of_the_event() {
             recipient: email(name),
         });
     }
+    // Each transfer or reissue increments the `generation` of the ticket's code.
     let gift = |generation| (OutboxTopic::Given { place, generation }, email("Eve"));
     let passed_on = || {
         (
@@ -259,7 +270,7 @@ fn visitors_are_notified_of_their_turn_and_of_returned_tickets() {
         })
         .into();
     shop.sale = Sale::new(&Venue { sections }, SaleRules::default(), 1).unwrap();
-    shop.sale.raise_level(NEWEST);
+    shop.sale.raise_level(NEWEST_LEVEL);
     shop.set_policy("post = 'mail'");
     let plan = Plan {
         lobby_at_ms: shop.now_ms,
@@ -295,6 +306,8 @@ fn visitors_are_notified_of_their_turn_and_of_returned_tickets() {
         shop.run(Command::ReleaseVisitors { up_to: 9 });
     };
 
+    // Ada is admitted. After she holds one of the three places, no other party of three fits. Bob corrects a typo in
+    // his address, and Eve leaves.
     join(&mut shop, 1, "Ada");
     join(&mut shop, 1, "Ada");
     let hold = shop.hold(0, 1, "");
@@ -306,10 +319,11 @@ fn visitors_are_notified_of_their_turn_and_of_returned_tickets() {
     });
     let mut expected = vec![(OutboxTopic::Admitted { until_ms }, email("Ada"))];
     assert_eq!(
-        (&guest_messages(&shop.sale), shop.sale.vault().held()),
+        (&guest_messages(&shop.sale), shop.sale.vault().live_count()),
         (&expected, 2)
     );
 
+    // Releasing the hold makes room for Bob's party.
     shop.run(Command::ReleaseHold { hold });
     shop.run(Command::ReleaseVisitors { up_to: 9 });
     expected.push((OutboxTopic::AvailableAgain { until_ms }, email("Bob")));

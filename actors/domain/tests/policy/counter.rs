@@ -1,4 +1,8 @@
 //! Tests carts, complimentary tickets and reservations at the box-office counter.
+//!
+//! A cart `is_in_house` if the venue's own counter sells it. A *batch* is an allotment of tickets that goes on sale at
+//! a set time. The *vault* stores personal data as encrypted, numbered *envelopes*, and its `live_count()` counts them.
+//! Amounts are in cents.
 
 use domain::command::{Command, CounterCart, HoldLine, Service};
 use domain::ids::{HoldId, OrderId, SeatRef, VisitorId};
@@ -42,7 +46,7 @@ pub fn cart(seats: impl Iterator<Item = u32>) -> CounterCart {
     }
 }
 
-fn free(cart: CounterCart) -> CounterCart {
+fn complimentary(cart: CounterCart) -> CounterCart {
     CounterCart {
         is_complimentary: true,
         ..cart
@@ -99,7 +103,7 @@ fn only_complimentary_tickets_and_house_seats_sell_before_the_opening() {
         phase: Phase::Announced,
     });
     assert_eq!(hold(&mut event, cart(0..2)), too_early);
-    let guests = hold(&mut event, free(cart(1..6))).unwrap();
+    let guests = hold(&mut event, complimentary(cart(1..6))).unwrap();
     assert_eq!(hold(&mut event, replacing(guests, cart(1..3))), too_early);
     let press = hold(&mut event, cart(0..1)).unwrap();
     let orders = [guests, press].map(|hold| sell(&mut event, hold).unwrap());
@@ -108,7 +112,7 @@ fn only_complimentary_tickets_and_house_seats_sell_before_the_opening() {
 
     event.run(Command::CloseSale);
     assert_eq!(
-        hold(&mut event, free(cart(7..8))),
+        hold(&mut event, complimentary(cart(7..8))),
         Err(Rejection::NotOnSale {
             phase: Phase::Closed
         })
@@ -131,7 +135,7 @@ fn complimentary_tickets_sell_before_their_batch_opens() {
         hold(&mut event, days.clone()),
         Err(Rejection::SectionNotOnSale { .. })
     ));
-    hold(&mut event, free(days)).unwrap();
+    hold(&mut event, complimentary(days)).unwrap();
 }
 
 #[test]
@@ -147,7 +151,7 @@ fn ordinary_sales_never_overtake_a_waiting_visitor() {
     });
     assert_eq!(hold(&mut event, cart(2..3)), Err(Rejection::QueueRequired));
     hold(&mut event, cart(0..1)).unwrap();
-    hold(&mut event, free(cart(1..2))).unwrap();
+    hold(&mut event, complimentary(cart(1..2))).unwrap();
 
     event.run(Command::ReleaseVisitors { up_to: 9 });
     let external = CounterCart {
@@ -162,10 +166,10 @@ fn ordinary_sales_never_overtake_a_waiting_visitor() {
 fn refused_change_keeps_the_cart_and_its_price() {
     let mut event = theatre().open();
     let online = event.hold(&[BasketItem::Seats(0, 3..4)]).unwrap();
-    let own = hold(&mut event, free(cart(0..2))).unwrap();
+    let own = hold(&mut event, complimentary(cart(0..2))).unwrap();
     hold(&mut event, replacing(own, cart(1..3))).unwrap();
     assert_eq!(event.sale.counts().blocked, 1);
-    assert!(hold(&mut event, replacing(own, free(cart(0..4)))).is_err());
+    assert!(hold(&mut event, replacing(own, complimentary(cart(0..4)))).is_err());
     assert_eq!(
         hold(&mut event, replacing(online, cart(5..6))),
         Err(Rejection::UnknownHold)
@@ -194,7 +198,7 @@ fn reservation_lasts_until_it_is_collected_or_due() {
     hold(&mut event, replacing(collected, cart(1..2))).unwrap();
     let order = sell(&mut event, collected).unwrap();
     assert_eq!(
-        (event.sale.contact(order), event.sale.vault().held()),
+        (event.sale.contact(order), event.sale.vault().live_count()),
         (Some(&named("Ada")), 1)
     );
     event.now_ms += DAY_MS;

@@ -1,6 +1,11 @@
 //! Tests voids, refunds and exchanges at the box-office counter.
 //!
-//! The sections cost 100.00, 200.00 and 40.00, plus a fee of 3.00 per ticket.
+//! The sections cost 100.00, 200.00 and 40.00, plus a fee of 3.00 per ticket. Amounts are in cents. A ticket's `place`
+//! is its index within its order, and an empty list of places means all tickets. `owed` is the refund that is due to an
+//! order's card.
+//!
+//! A *rebooking* exchanges a ticket for one of another event in three steps: the new event creates the order (`Begin`),
+//! the old event accepts or refuses the `TradeIn` (`Decide`), and the new event keeps or undoes the order (`Finish`).
 
 use std::sync::Arc;
 
@@ -15,16 +20,17 @@ use domain::rejection::Rejection;
 use domain::till::{Method, Tender};
 use domain::vault::Envelope;
 
-use crate::policy::shop::{NEWEST, PARTNER, Shop, charge};
+use crate::policy::shop::{NEWEST_LEVEL, PARTNER, Shop, charge};
 
 const PRICES: &str = "currency = 'EUR'\ntype.id = 'adult'\nprices = { A = 100, B = 200, C = 40 }\nfee = { name = 'Booking', amount = 3, per = 'ticket' }";
 const HALF_REFUND: &str = "returns.refund_tiers = [{ before = '1 h', percent = 50 }]\n";
 
 fn open() -> Shop {
     let policy = format!("{HALF_REFUND}returns.exchange = {{ before = '1 h', fee = 2 }}");
-    Shop::at_level(NEWEST, PRICES, &policy)
+    Shop::at_level(NEWEST_LEVEL, PRICES, &policy)
 }
 
+/// Returns a placeholder for encrypted personal data, such as a contact or a note.
 fn envelope() -> Option<Arc<Envelope>> {
     Some(Arc::new(Envelope {
         master: 1,
@@ -65,6 +71,7 @@ fn sell(shop: &mut Shop, quantity: u16, is_complimentary: bool) -> OrderId {
     order
 }
 
+/// Returns the net amount that the counter has collected by this payment method.
 fn takings(shop: &Shop, method: Method) -> i64 {
     shop.sale
         .all_till_entries()
@@ -73,6 +80,7 @@ fn takings(shop: &Shop, method: Method) -> i64 {
         .sum()
 }
 
+/// Refunds tickets at the counter. The sale refuses if `amount` is not the refund that it computes.
 fn refund(
     shop: &mut Shop,
     order: OrderId,
@@ -91,6 +99,8 @@ fn refund(
     shop.apply(Service::RefundAtCounter { ask: Box::new(ask) })
 }
 
+/// Exchanges an order's first ticket for one in `section`. `is_overridden` waives the policy, and `difference` is what
+/// the buyer expects to pay (negative for a refund).
 fn exchange(
     shop: &mut Shop,
     order: OrderId,
@@ -129,7 +139,13 @@ fn apply_twice(shop: &mut Shop, step: RebookStep) {
 }
 
 /// Starts exchanging the first ticket of `order` for a ticket that costs `total` in the event `new`.
-fn begin(old: &Shop, order: OrderId, new: &mut Shop, section: u16, total: i64) -> TradeIn {
+fn begin_rebooking(
+    old: &Shop,
+    order: OrderId,
+    new: &mut Shop,
+    section: u16,
+    total: i64,
+) -> TradeIn {
     let hold = cart(new, section, 1, false);
     let quote = old
         .sale
@@ -167,7 +183,7 @@ fn begin(old: &Shop, order: OrderId, new: &mut Shop, section: u16, total: i64) -
 }
 
 /// Completes an exchange between events, and returns whether the old event agreed to it.
-fn finish(old: &mut Shop, new: &mut Shop, trade_in: &TradeIn) -> bool {
+fn finish_rebooking(old: &mut Shop, new: &mut Shop, trade_in: &TradeIn) -> bool {
     apply_twice(
         old,
         RebookStep::Decide {
@@ -203,9 +219,11 @@ fn void_undoes_only_a_whole_fresh_counter_sale() {
             Err(Rejection::NotReturnable { .. })
         )
     };
+    // Refused: one ticket out of two, an online order, and the result of an exchange.
     for order in [fresh, online, successor] {
         assert!(is_refused(&mut shop, order));
     }
+    // A sale can be voided for 30 minutes.
     shop.now_ms += 30 * 60_000 - 1;
     refund(&mut shop, fresh, &[], RefundTerms::Void, 20_600).unwrap();
     shop.now_ms += 1;
@@ -253,7 +271,7 @@ fn exchange_follows_the_policy_unless_it_is_overridden() {
         exchange(&mut shop, order, section, is_overridden, difference).unwrap();
         assert_eq!(takings(&shop, Method::Cash), 20_600 + difference);
     }
-    let mut shop = Shop::at_level(NEWEST, PRICES, HALF_REFUND);
+    let mut shop = Shop::at_level(NEWEST_LEVEL, PRICES, HALF_REFUND);
     let order = shop.buy(1, "");
     assert_eq!(
         exchange(&mut shop, order, 1, false, 10_000),
@@ -298,9 +316,9 @@ fn online_order_moves_to_another_date_for_the_difference() {
     for (section, total, cash, refunded) in [(1, 20_300, 10_200, 0), (2, 4_300, 0, 2_900)] {
         let (mut old, mut new) = (open(), open());
         let order = old.buy(2, "");
-        let trade_in = begin(&old, order, &mut new, section, total);
+        let trade_in = begin_rebooking(&old, order, &mut new, section, total);
         assert!(new.sale.contact(trade_in.new_order).is_none());
-        assert!(finish(&mut old, &mut new, &trade_in));
+        assert!(finish_rebooking(&mut old, &mut new, &trade_in));
         let both = |method| takings(&old, method) + takings(&new, method);
         assert_eq!(
             (both(Method::Cash), both(Method::Other), old.owed(order)),
@@ -318,10 +336,12 @@ fn online_order_moves_to_another_date_for_the_difference() {
 fn second_exchange_of_the_same_ticket_is_undone() {
     let (mut old, mut new, mut third) = (open(), open(), open());
     let order = sell(&mut old, 1, false);
+    // Skip an ID, so that the two new orders differ.
     third.next_id();
-    let [won, lost] = [&mut new, &mut third].map(|new| begin(&old, order, new, 1, 20_300));
-    assert!(finish(&mut old, &mut new, &won));
-    assert!(!finish(&mut old, &mut third, &lost));
+    let [won, lost] =
+        [&mut new, &mut third].map(|new| begin_rebooking(&old, order, new, 1, 20_300));
+    assert!(finish_rebooking(&mut old, &mut new, &won));
+    assert!(!finish_rebooking(&mut old, &mut third, &lost));
     assert!(third.sale.tickets(lost.new_order).is_err());
     assert_eq!(
         [Method::Cash, Method::Other].map(|method| takings(&third, method)),
@@ -336,7 +356,7 @@ fn second_exchange_of_the_same_ticket_is_undone() {
 fn new_order_pays_nothing_out_until_the_old_event_has_agreed() {
     let (mut old, mut new) = (open(), open());
     let order = sell(&mut old, 1, false);
-    let trade_in = begin(&old, order, &mut new, 0, 10_300);
+    let trade_in = begin_rebooking(&old, order, &mut new, 0, 10_300);
     let order = trade_in.new_order;
     let refusals = [
         refund(&mut new, order, &[], RefundTerms::Policy, 5_000).err(),
@@ -345,14 +365,14 @@ fn new_order_pays_nothing_out_until_the_old_event_has_agreed() {
         exchange(&mut new, order, 0, true, 0).err(),
     ];
     assert_eq!(refusals, [Some(Rejection::PaymentOpen); 4]);
-    assert!(finish(&mut old, &mut new, &trade_in));
+    assert!(finish_rebooking(&mut old, &mut new, &trade_in));
     refund(&mut new, order, &[], RefundTerms::Full, 10_300).unwrap();
 }
 
 #[test]
 fn counter_owes_the_cash_of_a_twice_exchanged_online_order() {
     let mut shop = Shop::at_level(
-        NEWEST,
+        NEWEST_LEVEL,
         PRICES,
         "returns = { refund_tiers.before = 0, booking_fees_too = true }",
     );

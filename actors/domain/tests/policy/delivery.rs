@@ -1,11 +1,16 @@
 //! Tests the default email destination, and the lists of undelivered messages.
+//!
+//! A *destination* is a service that delivers the messages in the sale's outbox. Its `OutboxCursor` has the index of the
+//! `next` message to send, and the messages that failed or are being retried. A message's `sequence` is its index plus
+//! one. The sender reports its results with `RecordAttempts`, staff correct or dismiss failures with `ResolveMessages`,
+//! and `RewindPost` redelivers from an index.
 
-use domain::after_sale::{Position, UndeliveredMessage};
+use domain::after_sale::{OutboxCursor, UndeliveredMessage};
 use domain::command::Service::*;
 use domain::command::{Attempts, Command, Resolution};
 use domain::ids::OrderId;
 
-use crate::policy::shop::{NEWEST, Shop};
+use crate::policy::shop::{NEWEST_LEVEL, Shop};
 use crate::policy::vault::envelope;
 
 fn set_default(shop: &mut Shop, name: &str) {
@@ -35,7 +40,7 @@ fn destinations(shop: &Shop) -> Vec<&str> {
 }
 
 /// Returns the delivery progress of the first destination.
-fn position(shop: &Shop) -> &Position {
+fn position(shop: &Shop) -> &OutboxCursor {
     &shop.sale.after_sale_header().positions[0]
 }
 
@@ -75,7 +80,7 @@ fn select(sequence: u32) -> Resolution {
 #[test]
 fn an_event_from_before_the_upgrade_emails_nobody() {
     let mut shop = Shop::at_level(2, crate::policy::shop::PRICES, "");
-    shop.sale.raise_level(NEWEST);
+    shop.sale.raise_level(NEWEST_LEVEL);
     shop.set_policy("transfer = 'gift'");
     buy_with_address(&mut shop);
     assert_eq!((destinations(&shop).len(), shop.sale.outbox_len()), (0, 0));
@@ -188,6 +193,7 @@ fn resent_confirmation_is_a_new_message_with_its_own_delivery() {
         .sale
         .outbox_of(0)
         .map(|(index, entry)| (index, entry.delivered));
+    // Of the first order's two messages, only the resent one (index 2, sequence 3) is marked as delivered.
     assert_eq!(Vec::from_iter(entries), [(0, 0), (2, 1)]);
     assert!((0..3).all(|index| shop.sale.has_stable_message_id(index)));
 

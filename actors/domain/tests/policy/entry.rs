@@ -1,7 +1,10 @@
 //! Tests entry rules, and scans that offline devices upload later.
+//!
+//! An `EntryViolation` is the reason why a scan is refused. In it, a `way` is the index of an entry rule, and `NoWay` means
+//! that no rule covers the ticket.
 
 use domain::TicketNumber;
-use domain::check_in::{Bearer, Obstacle, Scan};
+use domain::check_in::{EntryViolation, Scan, TicketClass};
 use domain::command::Service;
 use serde_json::Value;
 
@@ -20,13 +23,13 @@ fn scan(gate: &str, at_ms: u64) -> Scan {
 }
 
 /// Returns whether `rules` admit the last scan of a ticket of type `kind`, given its earlier scans.
-fn check(rules: &str, kind: &str, scans: &[Scan]) -> Result<(), Obstacle> {
+fn check_entry(rules: &str, kind: &str, scans: &[Scan]) -> Result<(), EntryViolation> {
     let entry = parse_policy(&format!("time_zone = \"Europe/Berlin\"\nentry = {rules}"))
         .unwrap()
         .entry;
     let (last, before) = scans.split_last().unwrap();
     entry.evaluate(
-        Bearer {
+        TicketClass {
             kind,
             section: Some(0),
         },
@@ -65,7 +68,7 @@ fn entry_rules_match_the_pretix_cases() {
             vec![scan("a", now_ms - ago_ms); vars["entries_number"].as_u64().unwrap_or(0) as usize];
         scans.push(scan("a", now_ms));
         assert_eq!(
-            check(rules, &vars["product"].to_string(), &scans).is_ok(),
+            check_entry(rules, &vars["product"].to_string(), &scans).is_ok(),
             case["enters"],
             "{}",
             case["name"]
@@ -76,22 +79,25 @@ fn entry_rules_match_the_pretix_cases() {
 #[test]
 fn refusal_reports_the_closest_matching_rule() {
     let rules = r#"[{ types = "press" }, { types = "adult", doors = "north" }, { types = "adult", from = 2026-09-04T19:00:00Z }]"#;
-    assert_eq!(check(rules, "adult", &[scan("North-2", START_MS)]), Ok(()));
     assert_eq!(
-        check(rules, "adult", &[scan("northwest", START_MS)]),
-        Err(Obstacle::Door { way: 1 })
+        check_entry(rules, "adult", &[scan("North-2", START_MS)]),
+        Ok(())
     );
     assert_eq!(
-        check(rules, "adult", &[scan("north", 1), scan("south", START_MS)]),
-        Err(Obstacle::Used)
+        check_entry(rules, "adult", &[scan("northwest", START_MS)]),
+        Err(EntryViolation::Door { way: 1 })
     );
     assert_eq!(
-        check(rules, "child", &[scan("north", START_MS)]),
-        Err(Obstacle::NoWay)
+        check_entry(rules, "adult", &[scan("north", 1), scan("south", START_MS)]),
+        Err(EntryViolation::Used)
     );
     assert_eq!(
-        check("{ sections = \"B\" }", "adult", &[scan("a", 1)]),
-        Err(Obstacle::NoWay)
+        check_entry(rules, "child", &[scan("north", START_MS)]),
+        Err(EntryViolation::NoWay)
+    );
+    assert_eq!(
+        check_entry("{ sections = \"B\" }", "adult", &[scan("a", 1)]),
+        Err(EntryViolation::NoWay)
     );
 }
 
@@ -103,7 +109,7 @@ fn reentry_needs_an_exit_scan_and_can_be_limited() {
             .zip(1..)
             .map(|(gate, at_ms)| scan(gate, at_ms))
             .collect();
-        check("{ in_and_out = true, times = 2 }", "", &scans)
+        check_entry("{ in_and_out = true, times = 2 }", "", &scans)
     };
     assert_eq!(
         [
@@ -111,7 +117,11 @@ fn reentry_needs_an_exit_scan_and_can_be_limited() {
             check_path("in out in"),
             check_path("in out in out in")
         ],
-        [Err(Obstacle::Inside), Ok(()), Err(Obstacle::Used)]
+        [
+            Err(EntryViolation::Inside),
+            Ok(()),
+            Err(EntryViolation::Used)
+        ]
     );
 }
 
@@ -121,7 +131,7 @@ fn festival_day_ends_at_its_local_hour_across_a_clock_change() {
     for six in ["2026-10-24T06:00:00+02:00", "2026-10-25T06:00:00+01:00"] {
         let six_ms = parse_time(six).unwrap() as u64;
         let reenter = |at_ms| {
-            check(
+            check_entry(
                 rules,
                 "",
                 &[scan("a", six_ms - 10 * HOUR_MS), scan("a", at_ms)],
@@ -129,7 +139,7 @@ fn festival_day_ends_at_its_local_hour_across_a_clock_change() {
         };
         assert_eq!(
             [reenter(six_ms - 1), reenter(six_ms)],
-            [Err(Obstacle::UsedToday), Ok(())]
+            [Err(EntryViolation::UsedToday), Ok(())]
         );
     }
 }
@@ -160,10 +170,13 @@ fn conflicts_are_independent_of_upload_order_and_repeats() {
             .into_iter()
             .map(|it| [it.earlier.unwrap().gate, it.scan.gate])
             .collect();
+        // In time order, the holder enters, leaves and enters again. Only the fourth scan is a second entry without an
+        // exit.
         assert_eq!(gates, [["east", "south"]]);
     }
 }
 
+/// Records an entry scan of the first ticket, and returns whether the sale accepted it.
 fn record(shop: &mut Shop, id: u64, is_offline: bool) -> bool {
     let scan = Scan {
         id,
@@ -184,6 +197,7 @@ fn undone_scan_stays_undone_whenever_it_is_uploaded() {
     let (mut shop, ticket) = (Shop::new(""), TicketNumber::default());
     shop.buy(1, "");
     assert!(record(&mut shop, 1, false));
+    // Undo the latest scan, and then scan 2, which has not been uploaded yet.
     for scan in [None, Some((2, "north".to_owned()))] {
         shop.run(Service::UndoScan { ticket, scan });
     }

@@ -2,6 +2,10 @@
 //!
 //! A `Deal` creates a new order from existing tickets. A `place` is the index of a ticket within its order. Some tests
 //! also run at log level 2, whose older results must stay the same for replay.
+//!
+//! `Shop` is the fixture: `buy` takes a quantity and a promo code, `hold` takes a section before those, and `run`
+//! applies a command that must succeed. Amounts are in cents. `owed` is the refund that is due to an order's card. A
+//! *tier* sets the share that is refunded up to some time before the event.
 
 mod money;
 mod quotes;
@@ -18,7 +22,7 @@ use domain::ledger::Account;
 use domain::outcome::SeatRun;
 use domain::rejection::Rejection;
 
-use crate::policy::shop::{DAY_MS, NEWEST, PARTNER, START_MS, Shop, charge, parse_policy};
+use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, PARTNER, START_MS, Shop, charge, parse_policy};
 
 const HALF_OFF: &str = "kind = 'percent', off = 50, codes = 'X'";
 const BUNDLE: &str = "kind = 'bundle', of = { adult = 4 }, price = 320";
@@ -66,7 +70,12 @@ fn make_deal(shop: &mut Shop, deal: Deal, hold: Option<HoldId>) -> Result<OrderI
 }
 
 /// Exchanges a ticket by naming the new seat.
-fn by_seats(shop: &mut Shop, old: OrderId, place: u16, section: u16) -> Result<OrderId, Rejection> {
+fn exchange_by_seats(
+    shop: &mut Shop,
+    old: OrderId,
+    place: u16,
+    section: u16,
+) -> Result<OrderId, Rejection> {
     let seats = vec![SeatRun {
         section,
         count: 1,
@@ -77,7 +86,12 @@ fn by_seats(shop: &mut Shop, old: OrderId, place: u16, section: u16) -> Result<O
 }
 
 /// Exchanges a ticket by holding the new seat first.
-fn by_hold(shop: &mut Shop, old: OrderId, place: u16, section: u16) -> Result<OrderId, Rejection> {
+fn exchange_by_hold(
+    shop: &mut Shop,
+    old: OrderId,
+    place: u16,
+    section: u16,
+) -> Result<OrderId, Rejection> {
     let hold = shop.hold(section, 1, "");
     let places = vec![place];
     make_deal(shop, Deal::Exchange { old, places }, Some(hold))
@@ -94,7 +108,7 @@ fn face_value(shop: &Shop, order: OrderId, place: u16) -> i64 {
 }
 
 /// Resells a ticket to its own buyer at face value.
-fn by_resale(
+fn resell_to_self(
     shop: &mut Shop,
     order: OrderId,
     place: u16,
@@ -152,6 +166,7 @@ fn limit_rules(shop: &mut Shop, sections: &[&[u16]]) {
     })));
 }
 
+/// Returns what one more ticket would cost with the code `X`, which shows whether the code has a use left.
 fn price_with_code(shop: &Shop) -> i64 {
     let mut shop = shop.clone();
     let hold = shop.hold(0, 1, "X");
@@ -160,7 +175,7 @@ fn price_with_code(shop: &Shop) -> i64 {
 
 #[test]
 fn an_equal_seat_costs_nothing_more() {
-    for (rule, tickets, code, at_level_2) in [
+    for (rule, tickets, code, surcharge_at_level_2) in [
         (&*format!("{HALF_OFF}, uses = 1"), 1, "X", 5_000),
         (
             &format!("{HALF_OFF}, budget = 100, reopens = false"),
@@ -177,7 +192,7 @@ fn an_equal_seat_costs_nothing_more() {
             2_000,
         ),
     ] {
-        for exchange in [by_seats, by_hold] {
+        for exchange in [exchange_by_seats, exchange_by_hold] {
             let extra = [3, 2].map(|level| {
                 let mut shop = open(level, rule, "");
                 let (old, before) = (shop.buy(tickets, code), spent(&shop));
@@ -186,7 +201,7 @@ fn an_equal_seat_costs_nothing_more() {
                 exchange(&mut shop, new, 0, 0).unwrap();
                 spent(&shop) - before
             });
-            assert_eq!(extra, [0, at_level_2], "{rule}");
+            assert_eq!(extra, [0, surcharge_at_level_2], "{rule}");
         }
     }
 }
@@ -200,9 +215,9 @@ fn discount_is_recomputed_for_the_new_seat() {
         ("kind = 'set', price = 30, codes = 'X'", 13_000, 3_000),
     ] {
         let totals = [1, 2].map(|section| {
-            let mut shop = open(NEWEST, rule, "");
+            let mut shop = open(NEWEST_LEVEL, rule, "");
             let old = shop.buy(1, "X");
-            by_seats(&mut shop, old, 0, section).unwrap();
+            exchange_by_seats(&mut shop, old, 0, section).unwrap();
             spent(&shop)
         });
         assert_eq!(totals, [upgrade, downgrade], "{rule}");
@@ -212,15 +227,15 @@ fn discount_is_recomputed_for_the_new_seat() {
 #[test]
 fn split_orders_are_one_use_until_the_last_ticket_is_returned() {
     for limit in ["uses", "uses_per_buyer", "uses_per_code"] {
-        for split in [by_seats, by_hold, by_resale] {
-            for (uses, next) in [(1, 10_000), (2, 5_000)] {
+        for split in [exchange_by_seats, exchange_by_hold, resell_to_self] {
+            for (uses, next_price) in [(1, 10_000), (2, 5_000)] {
                 let rule = format!("{HALF_OFF}, {limit} = {uses}");
-                let mut shop = open(NEWEST, &rule, "transfer = 'free'");
+                let mut shop = open(NEWEST_LEVEL, &rule, "transfer = 'free'");
                 let old = shop.buy(2, "X");
                 let new = split(&mut shop, old, 0, 0).unwrap();
-                assert_eq!(price_with_code(&shop), next, "{limit}");
+                assert_eq!(price_with_code(&shop), next_price, "{limit}");
                 shop.refund(old, &[]).unwrap();
-                assert_eq!(price_with_code(&shop), next, "{limit}");
+                assert_eq!(price_with_code(&shop), next_price, "{limit}");
                 shop.refund(new, &[]).unwrap();
                 assert_eq!(price_with_code(&shop), 5_000, "{limit}");
             }
@@ -230,10 +245,15 @@ fn split_orders_are_one_use_until_the_last_ticket_is_returned() {
 
 #[test]
 fn the_last_ticket_of_a_split_bundle_costs_its_list_price() {
-    for (level, splits, last) in [
-        (3, &[by_seats, by_hold, by_resale][..], 10_000),
-        (2, &[by_resale], 8_000),
+    for (level, splits, last_ticket_price) in [
+        (
+            3,
+            &[exchange_by_seats, exchange_by_hold, resell_to_self][..],
+            10_000,
+        ),
+        (2, &[resell_to_self], 8_000),
     ] {
+        // Split the bundle into four orders, and keep either the original order or the newest one until last.
         for (split, last_index) in splits.iter().flat_map(|split| [(split, 0), (split, 3)]) {
             let mut shop = open(level, BUNDLE, "transfer = 'free'");
             let old = shop.buy(4, "");
@@ -243,7 +263,7 @@ fn the_last_ticket_of_a_split_bundle_costs_its_list_price() {
             for order in orders {
                 shop.refund(order, &[]).unwrap();
             }
-            assert_eq!(spent(&shop), last);
+            assert_eq!(spent(&shop), last_ticket_price);
             shop.refund(last_order, &[]).unwrap();
             assert_eq!(spent(&shop), 0);
         }
@@ -258,7 +278,7 @@ fn a_cheaper_ticket_refunds_the_difference_by_the_tiers() {
         ("before = 0, percent = 33.3", 1_995),
         ("before = '90 days'", 0),
     ] {
-        for exchange in [by_seats, by_hold] {
+        for exchange in [exchange_by_seats, exchange_by_hold] {
             let refunds = [3, 2].map(|level| {
                 let policy = format!("{EXCHANGE}returns.refund_tiers = {{ {tier} }}");
                 let mut shop = open(level, HALF_OFF, &policy);
@@ -278,16 +298,16 @@ fn an_exchange_refunds_fees_only_if_a_return_would() {
         let policy = format!(
             "{EXCHANGE}returns.refund_tiers.before = 0\nreturns.booking_fees_too = {with_fees}"
         );
-        let mut shop = Shop::at_level(NEWEST, prices, &policy);
+        let mut shop = Shop::at_level(NEWEST_LEVEL, prices, &policy);
         let old = shop.buy(1, "");
-        by_seats(&mut shop, old, 0, 2).unwrap();
+        exchange_by_seats(&mut shop, old, 0, 2).unwrap();
         assert_eq!(shop.owed(old), refund);
     }
 }
 
 #[test]
 fn a_newer_policy_does_not_apply_after_exchanges_or_resales() {
-    for renew in [by_seats, by_hold, by_resale] {
+    for renew in [exchange_by_seats, exchange_by_hold, resell_to_self] {
         let net = [3, 2].map(|level| {
             let policy = format!("{EXCHANGE}returns.refund_tiers = {{ before = 0, percent = 30 }}");
             let mut shop = open(level, HALF_OFF, &policy);
@@ -312,14 +332,18 @@ fn a_later_slot_does_not_reopen_a_tier() {
         starts_ms,
         sold_until_ms: starts_ms,
     });
+    // The ticket moves to a slot 30 days later. Its refund is still limited by the tier that applied at the exchange:
+    // all, half, or nothing.
     for (days_left, net) in [(8, Some(0)), (7, Some(10_000)), (1, None)] {
-        let mut shop = open(NEWEST, HALF_OFF, "");
+        let mut shop = open(NEWEST_LEVEL, HALF_OFF, "");
         shop.run(Service::SetPolicy {
             policy: Arc::new(policy.clone()),
         });
         let old = shop.buy(1, "");
         shop.now_ms = START_MS - days_left * DAY_MS;
-        let new = (0..2).fold(old, |order, _| by_seats(&mut shop, order, 0, 1).unwrap());
+        let new = (0..2).fold(old, |order, _| {
+            exchange_by_seats(&mut shop, order, 0, 1).unwrap()
+        });
         shop.now_ms = START_MS + DAY_MS;
         assert_eq!(shop.refund(new, &[]).ok().map(|_| spent(&shop)), net);
     }
@@ -328,11 +352,11 @@ fn a_later_slot_does_not_reopen_a_tier() {
 #[test]
 fn an_exchange_into_a_section_whose_entry_has_ended_is_refused() {
     let policy = "entry = [{ sections = 'A' }, { sections = 'B', until = 2026-09-04T19:00:00Z }]";
-    let mut shop = open(NEWEST, HALF_OFF, policy);
+    let mut shop = open(NEWEST_LEVEL, HALF_OFF, policy);
     let (old, until_ms) = (shop.buy(1, ""), START_MS + 3_600_000);
     shop.now_ms = until_ms;
     assert_eq!(
-        by_seats(&mut shop, old, 0, 1),
+        exchange_by_seats(&mut shop, old, 0, 1),
         Err(Rejection::EntryEnded { until_ms })
     );
 }

@@ -1,4 +1,9 @@
 //! Tests the festival example: multi-day passes, add-ons, tables, timed batches of tickets, and corporate orders.
+//!
+//! `TestEvent` is the fixture: `standing` makes a general-admission basket item, `left` counts a section's available
+//! tickets, and `enters` scans an order's nth ticket at a door. `refund` takes the indexes of tickets within an order,
+//! and returns cents. A pass occupies one place in its own section, and one in each day that it includes. An add-on
+//! (`addition`), such as camping, is sold only with a suitable ticket.
 
 use domain::after_sale::Deal;
 use domain::command::{Command, Service};
@@ -12,6 +17,7 @@ use crate::policy::shop::DAY_MS;
 use crate::policy::test_event::{BasketItem, TestEvent, at, file};
 
 const SPRING: &str = "2083-03-02T10:00Z";
+/// The places that one weekend pass occupies, by section.
 const WEEKEND: [(&str, u16); 4] = [
     ("Weekend", 1),
     ("Friday", 1),
@@ -33,6 +39,7 @@ fn weekend_pass_is_one_ticket_that_takes_a_place_on_each_day() {
     let items = [("Friday", 1), ("Weekend", 2), ("Camping", 1)]
         .map(|(name, count)| event.standing(name, count));
     let order = event.buy(&items).unwrap();
+    // Two passes, a day ticket, camping, and a fee on each of the four.
     assert_eq!(event.total(order), 100 * (2 * 180 + 80 + 35 + 4 * 2));
     let tickets = event.sale.tickets(order).unwrap();
     let places = tickets
@@ -97,7 +104,7 @@ fn buyer_limit_counts_tickets_and_channel_quota_counts_admissions() {
         channels: vec![floor],
         ..SaleRules::default()
     });
-    // Days and tables have 6,072 places, so channel 2's floor leaves twelve for the other channels.
+    // Days and tables have 6,072 places. Channel 2's `floor` reserves all but twelve, and a pass uses three.
     let order = event
         .buy(&[event.standing("Weekend", 3), event.standing("Camping", 3)])
         .unwrap();
@@ -298,6 +305,7 @@ fn batch_is_limited_by_start_time_channel_and_count() {
             from_ms: at(text),
         })
     };
+    // The first batch is a presale of 300 passes in channel 2. The public batch opens a week later.
     event.channel = 2;
     assert_eq!(event.buy(&weekend(&event, 1)), from("2083-01-10T09:00Z"));
     // Only VIP passes and tables are on sale, so a waiting room would admit visitors only for those.
@@ -359,6 +367,7 @@ fn only_the_corporate_channel_holds_many_tickets_for_weeks() {
         ttl_ms: DAY_MS as u32,
     };
     assert!(matches!(event.apply(longer), Err(ExtensionTooLong { .. })));
+    // Channel 3 is the example's corporate channel.
     event.channel = 3;
     let hold = event.hold(&many).unwrap();
     assert_eq!(
@@ -367,7 +376,10 @@ fn only_the_corporate_channel_holds_many_tickets_for_weeks() {
     );
     event.now_ms += 13 * DAY_MS;
     let order = event.confirm(hold).unwrap();
-    assert_eq!(event.sale.at_partner(order), [(event.now_ms, 120 * 39_200)]);
+    assert_eq!(
+        event.sale.partner_cash_flows(order),
+        [(event.now_ms, 120 * 39_200)]
+    );
 }
 
 #[test]
@@ -395,7 +407,7 @@ fn inventory_encoding_is_stable() {
         let policy = policy.replace("\ntimes = [\"06:24\"", "\n# ");
         let now = released(SPRING);
         let event = TestEvent::new(name, &plan, &policy, SaleRules::default(), &now);
-        domain::after_sale::key_of(event.sale.inventory().to_bytes()) as u32
+        domain::after_sale::hash_key(event.sale.inventory().to_bytes()) as u32
     });
     assert_eq!(hashes, [2_190_311_844, 960_516_036, 2_781_292_123]);
 }

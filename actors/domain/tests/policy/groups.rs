@@ -1,5 +1,9 @@
 //! Tests group buying in the festival example. A group ticket becomes valid if four buyers join the same group within
 //! 48 hours, and is refunded otherwise.
+//!
+//! Until then the ticket is *barred* from entry. `GroupStage::LetGo` means that the group missed its deadline. A
+//! *sweep* is the background pass over the orders that issues the refunds and notices that are due. `TakeBack` is a
+//! refund by staff, regardless of the policy. An order's `case` is its after-sale record.
 
 use domain::after_sale::{Deal, GroupStage};
 use domain::command::{PaymentReference, Service};
@@ -35,7 +39,7 @@ fn sweep(event: &mut TestEvent) {
 
 fn is_barred(event: &TestEvent, order: OrderId) -> bool {
     let ticket = event.sale.tickets(order).unwrap()[0];
-    event.sale.barred(&ticket).is_some()
+    event.sale.entry_block_reason(&ticket).is_some()
 }
 
 #[test]
@@ -95,8 +99,10 @@ fn incomplete_group_is_fully_refunded_at_its_founders_deadline() {
     sweep(&mut event);
     assert_eq!(
         orders.map(|order| event.sale.case(order).unwrap().returned),
+        // The ticket price and the fee, in cents.
         [15_200; 3]
     );
+    // Only `late` remains: one pass, which occupies four places.
     assert_eq!(event.sale.counts().sold, 4);
 }
 

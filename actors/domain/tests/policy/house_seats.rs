@@ -3,7 +3,7 @@
 use domain::after_sale::OCCUPIED;
 use domain::command::{Command, Service};
 use domain::ids::{HoldId, SeatRef};
-use domain::price::{TicketChoice, Word};
+use domain::price::{ShortString, TicketChoice};
 use domain::rejection::Rejection;
 use domain::rules::SaleRules;
 
@@ -27,9 +27,12 @@ fn theatre() -> TestEvent {
     event
 }
 
+/// Holds seats at the counter. Each ticket is a seat number and a ticket type.
 fn hold(event: &mut TestEvent, tickets: &[(u32, &str)]) -> Result<HoldId, Rejection> {
     let mut cart = counter::cart(tickets.iter().map(|(seat, _)| *seat));
-    let kinds = tickets.iter().map(|(_, kind)| Word::new(kind).unwrap());
+    let kinds = tickets
+        .iter()
+        .map(|(_, kind)| ShortString::new(kind).unwrap());
     cart.options.tickets = kinds.map(|kind| TicketChoice { kind, count: 1 }).collect();
     counter::hold(event, cart)
 }
@@ -78,6 +81,8 @@ fn refused_hold_leaves_house_seats_blocked() {
         });
     }
     let before = event.sale.export();
+    // Each second ticket is invalid: a duplicate, an unknown type, three seats whose blocks staff may not sell from,
+    // and a seat that does not exist.
     for other in [
         (0, "adult"),
         (2, "unknown"),

@@ -1,4 +1,7 @@
 //! Tests the museum example: timed entry slots and an annual pass.
+//!
+//! `TestEvent` is the fixture: `standing` makes a general-admission basket item, `left` counts a section's available
+//! tickets, and `enters` scans an order's nth ticket at a door.
 
 use domain::rejection::Rejection::SectionNotOnSale;
 use domain::rules::SaleRules;
@@ -29,6 +32,7 @@ fn slot_sells_and_admits_only_within_its_local_time_windows() {
             from_ms: 0
         })
     );
+    // The annual passes and the 46 later slots are still on sale.
     assert_eq!(event.sale.tickets_left(event.now_ms), (200 + 46 * 60, 0));
     assert!(!event.enters(order, 1, "door", "2083-03-02T11:30+01:00"));
 }

@@ -1,6 +1,11 @@
 //! Tries every operation that leads to a ticket in every situation that may forbid it.
 //!
 //! The expected outcomes are written as strings, with one `letter` for each of the `OPERATIONS`.
+//!
+//! A `level` is the version of the log's rules; older levels keep their old results so that old logs replay. A `Deal`
+//! creates an order by exchange, resale or voucher. A *lease* is an order that assigns seats to a box office, which
+//! sells them offline and reports its sales later. A season ticket has one *part* in each of its events. A policy's
+//! `entry.ways` are its entry rules.
 
 use std::sync::Arc;
 
@@ -9,14 +14,14 @@ use domain::command::{Command, HoldLine, MakeDeal, Payer, PlaceHold, Request, Se
 use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, SaleId};
 use domain::inventory::Slot;
 use domain::outcome::SeatRun;
-use domain::price::{PurchaseOptions, Spot};
+use domain::price::{PriceLocation, PurchaseOptions};
 use domain::rejection::{Phase, Rejection};
 use domain::rules::SaleRules;
-use domain::sale::Enquiry;
+use domain::sale::QuoteQuery;
 use domain::waiting_room::{LaneRules, Plan, shuffle::Seed};
 use domain::{Dispute, DisputeStage, Sale, TicketNumber};
 
-use crate::policy::shop::{DAY_MS, NEWEST, PARTNER, PRICES, Shop, charge, parse_policy};
+use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, PARTNER, PRICES, Shop, charge, parse_policy};
 
 const POLICY: &str = "transfer = 'free'\nsellers = { partner = 1, kind = 'point of sale' }\n";
 const OFFERED: TicketNumber = TicketNumber { order: 0, place: 0 };
@@ -103,11 +108,12 @@ impl Case {
                 policy = policy_with(
                     "entry = [{ types = 'child' }, { sections = 'A', types = 'adult' }]",
                 );
+                // End either the adults' rule, which covers our tickets, or the children's.
                 policy.entry.ways[usize::from(situation == "entry ended")].until_ms = now_ms;
             }
             "other type" => policy = policy_with("entry.types = 'child'"),
             "other section" => policy = policy_with("entry.sections = 'B'"),
-            // It is Monday, and the rule ends on Friday.
+            // The rule allows only Sundays (bit 6). It is Monday, and the rule ends on Friday.
             "weekday passed" => {
                 policy = policy_with("entry.types = 'adult'");
                 (policy.entry.ways[0].weekdays, policy.entry.ways[0].until_ms) =
@@ -243,13 +249,13 @@ impl Case {
                 price: 100,
             }),
             "quote" => {
-                let enquiry = Enquiry {
+                let enquiry = QuoteQuery {
                     now_ms,
                     partner: PARTNER,
                     channel,
                     buyer: BUYER,
                     wishes: &PurchaseOptions::default(),
-                    spots: &[Spot {
+                    spots: &[PriceLocation {
                         category: 0,
                         section: Some(0),
                     }],
@@ -261,7 +267,8 @@ impl Case {
         self.shop.apply(service)
     }
 
-    /// Places a hold, and checks that `hopeless` predicts exactly the rejections N, E and G.
+    /// Places a hold, and checks that `Sale::early_rejection`, which refuses requests before they reach the log, predicts
+    /// exactly the rejections `NotOnSale`, `EntryEnded` and `NoEntry`.
     fn place_hold(&mut self) -> Result<(), Rejection> {
         let lines = &[HoldLine::General {
             section: 0,
@@ -277,6 +284,7 @@ impl Case {
             token: None,
             wishes: None,
         };
+        // The key has the layout of a UUIDv7: time, version, unique bits.
         let key = IdempotencyKey(u128::from(self.shop.now_ms) << 80 | 7 << 76 | 900);
         let request = Request {
             partner: PARTNER,
@@ -285,7 +293,7 @@ impl Case {
             hash: 0,
             command: Command::PlaceHold(place),
         };
-        let early = self.shop.sale.hopeless(&request, self.shop.now_ms);
+        let early = self.shop.sale.early_rejection(&request, self.shop.now_ms);
         let outcome = self.shop.apply(request.command);
         assert_eq!(
             early,
@@ -340,7 +348,7 @@ fn every_operation_passes_the_same_guards() {
 
 #[test]
 fn an_offer_can_be_withdrawn_after_the_close() {
-    let Case { mut shop, old, .. } = Case::new(NEWEST, "closed");
+    let Case { mut shop, old, .. } = Case::new(NEWEST_LEVEL, "closed");
     shop.run(Service::OfferTicket {
         order: old,
         place: 0,
@@ -403,7 +411,7 @@ fn a_season_part_is_returned_alone_only_after_a_postponement() {
 
 #[test]
 fn a_change_of_prices_cannot_bypass_the_entry_rules() {
-    let mut case = Case::new(NEWEST, "other type");
+    let mut case = Case::new(NEWEST_LEVEL, "other type");
     assert_eq!(
         case.shop.sale.tickets_without_entry(),
         [("adult".to_owned(), vec![0, 1, 2])]
@@ -429,7 +437,7 @@ fn every_operation_respects_the_sales_window() {
         ("before window", "NNN ...... NNN ."),
         ("after window", "NNN ...... NNN N"),
     ] {
-        let actual = Case::new(NEWEST, situation).outcomes();
+        let actual = Case::new(NEWEST_LEVEL, situation).outcomes();
         assert_eq!(actual, expected, "{situation}");
     }
 }
@@ -438,7 +446,7 @@ fn every_operation_respects_the_sales_window() {
 fn an_entry_rule_that_misses_the_event_is_noticed() {
     let is_late = |rule: &str| {
         let policy = format!("time_zone = 'Europe/Berlin'\n[[entry]]\n{rule}");
-        Shop::at_level(NEWEST, PRICES, &policy)
+        Shop::at_level(NEWEST_LEVEL, PRICES, &policy)
             .sale
             .has_entry_only_after_event()
     };
@@ -468,7 +476,7 @@ fn nothing_is_sold_if_all_entry_rules_miss_the_event() {
             "...",
         ),
     ] {
-        let mut case = Case::new(NEWEST, "open");
+        let mut case = Case::new(NEWEST_LEVEL, "open");
         let starts_at_ms = case.shop.sale.event_starts_ms();
         let schedule = domain::schedule::Schedule {
             starts_at_ms,

@@ -1,6 +1,10 @@
 //! Tests the ledger postings of sales, refunds, exchanges, disputes and payouts. Debits are positive, in cents.
 //!
 //! A ticket of 107.00 includes 7% tax, its booking fee of 3.00 includes 19%, and the partner earns 5% of the net price.
+//!
+//! `Shop` is the fixture: `buy` takes a quantity and a promo code, `hold` takes a section before those, and `run`
+//! applies a command that must succeed. A `Deal` creates an order by exchange, resale or voucher. The last argument of
+//! `deal` is the new section: 1 costs more, and 2 less. `TakeBack` is a refund by staff, regardless of the policy.
 
 use std::collections::BTreeMap;
 
@@ -68,6 +72,7 @@ fn refund_that_fails_after_confirmation_is_due_again() {
     let (mut shop, order) = sell_one();
     shop.refund(order, &[]).unwrap();
     shop.assert_posted("Organiser 7600, Partner 400, Tax 560, RefundsDue -8560");
+    // Attempt 0 is confirmed and then fails. A stale confirmation of it posts nothing, and attempt 1 succeeds.
     for (number, is_done, legs) in [
         (0, true, "RefundsDue 8560, Provider -8560"),
         (0, false, "Provider 8560, RefundsDue -8560"),
@@ -88,8 +93,9 @@ fn refund_that_fails_after_confirmation_is_due_again() {
 #[test]
 fn a_partial_refund_keeps_its_time_until_it_gets_a_new_number() {
     let (mut shop, order) = sell_one();
+    // Returns the number of the current refund attempt, and when that number was assigned.
     let attempt = |shop: &Shop| {
-        let part = shop.sale.payment(order).unwrap().charges[0].parts()[0];
+        let part = shop.sale.payment(order).unwrap().charges[0].partial_refunds()[0];
         (part.number, part.numbered_ms)
     };
     shop.now_ms += DAY_MS;

@@ -1,18 +1,23 @@
 //! Tests prices in a running sale: fees in returns and in the ledger, add-ons, and the upgrade to log level 3.
 //!
 //! A price list's `step` is its rounding increment. An amount that is not a multiple of it is *off the step*.
+//!
+//! A `level` is the version of the log's rules; older levels keep their old results so that old logs replay. `Shop` is
+//! the fixture: `buy` takes a quantity and a promo code, `hold` takes a section before those, and `run` applies a
+//! command that must succeed. `refund` takes the indexes of tickets within an order. Amounts are in cents. An `QuoteQuery`
+//! asks for a quote, with one `PriceLocation` per ticket.
 
 use std::sync::Arc;
 
 use domain::after_sale::Deal;
 use domain::command::Command;
 use domain::ids::{BuyerId, ChannelId};
-use domain::price::{PurchaseOptions, Spot, TicketChoice, Word};
+use domain::price::{PriceLocation, PurchaseOptions, ShortString, TicketChoice};
 use domain::rejection::Rejection;
 use domain::rules::SaleRules;
-use domain::sale::Enquiry;
+use domain::sale::QuoteQuery;
 
-use crate::policy::shop::{NEWEST, PARTNER, Shop, parse_time};
+use crate::policy::shop::{NEWEST_LEVEL, PARTNER, Shop, parse_time};
 use crate::policy::test_event::{TestEvent, at};
 
 const BASE: &str = "currency = 'EUR'\ntype = [{ id = 'adult' }, { id = 'car' }]
@@ -22,7 +27,7 @@ prices = { A = { adult = 100 }, B = { adult = 50 }, C = 10 }\n";
 fn percentage_fees_are_posted_and_returned_with_their_tickets() {
     let fees = "step = 0.05\ntax = { rate = 8.1, included = false }
 fee = [{ name = 'a', amount = '5%' }, { name = 'b', amount = '1%', per = 'order' }]";
-    let mut shop = Shop::at_level(NEWEST, &format!("{BASE}{fees}"), "");
+    let mut shop = Shop::at_level(NEWEST_LEVEL, &format!("{BASE}{fees}"), "");
     let order = shop.buy(3, "");
     // The tax on 318.00 is 25.758, on 212.00 it is 17.172, and on 106.00 it is 8.586.
     shop.assert_posted("Provider 34375, Organiser -30000, FeeIncome -1800, Tax -2575");
@@ -37,7 +42,7 @@ fn orders_keep_their_arithmetic_across_the_upgrade() {
     );
     let mut shop = Shop::at_level(2, &source, "");
     let before = shop.buy(5, "");
-    shop.sale.raise_level(NEWEST);
+    shop.sale.raise_level(NEWEST_LEVEL);
     let between = shop.buy(5, "");
     let list = prices::PriceList::read(&source, parse_time).unwrap().list;
     let set = Command::SetPrices(Arc::new(domain::PriceList { list, source }));
@@ -45,6 +50,7 @@ fn orders_keep_their_arithmetic_across_the_upgrade() {
     shop.run(set);
     let orders = [before, between, shop.buy(5, "")];
     let totals = orders.map(|order| shop.sale.price_of_order(order).unwrap().price.total);
+    // Five tickets get the pair price twice only under a list that was set after the upgrade.
     assert_eq!(totals, [45_000, 45_000, 40_000]);
     assert_eq!(
         orders.map(|order| shop.refund(order, &[4])),
@@ -54,6 +60,7 @@ fn orders_keep_their_arithmetic_across_the_upgrade() {
 
 #[test]
 fn add_ons_count_only_for_rules_that_ask_for_them() {
+    // The basket has two tickets and two add-ons of the type `add_on`. `expected` is its total at levels 2 and 3.
     for (rule, add_on, expected) in [
         (
             "kind = 'percent', off = 10, min_count = 4",
@@ -88,11 +95,11 @@ fn add_ons_count_only_for_rules_that_ask_for_them() {
     ] {
         let prices = format!("{BASE}rule = {{ id = 'group', {rule} }}");
         let tickets = ["adult", add_on].map(|kind| TicketChoice {
-            kind: Word::new(kind).unwrap(),
+            kind: ShortString::new(kind).unwrap(),
             count: 2,
         });
         for has_sections in [true, false] {
-            let enquiry = Enquiry {
+            let enquiry = QuoteQuery {
                 now_ms: 0,
                 partner: PARTNER,
                 channel: ChannelId(1),
@@ -101,7 +108,7 @@ fn add_ons_count_only_for_rules_that_ask_for_them() {
                     tickets: tickets.into(),
                     ..PurchaseOptions::default()
                 },
-                spots: &[0, 0, 2, 2].map(|category| Spot {
+                spots: &[0, 0, 2, 2].map(|category| PriceLocation {
                     category,
                     section: has_sections.then_some(category),
                 }),
@@ -144,6 +151,7 @@ rule = {{ id = 'half', kind = 'percent', off = 50, {conditions} }}");
 
 #[test]
 fn add_on_follows_the_slot_of_its_ticket_in_holds_and_previews() {
+    // Weekday 2 is Tuesday, and 6 is Saturday. The audio guide is an add-on.
     for (conditions, sections, total) in [
         ("slot.weekdays = 2", &[TUESDAY, "Audio"][..], 1_200),
         ("slot.weekdays = 2", &[SATURDAY, "Audio"], 2_400),
@@ -205,13 +213,13 @@ fn add_on_follows_the_slot_of_its_ticket_in_holds_and_previews() {
 fn quote_without_a_section_uses_the_slots_on_sale() {
     let (event, _) = exhibition("slot.weekdays = 6");
     let quote = |now| {
-        let enquiry = Enquiry {
+        let enquiry = QuoteQuery {
             now_ms: at(now),
             partner: PARTNER,
             channel: ChannelId(1),
             buyer: BuyerId(1),
             wishes: &PurchaseOptions::default(),
-            spots: &[Spot {
+            spots: &[PriceLocation {
                 category: 0,
                 section: None,
             }],
@@ -237,7 +245,7 @@ fn equal_baskets_of_one_batch_use_up_their_discounts() {
         ("kind = 'percent', off = 20, budget = 160", 16_000),
     ] {
         let prices = format!("{BASE}rule = {{ id = 'early', {rule} }}");
-        let mut shop = Shop::at_level(NEWEST, &prices, "");
+        let mut shop = Shop::at_level(NEWEST_LEVEL, &prices, "");
         let totals = [(); 6].map(|()| {
             let order = shop.buy(2, "");
             shop.sale.price_of_order(order).unwrap().price.total
@@ -256,8 +264,8 @@ fn fee_off_the_step_is_returned_with_its_ticket() {
     let keeps_fees = "returns.refund_tiers = { before = 0 }";
     for (level, policy, expected) in [
         (3, "", [10_200, 10_100]),
-        (NEWEST, "", [10_150; 2]),
-        (NEWEST, keeps_fees, [10_000; 2]),
+        (NEWEST_LEVEL, "", [10_150; 2]),
+        (NEWEST_LEVEL, keeps_fees, [10_000; 2]),
     ] {
         let mut shop = Shop::at_level(level, &prices, policy);
         let order = shop.buy(2, "");
@@ -281,7 +289,7 @@ returns = { refund_tiers = { before = 0, fee = 1 }, booking_fees_too = true, exc
             9_750,
         ),
     ] {
-        let mut shop = Shop::at_level(NEWEST, &format!("{BASE}step = 1\n{terms}"), policy);
+        let mut shop = Shop::at_level(NEWEST_LEVEL, &format!("{BASE}step = 1\n{terms}"), policy);
         let [returned, old] = [(); 2].map(|()| shop.buy(1, ""));
         assert_eq!(shop.refund(returned, &[0]), Ok(paid - 100), "{terms}");
 

@@ -1,4 +1,9 @@
 //! Tests how uses of promo codes are counted, and how many versions a large price list can have.
+//!
+//! `Shop` is the fixture: `buy` takes a quantity and a promo code, `hold` takes a section before those, and `run`
+//! applies a command that must succeed. `refund` takes the indexes of tickets within an order, or none for all. A
+//! `Deal` creates an order by exchange, resale or voucher. A rule with `reopens = false` does not get a use back after
+//! a return. A `level` is the version of the log's rules; older levels keep their old results so that old logs replay.
 
 use std::sync::Arc;
 
@@ -6,12 +11,12 @@ use domain::after_sale::Deal;
 use domain::command::{Command, HoldLine, PlaceHold, Service};
 use domain::ids::{BuyerId, HoldId};
 use domain::outcome::{SeatRun, SeatRuns};
-use domain::price::{PurchaseOptions, Skip, TicketChoice, Word};
+use domain::price::{PurchaseOptions, ShortString, Skip, TicketChoice};
 use domain::promo_codes::{CodeState, Target, TargetKind};
 use domain::rejection::Rejection;
 use domain::{Feature, PriceList, TicketNumber};
 
-use super::shop::{DAY_MS, NEWEST, PRICES, Shop, parse_time};
+use super::shop::{DAY_MS, NEWEST_LEVEL, PRICES, Shop, parse_time};
 
 const LIST: &str = r#"currency = "EUR"
 type = [{ id = "adult" }, { id = "guest", codes = "G", uses_per_code = 1 }]
@@ -27,7 +32,7 @@ rule = [
 fn shop() -> Shop {
     let policy =
         "handover = 'free'\n[returns]\nladder = [{ before = '0' }]\nexchange = { before = '0' }";
-    Shop::at_level(NEWEST, LIST, policy)
+    Shop::at_level(NEWEST_LEVEL, LIST, policy)
 }
 
 fn uses(shop: &Shop, rule: &str, code: &str) -> u32 {
@@ -46,10 +51,10 @@ fn set_prices(shop: &mut Shop, text: &str, source: String) -> Result<(), Rejecti
 fn hold(shop: &mut Shop, kind: &str, codes: &str) -> Result<(i64, Vec<CodeState>), Rejection> {
     let options = PurchaseOptions {
         tickets: vec![TicketChoice {
-            kind: Word::new(kind).unwrap(),
+            kind: ShortString::new(kind).unwrap(),
             count: 1,
         }],
-        codes: codes.split(' ').filter_map(Word::new).collect(),
+        codes: codes.split(' ').filter_map(ShortString::new).collect(),
         ..PurchaseOptions::default()
     };
     let hold = HoldId(shop.next_id());
@@ -217,6 +222,7 @@ fn large_list_can_change_any_number_of_times_from_level_3() {
     let shop = &mut Shop::at_level(2, PRICES, "");
     let mut orders = Vec::new();
     for change in 0..12 {
+        // Level 2 keeps every version whole, so it has no room for a third source of 6 MiB.
         let source = " ".repeat((6 << 20) + change);
         if change == 2 {
             assert_eq!(uses(shop, "coupon", "TEN"), 0);
@@ -224,11 +230,12 @@ fn large_list_can_change_any_number_of_times_from_level_3() {
                 set_prices(shop, PRICES, source.clone()),
                 Err(Rejection::TooManyPriceLists)
             );
-            shop.sale.raise_level(NEWEST);
+            shop.sale.raise_level(NEWEST_LEVEL);
         }
         set_prices(shop, PRICES, source).unwrap();
         orders.push(shop.buy(2, "TEN"));
     }
+    // Only the ten orders after the upgrade are counted. Old versions are abridged, but must give the same refunds.
     assert_eq!(uses(shop, "coupon", "TEN"), 10);
     let oldest = shop.sale.price_of_order(orders[0]).unwrap();
     assert!(oldest.by.is_abridged());

@@ -1,5 +1,11 @@
 //! Tests rejoining a waiting room, the waiting list, and high-demand mode, in which visitors queue with the names and
 //! identity documents of their party.
+//!
+//! A visitor's `number` is their position in join order, `rank` their position in the queue, and `turn` their state,
+//! such as admitted or expired. The *lobby* is everyone who joins before the opening, and the room's *evidence* lets
+//! anyone verify how it was shuffled. The *vault* stores personal data as encrypted, numbered *envelopes*, and its
+//! `live_count()` counts them. A `level` is the version of the log's rules; older levels keep their old results so that old
+//! logs replay.
 
 use std::sync::Arc;
 
@@ -10,11 +16,11 @@ use domain::rules::SaleRules;
 use domain::vault::Envelope;
 use domain::venue::{SectionPlan, Venue};
 use domain::waiting_room::shuffle::{self, Seed};
-use domain::waiting_room::{LaneRules, Plan, Status, Turn, merkle};
+use domain::waiting_room::{LaneRules, Plan, QueueState, Status, merkle};
 use domain::{Feature, Sale};
 
 use crate::policy::contacts::{email, guest_messages};
-use crate::policy::shop::{DAY_MS, NEWEST, PARTNER, Shop};
+use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, PARTNER, Shop};
 use crate::policy::vault::{envelope, named};
 
 const ADA: VisitorId = VisitorId(1);
@@ -75,6 +81,7 @@ fn set_high_demand(shop: &mut Shop, is_on: bool) -> Result<(), Rejection> {
     })
 }
 
+/// Joins the room with a party of these names, each with an identity document of its own.
 fn join(shop: &mut Shop, visitor: u128, names: &[&str]) -> Result<(), Rejection> {
     let holders = names.iter().map(|name| {
         envelope(name, |tags, tag| {
@@ -101,7 +108,11 @@ fn expired_visitor_can_leave_and_rejoin_from_level_3() {
         admit(&mut shop);
         shop.now_ms += 60_000;
         shop.run(join.clone());
-        assert_eq!(status(&shop).turn, Turn::Expired, "a retry has no effect");
+        assert_eq!(
+            status(&shop).turn,
+            QueueState::Expired,
+            "a retry has no effect"
+        );
 
         for command in [Command::LeaveRoom { visitor: ADA }, join] {
             shop.run(command.clone());
@@ -111,33 +122,37 @@ fn expired_visitor_can_leave_and_rejoin_from_level_3() {
         let (status, room) = (status(&shop), shop.sale.room().unwrap());
         assert_eq!((status.number, status.rank), (number, number));
         assert_eq!(
-            matches!(status.turn, Turn::Admitted { .. }),
+            matches!(status.turn, QueueState::Admitted { .. }),
             shop.sale.has(Feature::RejoiningQueue)
         );
-        assert_eq!((room.census().expired, room.census().left), (1, 0));
-        shuffle::verify(&room.evidence(), &room.lines()).unwrap();
+        assert_eq!(
+            (room.visitor_counts().expired, room.visitor_counts().left),
+            (1, 0)
+        );
+        shuffle::verify(&room.evidence(), &room.evidence_entries()).unwrap();
     }
 }
 
 #[test]
 fn repeated_rejoin_takes_one_new_place() {
-    let shop = &mut with_lobby(NEWEST);
+    let shop = &mut with_lobby(NEWEST_LEVEL);
     for number in 0..2 {
         for _ in 0..3 {
+            // `EndTurn` gives up an expired admission. It does not affect a visitor who is waiting or still admitted.
             shop.run(Service::EndTurn { visitor: ADA });
             join(shop, 1, &["Ada"]).unwrap();
             assert_eq!(status(shop).number, number);
         }
         admit(shop);
         shop.run(Service::EndTurn { visitor: ADA });
-        assert!(matches!(status(shop).turn, Turn::Admitted { .. }));
+        assert!(matches!(status(shop).turn, QueueState::Admitted { .. }));
         shop.now_ms += 60_000;
     }
 }
 
 #[test]
 fn evidence_of_high_demand_lists_aliases_that_each_visitor_can_check() {
-    let shop = &mut with_lobby(NEWEST);
+    let shop = &mut with_lobby(NEWEST_LEVEL);
     set_high_demand(shop, true).unwrap();
     join(shop, 1, &["Ada"]).unwrap();
     set_high_demand(shop, false).unwrap();
@@ -146,22 +161,26 @@ fn evidence_of_high_demand_lists_aliases_that_each_visitor_can_check() {
     join(shop, 3, &["Eve"]).unwrap();
 
     let room = shop.sale.room().unwrap();
-    let (evidence, lines) = (room.evidence(), room.lines());
+    let (evidence, lines) = (room.evidence(), room.evidence_entries());
     shuffle::verify(&evidence, &lines).unwrap();
+    // The published list has aliases instead of the IDs 1 to 3. With her salt, Ada can prove that she is in it.
     assert!(lines.len() == 3 && lines.iter().all(|line| line.visitor.0 > 3));
     assert_ne!(room.salt(0), room.salt(1));
-    let leaf = shuffle::leaf(0, shuffle::listed_as(ADA, room.salt(0)), 1, 1);
-    let (_, path) = room.path(ADA, PARTNER).unwrap();
+    let leaf = shuffle::leaf(0, shuffle::published_id(ADA, room.salt(0)), 1, 1);
+    let (_, path) = room.inclusion_proof(ADA, PARTNER).unwrap();
     assert!(merkle::is_included(leaf, 0, 2, &path, &evidence.lobby_root));
 
     let restored = Sale::restore(shop.sale.export()).unwrap();
     let room = restored.room().unwrap();
-    assert_eq!((room.evidence(), room.lines()), (evidence, lines));
+    assert_eq!(
+        (room.evidence(), room.evidence_entries()),
+        (evidence, lines)
+    );
 }
 
 #[test]
 fn high_demand_tightens_the_rules_and_needs_an_empty_room() {
-    let mut shop = with_lobby(NEWEST);
+    let mut shop = with_lobby(NEWEST_LEVEL);
     set_high_demand(&mut shop, true).unwrap();
     let plan = shop.sale.room().unwrap().plan();
     let lanes: Vec<_> = plan
@@ -206,7 +225,7 @@ fn high_demand_tightens_the_rules_and_needs_an_empty_room() {
 
 #[test]
 fn document_queues_once_and_a_party_cannot_change_its_names() {
-    let shop = &mut with_lobby(NEWEST);
+    let shop = &mut with_lobby(NEWEST_LEVEL);
     let no_document = Service::JoinWithNames {
         visitor: ADA,
         class: 0,
@@ -224,10 +243,11 @@ fn document_queues_once_and_a_party_cannot_change_its_names() {
             Err(Rejection::DocumentQueued { at: 1 })
         );
     }
-    assert_eq!((status(shop).party, shop.sale.vault().held()), (2, 2));
+    assert_eq!((status(shop).party, shop.sale.vault().live_count()), (2, 2));
 
+    // Erasing Ada's data removes her party from the queue, which frees both documents.
     shop.run(Service::EraseEnvelopes { numbers: vec![0] });
-    assert_eq!(status(shop).turn, Turn::Left);
+    assert_eq!(status(shop).turn, QueueState::Left);
     join(shop, 2, &["Ada", "Bob"]).unwrap();
     assert_eq!(
         join(shop, 1, &["Bob"]),
@@ -248,7 +268,7 @@ fn notify(shop: &mut Shop) -> Vec<Arc<Envelope>> {
 
 #[test]
 fn waiting_list_notifies_the_oldest_parties_that_fit_once() {
-    let mut shop = announced(NEWEST);
+    let mut shop = announced(NEWEST_LEVEL);
     shop.run(Command::OpenSale);
     let [hold, ..] = [0, 1, 2].map(|section| shop.hold(section, 2, ""));
     for (name, party) in [("Ada", 3), ("Bob", 1), ("Eve", 1), ("Bob", 2)] {
@@ -259,6 +279,7 @@ fn waiting_list_notifies_the_oldest_parties_that_fit_once() {
     }
     assert!(!shop.sale.is_sweep_due(shop.now_ms));
 
+    // Two places become free. Ada's party is too large, and Bob's, updated to two, takes both.
     shop.run(Command::ReleaseHold { hold });
     assert_eq!(notify(&mut shop), [email("Bob")]);
     shop.now_ms += DAY_MS;

@@ -1,4 +1,7 @@
 //! Tests the railway example. Each coach has one section per *leg*, the part of the line between consecutive stops.
+//!
+//! `BasketItem::Seats` takes a section and a range of seats, `Best` asks for the best adjacent seats, and `Split` lets
+//! a party sit apart. A *batch* limits the sale of some sections by channel or count. Fares are in units of 600 cents.
 
 use domain::after_sale::Deal;
 use domain::command::Command;

@@ -1,5 +1,15 @@
 //! Tests what happens to tickets after the sale: returns, transfers, postponement and cancellation, leases to offline
 //! box offices, and the flagging of unusual orders.
+//!
+//! `Shop` is the fixture: `buy` takes a quantity and a promo code, `hold` takes a section before those, and `run`
+//! applies a command that must succeed. A ticket costs 107.00 plus a fee of 3.00. Amounts are in cents. `owed` is the
+//! refund that is due to an order's card. A ticket's `place` is its index within its order, and an empty list of places
+//! means all tickets.
+//!
+//! In a policy, `ladder` lists the refund tiers, `handover` governs transfers, and `post` names where notifications go.
+//! A `Deal` creates an order by exchange, resale or voucher. A *lease* is an order that assigns seats to a box office,
+//! which sells them offline and reports its sales later. A *sweep* is the background pass over the orders that issues
+//! the refunds and notices that are due.
 
 use domain::TicketNumber;
 use domain::after_sale::{Anomaly, Deal, OutboxTopic};
@@ -42,6 +52,7 @@ fn order_is_refunded_by_the_tiers_in_force_at_purchase() {
 fn partial_return_forfeits_a_bundle_without_freeing_its_use() {
     let mut shop = Shop::new("");
     let order = shop.buy(4, "");
+    // The bundle of four cost 412.00, and the remaining three cost 330.00 without it.
     assert_eq!(shop.refund(order, &[3]), Ok(41_200 - 33_000));
     let next = shop.buy(4, "");
     assert_eq!(shop.sale.payment(next).unwrap().money.amount, 44_000);
@@ -65,7 +76,8 @@ fn transfers_follow_the_policy() {
             }),
             gift
         );
-        assert_eq!(shop.sale.good_ticket(FIRST, 0).is_ok(), gift.is_err());
+        // A gift invalidates the ticket's original code (generation 0).
+        assert_eq!(shop.sale.valid_ticket(FIRST, 0).is_ok(), gift.is_err());
         assert_eq!(
             shop.apply(Service::OfferTicket {
                 order,
@@ -110,6 +122,7 @@ fn resale_pays_the_seller_and_refunds_a_second_buyer() {
         (shop.deal(deal.clone(), 0), shop.owed(order)),
         (Err(OfferTaken), 0)
     );
+    // The first buyer's reservation runs out, and another buyer pays first.
     shop.now_ms += Deal::PAYING_MS;
     let quick = shop.deal(deal, 0).unwrap();
     shop.pay(quick);
@@ -181,9 +194,10 @@ fn cancellation_refunds_in_batches_including_late_payments() {
     let mut orders: Vec<OrderId> = (0..260).map(|_| shop.buy(1, "")).collect();
     let late = shop.check_out(1, "");
     shop.run(Service::CancelEvent);
+    // One sweep handles 250 orders.
     for left in [10, 0] {
         shop.run(Service::SweepOrders);
-        assert_eq!(shop.sale.unswept(), left);
+        assert_eq!(shop.sale.orders_to_sweep(), left);
     }
     orders.push(shop.pay(late));
     assert!(shop.sale.has_background_work());
@@ -212,6 +226,7 @@ fn lease_ends_only_with_a_report_or_an_accepted_risk() {
         sold: vec![0],
         is_last: false,
     });
+    // To end an overdue lease, staff must confirm how many tickets may have been sold without a report.
     let end = |unreported| Service::EndLease { order, unreported };
     assert_eq!(shop.apply(end(4)), Err(LeaseRunning { until_ms }));
     shop.now_ms += 30 * DAY_MS;
@@ -229,6 +244,7 @@ fn lease_ends_only_with_a_report_or_an_accepted_risk() {
     );
     shop.run(end(4));
     shop.assert_posted("Partner -42800, Organiser 40000, Tax 2800");
+    // Ticket 1 is reported as sold after the lease has ended, so it is recorded as `lost`.
     shop.run(Service::ReportLease {
         order,
         sold: vec![0, 1],
@@ -261,7 +277,7 @@ fn unusual_orders_are_listed_with_their_reason() {
     shop.now_ms += 300_001;
     shop.pay(last);
     let anomalies: Vec<Anomaly> = (0..)
-        .map_while(|at| Some(shop.sale.unusual(at)?.why))
+        .map_while(|at| Some(shop.sale.flagged_order(at)?.why))
         .collect();
     assert_eq!(
         anomalies,
@@ -299,6 +315,7 @@ fn lost_partial_dispute_refunds_only_the_remainder() {
 
 #[test]
 fn reissuing_a_scanned_ticket_keeps_it_used() {
+    // An offline scan of the old code counts only if it happened before the reissue.
     for (scanned_after_ms, is_used) in [(0, true), (2, false)] {
         let mut shop = Shop::new("");
         let (order, at_ms) = (shop.buy(1, ""), shop.now_ms + scanned_after_ms);
@@ -398,6 +415,7 @@ fn second_refund_is_not_delayed_by_the_backoff_of_the_first() {
     let mut shop = Shop::new("");
     let order = shop.buy(3, "");
     shop.refund(order, &[0]).unwrap();
+    // Skip the first refund's task, as the worker does during a backoff. A new refund must make the order due again.
     let delayed = shop.sale.payments_due(0, 9, |_, _| true)[0].step();
     shop.refund(order, &[1]).unwrap();
     let due = shop.sale.payments_due(0, 9, |_, step| step != delayed);

@@ -3,6 +3,13 @@
 //! *Goodwill* is a refund that leaves the tickets valid. A ticket costs 107.00 plus a fee of 3.00, and three cost
 //! 110.00 in total with the code `TRIO`. Some tests also run at log level 2, whose older results must stay the same for
 //! replay.
+//!
+//! `Shop` is the fixture: `buy` takes a quantity and a promo code, `hold` takes a section before those, and `run`
+//! applies a command that must succeed. Amounts are in cents. `owed` is the refund that is due to an order's card. A
+//! ticket's `place` is its index within its order, and an empty list of places means all tickets. `TakeBack` is a
+//! refund by staff, regardless of the policy. An order's `case` is its after-sale record. A `Deal` creates an order by
+//! exchange, resale or voucher. A *lease* is an order that assigns seats to a box office, which sells them offline and
+//! reports its sales later.
 
 mod debts;
 mod invoices;
@@ -19,7 +26,7 @@ use domain::outcome::SeatRun;
 use domain::rejection::Rejection::{self, *};
 use domain::{Dispute, DisputeStage, TicketNumber};
 
-use crate::policy::shop::{DAY_MS, NEWEST, PARTNER, PRICES, START_MS, Shop, charge};
+use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, PARTNER, PRICES, START_MS, Shop, charge};
 use crate::policy::test_event::{BasketItem, TestEvent, at};
 
 const FIRST: TicketNumber = TicketNumber { order: 0, place: 0 };
@@ -47,7 +54,7 @@ fn total(shop: &Shop, order: OrderId) -> i64 {
     shop.sale.price_of_order(order).unwrap().price.total
 }
 
-fn returned(shop: &Shop, order: OrderId) -> i64 {
+fn total_refunded(shop: &Shop, order: OrderId) -> i64 {
     shop.sale.case(order).map_or(0, |case| case.returned)
 }
 
@@ -128,23 +135,23 @@ fn cancel_event(shop: &mut Shop) {
 
 #[test]
 fn full_refund_after_a_lost_discount_clears_all_shares() {
-    for (returned_at, cancelled_at, price) in [(2, 2, 22_000), (2, 3, 11_000), (3, 3, 11_000)] {
+    for (return_level, cancel_level, price) in [(2, 2, 22_000), (2, 3, 11_000), (3, 3, 11_000)] {
         for buy in [Shop::buy, buy_in_cash] {
-            let mut shop = Shop::at_level(returned_at, PRICES, PARTIES);
+            let mut shop = Shop::at_level(return_level, PRICES, PARTIES);
             let order = buy(&mut shop, 3, "TRIO");
             assert_eq!(shop.refund(order, &[2]), Ok(0));
             refer(&mut shop, order).unwrap();
-            shop.sale.raise_level(cancelled_at);
+            shop.sale.raise_level(cancel_level);
             assert_eq!(
                 (total(&shop, order), shop.sale.image().earnings().total),
                 (price, price)
             );
             cancel_event(&mut shop);
             assert_eq!(
-                (total(&shop, order), returned(&shop, order)),
+                (total(&shop, order), total_refunded(&shop, order)),
                 (price, 11_000)
             );
-            assert_eq!(shares(&shop).is_empty(), cancelled_at == 3);
+            assert_eq!(shares(&shop).is_empty(), cancel_level == 3);
         }
     }
 }
@@ -176,7 +183,7 @@ fn goodwill_keeps_the_tickets_and_is_not_refunded_twice() {
     assert_eq!((shop.owed(order), total(&shop, order)), (2_000, 20_000));
     assert_eq!(shop.refund(order, &[1]), Ok(10_000));
     goodwill(&mut shop, order, 10_000).unwrap();
-    assert!(shop.sale.good_ticket(FIRST, 0).is_ok());
+    assert!(shop.sale.valid_ticket(FIRST, 0).is_ok());
     assert_eq!(shares(&shop), []);
     assert_eq!(shop.refund(order, &[]), Ok(0));
 }
@@ -188,11 +195,14 @@ fn retained_fee_can_be_refunded_later() {
             let mut shop = Shop::at_level(level, PRICES, &format!("{PARTIES}{TIERS}"));
             let order = buy(&mut shop, 1, "TEN");
             shop.refund(order, &[]).unwrap();
-            shop.sale.raise_level(NEWEST);
+            shop.sale.raise_level(NEWEST_LEVEL);
             assert_eq!(shop.sale.refundable(order), Ok(2_226));
             goodwill(&mut shop, order, 1_001).unwrap();
             goodwill(&mut shop, order, 1_225).unwrap();
-            assert_eq!((shares(&shop), returned(&shop, order)), (vec![], 9_930));
+            assert_eq!(
+                (shares(&shop), total_refunded(&shop, order)),
+                (vec![], 9_930)
+            );
         }
     }
 }
@@ -209,7 +219,7 @@ fn voided_tickets_bring_no_refund_and_cost_the_platform_nothing() {
     assert_eq!(
         (
             shop.owed(order),
-            shop.sale.kept(order),
+            shop.sale.retained_amount(order),
             shop.sale.counts().sold
         ),
         (0, 9_930, 0)
@@ -218,7 +228,7 @@ fn voided_tickets_bring_no_refund_and_cost_the_platform_nothing() {
 
 #[test]
 fn refunds_are_multiples_of_the_step() {
-    let mut shop = Shop::at_level(NEWEST, &format!("step = \"0.50\"\n{PRICES}"), "");
+    let mut shop = Shop::at_level(NEWEST_LEVEL, &format!("step = \"0.50\"\n{PRICES}"), "");
     let order = shop.buy(3, "");
     assert!(goodwill(&mut shop, order, 120).is_err());
     goodwill(&mut shop, order, 100).unwrap();
@@ -231,6 +241,7 @@ fn refunds_are_multiples_of_the_step() {
 
 #[test]
 fn an_occupied_place_is_not_sold_again() {
+    // A place is occupied while its holder is inside the venue. The second scan is an exit.
     for (level, scans, sold) in [(2, 1, 0), (3, 1, 1), (3, 2, 0)] {
         let mut shop = Shop::at_level(level, PRICES, "");
         let order = shop.buy(2, "");
@@ -272,18 +283,21 @@ fn disputed_money_does_not_count_as_refunded() {
                 shop.refund(order, &[place]).unwrap();
             }
             lose_dispute(&mut shop, order, disputed);
-            assert_eq!((returned(&shop, order), shares(&shop)), (refunded, vec![]));
+            assert_eq!(
+                (total_refunded(&shop, order), shares(&shop)),
+                (refunded, vec![])
+            );
         }
     }
 }
 
 #[test]
 fn a_lost_dispute_takes_back_the_resale_profit() {
-    for (resold_at, disputed_at, profit) in [(2, 2, 9_300), (2, 3, 0), (3, 3, 0)] {
-        let mut shop = Shop::at_level(resold_at, PRICES, PARTIES);
+    for (resale_level, dispute_level, profit) in [(2, 2, 9_300), (2, 3, 0), (3, 3, 0)] {
+        let mut shop = Shop::at_level(resale_level, PRICES, PARTIES);
         let seller = shop.buy(1, "");
         let buyer = resell(&mut shop, seller, 20_000).unwrap();
-        shop.sale.raise_level(disputed_at);
+        shop.sale.raise_level(dispute_level);
         lose_dispute(&mut shop, buyer, 20_000);
         assert_eq!(shop.sale.case(seller).unwrap().profit, profit);
         assert_eq!(
@@ -327,7 +341,7 @@ fn unsold_leased_tickets_are_not_refunded() {
             });
             cancel_event(&mut shop);
             assert_eq!(
-                (returned(&shop, order), shares(&shop)),
+                (total_refunded(&shop, order), shares(&shop)),
                 (tickets * 10_700, vec![])
             );
         }
@@ -404,6 +418,7 @@ fn each_ticket_has_the_refund_tier_of_its_slot() {
             until_ms: at("2083-03-02T10:00Z")
         })
     );
+    // Half of the 13:00 ticket, and all of the 15:00 one.
     assert_eq!(event.refund(order, &[1, 2]), Ok(800 + 1_600));
 }
 
@@ -426,6 +441,7 @@ fn an_occupied_seat_is_blocked() {
 fn a_cancellation_by_staff_is_owed_by_the_partner() {
     let mut event = TestEvent::example("museum", Default::default(), "2083-02-01T10:00Z").open();
     let order = event.buy(&[event.standing("Yearly card", 1)]).unwrap();
+    // Staff act through channel 0.
     event.channel = 0;
     event.run(Command::CancelOrder { order });
     assert_eq!(event.sale.debt(Creditor::Buyer { order }), 7_500);

@@ -13,10 +13,10 @@ use domain::rules::SaleRules;
 use domain::schedule::Schedule;
 use domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
 
-use crate::policy::shop::{DAY_MS, NEWEST, START_MS, Shop, parse_policy, parse_time};
+use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, START_MS, Shop, parse_policy, parse_time};
 use crate::policy::test_event::TestEvent;
 
-/// Gives section 0, 1 and so on an entry rule that ends at these times.
+/// Gives section 0, 1 and so on an entry rule that ends at these times. A time of 0 means no end.
 fn end_entry(shop: &mut Shop, ends_ms: &[u64]) {
     let rule = |(section, &until_ms)| EntryRule {
         sections: vec![section],
@@ -50,6 +50,7 @@ fn an_event_ends_with_its_last_entry_rule_or_a_day_after_its_start() {
             },
         });
         end_entry(&mut shop, rules);
+        // Resetting the sale must keep its schedule and rules.
         shop.run(Command::ReopenSale);
         assert_eq!(shop.sale.event_ends_ms(), end, "{starts_at_ms:?} {rules:?}");
     }
@@ -68,7 +69,7 @@ fn best_available_skips_sections_whose_entry_has_ended() {
     let sections = vec![section; 2];
     let mut shop = Shop::new("");
     shop.sale = Sale::new(&Venue { sections }, SaleRules::default(), 1).unwrap();
-    shop.sale.raise_level(NEWEST);
+    shop.sale.raise_level(NEWEST_LEVEL);
     shop.run(Command::OpenSale);
     let until_ms = START_MS + DAY_MS;
     end_entry(&mut shop, &[START_MS, until_ms]);
@@ -113,7 +114,7 @@ fn a_festival_stops_selling_friday_on_saturday() {
 #[test]
 fn sale_closes_with_the_event_unless_the_organiser_sets_a_time() {
     let day = |days: u64| Some(START_MS + days * DAY_MS);
-    for (starts_at_ms, ends_at_ms, sale_closes_at_ms, rule, closes) in [
+    for (starts_at_ms, ends_at_ms, sale_closes_at_ms, entry_ends_ms, closes) in [
         (None, None, None, None, None),
         (day(0), None, None, None, day(1)),
         (day(0), day(3), None, None, day(3)),
@@ -132,7 +133,7 @@ fn sale_closes_with_the_event_unless_the_organiser_sets_a_time() {
             ..Schedule::default()
         };
         shop.run(Service::SetSchedule { schedule });
-        end_entry(&mut shop, rule.as_slice());
+        end_entry(&mut shop, entry_ends_ms.as_slice());
         assert_eq!(shop.sale.sale_closes_ms(), closes, "{schedule:?}");
         if let Some(at_ms) = closes {
             assert_eq!(
@@ -149,6 +150,7 @@ fn sale_closes_with_the_event_unless_the_organiser_sets_a_time() {
 fn each_reschedule_notifies_once_and_offers_a_refund() {
     let mut shop = Shop::new("returns.never = 'adult'");
     let order = shop.buy(1, "");
+    // `moves` counts the reschedules so far. `orders_to_sweep` counts the orders that `SweepOrders` has yet to notify.
     for (moves, notices) in [(0, 0), (1, 1), (1, 0), (2, 1)] {
         let schedule = Schedule {
             moves,
@@ -156,7 +158,7 @@ fn each_reschedule_notifies_once_and_offers_a_refund() {
             ..Schedule::default()
         };
         shop.run(Service::SetSchedule { schedule });
-        assert_eq!(shop.sale.unswept(), notices);
+        assert_eq!(shop.sale.orders_to_sweep(), notices);
         assert_eq!(shop.clone().refund(order, &[0]).is_ok(), moves > 0);
         shop.run(Service::SweepOrders);
     }
@@ -176,6 +178,8 @@ fn entry_rules_move_unless_they_already_suit_the_new_date() {
             .unwrap()
             .to_string()
     };
+    // The event moves from Friday the 4th to Monday the 14th. `missed` counts the rules that admit nobody on the new
+    // date.
     for (old, new, missed) in [
         (&rule(4), &rule(14), 0),
         (&rule(14), &rule(14), 0),

@@ -10,7 +10,7 @@ use domain::command::{
 };
 use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
 use domain::outcome::Outcome;
-use domain::price::{PurchaseOptions, Word};
+use domain::price::{PurchaseOptions, ShortString};
 use domain::rejection::Rejection;
 use domain::rules::SaleRules;
 use domain::venue::{SectionPlan, Venue};
@@ -18,7 +18,7 @@ use domain::{ChargeName, Feature, Sale, invariants};
 use prices::policy::PolicyContext;
 
 /// The log level of a new cluster.
-pub const NEWEST: u32 = Feature::HIGHEST_LEVEL;
+pub const NEWEST_LEVEL: u32 = Feature::HIGHEST_LEVEL;
 pub const DAY_MS: u64 = 86_400_000;
 /// 4 September 2026, 18:00 UTC.
 pub const START_MS: u64 = 1_788_544_800_000;
@@ -44,7 +44,7 @@ pub fn parse_policy(policy: &str) -> Result<domain::policy::Policy, prices::Pars
 pub fn context() -> PolicyContext {
     let names = |names: &str| names.split(',').map(String::from).collect();
     PolicyContext {
-        currency: prices::Currency::of("EUR"),
+        currency: prices::Currency::from_code("EUR"),
         types: names("adult,child,press,1,2,9"),
         rules: names("coupon,friends"),
         sections: names("A,B,C"),
@@ -61,9 +61,10 @@ pub fn parse_time(text: &str) -> Option<i64> {
         .map(|at| at.as_millisecond())
 }
 
+/// Returns the provider and reference that identify every test payment.
 pub fn charge() -> Box<ChargeName> {
     Box::new(ChargeName {
-        provider: Word::new("bank").unwrap(),
+        provider: ShortString::new("bank").unwrap(),
         reference: PaymentReference::new(b"ch").unwrap(),
     })
 }
@@ -90,9 +91,10 @@ pub struct Shop {
 impl Shop {
     /// Opens a sale 60 days before its event.
     pub fn new(policy: &str) -> Shop {
-        Shop::at_level(NEWEST, PRICES, policy)
+        Shop::at_level(NEWEST_LEVEL, PRICES, policy)
     }
 
+    /// Like `new`, with a given log level (the version of the sale's rules) and price list.
     pub fn at_level(level: u32, prices: &str, policy: &str) -> Shop {
         let sections = (0..3)
             .map(|category| SectionPlan::General {
@@ -134,6 +136,7 @@ impl Shop {
     }
 
     pub fn apply<'a>(&mut self, command: impl Into<Command<'a>>) -> Result<(), Rejection> {
+        // The key has the layout of a UUIDv7: time, version, unique bits.
         let key = IdempotencyKey(u128::from(self.now_ms) << 80 | 7 << 76 | self.next_id());
         let request = Request {
             partner: PARTNER,
@@ -160,7 +163,7 @@ impl Shop {
     pub fn hold(&mut self, section: u16, quantity: u16, code: &str) -> HoldId {
         let hold = HoldId(self.next_id());
         let options = PurchaseOptions {
-            codes: vec![Word::new(code).unwrap()],
+            codes: vec![ShortString::new(code).unwrap()],
             ..PurchaseOptions::default()
         };
         let lines = &[HoldLine::General { section, quantity }];
@@ -206,7 +209,8 @@ impl Shop {
         self.pay(order)
     }
 
-    /// Makes a deal, with a hold of one place in a section if the deal needs one.
+    /// Starts an exchange, resale or voucher purchase by card. If the deal needs a hold, first holds one ticket in
+    /// `section`.
     pub fn deal(&mut self, deal: Deal, section: u16) -> Result<OrderId, Rejection> {
         let hold = if deal.has_hold() {
             self.hold(section, 1, "")

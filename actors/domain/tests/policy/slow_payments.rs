@@ -1,10 +1,15 @@
 //! Tests payments that take days (bank debits and transfers), and payments that end before their hold does.
+//!
+//! `Shop` is the fixture: `buy` takes a quantity and a promo code, `hold` takes a section before those, and `run`
+//! applies a command that must succeed. Amounts are in cents. A `PaymentNote` is a provider's status report, and a
+//! `SlowPaymentStage` is a kind of message to the buyer. A `level` is the version of the log's rules; older levels keep their
+//! old results so that old logs replay.
 
-use domain::after_sale::SlowStage::{self, *};
+use domain::after_sale::SlowPaymentStage::{self, *};
 use domain::after_sale::{Deal, OutboxTopic};
 use domain::command::{Command, MakeDeal, Payer, PaymentReference, Service};
 use domain::ids::{BuyerId, HoldId, OrderId, SaleId};
-use domain::price::Word;
+use domain::price::ShortString;
 use domain::rejection::Rejection;
 use domain::{Charge, ChargeName, Money, Payment, PaymentNote};
 
@@ -19,15 +24,16 @@ iban = 'de89 3704 0044 0532 0130 00'
 pay_within = '7 days'
 remind_before = '2 days'
 grace = '1 day'";
+/// The name of the fixture's payment provider, which also handles debits.
 const CARD: &str = "bank";
 const TRANSFER: &str = Payment::BANK_TRANSFER;
 const PRICE: i64 = 11_000;
 
-fn word(text: &str) -> Word {
-    Word::new(text).unwrap()
+fn word(text: &str) -> ShortString {
+    ShortString::new(text).unwrap()
 }
 
-fn start(shop: &mut Shop, hold: HoldId, provider: &str) -> Result<OrderId, Rejection> {
+fn start_payment(shop: &mut Shop, hold: HoldId, provider: &str) -> Result<OrderId, Rejection> {
     let (order, provider) = (OrderId(shop.next_id()), word(provider));
     shop.apply(Service::DescribeCheckout {
         order,
@@ -47,7 +53,7 @@ fn start(shop: &mut Shop, hold: HoldId, provider: &str) -> Result<OrderId, Rejec
 fn checkout(policy: &str, provider: &str) -> (Shop, HoldId, OrderId) {
     let mut shop = Shop::new(policy);
     let hold = shop.hold(0, 1, "");
-    let order = start(&mut shop, hold, provider).unwrap();
+    let order = start_payment(&mut shop, hold, provider).unwrap();
     assert_eq!(payment(&shop, order).money.amount, PRICE);
     (shop, hold, order)
 }
@@ -56,6 +62,7 @@ fn payment(shop: &Shop, order: OrderId) -> &Payment {
     shop.sale.payment(order).unwrap()
 }
 
+/// Records the provider's report on the status of a payment.
 fn note(shop: &mut Shop, order: OrderId, note: PaymentNote) {
     let provider = charge().provider;
     shop.run(Service::NotePayment {
@@ -103,7 +110,7 @@ fn advance(shop: &mut Shop, days: u64) {
 }
 
 /// Returns the messages that would be sent now.
-fn messages(shop: &Shop) -> Vec<SlowStage> {
+fn messages(shop: &Shop) -> Vec<SlowPaymentStage> {
     let stage = |(topic, _)| match topic {
         OutboxTopic::SlowPayment { stage, .. } => Some(stage),
         _ => None,
@@ -120,13 +127,15 @@ fn outcome(shop: &Shop, order: OrderId) -> (bool, i64) {
     (shop.sale.tickets(order).is_ok(), owed)
 }
 
+/// After a clock jump, the cluster keeps its old, *provisional* time until the jump is confirmed. `SkipGap` then moves
+/// the sale forward, and extends the deadlines that were set in the meantime.
 #[test]
 fn transfer_from_provisional_time_keeps_its_days_across_the_gap() {
     let (mut shop, old_hold, _) = checkout(POLICY, TRANSFER);
     let since_ms = shop.now_ms;
     shop.now_ms += 1_000;
     let hold = shop.hold(0, 1, "");
-    let order = start(&mut shop, hold, TRANSFER).unwrap();
+    let order = start_payment(&mut shop, hold, TRANSFER).unwrap();
     let to_ms = shop.now_ms + 9 * DAY_MS;
     for _ in 0..2 {
         shop.run(Service::SkipGap { since_ms, to_ms });
@@ -193,7 +202,7 @@ fn failed_debit_leaves_a_day_for_another_method() {
         shop.now_ms + DAY_MS
     );
     assert_eq!(messages(&shop), [Failed]);
-    let second = start(&mut shop, hold, CARD).unwrap();
+    let second = start_payment(&mut shop, hold, CARD).unwrap();
     assert!(!payment(&shop, second).allows_slow());
     shop.pay(second);
     assert_eq!(outcome(&shop, second), (true, 0));
@@ -203,7 +212,7 @@ fn failed_debit_leaves_a_day_for_another_method() {
 fn abandoned_payment_cannot_take_the_hold_from_the_next() {
     let (mut shop, hold, first) = checkout(POLICY, CARD);
     note(&mut shop, first, PaymentNote::Abandoned);
-    let second = start(&mut shop, hold, TRANSFER).unwrap();
+    let second = start_payment(&mut shop, hold, TRANSFER).unwrap();
     note(&mut shop, first, PaymentNote::Pending);
     shop.pay(first);
     advance(&mut shop, 3);
@@ -252,7 +261,7 @@ fn unpaid_transfer_is_reminded_once_and_lapses_after_the_grace() {
     receive(&mut shop, order, "late", euros(PRICE));
     advance(&mut shop, 3);
     assert_eq!(
-        (outcome(&shop, order), shop.sale.vault().held()),
+        (outcome(&shop, order), shop.sale.vault().live_count()),
         ((false, PRICE + 1_000), 0)
     );
 }
@@ -285,6 +294,7 @@ fn transfers_count_once_and_the_excess_is_owed_back() {
 fn refund_of_the_price_does_not_wait_behind_that_of_the_excess() {
     let (mut shop, _, order) = checkout(POLICY, TRANSFER);
     receive(&mut shop, order, "a", euros(PRICE + 1));
+    // Skip the refund of the excess, as the worker does during a backoff.
     let delayed = shop.sale.payments_due(0, 9, |_, _| true)[0].step();
     shop.run(Command::CancelOrder { order });
     let due = shop.sale.payments_due(0, 9, |_, step| step != delayed);
@@ -333,12 +343,13 @@ fn slow_methods_are_not_offered_for_deals_or_shortly_before_the_event() {
     };
     assert_eq!(shop.apply(season).err(), refused);
 
+    // A transfer needs seven days and one of grace before the event.
     shop.now_ms = START_MS - 8 * DAY_MS + 1;
     let offered = [1, 0].map(|ago| shop.sale.bank_transfer_offer(shop.now_ms - ago).is_some());
     assert_eq!(offered, [true, false]);
     let hold = shop.hold(0, 1, "");
-    assert_eq!(start(&mut shop, hold, TRANSFER).err(), refused);
-    let order = start(&mut shop, hold, CARD).unwrap();
+    assert_eq!(start_payment(&mut shop, hold, TRANSFER).err(), refused);
+    let order = start_payment(&mut shop, hold, CARD).unwrap();
     assert!(!payment(&shop, order).allows_slow());
 }
 

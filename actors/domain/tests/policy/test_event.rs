@@ -13,13 +13,13 @@ use domain::command::{
 use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, SeatRef};
 use domain::outcome::{Outcome, SeatRun, SeatRuns};
 use domain::policy::Policy;
-use domain::price::{PurchaseOptions, TicketChoice, Word};
+use domain::price::{PurchaseOptions, ShortString, TicketChoice};
 use domain::rejection::Rejection;
 use domain::rules::SaleRules;
 use domain::{Sale, invariants};
 use prices::policy::PolicyContext;
 
-use crate::policy::shop::{NEWEST, PARTNER, parse_time};
+use crate::policy::shop::{NEWEST_LEVEL, PARTNER, parse_time};
 
 pub fn file(directory: &str, example: &str) -> String {
     let path = format!(
@@ -90,7 +90,7 @@ impl TestEvent {
             .iter()
             .map(|it| it.rows.iter().map(|row| row.seats.len() as u32).sum());
         let context = PolicyContext {
-            currency: prices::Currency::of("EUR"),
+            currency: prices::Currency::from_code("EUR"),
             types: list.types.iter().map(|kind| kind.id.clone()).collect(),
             sections: sections.iter().map(|name| (*name).to_owned()).collect(),
             seats: seats
@@ -101,7 +101,7 @@ impl TestEvent {
             ..PolicyContext::default()
         };
         let mut sale = Sale::new(&venue, rules, 1).unwrap();
-        sale.raise_level(NEWEST);
+        sale.raise_level(NEWEST_LEVEL);
         let mut event = TestEvent {
             sale,
             now_ms: at(now),
@@ -178,13 +178,15 @@ impl TestEvent {
         let request = Request {
             partner: PARTNER,
             channel: ChannelId(self.channel),
+            // The key has the layout of a UUIDv7: time, version, unique bits.
             key: IdempotencyKey(u128::from(self.now_ms) << 80 | 7 << 76 | self.next_id()),
             hash: 0,
             command: command.into(),
         };
+        // `early_rejection` predicts a rejection without applying the command. Any prediction must be right.
         let predicted = self
             .is_checked
-            .then(|| self.sale.hopeless(&request, self.now_ms));
+            .then(|| self.sale.early_rejection(&request, self.now_ms));
         let outcome = self.sale.apply(self.now_ms, &request, &mut Vec::new());
         if self.is_checked {
             if let Some(reason) = predicted.flatten() {
@@ -228,7 +230,7 @@ impl TestEvent {
             lines.push(line);
             count += tickets;
         }
-        let word = |text| Word::new(text).unwrap();
+        let word = |text| ShortString::new(text).unwrap();
         let options = PurchaseOptions {
             tickets: vec![TicketChoice {
                 kind: word(self.kind),
@@ -273,6 +275,7 @@ impl TestEvent {
 
     /// Returns the tickets at `places` (all, if empty) under the policy. The result is the amount refunded.
     pub fn refund(&mut self, order: OrderId, places: &[u16]) -> Result<i64, Rejection> {
+        // An order's `case` is its after-sale record, and `returned` its refunds so far.
         let returned = |sale: &Sale| sale.case(order).map_or(0, |case| case.returned);
         let (before, places) = (returned(&self.sale), places.to_vec());
         self.apply(Service::ReturnTickets {

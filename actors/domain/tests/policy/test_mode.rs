@@ -1,7 +1,11 @@
 //! Tests that nothing bought in test mode becomes a real ticket.
+//!
+//! `Shop` is the fixture: `buy` takes a quantity and a promo code, `hold` takes a section before those, and `run`
+//! applies a command that must succeed. `check_out` starts a payment without completing it. `owed` is the refund that
+//! is due to an order's card. `ReopenSale` resets a sale in test mode.
 
 use domain::command::{Command, Service};
-use domain::price::Word;
+use domain::price::ShortString;
 use domain::rejection::{Phase, Rejection};
 use domain::schedule::Schedule;
 use domain::{ChargeName, Payment};
@@ -46,7 +50,7 @@ fn test_orders_end_and_their_late_payments_are_refunded() {
 #[test]
 fn sandbox_money_leaves_no_trace_and_buys_no_real_ticket() {
     let pay = |shop: &mut Shop| {
-        let provider = Word::new(Payment::TEST_PROVIDER).unwrap();
+        let provider = ShortString::new(Payment::TEST_PROVIDER).unwrap();
         let (hold, order) = (shop.hold(0, 1, ""), domain::ids::OrderId(shop.next_id()));
         shop.apply(Command::StartPayment {
             hold,

@@ -3,12 +3,15 @@
 //!
 //! An *envelope* is one encrypted record. Its *tags* are hashes of its fields, which the sale can compare without
 //! decrypting it.
+//!
+//! Its `master` identifies the master key, `sealed` is the ciphertext, and `print` a fingerprint of the plaintext.
+//! Envelopes are numbered in the order in which they are stored.
 
 use std::sync::Arc;
 
 use domain::TicketNumber;
-use domain::after_sale::key_of;
-use domain::check_in::folded;
+use domain::after_sale::hash_key;
+use domain::check_in::normalize_name;
 use domain::command::Service::{self, *};
 use domain::ids::OrderId;
 use domain::rejection::Rejection::*;
@@ -19,12 +22,12 @@ use crate::policy::shop::{DAY_MS, START_MS, Shop};
 /// Returns a fake envelope, to which `set` adds the tag of `text`. A sale never reads the ciphertext.
 pub fn envelope(text: &str, set: fn(&mut Tags, Tag)) -> Arc<Envelope> {
     let mut tags = Tags::default();
-    set(&mut tags, key_of(folded(text)));
+    set(&mut tags, hash_key(normalize_name(text)));
     Arc::new(Envelope {
         master: 1,
         key: vec![1],
         sealed: vec![2],
-        print: key_of(text),
+        print: hash_key(text),
         tags,
     })
 }
@@ -70,10 +73,12 @@ fn retention_counts_from_the_event_by_purpose_and_follows_a_postponement() {
         answer_until_ms: START_MS,
     };
     shop.run(postpone);
+    // Returns how many envelopes are left at a time. Holders are kept for 90 days after the event, and contacts for
+    // 400. A later `starts_at_ms` delays both.
     let mut held_at = |now_ms, starts_at_ms| {
         shop.now_ms = now_ms;
         shop.run(ExpireEnvelopes { starts_at_ms });
-        shop.sale.vault().held()
+        shop.sale.vault().live_count()
     };
     assert_eq!(held_at(later_ms + 90 * DAY_MS - 1, 0), 3);
     assert_eq!(held_at(later_ms + 90 * DAY_MS, later_ms + 1), 3);
@@ -91,18 +96,22 @@ fn erasure_removes_tags_and_does_not_allow_a_transfer() {
     shop.run(set_email(order, "ada@example.org"));
     let tag = named("Ada").tags.name;
     let ticket = TicketNumber { order: 0, place: 0 };
-    assert_eq!(Vec::from_iter(shop.sale.held_by(tag)), [ticket]);
+    assert_eq!(Vec::from_iter(shop.sale.tickets_by_holder(tag)), [ticket]);
 
     let numbers = vec![0, 1, 1, 9];
     shop.run(EraseEnvelopes { numbers });
     assert_eq!(shop.sale.vault().header().erased, 2);
-    assert_eq!(shop.sale.held_by(tag).count(), 0);
+    assert_eq!(shop.sale.tickets_by_holder(tag).count(), 0);
     assert_eq!(
         shop.apply(set_holder(order, named("Bob"))),
         Err(AlreadyNamed)
     );
     shop.run(set_email(other, "ada@example.org"));
-    assert_eq!(shop.sale.unusual(0), None, "the address is not remembered");
+    assert_eq!(
+        shop.sale.flagged_order(0),
+        None,
+        "the address is not remembered"
+    );
 }
 
 #[test]
@@ -133,6 +142,8 @@ fn rewrap_skips_an_erased_or_different_envelope() {
         shop.run(set_holder(order, named(holder)));
     }
     shop.run(EraseEnvelopes { numbers: vec![1] });
+    // Rewrap under master key 9. Of the (number, fingerprint) pairs, only the first matches: the others are erased,
+    // different and unknown.
     let key = [&[0; Envelope::WRAPPED_BYTES][..], &9u64.to_le_bytes()].concat();
     let same = named("Ada").fingerprint();
     let keys = [(0, same), (1, same), (2, 0), (3, same)]
@@ -140,7 +151,10 @@ fn rewrap_skips_an_erased_or_different_envelope() {
         .to_vec();
     shop.run(RewrapEnvelopes { keys });
     assert_eq!(shop.sale.envelopes_by_key(), [(1, 1), (9, 1)].into());
-    assert_eq!(shop.sale.held_by(named("Ada").tags.name).count(), 1);
+    assert_eq!(
+        shop.sale.tickets_by_holder(named("Ada").tags.name).count(),
+        1
+    );
 }
 
 #[test]
@@ -159,7 +173,7 @@ fn repeated_request_creates_one_reminder() {
     let prints = (0..).map_while(|number| Some(shop.sale.reminder(number)?.envelope.print));
     assert_eq!(
         Vec::from_iter(prints),
-        ["ADA@example.org", "bob@example.org"].map(key_of)
+        ["ADA@example.org", "bob@example.org"].map(hash_key)
     );
 }
 
@@ -212,6 +226,7 @@ fn envelope_links_to_its_predecessor_only_for_the_same_person() {
         place: 0,
         holder: Some(named("Bob")),
     };
+    // `replaces` is the number of the earlier envelope of the same person. The `subject` tag identifies a person.
     for (number, (service, replaces)) in (0..).zip([
         (set_holder(order, named("Ada")), None),
         (set_holder(order, with_document("ADA")), Some(0)),

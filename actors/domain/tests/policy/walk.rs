@@ -1,5 +1,8 @@
 //! Applies random commands to a small festival and a small train, where one ticket covers several places. `TestEvent`
 //! checks every invariant after each command.
+//!
+//! A *place* is one unit of inventory: a pass takes one on each day, and a trip one on each leg. In commands, however,
+//! `place` is a ticket's index within its order. A `Deal` creates an order by exchange, resale or voucher.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +11,7 @@ use domain::command::{Command, Service};
 use domain::ids::{HoldId, OrderId};
 use domain::outcome::{SeatRun, SeatRuns};
 use domain::rejection::Rejection;
-use domain::waiting_room::pace::Ceilings;
+use domain::waiting_room::pace::AdmissionLimits;
 use domain::waiting_room::shuffle::Seed;
 use domain::waiting_room::{LaneRules, Plan};
 
@@ -30,7 +33,7 @@ pub fn room(now_ms: u64, pass_tickets: u16) -> Plan {
         waits_for_beacon: false,
         pass_life_ms: 600_000,
         pass_tickets,
-        ceilings: Ceilings::default(),
+        ceilings: AdmissionLimits::default(),
         lanes: vec![LaneRules {
             channel: None,
             class: None,
@@ -41,6 +44,7 @@ pub fn room(now_ms: u64, pass_tickets: u16) -> Plan {
 
 fn random_items(event: &mut TestEvent, rng: &mut StdRng) -> Vec<BasketItem> {
     let count = rng.random_range(1..=2);
+    // Only the train has a railway line.
     if event.sale.inventory().line.is_some() {
         let from = rng.random_range(0..6);
         event.trip = Some((STOPS[from], STOPS[rng.random_range(from + 1..7)]));
@@ -176,6 +180,7 @@ fn no_sequence_of_commands_breaks_a_ticket_apart() {
             file("policies", name).replace("48 h", "2 h")
         )
     };
+    // Shrink the festival so that it sells out.
     let sketch = file("plans", "festival")
         .replace("2000", "14")
         .replace("1200", "9")
@@ -200,6 +205,7 @@ fn no_sequence_of_commands_breaks_a_ticket_apart() {
                 check_tickets(&event);
             }
         }
+        // Each operation must have succeeded at least once, or the walk proves nothing about it.
         for kind in [
             "confirm",
             "release",

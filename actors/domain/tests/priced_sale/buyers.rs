@@ -1,4 +1,6 @@
 //! Tests discounts that each buyer may use a limited number of times.
+//!
+//! A seat costs 6,200 cents, or 5,200 with the discount. `ReopenSale` resets a sale in test mode.
 
 use super::*;
 
@@ -12,8 +14,8 @@ fn welcome(uses_per_buyer: Option<u32>) -> Vec<(Rule, Limits)> {
 
 /// Holds seat `id`, and returns whether the hold got the discount.
 fn gets_discount(event: &mut TestEvent, id: u128) -> bool {
-    let quoted = event.quote(&[FRONT], &plain());
-    let price = event.hold(id, &[id as u32], &plain()).unwrap();
+    let quoted = event.quote(&[FRONT], &no_options());
+    let price = event.hold(id, &[id as u32], &no_options()).unwrap();
     let (is_discounted, skipped) = match price.total {
         5_200 => (true, vec![]),
         6_200 => (false, vec![(0, Skip::UsesPerBuyer)]),
@@ -47,6 +49,7 @@ fn discount_use_is_restored_by_expiry_release_or_cancellation() {
     );
 
     let mut permanent = welcome(Some(3));
+    // Cancelling an order no longer gives its use back.
     permanent[0].1.reopens = false;
     event.set_prices(list(permanent)).unwrap();
     assert!(gets_discount(&mut event, 8));
@@ -102,7 +105,7 @@ fn new_limit_counts_uses_under_the_old_list() {
 fn partly_released_hold_keeps_its_discount() {
     let mut event = TestEvent::new(welcome(Some(1)));
     event.buyer = Some(BuyerId(7));
-    let two = event.hold(0, &[0, 1], &plain()).unwrap();
+    let two = event.hold(0, &[0, 1], &no_options()).unwrap();
     assert_eq!(two.total, 11_400);
     event.run(release_seat(0, 0, 1));
     assert_eq!(event.price(0).total, 5_200);

@@ -1,4 +1,7 @@
 //! Tests that the digest, which replicas compare to detect divergence, covers the ledger.
+//!
+//! A `level` is the version of the log's rules; older levels keep their old results so that old logs replay. The ledger
+//! is part of the after-sale state (`office`).
 
 use domain::Feature;
 use domain::after_sale::AfterSaleState;
@@ -20,7 +23,7 @@ fn sell_two(level: u32, fee_tax_ppm: u32) -> TestEvent {
     prices.fees[0].tax_ppm = fee_tax_ppm;
     event.set_prices(prices).unwrap();
     for seat in [1, 2] {
-        event.hold(seat.into(), &[seat], &plain()).unwrap();
+        event.hold(seat.into(), &[seat], &no_options()).unwrap();
         event.confirm(seat.into());
     }
     event
@@ -63,7 +66,7 @@ fn ledger_that_differed_before_the_upgrade_changes_the_digest_after_it() {
         |state| state.postings[0].order.0 ^= 1 << 100,
         |state| state.postings.swap(0, 1),
         |state| state.postings.push(state.postings[1].clone()),
-        |state| state.providers.extend(Word::new("stripe")),
+        |state| state.providers.extend(ShortString::new("stripe")),
         |state| legs(state)[0].account = Account::Bank,
         |state| {
             legs(state)

@@ -2,14 +2,21 @@
 //!
 //! Visitors who join before the opening form the *lobby*, which is shuffled. Each *lane* is a separate queue with a
 //! weighted share of admissions. An admitted visitor gets a *pass* for a limited number of tickets.
+//!
+//! To `admit_up_to` a visitor is to admit them, and `QueueState` is a visitor's state. A waiting visitor has a `place` in their
+//! lane, with `ahead` visitors in front of them there and an estimated `before` across all lanes. In the room's
+//! counters (`census`), `at_the_desk` counts admitted visitors who have not held seats yet.
+//!
+//! The evidence comes with one `EvidenceEntry` per visitor, whose `released_as` is their admission number. A *beacon* is a
+//! public random value that is mixed into the shuffle. *Outside* tokens come from a partner's own waiting room.
 
 use domain::ids::{ChannelId, PartnerId, VisitorId};
 use domain::rejection::PassFault;
-use domain::waiting_room::pace::Ceilings;
-use domain::waiting_room::shuffle::{Evidence, Line, Mismatch, Seed, leaf, verify};
+use domain::waiting_room::pace::AdmissionLimits;
+use domain::waiting_room::shuffle::{Evidence, EvidenceEntry, Mismatch, Seed, leaf, verify};
 use domain::waiting_room::state::{RoomState, VisitorState};
 use domain::waiting_room::{
-    Arrival, LANES_MAX, LaneRules, Plan, Refusal, TOKEN_LIFE_MAX_MS, Token, Turn, WaitingRoom,
+    Arrival, LANES_MAX, LaneRules, Plan, QueueState, Refusal, TOKEN_TTL_MAX_MS, Token, WaitingRoom,
     merkle,
 };
 
@@ -40,7 +47,7 @@ fn plan(lanes: &[LaneRules]) -> Plan {
         waits_for_beacon: false,
         pass_life_ms: LIFE_MS,
         pass_tickets: 4,
-        ceilings: Ceilings::default(),
+        ceilings: AdmissionLimits::default(),
         lanes: lanes.to_vec(),
     }
 }
@@ -70,18 +77,18 @@ fn full_lobby(visitors: u128) -> WaitingRoom {
 /// Admits visitors until `up_to` have been admitted in total, and returns the join numbers of the new ones.
 pub(super) fn admit_up_to(room: &mut WaitingRoom, up_to: u64, now_ms: u64) -> Vec<u32> {
     let mut numbers = Vec::new();
-    room.release(up_to, u32::MAX, now_ms, |number| numbers.push(number));
+    room.admit_up_to(up_to, u32::MAX, now_ms, |number| numbers.push(number));
     numbers
 }
 
 /// Checks a pass and then charges tickets to it, as the sale does.
 pub(super) fn spend(room: &mut WaitingRoom, visitor: u128, tickets: u32) -> Result<(), Refusal> {
-    room.may_spend(VisitorId(visitor), PartnerId(1), tickets)?;
+    room.check_pass(VisitorId(visitor), PartnerId(1), tickets)?;
     room.spend(VisitorId(visitor), PartnerId(1), tickets);
     Ok(())
 }
 
-pub(super) fn status(room: &WaitingRoom, visitor: u128) -> Turn {
+pub(super) fn status(room: &WaitingRoom, visitor: u128) -> QueueState {
     room.status(VisitorId(visitor), PartnerId(1)).unwrap().turn
 }
 
@@ -91,18 +98,18 @@ fn lobby_opens_and_is_shuffled_by_log_time_alone() {
     let early = room.join(&arrival(5_000, 0), LOBBY_MS - 1);
     let lobby_at_ms = LOBBY_MS;
     assert_eq!(early, Err(Refusal::LobbyNotOpen { lobby_at_ms }));
-    assert_eq!(status(&room, 3), Turn::Lobby);
+    assert_eq!(status(&room, 3), QueueState::Lobby);
     assert_eq!(room.next_event_ms(), Some(OPEN_MS));
-    room.pass_time(OPEN_MS - 1);
+    room.run_timers(OPEN_MS - 1);
     assert!(admit_up_to(&mut room, 5, OPEN_MS - 1).is_empty());
-    room.pass_time(OPEN_MS);
+    room.run_timers(OPEN_MS);
     let late = room.join(&arrival(5_000, 0), OPEN_MS).unwrap();
     assert_eq!((late.number, late.is_new), (1_000, true));
     let (place, ahead, before) = (1_000, 1_000, 1_000);
     let passed_with = None;
     assert_eq!(
         status(&room, 5_000),
-        Turn::Waiting {
+        QueueState::Waiting {
             place,
             ahead,
             before,
@@ -128,7 +135,7 @@ fn joining_twice_keeps_the_first_position() {
     assert_eq!(refused, Err(Refusal::ElsewhereAlready));
     let left = room.leave(VisitorId(3), PartnerId(2), LOBBY_MS + 5);
     assert_eq!(left, Err(Refusal::ElsewhereAlready));
-    assert_eq!(room.census().joined, 10);
+    assert_eq!(room.visitor_counts().joined, 10);
 }
 
 #[test]
@@ -136,10 +143,10 @@ fn visitor_who_leaves_and_rejoins_gets_a_new_number() {
     let mut room = full_lobby(10);
     room.leave(VisitorId(3), PartnerId(1), LOBBY_MS + 1)
         .unwrap();
-    assert_eq!(status(&room, 3), Turn::Left);
+    assert_eq!(status(&room, 3), QueueState::Left);
     let again = room.join(&arrival(3, 0), LOBBY_MS + 2).unwrap();
     assert_eq!((again.number, again.is_new), (10, true));
-    room.pass_time(OPEN_MS);
+    room.run_timers(OPEN_MS);
     let all = admit_up_to(&mut room, 100, OPEN_MS);
     assert_eq!(all.len(), 10);
     assert!(!all.contains(&3) && all.contains(&10));
@@ -152,39 +159,42 @@ fn removed_visitor_sees_the_reason_and_cannot_rejoin() {
     let mut room = full_lobby(10);
     room.remove(VisitorId(3), None, 42, LOBBY_MS + 1).unwrap();
     let refused = Err(Refusal::Removed { reason: 42 });
-    assert_eq!(status(&room, 3), Turn::Removed { reason: 42 });
+    assert_eq!(status(&room, 3), QueueState::Removed { reason: 42 });
     assert_eq!(room.join(&arrival(3, 0), LOBBY_MS + 2), refused.clone());
-    room.pass_time(OPEN_MS);
+    room.run_timers(OPEN_MS);
     admit_up_to(&mut room, 100, OPEN_MS);
     assert_eq!(spend(&mut room, 3, 1), refused.map(|_| ()));
     spend(&mut room, 4, 1).unwrap();
     room.remove(VisitorId(4), None, 43, OPEN_MS).unwrap();
     let refused = Err(Refusal::Removed { reason: 43 });
     assert_eq!(spend(&mut room, 4, 1), refused);
-    assert_eq!(room.census().removed, 2);
+    assert_eq!(room.visitor_counts().removed, 2);
 }
 
 #[test]
 fn pass_is_limited_in_tickets_and_time() {
     let mut room = full_lobby(3);
     assert_eq!(spend(&mut room, 0, 1), Err(Refusal::NotAdmitted));
-    room.pass_time(OPEN_MS);
+    room.run_timers(OPEN_MS);
     admit_up_to(&mut room, 3, OPEN_MS);
     spend(&mut room, 0, 3).unwrap();
     let refused = spend(&mut room, 0, 2);
     assert_eq!(refused, Err(Refusal::PassSpent { left: 1 }));
-    room.give_back(VisitorId(0), PartnerId(1), 3);
-    assert_eq!(room.census().at_the_desk, 3);
+    room.credit_tickets(VisitorId(0), PartnerId(1), 3);
+    assert_eq!(room.visitor_counts().at_the_desk, 3);
     spend(&mut room, 0, 4).unwrap();
     spend(&mut room, 1, 1).unwrap();
-    assert_eq!(room.census().at_the_desk, 1);
+    assert_eq!(room.visitor_counts().at_the_desk, 1);
     let end_ms = OPEN_MS + u64::from(LIFE_MS);
     assert_eq!(room.next_event_ms(), Some(end_ms));
-    room.pass_time(end_ms);
+    room.run_timers(end_ms);
     assert_eq!(spend(&mut room, 1, 1), Err(Refusal::PassExpired));
     let statuses = [0, 1, 2].map(|visitor| status(&room, visitor));
-    assert_eq!(statuses, [Turn::Served, Turn::Served, Turn::Expired]);
-    let census = room.census();
+    assert_eq!(
+        statuses,
+        [QueueState::Served, QueueState::Served, QueueState::Expired]
+    );
+    let census = room.visitor_counts();
     assert_eq!(
         (census.served, census.expired, census.at_the_desk),
         (2, 1, 0)
@@ -198,7 +208,7 @@ fn lanes_are_served_by_weight_and_gain_no_credit_while_empty() {
         let class = u8::from(visitor % 2 == 0);
         room.join(&arrival(visitor, class), LOBBY_MS).unwrap();
     }
-    room.pass_time(OPEN_MS);
+    room.run_timers(OPEN_MS);
     let is_member = |number: &&u32| number.is_multiple_of(2);
     let first = admit_up_to(&mut room, 100, OPEN_MS);
     assert_eq!(first.iter().filter(is_member).count(), 75);
@@ -226,17 +236,17 @@ fn status_estimates_the_position_across_all_lanes() {
         let class = [1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 2, 0, 0, 0, 0][visitor as usize % 15];
         room.join(&arrival(visitor, class), LOBBY_MS).unwrap();
     }
-    room.pass_time(OPEN_MS);
+    room.run_timers(OPEN_MS);
     // Check with three lanes occupied, then two, then one, including in the middle of a round.
     for admitted in [0, 41, 900, 2_500] {
         admit_up_to(&mut room, admitted, OPEN_MS);
-        let statuses: Vec<Turn> = (0..3_000).map(|visitor| status(&room, visitor)).collect();
+        let statuses: Vec<QueueState> = (0..3_000).map(|visitor| status(&room, visitor)).collect();
         let next = admit_up_to(&mut room.clone(), 3_000, OPEN_MS);
         assert_eq!(next.len() as u64, 3_000 - admitted);
         let mut max_overtakers = 0;
         for (actual, number) in (0_u32..).zip(next) {
             let position = match statuses[number as usize] {
-                Turn::Waiting { ahead, before, .. } => Some((ahead, before)),
+                QueueState::Waiting { ahead, before, .. } => Some((ahead, before)),
                 _ => None,
             };
             let (ahead, before) = position.expect("the visitor was waiting");
@@ -254,7 +264,7 @@ fn status_estimates_the_position_across_all_lanes() {
 #[test]
 fn admission_is_idempotent_and_can_be_paused() {
     let mut room = full_lobby(10);
-    room.pass_time(OPEN_MS);
+    room.run_timers(OPEN_MS);
     assert_eq!(admit_up_to(&mut room, 4, OPEN_MS).len(), 4);
     assert!(admit_up_to(&mut room, 4, OPEN_MS).is_empty());
     room.set_paused(true);
@@ -266,13 +276,13 @@ fn admission_is_idempotent_and_can_be_paused() {
 #[test]
 fn the_opening_may_be_moved_until_the_lobby_has_closed() {
     let mut room = full_lobby(10);
-    room.move_times(LOBBY_MS, OPEN_MS + 1_000).unwrap();
-    room.pass_time(OPEN_MS);
+    room.reschedule(LOBBY_MS, OPEN_MS + 1_000).unwrap();
+    room.run_timers(OPEN_MS);
     assert!(!room.is_open());
-    let backwards = room.move_times(OPEN_MS, LOBBY_MS);
+    let backwards = room.reschedule(OPEN_MS, LOBBY_MS);
     assert_eq!(backwards, Err(Refusal::PlanInvalid));
-    room.pass_time(OPEN_MS + 1_000);
-    let late = room.move_times(LOBBY_MS, OPEN_MS + 9_000);
+    room.run_timers(OPEN_MS + 1_000);
+    let late = room.reschedule(LOBBY_MS, OPEN_MS + 9_000);
     assert_eq!(late, Err(Refusal::LobbyClosed));
 }
 
@@ -280,7 +290,7 @@ fn the_opening_may_be_moved_until_the_lobby_has_closed() {
 #[test]
 fn restored_room_matches_the_original_after_rescheduling() {
     let mut room = full_lobby(10);
-    room.move_times(LOBBY_MS + 7_000, OPEN_MS + 60_000).unwrap();
+    room.reschedule(LOBBY_MS + 7_000, OPEN_MS + 60_000).unwrap();
     let mut restored = WaitingRoom::restore(9, room.export()).unwrap();
     for room in [&mut room, &mut restored] {
         for (visitor, after_ms) in [(100, 8_000), (101, 8_500), (102, 30_000), (3, 31_000)] {
@@ -307,12 +317,12 @@ fn shuffle_waits_for_and_depends_on_the_beacon() {
         }
         let early = room.set_beacon([beacon; 32]);
         assert_eq!(early, Err(Refusal::NoBeaconAwaited));
-        room.pass_time(OPEN_MS);
+        room.run_timers(OPEN_MS);
         assert!(admit_up_to(&mut room, 100, OPEN_MS).is_empty());
         // A visitor who joins while the beacon is awaited queues behind the lobby.
         room.join(&arrival(500, 0), OPEN_MS + 1).unwrap();
         room.set_beacon([beacon; 32]).unwrap();
-        assert_eq!(verify(&room.evidence(), &room.lines()), Ok(()));
+        assert_eq!(verify(&room.evidence(), &room.evidence_entries()), Ok(()));
         admit_up_to(&mut room, 101, OPEN_MS + 2)
     };
     assert_ne!(with_beacon(1), with_beacon(2));
@@ -352,7 +362,7 @@ fn busy_room() -> WaitingRoom {
         room.leave(VisitorId(visitor), PartnerId(1), LOBBY_MS)
             .unwrap();
     });
-    room.pass_time(OPEN_MS);
+    room.run_timers(OPEN_MS);
     admit_up_to(&mut room, 700, OPEN_MS);
     for visitor in 2_900..3_500_u128 {
         let class = (visitor % 5) as u8;
@@ -369,9 +379,11 @@ fn busy_room() -> WaitingRoom {
 #[test]
 fn evidence_verifies_unless_it_is_altered() {
     let room = busy_room();
-    let (evidence, lines) = (room.evidence(), room.lines());
+    let (evidence, lines) = (room.evidence(), room.evidence_entries());
     assert_eq!(verify(&evidence, &lines), Ok(()));
-    let fails = |evidence: &Evidence, lines: &[Line]| assert!(verify(evidence, lines).is_err());
+    let fails =
+        |evidence: &Evidence, lines: &[EvidenceEntry]| assert!(verify(evidence, lines).is_err());
+    // Alter the inputs of the shuffle.
     for byte in 0..32 {
         let mut forged = evidence.clone();
         forged.commitment[byte] ^= 1;
@@ -396,6 +408,7 @@ fn evidence_verifies_unless_it_is_altered() {
         ..evidence.clone()
     };
     assert_eq!(verify(&hidden, &lines), Err(Mismatch::SeedHidden));
+    // Omit or duplicate a removal.
     for at in (0..evidence.removals.len()).step_by(3) {
         let mut forged = evidence.clone();
         forged.removals.remove(at);
@@ -412,6 +425,7 @@ fn evidence_verifies_unless_it_is_altered() {
         forged.removals.push(evidence.removals[at]);
         fails(&forged, &lines);
     }
+    // Alter one visitor. Only the IDs of the lobby are covered by the Merkle root.
     for at in (0..lines.len()).step_by(7) {
         let mut forged = lines.clone();
         forged[at].visitor.0 ^= 1;
@@ -425,6 +439,7 @@ fn evidence_verifies_unless_it_is_altered() {
         forged[at].lane ^= 1;
         fails(&evidence, &forged);
     }
+    // Claim that the last visitor of a lane was admitted ahead of the others.
     let mut forged = lines.clone();
     let last = forged
         .iter()
@@ -448,9 +463,11 @@ fn evidence_verifies_unless_it_is_altered() {
 fn only_lobby_visitors_get_an_inclusion_proof() {
     let room = busy_room();
     let evidence = room.evidence();
-    let lines = room.lines();
+    let lines = room.evidence_entries();
     for visitor in [1, 2, 1_500, 2_899] {
-        let (number, path) = room.path(VisitorId(visitor), PartnerId(1)).unwrap();
+        let (number, path) = room
+            .inclusion_proof(VisitorId(visitor), PartnerId(1))
+            .unwrap();
         let lane = lines[number as usize].lane;
         let line = leaf(number, VisitorId(visitor), lane, 1);
         let (len, root) = (evidence.lobby_len, &evidence.lobby_root);
@@ -460,7 +477,7 @@ fn only_lobby_visitors_get_an_inclusion_proof() {
         assert!(!merkle::is_included(forged, index, len, &path, root));
     }
     // This visitor joined after the lobby closed.
-    assert_eq!(room.path(VisitorId(3_400), PartnerId(1)), None);
+    assert_eq!(room.inclusion_proof(VisitorId(3_400), PartnerId(1)), None);
 }
 
 /// Changes one visitor of a state.
@@ -493,6 +510,7 @@ fn restore_refuses_an_inconsistent_state() {
         &|state| edit(state, 17, |visitor| visitor.lane = 3),
         RoomError::Visitor { number },
     );
+    // The list of admissions must agree with the phases of the room and of each visitor.
     let number = state.released[0];
     let error = RoomError::Released { number };
     rejects(&|state| state.released.push(number), error);
@@ -505,6 +523,7 @@ fn restore_refuses_an_inconsistent_state() {
         number: number as u32,
     };
     rejects(&set(VisitorPhase::Served), error);
+    // Each admitted visitor needs a pass, and passes must expire in the order of admission.
     let number = state.passes[3].number;
     let error = RoomError::Pass { number };
     rejects(&|state| _ = state.passes.remove(3), error);
@@ -530,16 +549,16 @@ fn restore_refuses_an_inconsistent_state() {
     );
 }
 
-/// A new leader resumes admission at this rate.
+/// A new leader resumes admission at this rate, which is in visitors per 1,000 seconds.
 #[test]
 fn the_recent_rate_is_that_of_the_last_half_minute() {
     let mut room = full_lobby(400);
-    room.pass_time(OPEN_MS);
+    room.run_timers(OPEN_MS);
     assert_eq!(room.recent_rate(OPEN_MS), 0);
-    room.release(200, u32::MAX, OPEN_MS, |_| {});
+    room.admit_up_to(200, u32::MAX, OPEN_MS, |_| {});
     assert_eq!(room.recent_rate(OPEN_MS), 6_666);
     for second in 1..=60 {
-        room.release(200 + second, u32::MAX, OPEN_MS + 1000 * second, |_| {});
+        room.admit_up_to(200 + second, u32::MAX, OPEN_MS + 1000 * second, |_| {});
     }
     assert_eq!(room.recent_rate(OPEN_MS + 60_000), 1_000);
     assert_eq!(room.recent_rate(OPEN_MS + 120_000), 0);
@@ -550,35 +569,35 @@ fn the_recent_rate_is_that_of_the_last_half_minute() {
 #[test]
 fn external_token_is_spent_once() {
     let mut room = room(&[open_lane(1)]);
-    room.pass_time(OPEN_MS);
+    room.run_timers(OPEN_MS);
     let (visitor, partner) = (VisitorId(77), PartnerId(5));
     let token = Token {
         ends_ms: OPEN_MS + 60_000,
         tickets: 4,
     };
     let check = |room: &WaitingRoom, tickets, now_ms| {
-        room.may_take_outside(visitor, partner, token, tickets, now_ms)
+        room.check_external_token(visitor, partner, token, tickets, now_ms)
     };
     assert_eq!(check(&room, 4, OPEN_MS), Ok(()));
-    room.take_outside(visitor, partner, token, 3);
+    room.spend_external_token(visitor, partner, token, 3);
     let spent = Err(Refusal::PassSpent { left: 1 });
     assert_eq!(check(&room, 2, OPEN_MS), spent);
     let restored = WaitingRoom::restore(9, room.export()).unwrap();
     assert_eq!(check(&restored, 2, OPEN_MS), spent);
     assert_eq!(restored.export(), room.export());
-    let other = room.may_take_outside(visitor, PartnerId(6), token, 4, OPEN_MS);
+    let other = room.check_external_token(visitor, PartnerId(6), token, 4, OPEN_MS);
     assert_eq!(other, Ok(()), "visitor IDs are scoped to their partner");
-    room.give_back(visitor, partner, 2);
+    room.credit_tickets(visitor, partner, 2);
     assert_eq!(check(&room, 3, OPEN_MS), Ok(()));
     let long_lived = Token {
-        ends_ms: OPEN_MS + TOKEN_LIFE_MAX_MS + 1,
+        ends_ms: OPEN_MS + TOKEN_TTL_MAX_MS + 1,
         ..token
     };
-    let refused = room.may_take_outside(visitor, partner, long_lived, 1, OPEN_MS);
+    let refused = room.check_external_token(visitor, partner, long_lived, 1, OPEN_MS);
     let too_long = Err(Refusal::PassInvalid(PassFault::LivesTooLong));
     assert_eq!(refused, too_long);
     assert_eq!(room.next_event_ms(), Some(token.ends_ms));
-    room.pass_time(token.ends_ms);
+    room.run_timers(token.ends_ms);
     assert_eq!(check(&room, 1, token.ends_ms), Err(Refusal::PassExpired));
     assert!(room.export().outside.is_empty(), "the token is evicted");
     let mut duplicated = restored.export();
@@ -599,16 +618,16 @@ fn visitor_cannot_use_both_a_pass_and_a_token() {
     for visitor in [1, 2] {
         room.join(&arrival(visitor, 0), LOBBY_MS).unwrap();
     }
-    room.pass_time(OPEN_MS);
+    room.run_timers(OPEN_MS);
     let by_token = |room: &WaitingRoom, visitor| {
-        room.may_take_outside(VisitorId(visitor), partner, token, 1, OPEN_MS)
+        room.check_external_token(VisitorId(visitor), partner, token, 1, OPEN_MS)
     };
     assert_eq!(by_token(&room, 1), Ok(()), "the visitor has no pass yet");
-    room.take_outside(VisitorId(1), partner, token, 4);
-    room.release(2, u32::MAX, OPEN_MS, |_| {});
-    let by_pass = room.may_spend(VisitorId(1), partner, 4);
+    room.spend_external_token(VisitorId(1), partner, token, 4);
+    room.admit_up_to(2, u32::MAX, OPEN_MS, |_| {});
+    let by_pass = room.check_pass(VisitorId(1), partner, 4);
     let used = Err(Refusal::PassInvalid(PassFault::AnotherPassUsed));
     assert_eq!(by_pass, used);
     assert_eq!(by_token(&room, 2), used);
-    assert_eq!(room.may_spend(VisitorId(2), partner, 4), Ok(()));
+    assert_eq!(room.check_pass(VisitorId(2), partner, 4), Ok(()));
 }

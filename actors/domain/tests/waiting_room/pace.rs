@@ -1,8 +1,13 @@
-//! Tests the admission controller, `Pace`, which periodically samples a sale and decides how many visitors to admit.
+//! Tests the admission controller, `AdmissionPacer`, which periodically samples a sale and decides how many visitors to admit.
 //!
 //! In the seeded simulation, admitted visitors either never come, or buy one to four tickets after a delay. The sale
 //! serves a fixed number per second, and the rest queue. `at_the_desk` counts admitted visitors who have not bought
 //! yet, and rates are in thousandths of a visitor per second.
+//!
+//! In a `LoadSample`, `released` is the total admitted, `let_in_lately` those who may still be choosing seats, `uses`
+//! the total who have bought, and `used` the admission times of the latest buyers. `busy` is the utilisation in
+//! thousandths. `AdmissionPacer::sample` returns the new total to admit, `effective_rate` is the target rate, and `sample_while_paused` reports a
+//! halt.
 //!
 //! `cargo test -p domain waiting_room::pace -- --nocapture` prints a table of the results.
 
@@ -12,7 +17,7 @@
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, VecDeque};
 
-use domain::waiting_room::pace::{Ceilings, LoadSample, Pace};
+use domain::waiting_room::pace::{AdmissionLimits, AdmissionPacer, LoadSample};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 
@@ -52,7 +57,7 @@ struct Scenario {
     /// The mean delay between admission and hold, on top of a minimum of one second.
     delay_ms: f64,
     pass_life_ms: u32,
-    ceilings: Ceilings,
+    ceilings: AdmissionLimits,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -70,10 +75,11 @@ struct Stats {
     peak_shoppers: u64,
 }
 
+/// Simulates the sale in ticks until it sells out.
 fn simulate(case: &Scenario) -> Stats {
     let mut rng = Random::new(case.seed);
-    let mut pace = Pace::new(case.ceilings);
-    let mut used: Vec<u64> = Vec::new();
+    let mut pace = AdmissionPacer::new(case.ceilings);
+    let mut buyers_admitted_at: Vec<u64> = Vec::new();
     let mut sample = LoadSample {
         waiting: 100_000_000,
         free: case.stock,
@@ -87,10 +93,11 @@ fn simulate(case: &Scenario) -> Stats {
     let mut expiries: VecDeque<u64> = VecDeque::new();
     let mut last_minute: VecDeque<(u64, u64)> = VecDeque::new();
     let mut waits: Vec<u64> = Vec::new();
-    let mut credit = 0.0;
+    let mut serving_budget = 0.0;
     let (mut served_in_sample, mut slow_since) = (0_u64, None);
     let mut served: VecDeque<(u64, u64)> = VecDeque::new();
     let mut stats = Stats {
+        // The average party has 2.5 tickets, and the first arrives after a second.
         ideal_ms: (case.stock as f64 / 2.5 / case.capacity * 1000.0 + 1000.0) as u64,
         ..Stats::default()
     };
@@ -98,6 +105,7 @@ fn simulate(case: &Scenario) -> Stats {
     while sample.free > 0 {
         now_ms += TICK_MS;
         assert!(now_ms < 40 * stats.ideal_ms, "never sold out: {case:?}");
+        // Admitted visitors reach the sale, and unused passes expire.
         while let Some(Reverse((at_ms, since_ms))) = arrivals.peek().copied()
             && at_ms <= now_ms
         {
@@ -108,15 +116,16 @@ fn simulate(case: &Scenario) -> Stats {
             expiries.pop_front();
             sample.at_the_desk -= 1;
         }
-        credit = f64::min(
-            credit + case.capacity * TICK_MS as f64 / 1000.0,
+        // The sale serves as many as its capacity allows. Little unused capacity carries over.
+        serving_budget = f64::min(
+            serving_budget + case.capacity * TICK_MS as f64 / 1000.0,
             case.capacity * 0.1 + 1.0,
         );
         let mut served_now = 0;
-        while credit >= 1.0
+        while serving_budget >= 1.0
             && let Some((at_ms, since_ms)) = queue.pop_front()
         {
-            credit -= 1.0;
+            serving_budget -= 1.0;
             served_now += 1;
             waits.push(5 + now_ms - at_ms);
             let party = rng.party_size();
@@ -125,13 +134,14 @@ fn simulate(case: &Scenario) -> Stats {
                 0 => stats.turned_away += 1,
                 _ => {
                     sample.uses += 1;
-                    used.push(since_ms);
+                    buyers_admitted_at.push(since_ms);
                     sample.tickets += tickets;
                     sample.free -= tickets;
                     sample.at_the_desk -= 1;
                 }
             }
         }
+        // Track the throughput of the last two seconds.
         served_in_sample += served_now;
         served.push_back((now_ms, served_now));
         while served
@@ -147,10 +157,11 @@ fn simulate(case: &Scenario) -> Stats {
         if !now_ms.is_multiple_of(SAMPLE_MS) {
             continue;
         }
+        // Measure the sale for the controller.
         waits.sort_unstable();
         let mut current = sample;
         current.at_ms = now_ms;
-        current.used = &used;
+        current.used = &buyers_admitted_at;
         current.let_in_lately = sample.released;
         current.hold_p99_ms = waits
             .get(waits.len() * 99 / 100)
@@ -167,8 +178,9 @@ fn simulate(case: &Scenario) -> Stats {
         }
         waits.clear();
         served_in_sample = 0;
+        // Admit as many as the controller decides. Each either arrives later or lets the pass expire.
         let up_to = pace.sample(&current);
-        used.clear();
+        buyers_admitted_at.clear();
         let admitted = up_to - sample.released;
         for _ in 0..admitted {
             if rng.fraction() < case.turnout {
@@ -208,7 +220,7 @@ fn scenario(turnout: f64) -> Scenario {
         delay_ms: 6_000.0,
         // Ten times the usual delay, like the default for people.
         pass_life_ms: 60_000,
-        ceilings: Ceilings {
+        ceilings: AdmissionLimits {
             per_minute: None,
             at_the_desk: None,
             hold_ms: HOLD_TARGET_MS,
@@ -268,7 +280,7 @@ fn long_pass_lifetime_delays_the_sell_out_only_once() {
 /// Every fifth visitor is a bot that buys at once, from a sale that could serve everybody in a second.
 #[test]
 fn seats_are_kept_for_people_who_are_still_choosing() {
-    let mut pace = Pace::new(Ceilings::default());
+    let mut pace = AdmissionPacer::new(AdmissionLimits::default());
     let mut sample = LoadSample {
         waiting: 1_000_000,
         free: 20_000,
@@ -298,7 +310,7 @@ fn seats_are_kept_for_people_who_are_still_choosing() {
 
 #[test]
 fn new_leader_reserves_seats_for_admitted_visitors() {
-    let mut pace = Pace::new(Ceilings::default()).resume(1_000_000);
+    let mut pace = AdmissionPacer::new(AdmissionLimits::default()).resume(1_000_000);
     let mut sample = LoadSample {
         at_ms: 5_000_000,
         waiting: 1_000_000,
@@ -325,7 +337,7 @@ fn new_leader_reserves_seats_for_admitted_visitors() {
 /// Every visitor buys two tickets after a minute, so the controller never sees anyone use all their time to choose.
 #[test]
 fn large_passes_slow_a_small_event_only_at_first() {
-    let mut pace = Pace::new(Ceilings::default());
+    let mut pace = AdmissionPacer::new(AdmissionLimits::default());
     let mut sample = LoadSample {
         waiting: 1_000,
         free: 640,
@@ -356,7 +368,7 @@ fn large_passes_slow_a_small_event_only_at_first() {
 
 #[test]
 fn ceilings_are_never_exceeded() {
-    let ceilings = Ceilings {
+    let ceilings = AdmissionLimits {
         per_minute: Some(1_200),
         at_the_desk: Some(90),
         hold_ms: HOLD_TARGET_MS,
@@ -384,7 +396,7 @@ fn few_admitted_visitors_find_the_event_sold_out() {
 
 #[test]
 fn stalled_sale_gets_few_visitors() {
-    let mut pace = Pace::new(scenario(1.0).ceilings);
+    let mut pace = AdmissionPacer::new(scenario(1.0).ceilings);
     let mut sample = LoadSample {
         waiting: 1_000_000,
         free: 1_000_000,
@@ -405,7 +417,7 @@ fn stalled_sale_gets_few_visitors() {
 #[test]
 fn expired_passes_reserve_no_seats() {
     const PASS_LIFE_MS: u64 = 10_000;
-    let mut pace = Pace::new(scenario(1.0).ceilings);
+    let mut pace = AdmissionPacer::new(scenario(1.0).ceilings);
     let mut admissions: Vec<(u64, u64)> = Vec::new();
     let mut sample = LoadSample {
         waiting: 1_000,
@@ -429,7 +441,7 @@ fn expired_passes_reserve_no_seats() {
 
 #[test]
 fn admission_needs_visitors_tickets_and_elapsed_time() {
-    let mut pace = Pace::new(scenario(1.0).ceilings);
+    let mut pace = AdmissionPacer::new(scenario(1.0).ceilings);
     let sample = |at_ms, waiting, free| LoadSample {
         at_ms,
         waiting,
@@ -447,14 +459,18 @@ fn admission_needs_visitors_tickets_and_elapsed_time() {
 /// An alert compares the target rate with the actual admissions.
 #[test]
 fn target_rate_excludes_visitors_who_are_held_back_deliberately() {
-    let mut pace = Pace::new(scenario(1.0).ceilings);
+    let mut pace = AdmissionPacer::new(scenario(1.0).ceilings);
     let mut sample = LoadSample {
         waiting: 10_000_000,
         free: 1_000,
         ..LoadSample::default()
     };
     pace.sample(&sample);
-    assert_eq!(pace.aim(), 0, "the first sample is only a baseline");
+    assert_eq!(
+        pace.effective_rate(),
+        0,
+        "the first sample is only a baseline"
+    );
     for _ in 0..80 {
         sample.at_ms += SAMPLE_MS;
         let up_to = pace.sample(&sample);
@@ -466,23 +482,31 @@ fn target_rate_excludes_visitors_who_are_held_back_deliberately() {
         pace.rate() > 50_000,
         "a lack of seats does not cut the rate"
     );
-    assert_eq!(pace.aim(), 0);
+    assert_eq!(pace.effective_rate(), 0);
 
     // Ten seats become available, and then more than the rate can fill.
     sample.at_ms += SAMPLE_MS;
     sample.free += 10;
     assert_eq!(pace.sample(&sample), 1_020);
-    assert_eq!(pace.aim(), 40_000, "ten in a quarter of a second");
+    assert_eq!(
+        pace.effective_rate(),
+        40_000,
+        "ten in a quarter of a second"
+    );
     sample.at_ms += SAMPLE_MS;
     sample.free = 1_000_000;
     pace.sample(&sample);
-    assert_eq!(pace.aim(), pace.rate());
+    assert_eq!(pace.effective_rate(), pace.rate());
 
     // Only a few visitors are waiting.
     sample.at_ms += SAMPLE_MS;
     sample.waiting = 5;
     pace.sample(&sample);
-    assert_eq!(pace.aim(), 20_000, "five in a quarter of a second");
+    assert_eq!(
+        pace.effective_rate(),
+        20_000,
+        "five in a quarter of a second"
+    );
 }
 
 /// Returns how many visitors are admitted in the minute after a halt, which the controller knows about if
@@ -490,9 +514,9 @@ fn target_rate_excludes_visitors_who_are_held_back_deliberately() {
 /// expired. The sale serves 100 per second.
 fn admitted_after_halt(halt_ms: u64, is_reported: bool) -> u64 {
     const LIFE_MS: u64 = 60_000;
-    let mut pace = Pace::new(Ceilings {
+    let mut pace = AdmissionPacer::new(AdmissionLimits {
         at_the_desk: Some(100_000),
-        ..Ceilings::default()
+        ..AdmissionLimits::default()
     });
     let mut sample = LoadSample {
         waiting: 10_000_000,
@@ -507,10 +531,11 @@ fn admitted_after_halt(halt_ms: u64, is_reported: bool) -> u64 {
         sample.at_ms += SAMPLE_MS;
         let is_halted = halt.contains(&sample.at_ms);
         if is_halted && is_reported {
-            pace.stand_still(&sample);
-            assert_eq!(pace.aim(), 0);
+            pace.sample_while_paused(&sample);
+            assert_eq!(pace.effective_rate(), 0);
             continue;
         }
+        // Forty samples make the ten seconds that a buyer takes.
         let mut used = Vec::new();
         if !is_halted
             && choosing.len() == 40
@@ -531,6 +556,7 @@ fn admitted_after_halt(halt_ms: u64, is_reported: bool) -> u64 {
         }
         if sample.at_ms == halt.end {
             before = sample.released;
+            // No burst: the first sample after the halt admits at most a quarter of a second's worth.
             assert!(!is_reported || up_to - before <= pace.rate() / 4_000 + 1);
         }
         sample.released = up_to;
@@ -551,7 +577,7 @@ fn halt_neither_causes_a_burst_nor_counts_as_low_turnout() {
 
 #[test]
 fn leader_elected_during_a_halt_reserves_seats_for_admitted_visitors() {
-    let mut pace = Pace::new(Ceilings::default());
+    let mut pace = AdmissionPacer::new(AdmissionLimits::default());
     let mut sample = LoadSample {
         at_ms: 5_000_000,
         waiting: 1_000_000,
@@ -564,7 +590,7 @@ fn leader_elected_during_a_halt_reserves_seats_for_admitted_visitors() {
     };
     for _ in 0..1_000 {
         sample.at_ms += SAMPLE_MS;
-        pace.stand_still(&sample);
+        pace.sample_while_paused(&sample);
     }
     let samples = (1..1_000).find(|_| {
         sample.at_ms += SAMPLE_MS;

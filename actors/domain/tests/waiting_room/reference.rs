@@ -1,10 +1,14 @@
 //! Compares the waiting room with a naive reference model.
+//!
+//! `Release` admits up to `count` parties while `left` tickets remain. `Spend` and `GiveBack` charge and credit an
+//! admitted visitor's pass. `census` returns the room's counters, and `lines` each visitor's lane and `place`
+//! (position) in it.
 
 use std::collections::BTreeMap;
 
 use domain::ids::{PartnerId, VisitorId};
 use domain::waiting_room::shuffle::verify;
-use domain::waiting_room::{Arrival, Joined, Turn, WaitingRoom};
+use domain::waiting_room::{Arrival, Joined, QueueState, WaitingRoom};
 use proptest::prelude::*;
 
 use crate::waiting_room::ordering::{
@@ -60,7 +64,7 @@ fn check_restore(room: &WaitingRoom, now_ms: u64) -> Result<(), TestCaseError> {
     let state = room.export();
     let mut restored = WaitingRoom::restore(9, state.clone()).unwrap();
     prop_assert_eq!(&restored.export(), &state);
-    prop_assert_eq!(restored.census(), room.census());
+    prop_assert_eq!(restored.visitor_counts(), room.visitor_counts());
     prop_assert_eq!(restored.next_event_ms(), room.next_event_ms());
     prop_assert_eq!(restored.evidence(), room.evidence());
     let mut room = room.clone();
@@ -77,13 +81,13 @@ fn check_restore(room: &WaitingRoom, now_ms: u64) -> Result<(), TestCaseError> {
     }
     let later_ms = now_ms + OPEN_MS;
     for room in [&mut restored, &mut room] {
-        room.pass_time(later_ms);
+        room.run_timers(later_ms);
     }
     prop_assert_eq!(
         admit_up_to(&mut restored, 1_000, later_ms),
         admit_up_to(&mut room, 1_000, later_ms)
     );
-    prop_assert_eq!(restored.census(), room.census());
+    prop_assert_eq!(restored.visitor_counts(), room.visitor_counts());
     Ok(())
 }
 
@@ -116,13 +120,14 @@ proptest! {
                     }
                 }
                 Step::Release { count, left } => {
-                    let up_to = room.census().released + u64::from(count);
+                    let up_to = room.visitor_counts().released + u64::from(count);
                     let mut numbers = Vec::new();
-                    room.release(up_to, left.into(), now_ms, |number| numbers.push(number));
-                    let lines = room.lines();
+                    room.admit_up_to(up_to, left.into(), now_ms, |number| numbers.push(number));
+                    let lines = room.evidence_entries();
                     for number in numbers {
                         prop_assert!(model.parties[number as usize] <= left);
                         let line = lines[number as usize];
+                        // No party that is still waiting and would fit may be ahead in the same lane.
                         let overtaken = (0..lines.len()).find(|at| {
                             let other = lines[*at];
                             let fits = model.visitors[*at].1 && model.parties[*at] <= left;
@@ -146,33 +151,34 @@ proptest! {
                 Step::GiveBack { visitor, tickets } => {
                     let held = model.tickets.get_mut(&u128::from(visitor));
                     if let Some(held) = held.filter(|held| **held >= u16::from(tickets)) {
-                        room.give_back(VisitorId(visitor.into()), PartnerId(1), tickets.into());
+                        room.credit_tickets(VisitorId(visitor.into()), PartnerId(1), tickets.into());
                         *held -= u16::from(tickets);
                     }
                 }
                 Step::Advance { seconds } => {
                     now_ms += u64::from(seconds) * 1000;
-                    room.pass_time(now_ms);
+                    room.run_timers(now_ms);
                 }
             }
-            let census = room.census();
+            let census = room.visitor_counts();
             let waiting = model.visitors.iter().filter(|(_, is_waiting)| *is_waiting).count();
             prop_assert_eq!(census.waiting as usize, waiting);
             prop_assert_eq!(census.joined as usize, model.visitors.len());
         }
         check_restore(&room, now_ms)?;
         if room.is_open() {
-            let lines = room.lines();
+            let lines = room.evidence_entries();
             prop_assert_eq!(verify(&room.evidence(), &lines), Ok(()));
-            for number in 0..room.census().joined as u32 {
+            // Each waiting visitor's reported position must match a naive count.
+            for number in 0..room.visitor_counts().joined as u32 {
                 let (visitor, is_waiting) = model.visitors[number as usize];
-                if let Turn::Waiting { place, ahead, before: ahead_overall, .. } = status(&room, visitor) && is_waiting {
+                if let QueueState::Waiting { place, ahead, before: ahead_overall, .. } = status(&room, visitor) && is_waiting {
                     let lane = lines[number as usize].lane;
                     let before = lines.iter().zip(&model.visitors).filter(|(line, (_, is_waiting))| {
                         *is_waiting && line.lane == lane && line.place < place
                     }).count();
                     prop_assert_eq!(ahead as usize, before);
-                    prop_assert!(ahead_overall >= ahead && u64::from(ahead_overall) < room.census().waiting);
+                    prop_assert!(ahead_overall >= ahead && u64::from(ahead_overall) < room.visitor_counts().waiting);
                 }
             }
         }

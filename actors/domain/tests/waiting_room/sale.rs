@@ -1,5 +1,8 @@
 //! Tests a sale with a waiting room. The room opens the sale, and only admitted visitors may hold seats. Holds count
 //! against the visitor's *pass*, which is credited again when they end unpaid.
+//!
+//! `QueueState` is a visitor's state, and `census().released` the number admitted. A *beacon* is a public random value for
+//! which the shuffle can wait. The tests apply `ExpireHolds` to make the sale notice that time has passed.
 
 use domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request, SetRoom};
 use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, VisitorId};
@@ -8,9 +11,9 @@ use domain::outcome::Outcome;
 use domain::rejection::{Phase, Rejection};
 use domain::rules::SaleRules;
 use domain::venue::{SectionPlan, Venue};
-use domain::waiting_room::pace::Ceilings;
+use domain::waiting_room::pace::AdmissionLimits;
 use domain::waiting_room::shuffle::Seed;
-use domain::waiting_room::{LaneRules, Plan, Turn};
+use domain::waiting_room::{LaneRules, Plan, QueueState};
 use domain::{Feature, Sale};
 
 const LOBBY_MS: u64 = 1_000_000;
@@ -44,6 +47,8 @@ impl TestEvent {
         event
     }
 
+    /// Applies a command as `partner` (0 is the node itself), checks the invariants, and restores the sale from its
+    /// export.
     fn apply(&mut self, partner: u32, command: Command<'_>) -> Result<(), Rejection> {
         self.calls += 1;
         let request = Request {
@@ -84,6 +89,7 @@ impl TestEvent {
         self.apply(0, Command::ReleaseVisitors { up_to }).unwrap();
     }
 
+    /// Places a hold as partner 1. A buyer has the same ID as their visitor.
     fn hold(&mut self, hold: u128, buyer: u128, quantity: u16) -> Result<(), Rejection> {
         self.hold_by(1, hold, buyer, quantity)
     }
@@ -110,7 +116,7 @@ impl TestEvent {
         self.apply(partner, Command::PlaceHold(place))
     }
 
-    fn status(&self, visitor: u128) -> Turn {
+    fn status(&self, visitor: u128) -> QueueState {
         let room = self.sale.room().unwrap();
         room.status(VisitorId(visitor), PartnerId(1)).unwrap().turn
     }
@@ -124,7 +130,7 @@ fn plan() -> Plan {
         waits_for_beacon: false,
         pass_life_ms: 600_000,
         pass_tickets: 4,
-        ceilings: Ceilings::default(),
+        ceilings: AdmissionLimits::default(),
         lanes: vec![LaneRules {
             channel: None,
             class: None,
@@ -154,7 +160,7 @@ fn room_opens_the_sale_and_only_admitted_visitors_may_hold() {
     for _ in 0..2 {
         event.admit(2);
     }
-    assert_eq!(event.sale.room().unwrap().census().released, 2);
+    assert_eq!(event.sale.room().unwrap().visitor_counts().released, 2);
     event.admit(9);
     event.hold(1, 1, 1).unwrap();
 }
@@ -185,7 +191,7 @@ fn pass_is_spent_by_holds_and_credited_on_release() {
     assert_eq!(event.hold(4, 1, 1), Err(Rejection::PassSpent { left: 0 }));
     event.now_ms += 10 * MINUTE_MS;
     assert_eq!(event.hold(5, 1, 1), Err(Rejection::PassExpired));
-    assert_eq!(event.status(1), Turn::Served);
+    assert_eq!(event.status(1), QueueState::Served);
 }
 
 #[test]
@@ -339,9 +345,9 @@ fn room_is_created_rescheduled_paused_and_closed_with_its_sale() {
         Command::SetRoom(SetRoom {
             is_paused,
             is_closed,
-            ceilings: Ceilings {
+            ceilings: AdmissionLimits {
                 per_minute: Some(60),
-                ..Ceilings::default()
+                ..AdmissionLimits::default()
             },
             weights: &[5],
         })
@@ -350,18 +356,21 @@ fn room_is_created_rescheduled_paused_and_closed_with_its_sale() {
     assert_eq!(event.join(8), Err(Rejection::RoomClosed));
     assert_eq!(event.join(1), Ok(()), "the visitor has joined already");
     event.admit(1);
-    assert_eq!(event.sale.room().unwrap().census().released, 0);
+    assert_eq!(event.sale.room().unwrap().visitor_counts().released, 0);
     event.apply(1, set(false, false)).unwrap();
     let ceilings = event.sale.room().unwrap().plan().ceilings;
     assert_eq!(ceilings.per_minute, Some(60));
     event.admit(1);
-    assert_eq!(event.sale.room().unwrap().census().released, 1);
+    assert_eq!(event.sale.room().unwrap().visitor_counts().released, 1);
     event.apply(1, Command::CloseSale).unwrap();
     let phase = Phase::Closed;
     assert_eq!(event.join(9), Err(Rejection::NotOnSale { phase }));
     let result = event.apply(0, Command::ReleaseVisitors { up_to: 3 });
     assert_eq!(result, Err(Rejection::NotOnSale { phase }));
-    assert!(matches!(event.sale.room().unwrap().census().waiting, 2));
+    assert!(matches!(
+        event.sale.room().unwrap().visitor_counts().waiting,
+        2
+    ));
 }
 
 #[test]
@@ -381,10 +390,10 @@ fn a_beacon_opens_the_sale() {
     event.now_ms = OPEN_MS;
     event.apply(0, Command::ExpireHolds).unwrap();
     assert_eq!(event.sale.phase(), Phase::Announced);
-    assert_eq!(event.status(1), Turn::Lobby);
+    assert_eq!(event.status(1), QueueState::Lobby);
     event.apply(1, beacon).unwrap();
     assert_eq!(event.sale.phase(), Phase::Open);
-    assert!(matches!(event.status(1), Turn::Waiting { .. }));
+    assert!(matches!(event.status(1), QueueState::Waiting { .. }));
 }
 
 #[test]
@@ -397,6 +406,7 @@ fn seats_released_after_a_sell_out_go_to_the_first_party_that_fits() {
     event.now_ms = OPEN_MS;
     event.apply(0, Command::ExpireHolds).unwrap();
     event.admit(26);
+    // These holds take all 100 tickets.
     for visitor in 1..=26 {
         let quantity = if visitor <= 24 { 4 } else { 2 };
         event.hold(visitor, visitor, quantity).unwrap();
@@ -405,12 +415,12 @@ fn seats_released_after_a_sell_out_go_to_the_first_party_that_fits() {
         event.join_with(visitor, party).unwrap();
     }
     event.admit(29);
-    assert_eq!(event.sale.room().unwrap().census().released, 26);
+    assert_eq!(event.sale.room().unwrap().visitor_counts().released, 26);
     let hold = HoldId(26);
     event.apply(1, Command::ReleaseHold { hold }).unwrap();
     event.admit(27);
     let place = match event.status(30) {
-        Turn::Waiting {
+        QueueState::Waiting {
             ahead, passed_with, ..
         } => Some((ahead, passed_with)),
         _ => None,
@@ -421,12 +431,12 @@ fn seats_released_after_a_sell_out_go_to_the_first_party_that_fits() {
     event.admit(28);
     let passed_with = None;
     assert!(
-        matches!(event.status(32), Turn::Waiting { passed_with: found, .. } if found == passed_with)
+        matches!(event.status(32), QueueState::Waiting { passed_with: found, .. } if found == passed_with)
     );
     let hold = HoldId(1);
     event.apply(1, Command::ReleaseHold { hold }).unwrap();
     event.admit(28);
-    assert!(matches!(event.status(30), Turn::Admitted { .. }));
+    assert!(matches!(event.status(30), QueueState::Admitted { .. }));
     event.hold(30, 30, 4).unwrap();
 }
 

@@ -1,10 +1,12 @@
 //! Encodes the purchase options that follow a hold's lines from log level 2: ticket types, promo codes, a trip and a
+//!
+//! A `ShortString` is a short string, which is stored after a length byte.
 //! maximum total.
 
-use domain::price::{PurchaseOptions, TicketChoice, Word};
+use domain::price::{PurchaseOptions, ShortString, TicketChoice};
 
 use super::Malformed;
-use crate::codec::Fields;
+use crate::codec::FieldReader;
 
 /// Limits per request.
 pub const TYPES_MAX: usize = 100;
@@ -15,7 +17,7 @@ const HAS_TRIP: u8 = 2;
 
 /// The maximum encoded length: flags, maximum total, trip stops, membership class, codes and ticket types.
 pub(super) const LEN_MAX: usize =
-    9 + (1 + Word::LEN_MAX) * (3 + CODES_MAX) + 2 + TYPES_MAX * (3 + Word::LEN_MAX);
+    9 + (1 + ShortString::LEN_MAX) * (3 + CODES_MAX) + 2 + TYPES_MAX * (3 + ShortString::LEN_MAX);
 
 pub(super) fn encode(options: &PurchaseOptions, out: &mut Vec<u8>) -> Result<(), Malformed> {
     let PurchaseOptions {
@@ -47,14 +49,14 @@ pub(super) fn encode(options: &PurchaseOptions, out: &mut Vec<u8>) -> Result<(),
     Ok(())
 }
 
-pub(in crate::codec) fn put_word(word: &Word, out: &mut Vec<u8>) {
+pub(in crate::codec) fn put_word(word: &ShortString, out: &mut Vec<u8>) {
     let text = word.as_str();
     out.push(text.len() as u8);
     out.extend_from_slice(text.as_bytes());
 }
 
 /// Decodes into `options`, reusing its allocations.
-pub(super) fn decode(fields: &mut Fields<'_>, options: &mut PurchaseOptions) -> Option<()> {
+pub(super) fn decode(fields: &mut FieldReader<'_>, options: &mut PurchaseOptions) -> Option<()> {
     options.tickets.clear();
     options.codes.clear();
     let flags = fields
@@ -86,8 +88,8 @@ fn in_bounds(count: u8, max: usize) -> Option<u8> {
 }
 
 /// Decodes a word. Surrounding whitespace is rejected, because it would not re-encode to the same bytes.
-pub(in crate::codec) fn word(fields: &mut Fields<'_>) -> Option<Word> {
+pub(in crate::codec) fn word(fields: &mut FieldReader<'_>) -> Option<ShortString> {
     let len = usize::from(fields.u8()?);
     let text = std::str::from_utf8(fields.take(len)?).ok()?;
-    Word::new(text).filter(|word| word.as_str() == text)
+    ShortString::new(text).filter(|word| word.as_str() == text)
 }

@@ -1,11 +1,14 @@
 //! Encodes and decodes the bodies of the commands for provider payments.
+//!
+//! A charge's `is_open` says whether the provider may still collect more. A refund has an attempt `number`, and
+//! `is_done` if that attempt succeeded.
 
 use domain::command::{Command, CommandKind, PaymentReference};
 use domain::ids::{HoldId, OrderId};
 use domain::{ChargeName, Money};
 
 use super::options::{put_word, word};
-use crate::codec::Fields;
+use crate::codec::FieldReader;
 
 pub(super) fn encode(command: &Command<'_>, out: &mut Vec<u8>) {
     match command {
@@ -53,7 +56,7 @@ pub(super) fn encode(command: &Command<'_>, out: &mut Vec<u8>) {
     }
 }
 
-pub(super) fn decode(kind: CommandKind, fields: &mut Fields<'_>) -> Option<Command<'static>> {
+pub(super) fn decode(kind: CommandKind, fields: &mut FieldReader<'_>) -> Option<Command<'static>> {
     Some(match kind {
         CommandKind::StartPayment => Command::StartPayment {
             hold: HoldId(fields.id()?),
@@ -95,14 +98,14 @@ fn put_charge(
     put_reference(reference, out);
 }
 
-fn charge(fields: &mut Fields<'_>) -> Option<Box<ChargeName>> {
+fn charge(fields: &mut FieldReader<'_>) -> Option<Box<ChargeName>> {
     Some(Box::new(ChargeName {
         provider: word(fields)?,
         reference: reference(fields)?,
     }))
 }
 
-pub(in crate::codec) fn flag(fields: &mut Fields<'_>) -> Option<bool> {
+pub(in crate::codec) fn flag(fields: &mut FieldReader<'_>) -> Option<bool> {
     match fields.u8()? {
         0 => Some(false),
         1 => Some(true),
@@ -115,7 +118,7 @@ pub(in crate::codec) fn put_money(Money { currency, amount }: &Money, out: &mut 
     out.extend_from_slice(&amount.to_le_bytes());
 }
 
-pub(in crate::codec) fn money(fields: &mut Fields<'_>) -> Option<Money> {
+pub(in crate::codec) fn money(fields: &mut FieldReader<'_>) -> Option<Money> {
     Some(Money {
         currency: fields.take(3)?.try_into().ok()?,
         amount: fields.u64()? as i64,
@@ -128,7 +131,7 @@ pub(in crate::codec) fn put_reference(reference: &PaymentReference, out: &mut Ve
     out.extend_from_slice(bytes);
 }
 
-pub(in crate::codec) fn reference(fields: &mut Fields<'_>) -> Option<PaymentReference> {
+pub(in crate::codec) fn reference(fields: &mut FieldReader<'_>) -> Option<PaymentReference> {
     let len = usize::from(fields.u8()?);
     PaymentReference::new(fields.take(len)?)
 }

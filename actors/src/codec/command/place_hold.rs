@@ -7,7 +7,7 @@ use domain::ids::{BuyerId, HoldId, SeatRef};
 use domain::waiting_room::Token;
 
 use super::{Malformed, OPTIONS_LEVEL, Scratch, decode_seat, decode_ttl, options, put_seat};
-use crate::codec::Fields;
+use crate::codec::FieldReader;
 
 /// Limits per request. A sale's own limit (`hold_seats_max`) is usually lower.
 pub const LINES_MAX: usize = 100;
@@ -102,7 +102,7 @@ pub(super) fn encode(place_hold: &PlaceHold<'_>, out: &mut Vec<u8>) -> Result<()
 /// Returns the first seat of a hold whose first line names seats.
 #[inline]
 pub(crate) fn first_seat(body: &[u8]) -> Option<SeatRef> {
-    let mut fields = Fields(body.get(FIXED_LEN..)?);
+    let mut fields = FieldReader(body.get(FIXED_LEN..)?);
     if fields.u8()? != LINE_SEATS || fields.u16()? == 0 {
         return None;
     }
@@ -113,7 +113,7 @@ pub(crate) fn first_seat(body: &[u8]) -> Option<SeatRef> {
 #[inline(always)]
 pub(super) fn decode<'a>(
     level: u8,
-    fields: &mut Fields<'_>,
+    fields: &mut FieldReader<'_>,
     scratch: &'a mut Scratch,
 ) -> Option<PlaceHold<'a>> {
     let Scratch {

@@ -1,40 +1,48 @@
 //! The trailer of a record whose names or codes may differ from those that the caller typed.
+//!
+//! The leader replaces a typed name such as "cafe" with the sale's own spelling before it logs the command. The trailer
+//! has any candidate voucher keys (16 bytes each), the original request's hash, and the number of keys. An audit
+//! *principal*, the person who issued the command, may follow it. Byte 3 of the record has the flags for both.
 
 use domain::Feature;
 use domain::command::Request;
 
-use super::{HAS_PRINCIPAL, HAS_SPELLING, HEADER_LEN, principal, split_principal, with_principal};
+use super::{
+    HAS_NORMALIZATION, HAS_PRINCIPAL, HEADER_LEN, principal, split_principal, with_principal,
+};
 use crate::codec::command::encode_body;
 
 /// The log level from which a record may have the trailer.
-pub const SPELLING_LEVEL: u8 = Feature::AnySpelling.level() as u8;
+pub const NORMALIZATION_LEVEL: u8 = Feature::AnySpelling.level() as u8;
 
 #[derive(Clone, Copy, Debug)]
-pub struct Spelling<'a> {
+pub struct NormalizationTrailer<'a> {
     /// The hash of the request as typed. It identifies a retry, even after the price list has changed.
     pub hash: u64,
     voucher_keys: &'a [[u8; 16]],
 }
 
-impl<'a> Spelling<'a> {
+impl<'a> NormalizationTrailer<'a> {
     /// Returns the trailer of a whole record, if it has one.
     #[cold]
-    pub fn of(record: &'a [u8]) -> Option<Spelling<'a>> {
-        let flags = record.get(3).filter(|flags| *flags & HAS_SPELLING != 0)?;
+    pub fn of(record: &'a [u8]) -> Option<NormalizationTrailer<'a>> {
+        let flags = record
+            .get(3)
+            .filter(|flags| *flags & HAS_NORMALIZATION != 0)?;
         let mut rest = record.get(HEADER_LEN..)?;
         if flags & HAS_PRINCIPAL != 0 {
             rest = split_principal(rest)?.0;
         }
-        Some(Spelling::split(rest)?.1)
+        Some(NormalizationTrailer::split(rest)?.1)
     }
 
     /// Separates a body from its trailer.
     #[cold]
-    pub(super) fn split(rest: &'a [u8]) -> Option<(&'a [u8], Spelling<'a>)> {
+    pub(super) fn split(rest: &'a [u8]) -> Option<(&'a [u8], NormalizationTrailer<'a>)> {
         let (count, rest) = rest.split_last()?;
         let (rest, hash) = rest.split_last_chunk()?;
         let (body, keys) = rest.split_at(rest.len().checked_sub(16 * usize::from(*count))?);
-        let spelling = Spelling {
+        let spelling = NormalizationTrailer {
             hash: u64::from_le_bytes(*hash),
             voucher_keys: keys.as_chunks().0,
         };
@@ -48,7 +56,11 @@ impl<'a> Spelling<'a> {
 }
 
 /// Returns a record with the command and hash of `request`, or `None` if it would be too long.
-pub fn respelled(record: &[u8], request: &Request<'_>, voucher_keys: &[u128]) -> Option<Vec<u8>> {
+pub fn with_normalized_request(
+    record: &[u8],
+    request: &Request<'_>,
+    voucher_keys: &[u128],
+) -> Option<Vec<u8>> {
     let mut out = record.get(..HEADER_LEN)?.to_vec();
     encode_body(&request.command, &mut out).ok()?;
     out.extend(voucher_keys.iter().flat_map(|key| key.to_le_bytes()));
@@ -56,7 +68,7 @@ pub fn respelled(record: &[u8], request: &Request<'_>, voucher_keys: &[u128]) ->
     out.push(voucher_keys.len().try_into().ok()?);
     let len = u16::try_from(out.len()).ok()?;
     out[..2].copy_from_slice(&len.to_le_bytes());
-    out[3] = (out[3] & !HAS_PRINCIPAL) | HAS_SPELLING;
+    out[3] = (out[3] & !HAS_PRINCIPAL) | HAS_NORMALIZATION;
     match principal(record) {
         [] => Some(out),
         principal => with_principal(&out, principal),
@@ -91,10 +103,15 @@ mod tests {
         let typed = with_principal(&typed, b"clerk").unwrap();
         let resolved = request("café", decode(&typed, &mut scratch).unwrap().hash);
 
-        let record = respelled(&typed, &resolved, &[5, 6]).unwrap();
+        let record = with_normalized_request(&typed, &resolved, &[5, 6]).unwrap();
         assert_eq!(decode(&record, &mut scratch).unwrap(), resolved);
         assert_eq!(principal(&record), b"clerk");
-        assert!(Spelling::of(&record).unwrap().voucher_keys().eq([5, 6]));
+        assert!(
+            NormalizationTrailer::of(&record)
+                .unwrap()
+                .voucher_keys()
+                .eq([5, 6])
+        );
         assert_eq!(
             [&typed, &record].map(|it| split(it).unwrap().0.level()),
             [2, 3]

@@ -1,14 +1,18 @@
 //! Round-trip and golden tests of command records.
+//!
+//! A record's *level* is the version of the log format that it needs, and is stored with its flags in byte 3. Its
+//! *principal* names the person who issued it, for the audit log.
 
 use std::sync::Arc;
 
 use domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, SetRoom};
 use domain::ids::{BuyerId, HoldId, OrderId, SeatRef, VisitorId};
 use domain::price::{
-    Audience, Fee, FeePer, Kind, Limits, List, PurchaseOptions, Rule, Terms, TicketChoice, Word,
+    Audience, Fee, FeePer, Kind, Limits, List, PurchaseOptions, Rule, ShortString, Terms,
+    TicketChoice,
 };
 use domain::rules::SaleRules;
-use domain::waiting_room::pace::Ceilings;
+use domain::waiting_room::pace::AdmissionLimits;
 use domain::waiting_room::shuffle::Seed;
 use domain::waiting_room::{LaneRules, Plan, Token};
 use domain::{ChargeName, Money, PriceList};
@@ -72,7 +76,7 @@ fn default_ttl_changes_the_hold_but_not_its_hash() {
         let terms = hold_terms(header.kind, body);
         assert_eq!(terms, Some((BuyerId(2), requested_ms / 1_000)));
         let mut defaulted = plain.clone();
-        give_ttl(&mut defaulted, 120);
+        set_default_ttl(&mut defaulted, 120);
         let (ttl_ms, level) = if requested_ms == 0 {
             (120_000, 2)
         } else {
@@ -92,6 +96,7 @@ fn default_ttl_changes_the_hold_but_not_its_hash() {
 fn principal_leaves_the_request_unchanged_and_needs_a_valid_length() {
     let plain = encoded(&request(Command::CancelOrder { order: OrderId(2) }));
     let mut record = with_principal(&plain, b"anna").expect("has room");
+    // The length (two bytes), the command's kind, and the principal flag.
     assert_eq!(record[..4], [48, 0, 5, 128]);
     assert_eq!(&record[42..], b"anna\x04\0");
     assert_eq!(principal(&plain), b"");
@@ -101,6 +106,7 @@ fn principal_leaves_the_request_unchanged_and_needs_a_valid_length() {
     assert_eq!(decode(&record, &mut left), decode(&plain, &mut right));
     assert_eq!(with_principal(&record, b"bo"), None);
     assert_eq!(with_principal(&plain, &vec![0; 65_500]), None);
+    // Claim a principal that is longer than the bytes after the header.
     record[46] = 21;
     assert_eq!(decode(&record, &mut left), Err(Malformed));
 }
@@ -140,13 +146,13 @@ fn every_command_round_trips() {
         sections: &[5, 6],
     };
     round_trip(Command::PlaceHold(place_hold));
-    let word = |text| Word::new(text).expect("short");
+    let word = |text| ShortString::new(text).expect("short");
     let choice = |kind, count| TicketChoice {
         kind: word(kind),
         count,
     };
     let all_options = PurchaseOptions {
-        trip: Word::new("Kiel").zip(Word::new("Basel")),
+        trip: ShortString::new("Kiel").zip(ShortString::new("Basel")),
         tickets: vec![choice("Kind unter 14", 2), choice("", 1_000)],
         codes: vec![word("FRIENDS")],
         member: word("gold"),
@@ -241,7 +247,7 @@ fn every_command_round_trips() {
         waits_for_beacon: true,
         pass_life_ms: 600_000,
         pass_tickets: 4,
-        ceilings: Ceilings::default(),
+        ceilings: AdmissionLimits::default(),
         lanes: vec![lane(Some(ChannelId(3)), Some(1)), lane(None, None)],
     })));
     round_trip(Command::MoveRoom {
@@ -251,13 +257,13 @@ fn every_command_round_trips() {
     round_trip(Command::SetRoom(SetRoom {
         is_paused: true,
         is_closed: false,
-        ceilings: Ceilings::default(),
+        ceilings: AdmissionLimits::default(),
         weights: &[1, 2, 500],
     }));
     round_trip(Command::SetRoom(SetRoom {
         is_paused: false,
         is_closed: true,
-        ceilings: Ceilings {
+        ceilings: AdmissionLimits {
             per_minute: Some(0),
             at_the_desk: Some(9),
             hold_ms: 1,

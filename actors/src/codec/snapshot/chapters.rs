@@ -18,25 +18,32 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::payments::{payment, put_payment};
 use super::{
-    Unreadable, ended_hold, hold, order, pack, planes_from_proto, planes_to_proto, put_ended,
-    put_hold, put_order, put_rejection, put_run, put_success, put_watermark, remembered_rejection,
-    run, success, unpack, watermark,
+    SnapshotDecodeError, ended_hold, hold, order, pack, planes_from_proto, planes_to_proto,
+    put_ended, put_hold, put_order, put_rejection, put_run, put_success, put_watermark,
+    remembered_rejection, run, success, unpack, watermark,
 };
 use crate::codec::prices::put_price;
-use crate::codec::{Fields, prices, rules, venue, waiting_room};
+use crate::codec::{FieldReader, prices, rules, venue, waiting_room};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::encode_prices as of_prices;
 
 /// Chapter kinds. These numbers are stored and must not change.
 const SALE: u32 = 1;
 const SEATS: u32 = 2;
+/// Idempotency keys and their outcomes.
 const KEYS: u32 = 3;
 const ROOM: u32 = 4;
+/// Seats that are blocked for a named purpose.
 const PURPOSES: u32 = 5;
 const PRICES: u32 = 6;
 const TICKET_CODES: u32 = 7;
 const PAYMENTS: u32 = 8;
+/// The feed of order changes: its epoch (`trials`) and the order of each change (`later`).
 const FEED: u32 = 9;
 const AFTER_SALE: u32 = 10;
 const SEASONS: u32 = 11;
+/// Encrypted personal data.
 const VAULT: u32 = 12;
 const AUDIT_LOG: u32 = 13;
 
@@ -153,7 +160,7 @@ pub fn write(state: &SaleState) -> Vec<log::Chapter> {
     chapters
 }
 
-pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, Unreadable> {
+pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, SnapshotDecodeError> {
     let mut sale = None;
     let mut seats = None;
     let mut keys = None;
@@ -182,7 +189,7 @@ pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, Unreadable> {
             (AFTER_SALE, VERSION) => fill::<log::OfficeChapter>(&mut after_sale, chapter)?,
             (SEASONS, VERSION) => fill::<log::SeasonsChapter>(&mut seasons, chapter)?,
             (VAULT, VERSION) => fill::<log::VaultChapter>(&mut vault, chapter)?,
-            (kind, version) => return Err(Unreadable::Later { kind, version }),
+            (kind, version) => return Err(SnapshotDecodeError::Later { kind, version }),
         }
     }
     let log::SaleChapter {
@@ -195,19 +202,19 @@ pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, Unreadable> {
         digest,
         log_level,
         note,
-    } = sale.ok_or(Unreadable::Chapters(SALE))?;
+    } = sale.ok_or(SnapshotDecodeError::Chapters(SALE))?;
     let log::SeatsChapter {
         planes,
         holds,
         orders,
         ended,
-    } = seats.ok_or(Unreadable::Chapters(SEATS))?;
+    } = seats.ok_or(SnapshotDecodeError::Chapters(SEATS))?;
     let log::KeysChapter {
         successes,
         rejections,
         watermarks,
-    } = keys.ok_or(Unreadable::Chapters(KEYS))?;
-    let field = Unreadable::Field;
+    } = keys.ok_or(SnapshotDecodeError::Chapters(KEYS))?;
+    let field = SnapshotDecodeError::Field;
     let planes = planes.iter().map(planes_from_proto).collect::<Option<_>>();
     let stored_venue = stored_venue.as_ref().and_then(venue::from_proto);
     let stored_rules = stored_rules.as_ref().and_then(rules::from_proto);
@@ -261,7 +268,7 @@ pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, Unreadable> {
 }
 
 /// Encodes only the prices chapter. Audits read it alongside a dump in the legacy format, which has no prices.
-pub fn of_prices(state: &SaleState) -> Option<log::Chapter> {
+pub fn encode_prices(state: &SaleState) -> Option<log::Chapter> {
     let prices = &state.prices;
     (!prices.lists.is_empty()).then(|| chapter(PRICES, &prices_to_proto(prices)))
 }
@@ -337,7 +344,7 @@ fn put_reissued(reissued: &Reissued, out: &mut Vec<u8>) {
     out.extend_from_slice(&generation.to_le_bytes());
 }
 
-fn read_reissued(fields: &mut Fields<'_>) -> Option<Reissued> {
+fn read_reissued(fields: &mut FieldReader<'_>) -> Option<Reissued> {
     Some(Reissued {
         ticket: TicketNumber {
             order: fields.u32()?,
@@ -381,7 +388,7 @@ fn hash(kind: u32, version: u32, body: &[u8]) -> u64 {
 fn fill<M: Message + Default>(
     slot: &mut Option<M>,
     chapter: &log::Chapter,
-) -> Result<(), Unreadable> {
+) -> Result<(), SnapshotDecodeError> {
     let log::Chapter {
         kind,
         version,
@@ -389,14 +396,15 @@ fn fill<M: Message + Default>(
         hash: stored,
     } = *chapter;
     if hash(kind, version, body) != stored {
-        return Err(Unreadable::Damaged(kind));
+        return Err(SnapshotDecodeError::Damaged(kind));
     }
-    let message = M::decode(body.clone()).map_err(|_| Unreadable::Damaged(kind))?;
+    let message = M::decode(body.clone()).map_err(|_| SnapshotDecodeError::Damaged(kind))?;
+    // Decoding drops unknown fields, so a different length means that a later version wrote the chapter.
     if message.encoded_len() != body.len() {
-        return Err(Unreadable::Later { kind, version });
+        return Err(SnapshotDecodeError::Later { kind, version });
     }
     match slot.replace(message) {
-        Some(_) => Err(Unreadable::Chapters(kind)),
+        Some(_) => Err(SnapshotDecodeError::Chapters(kind)),
         None => Ok(()),
     }
 }

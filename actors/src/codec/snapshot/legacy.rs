@@ -1,4 +1,8 @@
 //! The snapshot format before `Feature::SnapshotChapters`: one `onsale.log.v1.SaleContents` message for a whole sale.
+//!
+//! `legacy_hash` and `legacy_ended_holds` compute the state's hash and order its ended holds exactly as the first
+//! release did. `planes` are the seat bitmaps, and `successes`, `rejections` and `watermarks` the state of the
+//! idempotency keys.
 
 use domain::ids::Revision;
 use domain::rejection::Phase;
@@ -8,8 +12,8 @@ use domain::{FeedState, PricesState, Sale, TicketCodes};
 use proto::log::v1 as log;
 
 use super::{
-    Unreadable, ended_hold, hold, inconsistent, order, pack, planes_from_proto, planes_to_proto,
-    put_ended, put_hold, put_order, put_rejection, put_success, put_watermark,
+    SnapshotDecodeError, ended_hold, hold, inconsistent, order, pack, planes_from_proto,
+    planes_to_proto, put_ended, put_hold, put_order, put_rejection, put_success, put_watermark,
     remembered_rejection, success, unpack, watermark,
 };
 use crate::codec::{rules, venue, waiting_room};
@@ -56,17 +60,17 @@ pub fn to_proto(state: &SaleState) -> log::SaleContents {
         planes: planes.iter().map(planes_to_proto).collect(),
         holds: pack(holds, put_hold),
         orders: pack(orders, put_order),
-        ended: pack(&state.released_endings(), put_ended),
+        ended: pack(&state.legacy_ended_holds(), put_ended),
         successes: pack(successes, put_success),
         rejections: pack(rejections, put_rejection),
         watermarks: pack(watermarks, put_watermark),
-        full_hash: state.released_hash(),
+        full_hash: state.legacy_hash(),
         room: room.as_ref().map(waiting_room::to_proto),
     }
 }
 
 /// Restores a sale and verifies its hash.
-pub fn restore(contents: &log::SaleContents) -> Result<Sale, Unreadable> {
+pub fn restore(contents: &log::SaleContents) -> Result<Sale, SnapshotDecodeError> {
     let log::SaleContents {
         venue: stored_venue,
         rules: stored_rules,
@@ -89,13 +93,13 @@ pub fn restore(contents: &log::SaleContents) -> Result<Sale, Unreadable> {
         venue: stored_venue
             .as_ref()
             .and_then(venue::from_proto)
-            .ok_or(Unreadable::Field("venue"))?,
+            .ok_or(SnapshotDecodeError::Field("venue"))?,
         rules: stored_rules
             .as_ref()
             .and_then(rules::from_proto)
-            .ok_or(Unreadable::Field("rules"))?,
+            .ok_or(SnapshotDecodeError::Field("rules"))?,
         hash_seed: *hash_seed,
-        phase: Phase::from_number(u64::from(*phase)).ok_or(Unreadable::Field("phase"))?,
+        phase: Phase::from_number(u64::from(*phase)).ok_or(SnapshotDecodeError::Field("phase"))?,
         now_ms: *now_ms,
         revision: Revision(*revision),
         digest: *digest,
@@ -104,16 +108,19 @@ pub fn restore(contents: &log::SaleContents) -> Result<Sale, Unreadable> {
             .iter()
             .map(planes_from_proto)
             .collect::<Option<_>>()
-            .ok_or(Unreadable::Field("planes"))?,
-        holds: unpack(holds, hold).ok_or(Unreadable::Field("holds"))?,
-        orders: unpack(orders, order).ok_or(Unreadable::Field("orders"))?,
-        ended: unpack(ended, ended_hold).ok_or(Unreadable::Field("ended"))?,
-        successes: unpack(successes, success).ok_or(Unreadable::Field("successes"))?,
+            .ok_or(SnapshotDecodeError::Field("planes"))?,
+        holds: unpack(holds, hold).ok_or(SnapshotDecodeError::Field("holds"))?,
+        orders: unpack(orders, order).ok_or(SnapshotDecodeError::Field("orders"))?,
+        ended: unpack(ended, ended_hold).ok_or(SnapshotDecodeError::Field("ended"))?,
+        successes: unpack(successes, success).ok_or(SnapshotDecodeError::Field("successes"))?,
         rejections: unpack(rejections, remembered_rejection)
-            .ok_or(Unreadable::Field("rejections"))?,
-        watermarks: unpack(watermarks, watermark).ok_or(Unreadable::Field("watermarks"))?,
+            .ok_or(SnapshotDecodeError::Field("rejections"))?,
+        watermarks: unpack(watermarks, watermark)
+            .ok_or(SnapshotDecodeError::Field("watermarks"))?,
         room: match stored_room {
-            Some(room) => Some(waiting_room::from_proto(room).ok_or(Unreadable::Field("room"))?),
+            Some(room) => {
+                Some(waiting_room::from_proto(room).ok_or(SnapshotDecodeError::Field("room"))?)
+            }
             None => None,
         },
         purposes: Vec::new(),
@@ -128,9 +135,9 @@ pub fn restore(contents: &log::SaleContents) -> Result<Sale, Unreadable> {
         trail: Vec::new(),
     };
     let sale = Sale::restore(state).map_err(inconsistent)?;
-    match sale.export().released_hash() {
+    match sale.export().legacy_hash() {
         restored if restored == *full_hash => Ok(sale),
-        restored => Err(Unreadable::Hash {
+        restored => Err(SnapshotDecodeError::Hash {
             stored: *full_hash,
             restored,
         }),

@@ -1,12 +1,15 @@
 //! Encodes and decodes the payments in a snapshot (`onsale.log.v1.PaymentsChapter`).
+//!
+//! A payment `is_open` while the provider may still collect money. If its hold has ended, `ExpiredHold` keeps the seats and
+//! the price in case the money arrives late. Its `deal` is the exchange, resale or voucher purchase that it pays for.
 
 use domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
-use domain::price::Word;
+use domain::price::ShortString;
 use domain::stored::Stored;
-use domain::{Charge, ChargeDisposition, Lapsed, Payment, Stage};
+use domain::{Charge, ChargeDisposition, ExpiredHold, Payment, Stage};
 
 use super::{put_runs, runs};
-use crate::codec::Fields;
+use crate::codec::FieldReader;
 use crate::codec::command::options::{put_word, word};
 use crate::codec::command::{flag, money, put_money, put_reference, reference};
 use crate::codec::prices::{price, put_price};
@@ -40,7 +43,7 @@ pub(super) fn put_payment(payment: &Payment, out: &mut Vec<u8>) {
     put_tag(u8::from(*is_open), details.as_deref(), out);
     out.push(u8::from(lapsed.is_some()));
     if let Some(lapsed) = lapsed {
-        let Lapsed { seats, price } = lapsed.as_ref();
+        let ExpiredHold { seats, price } = lapsed.as_ref();
         put_runs(seats, out);
         put_price((order.0, price), out);
     }
@@ -54,7 +57,10 @@ pub(super) fn put_payment(payment: &Payment, out: &mut Vec<u8>) {
             failed: failed_refunds,
             later: extension,
         } = charge;
-        put_word(other_provider.as_deref().unwrap_or(&Word::default()), out);
+        put_word(
+            other_provider.as_deref().unwrap_or(&ShortString::default()),
+            out,
+        );
         put_reference(reference, out);
         put_money(money, out);
         put_tag(*disposition as u8, extension.as_deref(), out);
@@ -62,7 +68,7 @@ pub(super) fn put_payment(payment: &Payment, out: &mut Vec<u8>) {
     }
 }
 
-pub(super) fn payment(fields: &mut Fields<'_>) -> Option<Payment> {
+pub(super) fn payment(fields: &mut FieldReader<'_>) -> Option<Payment> {
     let order = OrderId(fields.id()?);
     let (mut deal, mut details) = (None, None);
     Some(Payment {
@@ -88,7 +94,7 @@ pub(super) fn payment(fields: &mut Fields<'_>) -> Option<Payment> {
             let seats = runs(fields)?;
             let (id, price) = price(fields)?;
             (id == order.0).then_some(())?;
-            Some(Box::new(Lapsed { seats, price }))
+            Some(Box::new(ExpiredHold { seats, price }))
         } else {
             None
         },
@@ -99,7 +105,7 @@ pub(super) fn payment(fields: &mut Fields<'_>) -> Option<Payment> {
     })
 }
 
-fn charge(fields: &mut Fields<'_>) -> Option<Charge> {
+fn charge(fields: &mut FieldReader<'_>) -> Option<Charge> {
     let mut extension = None;
     Some(Charge {
         elsewhere: Some(word(fields)?)
@@ -127,7 +133,7 @@ fn put_tag(byte: u8, extension: Option<&impl Stored>, out: &mut Vec<u8>) {
     extension.inspect(|extension| extension.put(out));
 }
 
-fn read_tag<T: Stored>(fields: &mut Fields<'_>, extension: &mut Option<Box<T>>) -> Option<u8> {
+fn read_tag<T: Stored>(fields: &mut FieldReader<'_>, extension: &mut Option<Box<T>>) -> Option<u8> {
     let byte = fields.u8()?;
     if byte & HAS_EXTENSION != 0 {
         *extension = Some(Box::new(T::take(&mut fields.0)?));

@@ -1,4 +1,7 @@
 //! Tests that snapshots round-trip in both formats, and that those of earlier releases stay readable.
+//!
+//! The log `level` selects the format: legacy `contents` at level 1, and `chapters` from level 2. `legacy_hash` and
+//! `legacy_ended_holds` give the state's hash and its ended holds as the first release computed them.
 
 use std::sync::Arc;
 
@@ -9,7 +12,7 @@ use domain::ids::{PartnerId, SeatRef, VisitorId};
 use domain::price::List;
 use domain::rules::SaleRules;
 use domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
-use domain::waiting_room::pace::Ceilings;
+use domain::waiting_room::pace::AdmissionLimits;
 use domain::waiting_room::shuffle::Seed;
 use domain::waiting_room::{LaneRules, Plan};
 use proptest::prelude::*;
@@ -157,7 +160,7 @@ impl Fixture {
             waits_for_beacon: false,
             pass_life_ms: 600_000,
             pass_tickets: 4,
-            ceilings: Ceilings::default(),
+            ceilings: AdmissionLimits::default(),
             lanes: vec![lane],
         })));
         for visitor in 1..=4 {
@@ -201,7 +204,7 @@ proptest! {
         let first = write(&fixture.sale.export(), level::FIRST);
         let sale = restore(first.contents.as_ref().expect("contents")).expect("reads");
         prop_assert_eq!(&bytes(&sale, level::FIRST), &first.encode_to_vec());
-        prop_assert_eq!(sale.export().released_hash(), fixture.sale.export().released_hash());
+        prop_assert_eq!(sale.export().legacy_hash(), fixture.sale.export().legacy_hash());
 
         fixture.sale.raise_level(level::HIGHEST);
         let written = bytes(&fixture.sale, level::HIGHEST);
@@ -218,6 +221,7 @@ fn populated() -> Fixture {
     (1..=4).for_each(|hold| fixture.hold(hold, 0, 1));
     fixture.hold(5, 1, 2);
     fixture.hold(6, 0, 200);
+    // Try to confirm holds 2 and 3, cancel the order of hold 3, release hold 1, and block seat 11.
     fixture.step(4, 2);
     fixture.step(4, 3);
     fixture.step(6, 3);
@@ -254,6 +258,7 @@ fn golden_contents_of_the_first_release() {
 fn golden_chapters_of_level_2() {
     let mut fixture = populated();
     fixture.sale.raise_level(2);
+    // Block a seat for a purpose, and set a note.
     fixture.step(9, 10);
     fixture.step(11, 1);
     check_golden(&fixture.sale, 2, include_str!("golden/level_2.hex"));
@@ -261,7 +266,7 @@ fn golden_chapters_of_level_2() {
 
 #[test]
 fn promo_codes_and_their_uses_are_restored() {
-    use domain::price::{PurchaseOptions, Word};
+    use domain::price::{PurchaseOptions, ShortString};
     use domain::promo_codes::{Target, TargetKind};
 
     let (mut fixture, mut list) = (Fixture::new(), List::plain(&[10, 10]));
@@ -293,7 +298,7 @@ fn promo_codes_and_their_uses_are_restored() {
         sections: &[],
         token: None,
         wishes: Some(&PurchaseOptions {
-            codes: Vec::from_iter(Word::new("a1")),
+            codes: Vec::from_iter(ShortString::new("a1")),
             ..PurchaseOptions::default()
         }),
     }));
@@ -308,13 +313,14 @@ fn dump_is_readable_when_a_confirmation_follows_a_release() {
     let mut fixture = Fixture::new();
     fixture.sale.raise_level(3);
     fixture.apply(Command::OpenSale);
-    // The fixture alternates between two partners, and each can end only its own hold.
+    // Place two holds, release the first and confirm the second. The fixture alternates between two partners, and each
+    // can end only its own hold.
     for (step, hold) in [(0, 1), (0, 2), (3, 1), (4, 2)] {
         fixture.step(step, hold);
     }
     let state = fixture.sale.export();
-    assert_ne!(state.ended, state.released_endings());
+    assert_ne!(state.ended, state.legacy_ended_holds());
     let dumped = restore(&to_proto(&state)).expect("reads");
-    assert_eq!(dumped.export().released_hash(), state.released_hash());
+    assert_eq!(dumped.export().legacy_hash(), state.legacy_hash());
     assert!(restored(&bytes(&fixture.sale, 3)).export() == state);
 }

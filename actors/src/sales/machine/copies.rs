@@ -3,11 +3,15 @@
 //!
 //! A sale's moves are numbered from 1. `came_by` is the move that brought the sale here, and `fenced_by` is the move
 //! that has stopped its writes in order to take it away.
+//!
+//! The target receives the sale in `Piece`s, and `Open` activates its copy. On the source, `Fence` stops writes and
+//! `Lift` resumes them. `Discard` removes the copy that is no longer needed. If that held personal data (a *vault*),
+//! `erased_index` is set so that the node removes it from disk too.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 
-use cluster::group::Proposed;
+use cluster::group::ProposalOutcome;
 use cluster::machine::{Machine as _, MachineError};
 use cluster::map::sale_index;
 use domain::Feature;
@@ -17,9 +21,9 @@ use proto::log::v1 as log;
 use proto::log::v1::move_step::Step;
 use xxhash_rust::xxh3::Xxh3;
 
-use super::{GroupSales, LATER_VERSION, Registry};
+use super::{GroupSales, NEWER_VERSION_ERROR, Registry};
 use crate::sale::{Origin, SaleHandle, SpawnArgs};
-use crate::sales::arrival::{Arrival, read_head};
+use crate::sales::arrival::{IncomingMove, read_head};
 use crate::sales::{Sales, propose};
 
 /// The state of a group's copy of a sale. Each `u32` is a move number.
@@ -43,7 +47,7 @@ pub(crate) enum CopyState {
 #[derive(Default)]
 pub(super) struct Copies {
     moved: BTreeMap<SaleId, MoveState>,
-    pub arrivals: BTreeMap<SaleId, Arrival>,
+    pub arrivals: BTreeMap<SaleId, IncomingMove>,
 }
 
 /// A move number of 0 means none.
@@ -100,7 +104,7 @@ impl Copies {
         })
     }
 
-    pub fn write(&self) -> (Vec<log::MovedSale>, Vec<log::ArrivingSale>) {
+    pub fn to_proto(&self) -> (Vec<log::MovedSale>, Vec<log::ArrivingSale>) {
         let moved = self.moved.iter().map(|(id, moved)| log::MovedSale {
             sale_id: id.0,
             came_by: moved.came_by,
@@ -114,7 +118,7 @@ impl Copies {
         (moved.collect(), arrivals.collect())
     }
 
-    pub fn read(
+    pub fn from_proto(
         moved: &[log::MovedSale],
         arrivals: Vec<log::ArrivingSale>,
         sales: &Sales,
@@ -129,7 +133,7 @@ impl Copies {
             copies.set(SaleId(it.sale_id), moved);
         }
         for it in arrivals {
-            let mut arrival = Arrival::begin(it.number, sales);
+            let mut arrival = IncomingMove::begin(it.number, sales);
             it.pieces
                 .into_iter()
                 .for_each(|piece| arrival.add(piece, 0));
@@ -154,13 +158,15 @@ impl GroupSales {
         let arrivals = &mut registry.copies.arrivals;
         let arrival = arrivals.get_mut(&id).filter(|it| it.number == number);
         self.has_moves.store(true, Ordering::Release);
-        let step = step.ok_or_else(|| unreadable(LATER_VERSION.into()))?;
+        let step = step.ok_or_else(|| unreadable(NEWER_VERSION_ERROR.into()))?;
         match (step, handle, arrival) {
             _ if number == 0 => {}
+            // Steps on the target, which has no actor for the sale yet.
             (Step::Piece(piece), None, Some(arrival)) => arrival.add(piece, at_ms),
             (Step::Piece(piece), None, None) if piece.offset == 0 => {
-                let begin = || Arrival::begin(number, &self.sales);
+                let begin = || IncomingMove::begin(number, &self.sales);
                 let arrival = arrivals.entry(id).or_insert_with(begin);
+                // A copy from another move must be discarded before a new one can begin.
                 if arrival.number == number {
                     arrival.add(piece, at_ms);
                 }
@@ -174,6 +180,8 @@ impl GroupSales {
                 }
                 arrivals.remove(&id);
             }
+            // Steps on the source. Matching `came_by` stops a delayed fence from hitting a sale that has left and
+            // returned.
             (Step::Fence(log::FenceSale { came_by }), Some(handle), _)
                 if moved.fenced_by == 0 && moved.came_by == came_by =>
             {
@@ -190,7 +198,10 @@ impl GroupSales {
                 self.publish_fence(registry, &handle).await?;
             }
             (Step::Discard(_), Some(handle), _) if moved.fenced_by == number => {
-                let part = handle.barrier().await.map_err(|_| MachineError::Stopped)?;
+                let part = handle
+                    .request_snapshot_part()
+                    .await
+                    .map_err(|_| MachineError::Stopped)?;
                 let part = part.await.map_err(|_| MachineError::Stopped)?;
                 // A frozen sale's journal may hold personal data that its checkpoint does not show.
                 if part.body.has_vault() || part.body.is_frozen() {
@@ -203,6 +214,7 @@ impl GroupSales {
         Ok(())
     }
 
+    /// Activates a completely received copy by starting its actor.
     async fn open(
         &self,
         registry: &mut Registry,
@@ -250,12 +262,12 @@ impl GroupSales {
         Ok(())
     }
 
-    pub(crate) fn leads(&self) -> bool {
-        self.leads.load(Ordering::Acquire)
+    pub(crate) fn is_leader(&self) -> bool {
+        self.is_leader.load(Ordering::Acquire)
     }
 
     /// Confirms that this node leads and has delivered everything committed before the call.
-    pub(crate) async fn prove(&self) -> bool {
+    pub(crate) async fn confirm_leadership(&self) -> bool {
         self.handle.read_barrier().await.is_ok()
     }
 
@@ -289,10 +301,13 @@ impl GroupSales {
             registry.copies.arrivals.get(&id)?.pieces()
         };
         let read = move || Some(read_head(&pieces)?.rules().test_mode);
-        self.sales.background().work("arrival", read).await?
+        self.sales
+            .background()
+            .run_blocking("arrival", read)
+            .await?
     }
 
-    pub(crate) async fn copy(&self, id: SaleId) -> CopyState {
+    pub(crate) async fn copy_state(&self, id: SaleId) -> CopyState {
         let registry = self.registry.lock().await;
         if let Some(arrival) = registry.copies.arrivals.get(&id) {
             let (number, is_complete, applied) =
@@ -314,18 +329,22 @@ impl GroupSales {
         }
     }
 
-    /// See `Sales::take_step`.
-    pub(crate) async fn take_step(
+    /// Proposes a step of a move, and reports the state of this group's copy afterwards. Returns `None` unless the step
+    /// is known to be committed.
+    pub(crate) async fn propose_move_step(
         &self,
         id: SaleId,
         step: log::MoveStep,
     ) -> Option<TakeStepResponse> {
-        if !self.leads() || !Feature::Moves.is_active_at(self.level.get()) || step.step.is_none() {
+        if !self.is_leader()
+            || !Feature::Moves.is_active_at(self.level.get())
+            || step.step.is_none()
+        {
             return None;
         }
         let number = step.number;
         let entry = self.sales.entry(id, 0, log::part::Body::MoveStep(step));
-        let Proposed::Committed { .. } = propose(self.handle.as_ref(), entry).await else {
+        let ProposalOutcome::Committed { .. } = propose(self.handle.as_ref(), entry).await else {
             return None;
         };
         let registry = self.registry.lock().await;

@@ -1,5 +1,8 @@
 //! Predicts which sales a group will have after its unapplied log entries, without applying them. It mirrors the state
 //! transitions in `copies`. Deletions are ignored, because only unused sales can be deleted.
+//!
+//! During a move, the target receives `Piece`s, of which only the last has a digest, and `Open` activates its copy. On
+//! the source, `Fence` stops writes and `Lift` resumes them.
 
 use std::collections::BTreeMap;
 
@@ -55,6 +58,7 @@ impl Forecast {
         self.0.extend(next.map(|next| (part.sale_id, next)));
     }
 
+    /// Lists the complete copies. `stopped_by` is the move that keeps a copy from selling, or 0.
     pub fn inventory(self) -> Inventory {
         let sales = self.0.into_iter().filter_map(|(sale_id, state)| {
             let (came_by, stopped_by, stopped_at_ms) = match state {
@@ -93,6 +97,7 @@ fn next_state(state: Option<State>, by: u32, step: Step, at_ms: u64) -> Option<S
         (Step::Fence(fence), Some(State::Active { came_by })) if fence.came_by == came_by => {
             Some(State::Fenced { came_by, by, at_ms })
         }
+        // A step of any other move than the current one has no effect.
         (
             _,
             Some(

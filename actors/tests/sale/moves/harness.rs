@@ -27,7 +27,7 @@ pub const SALE: SaleId = SaleId(7);
 pub const POISON: IdempotencyKey =
     IdempotencyKey((crate::solo::NOW_MS as u128) << 80 | 0xbad << 40);
 
-/// The lengths of the logs of groups 1 and 2, and the number of maps.
+/// The log lengths of groups 1 and 2, and the number of versions of the cluster map.
 pub type LogLengths = [usize; 3];
 
 /// Called before each step of a move. If it returns `false`, the step is dropped.
@@ -35,6 +35,7 @@ pub type Hook = Box<dyn FnMut(&MoveStep) -> bool + Send>;
 
 pub struct MoveFixture {
     pub groups: [TestNode; 2],
+    /// Every version of the cluster map, oldest first.
     pub maps: Mutex<Vec<Arc<Map>>>,
     /// Every hold that was acknowledged, with its key and its answer.
     pub held: Mutex<Vec<(u128, IdempotencyKey, Answer)>>,
@@ -77,7 +78,7 @@ impl MoveFixture {
     pub async fn selling_with(is_one_node: bool, rules: &SaleRules) -> Arc<MoveFixture> {
         let fixture = MoveFixture::empty(is_one_node, Arc::new(first_map())).await;
         for group in &fixture.groups {
-            group.sales.follow_level(level::HIGHEST);
+            group.sales.set_cluster_level(level::HIGHEST);
         }
         sleep(Duration::from_secs(1)).await;
         fixture.groups[0].open_sale(SALE.0, 10, rules).await;
@@ -101,6 +102,7 @@ impl MoveFixture {
                 new.machine.deliver(entry).await.unwrap();
             }
         }
+        // Avoid the hold IDs that the logs already contain.
         fixture.next_hold.store(1_000, Ordering::SeqCst);
         fixture
     }
@@ -146,7 +148,7 @@ impl MoveFixture {
         let hold = u128::from(self.next_hold.fetch_add(1, Ordering::SeqCst));
         let key = IdempotencyKey(u128::from(crate::solo::NOW_MS) << 80 | hold << 32);
         let answer = self.groups[0]
-            .ask_with_key(&sale, key, hold_one(hold))
+            .execute_with_key(&sale, key, hold_one(hold))
             .await;
         let is_done = matches!(answer, Answer::Done { .. });
         if is_done {
@@ -167,9 +169,10 @@ impl MoveFixture {
     }
 
     /// Waits until the move has ended and exactly one group has the sale.
-    pub async fn settled(&self) -> SaleHandle {
+    pub async fn wait_for_move(&self) -> SaleHandle {
         for _ in 0..600 {
             let assignment = self.assignment();
+            // The groups are numbered 1 and 2.
             let other = 3 - assignment.group;
             let sales = &self.groups[other as usize - 1].sales;
             let has_left = !sales.has_copy(other, SALE).await;
@@ -189,7 +192,7 @@ impl MoveFixture {
         let sale = self.routed_sale().unwrap();
         for (hold, key, first) in held {
             let retry = self.groups[0]
-                .ask_with_key(&sale, *key, hold_one(*hold))
+                .execute_with_key(&sale, *key, hold_one(*hold))
                 .await;
             let (
                 Answer::Done { done, log_index },
@@ -220,6 +223,7 @@ impl ClusterAccess for MoveFixture {
         let mut map = Map::clone(&self.map());
         map.apply(&change).map_err(MapFailure::Rejected)?;
         assert_eq!(Map::decode(map.encode()).unwrap(), map);
+        // `ExtendTrail` changes only the audit log, so it needs no new version.
         if !matches!(change, Change::ExtendTrail(_)) {
             self.maps.lock().unwrap().push(Arc::new(map));
         }
@@ -259,7 +263,7 @@ fn config() -> Config {
 
 fn first_map() -> Map {
     let mut map = Map::default();
-    let raise = Change::RaiseLevel(level::write(level::HIGHEST).unwrap());
+    let raise = Change::RaiseLevel(level::to_proto(level::HIGHEST).unwrap());
     map.apply(&raise).unwrap();
     let placement = Placement {
         replicas: vec![1],

@@ -1,4 +1,10 @@
-//! Tests a forced takeover during a move. A takeover may truncate each group's log at a different time.
+//! Tests a standby site's forced takeover while a sale moves between groups. The standby may lack the end of each log,
+//! so the tests restart from a *cut*: the lengths `[source, target, map]` to which the logs of group 1, group 2 and the
+//! cluster map are truncated.
+//!
+//! A move copies the sale, *fences* the source's copy (stops its writes), activates the target's, and discards the
+//! source's. A group's *inventory* lists its complete copies. A sale is *endangered* if the surviving copy may lack
+//! acknowledged orders, and *lost* if there is none. To *relist* a sale is to add it to the map again.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,16 +20,25 @@ use super::harness::{LogLengths, MoveFixture, POISON, SALE};
 use super::is_last_piece;
 use crate::solo::NOW_MS;
 
+/// Runs both groups on the same node.
+const ONE_NODE: bool = true;
+
+// The positions in `LogLengths`.
+const SOURCE: usize = 0;
+const TARGET: usize = 1;
+const MAP: usize = 2;
+
 /// Moves the sale and places a hold in its new group. Returns the log lengths before the old copy was discarded.
 async fn move_to(fixture: &Arc<MoveFixture>, group: u32) -> LogLengths {
     let [mover, _] = fixture.movers();
     mover.move_sale(SALE, group).await.expect("moves");
-    let opened = fixture.log_lengths();
+    let activated = fixture.log_lengths();
     assert!(fixture.buy().await);
-    fixture.settled().await;
-    opened
+    fixture.wait_for_move().await;
+    activated
 }
 
+/// Returns whether a takeover would warn that orders from before `since_ms` may be missing. Group 0 holds the map.
 async fn is_endangered(fixture: &MoveFixture, since_ms: u64) -> bool {
     let map = fixture.map().inventory();
     let first = fixture.groups[0].machine.inventory(Vec::new()).await;
@@ -42,23 +57,26 @@ fn test_mode() -> SaleRules {
 fn forget_the_sale(fixture: &MoveFixture) {
     let mut map = Map::clone(&fixture.map());
     map.sales.clear();
+    // `stays` records the sale's moves.
     map.stays.clear();
     *fixture.maps.lock().unwrap() = vec![Arc::new(map)];
 }
 
 #[tokio::test(start_paused = true)]
 async fn inventory_predicts_the_effect_of_unapplied_entries() {
-    let fixture = MoveFixture::selling(true).await;
+    let fixture = MoveFixture::selling(ONE_NODE).await;
     // The first move is rolled back after it has fenced the sale.
     *fixture.hook.lock().unwrap() = Box::new(|step| step.number > 1 || !is_last_piece(step));
     let [mover, _] = fixture.movers();
     mover.move_sale(SALE, 2).await.expect_err("is undone");
-    fixture.settled().await;
+    fixture.wait_for_move().await;
     drop(mover);
     move_to(&fixture, 2).await;
     move_to(&fixture, 1).await;
 
-    let restarted = fixture.restarted(true, [0, 0, 1]).await;
+    // Start with empty logs and the initial map, and apply one entry at a time. At each position, predict the inventory
+    // at every later one, and check all predictions for this one.
+    let restarted = fixture.restarted(ONE_NODE, [0, 0, 1]).await;
     for (old, new) in fixture.groups.iter().zip(&restarted.groups) {
         let log = old.group.log().clone();
         let (mut forecasts, machine) = (Vec::new(), &new.machine);
@@ -89,39 +107,51 @@ async fn inventory_predicts_the_effect_of_unapplied_entries() {
 
 #[tokio::test(start_paused = true)]
 async fn sale_not_reported_as_endangered_keeps_all_holds_up_to_the_shortest_log() {
-    let fixture = MoveFixture::selling(true).await;
-    let first = fixture.log_lengths();
+    let fixture = MoveFixture::selling(ONE_NODE).await;
+    let initial = fixture.log_lengths();
     move_to(&fixture, 2).await;
     move_to(&fixture, 1).await;
     let (last, crash_points) = (
         fixture.log_lengths(),
         fixture.crash_points.lock().unwrap().clone(),
     );
-    for (cut, _) in crash_points.iter().filter(|(cut, _)| cut[0] >= first[0]) {
-        let restarted = fixture.restarted(true, *cut).await;
+    // Logs that all end at the same moment, as in a crash, never endanger the sale.
+    for (cut, _) in crash_points
+        .iter()
+        .filter(|(cut, _)| cut[SOURCE] >= initial[SOURCE])
+    {
+        let restarted = fixture.restarted(ONE_NODE, *cut).await;
         assert!(
             !is_endangered(&restarted, u64::MAX).await,
             "logs that end together: {cut:?}"
         );
     }
-    let range = |log: usize| first[log]..=last[log];
-    let cuts = range(0).flat_map(|source| {
-        range(1).flat_map(move |target| range(2).map(move |maps| [source, target, maps]))
+    // Now cut each log independently. To save time, try only every 23rd combination.
+    let range = |log: usize| initial[log]..=last[log];
+    let cuts = range(SOURCE).flat_map(|source| {
+        range(TARGET).flat_map(move |target| range(MAP).map(move |maps| [source, target, maps]))
     });
     let (mut safe, mut at_risk) = (0, 0);
     for cut in cuts.step_by(23) {
-        let restarted = fixture.restarted(true, cut).await;
+        let restarted = fixture.restarted(ONE_NODE, cut).await;
         if is_endangered(&restarted, u64::MAX).await {
             at_risk += 1;
             continue;
         }
         safe += 1;
+        // Every hold must survive that was acknowledged at a moment which all three logs still cover.
         let before = crash_points
             .iter()
             .filter(|(at, _)| (0..3).all(|log| at[log] <= cut[log]));
         let acknowledged = before.map(|(_, acknowledged)| *acknowledged).max().unwrap();
         let _movers = restarted.movers();
-        let counts = restarted.settled().await.summary().await.unwrap().counts;
+        let counts = restarted
+            .wait_for_move()
+            .await
+            .summary()
+            .await
+            .unwrap()
+            .counts;
         assert!(
             counts.held as usize >= acknowledged,
             "{cut:?}: {} of {acknowledged}",
@@ -134,12 +164,16 @@ async fn sale_not_reported_as_endangered_keeps_all_holds_up_to_the_shortest_log(
 
 #[tokio::test(start_paused = true)]
 async fn sale_is_lost_only_if_neither_group_has_a_complete_copy() {
-    let fixture = MoveFixture::selling(true).await;
-    let first = fixture.log_lengths();
-    let opened = move_to(&fixture, 2).await;
+    let fixture = MoveFixture::selling(ONE_NODE).await;
+    let initial = fixture.log_lengths();
+    let activated = move_to(&fixture, 2).await;
 
+    // The target has lost the whole move, but the source still has the copy that it fenced at `NOW_MS`.
     let fenced = fixture
-        .restarted(true, [opened[0], first[1], opened[2]])
+        .restarted(
+            ONE_NODE,
+            [activated[SOURCE], initial[TARGET], activated[MAP]],
+        )
         .await;
     assert!(!is_endangered(&fenced, NOW_MS).await);
     assert!(
@@ -148,15 +182,27 @@ async fn sale_is_lost_only_if_neither_group_has_a_complete_copy() {
     );
     assert_eq!(fenced.movers()[0].lost().await, []);
 
+    // The source has discarded its copy. The target's is complete, and lacks only the entry that activates it.
     let arrived = fixture
-        .restarted(true, [fixture.log_lengths()[0], opened[1] - 1, first[2]])
+        .restarted(
+            ONE_NODE,
+            [
+                fixture.log_lengths()[SOURCE],
+                activated[TARGET] - 1,
+                initial[MAP],
+            ],
+        )
         .await;
     assert!(arrived.groups[1].sales.get(SALE).is_none());
     assert_eq!(arrived.movers()[0].lost().await, []);
 
-    for target in [first[1], first[1] + 1] {
+    // The source has discarded its copy, and the target has at most the first piece.
+    for target in [initial[TARGET], initial[TARGET] + 1] {
         let discarded = fixture
-            .restarted(true, [fixture.log_lengths()[0], target, first[2]])
+            .restarted(
+                ONE_NODE,
+                [fixture.log_lengths()[SOURCE], target, initial[MAP]],
+            )
             .await;
         assert!(is_endangered(&discarded, 0).await);
         assert_eq!(discarded.movers()[0].lost().await, [SALE]);
@@ -165,30 +211,36 @@ async fn sale_is_lost_only_if_neither_group_has_a_complete_copy() {
 
 #[tokio::test(start_paused = true)]
 async fn sale_missing_from_the_map_is_relisted_at_any_stage_of_a_move() {
-    let fixture = MoveFixture::selling_with(true, &test_mode()).await;
-    let first = fixture.log_lengths();
+    let fixture = MoveFixture::selling_with(ONE_NODE, &test_mode()).await;
+    let initial = fixture.log_lengths();
     fixture.is_buying.store(false, Ordering::SeqCst);
-    let opened = move_to(&fixture, 2).await;
-    let (fenced, discarded, arrived) = (opened[0], fixture.log_lengths()[0], opened[1] - 1);
+    let activated = move_to(&fixture, 2).await;
+    let (fenced, discarded, arrived) = (
+        activated[SOURCE],
+        fixture.log_lengths()[SOURCE],
+        activated[TARGET] - 1,
+    );
+    // Each case has the lengths of the source's and target's logs, and the group that must end up with the sale.
     for (source, target, group) in [
-        (fenced, first[1], 1),
+        (fenced, initial[TARGET], 1),
         (fenced, arrived, 1),
-        (fenced, opened[1], 2),
+        (fenced, activated[TARGET], 2),
         (discarded, arrived, 2),
-        (discarded, opened[1], 2),
+        (discarded, activated[TARGET], 2),
     ] {
-        let restarted = fixture.restarted(true, [source, target, 1]).await;
+        let restarted = fixture.restarted(ONE_NODE, [source, target, 1]).await;
         forget_the_sale(&restarted);
         let [mover, _] = restarted.movers();
         assert_eq!(mover.relist().await.unwrap(), [SALE]);
         assert_eq!(mover.relist().await.unwrap(), []);
-        let summary = restarted.settled().await.summary().await.unwrap();
+        let summary = restarted.wait_for_move().await.summary().await.unwrap();
         let entry = restarted.map().sales[&SALE.0].clone();
         assert_eq!(
             (entry.group, entry.test_mode, entry.state),
             (group, true, SaleState::Opened)
         );
         assert_eq!(summary.counts.held, 1);
+        // The map must name the right move, or it could not translate the sale's log index.
         assert!(
             restarted
                 .assignment()
@@ -201,10 +253,10 @@ async fn sale_missing_from_the_map_is_relisted_at_any_stage_of_a_move() {
 
 #[tokio::test(start_paused = true)]
 async fn frozen_sale_is_relisted_with_its_test_mode() {
-    let fixture = MoveFixture::selling_with(true, &test_mode()).await;
+    let fixture = MoveFixture::selling_with(ONE_NODE, &test_mode()).await;
     let sale = fixture.routed_sale().unwrap();
     fixture.groups[0]
-        .ask_with_key(&sale, POISON, Command::PauseSale)
+        .execute_with_key(&sale, POISON, Command::PauseSale)
         .await;
     assert!(sale.summary().await.unwrap().frozen.is_some());
     forget_the_sale(&fixture);

@@ -1,5 +1,9 @@
 //! Tests season tickets that are paid through a provider. The buyer ends up with either every event's part or a refund,
 //! never both.
+//!
+//! A *part* is the ticket's order in one event. Event 0 takes the whole payment and coordinates the two-phase commit.
+//! The first argument of `apply` and `apply_ok` is the event. An *outside refund* is made directly at the provider, and
+//! `[0; 0]` is an empty list of refunds.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +11,7 @@ use domain::command::{Command, Service};
 use domain::ids::{HoldId, OrderId, SaleId};
 use domain::ledger::Account;
 use domain::order::OrderState::{Cancelled, Paid};
-use domain::price::Word;
+use domain::price::ShortString;
 use domain::rejection::Rejection;
 use domain::sale::PaymentTask;
 use domain::{ChargeName, Dispute, DisputeStage, Feature, Money, Sale};
@@ -24,7 +28,7 @@ const TOTAL: i64 = 4_000;
 
 fn charge_name() -> ChargeName {
     ChargeName {
-        provider: Word::new("sandbox").expect("is short"),
+        provider: ShortString::new("sandbox").expect("is short"),
         reference: payment(),
     }
 }
@@ -38,6 +42,7 @@ fn pay(prices: [i64; EVENTS]) -> Service {
     }
 }
 
+/// Returns the organiser's command that cancels and refunds these tickets, or all of the part's if none is given.
 fn take_back(places: &[u16]) -> Service {
     Service::TakeBack {
         order: ORDER,
@@ -57,14 +62,14 @@ fn dispute(stage: DisputeStage) -> Service {
     }
 }
 
-fn awaiting() -> Simulation {
+fn awaiting_payment() -> Simulation {
     let mut sim = Simulation::with_holds();
     sim.apply_ok(0, pay(PRICES));
     sim
 }
 
 fn paid() -> Simulation {
-    let mut sim = awaiting();
+    let mut sim = awaiting_payment();
     sim.charge(TOTAL, &[]);
     sim.finish();
     sim
@@ -78,7 +83,7 @@ fn balance(sale: &Sale, filter: fn(Account) -> bool) -> i64 {
 impl Simulation {
     /// Records the buyer's charge twice, with a new leader each time.
     fn charge(&mut self, amount: i64, crashes: &[(usize, Crash)]) {
-        self.plan(crashes);
+        self.schedule_crashes(crashes);
         for _ in 0..2 {
             self.fail_over(0);
             let command = Command::RecordCharge {
@@ -98,7 +103,7 @@ impl Simulation {
 
     /// Finishes all rounds, makes the refunds that are due, and returns their amounts. Checks that the provider's
     /// balance equals the value of the remaining tickets, and that the events owe one another nothing.
-    fn refunds(&mut self) -> Vec<i64> {
+    fn settle_refunds(&mut self) -> Vec<i64> {
         self.finish();
         self.assert_replay_is_harmless();
         let mut refunds = BTreeMap::new();
@@ -129,7 +134,7 @@ impl Simulation {
 
 #[test]
 fn payment_buys_every_part_despite_any_crash() {
-    let awaiting = awaiting();
+    let awaiting = awaiting_payment();
     assert_eq!(awaiting.payment_state(), PaymentState::Awaiting);
     for crashes in (0..COMMANDS).flat_map(crashes_at) {
         let mut sim = awaiting.clone();
@@ -138,25 +143,26 @@ fn payment_buys_every_part_despite_any_crash() {
             assert_eq!(sim.payment_state(), PaymentState::Closing);
             sim.step();
         }
-        assert_eq!(sim.refunds(), [0; 0], "{crashes:?}");
+        assert_eq!(sim.settle_refunds(), [0; 0], "{crashes:?}");
         assert_eq!(sim.orders(), [Some(Paid); EVENTS], "{crashes:?}");
         assert_eq!(sim.payment_state(), PaymentState::Paid);
+        // The provider took the money, so the partner has collected none.
         for sale in &sim.sales {
-            assert_eq!(sale.at_partner(ORDER), []);
+            assert_eq!(sale.partner_cash_flows(ORDER), []);
         }
     }
 }
 
 #[test]
 fn a_refusal_and_a_cancellation_refund_everything_once_despite_any_crash() {
-    let (mut refusing, paid) = (awaiting(), paid());
+    let (mut refusing, paid) = (awaiting_payment(), paid());
     refusing.apply_ok(1, Command::ReleaseHold { hold: HOLD });
     for crashes in (0..COMMANDS).flat_map(crashes_at) {
         let (mut refused, mut cancelled) = (refusing.clone(), paid.clone());
         refused.charge(TOTAL, &crashes);
         begin(&mut cancelled, CANCEL, &crashes);
         for (mut sim, orders) in [(refused, None), (cancelled, Some(Cancelled))] {
-            assert_eq!(sim.refunds(), [TOTAL], "{crashes:?}");
+            assert_eq!(sim.settle_refunds(), [TOTAL], "{crashes:?}");
             assert_eq!(sim.orders(), [orders; EVENTS], "{crashes:?}");
             assert_eq!(sim.payment_state(), PaymentState::Over);
         }
@@ -177,10 +183,10 @@ fn payment_for_an_unavailable_season_is_refunded() {
     ];
     for obstacle in obstacles {
         for event in 0..EVENTS {
-            let mut sim = awaiting();
+            let mut sim = awaiting_payment();
             obstacle(&mut sim, event);
             sim.charge(TOTAL, &[]);
-            assert_eq!(sim.refunds(), [TOTAL]);
+            assert_eq!(sim.settle_refunds(), [TOTAL]);
             assert_eq!(sim.orders(), [None; EVENTS]);
             assert_eq!(sim.payment_state(), PaymentState::Over);
         }
@@ -190,16 +196,18 @@ fn payment_for_an_unavailable_season_is_refunded() {
 #[test]
 fn each_part_must_match_the_price_of_its_hold() {
     let mut sim = Simulation::with_holds();
+    // Event 0 rejects a wrong price of its own, a negative one and an overflow at once.
     for prices in [[1_999, 2_001, 0], [2_000, 2_001, -1], [2_000, i64::MAX, 0]] {
         let refused = sim.apply(0, pay(prices));
         assert_eq!(refused, Err(Rejection::SeasonPriceDiffers));
     }
+    // Another event's wrong price is found only after payment, which is then refunded.
     for (prices, event) in [([2_000, 1_999, 0], 1), ([2_000, 2_000, 1], 2)] {
         let (mut sim, total) = (sim.clone(), prices.iter().sum());
         sim.apply_ok(0, pay(prices));
         assert_eq!(sim.apply(0, buy()), Err(Rejection::PaymentOpen));
         sim.charge(total, &[]);
-        assert_eq!(sim.refunds(), [total]);
+        assert_eq!(sim.settle_refunds(), [total]);
         let expected = refusal(event, Rejection::SeasonPriceDiffers);
         assert_eq!(sim.season().refusal, expected);
     }
@@ -223,13 +231,13 @@ fn single_returned_part_is_refunded_once_despite_any_crash() {
         for event in 0..2 {
             for crashes in (0..2).flat_map(crashes_at) {
                 let mut sim = paid.clone();
-                sim.plan(&crashes);
+                sim.schedule_crashes(&crashes);
                 return_part(&mut sim, event);
                 sim.fail_over(event);
-                assert_eq!(sim.refunds(), [amount], "{crashes:?}");
+                assert_eq!(sim.settle_refunds(), [amount], "{crashes:?}");
                 assert_eq!(sim.payment_state(), PaymentState::Paid);
                 sim.apply_ok(0, CANCEL);
-                assert_eq!(sim.refunds(), [TOTAL - amount], "{crashes:?}");
+                assert_eq!(sim.settle_refunds(), [TOTAL - amount], "{crashes:?}");
             }
         }
     }
@@ -242,9 +250,14 @@ fn a_part_that_is_taken_back_during_a_cancellation_is_not_refunded_twice() {
         for crashes in crashes_at(at) {
             let mut sim = paid.clone();
             let interfere: Interference = |sim, event| _ = sim.apply(event, take_back(&[0]));
+            // The purchase has already used the first `COMMANDS` command numbers.
             sim.interference = Some((COMMANDS + at, event, interfere));
             begin(&mut sim, CANCEL, &crashes);
-            assert_eq!(sim.refunds().iter().sum::<i64>(), TOTAL, "{crashes:?}");
+            assert_eq!(
+                sim.settle_refunds().iter().sum::<i64>(),
+                TOTAL,
+                "{crashes:?}"
+            );
             assert_eq!(sim.orders(), [Some(Cancelled); EVENTS]);
         }
     }
@@ -268,9 +281,9 @@ fn outside_refund(amount: i64) -> Service {
 fn full_outside_refund_ends_every_part_as_a_refund() {
     for crashes in (0..COMMANDS).flat_map(crashes_at) {
         let mut sim = paid_at_newest_level();
-        sim.plan(&crashes);
+        sim.schedule_crashes(&crashes);
         sim.apply_ok(0, outside_refund(TOTAL));
-        assert_eq!(sim.refunds(), [0; 0]);
+        assert_eq!(sim.settle_refunds(), [0; 0]);
         assert_eq!(sim.orders(), [Some(Cancelled); EVENTS]);
         assert_eq!(sim.sales[1].reversals(ORDER)[0].to_provider, PRICES[1]);
     }
@@ -285,7 +298,7 @@ fn partial_outside_refunds_come_off_a_later_cancellation() {
         sim.finish();
         assert_eq!(sim.orders(), [Some(Paid); EVENTS]);
         sim.apply_ok(0, CANCEL);
-        assert_eq!(sim.refunds(), [TOTAL - 100 - amount]);
+        assert_eq!(sim.settle_refunds(), [TOTAL - 100 - amount]);
     }
 }
 
@@ -295,7 +308,7 @@ fn a_dispute_that_is_lost_at_any_step_leaves_no_ticket_and_no_refund() {
         // The cancellation follows the purchase, with one command for each event.
         let positions = [at].into_iter().chain(COMMANDS..COMMANDS + EVENTS);
         for crashes in positions.flat_map(crashes_at) {
-            let mut sim = awaiting();
+            let mut sim = awaiting_payment();
             let lose: Interference = |sim, first| {
                 sim.apply_ok(first, dispute(DisputeStage::Lost));
                 let is_sold = sim.orders()[first] == Some(Paid);
@@ -303,7 +316,7 @@ fn a_dispute_that_is_lost_at_any_step_leaves_no_ticket_and_no_refund() {
             };
             sim.interference = Some((at, 0, lose));
             sim.charge(TOTAL, &crashes);
-            assert_eq!(sim.refunds(), [0; 0], "{at} {crashes:?}");
+            assert_eq!(sim.settle_refunds(), [0; 0], "{at} {crashes:?}");
             assert!(!sim.orders().contains(&Some(Paid)), "{at} {crashes:?}");
         }
     }
@@ -311,13 +324,13 @@ fn a_dispute_that_is_lost_at_any_step_leaves_no_ticket_and_no_refund() {
     sim.apply_ok(0, dispute(DisputeStage::Open));
     assert_eq!(sim.apply(0, CANCEL), Err(Rejection::OrderDisputed));
     sim.apply_ok(0, dispute(DisputeStage::Lost));
-    assert_eq!(sim.refunds(), [0; 0]);
+    assert_eq!(sim.settle_refunds(), [0; 0]);
     assert_eq!(sim.orders(), [Some(Cancelled); EVENTS]);
 }
 
 #[test]
 fn a_purchase_names_a_lost_dispute_as_its_refusal() {
-    let mut sim = awaiting();
+    let mut sim = awaiting_payment();
     sim.charge(TOTAL, &[]);
     sim.apply_ok(0, dispute(DisputeStage::Lost));
     sim.finish();
@@ -332,13 +345,13 @@ fn resetting_a_test_sale_refunds_its_part_or_everything_if_it_coordinates() {
     sim.fail_over(1);
     sim.finish();
     assert_eq!(sim.orders(), [Some(Paid), None, Some(Paid)]);
-    let left = |sim: &Simulation| sim.sales[0].payment(ORDER).map(domain::Payment::left);
+    let left = |sim: &Simulation| sim.sales[0].payment(ORDER).map(domain::Payment::refundable);
     assert_eq!(left(&sim), Some(2_000));
 
     let mut sim = paid();
     sim.apply_ok(0, Command::ReopenSale);
     sim.fail_over(0);
-    assert_eq!(sim.refunds(), [TOTAL]);
+    assert_eq!(sim.settle_refunds(), [TOTAL]);
     assert_eq!(sim.orders(), [None, Some(Cancelled), Some(Cancelled)]);
 }
 
@@ -357,9 +370,9 @@ fn goodwill_for_a_part_is_refunded_by_the_first_event() {
         let (places, amount) = (vec![0], 1_300);
         sim.apply_ok(event, Service::VoidTickets { order, places });
         sim.apply_ok(event, Service::RefundAmount { order, amount });
-        assert_eq!(sim.refunds(), [1_300]);
+        assert_eq!(sim.settle_refunds(), [1_300]);
         sim.apply_ok(0, CANCEL);
-        assert_eq!(sim.refunds(), [TOTAL - 1_300]);
+        assert_eq!(sim.settle_refunds(), [TOTAL - 1_300]);
     }
 }
 
@@ -370,7 +383,7 @@ fn lost_dispute_reverses_voided_parts_without_a_refund() {
         let places = Vec::new();
         sim.apply_ok(event, Service::VoidTickets { order, places });
         sim.apply_ok(0, dispute(DisputeStage::Lost));
-        assert_eq!(sim.refunds(), [0; 0]);
+        assert_eq!(sim.settle_refunds(), [0; 0]);
         for sale in &sim.sales {
             assert_eq!(sale.ledger().balances().count(), 0);
             assert_eq!(sale.case(order).map(|case| case.returned), Some(0));
@@ -388,8 +401,9 @@ fn an_open_dispute_reaches_the_other_events_despite_any_crash() {
         for crashes in (0..EVENTS).flat_map(crashes_at) {
             let mut sim = paid_at_newest_level();
             sim.apply_ok(0, goodwill(100));
-            assert_eq!(sim.refunds(), [100]);
-            sim.plan(&crashes);
+            assert_eq!(sim.settle_refunds(), [100]);
+            sim.schedule_crashes(&crashes);
+            // The buyer disputes what is left after the goodwill refund of 100.
             let mut updates = [DisputeStage::Open, end].map(dispute);
             for update in &mut updates {
                 if let Service::RecordDispute { dispute, .. } = update {
@@ -399,12 +413,13 @@ fn an_open_dispute_reaches_the_other_events_despite_any_crash() {
             let [opened, ended] = updates;
             sim.apply_ok(0, opened);
             sim.finish();
+            // Event 1 now refuses refunds. Cancelling it refunds its part only if the organiser wins the dispute.
             assert_eq!(sim.apply(1, goodwill(100)), Err(Rejection::OrderDisputed));
             sim.apply_ok(1, Service::CancelEvent);
             sim.apply_ok(1, Service::SweepOrders);
             sim.finish();
             sim.apply_ok(0, ended);
-            assert_eq!(sim.refunds().iter().sum::<i64>(), refunded);
+            assert_eq!(sim.settle_refunds().iter().sum::<i64>(), refunded);
             let returned = [0, 1].map(|event| sim.sales[event].case(ORDER).map(|it| it.returned));
             assert_eq!(returned, [Some(100), Some(refunded)], "{crashes:?}");
         }

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use actors::codec::command::Scratch;
 use actors::codec::record;
 use actors::codec::snapshot::chapters;
-use actors::season_coordinator::{Events, take_step};
+use actors::season_coordinator::{SaleClient, take_step};
 use async_trait::async_trait;
 use domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request, Service};
 use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SaleId};
@@ -36,6 +36,7 @@ pub enum Crash {
     SenderAfter,
     /// The receiver dies, and the command is lost. The sender goes on without an answer.
     ReceiverBefore,
+    /// The receiver dies once the command is in its log, and the answer is lost.
     ReceiverAfter,
 }
 
@@ -101,6 +102,7 @@ impl Simulation {
             keys: 0,
         };
         for event in 0..EVENTS {
+            // Season tickets need version 2 of the log format.
             sim.sales[event].raise_level(2);
             if event + 1 < EVENTS {
                 let list = PriceList {
@@ -177,13 +179,14 @@ impl Simulation {
         }
     }
 
+    /// Applies a coordinator's command, which has neither a partner nor an idempotency key.
     pub fn deliver(&mut self, event: usize, command: &Service) -> Result<(), Rejection> {
         let command = command.clone().into();
         self.apply_as(event, PartnerId(0), IdempotencyKey(0), command)
     }
 
     /// Schedules crashes, numbered from the coordinator's next command.
-    pub fn plan(&mut self, crashes: &[(usize, Crash)]) {
+    pub fn schedule_crashes(&mut self, crashes: &[(usize, Crash)]) {
         let sent = self.sent.len();
         self.crashes = (crashes.iter().map(|(at, crash)| (sent + at, *crash))).collect();
     }
@@ -206,7 +209,7 @@ impl Simulation {
     pub fn step(&mut self) -> bool {
         let due = |sale: &Sale| {
             let order = sale.seasons_due(OrderId(0)).next()?;
-            Some(sale.season_errand(order).expect("is due"))
+            Some(sale.next_season_step(order).expect("is due"))
         };
         let (Some(step), now_ms) = (self.sales.iter().find_map(due), self.now_ms) else {
             return false;
@@ -215,6 +218,7 @@ impl Simulation {
             sim: Mutex::new(Some(self)),
             sender: step.home.0 as usize,
         };
+        // The step completes at once, unless its sender crashes. It is then dropped half-way.
         let _has_ended = take_step(&network, &step, now_ms).now_or_never();
         true
     }
@@ -288,7 +292,7 @@ impl Network<'_> {
 }
 
 #[async_trait]
-impl Events for Network<'_> {
+impl SaleClient for Network<'_> {
     async fn ask(&self, event: SaleId, command: &Service) -> StepReply {
         match self.send(event.0 as usize, command) {
             Some(reply) => reply,

@@ -1,4 +1,7 @@
 //! Adjustments to a simulation plan that make the effects of a deliberate bug observable.
+//!
+//! `rows` and `standing` size the venue. `watchers` are clients that only read, `pause_ms` is a buyer's pause between
+//! calls, and `overlaps` allows several faults at once.
 
 use std::time::Duration;
 
@@ -37,7 +40,7 @@ pub fn slow_apply(plan: &mut Plan) {
 }
 
 /// A deposed leader believes that it still leads for as long as possible.
-pub fn deposed(plan: &mut Plan) {
+pub fn deposed_leader(plan: &mut Plan) {
     plan.timers = SLOW;
     plan.overlaps = false;
     plan.watchers = 6;
@@ -45,9 +48,9 @@ pub fn deposed(plan: &mut Plan) {
     plan.call_timeout = Duration::from_secs(4);
 }
 
-/// Like `deposed`, with sales that are sold out most of the time.
+/// Like `deposed_leader`, with sales that are sold out most of the time.
 pub fn sold_out(plan: &mut Plan) {
-    deposed(plan);
+    deposed_leader(plan);
     plan.rows = 6;
     plan.standing = 20;
     plan.buyers = 10;
@@ -71,7 +74,7 @@ pub fn torn_writes(plan: &mut Plan) {
 
 /// The cluster starts as a single busy node and keeps its whole log, so a node that is drained and promoted again
 /// replays the single-node period.
-pub fn grown(plan: &mut Plan) {
+pub fn grown_from_one_node(plan: &mut Plan) {
     *plan = plan.clone().grown();
     plan.timers = FAST;
     plan.nodes = 4;
@@ -80,7 +83,7 @@ pub fn grown(plan: &mut Plan) {
 }
 
 /// Short timeouts give the operator, and a node that waits for the operator, enough chances to act in one run.
-pub fn founded(plan: &mut Plan) {
+pub fn founded_together(plan: &mut Plan) {
     plan.timers = FAST;
     plan.solo_time = None;
 }
@@ -110,7 +113,7 @@ pub fn timeouts(plan: &mut Plan) {
 }
 
 /// Visitors continually join early or late, leave and are admitted. Few other buyers compete with them.
-pub fn queued(plan: &mut Plan) {
+pub fn waiting_rooms(plan: &mut Plan) {
     plan.timers = FAST;
     plan.rooms = plan.sales;
     plan.rotates_key = false;
@@ -120,21 +123,21 @@ pub fn queued(plan: &mut Plan) {
     plan.pause_ms = 40;
 }
 
-/// Like `queued`, with an operator who sends commands to every waiting room.
-pub fn operated(plan: &mut Plan) {
-    queued(plan);
+/// Like `waiting_rooms`, with an operator who sends commands to every waiting room.
+pub fn rooms_with_operator(plan: &mut Plan) {
+    waiting_rooms(plan);
     plan.operators = true;
 }
 
-/// Like `operated`, with bot detection enabled.
+/// Like `rooms_with_operator`, with bot detection enabled.
 pub fn bots(plan: &mut Plan) {
-    operated(plan);
+    rooms_with_operator(plan);
     plan.detects_bots = true;
 }
 
-/// Like `queued`, but usually too few tickets remain for a whole party.
-pub fn scarce(plan: &mut Plan) {
-    queued(plan);
+/// Like `waiting_rooms`, but usually too few tickets remain for a whole party.
+pub fn scarce_tickets(plan: &mut Plan) {
+    waiting_rooms(plan);
     plan.rows = 3;
     plan.standing = 4;
 }
@@ -150,9 +153,9 @@ pub fn paying(plan: &mut Plan) {
     plan.pause_ms = 100;
 }
 
-/// Like `operated`, while a deposed leader believes that it still leads for as long as possible.
+/// Like `rooms_with_operator`, while a deposed leader believes that it still leads for as long as possible.
 pub fn stale_rooms(plan: &mut Plan) {
-    operated(plan);
+    rooms_with_operator(plan);
     plan.timers = SLOW;
     plan.overlaps = false;
     plan.rows = 20;
@@ -161,7 +164,7 @@ pub fn stale_rooms(plan: &mut Plan) {
 }
 
 /// Leaders die with many calls replicated but unanswered. The calls time out before a new leader is elected.
-pub fn unanswered(plan: &mut Plan) {
+pub fn unanswered_calls(plan: &mut Plan) {
     plan.timers = SLOW;
     plan.buyers = 24;
     plan.pause_ms = 20;
@@ -173,7 +176,7 @@ pub fn unanswered(plan: &mut Plan) {
 }
 
 /// Calls are repeated after the leader has changed.
-pub fn repeated(plan: &mut Plan) {
+pub fn repeated_calls(plan: &mut Plan) {
     plan.timers = FAST;
     plan.repeats_after_ms = 3_000;
 }

@@ -1,4 +1,6 @@
 //! A sample of each season-ticket command.
+//!
+//! A season ticket spans several events, which agree on it by two-phase commit. The values only exercise the encoding.
 
 use domain::Money;
 use domain::command::{PaymentReference, Service};

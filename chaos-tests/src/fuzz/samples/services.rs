@@ -1,4 +1,7 @@
 //! A sample of each after-sale command, in an order in which a sale accepts them.
+//!
+//! The domain calls these commands `Service`. An `Envelope` is a person's encrypted data, and `place` is a ticket's
+//! position in its order. Most numbers are arbitrary, but golden tests pin their encoding, so they must not change.
 
 use std::sync::Arc;
 
@@ -8,9 +11,9 @@ use domain::command::{Delivery, Payer, PaymentReference, Service, Transfer};
 use domain::ids::{BuyerId, HoldId, OrderId, PartnerId, VisitorId};
 use domain::outcome::SeatRun;
 use domain::policy::Policy;
-use domain::price::Word;
+use domain::price::ShortString;
 use domain::promo_codes::{Target, TargetKind};
-use domain::vault::{Envelope, Reading, Tags, Terms};
+use domain::vault::{DisclosureKind, Envelope, Tags, Terms};
 use domain::{ChargeName, Dispute, DisputeStage, TicketNumber};
 use prices::policy::PolicyContext;
 
@@ -36,7 +39,7 @@ corporate = { channel = 2, hold = "3 days", tickets = 50 }
 /// Reads a policy for the sample sale, which starts a day after its first command.
 pub fn policy(text: &str) -> Result<Policy, prices::ParseErrors> {
     let context = PolicyContext {
-        currency: prices::Currency::of("EUR"),
+        currency: prices::Currency::from_code("EUR"),
         types: vec!["adult".into()],
         rules: Vec::new(),
         sections: vec!["Stalls".into(), "Floor".into()],
@@ -45,12 +48,12 @@ pub fn policy(text: &str) -> Result<Policy, prices::ParseErrors> {
         destinations: vec!["shop".into()],
         starts_at_ms: START_MS + 86_400_000,
     };
-    prices::policy::read(text, &context, onsale_api::timestamp::read)
+    prices::policy::read(text, &context, onsale_api::timestamp::parse)
 }
 
 pub(super) fn charge() -> ChargeName {
     ChargeName {
-        provider: Word::new("sandbox").unwrap_or_default(),
+        provider: ShortString::new("sandbox").unwrap_or_default(),
         reference: PaymentReference::new(b"ch_1").unwrap_or_default(),
     }
 }
@@ -98,7 +101,7 @@ pub(super) fn all() -> Vec<Service> {
         CancelEvent,
         SetPrivacy { terms: Arc::new(Terms { real_names: true, ..Terms::default() }) },
         RecordCheck { envelope: 2, is_match: false },
-        NoteReading { reading: Reading::Export, numbers: vec![1] },
+        NoteReading { reading: DisclosureKind::Export, numbers: vec![1] },
         EraseEnvelopes { numbers: vec![1] },
         ExpireEnvelopes { starts_at_ms: 15 },
         SetDefaultEmail { destination: text("shop") },

@@ -40,7 +40,7 @@ fn sale_after_services() -> Sale {
             source: String::new(),
         })),
         Command::OpenSale,
-        place(hold.0, None),
+        place_hold(hold.0, None),
         Command::StartPayment {
             hold,
             order,
@@ -56,6 +56,7 @@ fn sale_after_services() -> Sale {
     let mut commands: Vec<Command<'_>> = all().into_iter().map(Command::from).collect();
     let level = domain::Feature::Prices.level();
     commands.retain(|command| command.level() <= level);
+    // The samples need a paid order after the first one sets the policy, and a second order before `JoinGroup`.
     commands.splice(1..1, purchase);
     let join_at = (commands.iter()).position(|command| command.kind() == CommandKind::JoinGroup);
     let join_at = join_at.expect("has a sample");
@@ -64,7 +65,7 @@ fn sale_after_services() -> Sale {
         order: OrderId(36),
         payment: charge().reference,
     };
-    commands.splice(join_at..join_at, [place(37, None), confirm]);
+    commands.splice(join_at..join_at, [place_hold(37, None), confirm]);
     let mut sale = sale();
     sale.raise_level(level);
     for (hash, command) in (1..).zip(commands) {

@@ -1,4 +1,7 @@
 //! Merges the attempts that share an idempotency key into one logical call, and sorts the calls by revision.
+//!
+//! A sale's *revision* counts its changes. A `Run` is a range of adjacent seats, and `Call::Govern` changes the sale's
+//! phase or rules.
 
 use std::collections::HashMap;
 
@@ -52,9 +55,9 @@ impl Item<'_> {
     }
 
     /// Returns the number of revisions that the item consumed.
-    pub fn width(&self) -> u64 {
+    pub fn revision_count(&self) -> u64 {
         match &self.kind {
-            ItemKind::Done { call, done } => width(*call, done.runs.len()),
+            ItemKind::Done { call, done } => revision_count(*call, done.runs.len()),
             _ => 0,
         }
     }
@@ -72,7 +75,7 @@ impl Item<'_> {
 }
 
 /// Returns the number of revisions that a successful call consumes if it affects `runs` runs of adjacent seats.
-pub(super) fn width(call: Call, runs: usize) -> u64 {
+pub(super) fn revision_count(call: Call, runs: usize) -> u64 {
     let runs = runs as u64;
     match call {
         Call::Place { .. } | Call::Release { .. } | Call::Confirm { .. } | Call::Cancel { .. } => {
@@ -122,6 +125,7 @@ pub(super) fn group<'a>(
             Merged::Nothing => {}
         }
     }
+    // Final states count as reads that were made after every call.
     let times = ops.iter().map(|op| op.returned.unwrap_or(op.invoke));
     let last = times.max().unwrap_or(0);
     items.extend(finals.iter().map(|state| Item {
@@ -133,7 +137,8 @@ pub(super) fn group<'a>(
     }));
     items.sort_by_key(|item| {
         let is_final = matches!(item.kind, ItemKind::Final(_));
-        let is_read = item.width() == 0;
+        let is_read = item.revision_count() == 0;
+        // Within one revision: the write that created it, then reads and rejections, then final states.
         (item.revision, is_read, is_final, item.index, item.invoke)
     });
     infer_seats(&items, finals, &mut unknown);
@@ -181,6 +186,7 @@ fn merge<'a>(attempts: &[&'a Op]) -> Result<Merged<'a>, String> {
         }
         returned = returned.min(op.returned.unwrap_or(u64::MAX));
     }
+    // A response's log index is reliable only without retries. It is 0 if an intermediary may have retried.
     let single = attempts.len() == 1;
     let call = first.call;
     if let Some(done) = done {

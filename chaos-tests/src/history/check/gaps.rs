@@ -4,7 +4,7 @@
 //! state finds the *paths*: sequences of steps that consume exactly the missing revisions. A *phantom* is an unanswered
 //! hold that no later call mentions. Its seats cannot be known, so it only has to fit the number of revisions.
 
-use crate::history::check::attempts::{Item, Pending, width};
+use crate::history::check::attempts::{Item, Pending, revision_count};
 use crate::history::check::state::State;
 use crate::history::record::{Call, Done, Id};
 
@@ -45,7 +45,7 @@ pub(super) fn explain(
     effort: Effort,
     incomplete: &mut bool,
 ) -> Result<Vec<Vec<Step>>, String> {
-    let before = item.revision.checked_sub(item.width());
+    let before = item.revision.checked_sub(item.revision_count());
     let gap = before.and_then(|before| before.checked_sub(state.revision));
     let Some(gap) = gap else {
         return Err(format!("revision {} is taken already", state.revision));
@@ -55,6 +55,7 @@ pub(super) fn explain(
     }
     state.prune_pending(pending);
     let max_phantoms = count_phantoms(item, pending);
+    // Skip the search if holds expiring in deadline order are the only candidates, and fill the gap exactly.
     if (effort == Effort::Quick || max_phantoms == 0)
         && !state.has_unknown_expiries()
         && steps(state, item, pending, gap).all(|(step, _)| step == Step::Expire)
@@ -63,6 +64,7 @@ pub(super) fn explain(
         *incomplete |= max_phantoms > 0;
         return Ok(vec![path]);
     }
+    // Each element is one search pass, and says whether it allows phantoms. A quick search tries without them first.
     let with_phantoms: &[bool] = match (effort, max_phantoms) {
         (_, 0) => &[false],
         (Effort::Quick, _) => &[false, true],
@@ -80,6 +82,7 @@ pub(super) fn explain(
         search.explore(state, gap, &mut Vec::new());
         *incomplete |= search.is_exhausted();
         if !search.paths.is_empty() {
+            // A pass that is skipped might have found more paths.
             *incomplete |= number + 1 < with_phantoms.len();
             return Ok(search.paths);
         }
@@ -154,7 +157,7 @@ fn steps<'a>(
     let unknown = state
         .unknown_expiries()
         .map(|(id, width)| (Step::ExpireUnknown(id), width));
-    let calls = state.open.iter().filter_map(move |at| {
+    let calls = state.open_calls.iter().filter_map(move |at| {
         let call = pending.get(*at)?;
         let width = width_of(state, call)?;
         (call.invoke <= item.returned).then_some((Step::Apply(*at), width))
@@ -188,7 +191,7 @@ fn width_of(state: &State, call: &Pending<'_>) -> Option<u64> {
         // The history does not record which seats an unanswered block or unblock concerned.
         Call::Block | Call::Unblock | Call::Read { .. } => return None,
     };
-    Some(width(call.call, runs.len()))
+    Some(revision_count(call.call, runs.len()))
 }
 
 pub(super) fn apply(
@@ -213,7 +216,7 @@ pub(super) fn apply(
 
 fn apply_pending(state: &mut State, at: usize, pending: &[Pending<'_>]) -> Result<(), String> {
     let call = &pending[at];
-    state.open.retain(|open| *open != at);
+    state.open_calls.retain(|open| *open != at);
     let runs = match call.call {
         Call::Place { .. } => call.runs,
         Call::Extend { hold } => return state.extend_unknown(hold),

@@ -1,4 +1,6 @@
 //! Checks that the order of revisions agrees with real time and with the log indexes.
+//!
+//! An item's *width* is the number of revisions that it consumed: positive for a write, and 0 for a read or rejection.
 
 use crate::history::check::attempts::{Item, ItemKind};
 
@@ -7,7 +9,10 @@ pub(super) fn check(items: &[Item<'_>]) -> Result<(), String> {
     // The latest invocation time and the highest log index among the items of lower revisions.
     let (mut invoked, mut index) = (0, 0);
     for group in items.chunk_by(|a, b| a.revision == b.revision) {
-        let changes = group.iter().filter(|item| item.width() > 0).count();
+        let changes = group
+            .iter()
+            .filter(|item| item.revision_count() > 0)
+            .count();
         if changes > 1 {
             return Err(format!(
                 "{} and {} have the same revision",
@@ -32,7 +37,7 @@ pub(super) fn check(items: &[Item<'_>]) -> Result<(), String> {
         }
         // No read of this revision may precede the write that created it.
         let change = &group[0];
-        if change.width() > 0 {
+        if change.revision_count() > 0 {
             let too_early = |item: &&Item<'_>| {
                 let before = |(at, changed): (u64, u64)| at < changed;
                 item.returned < change.invoke || item.index.zip(change.index).is_some_and(before)
@@ -47,7 +52,7 @@ pub(super) fn check(items: &[Item<'_>]) -> Result<(), String> {
             if !is_stale {
                 invoked = invoked.max(item.invoke);
             }
-            if item.width() > 0 {
+            if item.revision_count() > 0 {
                 index = index.max(item.index.unwrap_or(0));
             }
         }

@@ -2,7 +2,8 @@
 //! log time.
 //!
 //! The *width* of a change is the number of revisions that it consumes. A *phantom* is a hold whose response was lost
-//! and whose seats no later call reveals.
+//! and whose seats no later call reveals. A `Run` is a range of adjacent seats. A change takes one revision for each
+//! run that it moves, and one for its hold or order. `Call::Govern` changes the sale's phase or rules.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -50,7 +51,7 @@ pub(super) struct State {
     orders: HashMap<Id, (Vec<Run>, bool)>,
     hold_ends: HashMap<Id, HoldEnd>,
     /// The indexes of the calls with an unknown outcome that may still take effect.
-    pub open: Vec<usize>,
+    pub open_calls: Vec<usize>,
     /// The number of seat runs in each active phantom.
     phantoms: Vec<u64>,
     phantoms_placed: usize,
@@ -77,7 +78,7 @@ impl State {
             deadlines: BTreeSet::new(),
             orders: HashMap::new(),
             hold_ends: HashMap::new(),
-            open: (0..pending).collect(),
+            open_calls: (0..pending).collect(),
             phantoms: Vec::new(),
             phantoms_placed: 0,
         }
@@ -131,7 +132,8 @@ impl State {
     pub fn expire_unknown(&mut self, hold: Id) -> Result<(), String> {
         let not_before_ms = self.holds.get(&hold).map_or(0, |hold| hold.not_before_ms);
         self.now_ms = self.now_ms.max(not_before_ms);
-        self.end(hold, HoldEnd::Expired, Seat::Free).map(|_| ())
+        self.end_hold(hold, HoldEnd::Expired, Seat::Free)
+            .map(|_| ())
     }
 
     /// Records that a hold, which was placed now or later, cannot expire within `ttl_ms`.
@@ -154,7 +156,7 @@ impl State {
     /// Drops the pending calls that can no longer take effect, because their hold or order has ended.
     pub fn prune_pending(&mut self, pending: &[Pending<'_>]) {
         let (hold_ends, orders) = (&self.hold_ends, &self.orders);
-        self.open.retain(|at| match pending[*at].call {
+        self.open_calls.retain(|at| match pending[*at].call {
             Call::Place { hold } => pending[*at].runs.is_some() && !hold_ends.contains_key(&hold),
             Call::Extend { hold } | Call::Release { hold } | Call::Confirm { hold, .. } => {
                 !hold_ends.contains_key(&hold)
@@ -180,11 +182,11 @@ impl State {
             return Err("no hold is left to expire".to_owned());
         };
         self.now_ms = self.now_ms.max(deadline_ms);
-        self.end(id, HoldEnd::Expired, Seat::Free)?;
+        self.end_hold(id, HoldEnd::Expired, Seat::Free)?;
         Ok(())
     }
 
-    fn end(&mut self, id: Id, cause: HoldEnd, to: Seat) -> Result<Hold, String> {
+    fn end_hold(&mut self, id: Id, cause: HoldEnd, to: Seat) -> Result<Hold, String> {
         let Some(hold) = self.holds.remove(&id) else {
             let cause = self.hold_ends.get(&id);
             return Err(format!("hold {id} is not active ({cause:?})"));
@@ -284,14 +286,14 @@ impl State {
                 self.revision += 1;
             }
             Call::Release { hold } => {
-                let ended = self.end(hold, HoldEnd::Released, Seat::Free)?;
+                let ended = self.end_hold(hold, HoldEnd::Released, Seat::Free)?;
                 check_seats(&ended.runs, &done.runs)?;
             }
             Call::Confirm { hold, order } => {
                 if self.orders.contains_key(&order) {
                     return Err(format!("order {order} already exists"));
                 }
-                let ended = self.end(hold, HoldEnd::Confirmed, Seat::Sold)?;
+                let ended = self.end_hold(hold, HoldEnd::Confirmed, Seat::Sold)?;
                 check_seats(&ended.runs, &done.runs)?;
                 self.orders.insert(order, (ended.runs, true));
             }
@@ -321,8 +323,8 @@ impl State {
 
     /// Checks that `item` is legal in the current state, and applies it. All earlier revisions must have been applied.
     pub fn replay(&mut self, item: &Item<'_>) -> Result<(), String> {
-        if self.revision + item.width() != item.revision {
-            let before = item.revision - item.width().min(item.revision);
+        if self.revision + item.revision_count() != item.revision {
+            let before = item.revision - item.revision_count().min(item.revision);
             return Err(format!(
                 "no known call leads from revision {} to {before}",
                 self.revision
@@ -366,6 +368,7 @@ impl State {
             Reason::SeatTaken { section, seat } => match self.sections.get(usize::from(*section)) {
                 Some(Section::Seats(seats)) => {
                     let current = seats.get(*seat as usize);
+                    // A seat that looks free may be held by a phantom.
                     matches!(current, Some(Seat::Held | Seat::Sold))
                         || (current == Some(&Seat::Free) && !self.phantoms.is_empty())
                 }
@@ -391,6 +394,7 @@ impl State {
     }
 
     fn check_read(&self, view: &SeatView) -> Result<(), String> {
+        // Count the model's held, sold and blocked seats, in that order.
         let mut expected = [0_u64; 3];
         for section in &self.sections {
             match section {
@@ -420,7 +424,8 @@ impl State {
             // Phantoms may hold seats in addition to the known ones.
             let may_be_more = state == Seat::Held && !self.phantoms.is_empty();
             for run in runs {
-                shown += u64::from(run.2);
+                let Run(_, _, count) = run;
+                shown += u64::from(*count);
                 if !may_be_more && !self.has_state(*run, state) {
                     return Err(format!("{run:?} is not {state:?}"));
                 }

@@ -52,7 +52,8 @@ pub(super) fn revisions(revision: u64, changes: &[Change]) -> Result<(), Violati
     Ok(())
 }
 
-/// Checks that each paid order has one ticket of the right generation per place, and that other orders have none.
+/// Checks that each paid order has one ticket per seat or standing place, whose generation counts its reissues, and
+/// that other orders have none.
 fn check_tickets(sale: &Sale, reference: &Reference) -> Result<(), Violation> {
     let secret = reference.ticket_secret.map(|byte| [byte; 32]);
     if sale.ticket_secret() != secret {
@@ -110,6 +111,7 @@ pub(super) fn full(sale: &Sale, reference: &Reference) -> Result<(), Violation> 
     Ok(())
 }
 
+/// Compares one section. Its `planes` are bitmaps of the held, sold and blocked seats, or counts for general admission.
 fn check_seats(planes: Option<&SectionPlanes>, section: &Section) -> Result<(), Violation> {
     match (planes, section) {
         (

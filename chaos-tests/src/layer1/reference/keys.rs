@@ -26,6 +26,7 @@ pub(super) struct Keys {
     watermarks: BTreeMap<u32, u64>,
 }
 
+/// Returns the time at which a key was created. As in a UUIDv7, it is in the top 48 bits.
 fn key_time_ms(key: u128) -> u64 {
     (key >> 80) as u64
 }

@@ -1,4 +1,6 @@
 //! The reference model of buyer limits, channel quotas and rule validation. It checks a quota one seat at a time.
+//!
+//! A sales channel's *floor* is the number of seats reserved for it, and its *cap* is the most that it may use.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -40,6 +42,7 @@ impl Reference {
         })
     }
 
+    /// Returns a hold's lifetime: the requested one, else the channel's, else the sale's. Zero means not set.
     pub(super) fn ttl_ms(&self, channel: u16, requested_ms: u32) -> u64 {
         let channel_ms = self.channel(channel).hold_ttl_ms;
         u64::from(match (requested_ms, channel_ms) {
@@ -69,18 +72,18 @@ impl Reference {
         let [free, held, sold, _] = self.totals.map(i64::from);
         let channels = self.rules.channels.iter();
         let floors: i64 = channels.map(|rules| i64::from(rules.floor)).sum();
-        let beyond: i64 = self
+        let pool_used: i64 = self
             .usage
             .channels
             .iter()
             .map(|(channel, used)| beyond_floor(i64::from(*used), self.channel(*channel).floor))
             .sum();
         // A channel's floor is reserved for it. Seats beyond the floor come from a pool that all channels share.
-        let pool = ((free + held + sold - floors).max(0) - beyond).max(0);
+        let pool_left = ((free + held + sold - floors).max(0) - pool_used).max(0);
         let fits = |more: u32| {
             let total = used + i64::from(more);
             let more_beyond = beyond_floor(total, rules.floor) - beyond_floor(used, rules.floor);
-            total <= i64::from(rules.cap) && more_beyond <= pool
+            total <= i64::from(rules.cap) && more_beyond <= pool_left
         };
         // There is no need to count beyond the requested number.
         let left = (1..=quantity).take_while(|more| fits(*more)).count() as u32;

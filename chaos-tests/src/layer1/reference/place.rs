@@ -18,37 +18,41 @@ struct Picked {
 }
 
 impl Reference {
-    pub(super) fn place(&mut self, call: &Call, place: &HoldRequest) -> Result<Outcome, Rejection> {
+    pub(super) fn request(
+        &mut self,
+        call: &Call,
+        request: &HoldRequest,
+    ) -> Result<Outcome, Rejection> {
         if self.phase != Phase::Open {
             return Err(Rejection::NotOnSale { phase: self.phase });
         }
-        if self.holds.contains_key(&place.hold) {
+        if self.holds.contains_key(&request.hold) {
             return Err(Rejection::HoldIdInUse);
         }
-        let total = total_quantity(place).ok_or(Rejection::EmptyHold)?;
+        let total = total_quantity(request).ok_or(Rejection::EmptyHold)?;
         let max = self.rules.hold_seats_max;
         if total > max {
             return Err(Rejection::TooManySeats { asked: total, max });
         }
-        let ttl_ms = self.ttl_ms(call.channel, place.ttl_ms);
+        let ttl_ms = self.ttl_ms(call.channel, request.ttl_ms);
         let life_max_ms = u64::from(self.rules.hold_life_max_ms);
         if ttl_ms > life_max_ms {
             return Err(Rejection::ExtensionTooLong {
                 latest_deadline_ms: self.now_ms + life_max_ms,
             });
         }
-        self.sorted_seats(&place.seats)?;
-        for section in &place.sections {
+        self.sorted_seats(&request.seats)?;
+        for section in &request.sections {
             self.check_kind(*section, true)?;
         }
-        for line in &place.lines {
+        for line in &request.lines {
             if let HoldLine::General { section, .. } = line {
                 self.check_kind(*section, false)?;
             }
         }
-        self.check_limits(place.buyer, call.channel, total)?;
+        self.check_limits(request.buyer, call.channel, total)?;
         let mut picked = Picked::default();
-        let result = self.pick(place, &mut picked);
+        let result = self.pick(request, &mut picked);
         self.put_back(&picked);
         result?;
         picked.seats.sort();
@@ -56,17 +60,17 @@ impl Reference {
         self.move_seats(&runs, State::Free, State::Held);
         self.revision += 1;
         let deadline_ms = self.now_ms + ttl_ms;
-        self.usage.add(place.buyer, call.channel, total);
-        self.deadlines.insert((deadline_ms, place.hold));
+        self.usage.add(request.buyer, call.channel, total);
+        self.deadlines.insert((deadline_ms, request.hold));
         let hold = Hold {
-            buyer: place.buyer,
+            buyer: request.buyer,
             partner: call.partner,
             channel: call.channel,
             placed_at_ms: self.now_ms,
             deadline_ms,
             runs: runs.clone(),
         };
-        self.holds.insert(place.hold, hold);
+        self.holds.insert(request.hold, hold);
         Ok(self.done(deadline_ms, runs))
     }
 
@@ -81,9 +85,10 @@ impl Reference {
     }
 
     /// Temporarily marks the picked seats as sold, so that later lines skip them. `put_back` undoes this.
-    fn pick(&mut self, place: &HoldRequest, picked: &mut Picked) -> Result<(), Rejection> {
-        let (mut seats, mut sections) = (place.seats.as_slice(), place.sections.as_slice());
-        for line in &place.lines {
+    fn pick(&mut self, request: &HoldRequest, picked: &mut Picked) -> Result<(), Rejection> {
+        // The request has one flat list of seats and one of sections. Each line consumes its part from the front.
+        let (mut seats, mut sections) = (request.seats.as_slice(), request.sections.as_slice());
+        for line in &request.lines {
             match line {
                 HoldLine::Seats { count } => {
                     let (chosen, rest) = seats.split_at(usize::from(*count));
@@ -208,6 +213,7 @@ impl Reference {
         }
     }
 
+    /// Picks the best adjacent seats. If no run is long enough and `split` is set, seats the party in several groups.
     fn pick_best(
         &mut self,
         quantity: usize,
@@ -228,6 +234,7 @@ impl Reference {
             let longest = runs.iter().map(|(_, len)| *len).max().unwrap_or(0) as u16;
             return Err(Rejection::NotEnoughAdjacent { longest, free });
         };
+        // If all groups fit into one section, search only that section.
         let only = section.map(|section| [section as u16]);
         let narrowed = Filter {
             sections: only
@@ -245,9 +252,9 @@ impl Reference {
 }
 
 /// Returns the total quantity, or `None` if a line is empty or the lines do not match the seat and section lists.
-fn total_quantity(place: &HoldRequest) -> Option<u32> {
+fn total_quantity(request: &HoldRequest) -> Option<u32> {
     let (mut total, mut chosen, mut sections) = (0, 0, 0);
-    for line in &place.lines {
+    for line in &request.lines {
         let quantity = match line {
             HoldLine::Seats { count } => {
                 chosen += usize::from(*count);
@@ -268,7 +275,8 @@ fn total_quantity(place: &HoldRequest) -> Option<u32> {
         }
         total += u32::from(quantity);
     }
-    (total > 0 && chosen == place.seats.len() && sections == place.sections.len()).then_some(total)
+    (total > 0 && chosen == request.seats.len() && sections == request.sections.len())
+        .then_some(total)
 }
 
 /// Merges general-admission runs into one per section.

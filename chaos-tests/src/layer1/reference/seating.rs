@@ -22,6 +22,7 @@ pub struct Seat {
     wheelchair: bool,
     /// Whether this is a wheelchair space or a companion seat, which only accessible requests get.
     accessible: bool,
+    /// The cost of the seat: its distance from the focal point, plus any penalty. Lower is better.
     weight: u64,
     /// Whether the next seat is adjacent, and has the same category and accessibility.
     joins_next: bool,
@@ -159,6 +160,7 @@ impl Filter<'_> {
             && match self.category {
                 CategoryChoice::Any => true,
                 CategoryChoice::Exactly(category) => seat.category == category,
+                // The limit is on the price, and a higher category number is cheaper.
                 CategoryChoice::AtMost(category) => seat.category >= category,
             }
     }
@@ -197,6 +199,7 @@ pub(super) fn best(
     filter: &Filter<'_>,
     count: usize,
 ) -> Option<(usize, usize)> {
+    // The lowest `score` so far. Tuples compare in order, which gives the priorities in the module comment.
     let mut best: Option<(u32, u64, u32, u16, usize, usize)> = None;
     for (section, seats) in filter.seats(sections) {
         each_free_run(seats, |run_first, run| {
@@ -265,6 +268,7 @@ fn partitions(n: usize, max: usize) -> Vec<Vec<usize>> {
 /// Splits a party over several runs. Returns the section, if all groups fit into one, and the group sizes in descending
 /// order. Prefers the fewest groups, then a single section, then the most even sizes, then the first section.
 pub(super) fn split(runs: &[(usize, usize)], count: usize) -> Option<(Option<usize>, Vec<usize>)> {
+    // A scope is one section, or `None` for all of them, with the lengths of its free runs, longest first.
     let mut all_lens: Vec<usize> = runs.iter().map(|(_, len)| *len).collect();
     all_lens.sort_by(|a, b| b.cmp(a));
     let mut scopes: Vec<(Option<usize>, Vec<usize>)> = Vec::new();
@@ -280,6 +284,7 @@ pub(super) fn split(runs: &[(usize, usize)], count: usize) -> Option<(Option<usi
         }
     }
     scopes.push((None, all_lens));
+    // Each group needs a run of its own. Both lists are descending, so they can be compared pairwise.
     let fits = |sizes: &[usize], lens: &[usize]| {
         sizes.len() <= lens.len() && sizes.iter().zip(lens).all(|(size, len)| size <= len)
     };
@@ -287,6 +292,7 @@ pub(super) fn split(runs: &[(usize, usize)], count: usize) -> Option<(Option<usi
     for sizes in partitions(count, count) {
         for (scope, lens) in &scopes {
             if fits(&sizes, lens) {
+                // The lowest key wins, so negated ascending sizes prefer the split whose smallest group is largest.
                 let evenness: Vec<i64> = sizes.iter().rev().map(|size| -(*size as i64)).collect();
                 let key = (sizes.len(), scope.is_none(), evenness, *scope);
                 if best.as_ref().is_none_or(|(least, _)| key < *least) {

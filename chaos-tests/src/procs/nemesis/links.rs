@@ -143,14 +143,14 @@ impl Harness {
         Ok(frames.min(1))
     }
 
-    pub(super) fn shape(&mut self, active: &ActiveFault) -> Result<(), BoxError> {
+    pub(super) fn limit_bandwidth(&mut self, active: &ActiveFault) -> Result<(), BoxError> {
         self.cluster
             .network()?
-            .shape(active.nodes[0], KBIT_PER_S, QUEUE_LATENCY)
+            .limit_bandwidth(active.nodes[0], KBIT_PER_S, QUEUE_LATENCY)
     }
 
-    pub(super) fn unshape(&mut self, active: &ActiveFault) -> Result<u64, BoxError> {
-        let packets = self.cluster.network()?.unshape(active.nodes[0])?;
+    pub(super) fn unlimit_bandwidth(&mut self, active: &ActiveFault) -> Result<u64, BoxError> {
+        let packets = self.cluster.network()?.unlimit_bandwidth(active.nodes[0])?;
         Ok(packets.min(1))
     }
 }

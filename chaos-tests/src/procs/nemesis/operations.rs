@@ -1,4 +1,6 @@
 //! Performs maintenance during a sale: rolling restarts, leadership transfers, and draining or replacing nodes.
+//!
+//! A node's ID is its index plus one. Group 0 is the root group, which holds the cluster map and no sales.
 
 use std::time::{Duration, Instant};
 
@@ -47,6 +49,7 @@ impl Harness {
         self.wait("the transfer", |harness| Ok(harness.leader()? == to))?;
         self.run_for(Duration::from_millis(200))?;
         let recorder = self.shop.recorder();
+        // End the period 50 ms ago, because a gap is known only once a later write has been acknowledged.
         if let Some(gap) = recorder.longest_gap_ns(from, recorder.now_ns() - 50_000_000) {
             self.outages
                 .push((Kind::LeaderTransfer, Duration::from_nanos(gap)));

@@ -1,7 +1,7 @@
 //! Runs this version and an older one, the *second binary*, in one cluster, and tests the upgrade between them.
 //!
 //! New features must be refused until the upgrade is finished. After that, the older version must refuse the data
-//! directories.
+//! directories. The *log level* is the version of the replicated log's format, which finishing an upgrade raises.
 
 use std::path::{Path, PathBuf};
 

@@ -10,7 +10,7 @@ use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use tokio::time::sleep;
 use tools::load::connect::MachineClock;
-use tools::load::keys::Keys;
+use tools::load::keys::IdGenerator;
 
 use super::ShopContext;
 use super::call::{FinalOutcome, RetryPolicy, WriteRequest};
@@ -26,7 +26,7 @@ const READ_TIMEOUT: Duration = Duration::from_secs(1);
 struct Buyer<'a> {
     context: &'a ShopContext,
     rng: StdRng,
-    keys: Keys,
+    keys: IdGenerator,
     number: u32,
     /// The sale and ID of each paid order.
     orders: Vec<(u64, Id)>,
@@ -40,7 +40,7 @@ pub async fn buy(context: &ShopContext, number: u32, seed: u64) {
         context,
         rng: StdRng::seed_from_u64(seed),
         // IDs must differ between runs that have the same seed.
-        keys: Keys::new(rand::make_rng::<StdRng>().random(), &wall),
+        keys: IdGenerator::new(rand::make_rng::<StdRng>().random(), &wall),
         number,
         orders: Vec::new(),
     };
@@ -65,7 +65,7 @@ pub async fn buy(context: &ShopContext, number: u32, seed: u64) {
 impl Buyer<'_> {
     fn next_id(&mut self) -> u128 {
         self.keys.tick(tokio::time::Instant::now());
-        u128::from_be_bytes(self.keys.make())
+        u128::from_be_bytes(self.keys.next_id())
     }
 
     async fn purchase(&mut self, sale: u64) {
@@ -90,6 +90,7 @@ impl Buyer<'_> {
             FinalOutcome::Rejected(_) | FinalOutcome::Failed => return,
         };
         self.think(ttl_s).await;
+        // Sometimes release the hold (0 and 1), let it expire (2), or extend it before confirming (3).
         match self.rng.random_range(0..12) {
             0..=1 => {
                 let release = self.request(sale, Call::Release { hold });

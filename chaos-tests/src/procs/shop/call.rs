@@ -1,4 +1,7 @@
 //! Sends a buyer's request, retries it as necessary, and records each attempt with its outcome.
+//!
+//! The records are for the history checker. In them, `asked` is the seats that a hold requested, `Seen` is the result
+//! of a read, and a `Run` is a section, a first seat and a number of seats.
 
 use std::time::{Duration, Instant};
 
@@ -397,6 +400,7 @@ fn parse_seats(reply: &pb::GetSeatsResponse) -> SeatView {
         ];
         for (bitmap, count, to) in places {
             to.extend(runs_of_bitmap(number, section.seat_count, bitmap));
+            // General admission has a count instead of a bitmap.
             if count > 0 {
                 to.push(Run(number, 0, count as u16));
             }

@@ -50,6 +50,7 @@ impl Recorder {
     pub fn record(&self, op: Op) {
         let mut state = self.state();
         if let (Outcome::Done(done), Some(returned)) = (&op.outcome, op.returned) {
+            // `Govern` is an operator's command, which does not show that buyers are being served.
             if op.call != Call::Govern {
                 state.acknowledged.push(returned);
                 self.write_count.fetch_add(1, Ordering::Relaxed);

@@ -52,7 +52,7 @@ impl Nemesis {
                 vec![unmount, Step::Wait(pause), mount]
             }
             Kind::CopiedDataDir => {
-                let mut others = sim.up();
+                let mut others = sim.running_nodes();
                 others.retain(|id| *id != node);
                 let copy = Step::MountCopy(node, self.choose(&others)?, downtime);
                 vec![

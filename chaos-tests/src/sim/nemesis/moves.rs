@@ -23,7 +23,7 @@ pub(super) struct Moves {
 
 impl Moves {
     pub fn unfinished(&self) -> Option<String> {
-        let pending = (!self.calls.is_empty()).then(|| "a move has no answer".to_owned());
+        let pending = (!self.calls.is_empty()).then(|| "a move request is pending".to_owned());
         self.in_progress.clone().or(pending)
     }
 }
@@ -62,15 +62,20 @@ impl Nemesis {
         if !self.plan.faults.contains(&Kind::MoveSale) {
             return;
         }
+        // Count the committed moves, and keep only the calls that are still pending.
         self.moves.calls.retain_mut(|call| {
             let answer = call.try_recv();
             self.counts.add(Kind::MoveSale, (answer == Ok(true)).into());
             answer == Err(TryRecvError::Empty)
         });
-        let handles = sim.up().into_iter().filter_map(|id| sim.handle(id));
+        let handles = sim
+            .running_nodes()
+            .into_iter()
+            .filter_map(|id| sim.handle(id));
         let newest = handles
             .map(|handle| handle.cluster.map())
             .max_by_key(|map| map.version);
+        // `stays` maps each sale to its group assignment.
         self.moves.in_progress = newest.and_then(|map| {
             let (sale, assignment) = map
                 .stays

@@ -29,7 +29,7 @@ impl Nemesis {
                 Some(format!("n{node}"))
             }
             Kind::KillAll => {
-                let nodes = sim.up();
+                let nodes = sim.running_nodes();
                 for node in &nodes {
                     let until = self.restart_time(sim);
                     sim.kill(*node, Some(until));
@@ -40,7 +40,7 @@ impl Nemesis {
                 let node = self.random_node(sim)?;
                 self.schedule_power_cut(sim, kind, vec![node])
             }
-            Kind::PowerCutAll => self.schedule_power_cut(sim, kind, sim.up()),
+            Kind::PowerCutAll => self.schedule_power_cut(sim, kind, sim.running_nodes()),
             Kind::GracefulRestart => {
                 let node = self.random_node(sim)?;
                 let done = sim.spawn_on(
@@ -210,7 +210,7 @@ impl Nemesis {
             return None;
         }
         let group = self.rng.random_range(1..=self.plan.sale_groups);
-        let up = sim.up();
+        let up = sim.running_nodes();
         let leads = |id: &NodeId| {
             let handle = sim.handle(*id);
             handle.is_some_and(|handle| handle.cluster.leader(group) == Some(*id))
@@ -257,7 +257,7 @@ impl Nemesis {
             sync_ms: Some(20..80),
             ..self.plan.disk.clone()
         };
-        for id in sim.up() {
+        for id in sim.running_nodes() {
             sim.computers[&id].snapshot_disk.set_faults(slow.clone());
         }
         self.take_snapshots(sim, node);
@@ -284,7 +284,7 @@ impl Nemesis {
             let names = sim.computers[id].snapshot_disk.names();
             names.iter().any(|name| name.ends_with(".tmp"))
         };
-        let Some(node) = sim.up().into_iter().find(is_writing) else {
+        let Some(node) = sim.running_nodes().into_iter().find(is_writing) else {
             return;
         };
         let until = self.restart_time(sim);

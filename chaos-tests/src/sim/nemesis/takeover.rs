@@ -21,6 +21,7 @@ impl Nemesis {
         if self.maintenance.is_some() || !self.removed.is_empty() {
             return None;
         }
+        // The cluster starts in the west, and each completed takeover switches sides.
         let site = [EAST, WEST][self.counts.get(kind) as usize % 2];
         let steps = if kind == Kind::PlannedTakeover {
             vec![Step::TakeOver(site)]

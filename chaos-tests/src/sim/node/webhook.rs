@@ -53,7 +53,8 @@ async fn receive(
         timestamp: header("webhook-timestamp"),
         signature: header("webhook-signature"),
     };
-    let Ok((payment, commands)) = provider.read(headers, request.body(), now_ms) else {
+    let Ok((payment, commands)) = provider.read_sandbox_webhook(headers, request.body(), now_ms)
+    else {
         return (401, Vec::new());
     };
     for command in commands {

@@ -3,11 +3,11 @@
 use bytes::Bytes;
 use hyper::Request;
 use payments::PaymentId;
-use payments::sandbox::{AskRefund, PAYMENTS, REFUNDS, RefundState};
+use payments::sandbox::{CreateRefund, PAYMENTS, REFUNDS, RefundState};
 use rand::RngExt as _;
 
 use super::ledger::is_reversed_outside;
-use super::{Bank, Event, Provider, SECRET};
+use super::{Event, Provider, ProviderState, SECRET};
 use crate::sim::coverage::Activity;
 use crate::sim::http::Reply;
 
@@ -40,7 +40,7 @@ impl Provider {
     }
 }
 
-impl Bank {
+impl ProviderState {
     fn reply(&mut self, now_ms: u64, request: &Request<Bytes>) -> Reply {
         if !self.is_healed && self.rng.random_range(0..8) == 0 {
             self.count(Activity::RateLimit);
@@ -79,9 +79,10 @@ impl Bank {
     /// Starts a refund with a random outcome. Returns `None` if the request is invalid or the charge is unknown.
     fn refund(&mut self, now_ms: u64, body: &[u8]) -> Option<PaymentId> {
         use RefundState::{Done, Failed, Pending};
-        let request: AskRefund = serde_json::from_slice(body).ok()?;
+        let request: CreateRefund = serde_json::from_slice(body).ok()?;
         let id = request.payment.parse().ok()?;
-        let (state, end) = match self.rng.random_range(0..10) {
+        // The state that is reported now, and the one to which the refund changes later, if any.
+        let (state, later_state) = match self.rng.random_range(0..10) {
             // A third failure would wait for staff, whom the simulation lacks.
             _ if self.is_healed || request.number >= 2 => (Done, None),
             0 => (Failed, None),
@@ -102,7 +103,7 @@ impl Bank {
         {
             self.notify_reliably(now_ms, id);
         }
-        if let (true, Some(state)) = (is_new, end) {
+        if let (true, Some(state)) = (is_new, later_state) {
             self.schedule(now_ms, 1_000..15_000, Event::Refund { id, request, state });
         }
         Some(id)

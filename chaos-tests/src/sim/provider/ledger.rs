@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use payments::PaymentId;
 use payments::sandbox::{
-    AskRefund, Charge, Dispute, DisputeState, OutsideRefund, PaymentStatus, Refund, RefundState,
+    Charge, CreateRefund, Dispute, DisputeState, OutsideRefund, PaymentStatus, Refund, RefundState,
 };
 
 #[derive(Clone, Debug, Default)]
@@ -91,13 +91,16 @@ impl ProviderLedger {
 
     /// Refunds a fraction of what is left, and returns whether there was anything.
     pub fn refund_outside(&mut self, id: PaymentId, divisor: i64) -> bool {
-        let Some(charge) = self.first_charge(id).filter(|it| it.left() >= divisor) else {
+        let Some(charge) = self
+            .first_charge(id)
+            .filter(|it| it.remaining_amount() >= divisor)
+        else {
             return false;
         };
         charge.outside.push(OutsideRefund {
             id: format!("re_{}", charge.outside.len()),
             state: RefundState::Done,
-            amount: charge.left() / divisor,
+            amount: charge.remaining_amount() / divisor,
             is_reversal: false,
             overlaps_dispute: false,
         });
@@ -105,8 +108,8 @@ impl ProviderLedger {
     }
 
     pub fn open_dispute(&mut self, id: PaymentId) {
-        if let Some(charge) = self.first_charge(id).filter(|it| it.left() > 0) {
-            let (state, amount) = (DisputeState::Open, charge.left());
+        if let Some(charge) = self.first_charge(id).filter(|it| it.remaining_amount() > 0) {
+            let (state, amount) = (DisputeState::Open, charge.remaining_amount());
             charge.dispute = Some(Dispute {
                 state,
                 amount,
@@ -148,7 +151,7 @@ impl ProviderLedger {
     pub fn refund(
         &mut self,
         id: PaymentId,
-        request: &AskRefund,
+        request: &CreateRefund,
         state: RefundState,
     ) -> Option<bool> {
         let account = self.accounts.get_mut(&id)?;
@@ -159,7 +162,7 @@ impl ProviderLedger {
             return Some(false);
         }
         let amount = request.amount.unwrap_or(charge.amount);
-        if amount > charge.left() {
+        if amount > charge.remaining_amount() {
             // The sale may not know of the dispute or dashboard refund yet.
             if is_reversed_outside(charge) {
                 return Some(false);
@@ -177,7 +180,7 @@ impl ProviderLedger {
     }
 
     /// Sets a refund's final state, even if it was already reported as done.
-    pub fn end_refund(&mut self, id: PaymentId, request: &AskRefund, state: RefundState) {
+    pub fn end_refund(&mut self, id: PaymentId, request: &CreateRefund, state: RefundState) {
         let charges = self.accounts.get_mut(&id).map(|it| &mut it.charges);
         let mut charges = charges.into_iter().flatten();
         let charge = charges.find(|charge| charge.id == request.charge);
@@ -208,8 +211,8 @@ mod tests {
         ledger
     }
 
-    fn request(number: u16) -> AskRefund {
-        AskRefund {
+    fn request(number: u16) -> CreateRefund {
+        CreateRefund {
             payment: ID.to_string(),
             charge: "ch_1".into(),
             number,

@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use cluster::types::NodeId;
-use onsale_engine::forward::{Forward, Hop};
+use onsale_engine::forward::{ForwardedRequest, HttpForwarder};
 use payments::PaymentId;
 use payments::signature::standard;
 use rand::RngExt as _;
 use tokio::time::timeout;
 
-use super::{Bank, Event, HOST, Provider, SECRET};
+use super::{Event, HOST, Provider, ProviderState, SECRET};
 use crate::sim::computer::START_MS;
 use crate::sim::coverage::Activity;
 use crate::sim::node::webhook::{PATH, address};
@@ -27,7 +27,7 @@ pub(super) struct Webhook {
     must_deliver: bool,
 }
 
-impl Bank {
+impl ProviderState {
     /// Schedules zero to three webhooks with the payment's current status.
     pub(super) fn notify(&mut self, now_ms: u64, id: PaymentId) {
         let times = self.rng.random_range(0..4);
@@ -70,7 +70,7 @@ impl Bank {
 }
 
 impl Provider {
-    pub(super) async fn send(self, forward: Forward, node: NodeId, webhook: Webhook) {
+    pub(super) async fn send(self, forward: HttpForwarder, node: NodeId, webhook: Webhook) {
         let timestamp = ((START_MS + self.inner.now.ms()) / 1_000).to_string();
         let signature = standard::sign(SECRET.as_bytes(), "news", &timestamp, &webhook.body);
         let headers = [
@@ -79,7 +79,7 @@ impl Provider {
             ("webhook-signature", signature.as_str()),
         ];
         let headers = headers.map(|(name, value)| (name.to_owned(), value.to_owned()));
-        let hop = Hop {
+        let hop = ForwardedRequest {
             method: "POST".into(),
             path_and_query: PATH.replace("{provider}", HOST),
             headers: headers.to_vec(),

@@ -1,5 +1,9 @@
 //! Joins the log entries of a moved sale from all its groups into one sequence. It ignores the state that the moves
 //! copied, so the replay shows whether those copies were correct.
+//!
+//! A sale's moves are numbered. A move first *fences* the sale in its old group, which then ignores its commands. It
+//! either aborts and *lifts* the fence, or *opens* the sale in the new group and *discards* the old copy. A *part* is
+//! the portion of a log entry that concerns one sale.
 
 use std::collections::BTreeMap;
 
@@ -38,6 +42,7 @@ impl MoveTracker {
             }
             return (state.fenced_by == 0).then_some(part);
         };
+        // Steps may be repeated or arrive late, so each counts only if its move number fits the current state.
         match step.as_ref()? {
             Step::Fence(fence) if state.fenced_by == 0 && fence.came_by == state.arrived_by => {
                 state.fenced_by = *number;

@@ -1,4 +1,7 @@
 //! Chooses the room operator's commands, retries each with one key until it is answered, and records its effect.
+//!
+//! `slot` is a waiting room's index in `rooms`. Its `generation` changes when a command starts or ends, so that a check
+//! which overlaps a command can be discarded.
 
 use std::fmt;
 use std::time::Duration;
@@ -16,6 +19,7 @@ use crate::sim::setup::{Decision, submit};
 use crate::sim::shop::key;
 use crate::sim::simulator::Simulator;
 
+/// A removal cites the number of the rule that the visitor broke, from 1 to this.
 const REMOVAL_RULES: u32 = 9;
 
 pub(super) struct PendingAction {
@@ -30,8 +34,15 @@ pub(super) struct PendingAction {
 pub(super) enum Action {
     Pause(bool),
     Close(bool),
-    Move { open_at_ms: u64 },
-    Remove { visitor: u128, reason: u32 },
+    /// Changes the opening time.
+    Reschedule {
+        open_at_ms: u64,
+    },
+    Remove {
+        visitor: u128,
+        reason: u32,
+    },
+    /// Publishes the public random value for the shuffle.
     Beacon(Hash),
 }
 
@@ -42,7 +53,7 @@ impl Action {
             Action::Pause(false) => Activity::Resume,
             Action::Close(true) => Activity::Close,
             Action::Close(false) => Activity::Reopen,
-            Action::Move { .. } => Activity::Move,
+            Action::Reschedule { .. } => Activity::Move,
             Action::Remove { .. } => Activity::Remove,
             Action::Beacon(_) => Activity::Beacon,
         }
@@ -56,7 +67,7 @@ impl fmt::Display for Action {
             Action::Pause(false) => write!(f, "resume"),
             Action::Close(true) => write!(f, "close"),
             Action::Close(false) => write!(f, "reopen"),
-            Action::Move { open_at_ms } => write!(f, "open at {}", open_at_ms - START_MS),
+            Action::Reschedule { open_at_ms } => write!(f, "open at {}", open_at_ms - START_MS),
             Action::Remove { visitor, reason } => write!(f, "remove {visitor:x} by rule {reason}"),
             Action::Beacon(_) => write!(f, "beacon"),
         }
@@ -112,7 +123,7 @@ impl RoomOperator {
             5..=7 if expected.is_lobby_open => {
                 let later_ms = self.rng.random_range(1_500..8_000);
                 let open_at_ms = START_MS + sim.now.ms() + later_ms;
-                (open_at_ms >= expected.lobby_at_ms).then_some(Action::Move { open_at_ms })
+                (open_at_ms >= expected.lobby_at_ms).then_some(Action::Reschedule { open_at_ms })
             }
             8 => self.removal(sale),
             _ => None,
@@ -211,7 +222,7 @@ impl RoomOperator {
         let command = match pending.action {
             Action::Pause(is_paused) => set(is_paused, expected.is_closed),
             Action::Close(is_closed) => set(expected.is_paused, is_closed),
-            Action::Move { open_at_ms } => Command::MoveRoom {
+            Action::Reschedule { open_at_ms } => Command::MoveRoom {
                 lobby_at_ms: expected.lobby_at_ms,
                 open_at_ms,
             },
@@ -252,9 +263,9 @@ impl RoomOperator {
             Decision::Done { log_index } => log_index,
             Decision::Rejected(rejection) => {
                 // The lobby may close before it is rescheduled, and a visitor may leave before being removed.
-                let may_fail = matches!(action, Action::Move { .. } | Action::Remove { .. });
+                let may_fail = matches!(action, Action::Reschedule { .. } | Action::Remove { .. });
                 if !may_fail {
-                    self.shop.violation(format!(
+                    self.shop.report_violation(format!(
                         "room of sale {sale}: {action} was rejected: {rejection:?}"
                     ));
                 }
@@ -263,6 +274,7 @@ impl RoomOperator {
         };
         expected.index = log_index;
         self.counts.add(action.kind(), 1);
+        // Forget the recorded number of admitted or joined visitors. It is constant only within one pause or closure.
         match action {
             Action::Pause(is_paused) => (expected.is_paused, expected.released) = (is_paused, None),
             Action::Close(is_closed) => {
@@ -271,7 +283,7 @@ impl RoomOperator {
                     self.shop.history().queue.note_reopened(sale, now_ms);
                 }
             }
-            Action::Move { open_at_ms } => expected.open_at_ms = open_at_ms,
+            Action::Reschedule { open_at_ms } => expected.open_at_ms = open_at_ms,
             Action::Remove { visitor, .. } => {
                 let mut history = self.shop.history();
                 if let Some(record) = history.queue.visitors.get_mut(&(sale, visitor)) {

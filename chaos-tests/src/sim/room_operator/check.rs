@@ -1,5 +1,6 @@
 //! Reads a waiting room from a random node between two operator commands, and compares it with the expected state. Also
-//! schedules the beacon when the room waits for one.
+//! schedules the *beacon*, a public random value for the shuffle, when the room waits for one. `slot` is a room's index
+//! in `rooms`.
 
 use std::time::Duration;
 
@@ -57,6 +58,7 @@ impl RoomOperator {
             Err(TryRecvError::Empty) if check.deadline > sim.elapsed() => return,
             Err(TryRecvError::Empty) => None,
         };
+        // The generation changes with each command. A read that overlapped one could show either state, so drop it.
         let (node, is_current) = (check.node, check.generation == room.generation);
         room.check = None;
         let Some((index, report)) = reply.filter(|_| is_current) else {
@@ -68,7 +70,7 @@ impl RoomOperator {
         expected.is_lobby_open = report.room.phase == RoomPhase::Gathering;
         let awaits_beacon = report.room.phase == RoomPhase::AwaitsBeacon;
         if let Some(mismatch) = mismatch {
-            self.shop.violation(format!(
+            self.shop.report_violation(format!(
                 "room of sale {sale} on n{node} at {index}: {mismatch}"
             ));
         }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use actors::sale::RoomReport;
-use domain::waiting_room::pace::Ceilings;
+use domain::waiting_room::pace::AdmissionLimits;
 
 use super::action::PendingAction;
 use super::check::PendingCheck;
@@ -26,12 +26,14 @@ pub(super) struct Expected {
     pub(super) index: u64,
     pub(super) is_paused: bool,
     pub(super) is_closed: bool,
-    pub(super) ceilings: Ceilings,
+    /// The operator's limits on admission, which every `SetRoom` command must repeat.
+    pub(super) ceilings: AdmissionLimits,
     pub(super) open_at_ms: u64,
     pub(super) lobby_at_ms: u64,
     /// The admission count during a pause, and the join count during a closure. Neither may change meanwhile.
     pub(super) released: Option<u64>,
     pub(super) joined: Option<u64>,
+    /// Whether the public random value for the shuffle has yet to be published.
     pub(super) needs_beacon: bool,
     /// Whether the lobby was open at the last read.
     pub(super) is_lobby_open: bool,
@@ -92,17 +94,18 @@ impl Expected {
                 "paused, closed, opening and lobby are {actual:?}, but should be {expected:?}"
             ));
         }
+        // The first read during a pause or closure records the count, and later reads must match it.
         let (released, joined) = (room.census.released, room.census.joined);
         if self.is_paused && *self.released.get_or_insert(released) != released {
             let before = self.released;
             return Some(format!(
-                "{released} were let in, {before:?} before, while it was paused"
+                "admissions went from {before:?} to {released} while it was paused"
             ));
         }
         if self.is_closed && *self.joined.get_or_insert(joined) != joined {
             let before = self.joined;
             return Some(format!(
-                "{joined} have come, {before:?} before, while it was closed"
+                "joins went from {before:?} to {joined} while it was closed"
             ));
         }
         None

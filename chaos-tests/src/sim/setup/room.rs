@@ -5,7 +5,7 @@ use std::sync::Arc;
 use cluster::map::PassKey as StoredKey;
 use domain::command::Command;
 use domain::ids::ChannelId;
-use domain::waiting_room::pace::Ceilings;
+use domain::waiting_room::pace::AdmissionLimits;
 use domain::waiting_room::shuffle::Seed;
 use domain::waiting_room::{LaneRules, Plan as RoomPlan};
 use onsale_auth::pass::PassKey;
@@ -57,7 +57,7 @@ pub fn install_key(key: PassKey) -> Change {
         public,
         made_at_ms,
     };
-    Change::PutPassKey(key.put())
+    Change::PutPassKey(key.to_proto())
 }
 
 /// The keys with which partners sign their own tokens for a sale.
@@ -77,6 +77,7 @@ impl PartnerKeys {
         let mut rng = StdRng::seed_from_u64(plan.seed ^ SEED ^ sale << 16);
         let mut key = || PassKey::new(rng.random(), START_MS);
         let keys = [key(), key()];
+        // Each pair says whether the partner uses the key, and then has the key.
         let [own_room, enqueue] = keys.map(|key| (rng.random_bool(0.5), key));
         PartnerKeys {
             // The hoarding bot needs these tokens to place holds.
@@ -111,7 +112,7 @@ pub fn enable(sim: &mut Simulator, plan: &Arc<Plan>, sale: u64) -> Result<(), St
     let now_ms = START_MS + sim.now.ms();
     room.lobby_at_ms += now_ms;
     room.open_at_ms += now_ms;
-    retry(sim, "the room is armed", |sim| {
+    retry(sim, "the room is enabled", |sim| {
         let room = room.clone();
         sim.run_on(FIRST_NODE, STEP_TIMEOUT, move |handle| async move {
             submit_opening(&handle, sale, Command::OpenRoom(Box::new(room))).await
@@ -134,7 +135,7 @@ pub fn draw(plan: &Plan, sale: u64) -> RoomPlan {
         ceilings: ceilings(&mut rng),
         lanes: lanes(&mut rng),
     };
-    // Only an operator can publish the beacon.
+    // The beacon is a public random value for the shuffle. Only an operator can publish it.
     room.waits_for_beacon = plan.operators && rng.random_bool(0.4);
     if plan.detects_bots() {
         let slow = LaneRules {
@@ -147,16 +148,18 @@ pub fn draw(plan: &Plan, sale: u64) -> RoomPlan {
     room
 }
 
-fn ceilings(rng: &mut StdRng) -> Ceilings {
-    Ceilings {
+/// Draws optional limits on admissions per minute, and on visitors who are checking out at once (`at_the_desk`).
+fn ceilings(rng: &mut StdRng) -> AdmissionLimits {
+    AdmissionLimits {
         per_minute: rng.random_bool(0.3).then(|| rng.random_range(30..=600)),
         at_the_desk: rng.random_bool(0.3).then(|| rng.random_range(1..=10)),
-        ..Ceilings::default()
+        ..AdmissionLimits::default()
     }
 }
 
 /// Returns a general lane, sometimes preceded by one for the club or for members.
 fn lanes(rng: &mut StdRng) -> Vec<LaneRules> {
+    // A lane takes the visitors of a channel or priority class, and gets a share of admissions by its weight.
     let lane = |channel, class, weight| LaneRules {
         channel,
         class,

@@ -1,4 +1,7 @@
 //! Makes the waiting-room calls that join, leave and claim a pass, and checks each response against earlier ones.
+//!
+//! A *pass* is the signed token that lets an admitted visitor buy. `number` is a visitor's queue number. A visitor *may
+//! be gone* after an attempt to leave or to remove them, which excuses some contradictions.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -46,7 +49,7 @@ impl QueueOutcome {
 pub const PARTY_MAX: u16 = 3;
 
 impl Shop {
-    pub(super) fn admission(&self, node: NodeId) -> AdmissionServiceClient<Channel> {
+    pub(super) fn admission_client(&self, node: NodeId) -> AdmissionServiceClient<Channel> {
         AdmissionServiceClient::new(self.inner.connections.get(node))
     }
 
@@ -66,7 +69,7 @@ impl Shop {
             event_id,
             visitor: id(visitor),
             priority_class: class_of(visitor),
-            party_size: party_of(visitor),
+            party_size: party_size_of(visitor),
             enqueue_token: self.enqueue_token(partner, event_id, visitor),
             ..pb::JoinRequest::default()
         };
@@ -94,12 +97,12 @@ impl Shop {
                     .await
                     .map(|_| ())
             } else {
-                let mut admission = self.admission(node);
+                let mut admission = self.admission_client(node);
                 let call = admission.join(self.request_as(partner, message));
                 call.await.map(|_| ())
             }
         };
-        let outcome = match self.timed("join", node, call).await {
+        let outcome = match self.call_with_timeout("join", node, call).await {
             Ok(()) => QueueOutcome::Done,
             Err(status) => {
                 self.check_refusal(node, event_id, revision, &status);
@@ -123,15 +126,16 @@ impl Shop {
             event_id,
             visitors: visitors.iter().copied().map(id).collect(),
             priority_class: visitors.first().map_or(0, |first| class_of(*first)),
-            party_sizes: visitors.iter().copied().map(party_of).collect(),
+            party_sizes: visitors.iter().copied().map(party_size_of).collect(),
             enqueue_tokens: self.enqueue_tokens(partner, event_id, visitors),
         };
-        let mut admission = self.admission(node);
+        let mut admission = self.admission_client(node);
         let call = admission.join_many(self.request_as(partner, message));
-        let outcomes = match self.timed("join_many", node, call).await {
+        let outcomes = match self.call_with_timeout("join_many", node, call).await {
             Ok(reply) => {
                 let mut outcomes = vec![QueueOutcome::Done; visitors.len()];
                 for refused in reply.into_inner().refused {
+                    // `at` is the visitor's index in the request, and `again` means that a retry may succeed.
                     outcomes[refused.at as usize] = match refused.reason.as_str() {
                         "UNKNOWN_OUTCOME" => QueueOutcome::Unknown,
                         _ if refused.again => QueueOutcome::Failed,
@@ -162,9 +166,9 @@ impl Shop {
         };
         let revision = self.known_revision(event_id);
         self.history().queue.note_leaving(event_id, visitor);
-        let mut admission = self.admission(node);
+        let mut admission = self.admission_client(node);
         let call = admission.leave(self.request_as(partner, message));
-        let outcome = match self.timed("leave", node, call).await {
+        let outcome = match self.call_with_timeout("leave", node, call).await {
             Ok(_) => QueueOutcome::Done,
             Err(status) => {
                 self.check_refusal(node, event_id, revision, &status);
@@ -189,9 +193,9 @@ impl Shop {
             event_id,
             visitor: id(visitor),
         };
-        let mut admission = self.admission(node);
+        let mut admission = self.admission_client(node);
         let call = admission.claim(self.request_as(partner, message));
-        let pass = match self.timed("claim", node, call).await {
+        let pass = match self.call_with_timeout("claim", node, call).await {
             Ok(reply) => reply.into_inner().pass_token,
             Err(status) => {
                 let code = reason(&status).unwrap_or_default();
@@ -200,7 +204,7 @@ impl Shop {
                 // The admission was already reported, so even a lagging replica must not deny it.
                 let may_be_gone = self.may_be_gone(event_id, visitor);
                 if code == "QUEUE_REQUIRED" && !may_be_gone {
-                    self.violation(format!(
+                    self.report_violation(format!(
                         "sale {event_id}: n{node} denies that visitor {visitor:x} was admitted, as reported earlier"
                     ));
                 }
@@ -257,14 +261,14 @@ impl Shop {
         };
         let mut sales = SalesServiceClient::new(self.inner.connections.get(node));
         let call = sales.place_hold(self.request_as(partner, message));
-        let actual = match self.timed("intrude", node, call).await {
+        let actual = match self.call_with_timeout("intrude", node, call).await {
             Ok(reply) => format!("{:?}", reply.into_inner()),
             Err(status) => match classify(&status) {
                 Attempt::Rejected(reason) if !expected.contains(&reason.as_str()) => reason,
                 _ => return,
             },
         };
-        self.violation(format!(
+        self.report_violation(format!(
             "sale {event_id}: n{node} received a hold without a valid pass, \
              expected {expected:?}, but returned {actual}"
         ));
@@ -287,8 +291,8 @@ impl Shop {
         record.is_some_and(|record| record.may_be_gone())
     }
 
-    pub fn violation(&self, violation: String) {
-        self.history().violations.push(violation);
+    pub fn report_violation(&self, report_violation: String) {
+        self.history().violations.push(report_violation);
     }
 
     /// Traces the outcome of joining or leaving, and records a successful join.
@@ -341,7 +345,7 @@ fn claims_of(pass: &str) -> Option<&str> {
 }
 
 /// Returns the size of a visitor's party.
-pub fn party_of(visitor: u128) -> u32 {
+pub fn party_size_of(visitor: u128) -> u32 {
     match visitor / 4 % 4 {
         2 => 2,
         3 => PARTY_MAX.into(),

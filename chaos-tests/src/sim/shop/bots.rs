@@ -16,7 +16,7 @@ use tonic::Status;
 use tonic_types::StatusExt as _;
 
 use super::Shop;
-use super::admission::{QueueOutcome, class_of, party_of};
+use super::admission::{QueueOutcome, class_of, party_size_of};
 use super::connections::Partner;
 use super::history::{Admitted, Intent, Line, Outcome};
 use super::request::id;
@@ -81,25 +81,26 @@ impl Shop {
         };
         let nodes = [first, *second];
         let start_ms = self.now_ms();
-        let mut puzzles: Vec<Challenge> = Vec::new();
+        let mut challenges: Vec<Challenge> = Vec::new();
         for node in nodes {
             match self
                 .provoke_challenge(node, sale, device, visitor, is_healed)
                 .await
             {
-                Some(puzzle) => puzzles.push(puzzle),
+                Some(challenge) => challenges.push(challenge),
                 None => return,
             }
         }
-        let [first, second] = &puzzles[..] else {
+        let [first, second] = &challenges[..] else {
             return;
         };
+        // Both nodes must issue the same challenge, unless a ten-minute boundary may lie between the two calls.
         let slot = |ms: u64| (START_MS + ms) / SLOT_MS;
         let is_one_slot =
             slot(start_ms.saturating_sub(CLOCK_SKEW_MS)) == slot(self.now_ms() + CLOCK_SKEW_MS);
         if first.text != second.text && is_one_slot && is_healed {
-            self.violation(format!(
-                "sale {sale}: n{} and n{} ask visitor {visitor:x} for {puzzles:?}",
+            self.report_violation(format!(
+                "sale {sale}: n{} and n{} ask visitor {visitor:x} for {challenges:?}",
                 nodes[0], nodes[1]
             ));
         }
@@ -111,7 +112,7 @@ impl Shop {
         if is_healed {
             let result = self.try_join(nodes[1], sale, visitor, Some(device), BAD_SOLUTION);
             if let Join::Passed(outcome) = result.await {
-                self.violation(format!(
+                self.report_violation(format!(
                     "sale {sale}: n{} accepts a wrong solution from visitor {visitor:x}: {outcome:?}",
                     nodes[1]
                 ));
@@ -138,21 +139,22 @@ impl Shop {
             let is_last = count > BOT_LIMITS.device_per_min;
             let joiner = if is_last { visitor } else { self.key() };
             match self.try_join(node, sale, joiner, Some(device), b"").await {
-                Join::Passed(_) if is_last && is_healed => self.violation(format!(
+                Join::Passed(_) if is_last && is_healed => self.report_violation(format!(
                     "sale {sale}: n{node} does not challenge visitor {visitor:x}, the {count}th with one device"
                 )),
                 Join::Passed(_) => {}
-                Join::Challenged(puzzle) => {
-                    // Joins at a faster than human rate count twice.
+                Join::Challenged(challenge) => {
+                    // Joins at a faster than human rate count twice. A challenge is premature if the device is within
+                    // its limit even when every join but the first is counted that way.
                     if count * 2 - 1 <= BOT_LIMITS.device_per_min {
-                        self.violation(format!(
-                            "sale {sale}: n{node} asks the {count}th with one device for {puzzle:?}"
+                        self.report_violation(format!(
+                            "sale {sale}: n{node} challenges a device after only {count} joins: {challenge:?}"
                         ));
                     }
-                    self.check_hardness(node, sale, &puzzle);
+                    self.check_hardness(node, sale, &challenge);
                     self.history().coverage.add(Activity::SuspectDevice, 1);
                     if is_last {
-                        return Some(puzzle);
+                        return Some(challenge);
                     }
                 }
                 Join::Unknown => return None,
@@ -163,6 +165,7 @@ impl Shop {
 
     /// Keeps joining from one device, and checks that the next visitor is put in the slow lane.
     async fn test_slow_lane(&self, rng: &mut StdRng, node: NodeId, sale: u64, device: u128) {
+        // `slow_beyond` is the multiple of the device limit beyond which visitors go to the slow lane.
         for _ in 0..BOT_LIMITS.device_per_min * BOT_LIMITS.slow_beyond {
             if let Join::Unknown = self
                 .try_join(node, sale, self.key(), Some(device), b"")
@@ -173,12 +176,12 @@ impl Shop {
         }
         let visitor = self.key();
         let result = self.try_join(node, sale, visitor, Some(device), b"").await;
-        let Join::Challenged(puzzle) = result else {
+        let Join::Challenged(challenge) = result else {
             return;
         };
-        let nonce = solve(&puzzle, visitor);
+        let nonce = solve(&challenge, visitor);
         let outcome = self
-            .submit_solution(node, sale, visitor, Some(device), &puzzle, &nonce)
+            .submit_solution(node, sale, visitor, Some(device), &challenge, &nonce)
             .await;
         if outcome != Some(QueueOutcome::Done) {
             return;
@@ -188,7 +191,7 @@ impl Shop {
             .await;
         let Some(place) = place else { return };
         if place.lane != u32::from(SLOW_LANE) {
-            self.violation(format!(
+            self.report_violation(format!(
                 "sale {sale}: visitor {visitor:x} came to n{node} from a shared device, but is not in the slow lane: {place:?}"
             ));
         }
@@ -205,6 +208,7 @@ impl Shop {
         };
         self.note_token(sale, visitor, 2);
         let admitted = Admitted { visitor, pass };
+        // `abandoned_least` is the number of abandoned holds from which a buyer can be suspected.
         for _ in 0..=BOT_LIMITS.abandoned_least {
             let hold = self.key();
             let place = Intent::Place {
@@ -223,24 +227,24 @@ impl Shop {
         let (mut challenger, mut is_unknown) = (None, false);
         for node in self.nodes() {
             match self.try_join(node, sale, visitor, None, b"").await {
-                Join::Challenged(puzzle) => challenger = Some((node, puzzle)),
+                Join::Challenged(challenge) => challenger = Some((node, challenge)),
                 // The node may have no replica of the sale, or may have restarted since.
                 Join::Passed(_) => {}
                 Join::Unknown => is_unknown = true,
             }
         }
-        let Some((node, puzzle)) = challenger else {
+        let Some((node, challenge)) = challenger else {
             if is_healed && !is_unknown {
-                self.violation(format!(
+                self.report_violation(format!(
                     "sale {sale}: visitor {visitor:x} released every hold, but no node challenges them"
                 ));
             }
             return;
         };
-        self.check_hardness(node, sale, &puzzle);
+        self.check_hardness(node, sale, &challenge);
         self.history().coverage.add(Activity::SuspectHoarder, 1);
-        let nonce = solve(&puzzle, visitor);
-        self.submit_solution(node, sale, visitor, None, &puzzle, &nonce)
+        let nonce = solve(&challenge, visitor);
+        self.submit_solution(node, sale, visitor, None, &challenge, &nonce)
             .await;
     }
 
@@ -251,7 +255,7 @@ impl Shop {
         sale: u64,
         visitor: u128,
         device: Option<u128>,
-        puzzle: &Challenge,
+        challenge: &Challenge,
         nonce: &[u8],
     ) -> Option<QueueOutcome> {
         match self.try_join(node, sale, visitor, device, nonce).await {
@@ -260,10 +264,10 @@ impl Shop {
                 Some(outcome)
             }
             Join::Challenged(next)
-                if next.text == puzzle.text
+                if next.text == challenge.text
                     && next.hardness <= zero_bits(&next, visitor, nonce) =>
             {
-                self.violation(format!(
+                self.report_violation(format!(
                     "sale {sale}: n{node} asks visitor {visitor:x} for {next:?}, which was already solved"
                 ));
                 None
@@ -291,17 +295,17 @@ impl Shop {
             event_id: sale,
             visitor: id(visitor),
             priority_class: class_of(visitor),
-            party_size: party_of(visitor),
+            party_size: party_size_of(visitor),
             device_hash: device.map_or_else(Bytes::new, id),
             proof_of_work: Bytes::copy_from_slice(nonce),
             ..pb::JoinRequest::default()
         };
-        let mut admission = self.admission(node);
+        let mut admission = self.admission_client(node);
         let call = admission.join(self.request_as(Partner::Shop, body));
-        let outcome = match self.timed("join", node, call).await {
+        let outcome = match self.call_with_timeout("join", node, call).await {
             Ok(_) => QueueOutcome::Done,
             Err(status) => match parse_challenge(&status) {
-                Some(puzzle) => return Join::Challenged(puzzle),
+                Some(challenge) => return Join::Challenged(challenge),
                 None => QueueOutcome::from_status(&status),
             },
         };
@@ -312,9 +316,9 @@ impl Shop {
         }
     }
 
-    fn check_hardness(&self, node: NodeId, sale: u64, puzzle: &Challenge) {
-        if !HARDNESS.contains(&puzzle.hardness) || puzzle.text.is_empty() {
-            self.violation(format!("sale {sale}: n{node} asks for {puzzle:?}"));
+    fn check_hardness(&self, node: NodeId, sale: u64, challenge: &Challenge) {
+        if !HARDNESS.contains(&challenge.hardness) || challenge.text.is_empty() {
+            self.report_violation(format!("sale {sale}: n{node} asks for {challenge:?}"));
         }
     }
 }
@@ -331,19 +335,19 @@ fn parse_challenge(status: &Status) -> Option<Challenge> {
     })
 }
 
-fn solve(puzzle: &Challenge, visitor: u128) -> Vec<u8> {
+fn solve(challenge: &Challenge, visitor: u128) -> Vec<u8> {
     // A challenge above the allowed range would take too long, so it gets an empty solution.
-    let is_feasible = puzzle.hardness <= *HARDNESS.end();
+    let is_feasible = challenge.hardness <= *HARDNESS.end();
     let nonces = (0_u32..).take_while(|_| is_feasible).map(u32::to_be_bytes);
     let mut solutions =
-        nonces.skip_while(|nonce| zero_bits(puzzle, visitor, nonce) < puzzle.hardness);
+        nonces.skip_while(|nonce| zero_bits(challenge, visitor, nonce) < challenge.hardness);
     solutions.next().map_or_else(Vec::new, Vec::from)
 }
 
 /// Counts the leading zero bits of a solution's hash.
-fn zero_bits(puzzle: &Challenge, visitor: u128, nonce: &[u8]) -> u8 {
+fn zero_bits(challenge: &Challenge, visitor: u128, nonce: &[u8]) -> u8 {
     let hash = Sha256::new()
-        .chain_update(&puzzle.text)
+        .chain_update(&challenge.text)
         .chain_update(visitor.to_be_bytes())
         .chain_update(nonce)
         .finalize();

@@ -64,6 +64,7 @@ async fn purchase(shop: &Shop, rng: &mut StdRng, sale: u64) -> Option<PaidOrder>
         _ => rng.random_range(0..300),
     };
     sleep(Duration::from_millis(delay_ms)).await;
+    // Sometimes release the hold (0), let it expire (1), or extend it before confirming (2).
     match rng.random_range(0..10) {
         0 => {
             shop.send(rng, sale, hold, Intent::Release).await;
@@ -122,7 +123,7 @@ async fn check_order(shop: &Shop, rng: &mut StdRng, orders: &[PaidOrder]) {
     let state = match read {
         Ok(Some(view)) if view.is_paid => return,
         Ok(Some(_)) => "cancelled without a request",
-        // The verdict knows whether the forced takeover was allowed to lose it.
+        // A forced takeover may have lost the order. The final checks decide whether that loss was allowed.
         Ok(None) if shop.history().site_lost_ms >= Some(sent_ms) => return,
         Ok(None) => "unknown",
         Err(_) => return,

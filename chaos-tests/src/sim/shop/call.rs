@@ -190,7 +190,7 @@ impl Shop {
             }
         };
         let label = format!("{} {}", intent.name(), transport.name());
-        let attempt = match self.timed(&label, node, response).await {
+        let attempt = match self.call_with_timeout(&label, node, response).await {
             Ok(receipt) => Attempt::Done(receipt),
             Err(status) => {
                 self.check_refusal(node, sale, min_revision, &status);
@@ -240,7 +240,7 @@ impl Shop {
 
     /// Counts a call, applies the client's timeout, and drops the connection after a transport error. A timeout is a
     /// violation once the cluster has healed. `label` names the call in that report.
-    pub async fn timed<T>(
+    pub async fn call_with_timeout<T>(
         &self,
         label: &str,
         node: NodeId,

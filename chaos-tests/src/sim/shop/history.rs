@@ -57,21 +57,19 @@ pub struct Admitted {
     pub pass: String,
 }
 
+/// One item of a hold request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Line {
+    /// This many best-available seats.
     Best(u32),
+    /// The seat with this number.
     Seat(u32),
+    /// This many standing places.
     Standing(u32),
     /// Tickets of any standing section: a day, a pass or a time slot.
-    Places {
-        section: u32,
-        quantity: u32,
-    },
+    Places { section: u32, quantity: u32 },
     /// The best seats that are free in all these legs.
-    Trip {
-        legs: Range<u32>,
-        quantity: u32,
-    },
+    Trip { legs: Range<u32>, quantity: u32 },
 }
 
 /// One write with one idempotency key, across all its attempts.
@@ -212,7 +210,7 @@ impl History {
     }
 
     /// Counts the writes and joins that were acknowledged since this simulated time.
-    pub fn done_since(&self, ms: u64) -> usize {
+    pub fn acknowledged_since(&self, ms: u64) -> usize {
         let records = self.records.iter();
         let done =
             records.filter(|call| call.done_ms >= ms && matches!(call.outcome, Outcome::Done(_)));

@@ -90,12 +90,14 @@ impl<'a> Patron<'a> {
         tickets.shuffle(&mut self.rng);
         let [copied, returned, raced, exchanged] = tickets;
 
+        // One ticket is scanned at two gates at once, one is returned, and one is scanned during its return.
         join(self.fork().scan(copied), self.scan(copied)).await;
         self.try_return(order, returned).await;
         self.pause(500).await;
         join(self.fork().scan(raced), self.try_return(order, raced)).await;
         let offline = [copied, returned, raced][self.rng.random_range(0..3)];
         self.upload(offline).await;
+        // The fourth is exchanged, and then both the old and the new ticket are scanned.
         let new = self.exchange(order, exchanged).await?;
         join(self.fork().scan(exchanged), self.scan(new)).await;
         Some(())
@@ -122,7 +124,7 @@ impl<'a> Patron<'a> {
         self.shop.history().tickets.note_scan(ticket, id, passes);
         if passes && was_cancelled {
             self.shop
-                .violation(format!("{ticket:?} enters a cancelled event"));
+                .report_violation(format!("{ticket:?} enters a cancelled event"));
         }
     }
 
@@ -135,7 +137,7 @@ impl<'a> Patron<'a> {
             self.shop.history().tickets.entry(ticket).uploaded.push(id);
         } else {
             self.shop
-                .violation(format!("an offline scan of {ticket:?} is refused"));
+                .report_violation(format!("an offline scan of {ticket:?} is refused"));
         }
     }
 
@@ -151,7 +153,8 @@ impl<'a> Patron<'a> {
         let hold = self.hold(adults, 1 - adults).await?;
         let new = self.shop.key();
         self.shop.history().tickets.entry(ticket).may_be_gone = true;
-        let deal = self.make_deal(old, ticket.place, hold, new).await?;
+        let deal = self.request_exchange(old, ticket.place, hold, new).await?;
+        // If the response already has seats, the exchange is complete. Otherwise it waits for a payment.
         self.shop.history().tickets.entry(ticket).is_exchanged = !deal.seats.is_empty();
         let url = deal.payment.map(|payment| payment.url);
         let order = self.pay(new, url.filter(|url| !url.is_empty())).await?;

@@ -86,7 +86,7 @@ async fn purchase(shop: &Shop, provider: &Provider, rng: &mut StdRng, sale: u64)
     let payment = shop.start_payment(rng, sale, hold, order).await?;
     if let Some(total) = held.total.filter(|total| *total != payment.amount) {
         let amount = payment.amount;
-        shop.violation(format!(
+        shop.report_violation(format!(
             "sale {sale}: order {order:x} costs {amount}, but its hold was quoted at {total}"
         ));
     }

@@ -2,6 +2,10 @@
 //!
 //! Nodes answer from their own replicas, so a later response may be staler than an earlier one. However, a visitor's
 //! number, position and pass must never change once they have been reported.
+//!
+//! A visitor's `number` counts arrivals, and `place` is their position in the queue after the shuffle. The *lobby* is
+//! everyone who joined before the opening. It is shuffled with a seed, whose hash (the *commitment*) is published in
+//! advance, and optionally with a *beacon*, a public random value.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -62,6 +66,7 @@ pub struct Publication {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClosedLobby {
+    /// The root of the Merkle tree of the lobby's visitors.
     pub root: Bytes,
     pub len: u64,
     pub seed: Bytes,

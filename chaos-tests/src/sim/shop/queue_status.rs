@@ -1,4 +1,7 @@
 //! Reads visitors' queue positions and fairness proofs, and checks each response against earlier ones.
+//!
+//! The API calls a visitor's queue status a `Place`. The *lobby* is everyone who joined before the opening. A fairness
+//! proof shows that a visitor is in the lobby's Merkle tree, and that the shuffle's seed matches its published hash.
 
 use bytes::Bytes;
 use cluster::types::NodeId;
@@ -12,7 +15,7 @@ use rand::rngs::StdRng;
 use tokio::time::timeout;
 
 use super::Shop;
-use super::admission::party_of;
+use super::admission::party_size_of;
 use super::connections::Partner;
 use super::queue_history::{ClosedLobby, Phase, Position, Progress, Publication};
 use super::request::id;
@@ -34,9 +37,9 @@ impl Shop {
             event_id,
             visitor: id(visitor),
         };
-        let mut admission = self.admission(node);
+        let mut admission = self.admission_client(node);
         let call = admission.status(self.request_as(partner, body));
-        let reply = self.timed("status", node, call).await.ok()?;
+        let reply = self.call_with_timeout("status", node, call).await.ok()?;
         let place = reply.into_inner().place?;
         self.check_position(node, partner, event_id, visitor, &place, None);
         Some(place)
@@ -65,13 +68,16 @@ impl Shop {
             visitors: visitors.iter().copied().map(id).collect(),
             linearizable,
         };
-        let mut admission = self.admission(node);
+        let mut admission = self.admission_client(node);
         let call = admission.status_many(self.request_as(partner, body));
-        let reply = self.timed("status_many", node, call).await.ok()?;
+        let reply = self
+            .call_with_timeout("status_many", node, call)
+            .await
+            .ok()?;
         let places = reply.into_inner().places;
         if places.len() != visitors.len() {
             let (expected, actual) = (visitors.len(), places.len());
-            self.violation(format!(
+            self.report_violation(format!(
                 "sale {event_id}: n{node} returned {actual} positions instead of {expected}"
             ));
             return None;
@@ -96,7 +102,7 @@ impl Shop {
             event_id,
             visitor: id(visitor),
         };
-        let mut admission = self.admission(node);
+        let mut admission = self.admission_client(node);
         let opening = async {
             let call = admission.watch_place(self.request_as(partner, body));
             let mut stream = call.await?.into_inner();
@@ -104,7 +110,10 @@ impl Shop {
             let first = stream.message().await?;
             Ok((stream, first))
         };
-        let (mut stream, mut next) = self.timed("watch_place", node, opening).await.ok()?;
+        let (mut stream, mut next) = self
+            .call_with_timeout("watch_place", node, opening)
+            .await
+            .ok()?;
         let mut last = None;
         while let Some(place) = next.and_then(|reply| reply.place) {
             self.check_position(node, partner, event_id, visitor, &place, None);
@@ -133,9 +142,9 @@ impl Shop {
             event_id,
             visitor: id(visitor),
         };
-        let mut admission = self.admission(node);
+        let mut admission = self.admission_client(node);
         let call = admission.proof(self.request_as(partner, body));
-        let Ok(reply) = self.timed("proof", node, call).await else {
+        let Ok(reply) = self.call_with_timeout("proof", node, call).await else {
             return;
         };
         let proof = reply.into_inner();
@@ -152,7 +161,7 @@ impl Shop {
             }
         });
         if let Some(error) = error {
-            self.violation(format!(
+            self.report_violation(format!(
                 "sale {event_id}: n{node}'s proof for visitor {visitor:x} is wrong: {error}"
             ));
         }
@@ -234,11 +243,12 @@ fn phase_of(place: &pb::Place) -> Phase {
     }
 }
 
+/// Describes what is wrong with a proof, if anything.
 fn proof_error(visitor: u128, proof: &pb::ProofResponse) -> Option<String> {
     let (Ok(lane), Ok(party)) = (u8::try_from(proof.lane), u8::try_from(proof.party_size)) else {
         return Some("there is no such lane or party".into());
     };
-    if proof.party_size != party_of(visitor) {
+    if proof.party_size != party_size_of(visitor) {
         return Some(format!("a party of {party}"));
     }
     let path: Option<Vec<Hash>> = proof.path.iter().map(hash).collect();

@@ -64,7 +64,7 @@ impl Shop {
             match self.send_join(rng, partner, visitor, body).await {
                 QueueOutcome::Rejected(reason) if reason == "PASS_INVALID" => {}
                 QueueOutcome::Failed | QueueOutcome::Unknown => {}
-                outcome => self.violation(format!(
+                outcome => self.report_violation(format!(
                     "sale {event_id}: visitor {visitor:x} joins without a token and gets {outcome:?}"
                 )),
             }

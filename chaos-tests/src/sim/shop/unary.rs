@@ -71,7 +71,7 @@ impl Shop {
         };
         let mut sales = SalesServiceClient::new(self.inner.connections.get(node));
         let call = sales.get_order(self.request_as(Partner::Shop, body));
-        match self.timed("get_order", node, call).await {
+        match self.call_with_timeout("get_order", node, call).await {
             Ok(view) => {
                 let view = view.into_inner();
                 Ok(Some(OrderView {
@@ -92,7 +92,10 @@ impl Shop {
         };
         let mut seats = SeatsServiceClient::new(self.inner.connections.get(node));
         let call = seats.get_seats(self.request_as(Partner::Shop, body));
-        let reply = self.timed("get_seats", node, call).await?.into_inner();
+        let reply = self
+            .call_with_timeout("get_seats", node, call)
+            .await?
+            .into_inner();
         let mut view = SeatsView {
             revision: reply.revision,
             ..SeatsView::default()

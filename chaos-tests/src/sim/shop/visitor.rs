@@ -1,5 +1,8 @@
 //! A simulated waiting-room visitor who joins with a group, waits, and then buys or gives up. The visitor also tries to
 //! buy without a pass, or with someone else's.
+//!
+//! A *pass* is the signed token that lets an admitted visitor buy, and a `Place` is a visitor's queue status. Visitors
+//! come through one of two partners: the shop, which sells, or the club, which does not.
 
 use std::time::Duration;
 
@@ -104,6 +107,7 @@ async fn maybe_rejoin(shop: &Shop, rng: &mut StdRng, visitor: &Visitor) {
             let outcome = shop.join(rng, partner, sale, id).await;
             check_rejection(shop, sale, id, &outcome, &[]);
         }
+        // If both partners identify people by the same key, the second partner must neither add nor see this visitor.
         2 if shares_keys(sale) => {
             let other = match partner {
                 Partner::Shop => Partner::Club,
@@ -112,13 +116,13 @@ async fn maybe_rejoin(shop: &Shop, rng: &mut StdRng, visitor: &Visitor) {
             let outcome = shop.join(rng, other, sale, id).await;
             check_rejection(shop, sale, id, &outcome, &["VISITOR_OF_ANOTHER_PARTNER"]);
             if outcome == QueueOutcome::Done {
-                shop.violation(format!(
+                shop.report_violation(format!(
                     "sale {sale}: visitor {id:x} came through two partners"
                 ));
             }
             let place = shop.status(rng, other, sale, id).await;
             if let Some(place) = place.filter(|place| place.phase() != VisitorPhase::Unknown) {
-                shop.violation(format!(
+                shop.report_violation(format!(
                     "sale {sale}: another partner can see visitor {id:x}: {place:?}"
                 ));
             }
@@ -156,7 +160,7 @@ fn check_rejection(
         reason => expected.contains(&reason),
     };
     if !is_expected {
-        shop.violation(format!(
+        shop.report_violation(format!(
             "sale {sale}: visitor {visitor:x} was refused: {reason}"
         ));
     }
@@ -234,6 +238,7 @@ async fn claim_and_buy(shop: &Shop, rng: &mut StdRng, visitor: &Visitor, place: 
         sleep(Duration::from_millis(rng.random_range(50..400))).await;
     }
     let Some(admitted) = admitted else { return };
+    // Sometimes try a hold with no pass, another visitor's pass or the wrong partner, or claim the pass again.
     match rng.random_range(0..8) {
         0 => {
             shop.try_invalid_hold(rng, partner, sale, id, String::new())
@@ -306,7 +311,7 @@ fn check_hold_rejection(shop: &Shop, sale: u64, admitted: &Admitted, reason: &st
     }
     if matches!(reason, "QUEUE_REQUIRED" | "PASS_INVALID") && !may_be_gone {
         let visitor = admitted.visitor;
-        shop.violation(format!(
+        shop.report_violation(format!(
             "sale {sale}: visitor {visitor:x} was let in and is refused: {reason}"
         ));
     }

@@ -68,6 +68,7 @@ pub fn discount_usage(sale: &Sale) -> BTreeMap<String, DiscountUsage> {
         let Some(priced) = sale.price_of_order(order.id) else {
             continue;
         };
+        // `off` lists the order's discount amounts, grouped by rule. `by.list` is the price list that it was priced by.
         for entries in priced.price.off.chunk_by(|a, b| a.rule == b.rule) {
             let limits = &priced.by.list.limits[usize::from(entries[0].rule)];
             let sum = discounts
@@ -101,7 +102,7 @@ impl MoneyView {
             orders: orders.collect(),
             discounts: discount_usage(sale),
             balances: sale.ledger().balances().collect(),
-            is_due: sale.has_payments_due() || sale.unswept() > 0,
+            is_due: sale.has_payments_due() || sale.orders_to_sweep() > 0,
             payments,
         })
     }
@@ -113,10 +114,11 @@ impl MoneyView {
     /// Compares the provider's account in the sale's ledger with the provider's own ledger, in each currency.
     fn reconcile(&self, sale: u64, ledger: &ProviderLedger) -> Vec<String> {
         let mut errors = Vec::new();
+        // By currency: what the provider holds, minus what the sale believes it holds.
         let mut excess: BTreeMap<String, i64> = BTreeMap::new();
         let accounts = ledger.accounts().filter(|(id, _)| id.event == sale);
         for actual in accounts.flat_map(|(_, account)| &account.charges) {
-            *excess.entry(actual.currency.clone()).or_default() += actual.left();
+            *excess.entry(actual.currency.clone()).or_default() += actual.remaining_amount();
         }
         for leg in &self.balances {
             let (currency, amount) = (leg.currency, leg.amount);
@@ -144,6 +146,7 @@ impl MoneyView {
             // Its charges are refunded in parts and pay for several orders, so `tickets` checks the remainder.
             return errors;
         }
+        // Pair each of the provider's charges with the sale's record. A record that is left over has no real charge.
         let mut recorded: BTreeMap<(u128, String), &Charge> = BTreeMap::new();
         for payment in &self.payments {
             let charges = payment.charges.iter();
@@ -164,6 +167,7 @@ impl MoneyView {
         errors.extend(phantom.map(|((order, name), charge)| {
             format!("order {order:x} has {name}, which the provider never charged: {charge:?}")
         }));
+        // Every paid order needs a charge, unless it is free or the partner took the money.
         for PaidOrder {
             id,
             total,
@@ -187,7 +191,8 @@ impl MoneyView {
     }
 }
 
-/// Checks the sale's record of a charge against the provider's.
+/// Checks the sale's record of a charge against the provider's. `charge.lot` says what the sale did with the money, and
+/// `actual.left()` is the amount that the provider still holds.
 fn charge_error(
     actual: &ProviderCharge,
     charge: Option<&Charge>,
@@ -201,12 +206,14 @@ fn charge_error(
         return Some("the sale recorded another amount");
     }
     if is_reversed_outside(actual) {
+        // The money was refunded or disputed directly at the provider, so refunds cannot be counted. Instead, some
+        // money must remain if and only if the sale still counts on it.
         let pays = charge.lot == ChargeDisposition::Pays && order.is_some();
-        let is_kept = pays || charge.unmatched() > 0;
-        let is_right = if is_kept {
-            actual.left() > 0 && actual.dispute.is_none()
+        let expects_money = pays || charge.unmatched() > 0;
+        let is_right = if expects_money {
+            actual.remaining_amount() > 0 && actual.dispute.is_none()
         } else {
-            actual.left() == 0
+            actual.remaining_amount() == 0
         };
         return (!is_right).then_some("its remainder does not match its order");
     }
@@ -249,7 +256,8 @@ pub fn check(
         } = replica;
         let mismatches = money.iter().flat_map(|money| money.compare(*sale, ledger));
         errors.extend(mismatches.map(|error| format!("sale {sale} on n{node}: {error}")));
-        if let (true, Some(money)) = (plan.is_rush, money)
+        // In a rush, more buyers try the coupon than its limit allows, so it must run out.
+        if let (true, Some(money)) = (plan.is_coupon_race, money)
             && !money.discounts.values().any(DiscountUsage::is_used_up)
         {
             let discounts = &money.discounts;
@@ -258,6 +266,7 @@ pub fn check(
             ));
         }
     }
+    // The status that a buyer saw must hold in the end. `is_over` means that the payment ended unpaid.
     for ((sale, order), payment) in &history.payments {
         let view = history
             .orders
@@ -275,7 +284,7 @@ pub fn check(
             ));
         }
     }
-    if plan.is_rush {
+    if plan.is_coupon_race {
         let idle = (1..=plan.nodes).filter(|node| !history.coupons.contains_key(node));
         errors.extend(idle.map(|node| format!("n{node} made no sale with the coupon")));
     }

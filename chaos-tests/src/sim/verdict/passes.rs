@@ -1,5 +1,5 @@
-//! Checks the acknowledged holds in sales with a waiting room. Each needs a pass, and a buyer's held and sold tickets
-//! must never exceed the allowance of their passes.
+//! Checks the acknowledged holds in sales with a waiting room. Each needs a *pass*, an admitted visitor's permission to
+//! hold a number of tickets. A buyer's held and sold tickets must never exceed the allowance of their passes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -65,9 +65,10 @@ pub fn check(plan: &Plan, replicas: &[Replica], history: &History, errors: &mut 
     }
     for ((sale, visitor), holds) in spans {
         let peak = peak_tickets(&holds);
-        let token = history.queue.tokens.get(&(sale, visitor)).copied();
-        let passes = allowance(replicas, sale, VisitorId(visitor));
-        let allowance = passes + token.unwrap_or(0);
+        // A token from the shop's own waiting room also allows tickets.
+        let token_tickets = history.queue.tokens.get(&(sale, visitor)).copied();
+        let pass_tickets = allowance(replicas, sale, VisitorId(visitor));
+        let allowance = pass_tickets + token_tickets.unwrap_or(0);
         if peak > allowance {
             errors.push(format!(
                 "sale {sale}: visitor {visitor:x} had {peak} tickets at once on passes good for {allowance}"
@@ -89,6 +90,8 @@ fn end_revisions(history: &History) -> BTreeMap<(u64, u128), u64> {
     end_revisions.collect()
 }
 
+/// Returns the most tickets that counted at once. The total only rises when a hold is placed, so only those revisions
+/// are tried. A hold always counts at its first revision, even if its span is empty.
 fn peak_tickets(holds: &[HoldSpan]) -> u32 {
     let tickets_at = |revision: u64| -> u32 {
         let is_active = |span: &&HoldSpan| {

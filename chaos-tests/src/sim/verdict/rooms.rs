@@ -1,19 +1,23 @@
 //! Checks the final state of waiting rooms. Each acknowledged visitor is present once, at the reported position.
 //! Admissions are never undone, no pass exceeds its allowance, and the evidence reproduces the queue order.
+//!
+//! The *lobby* is everyone who joined before the opening. It is shuffled with a secret seed and, optionally, a public
+//! random value (the *beacon*). The *evidence* lets anyone recompute that shuffle. A `EvidenceEntry` is one visitor's queue
+//! entry, whose `released_as` is set on admission. An admitted visitor gets a *pass* for a number of tickets.
 
 use std::collections::BTreeMap;
 
 use domain::Sale;
 use domain::ids::{PartnerId, VisitorId};
 use domain::order::Order;
-use domain::waiting_room::shuffle::{self, Evidence, Line};
+use domain::waiting_room::shuffle::{self, Evidence, EvidenceEntry};
 use domain::waiting_room::state::VisitorState;
-use domain::waiting_room::{Census, Reason, VisitorPhase};
+use domain::waiting_room::{Reason, VisitorCounts, VisitorPhase};
 
 use super::Replica;
 use crate::sim::setup::CLUB;
 use crate::sim::setup::room::{SLOW_CLASS, SLOW_LANE};
-use crate::sim::shop::admission::party_of;
+use crate::sim::shop::admission::party_size_of;
 use crate::sim::shop::connections::Partner;
 use crate::sim::shop::queue_history::{QueueHistory, ReportedEntry, VisitorRecord};
 
@@ -21,7 +25,7 @@ use crate::sim::shop::queue_history::{QueueHistory, ReportedEntry, VisitorRecord
 #[derive(Clone, Debug)]
 pub struct RoomView {
     pub is_open: bool,
-    pub census: Census,
+    pub census: VisitorCounts,
     /// The number of available places.
     pub free: u32,
     pub pass_tickets: u16,
@@ -31,7 +35,7 @@ pub struct RoomView {
     pub can_admit: bool,
     pub evidence: Evidence,
     /// The queue entries by number. Empty until the lobby is shuffled.
-    pub lines: Vec<Line>,
+    pub lines: Vec<EvidenceEntry>,
     /// Indexed by queue number.
     pub visitors: Vec<VisitorState>,
     /// Tickets that were ever paid for, by buyer.
@@ -47,13 +51,13 @@ impl RoomView {
         }
         Some(RoomView {
             is_open: room.is_open(),
-            census: room.census(),
+            census: room.visitor_counts(),
             free: sale.counts().free,
             pass_tickets: room.plan().pass_tickets,
             slow_lane: slow_lane(room.plan()),
-            can_admit: room.may_let_in(sale.counts().free),
+            can_admit: room.can_admit(sale.counts().free),
             evidence: room.evidence(),
-            lines: room.lines(),
+            lines: room.evidence_entries(),
             visitors: room.export().visitors.iter().collect(),
             bought,
         })
@@ -103,6 +107,7 @@ fn check_room(sale: u64, room: &RoomView, queue: &QueueHistory) -> Vec<String> {
     for (number, line) in room.lines.iter().enumerate() {
         numbers.entry(line.visitor).or_default().push(number);
     }
+    // Every removal was requested, by the visitor or by an operator.
     let mut is_gone = vec![false; room.lines.len()];
     for removal in &room.evidence.removals {
         let line = room.lines.get(removal.number as usize);
@@ -118,12 +123,14 @@ fn check_room(sale: u64, room: &RoomView, queue: &QueueHistory) -> Vec<String> {
             *is_gone = true;
         }
     }
+    // A visitor may rejoin, but has at most one entry that was not removed.
     for (visitor, numbers) in &numbers {
         let count = numbers.iter().filter(|number| !is_gone[**number]).count();
         if count > 1 {
             errors.push(format!("visitor {:x} is there as {numbers:?}", visitor.0));
         }
     }
+    // The room agrees with the responses that clients received, by visitor and by queue number.
     for ((_, visitor), record) in queue.visitors.range((sale, 0)..=(sale, u128::MAX)) {
         let entries = numbers.get(&VisitorId(*visitor));
         let entries = entries.map_or(&[][..], Vec::as_slice);
@@ -139,17 +146,19 @@ fn check_room(sale: u64, room: &RoomView, queue: &QueueHistory) -> Vec<String> {
             errors.push(format!("number {number} {reason}: {reported:?}, {line:?}"));
         }
     }
-    let is_slow = |line: &&Line| room.slow_lane == Some(line.lane);
-    let is_suspect = |line: &&Line| queue.suspects.contains(&(sale, line.visitor.0));
+    // Only suspected bots are in the slow lane.
+    let is_slow = |line: &&EvidenceEntry| room.slow_lane == Some(line.lane);
+    let is_suspect = |line: &&EvidenceEntry| queue.suspects.contains(&(sale, line.visitor.0));
     let slow = room.lines.iter().filter(is_slow);
     errors.extend(
         slow.filter(|line| !is_suspect(line))
             .map(|line| format!("{line:?} is in the slow lane without being suspect")),
     );
     errors.extend(publication_error(&room.evidence, sale, queue));
+    // Nobody bought more than their passes and admission tokens allow.
     for (buyer, bought) in &room.bought {
-        let token = queue.tokens.get(&(sale, *buyer)).copied();
-        let allowance = room.allowance(VisitorId(*buyer)) + token.unwrap_or(0);
+        let token_tickets = queue.tokens.get(&(sale, *buyer)).copied();
+        let allowance = room.allowance(VisitorId(*buyer)) + token_tickets.unwrap_or(0);
         if *bought > allowance {
             errors.push(format!(
                 "buyer {buyer:x} has paid for {bought} tickets on passes good for {allowance}"
@@ -191,6 +200,7 @@ fn visitor_error(
         return Some("came through another partner");
     }
     if has_left {
+        // A visitor who left may have rejoined, so the remaining checks do not apply.
         return None;
     }
     let phase = |it: &usize| room.visitors[*it].phase;
@@ -220,6 +230,7 @@ fn publication_error(evidence: &Evidence, sale: u64, queue: &QueueHistory) -> Op
     }
     let publication = queue.publications.get(&sale)?;
     let seed = evidence.seed.map(|seed| seed.0);
+    // The seed's hash (`commitment`) is public from the start, and the rest only once the lobby has closed.
     let lobby_matches = publication.closed.as_ref().is_none_or(|reported| {
         reported.root[..] == evidence.lobby_root[..]
             && reported.len == evidence.lobby_len
@@ -231,7 +242,7 @@ fn publication_error(evidence: &Evidence, sale: u64, queue: &QueueHistory) -> Op
         .then(|| format!("was published as {publication:?}, and its evidence is {evidence:?}"))
 }
 
-fn entry_error(reported: &ReportedEntry, line: Option<&Line>) -> Option<&'static str> {
+fn entry_error(reported: &ReportedEntry, line: Option<&EvidenceEntry>) -> Option<&'static str> {
     let ReportedEntry {
         visitor,
         lane,
@@ -244,7 +255,7 @@ fn entry_error(reported: &ReportedEntry, line: Option<&Line>) -> Option<&'static
     if (line.visitor.0, u32::from(line.lane)) != (*visitor, *lane) {
         return Some("has another visitor or lane");
     }
-    if u32::from(line.party) != party_of(*visitor) {
+    if u32::from(line.party) != party_size_of(*visitor) {
         return Some("has another party size");
     }
     if place.is_some_and(|place| place != line.place) {

@@ -1,7 +1,8 @@
 //! Compares the responses to scans, returns and exchanges with one replica's final state. Both the simulation's
 //! `THEATRE` event and `procs` use these checks.
 //!
-//! The event has no policy, so a ticket enters once, and can be returned for its full price until then.
+//! The event has no policy, so a ticket enters once, and can be returned for its full price until then. If the event is
+//! cancelled, a background *sweep* refunds all its orders.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -37,6 +38,7 @@ pub struct TicketHistory {
 pub struct TicketRecord {
     pub admitted: Vec<u64>,
     pub refused: Vec<u64>,
+    /// Scans that a gate made offline and uploaded later.
     pub uploaded: Vec<u64>,
     /// Whether a return or an exchange was attempted.
     pub may_be_gone: bool,
@@ -69,8 +71,8 @@ impl TicketHistory {
         self.tickets.entry(ticket).or_default()
     }
 
-    pub fn note_scan(&mut self, ticket: TicketNumber, id: u64, passes: bool) {
-        if passes {
+    pub fn note_scan(&mut self, ticket: TicketNumber, id: u64, is_admitted: bool) {
+        if is_admitted {
             self.entry(ticket).admitted.push(id);
         } else {
             self.entry(ticket).refused.push(id);
@@ -134,7 +136,8 @@ impl TicketRecord {
         let has_entered = !self.admitted.is_empty();
         let is_valid = view.valid.contains(&ticket);
         let is_gone = self.is_returned || self.is_exchanged;
-        let must_stay = !view.is_cancelled && (has_entered || !self.may_be_gone);
+        // Short of cancelling the event, only a return or an exchange voids a ticket, and neither works after entry.
+        let must_be_valid = !view.is_cancelled && (has_entered || !self.may_be_gone);
         if self.admitted.len() > 1 {
             Some("was let in twice")
         } else if has_entered && is_gone {
@@ -150,7 +153,7 @@ impl TicketRecord {
             Some("has an acknowledged goodwill refund that was not made exactly once")
         } else if is_gone && is_valid {
             Some("is valid after a return or exchange")
-        } else if must_stay && !is_valid {
+        } else if must_be_valid && !is_valid {
             Some("is lost")
         } else if is_valid && !has_entered && !self.refused.is_empty() {
             Some("is valid but was refused at every gate")
@@ -179,13 +182,17 @@ impl TicketsView {
             ..TicketsView::default()
         };
         for order in 0..sale.orders_placed() {
-            let issued = sale.nth_order(order).map_or(0, |id| sale.issued(id));
+            let issued = sale
+                .nth_order(order)
+                .map_or(0, |id| sale.issued_ticket_count(id));
             let reversals = sale
                 .nth_order(order)
                 .into_iter()
                 .flat_map(|id| sale.reversals(id));
             for refund in reversals.filter(|it| it.reason == ReversalReason::Goodwill) {
                 *view.goodwill_cents.entry(order).or_default() += refund.amount();
+                // Goodwill goes only to one-ticket orders. A voided ticket is worth nothing, so there is nothing to
+                // deduct.
                 if sale.ticket(TicketNumber { order, place: 0 }).is_ok() {
                     view.worth_cents -= refund.amount();
                 }

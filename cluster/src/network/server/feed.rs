@@ -21,7 +21,7 @@ use crate::types::GroupId;
 use crate::wire::{self, Append, Malformed};
 
 #[derive(Default)]
-pub(super) struct Feeds {
+pub(super) struct AppendStreams {
     open: BTreeMap<GroupId, Feed>,
 }
 
@@ -30,7 +30,7 @@ struct Feed {
     requests: mpsc::Sender<(u64, Append)>,
 }
 
-impl Feeds {
+impl AppendStreams {
     /// Returns whether the frame belongs to the open stream or an older one, and so needs no new stream.
     pub(super) fn has_epoch(&self, id: FrameId) -> bool {
         self.open
@@ -82,8 +82,9 @@ async fn pump(
     let input_ids = ids.clone();
     let early_acks = responses.clone();
     let input = ReceiverStream::new(receiver).map(move |(request, append)| {
+        // A deliberate bug for mutation tests: acknowledge before Raft has seen the entries.
         if planted(Bug::AckBeforeQuorum) {
-            let accepted = wire::append_result(Ok(last_id(&append)));
+            let accepted = wire::encode_append_result(Ok(last_id(&append)));
             let accepted = pb::lane_response::Response::Append(accepted);
             let frame = FrameId { request, ..id }.response(accepted);
             // If the lane is full, the false acknowledgement is dropped.
@@ -101,7 +102,9 @@ async fn pump(
         };
         let response = match outcome {
             Ok(_) if planted(Bug::AckBeforeQuorum) => continue,
-            Ok(appended) => pb::lane_response::Response::Append(wire::append_result(appended)),
+            Ok(appended) => {
+                pb::lane_response::Response::Append(wire::encode_append_result(appended))
+            }
             Err(stopped) => refused(stopped),
         };
         let frame = FrameId { request, ..id }.response(response);

@@ -23,11 +23,11 @@ pub(super) async fn receive(
         .take()
         .ok_or_else(|| Status::invalid_argument("the snapshot header is missing"))?;
     let malformed = |malformed: wire::Malformed| Status::invalid_argument(malformed.to_string());
-    let vote = wire::read_vote(header.vote).map_err(malformed)?;
+    let vote = wire::decode_vote(header.vote).map_err(malformed)?;
     let meta = SnapshotMeta {
-        last_log_id: header.last_log_id.map(wire::read_log_id),
+        last_log_id: header.last_log_id.map(wire::decode_log_id),
         last_membership: match header.membership {
-            Some(membership) => wire::read_membership(membership).map_err(malformed)?,
+            Some(membership) => wire::decode_membership(membership).map_err(malformed)?,
             None => return Err(Status::invalid_argument("the snapshot has no membership")),
         },
     };

@@ -63,7 +63,7 @@ mod tests {
         pairs.iter().copied().collect()
     }
 
-    /// Returns the verdict for node 1 among voters 1, 2 and 3.
+    /// Returns the verdict for node 1 among voters 1, 2 and 3. Each pair is a log index and its digest.
     fn compare(own: &[(u64, u64)], second: &[(u64, u64)], third: &[(u64, u64)]) -> Verdict {
         let (own, second, third) = (digests(own), digests(second), digests(third));
         let peers = BTreeMap::from([(2, &second), (3, &third)]);

@@ -2,6 +2,9 @@
 //!
 //! The logs end at different times. If a sale was moving between groups, the source may already have deleted it, while
 //! the target's log ends before its arrival. Moves are numbered per sale (see `map/assignment.rs`).
+//!
+//! The root group's `Inventory` has the map's entry for each sale (`ListedSale`). A sale group's inventory has the
+//! copies that the group holds (`WholeSale`). A sale that may be lost is called *endangered*.
 
 use std::collections::BTreeMap;
 
@@ -34,14 +37,17 @@ pub fn endangered(inventories: &BTreeMap<GroupId, &Inventory>, since_ms: u64) ->
 /// Returns whether no other copy can have sold anything before `since_ms` that this one lacks.
 fn is_complete(copy: &WholeSale, listed: &ListedSale, since_ms: u64) -> bool {
     // The number of the move that has paused this copy, or 0 if it is selling.
-    let number = copy.stopped_by;
-    if number == 0 || copy.stopped_at_ms >= since_ms {
+    let pausing_move = copy.stopped_by;
+    let (last_committed_move, last_decided_move) = (listed.came_by, listed.decided);
+    if pausing_move == 0 || copy.stopped_at_ms >= since_ms {
         true
     } else if copy.is_arrival {
-        // This is the target's copy. The source resumes selling if the move is undone.
-        listed.came_by == number || listed.decided < number
+        // This is the target's copy. The source resumes selling if the move is undone, so the move must be
+        // committed
+        // or still undecided.
+        last_committed_move == pausing_move || last_decided_move < pausing_move
     } else {
-        // This is the source's copy. The target starts selling if the move is committed.
-        listed.came_by < number
+        // This is the source's copy. The target starts selling if the move is committed, so it must not be.
+        last_committed_move < pausing_move
     }
 }

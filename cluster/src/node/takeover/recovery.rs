@@ -3,8 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use super::{ForcedTakeover, Loss};
-use crate::map::{Description, Map};
+use super::{AcceptedLoss, ForcedTakeover};
+use crate::map::{Map, NodeDescription};
 use crate::node::{AdminFailure, Cluster, Node};
 use crate::types::{NodeId, ROOT_GROUP};
 
@@ -15,7 +15,7 @@ impl Cluster {
     pub async fn recover(
         &self,
         lost: &BTreeSet<NodeId>,
-        loss: &Loss,
+        loss: &AcceptedLoss,
     ) -> Result<Option<ForcedTakeover>, AdminFailure> {
         let inner = &self.inner;
         let recovered = inner.components.enter(inner.recover(lost, loss));
@@ -27,16 +27,16 @@ impl Node {
     async fn recover(
         &self,
         lost: &BTreeSet<NodeId>,
-        loss: &Loss,
+        loss: &AcceptedLoss,
     ) -> Result<Option<ForcedTakeover>, String> {
         let lock = self.coordinator_lock.try_lock();
         let _guard = lock.map_err(|_| "this node is already coordinating a recovery")?;
-        let map = self.published.map();
+        let map = self.shared_map.map();
         if lost.contains(&self.config.node_id) || !map.nodes.contains_key(&self.config.node_id) {
             return Err("this node is not a survivor with data. Name one with --url".into());
         }
         let is_member = |node: &NodeId| map.nodes.contains_key(node);
-        let is_unfinished = self.fence.unfinished(&map).is_some();
+        let is_unfinished = self.fence.pending_fencing(&map).is_some();
         if !is_unfinished && !lost.iter().any(is_member) && self.leader(ROOT_GROUP).is_some() {
             return Ok(None);
         }
@@ -48,17 +48,20 @@ impl Node {
                        `nodes remove`, which lose nothing";
             return Err(reason.into());
         }
-        if map.log_level() < Description::LEVEL {
+        if map.log_level() < NodeDescription::LEVEL {
             return Err("a recovery needs log level 2, which this cluster has not reached. Restore a backup".into());
         }
         let nodes = map.nodes.keys().copied();
         let nodes: Vec<NodeId> = nodes.filter(|node| !lost.contains(node)).collect();
+        // Without a step, each survivor only reports its state.
         let reports = self.run_on_all(&nodes, |_| None).await;
         let reports =
             reports.map_err(|reason| format!("{reason}. Start that node, or add it to --lost"))?;
+        // The survivors may be at any site, so the site name is empty.
         self.force(&map, "", nodes, reports, loss).await.map(Some)
     }
 
+    /// Returns whether every group has a majority without `lost`, both as placed in the map and in its actual voters.
     fn keeps_majorities(&self, map: &Map, lost: &BTreeSet<NodeId>) -> bool {
         let has_majority =
             |voters: &BTreeSet<NodeId>| voters.difference(lost).count() * 2 > voters.len();

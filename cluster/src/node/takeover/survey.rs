@@ -1,25 +1,28 @@
 //! Evaluates the reports of a site's nodes for a takeover: which copy of each group is best, how much may be lost, and
 //! which nodes must be expelled. This module does no I/O.
+//!
+//! In a *takeover*, a standby site replaces the active one. A forced takeover *fences* the old nodes off: it expels
+//! their data directories, each identified by its node and its incarnation ID (`life`).
 
 use std::collections::BTreeMap;
 
 use proto::cluster::v1 as pb;
 
-use super::{Loss, endangered};
-use crate::map::{Expelled, Fencing, Map};
+use super::{AcceptedLoss, endangered};
+use crate::map::{ExpelledDir, Fencing, Map};
 use crate::types::{GroupId, NodeId, ROOT_GROUP, Term};
 
 pub(super) type Reports = BTreeMap<NodeId, pb::TakeOverResponse>;
 
 /// The replication progress of a site.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Survey {
+pub struct SiteProgress {
     pub site: String,
     pub nodes: Vec<NodeId>,
     /// The nodes among them that did not answer.
     pub silent: Vec<NodeId>,
     /// The most advanced copy of each group.
-    pub copies: BTreeMap<GroupId, Copy>,
+    pub copies: BTreeMap<GroupId, BestCopy>,
     /// The groups of which no node has a copy.
     pub missing: Vec<GroupId>,
     /// Whether a forced takeover has begun and is not finished.
@@ -30,7 +33,7 @@ pub struct Survey {
 
 /// The most advanced copy of a group.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Copy {
+pub struct BestCopy {
     pub node: NodeId,
     pub last_index: u64,
     /// The copy has everything that was committed before this Unix time. 0 means unknown.
@@ -38,17 +41,18 @@ pub struct Copy {
     inventory: Option<pb::Inventory>,
 }
 
-impl Survey {
-    pub(super) fn new(map: &Map, site: &str, nodes: &[NodeId], reports: &Reports) -> Survey {
-        let mut survey = Survey {
+impl SiteProgress {
+    pub(super) fn new(map: &Map, site: &str, nodes: &[NodeId], reports: &Reports) -> SiteProgress {
+        let mut survey = SiteProgress {
             site: site.into(),
             nodes: nodes.to_vec(),
             silent: (nodes.iter().copied())
                 .filter(|node| !reports.contains_key(node))
                 .collect(),
             is_unfinished: reports.values().any(|report| report.unfinished.is_some()),
-            ..Survey::default()
+            ..SiteProgress::default()
         };
+        // Collect the copies by group. Every group gets an entry, so that one without copies is noticed.
         let mut groups = BTreeMap::<GroupId, Vec<_>>::new();
         if !nodes.is_empty() {
             let ids = map.groups.keys().chain([&ROOT_GROUP]);
@@ -59,6 +63,7 @@ impl Survey {
                 groups.entry(copy.group_id).or_default().push((*node, copy));
             }
         }
+        // Find each node's slowest group, and each group's best copy.
         for (group, copies) in groups {
             for node in reports.keys() {
                 let own = copies.iter().find(|(holder, _)| holder == node);
@@ -86,7 +91,7 @@ impl Survey {
 
     /// Checks that the operator has accepted the loss of every endangered sale. Once fenced, the old site cannot
     /// return.
-    pub(super) fn check_sales(&self, loss: &Loss, is_fenced: bool) -> Result<(), String> {
+    pub(super) fn check_sales(&self, loss: &AcceptedLoss, is_fenced: bool) -> Result<(), String> {
         let mut sales = self.endangered_sales(loss.since_ms).map_err(|group| {
             format!(
                 "the best copy of group {group} is still applying its log and cannot list its \
@@ -149,9 +154,10 @@ impl Survey {
 }
 
 /// Chooses the longest log of the latest term, among those that contain all that any copy knows to be committed.
-fn best(copies: &[(NodeId, &pb::GroupCopy)]) -> Option<Copy> {
+fn best(copies: &[(NodeId, &pb::GroupCopy)]) -> Option<BestCopy> {
     let committed = copies.iter().filter_map(|(_, copy)| copy.committed);
     let committed = committed.max_by_key(|id| id.index);
+    // `term_ends` lists the last entry of each term, so the first one at or after an index gives that index's term.
     let consistent = copies.iter().filter(|(_, copy)| {
         committed.is_none_or(|id| {
             let mut ends = copy.term_ends.iter();
@@ -163,7 +169,7 @@ fn best(copies: &[(NodeId, &pb::GroupCopy)]) -> Option<Copy> {
     // Logs with the same last entry are equal, so any of their inventories will do.
     let (node, last, copy) =
         ends.max_by_key(|(_, last, copy)| (last.term, last.index, copy.inventory.is_some()))?;
-    Some(Copy {
+    Some(BestCopy {
         node,
         last_index: last.index,
         inventory: copy.inventory.clone(),
@@ -187,7 +193,7 @@ pub(super) fn partition_members(
         };
         voters.push(this.clone());
         let others = members.iter().filter(|it| !nodes.contains(&it.node_id));
-        let expelled = others.map(|member| Expelled {
+        let expelled = others.map(|member| ExpelledDir {
             node: member.node_id,
             life: member.life,
             peer_address: member.peer_address.clone(),
@@ -200,7 +206,10 @@ pub(super) fn partition_members(
             fencing.merge(&Fencing::from_proto(unfinished));
         }
     }
-    match voters.iter().find(|it| fencing.expels(it.node_id, it.life)) {
+    match voters
+        .iter()
+        .find(|it| fencing.is_expelled(it.node_id, it.life))
+    {
         Some(voter) => Err(format!(
             "an earlier attempt has expelled node {}: stop it, and exclude it with \
              --without",
@@ -211,7 +220,7 @@ pub(super) fn partition_members(
 }
 
 /// Returns a group's forced membership. Only nodes with a copy become voters, because the others could not vote.
-pub(super) fn forced(reports: &Reports, group_id: GroupId) -> pb::ForcedGroup {
+pub(super) fn forced_membership(reports: &Reports, group_id: GroupId) -> pb::ForcedGroup {
     let has_copy =
         |report: &pb::TakeOverResponse| report.copies.iter().any(|copy| copy.group_id == group_id);
     let holders = reports.iter().filter(|(_, report)| has_copy(report));
@@ -245,7 +254,8 @@ mod tests {
 
     #[test]
     fn the_best_copy_is_the_longest_that_contradicts_no_commit() {
-        let chosen = |four, five| best(&[(4, &four), (5, &five)]).map(|copy| copy.node);
+        let chosen =
+            |on_node_4, on_node_5| best(&[(4, &on_node_4), (5, &on_node_5)]).map(|copy| copy.node);
         assert_eq!(
             chosen(copy((1, 9), &[(1, 12)]), copy((1, 10), &[(1, 10)])),
             Some(4)

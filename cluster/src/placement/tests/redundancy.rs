@@ -1,8 +1,10 @@
-//! Tests that no plan lowers the number of failures that a group tolerates.
+//! Tests that no plan lowers the number of failures that a group tolerates. `A` is an active node, and `D` a draining
+//! one.
 
 use super::*;
 
-/// Returns the root group's next voters. Nodes are numbered from 1.
+/// Returns the root group's next voters, given each node's state, the current voters and the unreachable (`silent`)
+/// nodes. Nodes are numbered from 1.
 fn next_voters(states: &[NodeState], voters: &[NodeId], silent: &[NodeId]) -> Vec<NodeId> {
     let nodes: Vec<_> = (1..).zip(states.iter().copied()).collect();
     let alive = (1..=states.len() as NodeId).filter(|id| !silent.contains(id));
@@ -52,7 +54,7 @@ fn draining_node_gives_up_one_of_two_replicas_but_not_one_of_three() {
         let map = map(nodes, &[(1, replicas)]);
         plan(&map, &observed(&map, &[(1, 1)]), 1, 3)
     };
-    assert_eq!(next(&[(1, A), (2, D)], &[1, 2]), [placed(1, &[1], 1)]);
+    assert_eq!(next(&[(1, A), (2, D)], &[1, 2]), [place_step(1, &[1], 1)]);
     assert_eq!(next(&[(1, A), (2, A), (3, D)], &[1, 2, 3]), []);
 }
 
@@ -73,7 +75,7 @@ proptest! {
         // Without a drain, three voters may take the place of five that would not survive a zone.
         prop_assume!(voters.iter().any(|node| map.nodes[node].state == D));
         if let Some(wanted) = spread_root_members(&map, &voters, &alive) {
-            prop_assert!(tolerated(wanted.voters.len()) >= tolerated(voters.len()), "{wanted:?}");
+            prop_assert!(tolerated_failures(wanted.voters.len()) >= tolerated_failures(voters.len()), "{wanted:?}");
         }
     }
 }

@@ -1,12 +1,16 @@
 //! Tests how the planner handles zones, absent nodes and standbys.
+//!
+//! A *zone* is a set of nodes that may fail together. An *absent* node has been down for so long that its replicas are
+//! moved away (a *repair*). A *standby* replicates every group without voting. `A` is an active node, `D` a draining
+//! one, and `settle` executes plans until they converge.
 
 use super::*;
-use crate::map::Description;
+use crate::map::NodeDescription;
 
 /// Returns a map at log level 2 with an active node in each of these zones.
 fn zoned(zones: &[u8]) -> Map {
     let mut map = map(&[], &[]);
-    let raise = crate::level::write(Description::LEVEL).unwrap();
+    let raise = crate::level::to_proto(NodeDescription::LEVEL).unwrap();
     map.apply(&Change::RaiseLevel(raise)).unwrap();
     zones.iter().for_each(|zone| join(&mut map, *zone));
     map
@@ -81,7 +85,8 @@ fn silent_node_gets_no_vote_even_to_spread_zones() {
 
 #[test]
 fn dead_node_is_repaired_only_if_that_is_safe_and_useful() {
-    let verdict = |nodes: usize, dead: &[NodeId], change: fn(&mut Map, &mut Observed)| {
+    // Returns why node 1 cannot be repaired in a cluster of `nodes` nodes, or "" if it can.
+    let obstacle = |nodes: usize, dead: &[NodeId], change: fn(&mut Map, &mut ObservedCluster)| {
         let mut map = zoned(&vec![0; nodes]);
         let last = nodes.min(5) as NodeId;
         map.groups = super::map(&[], &[(1, &[1, 2, 3]), (2, &[3, 2, last])]).groups;
@@ -90,22 +95,22 @@ fn dead_node_is_repaired_only_if_that_is_safe_and_useful() {
         change(&mut map, &mut observed);
         check_repair(&map, &observed, 1).err().unwrap_or_default()
     };
-    assert_eq!(verdict(4, &[1], |_, _| {}), "");
-    assert_eq!(verdict(5, &[1, 5], |_, _| {}), "");
+    assert_eq!(obstacle(4, &[1], |_, _| {}), "");
+    assert_eq!(obstacle(5, &[1, 5], |_, _| {}), "");
     for (error, expected) in [
-        (verdict(3, &[1], |_, _| {}), "only 2 nodes"),
-        (verdict(6, &[1, 5, 6], |_, _| {}), "partition"),
-        (verdict(5, &[1, 3], |_, _| {}), "group 1 has no majority"),
+        (obstacle(3, &[1], |_, _| {}), "only 2 nodes"),
+        (obstacle(6, &[1, 5, 6], |_, _| {}), "partition"),
+        (obstacle(5, &[1, 3], |_, _| {}), "group 1 has no majority"),
         (
-            verdict(4, &[1], |_, it| drop(it.groups.remove(&2))),
+            obstacle(4, &[1], |_, it| drop(it.groups.remove(&2))),
             "group 2 has no leader",
         ),
         (
-            verdict(4, &[1], |_, it| it.full = [4].into()),
+            obstacle(4, &[1], |_, it| it.full = [4].into()),
             "no other node",
         ),
         (
-            verdict(5, &[1, 5], |map, _| {
+            obstacle(5, &[1, 5], |map, _| {
                 map.descriptions.entry(5).or_default().is_absent = true
             }),
             "node 5 are still",
@@ -122,6 +127,7 @@ fn dead_node_is_repaired_only_if_that_is_safe_and_useful() {
 fn an_absent_nodes_replicas_stay_in_its_zone_and_come_back() {
     let (mut map, mut leaders) = (zoned(&[1, 2, 3, 3, 1]), BTreeMap::new());
     settle(&mut map, &mut leaders, 6);
+    // Nodes 3 and 4 share a zone. `counts` are their numbers of replicas.
     for (is_absent, counts) in [(true, [0, 6]), (false, [3, 3])] {
         map.descriptions.entry(3).or_default().is_absent = is_absent;
         settle(&mut map, &mut leaders, 6);
@@ -138,7 +144,7 @@ fn standby_is_a_learner_of_every_group_and_blocks_no_move() {
     assert_eq!(sale_members(&map, 1).expect("placed").learners, [5].into());
     let mut observed = observed(&map, &[(1, 2)]);
     observed.groups.get_mut(&1).expect("observed").learners = [5].into();
-    assert_eq!(plan(&map, &observed, 1, 3), [placed(1, &[4, 2, 3], 1)]);
+    assert_eq!(plan(&map, &observed, 1, 3), [place_step(1, &[4, 2, 3], 1)]);
 }
 
 #[test]
@@ -154,6 +160,7 @@ fn planner_does_not_move_a_leader_that_became_a_standby() {
 
 #[test]
 fn root_group_does_not_shrink_to_the_only_reachable_node() {
+    // The only voter, node 9, has left the map. Of its three successors, only node 1 is reachable.
     let wanted = spread_root_members(&zoned(&[1, 2, 3]), &[9].into(), &[1, 9].into());
     assert_eq!(wanted.expect("a map").voters, [1, 2, 3].into());
 }

@@ -50,13 +50,13 @@ pub struct EventFile {
     pub policy: Option<PathBuf>,
     pub note: Option<String>,
     #[serde(default)]
-    pub rules: SomeRules,
+    pub rules: RuleOverrides,
     pub queue: Option<ArmQueue>,
     #[serde(default)]
     pub open: bool,
     /// The events of a season, which share the other settings.
     #[serde(default)]
-    pub season: Vec<super::season::Fixture>,
+    pub season: Vec<super::season::SeasonEvent>,
     /// The name in a season file, which all its events share.
     #[serde(skip)]
     pub season_name: Option<String>,
@@ -76,16 +76,18 @@ impl EventFile {
 
     /// Gives every time the venue's offset, if the file has a time zone.
     fn localise(&mut self) -> anyhow::Result<()> {
-        let listed = self
+        let listing_zone = self
             .listing
             .as_mut()
             .map(|listing| std::mem::take(&mut listing.zone));
-        let listed = listed.filter(|zone| !zone.is_empty());
-        let Some(name) = self.time_zone.as_ref().or(listed.as_ref()) else {
+        let listing_zone = listing_zone.filter(|zone| !zone.is_empty());
+        let Some(name) = self.time_zone.as_ref().or(listing_zone.as_ref()) else {
             return Ok(());
         };
         let zone = named_zone(name)?;
-        if listed.is_some_and(|listed| !listed.trim().eq_ignore_ascii_case(zone.name())) {
+        if listing_zone
+            .is_some_and(|listing_zone| !listing_zone.trim().eq_ignore_ascii_case(zone.name()))
+        {
             bail!(
                 "listing.zone differs from time_zone, but an event has one time zone. Remove one of them"
             );
@@ -102,7 +104,7 @@ impl EventFile {
             .iter_mut()
             .flat_map(|queue| [&mut queue.lobby_at, &mut queue.opens_at]);
         for text in times.into_iter().flatten().chain(queue) {
-            if let Some(at_ms) = zone.read(text) {
+            if let Some(at_ms) = zone.parse_time(text) {
                 *text = zone.local(at_ms).to_string();
             }
         }
@@ -113,7 +115,7 @@ impl EventFile {
 /// The rules that the file overrides.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, default)]
-pub struct SomeRules {
+pub struct RuleOverrides {
     hold_ttl_s: Option<u32>,
     #[serde(rename = "hold_lifetime_max_s", alias = "hold_life_max_s")]
     hold_life_max_s: Option<u32>,
@@ -123,7 +125,7 @@ pub struct SomeRules {
     channels: Option<Vec<Channel>>,
 }
 
-impl SomeRules {
+impl RuleOverrides {
     pub fn apply_to(&self, current: &Rules) -> Rules {
         let (new, old) = (self.clone(), current.clone());
         let mut rules = Rules {
@@ -140,7 +142,7 @@ impl SomeRules {
 }
 
 /// The desired state of an event: its file, and the content of the files that it refers to.
-pub struct Desired {
+pub struct DesiredEvent {
     pub source: Source,
     pub spec: EventFile,
     pub plan: PathBuf,
@@ -157,13 +159,13 @@ pub struct Prices {
     pub list: PriceList,
 }
 
-pub fn read(file: &Path) -> anyhow::Result<Desired> {
+pub fn read(file: &Path) -> anyhow::Result<DesiredEvent> {
     read_with(file, |_| {})
 }
 
 /// Reads the file, and lets `change` edit the parsed settings before they are validated.
-pub fn read_with(file: &Path, change: impl FnOnce(&mut EventFile)) -> anyhow::Result<Desired> {
-    let text = quote_datetimes(&files::text(file, BYTES_MAX)?);
+pub fn read_with(file: &Path, change: impl FnOnce(&mut EventFile)) -> anyhow::Result<DesiredEvent> {
+    let text = quote_datetimes(&files::read_text(file, BYTES_MAX)?);
     let name = file.display();
     if text.trim().is_empty() {
         bail!("{name} is empty: an event file needs at least `name` and `plan`");
@@ -190,17 +192,18 @@ pub fn read_with(file: &Path, change: impl FnOnce(&mut EventFile)) -> anyhow::Re
     let policy = spec
         .policy
         .as_ref()
-        .map(|file| files::policy(&dir.join(file)));
+        .map(|file| files::read_policy(&dir.join(file)));
     let prices = spec.prices.as_ref();
     let prices = prices.map(|prices| read_prices(&dir.join(prices), &parsed.seat_map));
     let places = parsed.report.seats + parsed.report.standing;
     let channels = spec.rules.apply_to(&Rules::default()).channels;
+    // A channel's floor is the number of places reserved for it.
     let floors: u64 = channels.iter().map(|it| u64::from(it.floor)).sum();
     if floors > places.into() {
         let plan = plan.display();
         bail!("{name}: the channel floors add up to {floors} places, but {plan} has only {places}");
     }
-    Ok(Desired {
+    Ok(DesiredEvent {
         source,
         places,
         map: parsed.seat_map,
@@ -255,7 +258,7 @@ fn check(spec: &EventFile) -> anyhow::Result<()> {
         Note { note }.into_text()?;
     }
     if let Some(queue) = &spec.queue {
-        if let Some(error) = queue.clone().into_domain()?.fault() {
+        if let Some(error) = queue.clone().into_domain()?.validation_error() {
             bail!(error);
         }
         parse_time("lobby_at", &queue.lobby_at)?;
@@ -273,7 +276,7 @@ fn parse_time(field: &str, text: &str) -> anyhow::Result<i64> {
         .split_once(['T', 't', ' '])
         .map_or("", |(_, time)| time);
     let has_offset = time.contains(['Z', 'z', '+', '-']);
-    let at_ms = timestamp::read(text).filter(|_| has_offset);
+    let at_ms = timestamp::parse(text).filter(|_| has_offset);
     at_ms.with_context(|| {
         format!(
             "{field}: {text:?} is not a valid timestamp with an offset, such as \
@@ -283,7 +286,7 @@ fn parse_time(field: &str, text: &str) -> anyhow::Result<i64> {
 }
 
 fn read_prices(file: &Path, map: &SeatMap) -> anyhow::Result<Prices> {
-    let text = files::text(file, prices::BYTES_MAX)?;
+    let text = files::read_text(file, prices::BYTES_MAX)?;
     let list = price_list::read(&text).and_then(|list| {
         // The start time does not affect validation, so any value will do.
         price_list::for_event(&list, map, 0)?;

@@ -14,20 +14,21 @@ use super::file::EventFile;
 use crate::client::Client;
 
 fn unix_ms(text: &Option<String>) -> Option<i64> {
-    timestamp::read(text.as_deref()?)
+    timestamp::parse(text.as_deref()?)
 }
 
-pub fn is_moved(spec: &EventFile, current: &EventEntry) -> bool {
+pub fn is_rescheduled(spec: &EventFile, current: &EventEntry) -> bool {
     spec.starts_at.is_some() && unix_ms(&spec.starts_at) != unix_ms(&current.starts_at)
 }
 
+/// Returns a request with only the details that must change.
 pub fn difference(spec: &EventFile, current: &EventEntry) -> ChangeEvent {
-    let text = |new: &Option<String>, old: &str| new.clone().filter(|to| to != old);
-    let is_moved = is_moved(spec, current);
+    let changed_text = |new: &Option<String>, old: &str| new.clone().filter(|to| to != old);
+    let start_changed = is_rescheduled(spec, current);
     // When the start moves, the node shifts any time that the request omits, so send the file's times explicitly.
-    let time = |new: &Option<String>, old: &Option<String>| {
+    let changed_time = |new: &Option<String>, old: &Option<String>| {
         new.clone()
-            .filter(|_| is_moved || unix_ms(new) != unix_ms(old))
+            .filter(|_| start_changed || unix_ms(new) != unix_ms(old))
     };
     // Earlier versions did not keep the offset of the start.
     let lacks_offset = current.time_zone.as_deref() == Some("UTC")
@@ -36,25 +37,28 @@ pub fn difference(spec: &EventFile, current: &EventEntry) -> ChangeEvent {
             .as_deref()
             .and_then(Zone::of_timestamp)
             .is_some_and(|zone| zone.name() != "UTC");
-    let venue = text(&spec.venue, &current.venue);
+    let venue = changed_text(&spec.venue, &current.venue);
     // The node removes the address if a new venue comes without one.
     let kept_address = current.address.as_deref().filter(|_| venue.is_none());
     ChangeEvent {
         name: (spec.name.trim() != current.name.trim()).then(|| spec.name.clone()),
         venue,
-        organiser: text(&spec.organiser, &current.organiser),
-        starts_at: spec.starts_at.clone().filter(|_| is_moved || lacks_offset),
-        time_zone: text(
+        organiser: changed_text(&spec.organiser, &current.organiser),
+        starts_at: spec
+            .starts_at
+            .clone()
+            .filter(|_| start_changed || lacks_offset),
+        time_zone: changed_text(
             &spec.time_zone,
             current.time_zone.as_deref().unwrap_or_default(),
         ),
-        address: text(
+        address: changed_text(
             &spec.address.as_deref().map(one_line),
             kept_address.unwrap_or_default(),
         ),
-        ends_at: time(&spec.ends_at, &current.ends_at),
-        sale_opens_at: time(&spec.sale_opens_at, &current.sale_opens_at),
-        sale_closes_at: time(&spec.sale_closes_at, &current.sale_closes_at),
+        ends_at: changed_time(&spec.ends_at, &current.ends_at),
+        sale_opens_at: changed_time(&spec.sale_opens_at, &current.sale_opens_at),
+        sale_closes_at: changed_time(&spec.sale_closes_at, &current.sale_closes_at),
         ..ChangeEvent::default()
     }
 }
@@ -88,10 +92,12 @@ pub fn check_entry(
     spec: &EventFile,
     current: &EventEntry,
 ) -> anyhow::Result<()> {
-    let suits = |start: &Option<String>| {
-        unix_ms(start).is_some_and(|at_ms| suits_start(policy, timestamp::read, at_ms))
+    let fits_entry_times = |start: &Option<String>| {
+        unix_ms(start).is_some_and(|at_ms| suits_start(policy, timestamp::parse, at_ms))
     };
-    if !suits(&spec.starts_at) && (is_unchanged || suits(&current.starts_at)) {
+    // The policy is stale if it does not fit the new start, and either was not edited or still fits the old one.
+    if !fits_entry_times(&spec.starts_at) && (is_unchanged || fits_entry_times(&current.starts_at))
+    {
         bail!(
             "starts_at has changed, but the entry rules in the policy file are still those of the old date. Update \
              their `from` and `until`, and apply the file again"

@@ -10,13 +10,13 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::super::Output;
-use super::file::{self, Desired, EventFile};
+use super::file::{self, DesiredEvent, EventFile};
 use crate::client::Client;
 
 /// One event of a season.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Fixture {
+pub struct SeasonEvent {
     /// Appended to the season's name to form the event's name.
     name: String,
     starts_at: String,
@@ -31,8 +31,11 @@ pub struct Fixture {
 /// Checks all events of the file, and then applies one after the other.
 pub fn run(client: &Client, path: &Path, spec: &EventFile, yes: bool) -> anyhow::Result<Output> {
     check(spec).with_context(|| path.display().to_string())?;
-    let all = spec.season.iter().map(|fixture| read(path, fixture));
-    let all: Vec<Desired> = all.collect::<anyhow::Result<_>>()?;
+    let all = spec
+        .season
+        .iter()
+        .map(|season_event| read(path, season_event));
+    let all: Vec<DesiredEvent> = all.collect::<anyhow::Result<_>>()?;
     for desired in &all {
         let planned = match super::find(client, &desired.spec)?.0 {
             None => super::steps::plan_creation(desired),
@@ -101,26 +104,26 @@ fn check(spec: &EventFile) -> anyhow::Result<()> {
              `onsale ctl queue enable`"
         );
     }
-    for (at, fixture) in spec.season.iter().enumerate() {
-        let is_same = |other: &Fixture| {
-            other.name.trim() == fixture.name.trim()
-                || other.event.is_some() && other.event == fixture.event
+    for (at, season_event) in spec.season.iter().enumerate() {
+        let is_same = |other: &SeasonEvent| {
+            other.name.trim() == season_event.name.trim()
+                || other.event.is_some() && other.event == season_event.event
         };
         if spec.season[..at].iter().any(is_same) {
-            bail!("the season lists {:?} twice", fixture.name);
+            bail!("the season lists {:?} twice", season_event.name);
         }
     }
     Ok(())
 }
 
-fn read(path: &Path, fixture: &Fixture) -> anyhow::Result<Desired> {
-    let fixture = fixture.clone();
+fn read(path: &Path, season_event: &SeasonEvent) -> anyhow::Result<DesiredEvent> {
+    let season_event = season_event.clone();
     file::read_with(path, |spec| {
         spec.season_name = Some(spec.name.trim().to_owned());
-        spec.name = format!("{}: {}", spec.name, fixture.name);
-        (spec.starts_at, spec.event) = (Some(fixture.starts_at), fixture.event);
-        spec.ends_at = fixture.ends_at;
-        spec.sale_closes_at = fixture.sale_closes_at.or(spec.sale_closes_at.take());
-        spec.prices = fixture.prices.or(spec.prices.take());
+        spec.name = format!("{}: {}", spec.name, season_event.name);
+        (spec.starts_at, spec.event) = (Some(season_event.starts_at), season_event.event);
+        spec.ends_at = season_event.ends_at;
+        spec.sale_closes_at = season_event.sale_closes_at.or(spec.sale_closes_at.take());
+        spec.prices = season_event.prices.or(spec.prices.take());
     })
 }

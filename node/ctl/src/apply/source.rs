@@ -28,12 +28,13 @@ impl Source {
     /// Returns the line of a key or, if the file leaves it out, of its table.
     fn line(&self, key: &str) -> Option<usize> {
         let file = DeTable::parse(&self.text).ok()?.into_inner();
-        // Each fixture has its own times.
+        // In a season file each event has its own times, so the line is ambiguous.
         if file.contains_key("season") && key.ends_with("_at") {
             return None;
         }
         let mut names = key.split('.');
         let first = names.next()?;
+        // Errors name the keys of `[queue]` without their table.
         let in_queue = || file.get("queue")?.get_ref().get(first);
         let value = names.fold(file.get(first).or_else(in_queue)?, |table, name| {
             table.get_ref().get(name).unwrap_or(table)

@@ -1,4 +1,7 @@
 //! Compares an event with its event file, and plans the steps of `events apply`.
+//!
+//! The *queue* is the waiting room, and `ArmQueue` is the request that enables it. *High demand* is its mode against
+//! touts, which limits the tickets per buyer. An *announced* event is not on sale yet.
 
 use std::collections::HashSet;
 use std::fmt;
@@ -12,7 +15,7 @@ use onsale_api::{local_time, price_list, timestamp};
 use prices::PriceList;
 use proto::channel::v1::SeatMap;
 
-use super::file::{Desired, Prices};
+use super::file::{DesiredEvent, Prices};
 use super::performance;
 use crate::client::Client;
 
@@ -64,7 +67,7 @@ impl fmt::Display for Step {
                 starts_at,
                 test_mode,
             } => {
-                let places = crate::tables::counted(places, "place");
+                let places = crate::tables::pluralise(places, "place");
                 write!(f, "create the event with {places}")?;
                 if let Some(starts_at) = starts_at {
                     write!(f, ", starting at {}", local_time::at_venue(starts_at))?;
@@ -144,8 +147,8 @@ fn rule_changes(from: &Rules, to: &Rules) -> String {
 }
 
 /// Plans the creation of a new event.
-pub fn plan_creation(desired: &Desired) -> anyhow::Result<Plan> {
-    let Desired { spec, prices, .. } = desired;
+pub fn plan_creation(desired: &DesiredEvent) -> anyhow::Result<Plan> {
+    let DesiredEvent { spec, prices, .. } = desired;
     let rules = spec.rules.apply_to(&Rules::default());
     rules.into_domain(spec.test_mode)?;
     if let Some(starts_at) = &spec.starts_at
@@ -176,7 +179,7 @@ pub fn plan_creation(desired: &Desired) -> anyhow::Result<Plan> {
 
 fn is_future(time: &str) -> anyhow::Result<bool> {
     let now_ms = SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis() as i64;
-    Ok(timestamp::read(time).is_some_and(|at| at > now_ms))
+    Ok(timestamp::parse(time).is_some_and(|at| at > now_ms))
 }
 
 /// A waiting room collects visitors before its sale opens, so the opening must be in the future.
@@ -190,10 +193,10 @@ fn enable_queue(queue: &ArmQueue) -> anyhow::Result<Step> {
 /// Plans the update of an existing event.
 pub fn plan_update(
     client: &Client,
-    desired: &Desired,
+    desired: &DesiredEvent,
     event: &EventSummary,
 ) -> anyhow::Result<Plan> {
-    let Desired { spec, .. } = desired;
+    let DesiredEvent { spec, .. } = desired;
     let id = event.entry.event_id;
     if u64::from(desired.places) != event.seats.total {
         bail!(
@@ -219,6 +222,7 @@ pub fn plan_update(
     }
     let steps = &mut plan.steps;
     let mut change = Box::new(performance::difference(spec, &event.entry));
+    // An opening time in the past opens the sale at once, so defer it until the prices and the policy are set.
     let opens_at = change.sale_opens_at.take_if(|time| {
         event.phase == "announced" && !time.is_empty() && matches!(is_future(time), Ok(false))
     });
@@ -227,6 +231,7 @@ pub fn plan_update(
         (*change != ChangeEvent::default()).then_some(Step::UpdateDetails { change, has_buyers }),
     );
     let mut to = spec.rules.apply_to(&event.rules);
+    // High demand caps the buyer limit, where 0 means unlimited. The file's rules must not lift that cap.
     let limit = u32::from(domain::waiting_room::options::HIGH_DEMAND_TICKETS);
     if spec.queue.as_ref().is_some_and(|queue| queue.high_demand)
         && !(1..=limit).contains(&to.buyer_limit)
@@ -243,13 +248,13 @@ pub fn plan_update(
     }
     if let Some(prices) = &desired.prices {
         let path = format!("/v1/events/{id}/prices");
-        let current: Option<responses::Prices> = client.get_unless("NO_PRICES", &path)?;
+        let current: Option<responses::Prices> = client.get_optional("NO_PRICES", &path)?;
         steps.extend(price_step(prices, current.as_ref()));
     }
     if let Some(text) = &desired.policy {
         let current: serde_json::Value = client.get(&format!("/v1/events/{id}/policy"))?;
         let is_same = current["source"] == **text;
-        let is_moved = performance::is_moved(spec, &event.entry);
+        let is_moved = performance::is_rescheduled(spec, &event.entry);
         let policy = Step::Policy(text.clone());
         if is_moved {
             performance::check_entry(text, is_same, spec, &event.entry)
@@ -266,7 +271,7 @@ pub fn plan_update(
     }
     if let Some(queue) = &spec.queue {
         let path = format!("/v1/events/{id}/queue");
-        let current: Option<Queue> = client.get_unless("NO_ROOM", &path)?;
+        let current: Option<Queue> = client.get_optional("NO_ROOM", &path)?;
         match current {
             Some(current) => {
                 steps.extend(changed_times(queue, &current).map(Step::MoveQueue));
@@ -287,11 +292,12 @@ pub fn plan_update(
         }
     }
     plan.steps.extend(opens_at.map(Step::OpenAt));
-    let window = spec
+    // `open = true` opens the sale now only if no opening is scheduled.
+    let scheduled_opening = spec
         .sale_opens_at
         .as_ref()
         .or(event.entry.sale_opens_at.as_ref());
-    if spec.open && event.phase == "announced" && window.is_none_or(String::is_empty) {
+    if spec.open && event.phase == "announced" && scheduled_opening.is_none_or(String::is_empty) {
         plan.steps.push(Step::Open);
     }
     Ok(plan)
@@ -362,13 +368,14 @@ fn price_changes(from: &PriceList, to: &PriceList) -> Vec<String> {
         let mut types = list.list.types.iter();
         let kind = types.position(|it| it.id.eq_ignore_ascii_case(kind))?;
         let price = list.list.prices.get(category)?.get(kind).copied().flatten();
-        price.map(|price| list.currency().show(price))
+        price.map(|price| list.currency().format_amount(price))
     };
     let mut changes = Vec::new();
     let names = |list: &PriceList| {
         let types = list.list.types.iter().map(|kind| kind.id.to_lowercase());
         (list.categories.clone(), types.collect::<Vec<_>>())
     };
+    // Compare every category and ticket type of either list, so that added and removed prices are reported too.
     let [before, after] = [from, to].map(|list| units::text::Names::new(&list.categories));
     let ((mut categories, mut types), (old_categories, old_types)) = (names(to), names(from));
     categories.extend(
@@ -395,11 +402,12 @@ fn price_changes(from: &PriceList, to: &PriceList) -> Vec<String> {
 /// Describes the waiting room's settings that differ from the file, but that this command does not change.
 fn queue_mismatches(desired: &ArmQueue, current: &Queue) -> Vec<String> {
     let lanes: Vec<_> = current.lanes.iter().map(|lane| lane.rules).collect();
+    // `at_the_desk` limits the admitted visitors with an unused pass, and `hold_ms` is the target latency of holds.
     let same_limits = desired.per_minute == current.per_minute
         && desired.at_the_desk == current.at_the_desk_max
         && desired.hold_ms == current.hold_ms;
     let same_passes = (desired.pass_life_s, desired.beacon) == (current.pass_life_s, current.beacon)
-        // High demand changes these two.
+        // High demand overrides the tickets per pass and the lanes, so they are compared only without it.
         && (current.high_demand
             || desired.pass_tickets == current.pass_tickets && (desired.lanes.is_empty() || desired.lanes == lanes));
     let checks = [
@@ -423,7 +431,7 @@ fn queue_mismatches(desired: &ArmQueue, current: &Queue) -> Vec<String> {
 
 fn changed_times(desired: &ArmQueue, current: &Queue) -> Option<MoveQueue> {
     let (lobby_at, opens_at) = (desired.lobby_at.clone(), desired.opens_at.clone());
-    let same = |a: &str, b: &str| timestamp::read(a) == timestamp::read(b);
+    let same = |a: &str, b: &str| timestamp::parse(a) == timestamp::parse(b);
     let is_same = same(&lobby_at, &current.lobby_at) && same(&opens_at, &current.opens_at);
     (!is_same).then_some(MoveQueue { lobby_at, opens_at })
 }

@@ -1,4 +1,8 @@
-//! Arguments of `onsale ctl queue`.
+//! Arguments of `onsale ctl queue`, which manages waiting rooms.
+//!
+//! Visitors who arrive before the sale opens wait in the *lobby*, and are shuffled at the opening. An admitted visitor
+//! gets a *pass* to buy tickets. A *lane* is a separate queue with its own share of admissions. `Arm` and `at_the_desk`
+//! are the released names of `enable` and `--max-active`.
 
 use std::path::PathBuf;
 
@@ -171,6 +175,7 @@ pub struct SetQueue {
     pub weights: Vec<u16>,
 }
 
+/// An upper limit. `None` means unlimited.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Ceiling(pub Option<u32>);
 

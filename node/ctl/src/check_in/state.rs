@@ -1,5 +1,6 @@
 //! The local state of one gate: its offline bundle ([`Kit`]), and a journal of accepted scans. A scan is synced to disk
-//! before the visitor is let through.
+//! before the visitor is let through. A [`Passage`] is the time, gate and direction of a scan, and [`Passed`] pairs it
+//! with the ticket.
 
 use std::fs::File;
 use std::io::Write as _;
@@ -32,6 +33,7 @@ pub struct State {
 
 pub struct Bundle {
     scanner: Scanner,
+    /// The cluster's time minus this computer's.
     shift_ms: i64,
 }
 
@@ -45,8 +47,8 @@ struct Line {
 /// Saves a newly downloaded bundle and the clock offset.
 pub fn store(dir: &Path, kit: Kit) -> anyhow::Result<Bundle> {
     let shift_ms = kit.made_at_ms as i64 - files::now_ms() as i64;
-    files::write(&dir.join(BUNDLE), &kit)?;
-    files::write(&dir.join(CLOCK), &shift_ms)?;
+    files::write_json(&dir.join(BUNDLE), &kit)?;
+    files::write_json(&dir.join(CLOCK), &shift_ms)?;
     Bundle::new(kit, shift_ms)
 }
 
@@ -61,7 +63,7 @@ impl Bundle {
     fn apply(&mut self, line: &Line) {
         let mut passed = line.passed.clone();
         passed.passage.at_ms = passed.passage.at_ms.saturating_add_signed(self.shift_ms);
-        self.scanner.note(&passed);
+        self.scanner.record_scan(&passed);
     }
 }
 
@@ -84,7 +86,7 @@ impl State {
         let file = dir.join(JOURNAL);
         let lock = files::lock(&file)?;
         let journal = File::options().append(true).create(true).open(&file)?;
-        let text = files::bytes(&file, JOURNAL_BYTES_MAX)?;
+        let text = files::read_bytes(&file, JOURNAL_BYTES_MAX)?;
         // A power cut may have torn the last line. That visitor was not let through, so it can be dropped.
         let intact = text
             .iter()
@@ -105,14 +107,14 @@ impl State {
             _lock: lock,
         };
         if state.dir.join(BUNDLE).exists() {
-            let kit: Kit = files::read(&state.dir.join(BUNDLE))?;
+            let kit: Kit = files::read_json(&state.dir.join(BUNDLE))?;
             ensure!(
                 kit.event_id == event_id,
                 "{} is the data directory for event {}. Choose another with --data-dir",
                 state.dir.display(),
                 kit.event_id
             );
-            let shift_ms = files::read(&state.dir.join(CLOCK)).unwrap_or(0);
+            let shift_ms = files::read_json(&state.dir.join(CLOCK)).unwrap_or(0);
             state.set_bundle(Bundle::new(kit, shift_ms)?);
         }
         Ok(state)
@@ -122,22 +124,27 @@ impl State {
         self.bundle.is_some()
     }
 
+    /// Installs a bundle and replays the journal on it, because the bundle may lack this gate's latest scans.
     pub fn set_bundle(&mut self, mut bundle: Bundle) {
         self.lines.iter().for_each(|line| bundle.apply(line));
         self.bundle = Some(bundle);
     }
 
+    /// Decides a scan offline.
     pub fn decide(&self, request: &Redeem) -> anyhow::Result<Verdict> {
         let bundle = self.bundle.as_ref();
         let Bundle { scanner, shift_ms } = bundle.context("the gate has no offline bundle")?;
         let passage = passage(request, *shift_ms);
+        // The claim is how the visitor identifies a ticket, such as by code or number.
         let claim = request.claim_at(scanner.event_id(), |code| scanner.read(code, passage.at_ms));
-        let verdict = claim.map_or_else(Verdict::from, |claim| scanner.judge(&claim, &passage));
+        let verdict = claim.map_or_else(Verdict::from, |claim| scanner.decide(&claim, &passage));
+        // A typed ticket number ends in check letters. If they are wrong, that refusal replaces the verdict.
         Ok(request
-            .wrong_letters(scanner.event_id(), &verdict)
+            .check_letters_refusal(scanner.event_id(), &verdict)
             .unwrap_or(verdict))
     }
 
+    /// Journals a scan if it was accepted.
     pub fn record(
         &mut self,
         request: &Redeem,

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use super::rows;
 use crate::client::Client;
-use crate::operations::escape;
+use crate::operations::percent_encode;
 use crate::reports::report;
 use crate::{Output, tables};
 
@@ -50,7 +50,8 @@ pub enum Debts {
 pub fn run(client: &Client, verb: Debts) -> anyhow::Result<Output> {
     match verb {
         Debts::Owed { event, id, partner } => {
-            // A voucher's code is hashed here, so that it appears in no URL.
+            // A voucher's code is hashed here, so that it appears in no URL. It can have several keys, which are tried
+            // in order until one finds a debt.
             let ids = id.map(|id| {
                 requests::id("id", &id)
                     .map_or_else(|_| onsale_api::voucher::keys(&id), |id| vec![id])
@@ -134,7 +135,7 @@ fn mark_paid(
     id: &str,
     amount: &str,
 ) -> anyhow::Result<Applied> {
-    let id = escape(id);
+    let id = percent_encode(id);
     // Box offices and organisers may use only the first route.
     if kind == DebtKind::Refund {
         let path = format!("/v1/events/{event}/orders/{id}/refund-paid");

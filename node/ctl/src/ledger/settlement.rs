@@ -9,6 +9,7 @@ use crate::Output;
 use crate::catalogue::Catalogue;
 use crate::reports::report;
 
+/// The amount fields of an account, from its opening balance (`before`) to its closing one (`owed`).
 const SUMS: &str = "before sold returned transferred owed";
 
 pub fn combine(events: &[Value], catalogue: &Catalogue) -> Output {
@@ -32,7 +33,7 @@ pub fn combine(events: &[Value], catalogue: &Catalogue) -> Output {
         for field in ["from", "until"] {
             event[field] = event[field]
                 .as_str()
-                .map(|at| catalogue.local(id, at))
+                .map(|at| catalogue.local_time(id, at))
                 .into();
         }
     }
@@ -80,6 +81,8 @@ fn add_up(events: &[Value], list: &str, keys: &str, sums: &str) -> Vec<Value> {
         for row in rows(&event[if is_missing { "parties" } else { list }]) {
             let values = keys.split(' ').map(|key| match (key, row[key].as_str()) {
                 ("organiser", _) => organiser.to_owned(),
+                // These accounts have the same name in every event, but must not be summed across organisers. Partner 0
+                // is the organiser's own counter.
                 ("account", Some(account @ ("organiser" | "partner:0")))
                     if !organiser.is_empty() =>
                 {

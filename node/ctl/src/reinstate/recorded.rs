@@ -1,4 +1,8 @@
 //! Replays the recordings of lost changes in a restore's `gap.json`, event by event.
+//!
+//! A *recording* holds one event's changes after the restore point. The file also has a *line* for each affected order,
+//! which the operator can delete to skip that order. A response lists the orders that conflict with the current state
+//! as `unfit`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,22 +26,25 @@ pub fn reapply(
     args: &Args,
     report: &mut Report,
 ) -> anyhow::Result<Vec<Line>> {
+    // Pair each recording with the lines that it covers.
     let mut events: BTreeMap<_, _> = recordings
         .iter()
         .map(|it| (it.event_id, (it, Vec::new())))
         .collect();
-    let mut others = Vec::new();
+    let mut unrecorded = Vec::new();
     for line in lines {
         match events.get_mut(&line.event_id) {
             Some((recorded, lines)) if recorded.ids.contains(&line.id()) => lines.push(line),
-            _ => others.push(line),
+            _ => unrecorded.push(line),
         }
     }
+    // A recorded ID without a line was deleted by the operator.
     let mut deleted = BTreeSet::new();
     for (recorded, lines) in events.values() {
         deleted.extend(&recorded.ids - &lines.iter().map(Line::id).collect());
     }
     let send = |recorded: &Recorded, omitted: &Omitted, dry_run: bool| {
+        // The event in which a conflict arose still tries that order, so that it reports the reason.
         let elsewhere = omitted.iter().filter(|(_, it)| it.0 != recorded.event_id);
         let skip = elsewhere.map(|(id, _)| id).chain(&deleted);
         let request = Reapply {
@@ -57,6 +64,7 @@ pub fn reapply(
         let before = omitted.len();
         for recorded in recordings {
             let conflicts = send(recorded, &omitted, true)?.unfit.into_iter();
+            // The nil ID is not an order: see `refused`.
             for (id, reason) in conflicts.filter(|(id, _)| *id != id_text(0)) {
                 omitted.entry(id).or_insert((recorded.event_id, reason));
             }
@@ -71,7 +79,8 @@ pub fn reapply(
     };
     for (event_id, (recorded, lines)) in events {
         let mut result = send(recorded, &omitted, args.dry_run)?;
-        // The new order of an exchange is reported with its own line.
+        // Drop a conflict about an order whose line is in another event, such as the new order of an exchange. It is
+        // reported with that line.
         result.unfit.retain(|id, _| {
             recorded.ids.contains(id)
                 || !omitted.contains_key(id)
@@ -101,6 +110,7 @@ pub fn reapply(
         }
         report.other_changes += result.changed.difference(&recorded.ids).count();
         report.repeat_erasures |= result.repeat_erasures;
+        // Orders without a line can conflict or get new codes too.
         let unlisted = |(id, reason): (String, String)| {
             (!listed.contains(&id)).then(|| Remark {
                 event_id,
@@ -118,11 +128,12 @@ pub fn reapply(
             .map(|id| (id, NEW_CODES.into()));
         report.new_codes.extend(new_codes.filter_map(unlisted));
     }
-    Ok(others)
+    Ok(unrecorded)
 }
 
 /// Returns the result for an event that has refused its recording as a whole.
 fn refused(recorded: &Recorded, reason: &str) -> Reapplied {
+    // A recording without orders reports its refusal under the nil ID.
     let placeholder = recorded.ids.is_empty().then(|| id_text(0));
     let ids = recorded.ids.iter().cloned().chain(placeholder);
     Reapplied {

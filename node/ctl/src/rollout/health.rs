@@ -53,12 +53,14 @@ pub struct Node {
     pub version: Option<Version>,
     started_s: Option<f64>,
     is_down: bool,
+    /// Whether this node gets no response from some other node.
     has_silent_peer: bool,
 }
 
 #[derive(Debug, Default)]
 pub struct Health {
     pub nodes: Vec<Node>,
+    /// The version of the replicated log's format.
     pub log_level: u32,
     /// The problems that forbid a restart.
     pub problems: Vec<String>,
@@ -87,12 +89,16 @@ impl Health {
 
     /// Returns the node to restart now. A node that is down goes first despite other problems, so that a version that
     /// fails to start can be rolled back. The root group's leader goes last.
-    pub fn next(&self, remaining: &BTreeSet<u64>, may_interrupt: bool) -> anyhow::Result<&Node> {
+    pub fn next_to_restart(
+        &self,
+        remaining: &BTreeSet<u64>,
+        may_interrupt: bool,
+    ) -> anyhow::Result<&Node> {
         let down: Vec<&Node> = self.nodes.iter().filter(|node| node.is_down).collect();
         if let [node] = down[..]
             && remaining.contains(&node.id)
             && node.started_s.is_none()
-            // A node whose HTTP hangs may still vote.
+            // A node whose HTTP hangs may still vote, so every other node must have lost contact with a peer too.
             && (self.nodes.iter()).all(|other| other.is_down || other.has_silent_peer)
         {
             return Ok(node);
@@ -106,9 +112,9 @@ impl Health {
             .filter(|node| remaining.contains(&node.id));
         let node = due.min_by_key(|node| (Some(node.id) == root_leader, node.id));
         let node = node.context("the remaining nodes are no longer in the cluster")?;
-        let needs_it =
+        let loses_majority =
             |group: &&GroupView| group.voters.len() < 3 && group.voters.contains(&node.id);
-        match self.groups.iter().find(needs_it) {
+        match self.groups.iter().find(loses_majority) {
             Some(group) if !may_interrupt => bail!(
                 "group {} has no majority without node {}. Pass --interrupt to accept the \
                  downtime",
@@ -201,56 +207,59 @@ mod tests {
         }
     }
 
-    fn next(now: &Health, remaining: &[u64]) -> Result<u64, String> {
-        let node = now.next(&remaining.iter().copied().collect(), false);
+    fn next(health: &Health, remaining: &[u64]) -> Result<u64, String> {
+        let node = health.next_to_restart(&remaining.iter().copied().collect(), false);
         node.map(|node| node.id).map_err(|error| error.to_string())
     }
 
     #[test]
     fn root_leader_restarts_last_and_problems_block_restarts() {
-        let mut now = cluster();
-        assert_eq!(next(&now, &[1, 2, 3]), Ok(2));
-        assert_eq!(next(&now, &[1]), Ok(1));
-        now.problems.push("SaleFrozen fires".into());
-        assert_eq!(next(&now, &[1, 2, 3]), Err("SaleFrozen fires".into()));
+        let mut health = cluster();
+        assert_eq!(next(&health, &[1, 2, 3]), Ok(2));
+        assert_eq!(next(&health, &[1]), Ok(1));
+        health.problems.push("SaleFrozen fires".into());
+        assert_eq!(next(&health, &[1, 2, 3]), Err("SaleFrozen fires".into()));
     }
 
     #[test]
     fn only_the_down_node_may_restart_while_it_is_down() {
-        let mut now = cluster();
-        now.problems.push("node 3 does not answer".into());
-        now.nodes[2].is_down = true;
-        assert!(next(&now, &[1, 2, 3]).is_err(), "it still has metrics");
-        now.nodes[2].started_s = None;
-        now.nodes[0].has_silent_peer = true;
-        assert!(next(&now, &[1, 2, 3]).is_err(), "node 2 still reaches it");
-        now.nodes[1].has_silent_peer = true;
-        assert_eq!(next(&now, &[1, 2, 3]), Ok(3));
-        assert!(next(&now, &[1, 2]).is_err());
-        now.nodes[1].is_down = true;
-        assert!(next(&now, &[1, 2, 3]).is_err());
+        let mut health = cluster();
+        health.problems.push("node 3 does not answer".into());
+        health.nodes[2].is_down = true;
+        assert!(next(&health, &[1, 2, 3]).is_err(), "it still has metrics");
+        health.nodes[2].started_s = None;
+        health.nodes[0].has_silent_peer = true;
+        assert!(
+            next(&health, &[1, 2, 3]).is_err(),
+            "node 2 still reaches it"
+        );
+        health.nodes[1].has_silent_peer = true;
+        assert_eq!(next(&health, &[1, 2, 3]), Ok(3));
+        assert!(next(&health, &[1, 2]).is_err());
+        health.nodes[1].is_down = true;
+        assert!(next(&health, &[1, 2, 3]).is_err());
     }
 
     #[test]
     fn a_group_of_two_is_interrupted_only_when_asked() {
-        let mut now = cluster();
-        now.groups[0].voters.pop();
-        let error = next(&now, &[2]).unwrap_err();
+        let mut health = cluster();
+        health.groups[0].voters.pop();
+        let error = next(&health, &[2]).unwrap_err();
         assert!(error.contains("no majority without node 2"));
-        assert_eq!(next(&now, &[3]), Ok(3));
-        assert!(now.next(&[2].into(), true).is_ok());
+        assert_eq!(next(&health, &[3]), Ok(3));
+        assert!(health.next_to_restart(&[2].into(), true).is_ok());
     }
 
     #[test]
     fn a_node_must_start_exactly_once() {
-        let mut now = cluster();
-        let before = now.nodes[1].clone();
-        assert!(now.restarted(&before).is_err());
-        now.nodes[1].started_s = Some(2.0);
-        let after = now.restarted(&before).unwrap().clone();
-        assert!(now.check_stable(std::slice::from_ref(&after)).is_ok());
-        now.nodes[1].started_s = Some(3.0);
-        assert!(now.check_stable(std::slice::from_ref(&after)).is_err());
+        let mut health = cluster();
+        let before = health.nodes[1].clone();
+        assert!(health.restarted(&before).is_err());
+        health.nodes[1].started_s = Some(2.0);
+        let after = health.restarted(&before).unwrap().clone();
+        assert!(health.check_stable(std::slice::from_ref(&after)).is_ok());
+        health.nodes[1].started_s = Some(3.0);
+        assert!(health.check_stable(std::slice::from_ref(&after)).is_err());
     }
 
     #[test]

@@ -68,7 +68,7 @@ pub fn recommendations(list: &RecommendationList) -> String {
     align_right(&mut table, &[0, 2]);
     let mut text = format!(
         "{table}\nfrom {}, {} s ago",
-        super::counted(list.orders, "order"),
+        super::pluralise(list.orders, "order"),
         list.age_s
     );
     if list.events_missing > 0 {

@@ -34,7 +34,7 @@ pub fn orders(
             buyer(row.buyer_key.as_deref(), &row.buyer),
             details.map_or(&row.state, |it| &it.state).clone(),
             row.seats.to_string(),
-            catalogue.local(row.event_id, &row.placed_at),
+            catalogue.local_time(row.event_id, &row.placed_at),
             details.map_or_else(|| "?".to_owned(), |it| it.total.clone()),
             details.map_or_else(|| "?".to_owned(), |it| it.name.clone()),
             catalogue.title(row.event_id),
@@ -65,8 +65,8 @@ pub fn holds(page: &HoldPage, catalogue: &Catalogue) -> String {
             buyer(row.buyer_key.as_deref(), &row.buyer),
             row.state.clone(),
             row.seats.to_string(),
-            catalogue.local(row.event_id, &row.placed_at),
-            catalogue.local(row.event_id, &row.deadline),
+            catalogue.local_time(row.event_id, &row.placed_at),
+            catalogue.local_time(row.event_id, &row.deadline),
             catalogue.title(row.event_id),
         ]);
     }

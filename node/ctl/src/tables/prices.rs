@@ -73,7 +73,7 @@ pub fn earnings(earnings: &Earnings) -> String {
             exponent: earnings.decimals.into(),
             step: 1,
         };
-        currency.show(amount)
+        currency.format_amount(amount)
     };
     let mut table = new_table(&["category", "type", "channel", "tickets", &earnings.currency]);
     for row in &earnings.earned {
@@ -109,7 +109,7 @@ pub fn earnings(earnings: &Earnings) -> String {
 pub fn quote(quote: &Quote, currency: &Currency) -> String {
     let mut table = new_table(&["", &quote.currency]);
     let mut row = |label: String, amount: i64| {
-        table.add_row([label, currency.show(amount)]);
+        table.add_row([label, currency.format_amount(amount)]);
     };
     for ticket in &quote.tickets {
         row(format!("{}, {}", ticket.category, ticket.kind), ticket.list);

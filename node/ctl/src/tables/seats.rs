@@ -3,14 +3,14 @@
 use onsale_api::requests::Span;
 use onsale_api::responses::{Applied, Blocked, Layout, Place, Seat};
 
-use super::{align_right, counted, new_table};
+use super::{align_right, new_table, pluralise};
 
 pub fn applied(applied: &Applied, outcome: &str) -> String {
     let event_id = applied.event_id;
     let seats = match (applied.seats, names(&applied.places)) {
         (0, _) => String::new(),
-        (seats, names) if names.is_empty() => format!(", {}", counted(seats, "seat")),
-        (seats, names) => format!(", {}: {names}", counted(seats, "seat")),
+        (seats, names) if names.is_empty() => format!(", {}", pluralise(seats, "seat")),
+        (seats, names) => format!(", {}: {names}", pluralise(seats, "seat")),
     };
     format!("event {event_id}: {outcome}{seats}")
 }
@@ -30,7 +30,7 @@ pub fn blocked(blocked: &Blocked) -> String {
         table.add_row([String::new(), blocked.without_purpose.to_string()]);
     }
     align_right(&mut table, &[1]);
-    format!("{table}\n{} blocked.", counted(blocked.seats, "seat"))
+    format!("{table}\n{} blocked.", pluralise(blocked.seats, "seat"))
 }
 
 /// The maximum number of seat names on one line.

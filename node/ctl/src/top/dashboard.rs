@@ -29,6 +29,7 @@ const PROBLEM_METRICS: [(&str, &str); 5] = [
 #[derive(Serialize)]
 pub struct Dashboard {
     pub url: String,
+    /// Messages about the problems that need attention.
     pub attention: Vec<String>,
     pub nodes: Vec<NodeRow>,
     pub events: Vec<EventRow>,
@@ -40,11 +41,13 @@ pub struct Dashboard {
 pub struct NodeRow {
     pub node_id: u64,
     pub state: String,
+    /// The number of Raft groups that the node leads.
     pub leads: u32,
     /// The number of log entries by which the node's slowest replica lags.
     pub lag: Option<u64>,
     pub calls_per_s: Option<f64>,
     pub rejected_per_s: Option<f64>,
+    /// Calls that ended without the sale accepting or rejecting them.
     pub undecided_per_s: Option<f64>,
     #[serde(serialize_with = "bound")]
     pub answer_p99_s: Option<f64>,
@@ -195,9 +198,11 @@ fn active_controls(sample: &Sample) -> Vec<String> {
             continue;
         };
         let count = |name, label| scrape.sum_with(name, label) as u32;
+        // The label `hand` means manual shedding, `pressure` automatic shedding, and `returned` a rollback. Classes of
+        // calls are shed in order, so their count identifies the last one.
         manual = manual.max(count("onsale_shed_classes", "hand"));
         rolled_back = rolled_back.max(count("onsale_releases", "returned"));
-        if let last @ Some(_) = Class::at(count("onsale_shed_classes", "pressure")) {
+        if let last @ Some(_) = Class::from_depth(count("onsale_shed_classes", "pressure")) {
             messages.push(format!(
                 "node {id} is shedding load automatically: {}",
                 classes(last)
@@ -209,7 +214,7 @@ fn active_controls(sample: &Sample) -> Vec<String> {
             ));
         }
     }
-    if let last @ Some(_) = Class::at(manual) {
+    if let last @ Some(_) = Class::from_depth(manual) {
         messages.push(format!(
             "shedding load manually: {}; see `onsale ctl shed`",
             classes(last)
@@ -285,6 +290,7 @@ fn group_problems(list: &GroupList) -> Vec<String> {
         messages.push(format!("groups without a leader: {groups}"));
     }
     for group in &list.groups {
+        // `digest` is the result of comparing the replicas' state hashes. It is disputed if no majority agrees.
         for member in &group.members {
             let problem = match (member.digest.as_str(), member.state.as_str()) {
                 ("differs", _) => "differs from the others",
@@ -311,6 +317,7 @@ mod tests {
 
     #[test]
     fn failing_connections_are_blamed_on_their_common_end() {
+        // For each node: how many peers it cannot reach, and how many cannot reach it.
         let problems = |nodes: [(u32, u32); 3]| {
             let all = nodes.map(|(silent, from)| Scrape::parse(&format!(
                 "onsale_cluster_silent_peers {silent}\nonsale_cluster_unreachable_from_peers {from}\n"

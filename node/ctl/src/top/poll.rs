@@ -86,7 +86,9 @@ impl Poller {
         let (entries, other_events) = choose(client.get("/v1/events")?, &self.selected, catalogue)?;
         let (groups, metrics, events) = thread::scope(|scope| {
             let metrics = nodes.nodes.iter().map(|node| {
-                let remote = client.at(&node.http_address).with_timeout(METRICS_TIMEOUT);
+                let remote = client
+                    .for_address(&node.http_address)
+                    .with_timeout(METRICS_TIMEOUT);
                 let scrape = move || remote.metrics().map(|text| Scrape::parse(&text));
                 (node.node_id, scope.spawn(scrape))
             });
@@ -101,7 +103,8 @@ impl Poller {
             (groups, metrics.collect(), events.collect())
         });
         // Versions before 0.4 lack this route.
-        let listed: Option<PlatformProblems> = client.get_unless("UNKNOWN_PATH", "/v1/problems")?;
+        let listed: Option<PlatformProblems> =
+            client.get_optional("UNKNOWN_PATH", "/v1/problems")?;
         Ok(Sample {
             at,
             url: client.url().to_owned(),
@@ -120,7 +123,10 @@ impl Poller {
             Ok(nodes) => nodes,
             Err(error) if error.is::<Problem>() => return Err(error),
             Err(error) => {
-                let mut fallbacks = self.fallbacks.iter().map(|address| self.client.at(address));
+                let mut fallbacks = self
+                    .fallbacks
+                    .iter()
+                    .map(|address| self.client.for_address(address));
                 let reachable =
                     fallbacks.find_map(|client| Some((client.get("/v1/nodes").ok()?, client)));
                 let (nodes, client) = reachable.ok_or(error)?;
@@ -165,7 +171,8 @@ fn choose(
         };
         let id = entry.event_id;
         let demand = Reverse(catalogue.0.get(&id).map_or(0, |it| it.popularity));
-        // An announced event has demand once its lobby fills.
+        // Finished sales come last. Demand outranks the stage, because an event that is only announced can already have
+        // a full waiting room.
         (stage == 2, demand, stage, start_ms(entry), Reverse(id))
     });
     events.truncate(EVENTS_MAX);
@@ -178,7 +185,7 @@ fn fetch_event(client: &Client, entry: EventEntry, catalogue: &Catalogue) -> Eve
     let summary = client.get::<EventSummary>(&path);
     let at = Instant::now();
     let queue = match summary {
-        Ok(_) => client.get_unless("NO_ROOM", &format!("{path}/queue")),
+        Ok(_) => client.get_optional("NO_ROOM", &format!("{path}/queue")),
         Err(_) => Ok(None),
     };
     Event {
@@ -200,7 +207,7 @@ fn join<T>(task: thread::ScopedJoinHandle<'_, T>) -> T {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::catalogue::Listed;
+    use crate::catalogue::CatalogueEntry;
 
     #[test]
     fn fallback_does_not_bypass_a_tunnel() {
@@ -223,10 +230,10 @@ mod tests {
             (19, "cancelled", 99),
         ];
         let sales = sales.map(|(id, phase, popularity)| {
-            let listed = Listed {
+            let listed = CatalogueEntry {
                 phase: phase.into(),
                 popularity,
-                ..Listed::default()
+                ..CatalogueEntry::default()
             };
             (id, listed)
         });
@@ -236,6 +243,7 @@ mod tests {
             let (entries, others) = choose(EventList { events }, selected, &catalogue).ok()?;
             Some((entries.iter().map(|entry| entry.event_id).collect(), others))
         };
+        // Events 2 and 1 have demand. The newest of the rest follow, except 18 (announced) and 19 (cancelled).
         let busiest: Vec<u64> = [2, 1].into_iter().chain((8..=17).rev()).collect();
         assert_eq!(chosen(&[]), Some((busiest, 7)));
         assert_eq!(chosen(&[3, 20]), Some((vec![20, 3], 18)));

@@ -15,12 +15,12 @@ const MESSAGE_CHARACTERS: usize = 76;
 pub fn draw(dashboard: &Dashboard) -> String {
     let now_s = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
     let time = time_text(now_s * 1000);
-    let mut text = format!(" {} at {time}\n\n", plain(&dashboard.url));
+    let mut text = format!(" {} at {time}\n\n", sanitise(&dashboard.url));
     if dashboard.attention.is_empty() {
         text += " Nothing needs attention.\n";
     }
     for line in &dashboard.attention {
-        text += &format!(" ! {}\n", wrap(&plain(line)));
+        text += &format!(" ! {}\n", wrap(&sanitise(line)));
     }
     text += &format!("\n{}\n\n", nodes(&dashboard.nodes));
     if dashboard.events.is_empty() {
@@ -37,7 +37,7 @@ pub fn draw(dashboard: &Dashboard) -> String {
 }
 
 /// Replaces control characters, so that an event's name cannot inject terminal escape sequences.
-pub fn plain(text: &str) -> String {
+pub fn sanitise(text: &str) -> String {
     units::text::safe_line(text).into_owned()
 }
 
@@ -107,7 +107,7 @@ fn events(rows: &[EventRow]) -> String {
     for row in rows {
         table.add_row([
             row.event_id.to_string(),
-            plain(&row.name).chars().take(NAME_CHARACTERS).collect(),
+            sanitise(&row.name).chars().take(NAME_CHARACTERS).collect(),
             row.starts_at.clone(),
             if row.is_cancelled {
                 "cancelled".to_owned()

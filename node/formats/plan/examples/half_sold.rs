@@ -131,6 +131,7 @@ impl Hall {
                 let steps = group.iter().map(|other| {
                     let same_table = seat.table.is_some() && seat.table == other.table;
                     let gap = seat.distance(*other) / self.pitch;
+                    // Less than 1.9 seat widths is close enough to count as sitting together.
                     if same_table || gap < 1.9 { 0.0 } else { gap }
                 });
                 steps.fold(f64::MAX, f64::min)
@@ -156,6 +157,7 @@ impl Client {
         let request = Request {
             partner: PartnerId(1),
             channel: ChannelId(1),
+            // Like a UUIDv7, the key has its creation time in the top 48 bits.
             key: IdempotencyKey(u128::from(NOW_MS) << 80 | self.requests),
             hash: self.requests as u64,
             command,
@@ -193,11 +195,13 @@ struct RunResult {
 fn sell(venue: &Venue, hall: &Hall, seed: u64) -> Result<RunResult, String> {
     let mut sale =
         Sale::new(venue, SaleRules::default(), seed).map_err(|error| format!("{error:?}"))?;
+    // Enable the newest allocation rules.
     sale.raise_level(u32::MAX);
     let mut client = Client { sale, requests: 0 };
     client.apply(Command::OpenSale);
     let mut rng = Rng(seed);
     let total: usize = hall.sections.iter().map(Vec::len).sum();
+    // First, parties pick random seats until half are sold.
     let (mut taken, mut chosen) = (0, Vec::new());
     while taken * 2 < total {
         let size = rng.party_size();
@@ -212,6 +216,7 @@ fn sell(venue: &Venue, hall: &Hall, seed: u64) -> Result<RunResult, String> {
             chosen.push(party);
         }
     }
+    // Then parties ask for the best available seats, until 90% are sold or 20 parties found none.
     let (mut parties, mut rejected, mut elapsed_ns) = (Vec::new(), 0, 0);
     while taken * 10 < total * 9 && rejected < 20 {
         let size = rng.party_size();

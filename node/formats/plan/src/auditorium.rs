@@ -32,7 +32,8 @@ const SIDES: [&str; 3] = [
 
 /// Moves the zones without changing their order, which numbers the sections, and adds the stage.
 pub fn arrange(plan: &mut Plan, stage: &str) {
-    // A line is a group of sections that sit side by side.
+    // A line is a group of sections that sit side by side: its tier, and each section's side and index. A name without
+    // a side counts as the centre (1), and one without a tier sorts to the front.
     let (mut lines, mut line_by_name) = (Vec::new(), HashMap::new());
     for (index, zone) in plan.zones.iter().enumerate() {
         let mut words = units::text::words(&zone.name);
@@ -44,6 +45,7 @@ pub fn arrange(plan: &mut Plan, stage: &str) {
         lines[line].1.push((side, index));
     }
     lines.sort_by_key(|(tier, _)| *tier);
+    // Place each line's sections from left to right, and then centre the line.
     let mut top = 0.0;
     for (_, mut line) in lines {
         line.sort_unstable();

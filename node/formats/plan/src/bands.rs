@@ -1,4 +1,4 @@
-//! Collects the price categories of a sketch or a seat list, in the order in which they appear.
+//! Collects the price categories (*bands*) of a sketch or a seat list, in the order in which they appear.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -10,12 +10,12 @@ const COLOURS: [&str; 6] = [
 ];
 
 #[derive(Default)]
-pub struct Bands {
+pub struct PriceBands {
     pub declared: Vec<Category>,
     by_lowercase: HashMap<String, Arc<str>>,
 }
 
-impl Bands {
+impl PriceBands {
     /// Declares a category, unless one has the same name apart from letter case. Returns the name as first declared.
     pub fn declare(&mut self, name: &str) -> Arc<str> {
         let existing = self

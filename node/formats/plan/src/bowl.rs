@@ -48,8 +48,10 @@ pub fn bowl(seats: u32) -> Plan {
     );
     let standing = standing_places(seats);
     let seated = seats - standing;
+    // Below 20,000 places, the pitch shrinks so that its area is proportional to the capacity.
     let scale = (f64::from(seats) / 20_000.0).sqrt().clamp(0.12, 1.0);
     let oval = Oval::scaled(scale);
+    // Add rows all round until there are enough seats, and then remove the surplus.
     let mut blocks = Vec::new();
     let mut rows = 0;
     while seat_count(&blocks) < seated {
@@ -186,9 +188,14 @@ fn terrace(oval: &Oval, tier: &Tier, centre: Point, capacity: u32) -> Zone {
                 sector
                     .at(tier.depth - SEAT_PITCH, angle)
                     .plus(centre)
-                    .tenths(),
+                    .round_to_tenths(),
             );
-            outer.push(sector.at(tier.depth_end(), angle).plus(centre).tenths());
+            outer.push(
+                sector
+                    .at(tier.depth_end(), angle)
+                    .plus(centre)
+                    .round_to_tenths(),
+            );
         }
     }
     points.extend(outer.into_iter().rev());
@@ -254,7 +261,7 @@ impl Block {
     fn row(&self, index: usize, row: &RowSeats, centre: Point) -> Row {
         let points: Vec<Point> = self
             .positions(row)
-            .map(|p| p.plus(centre).tenths())
+            .map(|p| p.plus(centre).round_to_tenths())
             .collect();
         let first = points.first().copied().unwrap_or_default();
         let number = index + 1;
@@ -263,7 +270,7 @@ impl Block {
             Seat {
                 seat_guid: format!("{}-{number}-{}", self.name, seat + 1),
                 seat_number: (seat + 1).to_string(),
-                position: point.minus(first).tenths(),
+                position: point.minus(first).round_to_tenths(),
                 category: self.category_name(attributes),
                 ..Seat::default()
             }

@@ -62,27 +62,27 @@ pub(super) fn parse_category(name: &str) -> CategoryName<'_> {
 
 /// The inverse of `parse_category`, for seats that are for sale.
 pub(super) fn format_category(base: &str, attributes: Attributes) -> String {
-    Marks::new(attributes, false).append_to(base)
+    SeatFlags::new(attributes, false).append_to(base)
 }
 
 /// A seat's attributes, and whether it is blocked.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Marks(u8);
+pub(super) struct SeatFlags(u8);
 
-impl Marks {
-    pub const WHEELCHAIR: Marks = Marks(Attributes::ACCESSIBLE.0);
-    pub const COMPANION: Marks = Marks(Attributes::COMPANION.0);
-    pub const RESTRICTED_VIEW: Marks = Marks(Attributes::RESTRICTED_VIEW.0);
-    pub const BLOCKED: Marks = Marks(0x80);
+impl SeatFlags {
+    pub const WHEELCHAIR: SeatFlags = SeatFlags(Attributes::ACCESSIBLE.0);
+    pub const COMPANION: SeatFlags = SeatFlags(Attributes::COMPANION.0);
+    pub const RESTRICTED_VIEW: SeatFlags = SeatFlags(Attributes::RESTRICTED_VIEW.0);
+    pub const BLOCKED: SeatFlags = SeatFlags(0x80);
 
-    pub fn new(attributes: Attributes, is_blocked: bool) -> Marks {
-        Marks(attributes.0 | if is_blocked { Marks::BLOCKED.0 } else { 0 })
+    pub fn new(attributes: Attributes, is_blocked: bool) -> SeatFlags {
+        SeatFlags(attributes.0 | if is_blocked { SeatFlags::BLOCKED.0 } else { 0 })
     }
 
     /// Adds these marks to those that a category's name has.
     pub fn apply(self, category: &str) -> String {
         let name = parse_category(category);
-        let existing = Marks::new(name.attributes, name.blocked);
+        let existing = SeatFlags::new(name.attributes, name.blocked);
         if existing | self == existing {
             category.to_owned()
         } else {
@@ -92,10 +92,10 @@ impl Marks {
 
     fn append_to(self, base: &str) -> String {
         let all = [
-            (Marks::WHEELCHAIR, WHEELCHAIR),
-            (Marks::COMPANION, COMPANION),
-            (Marks::RESTRICTED_VIEW, RESTRICTED_VIEW),
-            (Marks::BLOCKED, BLOCKED),
+            (SeatFlags::WHEELCHAIR, WHEELCHAIR),
+            (SeatFlags::COMPANION, COMPANION),
+            (SeatFlags::RESTRICTED_VIEW, RESTRICTED_VIEW),
+            (SeatFlags::BLOCKED, BLOCKED),
         ];
         let words = Vec::from_iter(
             all.into_iter()
@@ -109,17 +109,17 @@ impl Marks {
     }
 }
 
-impl std::ops::BitOr for Marks {
-    type Output = Marks;
+impl std::ops::BitOr for SeatFlags {
+    type Output = SeatFlags;
 
-    fn bitor(self, other: Marks) -> Marks {
-        Marks(self.0 | other.0)
+    fn bitor(self, other: SeatFlags) -> SeatFlags {
+        SeatFlags(self.0 | other.0)
     }
 }
 
 /// The parsed text of a standing area: `NAME [standing CAPACITY: CATEGORY]`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Standing<'a> {
+pub(super) struct StandingLabel<'a> {
     pub name: &'a str,
     /// `None` if the capacity is not a number.
     pub capacity: Option<u32>,
@@ -127,7 +127,7 @@ pub(super) struct Standing<'a> {
 }
 
 /// Returns `None` if the text does not declare a standing area.
-pub(super) fn parse_standing(text: &str) -> Option<Standing<'_>> {
+pub(super) fn parse_standing(text: &str) -> Option<StandingLabel<'_>> {
     let inside = text.strip_suffix(']')?;
     // The category's name may contain brackets too, so search for the keyword.
     let (name, rest) = match inside.rsplit_once(" [standing ") {
@@ -138,7 +138,7 @@ pub(super) fn parse_standing(text: &str) -> Option<Standing<'_>> {
         Some((capacity, category)) => (capacity, Some(category)),
         None => (rest, None),
     };
-    Some(Standing {
+    Some(StandingLabel {
         name,
         capacity: capacity.trim().parse().ok(),
         category,

@@ -1,4 +1,6 @@
 //! Gives each seat a unique ID. Duplicate IDs are reported, and are replaced with generated ones on request.
+//!
+//! In a plan file, every seat has a `seat_guid` (its *guid*), and may also have a `uuid`, which takes precedence.
 
 use std::collections::HashMap;
 
@@ -28,6 +30,8 @@ pub(super) fn assign_ids(
     report.duplicate_seats = duplicates.seats;
     report.duplicates = duplicates.sample;
 
+    // Each seat's candidate is its uuid if that is unique, or else its guid if that is. A seat without a candidate, or
+    // whose candidate is also another seat's, gets a generated ID.
     let is_unique = |ids: &Counts<'_>, id: &str| ids.get(id) == Some(&1);
     let candidates: Vec<Option<&str>> = seats(plan)
         .map(|seat| {
@@ -154,6 +158,7 @@ impl Duplicates {
             for (field, id, counts) in [guid, uuid, either] {
                 let Some(id) = id else { continue };
                 let count = counts.get(id).copied().unwrap_or_default();
+                // A clash across the two fields is reported only if the seat has no clash within one of them.
                 if count < 2 || is_duplicate && field == either.0 {
                     continue;
                 }

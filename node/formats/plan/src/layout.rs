@@ -11,7 +11,7 @@ const UNPACKED_MAX: u64 = 128 << 20;
 
 /// An error from decoding a stored layout.
 #[derive(Debug, thiserror::Error)]
-pub enum LayoutFault {
+pub enum LayoutError {
     #[error("cannot decompress the layout")]
     Unpack(#[source] std::io::Error),
     #[error("the decompressed layout is larger than {UNPACKED_MAX} bytes")]
@@ -32,21 +32,21 @@ pub fn pack(plain: &[u8]) -> Result<Bytes, std::io::Error> {
 }
 
 /// Decompresses a layout to its protobuf bytes.
-pub fn unpack(packed: &[u8]) -> Result<Bytes, LayoutFault> {
+pub fn unpack(packed: &[u8]) -> Result<Bytes, LayoutError> {
     let mut plain = Vec::new();
     zstd::stream::read::Decoder::with_buffer(packed)
         .and_then(|decoder| decoder.take(UNPACKED_MAX + 1).read_to_end(&mut plain))
-        .map_err(LayoutFault::Unpack)?;
+        .map_err(LayoutError::Unpack)?;
     if plain.len() as u64 > UNPACKED_MAX {
-        return Err(LayoutFault::TooLong);
+        return Err(LayoutError::TooLong);
     }
     Ok(plain.into())
 }
 
 /// Decodes a compressed layout, and returns its ETag and seat map.
-pub fn layout_from_bytes(packed: &[u8]) -> Result<(String, SeatMap), LayoutFault> {
+pub fn layout_from_bytes(packed: &[u8]) -> Result<(String, SeatMap), LayoutError> {
     let plain = unpack(packed)?;
-    let seat_map = SeatMap::decode(&plain[..]).map_err(LayoutFault::Decode)?;
+    let seat_map = SeatMap::decode(&plain[..]).map_err(LayoutError::Decode)?;
     Ok((etag(&plain), seat_map))
 }
 

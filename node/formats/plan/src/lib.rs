@@ -52,7 +52,7 @@ use proto::channel::v1::SeatMap;
 
 pub use bowl::{BOWL_SEATS_MAX, bowl};
 pub use error::PlanError;
-pub use layout::{LayoutFault, layout_bytes, layout_from_bytes, pack, unpack};
+pub use layout::{LayoutError, layout_bytes, layout_from_bytes, pack, unpack};
 pub use model::{Area, Category, Plan, Point, Row, Seat, Shape, Size, Zone};
 pub use normalise::{Normalised, normalise};
 pub use report::{Duplicate, Renamed, Report};
@@ -62,6 +62,9 @@ pub use theatre::theatre;
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::{PlanError as PlanFault, to_plan_json as drawn};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::LayoutError as LayoutFault;
 
 /// The size limit of a plan file.
 pub const BYTES_MAX: usize = 64 << 20;

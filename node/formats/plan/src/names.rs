@@ -11,9 +11,12 @@ use proto::channel::v1::{Row, Seat, SeatMap, Section};
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::{resolve as numbered, seat_names as named};
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{SeatRange as Numbered, resolve_all as all_numbered};
+
 /// Consecutive seats of one section, identified by index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Numbered {
+pub struct SeatRange {
     pub section: u16,
     pub first: u32,
     pub count: u32,
@@ -60,7 +63,7 @@ type Normaliser = fn(&str) -> String;
 /// Seats that match a name.
 #[derive(Clone, Copy)]
 struct Match {
-    seats: Numbered,
+    seats: SeatRange,
     /// Whether the name is a range within which the numbering changes direction.
     reverses: bool,
 }
@@ -69,7 +72,7 @@ struct Match {
 const SUGGESTIONS_MAX: usize = 10;
 
 /// Returns the names of the seats. A new name starts with each row, and wherever the numbering changes direction.
-pub fn seat_names(map: &SeatMap, seats: Numbered) -> Vec<Named<'_>> {
+pub fn seat_names(map: &SeatMap, seats: SeatRange) -> Vec<Named<'_>> {
     let Some(section) = map.sections.get(usize::from(seats.section)) else {
         return Vec::new();
     };
@@ -118,7 +121,9 @@ fn parity(seat: &Seat) -> Option<u64> {
     number_of(seat).map(|number| number % 2)
 }
 
-/// If a part skips numbers and has an odd and an even end, returns the positions of all numbers from end to end.
+/// Handles rows with odd numbers on one side and even ones on the other. If `part` has an odd and an even end and skips
+/// numbers, as `1 2 4` does, this returns the indices of all the row's seats whose numbers lie between the ends.
+/// Otherwise it returns nothing.
 fn numbered_between(row: &Row, part: &[Seat]) -> Vec<u32> {
     let ends = [part.first(), part.last()].map(|seat| seat.and_then(number_of));
     let range = match ends {
@@ -136,7 +141,7 @@ fn numbered_between(row: &Row, part: &[Seat]) -> Vec<u32> {
 
 /// Returns the seats that a range from [`resolve`] includes by number but not by position: 3 for `1-4` in the row `3 1
 /// 2 4`.
-pub fn rest_of_range(map: &SeatMap, seats: Numbered) -> Vec<u32> {
+pub fn rest_of_range(map: &SeatMap, seats: SeatRange) -> Vec<u32> {
     let span = seats.first..seats.first.saturating_add(seats.count);
     let section = map.sections.get(usize::from(seats.section));
     let indices = section
@@ -175,7 +180,7 @@ fn monotonic_runs(seats: &[Seat]) -> Vec<&[Seat]> {
 
 /// Resolves `SECTION/ROW`, `SECTION/ROW/SEAT` or `SECTION/ROW/FIRST-LAST`. The section is optional if the plan has only
 /// one.
-pub fn resolve(map: &SeatMap, name: &str) -> Result<Numbered, NameFault> {
+pub fn resolve(map: &SeatMap, name: &str) -> Result<SeatRange, NameFault> {
     let query = fold(name);
     match find_closest(map, &query)[..] {
         [only] if only.reverses => Err(reversal_error(map, name, only.seats)),
@@ -186,7 +191,7 @@ pub fn resolve(map: &SeatMap, name: &str) -> Result<Numbered, NameFault> {
 }
 
 /// Returns every match of a name. This is for searches, where ambiguity is not an error.
-pub fn all_numbered(map: &SeatMap, name: &str) -> Vec<Numbered> {
+pub fn resolve_all(map: &SeatMap, name: &str) -> Vec<SeatRange> {
     let matches = find_closest(map, &fold(name)).into_iter();
     matches.map(|it| it.seats).collect()
 }
@@ -218,7 +223,7 @@ fn respell_section(map: &SeatMap, query: &str) -> Option<String> {
     Some(format!("{}/{rest}", map.sections[at].name))
 }
 
-fn reversal_error(map: &SeatMap, name: &str, seats: Numbered) -> NameFault {
+fn reversal_error(map: &SeatMap, name: &str, seats: SeatRange) -> NameFault {
     let parts: Vec<String> = seat_names(map, seats)
         .iter()
         .map(Named::to_string)
@@ -247,7 +252,7 @@ fn find(map: &SeatMap, query: &str, normalise: Normaliser) -> Vec<Match> {
                 continue;
             };
             matches.extend(ranges.into_iter().map(|range| Match {
-                seats: Numbered {
+                seats: SeatRange {
                     section: number,
                     first: offset + range.start as u32,
                     count: range.len() as u32,
@@ -268,6 +273,7 @@ fn find_in_row(row: &Row, query: &str, normalise: Normaliser) -> Vec<Range<usize
             .or_default()
             .push(at);
     }
+    // A query longer than two seat numbers and a dash cannot match. Stopping here bounds the work below.
     let longest = positions.keys().map(String::len).max().unwrap_or(0);
     if query.len() > 2 * longest + " – ".len() {
         return Vec::new();
@@ -418,7 +424,7 @@ mod tests {
             ("Circle  left / front/1/2/a-1-a-3", 1, 0, 3),
             ("Box//1", 2, 0, 1),
         ] {
-            let seats = Numbered {
+            let seats = SeatRange {
                 section,
                 first,
                 count,
@@ -457,7 +463,7 @@ mod tests {
             error.ends_with("use Stalls/A/3-1 and Stalls/A/2-4"),
             "{error}"
         );
-        let all = Numbered {
+        let all = SeatRange {
             section: 0,
             first: 0,
             count: 6,
@@ -511,7 +517,7 @@ mod tests {
     #[test]
     fn names_round_trip() {
         let map = hall();
-        let all = Numbered {
+        let all = SeatRange {
             section: 0,
             first: 1,
             count: 5,
@@ -520,9 +526,9 @@ mod tests {
         assert_eq!(names, ["Stalls/A/2-3", "Stalls/B/7-3"]);
         let counts = names.iter().map(|name| resolve(&map, name).unwrap().count);
         assert_eq!(counts.sum::<u32>(), 5);
-        let standing = seat_names(&map, Numbered { section: 3, ..all });
+        let standing = seat_names(&map, SeatRange { section: 3, ..all });
         assert_eq!(standing[0].to_string(), "Standing: 5 standing");
-        assert!(seat_names(&map, Numbered { section: 9, ..all }).is_empty());
-        assert!(seat_names(&map, Numbered { first: 90, ..all }).is_empty());
+        assert!(seat_names(&map, SeatRange { section: 9, ..all }).is_empty());
+        assert!(seat_names(&map, SeatRange { first: 90, ..all }).is_empty());
     }
 }

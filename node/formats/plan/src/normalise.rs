@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use domain::ids::SeatRef;
 use proto::channel::v1::SeatMap;
 
-use crate::convention::{self, Marks};
+use crate::convention::{self, SeatFlags};
 use crate::model::{Category, Plan, Point, Seat};
 use crate::report::Report;
 use crate::{Imported, Options, PlanError, adjacency, convert, export, identity, parse, stage};
@@ -37,8 +37,11 @@ pub fn normalise(bytes: &[u8], options: &Options) -> Result<Normalised, PlanErro
     };
     let mut ids = identity::assign_ids(&plan, true, &mut Report::default())?.into_iter();
     let blocked: BTreeSet<SeatRef> = blocked.into_iter().collect();
-    let band = |index: u32| &seat_map.categories[index as usize];
+    let category_at = |index: u32| &seat_map.categories[index as usize];
+    // The category names that carry attributes, such as `Stalls [wheelchair]`, with their base category's index.
     let mut marked = BTreeMap::new();
+    // Walk the plan and the imported seat map in step: each zone gave one section for its rows, and then one for each
+    // standing area.
     let mut sections = (0..=u16::MAX).zip(&seat_map.sections);
     for zone in &mut plan.zones {
         zone.rows.retain(|row| !row.seats.is_empty());
@@ -47,6 +50,7 @@ pub fn normalise(bytes: &[u8], options: &Options) -> Result<Normalised, PlanErro
         {
             let mut seat_ref = SeatRef { section, seat: 0 };
             for (row, resolved) in zone.rows.iter_mut().zip(&resolved.rows) {
+                // Rebuild the row in the seat map's physical order.
                 let mut by_id: HashMap<String, Seat> = row
                     .seats
                     .drain(..)
@@ -58,11 +62,13 @@ pub fn normalise(bytes: &[u8], options: &Options) -> Result<Normalised, PlanErro
                     if report.duplicate_ids > 0 {
                         (seat.seat_guid, seat.uuid) = (mapped.guid.clone(), None);
                     }
-                    let marks = Marks::new(export::attributes(mapped), blocked.contains(&seat_ref));
-                    seat.category = marks.apply(&band(mapped.category).name).into();
-                    if *seat.category != band(mapped.category).name {
+                    let marks =
+                        SeatFlags::new(export::attributes(mapped), blocked.contains(&seat_ref));
+                    seat.category = marks.apply(&category_at(mapped.category).name).into();
+                    if *seat.category != category_at(mapped.category).name {
                         marked.insert(seat.category.clone(), mapped.category);
                     }
+                    // The seat map marks the end of a row as an aisle, but the plan does not.
                     seat.aisle_after = Some(mapped.aisle_after && !by_id.is_empty());
                     row.seats.push(seat);
                     seat_ref.seat += 1;
@@ -77,19 +83,24 @@ pub fn normalise(bytes: &[u8], options: &Options) -> Result<Normalised, PlanErro
             text.text = convention::standing_text(
                 &mapped.name,
                 mapped.capacity,
-                &band(mapped.category).name,
+                &category_at(mapped.category).name,
             );
         }
     }
+    // Declare every category that is now in use.
     let plain = seat_map
         .categories
         .iter()
-        .map(|band| (band.name.as_str(), band));
-    let all = plain.chain(marked.iter().map(|(name, index)| (&**name, band(*index))));
+        .map(|category| (category.name.as_str(), category));
+    let all = plain.chain(
+        marked
+            .iter()
+            .map(|(name, index)| (&**name, category_at(*index))),
+    );
     plan.categories = all
-        .map(|(name, band)| Category {
+        .map(|(name, category)| Category {
             name: name.into(),
-            color: band.color.clone(),
+            color: category.color.clone(),
         })
         .collect();
     mark_stage(&mut plan, &report.stage);
@@ -119,7 +130,7 @@ impl Plan {
         let spacings = rows.flat_map(|row| {
             adjacency::spacings(&Vec::from_iter(row.seats.iter().map(|seat| seat.position)))
         });
-        // With pretix's default radius of 10, closer seats would overlap.
+        // With pretix's default radius of 10, closer seats would overlap, so they get 40% of their spacing.
         let radius = adjacency::pitch(spacings)
             .filter(|pitch| *pitch < 20.0)
             .map(|pitch| (pitch * 40.0).round() / 100.0);

@@ -46,8 +46,10 @@ pub(super) fn check_format(bytes: &[u8]) -> Result<(), PlanError> {
     let text_format = if head.contains("[[section") && !head.starts_with('{') {
         Some("a sketch, which must first be converted with POST /v1/plans/convert")
     } else if head.starts_with(['{', '[', '<']) || head.starts_with("\"{") || head.contains("\":") {
+        // This looks like JSON or markup, for which the JSON parser gives a better error.
         None
     } else if head.contains('=') && !head.starts_with("sep=") {
+        // `sep=` is excluded because it is Excel's first line of a CSV file.
         Some("TOML without a [[section]] header")
     } else {
         head.contains([',', ';', '\t']).then_some("a table (CSV)")

@@ -9,9 +9,12 @@ use units::message;
 
 use self::cells::{CellError, ID, SEAT, X};
 use crate::auditorium::standing_area;
-use crate::bands::Bands;
+use crate::bands::PriceBands;
 use crate::model::{Plan, Row, Seat, Zone};
 use crate::{Options, PlanError, normalise};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::to_plan as draw;
 
 /// The key of each column, and other headings that mean it.
 #[rustfmt::skip] // A table.
@@ -48,7 +51,7 @@ pub struct LineError {
 }
 
 /// Returns the normalised plan, or an error for each line that has one.
-pub fn draw(name: &str, lines: &[Line]) -> Result<Plan, Vec<LineError>> {
+pub fn to_plan(name: &str, lines: &[Line]) -> Result<Plan, Vec<LineError>> {
     let error = |line, (column, message): CellError| LineError {
         line,
         column: COLUMNS[column].0,
@@ -73,7 +76,7 @@ pub fn draw(name: &str, lines: &[Line]) -> Result<Plan, Vec<LineError>> {
     if list.seat_count == list.rows.len()
         && let Some(ranges) = cells::counts_as_ranges(lines)
     {
-        return draw(name, &ranges);
+        return to_plan(name, &ranges);
     }
     if list.zones.is_empty() {
         return Err(list_error(message!("plan.empty").into()));
@@ -101,7 +104,7 @@ pub(crate) fn read(file: &[u8]) -> Option<Result<Plan, PlanError>> {
     }
     let (mut lines, mut errors) = (Vec::new(), Vec::new());
     for row in table.rows() {
-        match row.fault() {
+        match row.error() {
             Some(message) => errors.push((row.number, message)),
             None => lines.push(Line {
                 number: row.number,
@@ -109,7 +112,7 @@ pub(crate) fn read(file: &[u8]) -> Option<Result<Plan, PlanError>> {
             }),
         }
     }
-    match draw("", &lines) {
+    match to_plan("", &lines) {
         Ok(plan) if errors.is_empty() => return Some(Ok(plan)),
         Ok(_) => {}
         Err(more) => errors.extend(more.into_iter().map(|error| (error.line, error.message))),
@@ -135,7 +138,7 @@ pub(crate) fn read(file: &[u8]) -> Option<Result<Plan, PlanError>> {
 #[derive(Default)]
 struct Builder {
     zones: Vec<Zone>,
-    bands: Bands,
+    bands: PriceBands,
     sections: HashMap<String, usize>,
     rows: HashMap<(usize, String), usize>,
     /// The line number of each seat, by section index, row index and seat number.
@@ -163,6 +166,7 @@ impl Builder {
             });
         }
         let zone = &mut self.zones[section];
+        // A section is either one standing area or rows of seats.
         if !zone.areas.is_empty() || entry.places.is_some() && !zone.rows.is_empty() {
             return Err((cells::SECTION, message!("plan.standing").into()));
         }
@@ -175,6 +179,7 @@ impl Builder {
             zone.areas.push(standing_area(&zone.name, places, &band));
             return Ok(());
         }
+        // Either all seats have coordinates or none do. The first seat decides.
         if *self.has_positions.get_or_insert(entry.position.is_some()) != entry.position.is_some() {
             return Err((X, message!("plan.positions").into()));
         }

@@ -1,6 +1,7 @@
 //! Generates a plan from a *sketch*: a short TOML file that lists sections. See `docs/reference/seating-plans.md`.
 //!
-//! A section is repeated for each leg of a journey or for each time slot, under the names that a policy looks for.
+//! A section is repeated for each leg of a journey or for each time slot. The copies are named like `Bus (A – B)` or
+//! `Tour 2027-03-02 09:30`, which is how an event's policy finds them.
 
 mod rows;
 
@@ -9,7 +10,7 @@ use serde::{Deserialize, Deserializer};
 
 use self::rows::{Band, List, Numbering};
 use super::auditorium::{self, AISLE, MARGIN, ROW_PITCH, SEAT_PITCH, STANDING_SIZE};
-use super::bands::Bands;
+use super::bands::PriceBands;
 use super::model::{Plan, Point, Size, Zone};
 use super::parse::{TEXT_CHARS_MAX, check_format};
 use super::{Options, PlanError, encoding, seat_list};
@@ -119,8 +120,9 @@ fn draw(text: &[u8], seats_max: u32) -> Result<Plan, String> {
         name: sketch.name.clone(),
         ..Plan::default()
     };
+    // Lay the sections out in a grid. If there is a stage, they are rearranged to face it at the end.
     let (mut cursor, mut seats) = (Point::default(), 0_u64);
-    let (mut column, mut bands) = (0, Bands::default());
+    let (mut column, mut bands) = (0, PriceBands::default());
     for (number, section) in (1..).zip(&sketch.section) {
         let error = |reason: &str| format!("section {number} ({:?}): {reason}", section.name);
         section.check_lists().map_err(|reason| error(&reason))?;
@@ -142,6 +144,7 @@ fn draw(text: &[u8], seats_max: u32) -> Result<Plan, String> {
         }
         let is_repeated = names.len() > 1;
         for (copy, name) in names.into_iter().enumerate() {
+            // Start a new line of the grid when this one is full, or for the first copy of a repeated section.
             if column >= columns || is_repeated && copy == 0 && column > 0 {
                 (cursor.x, cursor.y, column) = (0.0, plan.size.height, 0);
             }
@@ -228,6 +231,7 @@ impl Section {
         }
     }
 
+    /// Returns the x coordinate of the seat at this position in its row, counted from 1.
     fn x(&self, seat: u16) -> f64 {
         let aisles = self.aisle_after.iter().filter(|last| seat > **last).count();
         f64::from(seat) * SEAT_PITCH + aisles as f64 * AISLE

@@ -228,6 +228,7 @@ fn detect(plan: &Plan) -> Stage {
     let candidates =
         areas(plan).filter(|(_, area)| convention::parse_standing(text_of(area)).is_none());
     let ranked = candidates.filter_map(|(zone, area)| {
+        // A lower rank is better. Doubling makes an area's own text beat an equally clear zone name.
         let text = rank(text_of(area)).map(|rank| (rank * 2, text_of(area)));
         let zone_name = rank(&zone.name).map(|rank| (rank * 2 + 1, zone.name.as_str()));
         let (rank, label) = text

@@ -100,7 +100,8 @@ fn zone(name: &str, id: &str, rows: Vec<Row>) -> Zone {
     }
 }
 
-/// Builds a row with `half` seats on either side of the stair, numbered `… 5 3 1 | 2 4 6 …`.
+/// Builds a row with `half` seats on either side of the stair, numbered `… 5 3 1 | 2 4 6 …`. `radius` is that of the
+/// zone's first row, and `price` is an index into `PRICES`.
 fn row(zone: &str, index: usize, radius: f64, half: u32, price: usize) -> Row {
     let label = char::from(b'A' + index as u8);
     let radius = radius + index as f64 * ROW_PITCH;
@@ -116,6 +117,7 @@ fn row(zone: &str, index: usize, radius: f64, half: u32, price: usize) -> Row {
         let angle = PI / 2.0 - offset / radius;
         let arm = Point::new(radius * angle.cos(), radius * angle.sin());
         let from_end = n.min(2 * half - 1 - n);
+        // The last row of the stalls ends in wheelchair places. The ends of the balcony's front rows have a poor view.
         let attributes = match (zone, index, from_end) {
             ("S", 13, 0) => Attributes::ACCESSIBLE,
             ("S", 13, 1) => Attributes::COMPANION,

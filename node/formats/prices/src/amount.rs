@@ -103,7 +103,7 @@ fn minor_units(text: &str, currency: &Currency) -> Result<i64, String> {
         .ok_or(message!("terms.amount"))?;
     // The full stop belongs to the number in `$.50`, and to the sign in `Rs.50`.
     if text[..first].ends_with(['.', ','])
-        && (text[..first].ends_with(" .") || !signs::is_of(code, &text[..first]))
+        && (text[..first].ends_with(" .") || !signs::matches_currency(code, &text[..first]))
     {
         first -= 1;
     }
@@ -128,7 +128,8 @@ fn minor_units(text: &str, currency: &Currency) -> Result<i64, String> {
 fn check_unit(unit: &str, code: &str) -> Result<(), String> {
     // The code may stand beside a sign, as in `USD $5`.
     let sign = unit.trim_start_matches(code).trim_end_matches(code);
-    if sign.is_empty() || signs::is_of(code, unit) || signs::is_of(code, sign) {
+    if sign.is_empty() || signs::matches_currency(code, unit) || signs::matches_currency(code, sign)
+    {
         Ok(())
     } else if unit.contains('%') {
         Err(format!(
@@ -161,6 +162,7 @@ fn split<'a>(
     let (whole, fraction) = (&number[..at], &number[at + 1..]);
     let mark = char::from(number.as_bytes()[at]);
     let may_be_decimal = matches!(mark, '.' | ',') && !whole.contains(mark) && is_whole(whole);
+    // The last separator may group thousands, may start the decimals, or may be able to do either, as in `1,500`.
     match (is_whole(number), may_be_decimal && decimals > 0) {
         (true, false) => Ok((number, "")),
         (true, true) if has_unit && signs::thousands_separator(code) == Some(mark) => {

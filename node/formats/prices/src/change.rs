@@ -42,13 +42,14 @@ impl PriceList {
         for change in changes {
             let Change { category, from, to } = *change;
             let index = categories.find(category).map(|index| index as u16);
-            let listed = index.and_then(|index| self.list.listed(index, 0));
+            let listed = index.and_then(|index| self.list.list_price(index, 0));
             let currency = self.currency();
             match listed {
+                // Already applied, so a retry changes nothing.
                 Some(price) if price == to => continue,
                 Some(price) if price == from => {}
                 Some(price) => {
-                    let price = currency.show(price);
+                    let price = currency.format_amount(price);
                     return Err(ChangeError(format!(
                         "the price of {category} has changed: it now costs {price}"
                     )));
@@ -66,7 +67,7 @@ impl PriceList {
                 let Some(old) = scalar(value) else { continue };
                 let old = amount::stored_amount(&old, &currency).map_err(ChangeError)?;
                 let new = rescale(old, from, to, currency.step);
-                edits.push((value.span(), format!("\"{}\"", currency.show(new))));
+                edits.push((value.span(), format!("\"{}\"", currency.format_amount(new))));
             }
         }
         edits.sort_by_key(|(span, _)| span.start);

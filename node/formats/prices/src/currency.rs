@@ -14,7 +14,7 @@ pub struct Currency {
 
 impl Currency {
     /// Finds a currency by its code, ignoring case.
-    pub fn of(code: &str) -> Option<Currency> {
+    pub fn from_code(code: &str) -> Option<Currency> {
         let code = code.trim().to_ascii_uppercase();
         let exponent = units::currency::exponent(&code)?;
         Some(Currency {
@@ -25,7 +25,7 @@ impl Currency {
     }
 
     /// Writes minor units as `-12.50`.
-    pub fn show(&self, amount: i64) -> String {
+    pub fn format_amount(&self, amount: i64) -> String {
         let sign = if amount < 0 { "-" } else { "" };
         let unit = 10_u64.pow(self.exponent);
         let (whole, part) = (amount.unsigned_abs() / unit, amount.unsigned_abs() % unit);
@@ -36,8 +36,23 @@ impl Currency {
     }
 
     /// Returns a message if an amount is not a multiple of the step.
-    pub(crate) fn off_step(&self, amount: i64) -> Option<String> {
-        (amount % self.step != 0)
-            .then(|| units::message!("terms.step", self.show(amount), self.show(self.step)))
+    pub(crate) fn step_error(&self, amount: i64) -> Option<String> {
+        (amount % self.step != 0).then(|| {
+            units::message!(
+                "terms.step",
+                self.format_amount(amount),
+                self.format_amount(self.step)
+            )
+        })
+    }
+
+    #[deprecated = "renamed to `from_code`"]
+    pub fn of(code: &str) -> Option<Currency> {
+        Self::from_code(code)
+    }
+
+    #[deprecated = "renamed to `format_amount`"]
+    pub fn show(&self, amount: i64) -> String {
+        self.format_amount(amount)
     }
 }

@@ -17,7 +17,7 @@ pub fn shift(source: &str, parse_time: TimeParser, shifted: impl Fn(i64) -> Stri
     };
     let mut spans = Vec::new();
     for value in file.get_ref().values() {
-        find(value.get_ref(), &mut spans);
+        collect_timestamp_spans(value.get_ref(), &mut spans);
     }
     spans.sort_by_key(|span| span.start);
     for span in spans.into_iter().rev() {
@@ -32,9 +32,11 @@ pub fn shift(source: &str, parse_time: TimeParser, shifted: impl Fn(i64) -> Stri
     text
 }
 
-fn find(value: &DeValue<'_>, spans: &mut Vec<Range<usize>>) {
+fn collect_timestamp_spans(value: &DeValue<'_>, spans: &mut Vec<Range<usize>>) {
     match value {
-        DeValue::Array(rows) => rows.iter().for_each(|row| find(row.get_ref(), spans)),
+        DeValue::Array(rows) => rows
+            .iter()
+            .for_each(|row| collect_timestamp_spans(row.get_ref(), spans)),
         DeValue::Table(table) => {
             for (key, value) in table {
                 if KEYS.iter().any(|it| it.eq_ignore_ascii_case(key.get_ref())) {

@@ -23,12 +23,13 @@ impl PriceList {
     pub fn describe_rules(&self) -> Vec<String> {
         let rules = self.list.terms.rules().iter().zip(&self.list.limits);
         let describe = |((rule, limits), slot): ((&Rule, &Limits), &Option<Slot>)| {
+            // The other rules of the same `best_of` group. Only the largest discount of a group applies.
             let alternatives = rules.clone().filter(|(other, its_limits)| {
                 rule.best_of.is_some()
                     && other.best_of == rule.best_of
                     && its_limits.id != limits.id
             });
-            let mut parts = vec![Some(self.effect(rule, limits))];
+            let mut parts = vec![Some(self.describe_discount(rule, limits))];
             parts.push(slot.map(|slot| format!("for start times on {slot}")));
             parts.extend(self.conditions(rule));
             parts.extend(self.restrictions(rule, limits));
@@ -61,14 +62,14 @@ impl PriceList {
         join_clauses([
             Some(format!("{amount} per {unit}")),
             (fee.tax_ppm > 0).then(|| format!("{tax} {}% tax", show_percent(fee.tax_ppm))),
-            self.types(&fee.types),
+            self.describe_types(&fee.types),
             labelled_list("in channels", &fee.channels),
             fee.by_post.then(|| "only for delivery by post".to_owned()),
             Some(format!("{also} on {free}")),
         ])
     }
 
-    fn effect(&self, rule: &Rule, limits: &Limits) -> String {
+    fn describe_discount(&self, rule: &Rule, limits: &Limits) -> String {
         match &rule.kind {
             Kind::Percent { off_ppm } => format!("{}% off each ticket", show_percent(*off_ppm)),
             Kind::Amount { off } if rule.is_repeatable() && !limits.is_restricted() => {
@@ -99,6 +100,7 @@ impl PriceList {
         }
     }
 
+    /// Returns a clause for each condition that an order must meet. `None` stands for one that is not set.
     fn conditions(&self, rule: &Rule) -> Vec<Option<String>> {
         let sections = rule
             .sections
@@ -110,7 +112,7 @@ impl PriceList {
         };
         let floor = self.list.terms.floor();
         vec![
-            self.types(&rule.types),
+            self.describe_types(&rule.types),
             labelled_list("in sections", sections.map(|section| &section.name)),
             (rule.min_count > 1).then(|| format!("from {} tickets", rule.min_count)),
             (rule.min_total > 0).then(|| format!("from a total of {}", self.money(rule.min_total))),
@@ -120,6 +122,7 @@ impl PriceList {
         ]
     }
 
+    /// Returns a clause for each limit on who may use the rule, and how often.
     fn restrictions(&self, rule: &Rule, limits: &Limits) -> Vec<Option<String>> {
         let audience = &limits.who;
         let codes = match audience.codes.len() {
@@ -152,8 +155,11 @@ impl PriceList {
         ]
     }
 
-    fn types(&self, types: &[u16]) -> Option<String> {
-        labelled_list("only for", types.iter().map(|kind| self.type_id(*kind)))
+    fn describe_types(&self, describe_types: &[u16]) -> Option<String> {
+        labelled_list(
+            "only for",
+            describe_types.iter().map(|kind| self.type_id(*kind)),
+        )
     }
 
     fn type_id(&self, kind: u16) -> &str {
@@ -161,7 +167,11 @@ impl PriceList {
     }
 
     fn money(&self, amount: i64) -> String {
-        format!("{} {}", self.currency().show(amount), self.list.currency)
+        format!(
+            "{} {}",
+            self.currency().format_amount(amount),
+            self.list.currency
+        )
     }
 }
 

@@ -56,7 +56,8 @@ pub fn read(
     Some(fee)
 }
 
-/// Earlier releases ignored the sign, so a stored source may have one on an amount such as `"150%"`.
+/// Returns whether a fee's amount is a percentage. Earlier releases ignored `%`, so in a stored list an invalid
+/// percentage such as `"150%"` remains a fixed amount.
 fn is_percentage(value: &Value<'_>, reader: &Reader<'_>) -> bool {
     value.get_ref().as_str().is_some_and(|text| {
         text.contains(['%', '％', '٪']) && (!reader.is_stored() || super::percent(text).is_ok())

@@ -13,7 +13,7 @@ use super::amount::{amount, percent, stored_amount, stored_percent};
 use super::{Currency, Diagnostic, TimeParser};
 
 /// Lowercases the non-ASCII letters. A sale ignores only ASCII case when it compares IDs, so the rest is folded here.
-pub fn lower(text: &str) -> String {
+pub fn lowercase_non_ascii(text: &str) -> String {
     let mut lower = String::with_capacity(text.len());
     for letter in text.chars() {
         if letter.is_ascii() {
@@ -99,7 +99,7 @@ impl<'t> Reader<'t> {
         currency: &Currency,
         effect: &str,
     ) -> bool {
-        let Some(mut reason) = currency.off_step(amount) else {
+        let Some(mut reason) = currency.step_error(amount) else {
             return true;
         };
         if !self.is_strict {
@@ -122,7 +122,7 @@ impl<'t> Reader<'t> {
     }
 
     /// Appends advice to the latest error, if any was recorded since `error_count` returned `before`.
-    pub fn advise(&mut self, before: usize, advice: &str) {
+    pub fn append_advice(&mut self, before: usize, advice: &str) {
         if let Some((_, message)) = self.errors[before..].last_mut() {
             *message = format!("{message}. {advice}");
         }
@@ -308,7 +308,7 @@ impl<'t> Reader<'t> {
         let ids = values.filter_map(|value| {
             self.single_id(value, "write them as a list, like [\"A1\", \"B2\"]")
         });
-        ids.map(|id| lower(&id)).collect()
+        ids.map(|id| lowercase_non_ascii(&id)).collect()
     }
 
     /// Reads a free-form ID. It warns of separators, because nothing else would detect several IDs in one string.

@@ -1,5 +1,8 @@
 //! Warns of rules that are valid but will hardly ever apply. They are not errors: the list may serve other events too,
 //! fares can multiply its prices, and a budget may have been lowered on purpose.
+//!
+//! Such a rule is called *idle*. A rule's *slot* is the weekdays and hours in which a performance must start. The
+//! *floor* is the price below which no discount may take a ticket.
 
 use domain::price::{Audience, Kind, Limits, List, Rule};
 use units::message;
@@ -10,7 +13,7 @@ use super::slot::start_of_section;
 impl PriceList {
     /// Returns the file's own warnings, followed by one for each rule that will hardly ever apply. Checks that depend
     /// on the event are skipped without one. Warnings never quote a promo code.
-    pub fn idle_rules(&self, event: Option<&Event<'_>>) -> Vec<String> {
+    pub fn rule_warnings(&self, event: Option<&Event<'_>>) -> Vec<String> {
         let resolved = event.map(|event| self.for_event(event).0);
         let list = resolved.as_ref().unwrap_or(&self.list);
         let mut warnings = self.warnings.clone();
@@ -31,6 +34,11 @@ impl PriceList {
         }));
         warnings
     }
+
+    #[deprecated = "renamed to `rule_warnings`"]
+    pub fn idle_rules(&self, event: Option<&Event<'_>>) -> Vec<String> {
+        self.rule_warnings(event)
+    }
 }
 
 fn has_joined_codes(audience: &Audience) -> bool {
@@ -40,6 +48,7 @@ fn has_joined_codes(audience: &Audience) -> bool {
 /// Returns the reason, if nothing in the event starts within the rule's `slot`.
 fn missed_slot(rule: &Rule, event: &Event<'_>) -> Option<&'static str> {
     let mut sections = event.sections.iter();
+    // A rule that misses its slot may still discount add-ons, which follow the time slot of their main ticket.
     if !rule.misses_slot || rule.add_on_slots.is_some() {
         None
     } else if sections.any(|name| start_of_section(name).is_some()) {
@@ -51,7 +60,8 @@ fn missed_slot(rule: &Rule, event: &Event<'_>) -> Option<&'static str> {
     }
 }
 
-/// Returns the reason, if the rule cannot lower any list price.
+/// Returns the reason, if the rule cannot lower any list price, or its budget cannot pay for even the smallest
+/// discount.
 fn no_discount(list: &List, rule: &Rule, limits: &Limits) -> Option<&'static str> {
     let prices = |kind: u16| {
         list.prices
@@ -59,50 +69,57 @@ fn no_discount(list: &List, rule: &Rule, limits: &Limits) -> Option<&'static str
             .filter_map(move |row| row[usize::from(kind)])
     };
     let kinds = (0..list.types.len() as u16).filter(|kind| rule.is_for_type(*kind));
-    let (all, floor) = (kinds.flat_map(prices), list.terms.floor());
-    let unsold = Some(message!("terms.idle.type"));
-    if all.clone().next().is_none() {
-        return unsold;
+    let (eligible_prices, floor) = (kinds.flat_map(prices), list.terms.floor());
+    let not_sold_warning = Some(message!("terms.idle.type"));
+    if eligible_prices.clone().next().is_none() {
+        return not_sold_warning;
     }
-    let above_floor = all.filter(|price| *price > floor);
+    let above_floor = eligible_prices.filter(|price| *price > floor);
     if above_floor.clone().next().is_none() {
         return Some("all its tickets are free or cost no more than `floor`");
     }
     // Returns the smallest non-zero discount on any list price.
-    let smallest = |off: &dyn Fn(i64) -> i64| {
+    let min_discount_by = |off: &dyn Fn(i64) -> i64| {
         let discounts = above_floor
             .clone()
             .map(|price| off(price).min(price - floor));
         discounts.filter(|off| *off > 0).min()
     };
-    let smallest = match &rule.kind {
+    let min_discount = match &rule.kind {
         Kind::Amount { off: 0 }
         | Kind::Percent { off_ppm: 0 }
         | Kind::Cheapest { off_ppm: 0, .. } => return Some(message!("terms.idle.zero")),
-        Kind::Amount { off } => smallest(&|_| *off),
-        Kind::Percent { off_ppm } | Kind::Cheapest { off_ppm, .. } => smallest(&|price| {
+        Kind::Amount { off } => min_discount_by(&|_| *off),
+        // Subtracting one rounding step keeps this a lower bound, however the discount is rounded.
+        Kind::Percent { off_ppm } | Kind::Cheapest { off_ppm, .. } => min_discount_by(&|price| {
             ((i128::from(price) * i128::from(*off_ppm) / 1_000_000) as i64 - list.terms.step())
                 .max(1)
         }),
-        Kind::Set { price } | Kind::First { price, .. } => smallest(&|listed| listed - price),
+        Kind::Set { price } | Kind::First { price, .. } => {
+            min_discount_by(&|listed| listed - price)
+        }
         Kind::Bundle { of, price } => {
             let (mut lowest, mut highest) = (0_i64, 0_i64);
             for (kind, count) in of {
                 let Some((low, high)) = prices(*kind).min().zip(prices(*kind).max()) else {
-                    return unsold;
+                    return not_sold_warning;
                 };
                 lowest = lowest.saturating_add(low * i64::from(*count));
                 highest = highest.saturating_add(high * i64::from(*count));
             }
+            // The bundle is useful if it undercuts its most expensive tickets, and it saves the least on the cheapest.
+            // A floor can shrink the saving further, so then assume one minor unit.
             (highest > *price).then_some(if floor == 0 { lowest - price } else { 1 })
         }
     };
-    let Some(smallest) = smallest else {
+    let Some(min_discount) = min_discount else {
         return Some(message!("terms.idle.price"));
     };
     // A budget of zero is the way to pause a rule.
-    let is_short = limits
+    let is_budget_too_small = limits
         .budget
-        .is_some_and(|budget| (1..smallest).contains(&budget));
-    (is_short && !rule.gives_rest).then_some("its `budget` is less than a single discount")
+        .is_some_and(|budget| (1..min_discount).contains(&budget));
+    // With `gives_rest`, a small budget still yields a partial discount.
+    (is_budget_too_small && !rule.gives_rest)
+        .then_some("its `budget` is less than a single discount")
 }

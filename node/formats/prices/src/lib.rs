@@ -27,10 +27,10 @@ pub use amount::{amount, percent, signed_amount};
 pub use change::{Change, ChangeError};
 pub use currency::Currency;
 pub use describe::show_percent;
-pub use fields::lower;
+pub use fields::lowercase_non_ascii;
 pub use list::{Event, PriceList, Unmatched};
 pub use quote::{
-    NoPrice, Preview, Quote, QuoteRequest, Quoted, Skipped, TicketRequest, skip_message,
+    Preview, Quote, QuoteError, QuoteRequest, Quoted, Skipped, TicketRequest, skip_message,
 };
 pub use redact::{is_redacted, redact};
 pub use section::Section;
@@ -40,6 +40,9 @@ pub use self::{
     ChangeError as Unchanged, Diagnostic as Fault, ParseErrors as Faults, QuoteRequest as Ask,
     TicketRequest as Asked, TimeParser as Moment, skip_message as said,
 };
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{QuoteError as NoPrice, lowercase_non_ascii as lower};
 
 /// The size limit of a price list.
 pub const BYTES_MAX: usize = 1 << 20;

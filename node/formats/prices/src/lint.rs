@@ -30,6 +30,8 @@ pub fn warnings(source: &str, times: Times, parse_time: TimeParser) -> Vec<Strin
     };
     let (mut file, mut reader) = (Fields::root(&table), Reader::stored(source, parse_time));
     let (mut codes, mut labels) = (BTreeSet::new(), Vec::new());
+    // Each row has a TOML table, its name in messages, and the keys of its start and end. Warnings are collected as the
+    // reader's errors.
     for (table, noun, from, until) in [
         ("type", "ticket type", "from", "until"),
         ("rule", "rule", "from", "until"),

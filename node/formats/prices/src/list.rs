@@ -1,4 +1,8 @@
 //! A parsed price list, which refers to categories and sections by name, and its resolution against an event's plan.
+//!
+//! A rule's *slot* is the weekdays and hours in which a performance must start. A *timed* section has its own start at
+//! the end of its name, as in `Tour 2027-03-02 10:00`, and its *stem* is the name without that time. The *corrected*
+//! calculation is the price arithmetic that replaced that of release 0.2.
 
 use domain::price::{AddOnSlots, List};
 use jiff::civil::DateTime;
@@ -109,6 +113,7 @@ impl PriceList {
             matches.iter().map(|at| *at as u16).collect()
         });
         let indices: Vec<Vec<u16>> = indices.collect();
+        // Work out where each rule applies. Only the corrected calculation considers the start times of timed sections.
         let has_slots = self.list.terms.is_corrected() && self.slots.iter().any(Option::is_some);
         let timed = if has_slots { event.sections } else { &[] };
         let starts: Vec<_> = timed.iter().map(|name| start_of_section(name)).collect();
@@ -146,8 +151,11 @@ impl PriceList {
 
 /// The fields of a `Rule` that depend on the event.
 struct Coverage {
+    /// The sections in which the rule applies, or empty for all.
     sections: Vec<u16>,
+    /// Whether everything that the rule covers starts outside its slot.
     misses_slot: bool,
+    /// Lets an add-on, which has no start time, qualify through the timed ticket that it is bought with.
     add_ons: Option<AddOnSlots>,
 }
 
@@ -169,6 +177,8 @@ fn timed_coverage(
     starts: &[Option<DateTime>],
     event_matches: bool,
 ) -> Coverage {
+    // `covered` has the sections in which the rule applies, `untimed` its sections without a start time, and `slots`
+    // all timed sections that start within the slot. An empty `named` selects every section.
     let (mut covered, mut untimed, mut slots) = (Vec::new(), Vec::new(), Vec::new());
     for (section, start) in (0..=u16::MAX).zip(starts) {
         let is_named = named.binary_search(&section).is_ok();
@@ -183,6 +193,7 @@ fn timed_coverage(
     }
     let is_unused = slots.is_empty() && covered.is_empty();
     let add_ons = (!untimed.is_empty() && !is_unused).then_some(AddOnSlots { untimed, slots });
+    // Narrow the rule's sections only if the slot matches some but not all of the plan.
     match covered.len() {
         0 => Coverage::new(named, true, add_ons),
         count if count == starts.len() => Coverage::new(named, false, add_ons),

@@ -10,7 +10,7 @@ mod payments;
 mod reschedule;
 
 use domain::ids::PartnerId;
-use domain::policy::{PARTNERS_MAX, Policy, ROWS_MAX, TransferPolicy, Watch};
+use domain::policy::{AnomalyThresholds, PARTNERS_MAX, Policy, ROWS_MAX, TransferPolicy};
 use toml::de::DeTable;
 
 use self::names::Names;
@@ -153,6 +153,7 @@ impl Parser<'_> {
         let transfer = fields.get_aliased("transfer", "handover", &mut self.reader);
         let destinations = fields.get_aliased("notifications", "post", &mut self.reader);
         let names = self.destinations(destinations);
+        // `rows(.., 1, ..).pop()` reads an optional single table.
         let policy = Policy {
             source: source.to_owned(),
             starts_at_ms: self.cx.starts_at_ms,
@@ -165,6 +166,7 @@ impl Parser<'_> {
             referrals: self.rows(fields.get("referrals"), PARTNERS_MAX, Self::referral),
             suppliers: self.rows(fields.get("suppliers"), ROWS_MAX, Self::supplier),
             platform_pays: self.names(fields.get("platform_pays"), &self.cx.rules),
+            // An explicitly empty list turns off the default email too.
             is_silent: destinations.is_some() && names.is_empty(),
             is_rotating_only: self.flag(fields.get("rotating_code_only")),
             destinations: names,
@@ -179,7 +181,7 @@ impl Parser<'_> {
             remind_at_ms,
             opens_at_ms,
             watch: self
-                .rows(fields.get("unusual"), 1, Self::watch)
+                .rows(fields.get("unusual"), 1, Self::unusual_order_thresholds)
                 .pop()
                 .unwrap_or_default(),
         };
@@ -198,8 +200,11 @@ impl Parser<'_> {
     }
 
     /// Reads the thresholds above which orders are flagged as unusual.
-    fn watch(&mut self, fields: &mut Fields<'_, '_>) -> Option<Watch> {
-        Some(Watch {
+    fn unusual_order_thresholds(
+        &mut self,
+        fields: &mut Fields<'_, '_>,
+    ) -> Option<AnomalyThresholds> {
+        Some(AnomalyThresholds {
             paying_max_ms: self.duration(fields.get("paying_longer_than")),
             tries_max: self.count(fields.get("unfinished_payments")),
             per_address_max: self.count(fields.get("orders_per_address")),
@@ -237,7 +242,7 @@ impl Parser<'_> {
     }
 
     /// Warns if a list that restricts a rule is empty, because it then allows every `noun`.
-    fn filter<'a, 'i>(
+    fn restriction<'a, 'i>(
         &mut self,
         value: Option<&'a Value<'i>>,
         noun: &str,
@@ -269,7 +274,7 @@ impl Parser<'_> {
     fn destinations(&mut self, value: Option<&Value<'_>>) -> Vec<String> {
         let before = self.reader.error_count();
         let names = self.names(value, &self.cx.destinations);
-        self.reader.advise(before,
+        self.reader.append_advice(before,
             "To add a destination, put it in `notifications.destinations` in every node's configuration, and \
              restart the nodes");
         names

@@ -1,11 +1,13 @@
 //! Prices a hypothetical order, and explains each discount, each fee and each rule that did not apply.
+//!
+//! In the domain's types, `kind` is a ticket type, and `who` is the audience to which a type or rule is restricted.
 
 use std::borrow::Cow;
 
 use domain::ids::ChannelId;
 use domain::price::{
-    Basket, List, Price, PurchaseOptions, Scratch, Skip, Spot, Step, Stock, TICKETS_MAX,
-    TicketChoice, Unpriced, Word,
+    Basket, List, Price, PriceLocation, PricingError, PurchaseOptions, RuleStock, Scratch,
+    ShortString, Skip, Step, TICKETS_MAX, TicketChoice,
 };
 use domain::sale::Sale;
 use schemars::JsonSchema;
@@ -13,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use units::message;
 use units::text::{Names, fold};
 
-use super::fields::lower;
+use super::fields::lowercase_non_ascii;
 use super::list::{Event, PriceList};
 use super::rule::unknown_type;
 
@@ -79,15 +81,17 @@ pub struct Skipped {
 /// The reason why an order cannot be priced.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
-pub struct NoPrice(pub String);
+pub struct QuoteError(pub String);
 
 /// An order whose names are resolved, so that a sale can price it quickly.
 pub struct Preview {
     list: List,
     categories: Vec<String>,
     options: PurchaseOptions,
-    spots: Vec<Spot>,
-    stock: Vec<Stock>,
+    /// Each ticket's category and section.
+    spots: Vec<PriceLocation>,
+    /// Each rule's assumed usage: tickets sold, budget left, and whether the buyer has reached their limit.
+    stock: Vec<RuleStock>,
     channel: ChannelId,
     now_ms: u64,
     /// The promo codes and each ticket's type as they were typed.
@@ -97,7 +101,7 @@ pub struct Preview {
 
 impl PriceList {
     /// Prices an order by the file alone.
-    pub fn quote(&self, request: &QuoteRequest<'_>) -> Result<Quote, NoPrice> {
+    pub fn quote(&self, request: &QuoteRequest<'_>) -> Result<Quote, QuoteError> {
         self.preview(request, None)?.quote(None)
     }
 
@@ -106,9 +110,9 @@ impl PriceList {
         &self,
         request: &QuoteRequest<'_>,
         event: Option<&Event<'_>>,
-    ) -> Result<Preview, NoPrice> {
+    ) -> Result<Preview, QuoteError> {
         if !(1..=TICKETS_MAX).contains(&request.tickets.len()) {
-            return Err(NoPrice(format!(
+            return Err(QuoteError(format!(
                 "an order must have 1 to {TICKETS_MAX} tickets"
             )));
         }
@@ -125,25 +129,27 @@ impl PriceList {
         let spot = |(at, ticket): (usize, &TicketRequest<'_>)| {
             let category = categories.find(ticket.category).ok_or_else(|| {
                 let (name, expected) = (ticket.category, event.categories.join(", "));
-                NoPrice(format!(
+                QuoteError(format!(
                     "unknown category {name:?}, expected one of: {expected}"
                 ))
             })?;
             let section = match (&in_plan, ticket.section) {
+                // Without a plan, `sections_of` has listed one section for each ticket, in order.
                 (None, _) => Some(at),
                 (Some(_), None) => None,
                 (Some(plan), Some(name)) => Some(*plan.all(name).first().ok_or_else(|| {
-                    NoPrice(format!("the event's seating plan has no section {name:?}"))
+                    QuoteError(format!("the event's seating plan has no section {name:?}"))
                 })?),
             };
-            Ok(Spot {
+            Ok(PriceLocation {
                 category: category as u16,
                 section: section.map(|at| at as u16),
             })
         };
-        let stock = self.list.limits.iter().map(|limits| Stock {
+        let stock = self.list.limits.iter().map(|limits| RuleStock {
             sold: request.sold,
             budget: limits.budget,
+            // Whether this buyer has used the rule up.
             is_had: limits.uses_per_buyer.is_some_and(|max| request.used >= max),
         });
         let spots = request.tickets.iter().enumerate().map(spot);
@@ -178,12 +184,12 @@ impl PriceList {
 
 impl Preview {
     /// Prices the order. A sale contributes its add-ons, its added promo codes and the use of its rules so far.
-    pub fn quote(&self, sale: Option<&Sale>) -> Result<Quote, NoPrice> {
+    pub fn quote(&self, sale: Option<&Sale>) -> Result<Quote, QuoteError> {
         Ok(self.price(sale)?.0)
     }
 
     /// Works like `quote`, and also returns the price as a sale would keep it, with its list.
-    pub fn price(&self, sale: Option<&Sale>) -> Result<(Quote, Price, &List), NoPrice> {
+    pub fn price(&self, sale: Option<&Sale>) -> Result<(Quote, Price, &List), QuoteError> {
         let (list, channel) = (&self.list, self.channel);
         let basket = Basket {
             now_ms: self.now_ms,
@@ -209,7 +215,12 @@ impl Preview {
         };
         let price = price.map_err(|reason| self.describe(reason))?;
         let tickets = price.tickets.iter().zip(&self.spots);
-        let tickets = tickets.zip(price.listed().into_iter().zip(price.off_by_ticket()));
+        let tickets = tickets.zip(
+            price
+                .list_prices()
+                .into_iter()
+                .zip(price.discounts_by_ticket()),
+        );
         let tickets = tickets.map(|((paid, spot), (listed, off))| Quoted {
             category: self.categories[usize::from(spot.category)].clone(),
             kind: list.types[usize::from(paid.kind)].id.clone(),
@@ -238,23 +249,23 @@ impl Preview {
     }
 
     /// Describes an error, quoting names as the caller typed them.
-    fn describe(&self, reason: Unpriced) -> NoPrice {
+    fn describe(&self, reason: PricingError) -> QuoteError {
         let id = |kind: u16| &self.list.types[usize::from(kind)].id;
-        NoPrice(match reason {
-            Unpriced::UnknownType { at } => {
+        QuoteError(match reason {
+            PricingError::UnknownType { at } => {
                 unknown_type(&self.kinds[usize::from(at)], &self.list.types)
             }
-            Unpriced::UnknownCode { at } => message!("terms.code", self.codes[usize::from(at)]),
-            Unpriced::CodeUsedUp { at } => message!("terms.used", self.codes[usize::from(at)]),
-            Unpriced::NotSoldHere { category, kind } => {
+            PricingError::UnknownCode { at } => message!("terms.code", self.codes[usize::from(at)]),
+            PricingError::CodeUsedUp { at } => message!("terms.used", self.codes[usize::from(at)]),
+            PricingError::NotSoldHere { category, kind } => {
                 let category = &self.categories[usize::from(category)];
                 message!("terms.band", id(kind), category)
             }
-            Unpriced::NotNow { kind } => message!("terms.time", id(kind)),
-            Unpriced::ForOthers { kind } => message!("terms.others", id(kind)),
-            Unpriced::TooMany { kind, most } => message!("terms.most", most, id(kind)),
+            PricingError::NotNow { kind } => message!("terms.time", id(kind)),
+            PricingError::ForOthers { kind } => message!("terms.others", id(kind)),
+            PricingError::TooMany { kind, most } => message!("terms.most", most, id(kind)),
             // A preview cannot cause this, because it gives every ticket a type.
-            Unpriced::Uneven { named, tickets } => {
+            PricingError::Uneven { named, tickets } => {
                 format!("{named} ticket types were given for {tickets} tickets")
             }
         })
@@ -262,7 +273,10 @@ impl Preview {
 }
 
 /// Returns the options, with names and codes in the list's spelling.
-fn purchase_options(request: &QuoteRequest<'_>, list: &List) -> Result<PurchaseOptions, NoPrice> {
+fn purchase_options(
+    request: &QuoteRequest<'_>,
+    list: &List,
+) -> Result<PurchaseOptions, QuoteError> {
     let type_audiences = list.types.iter().map(|kind| &kind.who);
     let audiences = type_audiences.chain(list.limits.iter().map(|limits| &limits.who));
     let types = Vec::from_iter(list.types.iter().map(|kind| &kind.id));
@@ -272,19 +286,20 @@ fn purchase_options(request: &QuoteRequest<'_>, list: &List) -> Result<PurchaseO
             .filter(|_| !request.codes.is_empty())
             .flat_map(|it| &it.codes),
     );
+    // Pair each list of spellings with an index that finds them from inexact input.
     let (types, members) = ((Names::new(&types), types), (Names::new(&members), members));
     let codes = (Names::of_codes(&codes), codes);
-    let word = |text: &str, (index, spellings): &(Names, Vec<&String>)| {
+    let canonical = |text: &str, (index, spellings): &(Names, Vec<&String>)| {
         let text = index.find(text).map_or(text, |at| spellings[at].as_str());
         let too_long = || {
-            NoPrice(format!(
+            QuoteError(format!(
                 "{text:?} is too long for a ticket type, member class or promo code"
             ))
         };
-        Word::new(&lower(text)).ok_or_else(too_long)
+        ShortString::new(&lowercase_non_ascii(text)).ok_or_else(too_long)
     };
     let choice = |ticket: &TicketRequest<'_>| {
-        let kind = word(ticket.kind.unwrap_or_default(), &types)?;
+        let kind = canonical(ticket.kind.unwrap_or_default(), &types)?;
         Ok(TicketChoice { kind, count: 1 })
     };
     Ok(PurchaseOptions {
@@ -300,12 +315,12 @@ fn purchase_options(request: &QuoteRequest<'_>, list: &List) -> Result<PurchaseO
             .map(|code| match fold(code) {
                 // A sale keeps its generated and imported codes in this form.
                 folded if codes.0.find(code).is_none() && !folded.is_empty() => {
-                    word(&folded, &codes)
+                    canonical(&folded, &codes)
                 }
-                _ => word(code, &codes),
+                _ => canonical(code, &codes),
             })
             .collect::<Result<_, _>>()?,
-        member: word(request.member.unwrap_or_default(), &members)?,
+        member: canonical(request.member.unwrap_or_default(), &members)?,
         total_max: None,
     })
 }

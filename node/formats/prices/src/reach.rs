@@ -8,25 +8,29 @@ use domain::price::{Audience, Kind, Rule, TICKETS_MAX, TicketType};
 pub fn contradiction(rule: &Rule, audience: &Audience, types: &[TicketType]) -> Option<String> {
     let channels: BTreeSet<_> = audience.channels.iter().copied().collect();
     let members = BTreeSet::from_iter(audience.members.iter().map(|it| it.to_ascii_lowercase()));
-    let is_before = |until_ms: u64, from_ms: u64| (1..=from_ms).contains(&until_ms);
+    // An `until_ms` of 0 means that the period never ends.
+    let ends_before = |until_ms: u64, from_ms: u64| (1..=from_ms).contains(&until_ms);
+    // Explains why a ticket type is never sold at the times, or to the audience (`who`), that the rule requires.
     let obstacle = |kind: &TicketType| {
         let classes = kind.who.members.iter().map(|it| it.to_ascii_lowercase());
-        let detail =
-            if is_before(rule.until_ms, kind.from_ms) || is_before(kind.until_ms, rule.from_ms) {
-                "during its period. Change `from` or `until`"
-            } else if excludes(&channels, kind.who.channels.iter().copied()) {
-                "in its channels. Change `channels`"
-            } else if excludes(&members, classes) {
-                "to its members. Change `members`"
-            } else {
-                return None;
-            };
+        let detail = if ends_before(rule.until_ms, kind.from_ms)
+            || ends_before(kind.until_ms, rule.from_ms)
+        {
+            "during its period. Change `from` or `until`"
+        } else if excludes(&channels, kind.who.channels.iter().copied()) {
+            "in its channels. Change `channels`"
+        } else if excludes(&members, classes) {
+            "to its members. Change `members`"
+        } else {
+            return None;
+        };
         Some(format!("{:?} tickets are not sold {detail}", kind.id))
     };
-    let limit = |kind: &TicketType| match kind.most {
+    let max_per_order = |kind: &TicketType| match kind.most {
         0 => TICKETS_MAX,
         max => max.into(),
     };
+    // Find the fewest tickets that trigger the rule. A bundle also needs each of its types to be available.
     let mut needed = usize::from(rule.min_count);
     match &rule.kind {
         Kind::Cheapest { group, .. } => needed = needed.max((*group).into()),
@@ -34,7 +38,7 @@ pub fn contradiction(rule: &Rule, audience: &Audience, types: &[TicketType]) -> 
             needed = needed.max(of.iter().map(|(_, count)| usize::from(*count)).sum());
             for (at, count) in of {
                 let kind = types.get(usize::from(*at))?;
-                let (id, max) = (&kind.id, limit(kind));
+                let (id, max) = (&kind.id, max_per_order(kind));
                 if !rule.is_for_type(*at) {
                     return Some(format!(
                         "`of` needs {id:?} tickets, which `types` leaves out. Remove `types`"
@@ -50,15 +54,16 @@ pub fn contradiction(rule: &Rule, audience: &Audience, types: &[TicketType]) -> 
         }
         _ => {}
     }
+    // One order must be able to hold that many tickets of the types that have no obstacle.
     let mut matching = (0..)
         .zip(types)
         .filter(|(at, _)| rule.is_for_type(*at))
         .map(|(_, kind)| kind);
     let sold = matching.clone().filter(|kind| obstacle(kind).is_none());
-    match sold.map(limit).sum::<usize>().min(TICKETS_MAX) {
+    match sold.map(max_per_order).sum::<usize>().min(TICKETS_MAX) {
         0 => matching.find_map(obstacle),
-        room if room < needed => Some(format!(
-            "it needs {needed} tickets, but an order can have only {room} of its types. Ask for fewer, or raise the types' `most`"
+        available if available < needed => Some(format!(
+            "it needs {needed} tickets, but an order can have only {available} of its types. Ask for fewer, or raise the types' `most`"
         )),
         _ => None,
     }

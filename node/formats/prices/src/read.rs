@@ -1,17 +1,20 @@
 //! Parses the top level of a price list: its currency, taxes, ticket types and prices. Also checks that the parts
 //! agree.
+//!
+//! The *step* is the smallest amount that can be charged, such as 0.05. The *floor* is the lowest price after
+//! discounts. Rates are in parts per million (`ppm`).
 
 use std::collections::BTreeSet;
 
 use domain::price::{
-    self, CATEGORIES_MAX, FEES_MAX, Limits, List, Per, RULES_MAX, Round, TYPES_MAX, Taxes, Terms,
-    TicketType,
+    self, CATEGORIES_MAX, FEES_MAX, Limits, List, RULES_MAX, TYPES_MAX, TaxRounding,
+    TaxRoundingLevel, Taxes, Terms, TicketType,
 };
 use toml::de::DeTable;
 use units::message;
 use units::text::Names;
 
-use super::fields::{Fields, Reader, Value, lower};
+use super::fields::{Fields, Reader, Value, lowercase_non_ascii};
 use super::list::PriceList;
 use super::rule::{self, Scope};
 use super::section::Sections;
@@ -115,6 +118,8 @@ fn price_list(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<Pri
         ),
     });
     let mut terms = terms.ok()?;
+    // The current ("corrected") arithmetic discounts in whole steps. A list with other amounts keeps that of release
+    // 0.2.
     terms.set_corrected(scope.is_in_steps.get());
     let list = List {
         currency: currency.code,
@@ -141,7 +146,7 @@ fn currency(fields: &mut Fields<'_, '_>, reader: &mut Reader<'_>) -> Currency {
     let value = fields.require("currency", reader);
     let found = value.and_then(|value| {
         let code = reader.text(value)?;
-        let found = Currency::of(&code);
+        let found = Currency::from_code(&code);
         if found.is_none() {
             reader.error(
                 value.span(),
@@ -169,8 +174,8 @@ fn currency(fields: &mut Fields<'_, '_>, reader: &mut Reader<'_>) -> Currency {
 fn taxes(value: Option<&Value<'_>>, reader: &mut Reader<'_>) -> (Taxes, u32) {
     let mut taxes = Taxes {
         included: true,
-        per: Per::Rate,
-        round: Round::HalfUp,
+        per: TaxRoundingLevel::Rate,
+        round: TaxRounding::HalfUp,
     };
     let Some(value) = value else {
         return (taxes, 0);
@@ -187,9 +192,15 @@ fn taxes(value: Option<&Value<'_>>, reader: &mut Reader<'_>) -> (Taxes, u32) {
     if let Some(included) = fields.get("included") {
         taxes.included = reader.flag(included).unwrap_or(true);
     }
-    let per = [("rate", Per::Rate), ("ticket", Per::Ticket)];
+    let per = [
+        ("rate", TaxRoundingLevel::Rate),
+        ("ticket", TaxRoundingLevel::Ticket),
+    ];
     taxes.per = one_of(fields.get("per"), per, reader).unwrap_or(taxes.per);
-    let round = [("half_up", Round::HalfUp), ("down", Round::Down)];
+    let round = [
+        ("half_up", TaxRounding::HalfUp),
+        ("down", TaxRounding::Down),
+    ];
     taxes.round = one_of(fields.get("round"), round, reader).unwrap_or(taxes.round);
     fields.finish(reader);
     (taxes, rate.unwrap_or(0))
@@ -241,10 +252,10 @@ fn ticket_types(
         let id = fields.require("id", reader).and_then(|id| reader.id(id));
         let id = id.unwrap_or_default();
         // Callers may send the ID in any case, but a sale folds only ASCII letters.
-        let id = if lower(&id) == id {
+        let id = if lowercase_non_ascii(&id) == id {
             id
         } else {
-            lower(&id).to_ascii_lowercase()
+            lowercase_non_ascii(&id).to_ascii_lowercase()
         };
         if rule::type_index(&id, &types).is_some() {
             reader.error(value.span(), format!("duplicate ticket type ID {id:?}"));
@@ -347,7 +358,7 @@ fn by_type(value: &Value<'_>, scope: &Scope<'_>, reader: &mut Reader<'_>) -> Vec
 
 fn price_in_steps(value: &Value<'_>, currency: &Currency, reader: &mut Reader<'_>) -> Option<i64> {
     let price = reader.amount(value, currency)?;
-    if let Some(reason) = currency.off_step(price).filter(|_| !reader.is_stored()) {
+    if let Some(reason) = currency.step_error(price).filter(|_| !reader.is_stored()) {
         reader.error(value.span(), reason);
     }
     Some(price)

@@ -1,5 +1,8 @@
 //! Parses the discount rules of a price list. There are six kinds, which share one set of conditions. Conditions that
 //! depend on the event's sections or start time are resolved later, in `list`.
+//!
+//! A *slot* is the weekdays and hours in which a performance must start. The *step* is the smallest amount that can be
+//! charged, and the *floor* is the lowest price after discounts.
 
 use std::cell::Cell;
 use std::collections::BTreeSet;
@@ -7,7 +10,7 @@ use std::collections::BTreeSet;
 use domain::price::{Audience, Kind, Limits, Rule, TicketType, WHOLE_PPM};
 use units::text::Names;
 
-use super::fields::{Fields, Reader, Value, lower};
+use super::fields::{Fields, Reader, Value, lowercase_non_ascii};
 use super::section::Sections;
 use super::slot::Slot;
 use super::{Currency, reach};
@@ -101,6 +104,7 @@ pub fn read(
             });
             u8::try_from(at).ok()
         }),
+        // Whether the rest of the budget is granted when it no longer covers a full discount.
         gives_rest: fields
             .get("give_rest")
             .and_then(|flag| reader.flag(flag))
@@ -116,6 +120,7 @@ pub fn read(
         budget: budget.and_then(|budget| reader.amount(budget, scope.currency)),
         uses: uses.and_then(|uses| reader.count(uses, 1..10_000_001)),
         uses_per_buyer: uses_per_buyer.and_then(|uses| reader.count(uses, 1..10_000_001)),
+        // Whether returned tickets restore the rule's limits.
         reopens: reopens.and_then(|flag| reader.flag(flag)).unwrap_or(true),
     };
     // After an error, the rule holds placeholders that could contradict each other.
@@ -243,7 +248,7 @@ fn ticket_type(value: &Value<'_>, scope: &Scope<'_>, reader: &mut Reader<'_>) ->
 }
 
 pub fn type_index(id: &str, types: &[TicketType]) -> Option<u16> {
-    let id = lower(id.trim());
+    let id = lowercase_non_ascii(id.trim());
     let at = types
         .iter()
         .position(|it| it.id.eq_ignore_ascii_case(&id))?;

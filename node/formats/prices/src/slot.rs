@@ -173,6 +173,7 @@ impl Slot {
         if self.from_min < self.until_min {
             begins(weekday) && after_start && before_end
         } else {
+            // An overnight window started either today or yesterday, which is `weekday + 6` modulo 7.
             begins(weekday) && after_start || begins(weekday + 6) && before_end
         }
     }

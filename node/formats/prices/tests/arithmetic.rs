@@ -13,10 +13,11 @@ fn parse_time(text: &str) -> Option<i64> {
     Some(text.parse::<jiff::Timestamp>().ok()?.as_millisecond())
 }
 
-fn read(more: &str) -> Result<PriceList, prices::ParseErrors> {
-    PriceList::read(&format!("{HEAD}{more}"), parse_time)
+fn read(extra_toml: &str) -> Result<PriceList, prices::ParseErrors> {
+    PriceList::read(&format!("{HEAD}{extra_toml}"), parse_time)
 }
 
+/// Builds the TOML array of rules from their fields, with the IDs `r0`, `r1` and so on.
 pub fn rules(rules: &[impl std::fmt::Display]) -> String {
     let rules = rules.iter().enumerate();
     let rules: Vec<_> = rules
@@ -25,8 +26,9 @@ pub fn rules(rules: &[impl std::fmt::Display]) -> String {
     format!("rule = [{}]\n", rules.join(", "))
 }
 
-/// Prices a basket such as `2 A adult, 1 B child SECTION`.
-fn totals(more: &str, basket: &str) -> [i64; 2] {
+/// Prices a basket such as `2 A adult, 1 B child SECTION` (count, category, type, section) under `HEAD` plus
+/// `extra_toml`. Returns the totals in cents, as `[release 0.2, corrected]`.
+fn totals(extra_toml: &str, basket: &str) -> [i64; 2] {
     let mut request = QuoteRequest::default();
     for line in basket.split(", ") {
         let mut words = line.splitn(4, ' ');
@@ -39,7 +41,7 @@ fn totals(more: &str, basket: &str) -> [i64; 2] {
         request.tickets.extend(std::iter::repeat_n(ticket, count));
     }
     [false, true].map(|is_corrected| {
-        let mut list = read(more).unwrap();
+        let mut list = read(extra_toml).unwrap();
         list.allow_corrected(is_corrected);
         list.quote(&request).unwrap().total
     })
@@ -54,6 +56,7 @@ fn free_tickets_and_orders_pay_no_fees() {
     assert_eq!(totals(&all_free, "20 A"), [4_300, 0]);
 }
 
+/// Level 3 is the version of the replicated log that can store these fees.
 #[test]
 fn new_kinds_of_fee_are_charged_and_need_level_3() {
     for (fee, basket, total) in [
@@ -168,7 +171,7 @@ fn order_wide_discount_is_given_once_when_an_order_is_split() {
 }
 
 #[test]
-fn rival_of_a_bundle_applies_to_the_other_tickets() {
+fn best_of_alternative_applies_to_tickets_outside_the_bundle() {
     let family = format!("{FAMILY}, best_of = 'x'");
     let list = rules(&["kind = 'percent', off = 15, best_of = 'x'", &family]);
     assert_eq!(totals(&list, "4 A, 2 A child"), [35_000, 32_000]);
@@ -260,7 +263,7 @@ fn likely_mistakes_are_errors_in_forms_and_warnings_in_files() {
             error.starts_with("line 4,") && error.contains(cause),
             "{text}: {error}"
         );
-        let warnings = read(&text).expect(&text).idle_rules(None);
+        let warnings = read(&text).expect(&text).rule_warnings(None);
         assert!(
             warnings[0].starts_with("line 4:") && warnings[0].contains(cause),
             "{warnings:?}"
@@ -314,6 +317,7 @@ fn rules_that_give_no_discount_get_a_warning() {
         sections: &["Card", "Entry 2027-03-02 10:00"],
         starts_at_ms: parse_time("2027-03-01T10:00:00Z"),
     };
+    // Each case has the start of a rule, a value that makes it useless, a value that works, and a part of the warning.
     for (rule, idle, useful, cause) in [
         ("kind = 'amount', off = 10, budget =", "5", "10", "`budget`"),
         ("kind = 'percent', off = 50, budget =", "3", "0", "`budget`"),
@@ -341,7 +345,7 @@ fn rules_that_give_no_discount_get_a_warning() {
         let [idle, useful] = [idle, useful].map(|value| {
             read(&(rules(&[format!("{rule} {value}")]) + "zone = 'UTC'"))
                 .unwrap()
-                .idle_rules(Some(&event))
+                .rule_warnings(Some(&event))
                 .concat()
         });
         assert!(

@@ -19,6 +19,7 @@ fn parse_errors(text: &str) -> String {
     PriceList::read(text, parse_time).unwrap_err().to_string()
 }
 
+// Dates as `YYYYMMDD`, after and during the sample list's early-bird period.
 const LATE: u64 = 20_830_201;
 const EARLY: u64 = 20_830_101;
 
@@ -243,7 +244,7 @@ fn slot_uses_local_time() {
     assert_eq!(total, 2_800);
 }
 
-/// The expected total is model-labelled.
+/// The expected total comes from the domain's reference cases, and was supplied by a language model.
 #[test]
 fn matinee_on_a_dst_change_matches_the_reference_case() {
     let cases = include_str!("../../../../actors/domain/tests/prices/cases.json");

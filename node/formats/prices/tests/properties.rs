@@ -2,7 +2,9 @@
 //! orders. A list with both properties is called *fair* here.
 
 use domain::ids::ChannelId;
-use domain::price::{Basket, List, PurchaseOptions, Scratch, Spot, TicketChoice, Word};
+use domain::price::{
+    Basket, List, PriceLocation, PurchaseOptions, Scratch, ShortString, TicketChoice,
+};
 use prices::PriceList;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
@@ -48,10 +50,10 @@ fn group_rule(rng: &mut StdRng) -> String {
 
 fn total(list: &List, tickets: &[Ticket]) -> i64 {
     let choice = |(_, kind): &Ticket| TicketChoice {
-        kind: Word::new(kind).unwrap(),
+        kind: ShortString::new(kind).unwrap(),
         count: 1,
     };
-    let spot = |&(category, _): &Ticket| Spot {
+    let spot = |&(category, _): &Ticket| PriceLocation {
         category,
         section: Some(u16::from(category == 1)),
     };
@@ -70,16 +72,19 @@ fn total(list: &List, tickets: &[Ticket]) -> i64 {
     let price = list
         .price(&basket, &mut Scratch::default(), |_| {})
         .unwrap();
-    for ((paid, listed), (category, _)) in price.tickets.iter().zip(price.listed()).zip(tickets) {
-        assert_eq!(Some(listed), list.listed(*category, paid.kind));
+    for ((paid, listed), (category, _)) in
+        price.tickets.iter().zip(price.list_prices()).zip(tickets)
+    {
+        assert_eq!(Some(listed), list.list_price(*category, paid.kind));
         assert_eq!(paid.price % list.terms.step(), 0);
         assert!(paid.price >= listed.min(list.terms.floor()));
     }
     price.total
 }
 
-/// Checks both properties on pairs of baskets of up to `size` tickets each.
-fn check(size: usize, floors: &[u32], draw_rules: impl Fn(&mut StdRng) -> Vec<String>) {
+/// Checks both properties on pairs of random baskets of up to `size` tickets each. Each list's minimum ticket price is
+/// drawn from `floors`.
+fn assert_fair(size: usize, floors: &[u32], draw_rules: impl Fn(&mut StdRng) -> Vec<String>) {
     let seeds = std::env::var("PRICE_SEEDS").map_or(500, |seeds| seeds.parse().unwrap());
     let first = std::env::var("PRICE_FIRST_SEED").map_or(0, |seed| seed.parse().unwrap());
     for seed in first..first + seeds {
@@ -108,11 +113,13 @@ fn check(size: usize, floors: &[u32], draw_rules: impl Fn(&mut StdRng) -> Vec<St
         for (left, right) in pairs.chain([(&left[..], &right[..]), (most, few)]) {
             let apart = total(&list, left) + total(&list, right);
             let together = total(&list, &[left, right].concat());
+            // Allow one step of the currency for rounding.
             assert!(
                 together <= apart + list.terms.step(),
                 "seed {seed}: {left:?} and {right:?} cost {together} together and {apart} apart\n{text}"
             );
         }
+        // The order of the tickets must not matter.
         assert_eq!(
             total(&list, &both),
             total(&list, &[right, left].concat()),
@@ -123,7 +130,7 @@ fn check(size: usize, floors: &[u32], draw_rules: impl Fn(&mut StdRng) -> Vec<St
 
 #[test]
 fn one_rule_is_fair_to_orders_of_any_size() {
-    check(100, &[0, 10], |rng| vec![group_rule(rng)]);
+    assert_fair(100, &[0, 10], |rng| vec![group_rule(rng)]);
 }
 
 /// Generates up to four group offers, and sometimes a general discount. Some of them may share a `best_of` group.
@@ -144,17 +151,17 @@ fn mix(rng: &mut StdRng) -> Vec<String> {
 
 #[test]
 fn any_mix_of_rules_is_fair_to_twelve_tickets() {
-    check(6, &[0, 0, 10, 30], mix);
+    assert_fair(6, &[0, 0, 10, 30], mix);
 }
 
 #[test]
 fn any_mix_of_rules_is_fair_to_a_hundred_tickets() {
-    check(50, &[0, 0, 10, 30], mix);
+    assert_fair(50, &[0, 0, 10, 30], mix);
 }
 
 #[test]
 fn bundles_with_a_group_percentage_are_fair_to_large_orders() {
-    check(50, &[0], |rng| {
+    assert_fair(50, &[0], |rng| {
         let mut rules: Vec<_> = (0..rng.random_range(1..4)).map(|_| bundle(rng)).collect();
         let at = pick(rng, &[0, rules.len()]);
         rules.insert(at, "kind = 'percent', off = 15, min_count = 10".into());

@@ -85,6 +85,7 @@ pub fn encoding(head: &[u8]) -> &'static Encoding {
         let every_other = head.iter().skip(first).step_by(2);
         every_other.filter(|byte| **byte == 0).count()
     };
+    // Latin text in UTF-16 has a zero in every other byte, and their position gives the byte order.
     if zeros(0).abs_diff(zeros(1)) > head.len() / 16 {
         return if zeros(1) > zeros(0) {
             UTF_16LE

@@ -66,6 +66,7 @@ pub fn read_rounded(file: &[u8], step_s: i64) -> io::Result<Vec<Sheet>> {
 pub fn column_number(letters: &str) -> Option<u32> {
     let is_valid =
         (1..=3).contains(&letters.len()) && letters.bytes().all(|it| it.is_ascii_alphabetic());
+    // The low five bits of an ASCII letter are its position in the alphabet, in either case.
     let digits = letters.bytes().map(|letter| u32::from(letter & 31));
     is_valid.then(|| digits.fold(0, |number, digit| number * 26 + digit))
 }

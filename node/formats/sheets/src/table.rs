@@ -74,6 +74,7 @@ impl Table {
             let name = options.sheet.as_ref();
             name.is_none_or(|name| name.to_lowercase() == sheet.name.to_lowercase())
         };
+        // Take the first sheet whose header matches the most fields.
         let sheet = sheets.into_iter().filter(is_selected).min_by_key(|sheet| {
             Reverse(match_columns(find_header(sheet, &headings), &headings).len())
         });
@@ -95,6 +96,7 @@ impl Table {
             .or(header.first().map(|cell| cell.row))
             .unwrap_or(0);
         let mut columns = match_columns(header, &headings);
+        // The caller's choices replace the detected columns, and column 0 drops a field.
         columns.retain(|_, column| !options.columns.values().any(|chosen| *chosen == *column));
         columns.extend(
             fields
@@ -167,14 +169,15 @@ impl<'a> Row<'a> {
     }
 
     /// Returns an error message if the row has too many fields, an unexpected date, or a formula without a result.
-    pub fn fault(&self) -> Option<String> {
-        self.fault_with_dates(&[])
+    pub fn error(&self) -> Option<String> {
+        self.error_with_dates(&[])
     }
 
-    /// Works like `fault` for a table in which these fields are dates or times.
-    pub fn fault_with_dates(&self, dates: &[&str]) -> Option<String> {
+    /// Works like `error` for a table in which these fields are dates or times.
+    pub fn error_with_dates(&self, dates: &[&str]) -> Option<String> {
         let (header, typical) = (self.table.header_width, self.table.typical_width);
         let last = self.cells.last()?;
+        // Extra fields suggest an unquoted delimiter. Trailing blank ones are harmless if the typical row has them too.
         if header > 0 && (last.column > header || last.row_width > header.max(typical)) {
             return Some(message!("import.wide").into());
         }
@@ -191,6 +194,16 @@ impl<'a> Row<'a> {
                 None
             }
         })
+    }
+
+    #[deprecated = "renamed to `error`"]
+    pub fn fault(&self) -> Option<String> {
+        self.error()
+    }
+
+    #[deprecated = "renamed to `error_with_dates`"]
+    pub fn fault_with_dates(&self, dates: &[&str]) -> Option<String> {
+        self.error_with_dates(dates)
     }
 }
 
@@ -234,12 +247,15 @@ fn find_header<'a>(sheet: &'a Sheet, headings: &Headings) -> &'a [Cell] {
     let top = Vec::from_iter(rows(sheet).take(HEADER_ROWS_MAX));
     let scores = Vec::from_iter(top.iter().map(|row| match_columns(row, headings).len()));
     let widest = top.iter().map(|row| row.len()).max().unwrap_or(0);
+    // The number of cells in a row of data, sampled at the bottom, away from any titles.
     let typical = median(rows(sheet).rev().take(1_000).map(<[Cell]>::len));
+    // A row is full if it is as wide as the data, and more than half as wide as the widest row near the top.
     let first_full = top
         .iter()
         .position(|row| row.len() >= typical.max(widest / 2 + 1))
         .unwrap_or(0);
-    // One known word can also be a title, or a value in a table whose headings are unknown.
+    // A single match can also be a title, or a value in a table whose headings are unknown. So it counts only in a
+    // one-column table, or in a row of several cells that is no lower than the first full row or follows a blank row.
     let is_plausible = |at: &usize| match scores[*at] {
         0 => false,
         1 => {
@@ -253,6 +269,7 @@ fn find_header<'a>(sheet: &'a Sheet, headings: &Headings) -> &'a [Cell] {
         .filter(is_plausible)
         .min_by_key(|at| Reverse((scores[*at], top[*at].len())));
     match best {
+        // A lone matching cell directly above another match is a title, and the header is the next row.
         Some(at) if top[at].len() == 1 && scores.get(at + 1) == Some(&1) => top[at + 1],
         Some(at) => top[at],
         None => {
@@ -276,6 +293,7 @@ fn split_rows(sheet: &Sheet, header_row: u32, header: &[Cell]) -> (Vec<Range<usi
         .rev()
         .take_while(|row| header.len() > 1 && is_remark(row))
         .count();
+    // The footer starts at the first trailing remark that follows a gap in the row numbers.
     let footer = ((all.len() - remarks).max(1)..all.len())
         .find(|at| all[at - 1][0].row + 1 < all[*at][0].row);
     let (mut data, mut skipped, mut start) = (Vec::new(), Vec::new(), 0);

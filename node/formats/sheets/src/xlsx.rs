@@ -21,6 +21,7 @@ struct Workbook<'a> {
     bytes_left: u64,
     cells: usize,
     counts_from_1904: bool,
+    /// Times are rounded to a multiple of this many seconds.
     step_s: i64,
 }
 
@@ -189,6 +190,7 @@ impl Workbook<'_> {
                         _ => None,
                     };
                     let is_date = date.is_some();
+                    // The text, if it is certain to be what a spreadsheet program displays.
                     let exact = match kind.as_str() {
                         "s" => value
                             .parse()

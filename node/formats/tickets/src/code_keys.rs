@@ -26,7 +26,7 @@ impl CodeKeys {
     }
 
     /// Returns an offline bundle that contains only the keys.
-    pub fn kit(&self) -> Kit {
+    pub fn to_bundle(&self) -> Kit {
         Kit {
             event_id: self.event_id,
             public_key: STANDARD.encode(self.public.as_bytes()),
@@ -36,7 +36,7 @@ impl CodeKeys {
     }
 
     /// Verifies a static or rotating code at `now_ms`, allowing for a clock error of `slack_s`.
-    pub fn read(&self, code: &str, now_ms: u64, slack_s: u64) -> Result<VerifiedCode, CodeError> {
+    pub fn verify(&self, code: &str, now_ms: u64, slack_s: u64) -> Result<VerifiedCode, CodeError> {
         let code = code.trim();
         if let Some((ticket, otp)) = rotating::parse(code) {
             Rotating::new(ticket, self.rotating).verify(otp, now_ms, slack_s)?;
@@ -47,6 +47,8 @@ impl CodeKeys {
             });
         }
         let payload = signed::verify(code, &[self.public])?;
+        // The payload has pretix's field names: `subevent` is the event, `seed` the ticket's ID, and `item` its type
+        // plus 1.
         if payload.subevent != self.event_id as i64 {
             return Err(CodeError::AnotherEvent);
         }
@@ -55,5 +57,15 @@ impl CodeKeys {
             kind: u16::try_from(payload.item.saturating_sub(1)).unwrap_or(0),
             is_rotating: false,
         })
+    }
+
+    #[deprecated = "renamed to `to_bundle`"]
+    pub fn kit(&self) -> Kit {
+        self.to_bundle()
+    }
+
+    #[deprecated = "renamed to `verify`"]
+    pub fn read(&self, code: &str, now_ms: u64, slack_s: u64) -> Result<VerifiedCode, CodeError> {
+        self.verify(code, now_ms, slack_s)
     }
 }

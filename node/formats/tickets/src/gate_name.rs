@@ -27,6 +27,7 @@ fn respell(policy: &CheckInPolicy, gate: &str) -> Option<String> {
     }
     let doors: Vec<&String> = rules().flat_map(|rule| &rule.doors).collect();
     let names = Names::new(&doors);
+    // Find the longest prefix that ends at a word boundary and names a door.
     let splits = (1..=gate.len())
         .rev()
         .filter_map(|at| gate.split_at_checked(at));

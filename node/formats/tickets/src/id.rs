@@ -33,7 +33,7 @@ impl TicketId {
     }
 
     /// Returns whether the fingerprint matches this order.
-    pub fn is_of(&self, order: domain::ids::OrderId) -> bool {
+    pub fn matches_order(&self, order: domain::ids::OrderId) -> bool {
         u128::from(self.print) == order.0 & FINGERPRINT_MASK
     }
 
@@ -52,6 +52,11 @@ impl TicketId {
     pub fn short(number: TicketNumber) -> String {
         let TicketNumber { order, place } = number;
         format!("{}-{}", u64::from(order) + 1, u32::from(place) + 1)
+    }
+
+    #[deprecated = "renamed to `matches_order`"]
+    pub fn is_of(&self, order: domain::ids::OrderId) -> bool {
+        self.matches_order(order)
     }
 }
 

@@ -93,22 +93,22 @@ struct WayFields {
 impl Listed {
     /// Builds the entry for a ticket. The caller fills in `place` and `holder`.
     pub fn of(sale: &domain::Sale, ticket: &domain::Ticket) -> Listed {
-        let stub = sale
+        let record = sale
             .ticket_record(ticket.number)
             .cloned()
             .unwrap_or_default();
-        let counted = stub.scans.iter().filter(|scan| scan.counts());
+        let counted = record.scans.iter().filter(|scan| scan.used_valid_code());
         Listed {
             id: crate::TicketId::from(ticket).to_string(),
-            kind: sale.bearer(ticket).kind.to_owned(),
+            kind: sale.ticket_class(ticket).kind.to_owned(),
             section: Some(ticket.place.section),
             place: String::new(),
-            is_blocked: sale.barred(ticket).is_some(),
+            is_blocked: sale.entry_block_reason(ticket).is_some(),
             is_rotating_only: sale.is_rotating_only(ticket.order),
             scans: counted.map(Passage::from).collect(),
             holder: String::new(),
-            medium: stub.medium,
-            barcode: match stub.barcode {
+            medium: record.medium,
+            barcode: match record.barcode {
                 0 => String::new(),
                 key => format!("{key:016x}"),
             },

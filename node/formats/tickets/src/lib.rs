@@ -24,7 +24,7 @@ pub use gate_name::gate_name;
 pub use id::TicketId;
 pub use scanner::Scanner;
 pub use verdict::{
-    Claim, DOCUMENT_DIFFERS, DOCUMENT_NEEDED, DocumentFault, NAMESAKES_MAX, Verdict,
+    Claim, DOCUMENT_DIFFERS, DOCUMENT_NEEDED, DocumentError, NAME_MATCHES_MAX, Verdict,
 };
 
 use std::sync::OnceLock;
@@ -38,6 +38,9 @@ use units::message;
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::{CodeError as Fault, VerifiedCode as Said};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{DocumentError as DocumentFault, NAME_MATCHES_MAX as NAMESAKES_MAX};
 
 /// The secret from which all of an event's ticket codes are derived.
 #[derive(Clone)]
@@ -100,6 +103,7 @@ impl EventKey {
 
     /// Returns a ticket's static code. `kind` is the index of its ticket type.
     pub fn code(&self, ticket: TicketId, kind: u16) -> String {
+        // The payload has pretix's field names. `item` counts from 1.
         let payload = signed::Payload {
             seed: ticket.to_string(),
             item: i64::from(kind) + 1,
@@ -115,8 +119,8 @@ impl EventKey {
     }
 
     /// Verifies a static or rotating code at `now_ms`.
-    pub fn read(&self, code: &str, now_ms: u64) -> Result<VerifiedCode, CodeError> {
-        self.code_keys().read(code, now_ms, 0)
+    pub fn verify(&self, code: &str, now_ms: u64) -> Result<VerifiedCode, CodeError> {
+        self.code_keys().verify(code, now_ms, 0)
     }
 
     pub fn code_keys(&self) -> CodeKeys {
@@ -125,6 +129,11 @@ impl EventKey {
             public: self.signing_key().verifying_key(),
             rotating: derive(self.secret, "rotating"),
         }
+    }
+
+    #[deprecated = "renamed to `verify`"]
+    pub fn read(&self, code: &str, now_ms: u64) -> Result<VerifiedCode, CodeError> {
+        self.verify(code, now_ms)
     }
 }
 

@@ -19,15 +19,15 @@ const TYPED_BYTES_MAX: usize = 200;
 
 impl TicketId {
     /// Returns the number to show to a person. It is valid for this event and order only.
-    pub fn typed(event_id: u64, number: TicketNumber, order: OrderId) -> String {
+    pub fn display_number(event_id: u64, number: TicketNumber, order: OrderId) -> String {
         let letters = check_letters(event_id, number, TicketId::fingerprint(order));
         format!("{}-{letters}", TicketId::short(number))
     }
 
     /// Reads a number in any letter case and width. Older tickets and programs give it without check letters.
     ///
-    /// This checks only the first two letters. Before admitting the ticket, call [`TicketId::is_typed_as`].
-    pub fn read_typed(event_id: u64, text: &str) -> Result<TicketNumber, CodeError> {
+    /// This checks only the first two letters. Before admitting the ticket, call [`TicketId::matches_display_number`].
+    pub fn parse_display_number(event_id: u64, text: &str) -> Result<TicketNumber, CodeError> {
         let (number, letters) = split(text).ok_or(CodeError::NoNumber)?;
         if letters.is_empty()
             || letters.starts_with(&check_letters(event_id, number, 0)[..EVENT_LETTERS])
@@ -39,7 +39,7 @@ impl TicketId {
     }
 
     /// Returns whether a text is this ticket's number, with all of its letters or with none.
-    pub fn is_typed_as(&self, event_id: u64, text: &str) -> bool {
+    pub fn matches_display_number(&self, event_id: u64, text: &str) -> bool {
         split(text).is_some_and(|(number, letters)| {
             number == self.number
                 && (letters.is_empty() || letters == check_letters(event_id, number, self.print))
@@ -50,7 +50,7 @@ impl TicketId {
     pub fn find(sale: &Sale, event_id: u64, text: &str) -> Option<TicketNumber> {
         if let Ok(id) = text.parse::<TicketId>() {
             return id
-                .is_of(sale.nth_order(id.number.order)?)
+                .matches_order(sale.nth_order(id.number.order)?)
                 .then_some(id.number);
         }
         let (number, _) = split(text)?;
@@ -60,7 +60,22 @@ impl TicketId {
             generation: 0,
             print: fingerprint,
         };
-        id.is_typed_as(event_id, text).then_some(number)
+        id.matches_display_number(event_id, text).then_some(number)
+    }
+
+    #[deprecated = "renamed to `display_number`"]
+    pub fn typed(event_id: u64, number: TicketNumber, order: OrderId) -> String {
+        Self::display_number(event_id, number, order)
+    }
+
+    #[deprecated = "renamed to `parse_display_number`"]
+    pub fn read_typed(event_id: u64, text: &str) -> Result<TicketNumber, CodeError> {
+        Self::parse_display_number(event_id, text)
+    }
+
+    #[deprecated = "renamed to `matches_display_number`"]
+    pub fn is_typed_as(&self, event_id: u64, text: &str) -> bool {
+        self.matches_display_number(event_id, text)
     }
 }
 
@@ -111,7 +126,7 @@ mod tests {
 
     #[test]
     fn number_is_read_as_people_type_it() {
-        let typed = TicketId::typed(7, NUMBER, OrderId(0x9f_3a21));
+        let typed = TicketId::display_number(7, NUMBER, OrderId(0x9f_3a21));
         assert_eq!(typed, "1042-3-ZLRDD");
         for text in [
             "1042-3-ZLRDD",
@@ -120,10 +135,14 @@ mod tests {
             "１０４２－３—ZLRDD",
             "1042-3",
         ] {
-            assert_eq!(TicketId::read_typed(7, text), Ok(NUMBER), "{text}");
+            assert_eq!(
+                TicketId::parse_display_number(7, text),
+                Ok(NUMBER),
+                "{text}"
+            );
         }
         for text in ["", "ZLRDD", "1042-ZLRDD", "1042-3-B", "1042-3-4", "0-1"] {
-            let result = TicketId::read_typed(7, text);
+            let result = TicketId::parse_display_number(7, text);
             assert_eq!(result, Err(CodeError::NoNumber), "{text}");
         }
     }
@@ -131,12 +150,14 @@ mod tests {
     #[test]
     fn number_of_another_event_or_order_or_with_a_wrong_digit_is_refused() {
         let id: TicketId = "1042-3-4-9f3a21".parse().unwrap();
-        assert!(id.is_typed_as(7, "1042 3 zlrdd") && id.is_typed_as(7, "1042-3"));
-        assert!(!TicketId { print: 1, ..id }.is_typed_as(7, "1042-3-ZLRDD"));
+        assert!(
+            id.matches_display_number(7, "1042 3 zlrdd") && id.matches_display_number(7, "1042-3")
+        );
+        assert!(!TicketId { print: 1, ..id }.matches_display_number(7, "1042-3-ZLRDD"));
         for event_id in 8..400 {
-            assert!(!id.is_typed_as(event_id, "1042-3-ZLRDD"));
+            assert!(!id.matches_display_number(event_id, "1042-3-ZLRDD"));
         }
-        let mistyped = TicketId::read_typed(7, "1024-3-ZLRDD");
+        let mistyped = TicketId::parse_display_number(7, "1024-3-ZLRDD");
         assert_eq!(mistyped, Err(CodeError::WrongNumber));
     }
 }

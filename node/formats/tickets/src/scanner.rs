@@ -1,16 +1,19 @@
 //! Checks tickets offline, using an event's offline bundle (`Kit`) and the scans that this device has recorded since.
 //! The caller supplies the time and does all I/O.
+//!
+//! A `Claim` is how a visitor identifies a ticket: by code, number, name or wristband. `Listed` is a ticket in the
+//! bundle, `Passage` is one scan at a gate, and `Passed` is such a scan with its ticket's ID.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use domain::TicketNumber;
-use domain::check_in::{CheckInPolicy, Scan, folded};
+use domain::check_in::{CheckInPolicy, Scan, normalize_name};
 use domain::import::barcode_key;
-use units::text::{encodings, person};
+use units::text::{normal_forms, person};
 
 use crate::kit::{Kit, Listed, Passage, Passed};
-use crate::verdict::NAMESAKES_MAX;
-use crate::{Claim, CodeError, CodeKeys, DocumentFault, TicketId, Verdict};
+use crate::verdict::NAME_MATCHES_MAX;
+use crate::{Claim, CodeError, CodeKeys, DocumentError, TicketId, Verdict};
 
 /// The extra clock error that is tolerated for rotating codes, because an offline device cannot synchronise its clock.
 const CLOCK_SLACK_S: u64 = 120;
@@ -19,8 +22,10 @@ pub struct Scanner {
     keys: CodeKeys,
     entry: CheckInPolicy,
     is_cancelled: bool,
+    /// Whether attendees must show an identity document.
     real_names: bool,
     types: Vec<String>,
+    /// The number of orders when the bundle was made. Higher order numbers were sold later.
     orders: u32,
     tickets: HashMap<TicketNumber, Listed>,
     index: BTreeMap<SearchKey, Vec<TicketNumber>>,
@@ -61,10 +66,10 @@ impl Scanner {
             if let Ok(key) = u64::from_str_radix(&ticket.barcode, 16) {
                 scanner.imported.insert(key, id);
             }
-            let holder =
-                (!ticket.holder.is_empty()).then(|| SearchKey::Holder(folded(&ticket.holder)));
-            let medium =
-                (!ticket.medium.is_empty()).then(|| SearchKey::Medium(folded(&ticket.medium)));
+            let holder = (!ticket.holder.is_empty())
+                .then(|| SearchKey::Holder(normalize_name(&ticket.holder)));
+            let medium = (!ticket.medium.is_empty())
+                .then(|| SearchKey::Medium(normalize_name(&ticket.medium)));
             let similar = person::keys(&ticket.holder)
                 .into_iter()
                 .map(SearchKey::Similar);
@@ -82,18 +87,22 @@ impl Scanner {
 
     /// Verifies a code, or looks it up among the imported barcodes.
     pub fn read(&self, code: &str, now_ms: u64) -> Result<Claim, CodeError> {
-        let claim = self.keys.read(code, now_ms, CLOCK_SLACK_S).map(Claim::Code);
+        let claim = self
+            .keys
+            .verify(code, now_ms, CLOCK_SLACK_S)
+            .map(Claim::Code);
         claim.or_else(|error| {
             let id = self.imported.get(&barcode_key(code));
             id.copied().map(Claim::imported).ok_or(error)
         })
     }
 
-    /// Decides whether a scan is admitted. If it is, the caller persists the scan and then calls `note`.
-    pub fn judge(&self, claim: &Claim, scan: &Passage) -> Verdict {
+    /// Decides whether a scan is admitted. If it is, the caller persists the scan and then calls `record_scan`.
+    pub fn decide(&self, claim: &Claim, scan: &Passage) -> Verdict {
         if self.is_cancelled {
             return Verdict::event_cancelled();
         }
+        // If no ticket matches, `was_issued` distinguishes a returned ticket from one that never existed.
         let (matches, was_issued): (Vec<Listed>, bool) = match claim {
             Claim::Code(code) => {
                 let mut ticket = self.ticket_for(code.ticket);
@@ -122,7 +131,7 @@ impl Scanner {
             return verdict;
         }
         if verdict.holder.is_empty() {
-            return verdict.refuse_document(DocumentFault::Unknown);
+            return verdict.refuse_document(DocumentError::Unknown);
         }
         // The bundle has no document numbers, not even hashed, because they could be brute-forced.
         Verdict {
@@ -133,12 +142,12 @@ impl Scanner {
 
     /// Returns the tickets with exactly this holder or medium, if there are any.
     fn find_exact(&self, to_key: fn(String) -> SearchKey, text: &str) -> Option<Vec<Listed>> {
-        let mut keys = encodings(text)
+        let mut keys = normal_forms(text)
             .into_iter()
-            .map(|text| to_key(folded(&text)));
+            .map(|text| to_key(normalize_name(&text)));
         let numbers = keys.find_map(|key| self.index.get(&key))?;
         let tickets = numbers.iter().filter_map(|number| self.tickets.get(number));
-        Some(tickets.take(NAMESAKES_MAX).cloned().collect())
+        Some(tickets.take(NAME_MATCHES_MAX).cloned().collect())
     }
 
     /// Returns the tickets whose holder's name matches in any spelling.
@@ -152,13 +161,14 @@ impl Scanner {
             .into_iter()
             .filter_map(|number| self.tickets.get(number));
         let tickets = tickets.filter(|ticket| person::same(name, &ticket.holder));
-        tickets.take(NAMESAKES_MAX).cloned().collect()
+        tickets.take(NAME_MATCHES_MAX).cloned().collect()
     }
 
     /// Returns the ticket for a verified code. The code may prove that it was sold or reissued after the bundle was
     /// made.
     fn ticket_for(&self, id: TicketId) -> Option<Listed> {
         let Some(listed) = self.tickets.get(&id.number) else {
+            // An unlisted ticket was returned, unless its order is newer than the bundle.
             return (id.number.order >= self.orders).then(|| Listed {
                 id: id.to_string(),
                 ..Listed::default()
@@ -176,7 +186,7 @@ impl Scanner {
     }
 
     /// Records an admitted scan. One that is already in the bundle counts only once.
-    pub fn note(&mut self, Passed { ticket, passage }: &Passed) {
+    pub fn record_scan(&mut self, Passed { ticket, passage }: &Passed) {
         let Ok(id) = ticket.parse::<TicketId>() else {
             return;
         };
@@ -193,5 +203,15 @@ impl Scanner {
             listed.scans.sort_by_key(|it| it.at_ms);
             self.tickets.insert(id.number, listed);
         }
+    }
+
+    #[deprecated = "renamed to `decide`"]
+    pub fn judge(&self, claim: &Claim, scan: &Passage) -> Verdict {
+        self.decide(claim, scan)
+    }
+
+    #[deprecated = "renamed to `record_scan`"]
+    pub fn note(&mut self, passed: &Passed) {
+        self.record_scan(passed)
     }
 }

@@ -1,9 +1,12 @@
 //! Decides whether a scanned ticket is admitted, and explains a refusal to the gate staff. Nodes and offline scanners
 //! share this code.
 //!
+//! `Listed` is a ticket with its earlier scans, and `Passage` is one scan at a gate. A *way* is an entry rule, and an
+//! `EntryViolation` is the reason why the rules refuse entry.
+//!
 //! The door page repeats it in `node/interfaces/http/console/door/judge.js`, and a browser test compares the two.
 
-use domain::check_in::{Bearer, CheckInPolicy, Obstacle, Reason, Scan};
+use domain::check_in::{CheckInPolicy, EntryViolation, Reason, Scan, TicketClass};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use units::message;
@@ -12,7 +15,7 @@ use crate::kit::{Listed, Passage};
 use crate::{CodeError, TicketId};
 
 /// The most tickets that are listed when several holders have the same name.
-pub const NAMESAKES_MAX: usize = 10;
+pub const NAME_MATCHES_MAX: usize = 10;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Verdict {
@@ -35,7 +38,7 @@ pub const DOCUMENT_DIFFERS: &str = "document_differs";
 
 /// The ways in which a real-name check fails.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum DocumentFault {
+pub enum DocumentError {
     Needed,
     Unknown,
     Differs,
@@ -91,12 +94,12 @@ impl Verdict {
     }
 
     /// Turns a verdict into a refusal because of the ID document, and keeps the ticket's details.
-    pub fn refuse_document(self, error: DocumentFault) -> Verdict {
+    pub fn refuse_document(self, error: DocumentError) -> Verdict {
         let (reason, advice) = match error {
-            DocumentFault::Needed => (DOCUMENT_NEEDED, message!("gate.document").into()),
-            DocumentFault::Unknown => ("document_unknown", message!("gate.document.none").into()),
-            DocumentFault::Differs => (DOCUMENT_DIFFERS, message!("gate.document.differs").into()),
-            DocumentFault::Locked { wait_s } => {
+            DocumentError::Needed => (DOCUMENT_NEEDED, message!("gate.document").into()),
+            DocumentError::Unknown => ("document_unknown", message!("gate.document.none").into()),
+            DocumentError::Differs => (DOCUMENT_DIFFERS, message!("gate.document.differs").into()),
+            DocumentError::Locked { wait_s } => {
                 ("document_locked", message!("gate.locked", wait_s))
             }
         };
@@ -145,7 +148,7 @@ impl Verdict {
     }
 
     #[deprecated = "renamed to `refuse_document`"]
-    pub fn but(self, error: DocumentFault) -> Verdict {
+    pub fn but(self, error: DocumentError) -> Verdict {
         self.refuse_document(error)
     }
 
@@ -174,6 +177,7 @@ fn check_ticket(
     passage: &Passage,
 ) -> Verdict {
     if let (Claim::Code(code), Ok(current)) = (claim, ticket.id.parse::<TicketId>()) {
+        // `print` is the order's fingerprint. It differs if the number was reused after a test sale was reset.
         if code.ticket.print != current.print {
             return Verdict::refusal(Reason::Invalid, message!("gate.reset"));
         }
@@ -198,7 +202,7 @@ fn check_ticket(
     if ticket.is_blocked {
         return Verdict::refusal(Reason::Blocked, message!("gate.blocked"));
     }
-    let bearer = Bearer {
+    let bearer = TicketClass {
         kind: &ticket.kind,
         section: ticket.section,
     };
@@ -217,7 +221,12 @@ fn any_of(choices: &[impl ToString]) -> String {
     joined.unwrap_or_default()
 }
 
-fn advice(obstacle: Obstacle, policy: &CheckInPolicy, history: &[Scan], now_ms: u64) -> String {
+fn advice(
+    obstacle: EntryViolation,
+    policy: &CheckInPolicy,
+    history: &[Scan],
+    now_ms: u64,
+) -> String {
     let duration = |other_ms: u64| match other_ms.abs_diff(now_ms).div_ceil(1_000) {
         seconds @ ..120 => message!("duration.seconds", seconds),
         seconds @ ..7_200 => message!("duration.minutes", seconds / 60),
@@ -229,12 +238,14 @@ fn advice(obstacle: Obstacle, policy: &CheckInPolicy, history: &[Scan], now_ms: 
         message!("gate.entered", last.gate, duration(last.at_ms))
     });
     match obstacle {
-        Obstacle::Door { way: rule } => message!("gate.door", any_of(&policy.ways[rule].doors)),
-        Obstacle::Pause { until_ms } => message!("gate.pause", entered, duration(until_ms)),
-        Obstacle::Early { from_ms } => message!("gate.early", duration(from_ms)),
-        Obstacle::Inside => message!("gate.inside", entered),
-        Obstacle::UsedToday => message!("gate.today", entered),
-        Obstacle::Weekday { weekdays } => {
+        EntryViolation::Door { way: rule } => {
+            message!("gate.door", any_of(&policy.ways[rule].doors))
+        }
+        EntryViolation::Pause { until_ms } => message!("gate.pause", entered, duration(until_ms)),
+        EntryViolation::Early { from_ms } => message!("gate.early", duration(from_ms)),
+        EntryViolation::Inside => message!("gate.inside", entered),
+        EntryViolation::UsedToday => message!("gate.today", entered),
+        EntryViolation::Weekday { weekdays } => {
             let days = [
                 message!("weekday.monday"),
                 message!("weekday.tuesday"),
@@ -250,8 +261,8 @@ fn advice(obstacle: Obstacle, policy: &CheckInPolicy, history: &[Scan], now_ms: 
                 .collect();
             message!("gate.days", any_of(&days))
         }
-        Obstacle::Used => entered,
-        Obstacle::Late { until_ms } => message!("gate.late", duration(until_ms)),
-        Obstacle::NoWay => message!("gate.way").into(),
+        EntryViolation::Used => entered,
+        EntryViolation::Late { until_ms } => message!("gate.late", duration(until_ms)),
+        EntryViolation::NoWay => message!("gate.way").into(),
     }
 }

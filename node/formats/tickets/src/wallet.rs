@@ -11,9 +11,12 @@ use std::fmt;
 use ring::rand::SystemRandom;
 use ring::signature::{RSA_PKCS1_SHA256, RsaKeyPair};
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::PassContent as Face;
+
 /// The information on the face of a ticket's pass. Empty fields are omitted.
 #[derive(Clone, Default)]
-pub struct Face {
+pub struct PassContent {
     pub event_id: u64,
     pub event: String,
     pub organiser: String,
@@ -44,7 +47,7 @@ pub struct Seat {
     pub number: String,
 }
 
-impl Face {
+impl PassContent {
     /// Returns a serial number that changes on reissue, so that a wallet never confuses a new ticket with a revoked
     /// one.
     fn serial(&self) -> String {
@@ -105,9 +108,9 @@ mod tests {
 
     use super::*;
 
-    fn face(seats: &[[&str; 3]]) -> Face {
+    fn face(seats: &[[&str; 3]]) -> PassContent {
         let seats = seats.iter().map(|seat| seat.map(String::from));
-        Face {
+        PassContent {
             event_id: 7,
             event: "Aida \"<b>\"".into(),
             number: "1-2".into(),
@@ -119,11 +122,11 @@ mod tests {
                 })
                 .collect(),
             rotating_pattern: "1-2-0-9f3a21.{totp_value_0}.{totp_timestamp_seconds}".into(),
-            ..Face::default()
+            ..PassContent::default()
         }
     }
 
-    fn passes(face: &Face) -> (google::Pass, Value) {
+    fn passes(face: &PassContent) -> (google::Pass, Value) {
         let pass = apple::Pass::new(face, "pass.a", "EXAMPLE123", &apple::Images::default());
         let mut archive = zip::ZipArchive::new(Cursor::new(pass.pack(None).unwrap())).unwrap();
         let contents = serde_json::from_reader(archive.by_name("pass.json").unwrap()).unwrap();
@@ -154,7 +157,7 @@ mod tests {
     fn passes_show_the_address_and_the_end() {
         for address in ["Main Street 1", "Main Street 1, Berlin"] {
             let end = "2099-07-01T22:00:00+02:00";
-            let (google, apple) = passes(&Face {
+            let (google, apple) = passes(&PassContent {
                 venue: "Opera".into(),
                 address: address.into(),
                 city: "Berlin".into(),

@@ -90,18 +90,18 @@ fn static_code_is_bound_to_its_ticket_event_and_key() {
     let event = EventKey::new(EVENT, [7; 32]);
     let code = event.code(ticket(0), 4);
     assert!(code.len() <= 160, "{}", code.len());
-    let decoded = event.read(&format!(" {code}\n"), NOW_MS).unwrap();
+    let decoded = event.verify(&format!(" {code}\n"), NOW_MS).unwrap();
     assert_eq!((decoded.ticket, decoded.is_rotating), (ticket(0), false));
     assert_eq!(ticket(0).to_string(), "1042-3-0-9f3a21");
     assert_ne!(event.code(ticket(1), 4), code, "a reissue changes the code");
 
     let other_event = EventKey::new(EVENT + 1, [7; 32]);
     assert_eq!(
-        other_event.read(&code, NOW_MS),
+        other_event.verify(&code, NOW_MS),
         Err(CodeError::AnotherEvent)
     );
     let other_key = EventKey::new(EVENT, [8; 32]);
-    assert_eq!(other_key.read(&code, NOW_MS), Err(CodeError::Forged));
+    assert_eq!(other_key.verify(&code, NOW_MS), Err(CodeError::Forged));
     assert!(svg(&code).is_some_and(|image| image.contains("<svg")));
 }
 
@@ -110,14 +110,17 @@ fn rotating_code_expires_after_a_minute() {
     let event = EventKey::new(EVENT, [7; 32]);
     let phone = event.rotating(ticket(0));
     let code = phone.at(NOW_MS / 1_000);
-    let decoded = event.read(&code, NOW_MS + 30_000).unwrap();
+    let decoded = event.verify(&code, NOW_MS + 30_000).unwrap();
     assert_eq!((decoded.ticket, decoded.is_rotating), (ticket(0), true));
-    assert_eq!(event.read(&code, NOW_MS + 90_000), Err(CodeError::Stale));
-    assert_eq!(event.read(&code, NOW_MS - 90_000), Err(CodeError::Stale));
+    assert_eq!(event.verify(&code, NOW_MS + 90_000), Err(CodeError::Stale));
+    assert_eq!(event.verify(&code, NOW_MS - 90_000), Err(CodeError::Stale));
     // An old password cannot be reused with a newer timestamp.
     let now_s = NOW_MS / 1_000;
     let later = code.replace(&now_s.to_string(), &(now_s + 90).to_string());
-    assert_eq!(event.read(&later, NOW_MS + 90_000), Err(CodeError::Forged));
+    assert_eq!(
+        event.verify(&later, NOW_MS + 90_000),
+        Err(CodeError::Forged)
+    );
     assert_ne!(event.rotating(ticket(1)).key, phone.key);
 }
 
@@ -133,7 +136,7 @@ fn altered_codes_are_rejected() {
             for letter in ["A", "7", "-", ".", "=", ""] {
                 let mut changed = code.clone();
                 changed.replace_range(at..=at, letter);
-                let result = event.read(&changed, NOW_MS);
+                let result = event.verify(&changed, NOW_MS);
                 // A timestamp within the same 15-second period has the same password.
                 let is_same = result.is_ok_and(|it| it.ticket == ticket(0) && it.is_rotating);
                 assert!(result.is_err() || is_same || changed == code, "{changed}");
@@ -142,7 +145,7 @@ fn altered_codes_are_rejected() {
     }
     for text in ["", "hello", "1042-3", "...", &"=".repeat(5_000)] {
         assert_eq!(
-            event.read(text, NOW_MS),
+            event.verify(text, NOW_MS),
             Err(CodeError::Unreadable),
             "{text}"
         );

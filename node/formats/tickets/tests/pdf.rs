@@ -195,6 +195,7 @@ fn pictures_are_identified_by_content_and_bounded() {
     let svg = tickets::svg("logo").unwrap();
     let error = Picture::identify(svg.as_bytes()).unwrap_err();
     assert_eq!(error, PictureError::UnsupportedType);
+    // Bytes 16 to 19 of a PNG hold its width.
     png[16..20].copy_from_slice(&5000_u32.to_be_bytes());
     let error = Logo::decode(&png).err();
     assert_eq!(error, Some(PictureError::TooManyPixels(4096)));

@@ -1,4 +1,7 @@
 //! Tests the offline scanner. Ticket IDs are written as `ORDER-TICKET-GENERATION`.
+//!
+//! A `Kit` is the scanner's offline bundle, and `Listed` is a ticket in it. A `Passage` is one scan, which `decide`
+//! decides and `record_scan` records. A *medium* is a wristband or card.
 
 use tickets::kit::{Kit, Listed, Passage, Passed};
 use tickets::{Claim, EventKey, Scanner, TicketId};
@@ -40,7 +43,7 @@ fn scanner_for(real_names: bool) -> Scanner {
         orders: 2,
         real_names,
         tickets,
-        ..key().code_keys().kit()
+        ..key().code_keys().to_bundle()
     })
     .unwrap();
     Scanner::new(serde_json::from_slice(&json).unwrap()).unwrap()
@@ -54,9 +57,9 @@ fn scan(scanner: &mut Scanner, claim: &Claim, at_ms: u64) -> String {
         gate: "north".into(),
         exit: false,
     };
-    let verdict = scanner.judge(claim, &passage);
+    let verdict = scanner.decide(claim, &passage);
     if verdict.passes {
-        scanner.note(&Passed {
+        scanner.record_scan(&Passed {
             ticket: verdict.ticket,
             passage,
         });
@@ -67,6 +70,7 @@ fn scan(scanner: &mut Scanner, claim: &Claim, at_ms: u64) -> String {
 #[test]
 fn scanner_handles_tickets_issued_before_and_after_its_bundle() {
     let mut scanner = scanner();
+    // Scans in order, each with its reason for refusal. `1-1-1`, `1-2-2` and order 3 are newer than the bundle.
     let cases = [
         ("1-1-0", ""),
         ("1-1-0", "already_redeemed"),
@@ -122,7 +126,7 @@ fn real_name_event_asks_for_an_id_check_and_refuses_nameless_tickets() {
     let scanner = scanner_for(true);
     let check = |place| {
         let claim = Claim::Number(domain::TicketNumber { order: 0, place });
-        scanner.judge(&claim, &Passage::default())
+        scanner.decide(&claim, &Passage::default())
     };
     assert!(check(0).passes && check(0).advice.contains("document"));
     assert!(!check(1).passes);
@@ -140,7 +144,7 @@ fn rotating_only_ticket_refuses_its_static_code() {
     let mut scanner = Scanner::new(Kit {
         orders: 1,
         tickets,
-        ..key().code_keys().kit()
+        ..key().code_keys().to_bundle()
     })
     .unwrap();
     let reasons = [

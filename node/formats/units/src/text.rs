@@ -14,6 +14,9 @@ use unicode_normalization::char::is_combining_mark;
 pub use self::display::{is_forbidden, is_unsafe, safe_json, safe_line, safe_lines};
 pub use self::names::{Names, find, same, same_in_order};
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::normal_forms as encodings;
+
 /// Returns a text without its case, accents, width, spaces, punctuation and invisible characters.
 ///
 /// Symbols such as `+` stay, and so do marks that make another letter, such as kana voicing and Indic vowels.
@@ -63,7 +66,7 @@ impl Search {
 }
 
 /// Returns a text, followed by its other Unicode normal forms. They are needed to look up hashes of unfolded text.
-pub fn encodings(text: &str) -> Vec<String> {
+pub fn normal_forms(text: &str) -> Vec<String> {
     let visible = || text.chars().filter_map(plain_punctuation);
     let mut all = vec![text.to_owned()];
     let others: [String; 4] = [

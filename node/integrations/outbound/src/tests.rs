@@ -36,6 +36,7 @@ fn text(agent: &Agent, url: &str) -> String {
 fn destinations_follow_their_rules() {
     let (origin, proxy) = (mock("origin"), Proxy::new(&mock("proxy")).unwrap());
     let notification = Notification(Box::new(DefaultResolver::default()));
+    // Each row has the server that answers, the statuses for a redirect and a missing page, and the User-Agent.
     for (destination, server, moved, missing, client) in [
         (notification, "origin", 302, Ok(404), "onsale/"),
         (PaymentProvider, "origin", 302, Ok(404), "onsale/"),

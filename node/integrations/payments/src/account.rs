@@ -1,7 +1,7 @@
 //! The interface to a merchant's account at a payment provider, and helpers that its implementations share.
 //!
 //! No essential state is kept between calls. Any node can repeat any step, because a payment can be found at the
-//! provider from its [`Terms`] alone. Amounts are in ISO 4217 minor units. Calls block, so the node runs them on
+//! provider from its [`PaymentTerms`] alone. Amounts are in ISO 4217 minor units. Calls block, so the node runs them on
 //! dedicated threads.
 //!
 //! An *outside refund* is one that Onsale did not make, for example a refund from the provider's dashboard.
@@ -19,7 +19,7 @@ mod unionpay;
 mod wechatpay;
 pub mod wire;
 
-pub use config::{AccountConfig, Secret, Shop};
+pub use config::{AccountConfig, AccountContext, Secret};
 pub use jiff::civil::Date;
 pub use purchase::Purchase;
 pub use stripe::{Connect, connected_account};
@@ -32,20 +32,23 @@ use wire::Message;
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::{NextAction as Begun, RefundRequest as Refunding, WebhookEvent as Heard};
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{AccountContext as Shop, PaymentTerms as Terms};
+
 /// An order number that is never used, for testing credentials.
-const NO_ORDER: &str = "OnsaleCredentialsTest";
+const PROBE_ORDER_ID: &str = "OnsaleCredentialsTest";
 
 /// Implement [`Account::begin_for`] or [`Account::begin`]. With neither, every payment is refused.
 pub trait Account: Send + Sync {
     /// Starts a payment and returns where the buyer pays. Calling it again never creates a second payment.
-    fn begin(&self, terms: &Terms, until_s: u64) -> Result<NextAction, Failure> {
+    fn begin(&self, terms: &PaymentTerms, until_s: u64) -> Result<NextAction, Failure> {
         self.begin_for(terms, until_s, &Purchase::default())
     }
 
     /// Like [`Account::begin`], but also describes the purchase to the provider. The default omits the description.
     fn begin_for(
         &self,
-        terms: &Terms,
+        terms: &PaymentTerms,
         until_s: u64,
         _purchase: &Purchase,
     ) -> Result<NextAction, Failure> {
@@ -60,7 +63,7 @@ pub trait Account: Send + Sync {
     }
 
     /// Polls the status of a payment that an order is waiting for, and captures it if the buyer has approved it.
-    fn ask(&self, terms: &Terms) -> Result<PaymentStatus, Failure>;
+    fn ask(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure>;
 
     /// Returns the provider's page to which the buyer must return, if this node's last [`Account::ask`] found one.
     fn page_to_revisit(&self, _payment: PaymentId) -> Option<String> {
@@ -68,7 +71,7 @@ pub trait Account: Send + Sync {
     }
 
     /// Closes an abandoned payment and returns any charges made before that. A processing payment stays open.
-    fn close(&self, terms: &Terms) -> Result<PaymentStatus, Failure>;
+    fn close(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure>;
 
     /// Creates a refund unless it already exists, and returns its status and the refunded amount.
     /// If outside refunds have left too little for it, the result may list those instead.
@@ -86,7 +89,7 @@ pub trait Account: Send + Sync {
 
 /// The immutable details of a payment.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Terms {
+pub struct PaymentTerms {
     pub id: PaymentId,
     pub amount: i64,
     pub currency: String,
@@ -98,7 +101,7 @@ pub struct Terms {
 #[derive(Clone, Debug)]
 pub struct RefundRequest {
     /// The payment, with the amount that was actually charged.
-    pub terms: Terms,
+    pub terms: PaymentTerms,
     /// The provider's id of the charge.
     pub charge: String,
     pub number: u16,
@@ -163,7 +166,7 @@ impl Failure {
     }
 }
 
-impl Terms {
+impl PaymentTerms {
     fn short_id(&self) -> Result<String, Failure> {
         let short = self.id.short();
         short.ok_or_else(|| {
@@ -178,12 +181,13 @@ impl RefundRequest {
     }
 
     /// Returns whether this refund exceeds the charge's remaining amount only because of outside refunds.
-    fn is_displaced(&self, charge: &Charge) -> bool {
-        let without = Charge {
+    fn is_preempted_by_outside_refunds(&self, charge: &Charge) -> bool {
+        let without_outside_refunds = Charge {
             outside: Vec::new(),
             ..charge.clone()
         };
-        charge.left() < self.amount && self.amount <= without.left()
+        charge.remaining_amount() < self.amount
+            && self.amount <= without_outside_refunds.remaining_amount()
     }
 
     /// Builds the status of a refund that may have existed already. After a restore, its amount can differ from ours.

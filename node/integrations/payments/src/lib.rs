@@ -8,7 +8,6 @@
 //!   sandbox    the built-in test provider's protocol, and the status types that all providers share
 //!   units      conversion for providers whose minor units differ from ISO 4217
 //! ```
-//! ```
 
 #![forbid(unsafe_code)]
 
@@ -19,6 +18,9 @@ pub mod signature;
 pub mod units;
 
 use uuid::Uuid;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::ParsePaymentIdError as NoPaymentId;
 
 /// The order reference and idempotency key sent to providers. It includes the event, so that webhooks can be routed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -77,15 +79,15 @@ impl std::fmt::Display for PaymentId {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("not a valid Onsale payment ID")]
-pub struct NoPaymentId;
+pub struct ParsePaymentIdError;
 
 impl std::str::FromStr for PaymentId {
-    type Err = NoPaymentId;
+    type Err = ParsePaymentIdError;
 
-    fn from_str(text: &str) -> Result<PaymentId, NoPaymentId> {
-        let (event, order) = text.split_once('-').ok_or(NoPaymentId)?;
-        let order = Uuid::try_parse(order).map_err(|_| NoPaymentId)?;
-        let event = event.parse().map_err(|_| NoPaymentId)?;
+    fn from_str(text: &str) -> Result<PaymentId, ParsePaymentIdError> {
+        let (event, order) = text.split_once('-').ok_or(ParsePaymentIdError)?;
+        let order = Uuid::try_parse(order).map_err(|_| ParsePaymentIdError)?;
+        let event = event.parse().map_err(|_| ParsePaymentIdError)?;
         let order = order.as_u128();
         Ok(PaymentId { event, order })
     }

@@ -8,14 +8,14 @@ use ring::hmac;
 use subtle::ConstantTimeEq as _;
 
 use crate::PaymentId;
-use crate::account::{Purchase, Terms};
+use crate::account::{PaymentTerms, Purchase};
 
 /// Alipay and UnionPay limit return URLs to 256 characters, so the HMAC is truncated to half its length.
 const TAG_BYTES: usize = 16;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Link {
-    pub terms: Terms,
+    pub terms: PaymentTerms,
     /// When the payment page expires, in Unix seconds.
     pub until_s: u64,
     /// The shop's URL to which the buyer returns afterwards, or empty.
@@ -28,7 +28,7 @@ pub struct Link {
 
 impl Link {
     /// Makes the link to which the provider returns the buyer. It depends on the terms alone.
-    pub fn bare(terms: &Terms) -> Link {
+    pub fn for_return(terms: &PaymentTerms) -> Link {
         Link {
             terms: terms.clone(),
             until_s: 0,
@@ -39,8 +39,8 @@ impl Link {
     }
 
     /// Encodes and signs the link as one URL path segment.
-    pub fn seal(&self, secret: &[u8]) -> String {
-        let Terms {
+    pub fn sign(&self, secret: &[u8]) -> String {
+        let PaymentTerms {
             id,
             amount,
             currency,
@@ -65,7 +65,7 @@ impl Link {
     }
 
     /// Verifies and decodes a link. Returns `None` if it was altered or signed with another secret.
-    pub fn open(text: &str, secret: &[u8]) -> Option<Link> {
+    pub fn verify(text: &str, secret: &[u8]) -> Option<Link> {
         let bytes = URL_SAFE_NO_PAD.decode(text).ok()?;
         let (payload, tag) = bytes.split_last_chunk::<TAG_BYTES>()?;
         if !bool::from(mac(payload, secret).as_ref()[..TAG_BYTES].ct_eq(tag)) {
@@ -79,7 +79,7 @@ impl Link {
         let mut parts = rest.splitn(4, |byte| *byte == b'\n');
         let mut text = || String::from_utf8(parts.next()?.to_vec()).ok();
         Some(Link {
-            terms: Terms {
+            terms: PaymentTerms {
                 id: PaymentId {
                     event: u64::from_be_bytes(*event),
                     order: u128::from_be_bytes(*order),
@@ -96,6 +96,21 @@ impl Link {
                 None => Purchase::default(),
             },
         })
+    }
+
+    #[deprecated = "renamed to `for_return`"]
+    pub fn bare(terms: &PaymentTerms) -> Link {
+        Self::for_return(terms)
+    }
+
+    #[deprecated = "renamed to `sign`"]
+    pub fn seal(&self, secret: &[u8]) -> String {
+        self.sign(secret)
+    }
+
+    #[deprecated = "renamed to `verify`"]
+    pub fn open(text: &str, secret: &[u8]) -> Option<Link> {
+        Self::verify(text, secret)
     }
 }
 

@@ -11,6 +11,9 @@ use serde::{Deserialize, Serialize};
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::{LinkError as AskFault, PaymentRequest as Ask, PaymentStatus as Standing};
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::CreateRefund as AskRefund;
+
 /// The path of the payment page.
 pub const PAGE: &str = "/pay";
 /// The path for querying and closing payments: `…/{payment}` and `…/{payment}/close`.
@@ -132,7 +135,7 @@ pub enum DisputeState {
 
 impl Charge {
     /// Returns the remaining amount after refunds and disputes, including pending ones.
-    pub fn left(&self) -> i64 {
+    pub fn remaining_amount(&self) -> i64 {
         let refunds = self
             .refunds
             .iter()
@@ -150,6 +153,11 @@ impl Charge {
             - refunds.map(|refund| refund.amount).sum::<i64>()
             - outside(false)
             - outside(true).max(disputed.map_or(0, |dispute| dispute.amount))
+    }
+
+    #[deprecated = "renamed to `remaining_amount`"]
+    pub fn left(&self) -> i64 {
+        self.remaining_amount()
     }
 }
 
@@ -174,7 +182,7 @@ pub enum RefundState {
 
 /// A request to refund a charge.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct AskRefund {
+pub struct CreateRefund {
     pub payment: String,
     pub charge: String,
     pub number: u16,

@@ -61,12 +61,12 @@ fn verify(vector: &Value) -> Result<(), VerifyError> {
             wechatpay::check(field("/certificate"), headers, body, now_s)
         }
         "wechatpay_v3_resource" => {
-            let sealed = wechatpay::Sealed {
+            let sealed = wechatpay::EncryptedResource {
                 nonce: field("/nonce"),
                 associated_data: field("/associated_data"),
                 ciphertext: field("/ciphertext"),
             };
-            let opened = wechatpay::open(field("/api_v3_key"), sealed)?;
+            let opened = wechatpay::decrypt(field("/api_v3_key"), sealed)?;
             if opened == field("/plaintext").as_bytes() {
                 Ok(())
             } else {

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::directory::Directory;
 use crate::guard::Allowlist;
 use crate::route::Route;
-use crate::sms::{Occasion, Sms, SmsService, Template};
+use crate::sms::{Sms, SmsService, Template, TemplateKind};
 use crate::smtp::{OAuthConfig, Smtp};
 use crate::webhook::Webhook;
 use crate::{Adapter, text};
@@ -68,7 +68,7 @@ impl Config {
 /// The kind of notifications that a destination receives.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Carries {
+pub enum PayloadKind {
     #[default]
     Orders,
     Mail,
@@ -84,7 +84,7 @@ pub enum Carries {
 pub struct DestinationConfig {
     /// A unique name: 1 to 24 of `a-z 0-9 - _`.
     pub name: String,
-    pub carries: Carries,
+    pub carries: PayloadKind,
     /// The URL: `https://`, `http://`, `smtps://`, `smtp://` or `file:DIRECTORY`.
     pub to: String,
     /// The SMS service whose API is at `to`. Without one, an HTTP URL receives webhooks.
@@ -104,7 +104,7 @@ pub struct DestinationConfig {
     pub country: String,
     /// The approved templates at an SMS service that does not accept free text.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub templates: BTreeMap<Occasion, Template>,
+    pub templates: BTreeMap<TemplateKind, Template>,
     /// A PEM file with CA certificates to trust instead of the system's.
     pub authority: String,
     /// Limits the destination to this partner's orders.
@@ -169,7 +169,7 @@ impl Default for DestinationConfig {
     fn default() -> Self {
         Self {
             name: String::new(),
-            carries: Carries::default(),
+            carries: PayloadKind::default(),
             to: String::new(),
             service: None,
             secret: String::new(),

@@ -5,15 +5,15 @@ use std::io::{self, Write};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
-use crate::{Adapter, Carries, Notification, Receipt, Undelivered, envelope, text};
+use crate::{Adapter, DeliveryError, Notification, PayloadKind, Receipt, envelope, text};
 
 pub struct Directory {
     path: PathBuf,
-    carries: Carries,
+    carries: PayloadKind,
 }
 
 impl Directory {
-    pub fn open(path: PathBuf, carries: Carries) -> Result<Self, String> {
+    pub fn open(path: PathBuf, carries: PayloadKind) -> Result<Self, String> {
         create(&path).map_err(|error| format!("to: {}: {error}", path.display()))?;
         Ok(Self { path, carries })
     }
@@ -24,7 +24,7 @@ impl Directory {
             .tempfile_in(&self.path)?;
         file.write_all(body)?;
         file.as_file().sync_all()?;
-        match file.persist_noclobber(self.path.join(text::token(id) + ".json")) {
+        match file.persist_noclobber(self.path.join(text::safe_id(id) + ".json")) {
             Err(failure) if failure.error.kind() != io::ErrorKind::AlreadyExists => {
                 Err(failure.error)
             }
@@ -35,9 +35,9 @@ impl Directory {
 }
 
 impl Adapter for Directory {
-    fn deliver(&self, message: &Notification) -> Result<Receipt, Undelivered> {
+    fn deliver(&self, message: &Notification) -> Result<Receipt, DeliveryError> {
         self.write(&message.id, &envelope::encode(message, self.carries)?)
-            .map_err(Undelivered::later)?;
+            .map_err(DeliveryError::retryable)?;
         Ok(Receipt::default())
     }
 }

@@ -3,18 +3,18 @@
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
-use crate::{Carries, Notification, Undelivered};
+use crate::{DeliveryError, Notification, PayloadKind};
 
-pub fn encode(message: &Notification, carries: Carries) -> Result<Vec<u8>, Undelivered> {
+pub fn encode(message: &Notification, carries: PayloadKind) -> Result<Vec<u8>, DeliveryError> {
     if message.id.is_empty() || message.kind.is_empty() || message.source.is_empty() {
-        return Err(Undelivered::refused(
+        return Err(DeliveryError::refused(
             "the notification has no ID, type or source",
         ));
     }
     let time = i64::try_from(message.at_ms)
         .ok()
         .and_then(|at_ms| Timestamp::from_millisecond(at_ms).ok())
-        .ok_or_else(|| Undelivered::refused("the notification's timestamp is out of range"))?;
+        .ok_or_else(|| DeliveryError::refused("the notification's timestamp is out of range"))?;
     let mut event = json!({
         "specversion": "1.0",
         "id": message.id,
@@ -33,14 +33,14 @@ pub fn encode(message: &Notification, carries: Carries) -> Result<Vec<u8>, Undel
     Ok(event.to_string().into_bytes())
 }
 
-fn data(message: &Notification, carries: Carries) -> Value {
+fn data(message: &Notification, carries: PayloadKind) -> Value {
     let mut data = message.data.clone();
     if let Some(notice) = &message.notice {
         if !data.is_object() && !data.is_null() {
             data = json!({ "value": data });
         }
         let plain = notice.plain_text();
-        let text = if carries == Carries::Sms {
+        let text = if carries == PayloadKind::Sms {
             plain.sms
         } else {
             plain.text

@@ -12,7 +12,7 @@ use ureq::unversioned::transport::NextTimeout;
 use ureq::{Agent, Body};
 
 use crate::guard::Guard;
-use crate::{DestinationConfig, Undelivered, trust};
+use crate::{DeliveryError, DestinationConfig, trust};
 
 const RESPONSE_BYTES_MAX: u64 = 64 * 1024;
 const RETRY_AFTER_S_MAX: u64 = 3600;
@@ -82,6 +82,7 @@ impl From<Response<Body>> for Reply {
 impl Reply {
     /// Returns whether the status is an error in this message alone, so that others can still be sent.
     pub fn is_message_error(&self) -> bool {
+        // These concern the credentials, the URL or the server's load, so any other message would fail too.
         let affects_all = matches!(
             self.status.as_u16(),
             401..=405 | 407 | 408 | 410 | 421 | 425 | 429
@@ -89,11 +90,11 @@ impl Reply {
         self.status.is_client_error() && !affects_all
     }
 
-    pub fn failure(&self, is_final: bool, reason: String) -> Undelivered {
+    pub fn failure(&self, is_final: bool, reason: String) -> DeliveryError {
         if is_final {
-            return Undelivered::Refused(reason);
+            return DeliveryError::Refused(reason);
         }
-        Undelivered::Later {
+        DeliveryError::Later {
             why: reason,
             after: self.retry_after,
         }

@@ -25,16 +25,22 @@ mod text;
 mod trust;
 mod webhook;
 
-pub use config::{Carries, Config, Destination, DestinationConfig};
+pub use config::{Config, Destination, DestinationConfig, PayloadKind};
 pub use guarded::{AddressGuard, guarded_agent};
 pub use mail_server::MailServer;
 pub use notice::{
-    About, Attachment, Calendar, CalendarEntry, Details, Email, EventChange, IssueReason, Language,
-    Languages, Notice, NoticeTicket, Organiser, PriceLine, RefundMethod, TicketOutcome,
+    Attachment, Calendar, CalendarEntry, Details, Email, EventChange, IssueReason, Language,
+    Languages, Notice, NoticeKind, NoticeTicket, Organiser, PriceLine, RefundMethod, TicketOutcome,
 };
-pub use notification::{Adapter, Notification, Receipt, Undelivered};
-pub use sms::{Occasion, SmsService, Template, Variable};
+pub use notification::{Adapter, DeliveryError, Notification, Receipt};
+pub use sms::{SmsService, Template, TemplateKind, Variable};
 pub use smtp::{OAuthConfig, Security};
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::Notification as Letter;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{
+    DeliveryError as Undelivered, NoticeKind as About, PayloadKind as Carries,
+    TemplateKind as Occasion,
+};

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::guard::{Allowlist, Guard};
 use crate::smtp::{Mailbox, Security, Server, Smtp};
-use crate::{Carries, Destination, DestinationConfig};
+use crate::{Destination, DestinationConfig, PayloadKind};
 
 /// Providers of ordinary mailboxes allow few connections at once.
 const CONNECTIONS: usize = 3;
@@ -31,7 +31,7 @@ impl MailServer<'_> {
             .ok_or(units::message!("smtp.sender"))?;
         let config = DestinationConfig {
             name: name.into(),
-            carries: Carries::Mail,
+            carries: PayloadKind::Mail,
             to: format!("smtp://{}:{}", self.host, self.port),
             user: self.username.into(),
             secret: self.password.into(),

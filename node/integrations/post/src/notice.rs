@@ -22,13 +22,13 @@ pub struct Notice {
     pub language: String,
     pub event: String,
     pub order: String,
-    pub about: About,
+    pub about: NoticeKind,
     pub details: Details,
 }
 
 /// The subject of a notice, with the values that its text needs.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum About {
+pub enum NoticeKind {
     Order {
         total: String,
         tickets: Vec<NoticeTicket>,
@@ -194,9 +194,9 @@ pub struct Details {
     pub remarks: Vec<String>,
     pub price: Vec<PriceLine>,
     pub refund_terms: Vec<String>,
-    /// Only for `About::Moved`.
+    /// Only for `NoticeKind::Moved`.
     pub change: EventChange,
-    /// Only for `About::Moved`.
+    /// Only for `NoticeKind::Moved`.
     pub moved_tickets: Vec<NoticeTicket>,
     pub calendar: Calendar,
     pub pdf: Vec<u8>,
@@ -230,17 +230,17 @@ impl Notice {
 
     fn bank_details(&self) -> &[(String, String)] {
         match &self.about {
-            About::SlowPayment { bank_details, .. } => bank_details,
+            NoticeKind::SlowPayment { bank_details, .. } => bank_details,
             _ => &[],
         }
     }
 
     fn tickets(&self) -> &[NoticeTicket] {
         match &self.about {
-            About::Order { tickets, .. }
-            | About::Tickets { tickets }
-            | About::Issued { tickets, .. } => tickets,
-            About::Moved { .. } => &self.details.moved_tickets,
+            NoticeKind::Order { tickets, .. }
+            | NoticeKind::Tickets { tickets }
+            | NoticeKind::Issued { tickets, .. } => tickets,
+            NoticeKind::Moved { .. } => &self.details.moved_tickets,
             _ => &[],
         }
     }

@@ -7,7 +7,7 @@ use crate::{Notice, text};
 /// The transport to one destination.
 pub trait Adapter: Send + Sync {
     /// Makes one blocking delivery attempt. The message may have arrived even if this fails.
-    fn deliver(&self, message: &Notification) -> Result<Receipt, Undelivered>;
+    fn deliver(&self, message: &Notification) -> Result<Receipt, DeliveryError>;
 }
 
 /// One message to one destination.
@@ -39,7 +39,7 @@ pub struct Receipt {
 
 /// The failure of an attempt.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Undelivered {
+pub enum DeliveryError {
     /// This message will never be accepted. Other messages can still be sent.
     #[error("refused: {0}")]
     Refused(String),
@@ -57,8 +57,8 @@ pub enum Undelivered {
     },
 }
 
-impl Undelivered {
-    pub(crate) fn later(reason: impl ToString) -> Self {
+impl DeliveryError {
+    pub(crate) fn retryable(reason: impl ToString) -> Self {
         Self::Later {
             why: text::excerpt(&reason.to_string()),
             after: None,

@@ -1,4 +1,7 @@
 //! Parses a destination's `to` URL and validates the settings that depend on it. Errors start with the setting's key.
+//!
+//! A `Guard` prevents connections to private addresses that are not on the allowlist. `config.authority` is the path of
+//! a CA certificate, and `config.carries` is the kind of notification that the destination receives.
 
 use std::path::PathBuf;
 
@@ -8,7 +11,7 @@ use ureq::http::Uri;
 use crate::guard::{Allowlist, Guard};
 use crate::sms::{self, SmsService};
 use crate::smtp::{Mailbox, Security, Server};
-use crate::{Carries, DestinationConfig};
+use crate::{DestinationConfig, PayloadKind};
 
 const INVALID_URL: &str =
     "to: must be a URL that begins with https://, http://, smtps://, smtp:// or file:";
@@ -77,6 +80,7 @@ fn webhook(config: &DestinationConfig, guard: Guard, uri: Uri) -> Result<Route, 
     if key.secret().is_empty() {
         return Err("secret: a webhook needs a shared secret for its signatures".into());
     }
+    // `Key::read` falls back to the literal text if the base64 is invalid.
     if config.secret.starts_with("whsec_") && key.secret() == config.secret.as_bytes() {
         return Err("secret: whsec_ must be followed by base64".into());
     }
@@ -89,7 +93,7 @@ fn smtp(
     uri: &Uri,
     allowlist: &Allowlist,
 ) -> Result<Route, String> {
-    if config.carries != Carries::Mail {
+    if config.carries != PayloadKind::Mail {
         return Err("carries: must be \"email\" for an SMTP server".into());
     }
     if uri.path().len() > 1 || uri.query().is_some() {
@@ -113,6 +117,7 @@ fn smtp(
     let from = Mailbox::parse(&config.from)
         .filter(|from| !from.needs_utf8())
         .ok_or("from: must be `address` or `Name <address>`, with only ASCII before the @")?;
+    // Only an allowlisted host without a configured CA certificate may be used without TLS.
     let security = if uri.scheme_str() == Some("smtps") {
         Security::Tls
     } else if guard.is_allowlisted() && config.authority.is_empty() {
@@ -176,7 +181,7 @@ mod tests {
     #[test]
     fn public_mail_server_needs_starttls() {
         let config = DestinationConfig {
-            carries: Carries::Mail,
+            carries: PayloadKind::Mail,
             to: "smtp://mail.example".into(),
             from: "a@shop.example".into(),
             ..Default::default()

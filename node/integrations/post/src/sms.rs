@@ -16,10 +16,10 @@ use ureq::http::Uri;
 use crate::guard::Guard;
 use crate::http::{self, Reply};
 use crate::{
-    Adapter, Carries, DestinationConfig, Notice, Notification, Receipt, Undelivered, text,
+    Adapter, DeliveryError, DestinationConfig, Notice, Notification, PayloadKind, Receipt, text,
 };
 
-pub use aliyun::{Occasion, Template, Variable};
+pub use aliyun::{Template, TemplateKind, Variable};
 
 /// A service that sends SMS.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -63,7 +63,7 @@ pub fn check(config: &DestinationConfig) -> Result<(), String> {
         }
         return Err("country: has no effect without a service".into());
     };
-    if config.carries != Carries::Sms {
+    if config.carries != PayloadKind::Sms {
         return Err("carries: must be \"sms\" for an SMS service".into());
     }
     if !config.to.starts_with("https://") && !config.to.starts_with("http://") {
@@ -104,21 +104,21 @@ impl Sms {
 }
 
 impl Adapter for Sms {
-    fn deliver(&self, notification: &Notification) -> Result<Receipt, Undelivered> {
+    fn deliver(&self, notification: &Notification) -> Result<Receipt, DeliveryError> {
         let notice = notification.notice.as_ref();
         let notice = notice.ok_or_else(|| {
-            Undelivered::refused("the notification has no text to send as an SMS")
+            DeliveryError::refused("the notification has no text to send as an SMS")
         })?;
         let number = phone::international(&notice.to, &self.config.country);
         let message = Message {
             id: &notification.id,
-            number: number.map_err(Undelivered::refused)?,
+            number: number.map_err(DeliveryError::refused)?,
             notice,
         };
         let call = match self.service {
-            SmsService::Twilio => twilio::call(&self.config, &message),
-            SmsService::Vonage => vonage::call(&self.config, &message),
-            SmsService::Aliyun => match aliyun::call(&self.config, &self.uri, &message)? {
+            SmsService::Twilio => twilio::build_request(&self.config, &message),
+            SmsService::Vonage => vonage::build_request(&self.config, &message),
+            SmsService::Aliyun => match aliyun::build_request(&self.config, &self.uri, &message)? {
                 Some(call) => call,
                 None => return Ok(Receipt::default()),
             },
@@ -127,7 +127,7 @@ impl Adapter for Sms {
         for (name, value) in call.headers {
             request = request.header(name, value);
         }
-        let reply = Reply::from(request.send(&call.body).map_err(Undelivered::later)?);
+        let reply = Reply::from(request.send(&call.body).map_err(DeliveryError::retryable)?);
         let body = serde_json::from_slice(&reply.body).unwrap_or_default();
         match self.service {
             SmsService::Twilio => twilio::interpret(&reply, &body),
@@ -175,12 +175,12 @@ fn encode(fields: &[(&str, &str)]) -> String {
 fn receipt(id: &Value) -> Receipt {
     let id = id.as_str().filter(|id| id.len() <= 128);
     Receipt {
-        reference: text::line(id.unwrap_or_default()),
+        reference: text::single_line(id.unwrap_or_default()),
     }
 }
 
 /// Describes a failure by status and code only, because the service's message may quote the buyer's number.
-fn failure(reply: &Reply, code: Option<&str>, is_final: bool) -> Undelivered {
+fn failure(reply: &Reply, code: Option<&str>, is_final: bool) -> DeliveryError {
     let status = reply.status.as_u16();
     let reason = match code {
         Some(code) => text::excerpt(&format!("HTTP {status}, code {code}")),

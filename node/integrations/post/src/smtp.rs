@@ -9,7 +9,7 @@ mod reply;
 use std::time::{Duration, Instant};
 
 use crate::guard::Guard;
-use crate::{Adapter, DestinationConfig, Notification, Receipt, Undelivered};
+use crate::{Adapter, DeliveryError, DestinationConfig, Notification, Receipt};
 pub use connection::Security;
 use connection::{Connection, Connector};
 pub use message::Mailbox;
@@ -48,15 +48,15 @@ impl Smtp {
 }
 
 impl Adapter for Smtp {
-    fn deliver(&self, notification: &Notification) -> Result<Receipt, Undelivered> {
+    fn deliver(&self, notification: &Notification) -> Result<Receipt, DeliveryError> {
         let (to, content) = message::compose(&self.from, notification)?;
         let deadline = Instant::now() + self.timeout;
         loop {
             let connect = || self.connector.connect(deadline);
             let (slot, mut connection) = self.pool.take(deadline, connect)?;
             if to.needs_utf8() && !connection.supports_utf8() {
-                slot.keep(connection);
-                return Err(Undelivered::refused(
+                slot.put_back(connection);
+                return Err(DeliveryError::refused(
                     "the recipient has non-ASCII characters before the @, and the server does not support SMTPUTF8",
                 ));
             }
@@ -64,7 +64,7 @@ impl Adapter for Smtp {
             let result = connection.send(&self.from, &to, &content, Instant::now() + self.timeout);
             let accepted = connection.accepted;
             if result.is_ok() && accepted < MESSAGES_MAX {
-                slot.keep(connection);
+                slot.put_back(connection);
             } else {
                 connection.close();
             }

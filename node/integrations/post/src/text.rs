@@ -3,13 +3,13 @@
 use ring::digest::{SHA256, digest};
 
 /// Replaces line breaks and other control characters with spaces, and removes bidirectional controls.
-pub fn line(text: &str) -> String {
+pub fn single_line(text: &str) -> String {
     units::text::safe_line(text).into_owned()
 }
 
 /// Returns the first 200 characters as one line.
 pub fn excerpt(text: &str) -> String {
-    line(text).trim().chars().take(200).collect()
+    single_line(text).trim().chars().take(200).collect()
 }
 
 /// Checks that the text has 1 to `length_max` of `a-z 0-9 - _`.
@@ -22,7 +22,7 @@ pub fn is_name(text: &str, length_max: usize) -> bool {
 
 /// Returns an ID unchanged if it is safe as a file name, and otherwise `+` followed by its hash. Capital letters are
 /// not safe, because some file systems ignore case.
-pub fn token(id: &str) -> String {
+pub fn safe_id(id: &str) -> String {
     if id.len() <= 200 && id.split('.').all(|part| is_name(part, 200)) {
         return id.to_owned();
     }

@@ -9,7 +9,7 @@ use ureq::http::Uri;
 use crate::guard::Guard;
 use crate::http::{self, Reply};
 use crate::{
-    Adapter, Carries, DestinationConfig, Notification, Receipt, Undelivered, envelope, text,
+    Adapter, DeliveryError, DestinationConfig, Notification, PayloadKind, Receipt, envelope, text,
 };
 
 const REFERENCE_BYTES_MAX: usize = 128;
@@ -18,7 +18,7 @@ pub struct Webhook {
     agent: Agent,
     uri: Uri,
     key: Key,
-    carries: Carries,
+    carries: PayloadKind,
 }
 
 impl Webhook {
@@ -33,9 +33,9 @@ impl Webhook {
 }
 
 impl Adapter for Webhook {
-    fn deliver(&self, notification: &Notification) -> Result<Receipt, Undelivered> {
+    fn deliver(&self, notification: &Notification) -> Result<Receipt, DeliveryError> {
         if !notification.id.bytes().all(|byte| byte.is_ascii_graphic()) {
-            return Err(Undelivered::refused(
+            return Err(DeliveryError::refused(
                 "the notification's ID is not visible ASCII",
             ));
         }
@@ -50,14 +50,19 @@ impl Adapter for Webhook {
             .header("webhook-id", &notification.id)
             .header("webhook-timestamp", now_s)
             .header("webhook-signature", signature);
-        interpret(request.send(&body).map_err(Undelivered::later)?.into())
+        interpret(
+            request
+                .send(&body)
+                .map_err(DeliveryError::retryable)?
+                .into(),
+        )
     }
 }
 
-fn interpret(reply: Reply) -> Result<Receipt, Undelivered> {
+fn interpret(reply: Reply) -> Result<Receipt, DeliveryError> {
     if reply.status.is_success() {
         // A truncated body may have lost the reference, so retry to get it.
-        reply.read.map_err(Undelivered::later)?;
+        reply.read.map_err(DeliveryError::retryable)?;
         return Ok(Receipt {
             reference: reference(&reply.body).unwrap_or_default(),
         });
@@ -75,5 +80,5 @@ fn interpret(reply: Reply) -> Result<Receipt, Undelivered> {
 fn reference(body: &[u8]) -> Option<String> {
     let reply: Value = serde_json::from_slice(body).ok()?;
     let reference = reply["reference"].as_str()?;
-    (reference.len() <= REFERENCE_BYTES_MAX).then(|| text::line(reference))
+    (reference.len() <= REFERENCE_BYTES_MAX).then(|| text::single_line(reference))
 }

@@ -24,6 +24,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         let order = order(number);
         let reference = if by_id { "" } else { &order.reference };
         for (movement, kind) in order.movements.iter().zip(["charge", "refund"]) {
+            // Make every thousandth order differ by one cent.
             let amount = movement.amount + i64::from(number % 1000 == 999);
             writeln!(
                 csv,

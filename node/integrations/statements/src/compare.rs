@@ -1,6 +1,8 @@
 //! Compares one order with its statement rows and its tickets. It does no I/O and keeps no state.
 //!
-//! A *movement* is a charge, refund or dispute in our records, and a *row* is one in the provider's statement.
+//! A *movement* is a charge, refund or dispute in our records, and a *row* is one in the provider's statement. In both,
+//! `theirs` is the provider's ID of the transaction. A *broken* row could not be parsed. A movement's `Scope` says
+//! whether the statements cover its time, and so must list it.
 
 use crate::coverage::{Coverage, Scope};
 use crate::join::Entry;
@@ -31,17 +33,19 @@ pub fn compare<'a>(
     coverage: &Coverage,
 ) -> Vec<Verdict<'a>> {
     let mut verdicts = Vec::new();
-    let (mut failures, mut rows): (Vec<_>, Vec<_>) = entries
+    let (mut failed_refunds, mut rows): (Vec<_>, Vec<_>) = entries
         .iter()
         .filter(|entry| !entry.is_broken)
         .partition(|entry| entry.row.is_failed_refund());
-    let mut broken = entries.len() - failures.len() - rows.len();
+    let mut broken_rows = entries.len() - failed_refunds.len() - rows.len();
     rows.sort_by_key(|entry| entry.row.at_ms);
-    for failure in &failures {
+    // A refund and its failure cancel out, and we record neither.
+    for failure in &failed_refunds {
         if take(&mut rows, |row| undoes(&failure.row, row)).is_some() {
             verdicts.push(Verdict::Matched);
         }
     }
+    // A refund of zero only marks money that was kept on purpose, so it has no row.
     let mut unmatched: Vec<_> = order
         .movements
         .iter()
@@ -49,14 +53,18 @@ pub fn compare<'a>(
         .map(|movement| (movement, coverage.scope(movement.at_ms)))
         .collect();
     // A dispute that is settled in part takes the whole claim and gives some back. We record only the result.
-    let is_dispute = |entry: &&Entry| entry.row.is(Kind::Dispute) || entry.row.is(Kind::DisputeWon);
+    let is_dispute = |entry: &&Entry| {
+        entry.row.matches_kind(Kind::Dispute) || entry.row.matches_kind(Kind::DisputeWon)
+    };
     let net: i128 = rows
         .iter()
         .copied()
         .filter(is_dispute)
         .map(|entry| i128::from(entry.row.amount))
         .sum();
-    if rows.iter().any(|entry| entry.row.is(Kind::DisputeWon))
+    if rows
+        .iter()
+        .any(|entry| entry.row.matches_kind(Kind::DisputeWon))
         && let Some(at) = unmatched
             .iter()
             .position(|(ours, _)| ours.kind == Kind::Dispute && i128::from(ours.amount) == net)
@@ -69,7 +77,14 @@ pub fn compare<'a>(
     }
     // Match the movements that must appear in the statements first.
     unmatched.sort_by_key(|(movement, scope)| (*scope != Scope::Covered, !movement.is_done));
-    for by in [By::IdAndAmount, By::Id, By::Amount, By::Outflow, By::Kind] {
+    // Pair movements with rows, using the strongest evidence first.
+    for by in [
+        MatchBy::IdAndAmount,
+        MatchBy::Id,
+        MatchBy::Amount,
+        MatchBy::Outflow,
+        MatchBy::Kind,
+    ] {
         unmatched.retain(|&(movement, scope)| {
             let Some(entry) = take(&mut rows, |row| by.matches(movement, scope, row)) else {
                 return true;
@@ -79,6 +94,7 @@ pub fn compare<'a>(
             false
         });
     }
+    // Explain the movements that have no row, and then the rows that have no movement.
     for (movement, scope) in unmatched {
         let has_failed = |row: &Row| {
             movement.kind == Kind::Refund
@@ -87,10 +103,10 @@ pub fn compare<'a>(
         };
         if !movement.is_done {
             verdicts.push(Verdict::Awaited);
-        } else if broken > 0 && scope != Scope::Outside {
+        } else if broken_rows > 0 && scope != Scope::Outside {
             // The broken row has been reported, and it explains the gap.
-            broken -= 1;
-        } else if let Some(failure) = take(&mut failures, has_failed) {
+            broken_rows -= 1;
+        } else if let Some(failure) = take(&mut failed_refunds, has_failed) {
             let detail = format!(
                 "our {} is recorded as complete, but the provider reversed it",
                 movement.describe()
@@ -100,21 +116,22 @@ pub fn compare<'a>(
             verdicts.push(Verdict::Absent(movement, scope));
         }
     }
-    verdicts.extend(failures.iter().map(|_| Verdict::Matched));
+    verdicts.extend(failed_refunds.iter().map(|_| Verdict::Matched));
     for entry in rows {
         verdicts.push(Verdict::Extra(entry, explain_extra(order, &entry.row)));
     }
     let has_gap = verdicts
         .iter()
         .any(|it| matches!(it, Verdict::Extra(..) | Verdict::Absent(_, Scope::Covered)));
-    let is_due = order.movements.is_empty()
+    // Leave the ticket check of an order that lies wholly in another period to that period's reconciliation.
+    let is_in_period = order.movements.is_empty()
         || !entries.is_empty()
         || order
             .movements
             .iter()
             .any(|movement| coverage.period.contains(&movement.at_ms));
     // Our balance says nothing about the tickets while one side lacks a movement.
-    if is_due && !has_gap {
+    if is_in_period && !has_gap {
         verdicts.extend(check_tickets(order).map(Verdict::Tickets));
     }
     verdicts
@@ -126,17 +143,17 @@ fn take<'a>(entries: &mut Vec<&'a Entry>, matches: impl Fn(&Row) -> bool) -> Opt
 }
 
 fn undoes(failure: &Row, refund: &Row) -> bool {
-    refund.is(Kind::Refund)
+    refund.matches_kind(Kind::Refund)
         && refund.amount == -failure.amount
         && refund.currency == failure.currency
         && (failure.is_bank()
             || refund.theirs == failure.theirs
-            || failure.names().any(|name| name == refund.theirs))
+            || failure.identifiers().any(|name| name == refund.theirs))
 }
 
 /// The evidence that pairs a movement with a row of the same order.
 #[derive(Clone, Copy)]
-enum By {
+enum MatchBy {
     IdAndAmount,
     Id,
     Amount,
@@ -145,12 +162,12 @@ enum By {
     Kind,
 }
 
-impl By {
+impl MatchBy {
     fn matches(self, movement: &Movement, scope: Scope, row: &Row) -> bool {
         let same_id = !movement.theirs.is_empty() && movement.theirs == row.theirs;
         let same_amount = movement.amount == row.amount;
         let is_near = scope == Scope::Covered || movement.at_ms.abs_diff(row.at_ms) <= DAY_MS;
-        (row.is(movement.kind) || matches!(self, Self::Outflow))
+        (row.matches_kind(movement.kind) || matches!(self, Self::Outflow))
             && match self {
                 Self::IdAndAmount => same_id && same_amount,
                 Self::Id => same_id,
@@ -168,7 +185,10 @@ impl By {
 /// Returns the first disagreement only, because a wrong currency or amount also changes the fee.
 fn disagreement(ours: &Movement, row: &Row) -> Option<Finding> {
     let detail = || {
-        let (row, amount) = (row.describe(), money::show(ours.amount, &ours.currency));
+        let (row, amount) = (
+            row.describe(),
+            money::format_amount(ours.amount, &ours.currency),
+        );
         format!("the provider has a {row}, and we have {amount}")
     };
     if ours.currency != row.currency {
@@ -186,10 +206,10 @@ fn disagreement(ours: &Movement, row: &Row) -> Option<Finding> {
     // A fee with fractions of a minor unit may be rounded either way.
     let expected = ours
         .fee
-        .filter(|_| row.is(ours.kind))
+        .filter(|_| row.matches_kind(ours.kind))
         .filter(|fee| fee.saturating_mul(1000).abs_diff(row.fee_milli) >= 1000)?;
-    let [charged, expected] =
-        [money::round(row.fee_milli.into()), expected].map(|fee| money::show(fee, &row.currency));
+    let [charged, expected] = [money::round(row.fee_milli.into()), expected]
+        .map(|fee| money::format_amount(fee, &row.currency));
     let detail = format!("the provider charged {charged}, and we expected {expected}");
     Some((DifferenceKind::Fee, detail))
 }
@@ -198,11 +218,11 @@ fn explain_extra(order: &Order, row: &Row) -> Finding {
     let is_second = order
         .movements
         .iter()
-        .any(|ours| row.is(ours.kind) && ours.amount == row.amount);
+        .any(|ours| row.matches_kind(ours.kind) && ours.amount == row.amount);
     use DifferenceKind::{AtProviderOnly, PaymentWithoutTicket, Twice};
     let (kind, remark) = if is_second {
         (Twice, "in addition to the one in our ledger")
-    } else if row.is(Kind::Charge) && order.tickets == 0 {
+    } else if row.matches_kind(Kind::Charge) && order.tickets == 0 {
         (PaymentWithoutTicket, "for an order without tickets")
     } else {
         (AtProviderOnly, "that is not recorded for the order")
@@ -212,6 +232,7 @@ fn explain_extra(order: &Order, row: &Row) -> Finding {
 }
 
 fn check_tickets(order: &Order) -> Option<Finding> {
+    // Pending charges do not count as received, but pending refunds count as paid out.
     let balance = order
         .movements
         .iter()
@@ -225,7 +246,7 @@ fn check_tickets(order: &Order) -> Option<Finding> {
     // The remainder after a refund is a fee that the seller keeps on purpose.
     let is_settled = !order.is_paid && order.movements.iter().any(|it| it.kind == Kind::Refund);
     (order.tickets == 0 && balance > 0 && !is_settled).then(|| {
-        let balance = money::show(balance, &order.movements[0].currency);
+        let balance = money::format_amount(balance, &order.movements[0].currency);
         let detail = format!("we keep {balance} for an order without valid tickets");
         (DifferenceKind::PaymentWithoutTicket, detail)
     })

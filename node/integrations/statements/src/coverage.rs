@@ -22,7 +22,7 @@ impl Days {
     pub fn add_row(&mut self, row: &Row, has_period: bool) {
         self.offset_s = row.offset_s;
         if !has_period {
-            let local_ms = time::day(row.at_ms, row.offset_s) * DAY_MS;
+            let local_ms = time::local_day(row.at_ms, row.offset_s) * DAY_MS;
             let from_ms = local_ms.saturating_add_signed(i64::from(row.offset_s) * -1000);
             self.add_period(from_ms, from_ms + DAY_MS);
         }
@@ -36,6 +36,7 @@ impl Days {
 pub struct Coverage {
     /// The covered periods, sorted and merged.
     periods: Vec<Range<u64>>,
+    /// The whole period under reconciliation, which may include days without a statement.
     pub period: Range<u64>,
     pub offset_s: i32,
     grace_ms: u64,
@@ -82,7 +83,7 @@ impl Coverage {
         match times.into_iter().find(|at_ms| !self.covers(*at_ms)) {
             None => Scope::Covered,
             Some(at_ms) if self.period.contains(&at_ms) => {
-                Scope::MissingDay(time::day(at_ms, self.offset_s))
+                Scope::MissingDay(time::local_day(at_ms, self.offset_s))
             }
             Some(_) => Scope::Outside,
         }

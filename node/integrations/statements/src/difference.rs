@@ -54,7 +54,7 @@ impl Difference {
         }
     }
 
-    pub(crate) fn about(self, reference: &str, provider_id: &str) -> Self {
+    pub(crate) fn with_ids(self, reference: &str, provider_id: &str) -> Self {
         Self {
             reference: reference.into(),
             theirs: provider_id.into(),
@@ -62,7 +62,7 @@ impl Difference {
         }
     }
 
-    pub(crate) fn at(self, file: &std::path::Path, line: u64) -> Self {
+    pub(crate) fn with_location(self, file: &std::path::Path, line: u64) -> Self {
         Self {
             file: Some(file.display().to_string()),
             line: Some(line),

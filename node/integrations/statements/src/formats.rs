@@ -14,7 +14,7 @@ use std::io::{self, BufRead};
 
 use jiff::tz::TimeZone;
 
-use crate::table::{Cells, Splitter, Table, column};
+use crate::table::{Cells, Splitter, Table, normalize_column};
 use crate::{DateOrder, Item, Options, Row, money, time};
 
 /// The reader of one provider's table.
@@ -57,6 +57,7 @@ pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> i
         return Ok(false);
     };
     let (mut format, delimiter, header) = (layout.format, layout.delimiter, layout.header);
+    // Unless it is configured, infer whether the day or the month comes first from the dates at the start of the file.
     context.date_order = context.options.date_order.or_else(|| {
         let mut splitter = Splitter::new(delimiter);
         let rows = start
@@ -68,7 +69,7 @@ pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> i
     });
     let mut table = Table::new(text, delimiter, header.len());
     let mut is_below_header = false;
-    while let Some(record) = table.record()? {
+    while let Some(record) = table.next_record()? {
         context.line = record.line;
         let outcome = record.cells.and_then(|values| {
             let cells = Cells {
@@ -76,7 +77,7 @@ pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> i
                 values: &values,
             };
             let mut names = header.iter().enumerate();
-            if names.all(|(index, name)| column(cells.at(index)) == *name) {
+            if names.all(|(index, name)| normalize_column(cells.at(index)) == *name) {
                 is_below_header = true;
             } else if !values.iter().all(String::is_empty)
                 && !format.read_metadata(cells, context)?
@@ -85,7 +86,7 @@ pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> i
                     .check_width()
                     .and_then(|()| format.row(cells, context))
                 {
-                    Ok(row) => context.row(row),
+                    Ok(row) => context.emit_row(row),
                     Err(cause) if is_below_header && !cells.is_remark() => return Err(cause),
                     // People write titles above the header, and totals below the rows.
                     Err(_) => {}
@@ -94,17 +95,17 @@ pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> i
             Ok(())
         });
         if let Err(cause) = outcome {
-            context.broken(cause, record.text);
+            context.emit_broken_row(cause, record.text);
         }
     }
     if !format.is_complete() {
-        context.wrong_total("the file ends before its totals".into());
+        context.emit_wrong_total("the file ends before its totals".into());
     }
     Ok(true)
 }
 
 /// Expands the short payment ID that Alipay, WeChat Pay and UnionPay use. Any other text is returned unchanged.
-fn reference(text: String) -> String {
+fn expand_reference(text: String) -> String {
     payments::PaymentId::from_short(&text).map_or(text, |id| id.to_string())
 }
 
@@ -114,6 +115,7 @@ struct Layout {
     header: Vec<String>,
 }
 
+/// Tries each delimiter and format on the first lines, until one of them is a header with all required columns.
 fn detect(start: &str) -> io::Result<Option<Layout>> {
     let mut near_miss = None;
     for delimiter in *b",;\t|" {
@@ -123,7 +125,7 @@ fn detect(start: &str) -> io::Result<Option<Layout>> {
                 .split(line)
                 .unwrap_or_default()
                 .iter()
-                .map(|name| column(name))
+                .map(|name| normalize_column(name))
                 .collect();
             while header.pop_if(|name| name.is_empty()).is_some() {}
             let count = |name: &str| header.iter().filter(|it| *it == name).count();
@@ -149,6 +151,7 @@ fn detect(start: &str) -> io::Result<Option<Layout>> {
                         header,
                     }));
                 }
+                // With two thirds of the columns present, this is probably the right format, so name the missing ones.
                 if missing.len() * 3 <= columns.len() {
                     near_miss.get_or_insert(missing.join(", "));
                 }
@@ -181,22 +184,22 @@ impl<'a> Context<'a> {
     }
 
     /// Parses a time into Unix milliseconds and a UTC offset in seconds.
-    fn time(&self, text: &str) -> Result<(u64, i32), String> {
-        self.time_in(text, &self.zone)
+    fn parse_time(&self, text: &str) -> Result<(u64, i32), String> {
+        self.parse_time_in(text, &self.zone)
     }
 
-    fn time_in(&self, text: &str, zone: &TimeZone) -> Result<(u64, i32), String> {
+    fn parse_time_in(&self, text: &str, zone: &TimeZone) -> Result<(u64, i32), String> {
         time::parse(text, zone, self.date_order)
     }
 
-    fn row(&mut self, row: Row) {
+    fn emit_row(&mut self, emit_row: Row) {
         (self.emit)(Item::Row(Row {
             line: self.line,
-            ..row
+            ..emit_row
         }));
     }
 
-    fn broken(&mut self, cause: String, text: String) {
+    fn emit_broken_row(&mut self, cause: String, text: String) {
         self.has_broken_rows = true;
         (self.emit)(Item::Broken {
             line: self.line,
@@ -205,7 +208,7 @@ impl<'a> Context<'a> {
         });
     }
 
-    fn wrong_total(&mut self, cause: String) {
+    fn emit_wrong_total(&mut self, cause: String) {
         (self.emit)(Item::WrongTotal {
             line: self.line,
             cause,
@@ -217,9 +220,9 @@ impl<'a> Context<'a> {
         for &(name, stated, decimals, sum) in totals {
             // A broken row is missing from the sums and has been reported already.
             if i128::from(money::parse(stated, decimals)?) != sum && !self.has_broken_rows {
-                self.wrong_total(format!(
+                self.emit_wrong_total(format!(
                     "the file gives {stated} as {name}, and its rows give {}",
-                    money::number(sum, decimals)
+                    money::format_decimal(sum, decimals)
                 ));
                 break;
             }

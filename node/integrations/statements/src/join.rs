@@ -2,6 +2,9 @@
 //!
 //! Most rows carry our reference, and so fall into the same partition as their order. For any other row (an orphan),
 //! each name in it, such as a provider's ID, is looked up in that name's partition. The best-ranked hit wins.
+//!
+//! A row's *owner* is the reference of its order. `theirs` is the provider's ID of a transaction, and `hints` is free
+//! text that may name the order. A `Spill` is a partitioned list of records in a temporary file.
 
 use std::collections::{BTreeMap, HashMap};
 use std::io;
@@ -9,7 +12,7 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
-use crate::spill::{PARTS, Spill, part_of};
+use crate::spill::{PARTITIONS, Spill, partition_of};
 use crate::{Order, Row, RowKind};
 
 /// A row with its origin.
@@ -17,7 +20,7 @@ use crate::{Order, Row, RowKind};
 pub struct Entry {
     /// The index in the list of statements.
     pub file: usize,
-    /// True if only the row's hints are known.
+    /// True if the row could not be parsed. Its raw text is then in `hints`.
     pub is_broken: bool,
     pub row: Row,
 }
@@ -64,26 +67,26 @@ impl Join {
             .filter(|name| !name.is_empty())
         {
             self.names
-                .push(part_of(name), &(name.clone(), order.reference.clone()))?;
+                .push(partition_of(name), &(name.clone(), order.reference.clone()))?;
         }
-        self.orders.push(part_of(&order.reference), order)
+        self.orders.push(partition_of(&order.reference), order)
     }
 
     pub fn add_row(&mut self, entry: &Entry) -> io::Result<()> {
         let row = &entry.row;
         let part = match row.reference.as_str() {
-            "" => part_of(&format!("{}{}{}", row.theirs, row.hints, row.at_ms)),
-            reference => part_of(reference),
+            "" => partition_of(&format!("{}{}{}", row.theirs, row.hints, row.at_ms)),
+            reference => partition_of(reference),
         };
         self.rows.push(part, entry)
     }
 
     /// Passes each order and each row to `emit` exactly once.
     pub fn run(mut self, emit: &mut dyn FnMut(Joined)) -> io::Result<()> {
-        (0..PARTS).try_for_each(|part| self.assign_by_reference(part, emit))?;
-        (0..PARTS).try_for_each(|part| self.resolve_lookups(part))?;
-        (0..PARTS).try_for_each(|part| self.assign_orphans(part, emit))?;
-        (0..PARTS).try_for_each(|part| self.gather(part, emit))
+        (0..PARTITIONS).try_for_each(|part| self.assign_by_reference(part, emit))?;
+        (0..PARTITIONS).try_for_each(|part| self.resolve_lookups(part))?;
+        (0..PARTITIONS).try_for_each(|part| self.assign_orphans(part, emit))?;
+        (0..PARTITIONS).try_for_each(|part| self.emit_orders(part, emit))
     }
 
     /// Returns the reference for each name. A reference wins over a provider's id with the same text.
@@ -105,11 +108,12 @@ impl Join {
             {
                 emit(Joined::Unmatched(entry));
             } else if let Some(owner) = owners.get(&entry.row.reference) {
-                self.owned.push(part_of(owner), &(owner.clone(), entry))?;
+                self.owned
+                    .push(partition_of(owner), &(owner.clone(), entry))?;
             } else {
-                for (rank, name) in entry.row.names().enumerate() {
+                for (rank, name) in entry.row.identifiers().enumerate() {
                     self.lookups
-                        .push(part_of(name), &(name.into(), part, orphans, rank))?;
+                        .push(partition_of(name), &(name.into(), part, orphans, rank))?;
                 }
                 self.orphans.push(part, &entry)?;
                 orphans += 1;
@@ -124,28 +128,30 @@ impl Join {
         }
         let owners = self.owners(part)?;
         // Lookups are streamed, because one word can occur in every row.
-        self.lookups
-            .each(part, |(name, home, index, rank)| match owners.get(&name) {
-                Some(owner) => self.hits.push(home, &(index, rank, owner.clone())),
+        self.lookups.each(part, |(name, orphan_part, index, rank)| {
+            match owners.get(&name) {
+                Some(owner) => self.hits.push(orphan_part, &(index, rank, owner.clone())),
                 None => Ok(()),
-            })
+            }
+        })
     }
 
     fn assign_orphans(&mut self, part: usize, emit: &mut dyn FnMut(Joined)) -> io::Result<()> {
         let mut hits = self.hits.load(part)?;
+        // Keep the hit with the lowest rank, which is the most reliable name, for each orphan.
         hits.sort();
         hits.dedup_by_key(|(index, ..)| *index);
         let mut hits = hits.into_iter().peekable();
         for (index, entry) in self.orphans.load(part)?.into_iter().enumerate() {
             match hits.next_if(|hit| hit.0 == index) {
-                Some((.., owner)) => self.owned.push(part_of(&owner), &(owner, entry))?,
+                Some((.., owner)) => self.owned.push(partition_of(&owner), &(owner, entry))?,
                 None => emit(Joined::Unmatched(entry)),
             }
         }
         Ok(())
     }
 
-    fn gather(&mut self, part: usize, emit: &mut dyn FnMut(Joined)) -> io::Result<()> {
+    fn emit_orders(&mut self, part: usize, emit: &mut dyn FnMut(Joined)) -> io::Result<()> {
         let mut orders = BTreeMap::<String, Order>::new();
         for order in self.orders.load(part)? {
             if let Some(existing) = orders.get_mut(&order.reference) {
@@ -180,6 +186,8 @@ fn repeats(entries: &[Entry]) -> Vec<bool> {
             row.amount,
             &row.currency,
         );
+        // For each distinct row: the file that last had it, its occurrences in that file, and the copies accepted so
+        // far.
         let (last_file, in_file, counted) = counts.entry(key).or_insert((*file, 0, 0));
         *in_file = if last_file == file { *in_file + 1 } else { 1 };
         *last_file = *file;

@@ -5,7 +5,7 @@ pub fn decimals(currency: &str) -> usize {
     units::currency::exponent(currency).unwrap_or(2) as usize
 }
 
-pub fn currency(text: &str) -> Result<String, String> {
+pub fn parse_currency(text: &str) -> Result<String, String> {
     if text.len() == 3 && text.bytes().all(|byte| byte.is_ascii_alphabetic()) {
         Ok(text.to_ascii_uppercase())
     } else {
@@ -32,10 +32,12 @@ impl Unit<'_> {
             }
             return parse(text, 0);
         };
+        // If that fails, retry without the currency's sign, which may precede or follow the digits but not split them.
         parse(text, decimals).or_else(|cause| {
             let is_number = |letter: char| letter.is_ascii_digit() || "+-−()".contains(letter);
             let mut parts = text.split(is_number);
-            let sign = parts.find(|part| units::currency::signs::is_of(currency, part.trim()));
+            let sign =
+                parts.find(|part| units::currency::signs::matches_currency(currency, part.trim()));
             let (before, after) = sign
                 .and_then(|sign| text.split_once(sign))
                 .filter(|(before, after)| {
@@ -65,6 +67,7 @@ pub fn parse(text: &str, decimals: usize) -> Result<i64, String> {
             decimals > 0 || part.len() != 3 || whole.starts_with('0') || is_long(whole)
         })
         .unwrap_or((digits, ""));
+    // The decimal mark, which cannot also be a thousands separator.
     let mark = digits[whole.len()..].chars().next();
     if part.len() == 3 && decimals < 3 && part.bytes().all(|byte| byte.is_ascii_digit()) {
         return Err(format!(
@@ -102,12 +105,15 @@ pub fn round(milli: i128) -> i64 {
     ((milli + 500 * milli.signum()) / 1000).clamp(i64::MIN.into(), i64::MAX.into()) as i64
 }
 
-pub fn show(amount: i64, currency: &str) -> String {
-    format!("{} {currency}", number(amount.into(), decimals(currency)))
+pub fn format_amount(amount: i64, currency: &str) -> String {
+    format!(
+        "{} {currency}",
+        format_decimal(amount.into(), decimals(currency))
+    )
 }
 
 /// Prints a result of [`parse`].
-pub fn number(value: i128, decimals: usize) -> String {
+pub fn format_decimal(value: i128, decimals: usize) -> String {
     if decimals == 0 {
         return value.to_string();
     }
@@ -158,6 +164,6 @@ mod tests {
         ] {
             assert!(parse(text, 2).is_err(), "{text}");
         }
-        assert_eq!(show(-5, "KWD"), "-0.005 KWD");
+        assert_eq!(format_amount(-5, "KWD"), "-0.005 KWD");
     }
 }

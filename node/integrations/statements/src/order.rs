@@ -74,8 +74,8 @@ impl Movement {
         };
         format!(
             "{kind} of {} at {}",
-            crate::money::show(self.amount, &self.currency),
-            crate::time::show(self.at_ms)
+            crate::money::format_amount(self.amount, &self.currency),
+            crate::time::format_time(self.at_ms)
         )
     }
 }

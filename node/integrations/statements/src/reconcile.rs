@@ -118,6 +118,8 @@ fn read_all(
         };
         crate::read(path, options, |item| match item {
             Item::Row(mut row) => {
+                // If the payer's text contains one of our transfer references, prefer it, and keep the bank's own as a
+                // hint.
                 if row.is_bank()
                     && let Some(reference) = Text::from_row(&row).references().next()
                 {
@@ -135,7 +137,9 @@ fn read_all(
                 add(row, false);
             }
             Item::Broken { line, cause, text } => {
-                tally.report(Difference::new(DifferenceKind::BrokenRow, cause).at(path, line));
+                tally.report(
+                    Difference::new(DifferenceKind::BrokenRow, cause).with_location(path, line),
+                );
                 let row = Row {
                     hints: text,
                     ..Row::default()
@@ -145,7 +149,10 @@ fn read_all(
             Item::WrongTotal { line, cause } => {
                 // One lost row spoils several totals.
                 if !std::mem::replace(&mut has_wrong_total, true) {
-                    tally.report(Difference::new(DifferenceKind::WrongTotal, cause).at(path, line));
+                    tally.report(
+                        Difference::new(DifferenceKind::WrongTotal, cause)
+                            .with_location(path, line),
+                    );
                 }
             }
             Item::Period { from_ms, until_ms } => {

@@ -77,7 +77,7 @@ pub enum RowKind {
 
 impl Row {
     /// Checks whether this row can stand for a movement of that kind.
-    pub(crate) fn is(&self, kind: Kind) -> bool {
+    pub(crate) fn matches_kind(&self, kind: Kind) -> bool {
         match (self.kind, kind) {
             (RowKind::Refund, Kind::Refund)
             | (RowKind::Dispute, Kind::Dispute)
@@ -101,7 +101,7 @@ impl Row {
     }
 
     /// Returns the references, IDs and words that may identify the order, the most reliable first.
-    pub(crate) fn names(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn identifiers(&self) -> impl Iterator<Item = &str> {
         let words = self
             .hints
             .split(|c: char| c.is_whitespace() || ",;\"`".contains(c));
@@ -130,8 +130,8 @@ impl Row {
         };
         format!(
             "{kind} of {} at {}",
-            money::show(self.amount, &self.currency),
-            time::show(self.at_ms)
+            money::format_amount(self.amount, &self.currency),
+            time::format_time(self.at_ms)
         )
     }
 }

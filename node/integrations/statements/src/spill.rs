@@ -7,12 +7,12 @@ use std::path::Path;
 
 use serde::{Serialize, de::DeserializeOwned};
 
-pub const PARTS: usize = 512;
+pub const PARTITIONS: usize = 512;
 const CHUNK_BYTES: usize = 8192;
 
 /// Returns the partition of a key.
-pub fn part_of(key: &str) -> usize {
-    (xxhash_rust::xxh3::xxh3_64(key.as_bytes()) % PARTS as u64) as usize
+pub fn partition_of(key: &str) -> usize {
+    (xxhash_rust::xxh3::xxh3_64(key.as_bytes()) % PARTITIONS as u64) as usize
 }
 
 /// Partitions that share one temporary file. The file has no name, so a crash leaves nothing behind.
@@ -34,7 +34,7 @@ impl<T: Serialize + DeserializeOwned> Spill<T> {
     pub fn new(dir: &Path) -> io::Result<Self> {
         Ok(Self {
             file: tempfile::tempfile_in(dir)?,
-            parts: vec![Part::default(); PARTS],
+            parts: vec![Part::default(); PARTITIONS],
             record: Vec::new(),
             kind: PhantomData,
         })

@@ -37,7 +37,7 @@ pub struct Summary {
 impl fmt::Display for Summary {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if let Some((from_ms, until_ms)) = self.period_ms {
-            let [from, until] = [from_ms, until_ms].map(time::show);
+            let [from, until] = [from_ms, until_ms].map(time::format_time);
             writeln!(f, "period: {from} to {until}")?;
         }
         writeln!(
@@ -61,7 +61,7 @@ impl fmt::Display for Summary {
         }
         for (name, sums) in [("fees", &self.fees), ("payouts", &self.payouts)] {
             for (currency, amount) in sums {
-                writeln!(f, "{name}: {}", money::show(*amount, currency))?;
+                writeln!(f, "{name}: {}", money::format_amount(*amount, currency))?;
             }
         }
         write!(f, "differences: {}", self.differences.values().sum::<u64>())?;

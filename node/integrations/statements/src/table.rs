@@ -36,7 +36,7 @@ impl<'a> Table<'a> {
         }
     }
 
-    pub fn record(&mut self) -> io::Result<Option<Record>> {
+    pub fn next_record(&mut self) -> io::Result<Option<Record>> {
         self.look_ahead(1)?;
         let Some(text) = self.ahead.pop_front() else {
             return Ok(None);
@@ -72,6 +72,7 @@ impl<'a> Table<'a> {
         Ok(None)
     }
 
+    /// Buffers up to `lines` lines, which may end in CR, LF or both. Overlong lines are truncated.
     fn look_ahead(&mut self, lines: usize) -> io::Result<()> {
         while self.ahead.len() < lines && !self.text.fill_buf()?.is_empty() {
             let mut line = Vec::new();
@@ -158,7 +159,7 @@ fn backtick_values<'a>(pieces: impl Iterator<Item = &'a str>) -> Vec<String> {
 }
 
 /// Returns the name of a column in the form in which names are compared.
-pub fn column(name: &str) -> String {
+pub fn normalize_column(name: &str) -> String {
     Vec::from_iter(name.trim_start_matches('`').split_whitespace())
         .join("_")
         .to_lowercase()
@@ -167,6 +168,7 @@ pub fn column(name: &str) -> String {
         .replace("_(", "(")
 }
 
+/// Returns whether a spreadsheet has turned a long number into scientific notation, such as `4.2E+27`.
 pub fn is_rounded(number: &str) -> bool {
     number.contains("E+") && number.replace(',', ".").parse::<f64>().is_ok()
 }
@@ -230,7 +232,7 @@ impl<'a> Cells<'a> {
         }
     }
 
-    /// Returns whether a person has added the row as a total, a comment or a rule.
+    /// Returns whether a person has added the row as a total, a comment or a separator line.
     pub fn is_remark(self) -> bool {
         let mut cells = self.values.iter().map(|cell| units::text::fold(cell));
         self.at(0).starts_with("# ")

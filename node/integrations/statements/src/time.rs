@@ -65,6 +65,7 @@ pub fn parse(text: &str, zone: &TimeZone, order: Option<DateOrder>) -> Result<(u
     if let Some(time) = parse_iso(text, zone).or_else(|| parse_numeric(text, zone)) {
         return Ok(time);
     }
+    // Without a known order, try both, and accept the date unless they give different times.
     let [dmy, mdy] = [DateOrder::DayFirst, DateOrder::MonthFirst]
         .map(|guess| parse_iso(&to_iso(text, order.unwrap_or(guess))?, zone));
     if dmy.zip(mdy).is_some_and(|(dmy, mdy)| dmy != mdy) {
@@ -79,6 +80,7 @@ pub fn parse(text: &str, zone: &TimeZone, order: Option<DateOrder>) -> Result<(u
 /// Reads a spreadsheet's number of days, Unix seconds or Unix milliseconds.
 fn parse_numeric(text: &str, zone: &TimeZone) -> Option<(u64, i32)> {
     let text = text.replace(',', ".");
+    // The magnitude gives the unit. The ranges cover roughly the years 2000 to 2100.
     match text.parse::<f64>().ok()? as u64 {
         36_526..73_051 => parse_iso(&sheets::from_serial_rounded(&text, false, 1)?, zone),
         at_s @ 1_000_000_000..4_000_000_000 => Some((at_s * 1000, 0)),
@@ -118,6 +120,7 @@ fn to_iso(text: &str, order: DateOrder) -> Option<String> {
             .iter()
             .position(|name| part.len() >= 3 && name.starts_with(part))
     };
+    // A month's name, a leading year or dots (always day-first) decide the order. Otherwise `order` does.
     let (year, month, day) = if month_index(first).is_some() {
         (third, first, second)
     } else if first.len() == 4 {
@@ -146,11 +149,11 @@ fn to_iso(text: &str, order: DateOrder) -> Option<String> {
 }
 
 /// Returns the number of the local day since 1970.
-pub fn day(at_ms: u64, offset_s: i32) -> u64 {
+pub fn local_day(at_ms: u64, offset_s: i32) -> u64 {
     at_ms.saturating_add_signed(i64::from(offset_s) * 1000) / DAY_MS
 }
 
-pub fn show(at_ms: u64) -> String {
+pub fn format_time(at_ms: u64) -> String {
     Timestamp::from_second((at_ms / 1000) as i64)
         .map_or_else(|_| format!("{at_ms} ms"), |at| at.to_string())
 }

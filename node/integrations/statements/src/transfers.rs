@@ -14,6 +14,9 @@ use jiff::civil::Date;
 use self::references::{Index, Text};
 use crate::{Item, Options, Row, RowKind, source, time};
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::manual_booking_name as manual_name;
+
 const LINES_MAX: usize = 50_000;
 /// Staff may see money before the day on which the bank books it.
 const BOOKING_DELAY: jiff::SignedDuration = jiff::SignedDuration::from_hours(3 * 24);
@@ -25,6 +28,7 @@ pub struct Expected {
     pub reference: String,
     pub amount: i64,
     pub currency: String,
+    /// Whether the order is still waiting for its money.
     pub is_awaited: bool,
     /// The name and amount of each recorded booking.
     pub bookings: Vec<(String, i64)>,
@@ -58,7 +62,7 @@ pub enum Verdict {
 }
 
 /// Names a booking that staff record. Equal arguments mean the same booking.
-pub fn manual_name(day: Date, id: &str) -> String {
+pub fn manual_booking_name(day: Date, id: &str) -> String {
     format!("{MANUAL_PREFIX}{day}/{id}")
 }
 
@@ -76,7 +80,7 @@ pub fn booked_at_ms(name: &str) -> Option<u64> {
 
 /// Returns the day on which the bank booked a row.
 pub fn day_of(row: &Row) -> Date {
-    let days = time::day(row.at_ms, row.offset_s);
+    let days = time::local_day(row.at_ms, row.offset_s);
     jiff::civil::date(1970, 1, 1).saturating_add(jiff::SignedDuration::from_hours(days as i64 * 24))
 }
 
@@ -87,6 +91,7 @@ pub fn match_statement(
     expected: &[Expected],
 ) -> io::Result<Vec<Finding>> {
     let mut findings = read(file, options)?;
+    // Within a day, credits come first, so that a reversal follows the credit that it cancels.
     findings.sort_by_key(|it| (day_of(&it.row), it.row.amount < 0));
     let index = Index::new(expected.iter().map(|it| it.reference.as_str()));
     let assign = |finding| assign(finding, &index, expected);
@@ -105,6 +110,7 @@ pub fn match_statement(
     Ok(findings)
 }
 
+/// Reads the lines of a bank statement. Each starts as `NoMatch` or `Unreadable`.
 fn read(file: &[u8], options: &Options) -> io::Result<Vec<Finding>> {
     let (mut findings, mut is_from_bank) = (Vec::new(), true);
     source::read_upload(file, options, |item| {
@@ -126,6 +132,7 @@ fn read(file: &[u8], options: &Options) -> io::Result<Vec<Finding>> {
             Item::Row(_) | Item::Period { .. } => return,
         };
         if findings.len() <= LINES_MAX {
+            // Limit memory: shorten the free text (`hints`), and drop the bank's own ID (`theirs`).
             (row.hints, row.theirs) = (format!("{:.1000}", row.hints), String::new());
             findings.push(Finding {
                 row,
@@ -153,8 +160,9 @@ fn assign(finding: Finding, index: &Index<'_>, expected: &[Expected]) -> Vec<Fin
         return vec![finding];
     }
     let (row, text) = (&finding.row, Text::from_row(&finding.row));
+    // The orders whose reference the text contains exactly, and those whose reference it contains with a typo.
     let (exact, similar) = index.find(&text);
-    let quoted = || exact.iter().map(|at| &expected[*at]);
+    let exact_orders = || exact.iter().map(|at| &expected[*at]);
     let share = |order, amount, verdict| Finding {
         row: Row {
             amount,
@@ -163,14 +171,15 @@ fn assign(finding: Finding, index: &Index<'_>, expected: &[Expected]) -> Vec<Fin
         order,
         verdict,
     };
-    let whole = |order, verdict| vec![share(order, row.amount, verdict)];
-    let is_sum = quoted().all(|it| it.currency == row.currency)
-        && quoted().map(|it| i128::from(it.amount)).sum::<i128>() == i128::from(row.amount.abs());
-    let quotes_others = !similar.is_empty()
+    let whole_line = |order, verdict| vec![share(order, row.amount, verdict)];
+    let equals_orders_total = exact_orders().all(|it| it.currency == row.currency)
+        && exact_orders().map(|it| i128::from(it.amount)).sum::<i128>()
+            == i128::from(row.amount.abs());
+    let has_other_references = !similar.is_empty()
         || text
             .references()
-            .any(|other| quoted().all(|it| it.reference != other));
-    let certain = || {
+            .any(|other| exact_orders().all(|it| it.reference != other));
+    let certain_verdict = || {
         if row.kind == RowKind::Returned || row.amount < 0 {
             Verdict::Returned
         } else {
@@ -178,13 +187,15 @@ fn assign(finding: Finding, index: &Index<'_>, expected: &[Expected]) -> Vec<Fin
         }
     };
     match (&exact[..], &similar[..]) {
+        // An ordinary debit that names no order has nothing to do with tickets.
         ([], _) if row.kind == RowKind::Bank && row.amount < 0 => Vec::new(),
-        ([], []) => whole(None, Verdict::NoMatch),
-        ([], &[order]) if row.kind == RowKind::Bank => whole(Some(order), Verdict::Similar),
-        ([_, ..], _) if is_sum && !quotes_others => {
+        ([], []) => whole_line(None, Verdict::NoMatch),
+        ([], &[order]) if row.kind == RowKind::Bank => whole_line(Some(order), Verdict::Similar),
+        // The amount is exactly what the named orders cost, so each gets its share.
+        ([_, ..], _) if equals_orders_total && !has_other_references => {
             let shares = exact.iter().map(|at| {
                 let amount = expected[*at].amount * row.amount.signum();
-                share(Some(*at), amount, certain())
+                share(Some(*at), amount, certain_verdict())
             });
             shares.collect()
         }
@@ -194,14 +205,16 @@ fn assign(finding: Finding, index: &Index<'_>, expected: &[Expected]) -> Vec<Fin
                 && row.amount > expected[order].amount
                 && text.references().next().is_none() =>
         {
-            whole(Some(order), Verdict::Similar)
+            whole_line(Some(order), Verdict::Similar)
         }
-        (&[order], _) if !quotes_others => whole(Some(order), certain()),
-        _ if row.amount < 0 => whole(None, Verdict::Returned),
-        _ => whole(None, Verdict::Ambiguous),
+        // Only one order is named, so the money belongs to it even though the amount differs.
+        (&[order], _) if !has_other_references => whole_line(Some(order), certain_verdict()),
+        _ if row.amount < 0 => whole_line(None, Verdict::Returned),
+        _ => whole_line(None, Verdict::Ambiguous),
     }
 }
 
+/// Names one order's `New` bookings, and marks those that are already recorded as `Known`.
 fn name_bookings(findings: &mut [&mut Finding], order: &Expected) {
     let mut ranks = HashMap::<String, u32>::new();
     for finding in findings
@@ -228,8 +241,12 @@ fn find_manual_bookings(findings: &mut [&mut Finding], order: &Expected) {
         .bookings
         .iter()
         .filter(|(name, _)| name.starts_with(MANUAL_PREFIX));
+    // Each entry is (day, recorded amount, amount not yet matched with a line).
     let mut manual =
         Vec::from_iter(manual.map(|(name, amount)| (day_of_name(name), *amount, *amount)));
+    // The first pass matches equal amounts. While the order is awaited, a line booked long after the manual entry is a
+    // further instalment, so it does not match. The second pass accepts any amount, but only for an order that awaits
+    // no more money.
     for needs_same_amount in [true, false] {
         for finding in findings
             .iter_mut()

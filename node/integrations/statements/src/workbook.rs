@@ -4,7 +4,7 @@ use std::io;
 
 use sheets::{Cell, Sheet};
 
-/// A small workbook can repeat a long text, or have a cell far from all others.
+/// Limits the CSV, which a small workbook can inflate by repeating a long text or having one very distant cell.
 const TEXT_BYTES_MAX: usize = 64 << 20;
 const ROWS_MAX: u32 = 1 << 20;
 

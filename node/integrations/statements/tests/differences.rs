@@ -1,4 +1,6 @@
 //! Plants discrepancies in sandbox statements, and checks that each yields one difference of the right kind.
+//!
+//! Orders are our records, and CSV rows are the payment provider's. `theirs` is the provider's transaction ID.
 
 use statements::DifferenceKind::*;
 use statements::{Difference, DifferenceKind, Kind, Movement, Options, Order, Summary, reconcile};
@@ -7,6 +9,7 @@ use statements::{Difference, DifferenceKind, Kind, Movement, Options, Order, Sum
 const NOON: u64 = 1_788_264_000_000;
 const DAY: u64 = 86_400_000;
 
+/// Returns our record of an order that was paid with 50.00 EUR, for a fee of 0.30.
 fn order(name: &str, at_ms: u64) -> Order {
     let charge = Movement {
         kind: Kind::Charge,
@@ -38,6 +41,7 @@ fn refunded(name: &str, amount: i64, is_done: bool) -> Order {
     order
 }
 
+/// Returns the statement row that agrees with `order(name, at_ms)`.
 fn charge(name: &str, at_ms: u64) -> String {
     format!("{at_ms},charge,{name},ch_{name},5000,EUR,30\n")
 }
@@ -77,6 +81,7 @@ fn kinds(diffs: &[Difference]) -> Vec<(&str, DifferenceKind)> {
 
 #[test]
 fn ten_discrepancies_are_found_among_many_correct_payments() {
+    // Each of the payments `a` to `j` has one discrepancy, which the first assertion names. `j` is the broken row.
     let mut rows = [
         charge("a", NOON),
         charge("c", NOON).replace("5000,EUR,30", "4000,EUR,25"),
@@ -123,6 +128,7 @@ fn ten_discrepancies_are_found_among_many_correct_payments() {
     );
     let message = diffs[0].to_string();
     assert!(message.contains("0.csv:13): column amount: \"5ooo\""));
+    // The unmatched row `a` and the unmatched order `b` look alike, so `b` is proposed as the match.
     assert_eq!(diffs[1].proposal.as_deref(), Some("b, ch_b"));
     assert_eq!(diffs[7].theirs, "ch_again");
     assert_eq!((summary.rows, summary.matched), (30_011, 30_005));
@@ -138,11 +144,13 @@ fn overlap_counts_once_but_duplicate_within_a_file_is_reported() {
     let files = [charge("b", NOON), both.clone(), both];
     let (diffs, summary) = run(&files, &[order("a", NOON), order("b", NOON)]);
     assert_eq!(kinds(&diffs), [("b", Twice)]);
+    // Three of the seven rows count, with a fee of 30 each. The other four repeat rows of another file.
     assert_eq!((summary.repeated, summary.fees["EUR"]), (4, 90));
 }
 
 #[test]
 fn missing_day_is_reported_once_and_period_edges_are_ignored() {
+    // A minute before midnight, so the provider may list the payment on the next day.
     let late = NOON + DAY / 2 - 60_000;
     let orders = [
         order("before", NOON - DAY),
@@ -153,6 +161,7 @@ fn missing_day_is_reported_once_and_period_edges_are_ignored() {
         order("d", NOON + 2 * DAY),
         order("last", late + 2 * DAY),
     ];
+    // The statements cover the first and the third day. `before` and `last` count as outside that period.
     let files = [charge("a", NOON), charge("d", NOON + 2 * DAY)];
     let (diffs, summary) = run(&files, &orders);
     assert_eq!(kinds(&diffs), [("", DayMissing)]);

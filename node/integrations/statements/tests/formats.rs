@@ -19,6 +19,7 @@ fn samples() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/samples")
 }
 
+/// Returns the text of a sample, which is UTF-8 or a zipped GBK file.
 fn text(path: &Path) -> String {
     if let Ok(text) = std::fs::read_to_string(path) {
         return text.replace(['\u{feff}', '\r'], "");
@@ -43,6 +44,7 @@ fn read(bytes: impl AsRef<[u8]>) -> Result<(Vec<Row>, Vec<Item>), Error> {
     Ok((rows, errors))
 }
 
+/// Asserts that other encodings, separators, line endings and compression give the same rows.
 fn assert_survives_resaving(text: &str) {
     let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
     gzip.write_all(text.as_bytes()).unwrap();
@@ -83,6 +85,8 @@ fn the_samples_give_the_expected_rows_in_every_form() {
         let expected = expected[name].as_array().unwrap();
         assert_eq!((rows.len(), errors), (expected.len(), vec![]), "{name}");
         for (row, expected) in rows.iter().zip(expected) {
+            // `theirs` is the provider's ID and `ours` is our reference. `rows.json` has major currency units and
+            // negative fees, while a row has cents, and positive fees in thousandths of a cent.
             let field = |key: &str| expected[key].as_str().unwrap();
             let scaled = |key, by: f64| (field(key).parse::<f64>().unwrap() * by).round() as i64;
             assert_eq!(
@@ -109,6 +113,7 @@ fn the_samples_give_the_expected_rows_in_every_form() {
 #[test]
 fn damaged_sample_yields_one_error() {
     let dir = samples();
+    // Each amount occurs in the corresponding sample. It is made wrong, then unreadable.
     for ((name, file), amount) in SAMPLES[1..].iter().zip(["256.00", "99.90", "133", "95.83"]) {
         let text = text(&dir.join(file));
         let (all, errors) = read(text.replace(amount, "7")).unwrap();
@@ -123,6 +128,7 @@ fn damaged_sample_yields_one_error() {
             "{name}: {errors:?}"
         );
         assert_eq!(rest.len(), all.len() - 1);
+        // A truncated file must never lose rows silently.
         for length in (0..text.len()).step_by(7) {
             if let Ok((rows, errors)) = read(&text.as_bytes()[..length]) {
                 assert!(

@@ -7,9 +7,11 @@ use statements::transfers::{Expected, match_statement};
 const A: &str = "RF1834679ACDEFHJ";
 const B: &str = "RF10KMNPRTUVWXY3";
 const OTHER_EVENT: &str = "RF35YXW9V7U6T4R3";
-const FIRST: &str = "2026-09-04/5000EUR/1";
+/// A booking's name: the day, the amount, and its rank among equal bookings.
+const FIRST_BOOKING: &str = "2026-09-04/5000EUR/1";
 
-/// Matches a file against two orders of 50.00 each. The first already has `bookings`.
+/// Matches a file against two orders of 50.00 each: order 0 has the reference `A`, and order 1 has `B`. Order 0 already
+/// has `bookings` (name, cents). Returns the order and the verdict for each line.
 fn verdicts(file: &str, bookings: &[(&str, i64)]) -> Vec<(Option<usize>, Verdict)> {
     let expected = [(A, bookings), (B, &[][..])].map(|(reference, bookings)| Expected {
         reference: reference.into(),
@@ -33,7 +35,7 @@ fn csv(amount: &str, text: &str) -> String {
     format!("Date,Amount,Reference\n2026-09-04,{amount},{text}\n")
 }
 
-fn new(order: usize, name: &str) -> (Option<usize>, Verdict) {
+fn new_booking(order: usize, name: &str) -> (Option<usize>, Verdict) {
     (Some(order), New(name.into()))
 }
 
@@ -45,7 +47,11 @@ fn mangled_reference_pays_and_a_typing_error_is_only_suggested() {
         "３４６７９ACDEFHJ",
         "\"34679A\nCDEFHJ\"",
     ] {
-        assert_eq!(verdicts(&csv("50", text), &[]), [new(0, FIRST)], "{text}");
+        assert_eq!(
+            verdicts(&csv("50", text), &[]),
+            [new_booking(0, FIRST_BOOKING)],
+            "{text}"
+        );
     }
     for text in ["34679ACDEFH", "34679CADEFHJ", "34879ACDEFHJ"] {
         assert_eq!(
@@ -72,7 +78,7 @@ fn only_booked_credits_count_in_every_layout() {
     ] {
         assert_eq!(
             verdicts(&file.replace('@', A), &[]),
-            [new(0, FIRST)],
+            [new_booking(0, FIRST_BOOKING)],
             "{file}"
         );
     }
@@ -81,8 +87,8 @@ fn only_booked_credits_count_in_every_layout() {
 #[test]
 fn overlapping_statement_adds_only_the_second_payment() {
     assert_eq!(
-        verdicts(&csv("50", A).repeat(2), &[(FIRST, 5000)]),
-        [(Some(0), Known), new(0, "2026-09-04/5000EUR/2")]
+        verdicts(&csv("50", A).repeat(2), &[(FIRST_BOOKING, 5000)]),
+        [(Some(0), Known), new_booking(0, "2026-09-04/5000EUR/2")]
     );
 }
 
@@ -94,6 +100,7 @@ fn money_recorded_by_hand_does_not_count_again() {
             [(Some(0), RecordedByHand(5000))]
         );
     }
+    // For a partly paid order, a manual entry matches only if it is at most three days older than the line.
     let half = csv("25", A);
     assert_eq!(
         verdicts(&half, &[("manual/2026-09-01/1", 2500)]),
@@ -101,7 +108,7 @@ fn money_recorded_by_hand_does_not_count_again() {
     );
     assert_eq!(
         verdicts(&half, &[("manual/2026-08-31/1", 2500)]),
-        [new(0, "2026-09-04/2500EUR/1")]
+        [new_booking(0, "2026-09-04/2500EUR/1")]
     );
 }
 
@@ -109,7 +116,7 @@ fn money_recorded_by_hand_does_not_count_again() {
 fn transfer_for_several_orders_is_divided_only_if_it_adds_up() {
     assert_eq!(
         verdicts(&csv("100", &[A, B].concat()), &[]),
-        [new(0, FIRST), new(1, FIRST)]
+        [new_booking(0, FIRST_BOOKING), new_booking(1, FIRST_BOOKING)]
     );
     for (amount, other) in [("90", B), ("50", OTHER_EVENT), ("100", OTHER_EVENT)] {
         assert_eq!(
@@ -146,7 +153,11 @@ fn batch_pays_each_order_except_a_reversed_one() {
     );
     assert_eq!(
         verdicts(&file, &[]),
-        [(Some(1), Returned), new(0, FIRST), (Some(1), Returned)]
+        [
+            (Some(1), Returned),
+            new_booking(0, FIRST_BOOKING),
+            (Some(1), Returned)
+        ]
     );
 }
 
@@ -155,7 +166,7 @@ fn debit_that_quotes_the_reference_cancels_its_credit() {
     let file = csv("50", A) + &csv("-50", &format!("RETURN {A}"));
     assert_eq!(verdicts(&file, &[]), vec![(Some(0), Returned); 2]);
     assert_eq!(
-        verdicts(&file, &[(FIRST, 5000)]),
+        verdicts(&file, &[(FIRST_BOOKING, 5000)]),
         [(Some(0), Known), (Some(0), Returned)]
     );
 }

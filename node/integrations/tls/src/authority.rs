@@ -12,21 +12,24 @@ use rcgen::{
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 
-use crate::names::{Name, Owner, PEER};
+use crate::names::{Name, Owner, PEER_DNS_NAME};
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::IssueError as NotMade;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{CaKind as Signs, PemPair as Pair, VALIDITY_DAYS as DAYS};
 
 const DAY_S: u64 = 86_400;
 /// Certificates are backdated, because the clocks of newly installed machines may be wrong.
 const BACKDATE_S: u64 = 3_600;
 const AUTHORITY_DAYS: u64 = 3_650;
 /// The lifetime of a certificate: a month less than the maximum that browsers accept.
-pub const DAYS: u64 = 365;
+pub const VALIDITY_DAYS: u64 = 365;
 
 /// A certificate and its private key, both in PEM.
 #[derive(Clone, PartialEq, Eq)]
-pub struct Pair {
+pub struct PemPair {
     pub certificate: String,
     pub key: String,
 }
@@ -63,16 +66,16 @@ impl From<rcgen::Error> for IssueError {
 
 /// The kind of certificates that a CA signs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Signs {
+pub enum CaKind {
     Nodes,
     Callers,
 }
 
-impl Signs {
+impl CaKind {
     fn owner(self) -> Owner {
         match self {
-            Signs::Nodes => Owner::Nodes,
-            Signs::Callers => Owner::Callers,
+            CaKind::Nodes => Owner::Nodes,
+            CaKind::Callers => Owner::Callers,
         }
     }
 }
@@ -85,7 +88,11 @@ pub struct Authority {
 
 impl Authority {
     /// Creates a CA for a cluster. It also returns the certificate and key, which the caller must store.
-    pub fn make(signs: Signs, cluster: &str, now_s: u64) -> Result<(Authority, Pair), IssueError> {
+    pub fn make(
+        signs: CaKind,
+        cluster: &str,
+        now_s: u64,
+    ) -> Result<(Authority, PemPair), IssueError> {
         let is_allowed = |it: char| it.is_ascii_alphanumeric() || "-_.".contains(it);
         if cluster.is_empty() || !cluster.chars().all(is_allowed) {
             return Err(IssueError::Name(cluster.to_owned()));
@@ -93,7 +100,7 @@ impl Authority {
         let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?;
         let mut params = authority_params(signs, cluster)?;
         (params.not_before, params.not_after) = validity(now_s, AUTHORITY_DAYS);
-        let pair = Pair {
+        let pair = PemPair {
             certificate: params.self_signed(&key)?.pem(),
             key: key.serialize_pem(),
         };
@@ -105,13 +112,13 @@ impl Authority {
     }
 
     /// Loads a CA that [`Authority::make`] created.
-    pub fn read(pair: &Pair) -> Result<Authority, IssueError> {
+    pub fn read(pair: &PemPair) -> Result<Authority, IssueError> {
         let certificate = CertificateDer::from_pem_slice(pair.certificate.as_bytes());
         let certificate = certificate.map_err(|error| IssueError::Other(error.to_string()))?;
         let Name { cluster, owner } = Name::of(&certificate).ok_or(IssueError::Foreign)?;
         let signs = match owner {
-            Owner::Nodes => Signs::Nodes,
-            Owner::Callers => Signs::Callers,
+            Owner::Nodes => CaKind::Nodes,
+            Owner::Callers => CaKind::Callers,
             Owner::Node(_) | Owner::Key(_) => return Err(IssueError::Foreign),
         };
         let key = KeyPair::from_pem(&pair.key)?;
@@ -121,7 +128,7 @@ impl Authority {
         })
     }
 
-    pub fn issue(&self, subject: &Subject, now_s: u64, days: u64) -> Result<Pair, IssueError> {
+    pub fn issue(&self, subject: &Subject, now_s: u64, days: u64) -> Result<PemPair, IssueError> {
         let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?;
         let mut params = CertificateParams::default();
         let name = |owner| Name {
@@ -130,7 +137,7 @@ impl Authority {
         };
         let (names, usages) = match subject {
             Subject::Node(id) => (
-                vec![dns(PEER)?, uri(&name(Owner::Node(*id)))?],
+                vec![dns(PEER_DNS_NAME)?, uri(&name(Owner::Node(*id)))?],
                 // A node uses the same certificate as a client and as a server.
                 vec![
                     ExtendedKeyUsagePurpose::ServerAuth,
@@ -161,7 +168,7 @@ impl Authority {
         });
         (params.not_before, params.not_after) = validity(now_s, days);
         let certificate = params.signed_by(&key, &self.issuer)?;
-        Ok(Pair {
+        Ok(PemPair {
             certificate: certificate.pem(),
             key: key.serialize_pem(),
         })
@@ -169,7 +176,7 @@ impl Authority {
 }
 
 /// Returns a CA's parameters. They are deterministic, so that certificates issued later name the same issuer.
-fn authority_params(signs: Signs, cluster: &str) -> Result<CertificateParams, IssueError> {
+fn authority_params(signs: CaKind, cluster: &str) -> Result<CertificateParams, IssueError> {
     let mut params = CertificateParams::default();
     let name = Name {
         cluster: cluster.to_owned(),
@@ -177,8 +184,8 @@ fn authority_params(signs: Signs, cluster: &str) -> Result<CertificateParams, Is
     };
     params.subject_alt_names = vec![uri(&name)?];
     params.distinguished_name = common_name(match signs {
-        Signs::Nodes => format!("{cluster} nodes"),
-        Signs::Callers => format!("{cluster} callers"),
+        CaKind::Nodes => format!("{cluster} nodes"),
+        CaKind::Callers => format!("{cluster} callers"),
     });
     params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];

@@ -16,17 +16,20 @@ use rustls::{ClientConfig, RootCertStore, ServerConfig};
 use webpki::{EndEntityCert, KeyUsage};
 
 use crate::cryptography;
-use crate::errors::{day, describe};
-use crate::names::{Name, Owner, PEER};
+use crate::errors::{describe, format_date};
+use crate::names::{Name, Owner, PEER_DNS_NAME};
 use crate::verifier::ClientVerifier;
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::{Expiry as Life, LoadError as Fault, TlsSettings as Place};
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{CALLER_CA_FILE as CALLERS, NODE_CA_FILE as NODES};
+
 /// The CA certificate for nodes. During a rotation, the file holds both the old and the new one.
-pub const NODES: &str = "nodes.pem";
+pub const NODE_CA_FILE: &str = "nodes.pem";
 /// The CA certificate for API callers. Without it, callers can authenticate only with API keys.
-pub const CALLERS: &str = "callers.pem";
+pub const CALLER_CA_FILE: &str = "callers.pem";
 /// The certificate that this node presents to other nodes.
 pub const PEER_CERTIFICATE: &str = "peer.pem";
 pub const PEER_KEY: &str = "peer.key";
@@ -88,8 +91,8 @@ impl Files {
             None => (dir.join(SERVER_CERTIFICATE), dir.join(SERVER_KEY)),
         };
         for (name, path) in [
-            (NODES, dir.join(NODES)),
-            (CALLERS, dir.join(CALLERS)),
+            (NODE_CA_FILE, dir.join(NODE_CA_FILE)),
+            (CALLER_CA_FILE, dir.join(CALLER_CA_FILE)),
             (PEER_CERTIFICATE, dir.join(PEER_CERTIFICATE)),
             (PEER_KEY, dir.join(PEER_KEY)),
             (SERVER_CERTIFICATE, server),
@@ -97,7 +100,9 @@ impl Files {
         ] {
             match units::file::read(&path, units::file::SETTINGS_BYTES_MAX) {
                 Ok(bytes) => files.insert(name, (path, bytes)),
-                Err(error) if name == CALLERS && error.kind() == io::ErrorKind::NotFound => None,
+                Err(error) if name == CALLER_CA_FILE && error.kind() == io::ErrorKind::NotFound => {
+                    None
+                }
                 Err(error) => {
                     let why = match error.kind() {
                         io::ErrorKind::NotFound => {
@@ -121,7 +126,7 @@ impl Files {
         now_s: u64,
     ) -> Result<Certificates, LoadError> {
         let provider = cryptography();
-        let nodes = self.roots(NODES)?;
+        let nodes = self.roots(NODE_CA_FILE)?;
         let peer = self.pair(PEER_CERTIFICATE, PEER_KEY, &provider)?;
         let server = self.pair(SERVER_CERTIFICATE, SERVER_KEY, &provider)?;
         self.check_peer_certificate(&peer, settings.node, now_s)?;
@@ -133,9 +138,9 @@ impl Files {
         let client_verifier = |roots: Arc<RootCertStore>| {
             WebPkiClientVerifier::builder_with_provider(roots, Arc::clone(&provider)).build()
         };
-        let verifier = client_verifier(Arc::clone(&nodes)).map_err(invalid_ca(NODES))?;
-        let callers = if self.0.contains_key(CALLERS) {
-            Some(client_verifier(self.roots(CALLERS)?).map_err(invalid_ca(CALLERS))?)
+        let verifier = client_verifier(Arc::clone(&nodes)).map_err(invalid_ca(NODE_CA_FILE))?;
+        let callers = if self.0.contains_key(CALLER_CA_FILE) {
+            Some(client_verifier(self.roots(CALLER_CA_FILE)?).map_err(invalid_ca(CALLER_CA_FILE))?)
         } else {
             None
         };
@@ -173,7 +178,7 @@ impl Files {
             self.expiry("peer", &peer.cert, PEER_CERTIFICATE)?,
             self.expiry("server", &server.cert, SERVER_CERTIFICATE)?,
         ];
-        for (certificate, file) in [("nodes", NODES), ("callers", CALLERS)] {
+        for (certificate, file) in [("nodes", NODE_CA_FILE), ("callers", CALLER_CA_FILE)] {
             if self.0.contains_key(file) {
                 expiries.push(self.expiry(certificate, &self.chain(file)?, file)?);
             }
@@ -250,10 +255,10 @@ impl Files {
             }
             _ => return Err(invalid("does not contain a node ID".into())),
         }
-        let roots = self.chain(NODES)?;
+        let roots = self.chain(NODE_CA_FILE)?;
         let anchors: Result<Vec<_>, _> =
             roots.iter().map(webpki::anchor_from_trusted_cert).collect();
-        let anchors = anchors.map_err(|error| self.error(NODES, error.to_string()))?;
+        let anchors = anchors.map_err(|error| self.error(NODE_CA_FILE, error.to_string()))?;
         let leaf =
             EndEntityCert::try_from(&chain[0]).map_err(|error| invalid(error.to_string()))?;
         let now = UnixTime::since_unix_epoch(Duration::from_secs(now_s));
@@ -270,16 +275,16 @@ impl Files {
         match verified {
             Ok(_) => Ok(()),
             Err(webpki::Error::CertExpired { not_after, .. }) => {
-                Err(invalid(format!("expired on {}", day(not_after))))
+                Err(invalid(format!("expired on {}", format_date(not_after))))
             }
             Err(webpki::Error::CertNotValidYet { not_before, .. }) => {
-                let date = day(not_before);
+                let date = format_date(not_before);
                 let reason = format!("is not valid until {date}. Check this machine's clock");
                 Err(self.error(PEER_CERTIFICATE, reason))
             }
             Err(webpki::Error::UnknownIssuer | webpki::Error::InvalidSignatureForPublicKey) => {
                 let reason = format!(
-                    "was not signed by the CA in {NODES}, so it belongs to another cluster"
+                    "was not signed by the CA in {NODE_CA_FILE}, so it belongs to another cluster"
                 );
                 Err(invalid(reason))
             }
@@ -297,7 +302,7 @@ impl Files {
         let ends = chain.iter().map(not_after_s).collect::<Result<Vec<_>, _>>();
         let ends = ends.map_err(|error| self.error(file, error.to_string()))?;
         // An old CA stays in the file until all certificates are reissued, so its expiry does not count.
-        let is_authority = [NODES, CALLERS].contains(&file);
+        let is_authority = [NODE_CA_FILE, CALLER_CA_FILE].contains(&file);
         let ends_s = if is_authority {
             ends.into_iter().max()
         } else {
@@ -331,7 +336,7 @@ struct SniResolver {
 impl ResolvesServerCert for SniResolver {
     fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
         Some(Arc::clone(match hello.server_name() {
-            Some(PEER) => &self.peer,
+            Some(PEER_DNS_NAME) => &self.peer,
             _ => &self.server,
         }))
     }

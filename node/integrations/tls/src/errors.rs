@@ -41,13 +41,13 @@ pub(crate) fn describe(error: &Error) -> String {
 fn describe_certificate_error(error: &CertificateError) -> String {
     match error {
         CertificateError::ExpiredContext { not_after, .. } => {
-            let date = day(*not_after);
+            let date = format_date(*not_after);
             format!("the other end's certificate expired on {date}. {RENEW}")
         }
         CertificateError::NotValidYetContext { not_before, .. } => format!(
             "the other end's certificate is not valid until {}. Check the clocks of both \
              machines",
-            day(*not_before)
+            format_date(*not_before)
         ),
         CertificateError::UnknownIssuer | CertificateError::BadSignature => {
             format!(
@@ -89,7 +89,7 @@ fn describe_alert(alert: AlertDescription) -> String {
 }
 
 /// Formats a time as a date, such as `2026-12-24`.
-pub(crate) fn day(at: UnixTime) -> String {
+pub(crate) fn format_date(at: UnixTime) -> String {
     let at = i64::try_from(at.as_secs())
         .ok()
         .and_then(|s| time::OffsetDateTime::from_unix_timestamp(s).ok());

@@ -8,7 +8,7 @@ use std::sync::atomic::Ordering;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use cluster::components::{Accepted, Certified, Incoming};
+use cluster::components::{ClientIdentity, InboundConnection, Incoming};
 use futures::StreamExt as _;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _, ReadBuf};
 use tokio_rustls::TlsAcceptor;
@@ -54,7 +54,11 @@ pub(crate) fn accept_all(tls: Arc<Tls>, listener: Listener, incoming: Incoming) 
 
 impl Tls {
     /// Performs the handshake, and returns the decrypted connection with the identity from the client's certificate.
-    pub async fn accept(&self, listener: Listener, accepted: Accepted) -> io::Result<Accepted> {
+    pub async fn accept(
+        &self,
+        listener: Listener,
+        accepted: InboundConnection,
+    ) -> io::Result<InboundConnection> {
         let result = tokio::time::timeout(TIMEOUT, self.handshake(listener, accepted)).await;
         let result = result.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()));
         if let Err(error) = &result
@@ -67,7 +71,11 @@ impl Tls {
         result
     }
 
-    async fn handshake(&self, listener: Listener, mut accepted: Accepted) -> io::Result<Accepted> {
+    async fn handshake(
+        &self,
+        listener: Listener,
+        mut accepted: InboundConnection,
+    ) -> io::Result<InboundConnection> {
         let mut first = [0];
         if accepted.io.read(&mut first).await? == 0 {
             return Err(io::ErrorKind::ConnectionAborted.into());
@@ -88,15 +96,19 @@ impl Tls {
         let stream = TlsAcceptor::from(Arc::clone(config)).accept(io).await?;
         let chain = stream.get_ref().1.peer_certificates();
         let certified = chain.and_then(|chain| chain.first()).map(identity);
-        Ok(Accepted {
+        Ok(InboundConnection {
             io: Box::new(stream),
-            certified: certified.unwrap_or(Certified::Nobody),
+            certified: certified.unwrap_or(ClientIdentity::Nobody),
         })
     }
 
-    async fn accept_plain(&self, listener: Listener, mut io: Peeked) -> io::Result<Accepted> {
+    async fn accept_plain(
+        &self,
+        listener: Listener,
+        mut io: Peeked,
+    ) -> io::Result<InboundConnection> {
         if self.settings.takes_plain {
-            return Ok(Accepted::plain(io));
+            return Ok(InboundConnection::plain(io));
         }
         if listener == Listener::Http {
             // The client may already have disconnected.
@@ -110,7 +122,11 @@ impl Tls {
     }
 
     #[deprecated = "renamed to `accept`"]
-    pub async fn greet(&self, listener: Listener, accepted: Accepted) -> io::Result<Accepted> {
+    pub async fn greet(
+        &self,
+        listener: Listener,
+        accepted: InboundConnection,
+    ) -> io::Result<InboundConnection> {
         self.accept(listener, accepted).await
     }
 }
@@ -118,7 +134,7 @@ impl Tls {
 /// A connection that replays the first byte, which was read to detect TLS.
 struct Peeked {
     first: Option<u8>,
-    io: Accepted,
+    io: InboundConnection,
 }
 
 impl AsyncRead for Peeked {

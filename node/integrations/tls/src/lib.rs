@@ -99,7 +99,7 @@ impl Tls {
     }
 
     /// Reloads the files periodically. Calls `on_change` for new certificates, a new error, or recovery from one.
-    pub async fn follow(self: Arc<Self>, on_change: impl Fn(Result<(), &LoadError>)) {
+    pub async fn reload_periodically(self: Arc<Self>, on_change: impl Fn(Result<(), &LoadError>)) {
         let mut last: Option<LoadError> = None;
         loop {
             tokio::time::sleep(RELOAD_INTERVAL).await;
@@ -118,7 +118,7 @@ impl Tls {
     }
 
     /// Returns the error of the last reload, if it failed.
-    pub fn fault(&self) -> Option<LoadError> {
+    pub fn last_reload_error(&self) -> Option<LoadError> {
         let loaded = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
         loaded.error.clone()
     }
@@ -129,7 +129,7 @@ impl Tls {
     }
 
     /// Wraps the network between nodes in mutual TLS.
-    pub fn between_nodes(self: &Arc<Self>, net: Arc<dyn Net>) -> Arc<dyn Net> {
+    pub fn wrap_peer_net(self: &Arc<Self>, net: Arc<dyn Net>) -> Arc<dyn Net> {
         Arc::new(TlsNet {
             net,
             tls: Arc::clone(self),
@@ -138,7 +138,7 @@ impl Tls {
     }
 
     /// Wraps a network in TLS for forwarding HTTP requests to other nodes.
-    pub fn hops(self: &Arc<Self>, net: Arc<dyn Net>) -> Arc<dyn Net> {
+    pub fn wrap_forwarding_net(self: &Arc<Self>, net: Arc<dyn Net>) -> Arc<dyn Net> {
         Arc::new(TlsNet {
             net,
             tls: Arc::clone(self),
@@ -164,5 +164,25 @@ impl Tls {
     #[deprecated = "renamed to `accept_all`"]
     pub fn greet_all(self: &Arc<Self>, listener: Listener, incoming: Incoming) -> Incoming {
         self.accept_all(listener, incoming)
+    }
+
+    #[deprecated = "renamed to `reload_periodically`"]
+    pub async fn follow(self: Arc<Self>, on_change: impl Fn(Result<(), &LoadError>)) {
+        self.reload_periodically(on_change).await
+    }
+
+    #[deprecated = "renamed to `last_reload_error`"]
+    pub fn fault(&self) -> Option<LoadError> {
+        self.last_reload_error()
+    }
+
+    #[deprecated = "renamed to `wrap_peer_net`"]
+    pub fn between_nodes(self: &Arc<Self>, net: Arc<dyn Net>) -> Arc<dyn Net> {
+        self.wrap_peer_net(net)
+    }
+
+    #[deprecated = "renamed to `wrap_forwarding_net`"]
+    pub fn hops(self: &Arc<Self>, net: Arc<dyn Net>) -> Arc<dyn Net> {
+        self.wrap_forwarding_net(net)
     }
 }

@@ -1,12 +1,12 @@
 //! The identity in a certificate: a node, a CA, or the holder of an API key. It is encoded as a URI, because the host
 //! names and addresses of nodes change.
 
-use cluster::components::Certified;
+use cluster::components::ClientIdentity;
 use rustls::pki_types::CertificateDer;
 use webpki::EndEntityCert;
 
 /// The DNS name that all nodes share, because TLS needs a server name to verify.
-pub const PEER: &str = "peer.onsale";
+pub const PEER_DNS_NAME: &str = "peer.onsale";
 
 const SCHEME: &str = "onsale://";
 
@@ -63,11 +63,11 @@ impl Name {
 }
 
 /// Returns the identity that a verified certificate proves.
-pub fn identity(certificate: &CertificateDer<'_>) -> Certified {
+pub fn identity(certificate: &CertificateDer<'_>) -> ClientIdentity {
     match Name::of(certificate).map(|name| name.owner) {
-        Some(Owner::Node(id)) => Certified::Node(id),
-        Some(Owner::Key(id)) => Certified::Key(id.into()),
-        Some(Owner::Nodes | Owner::Callers) | None => Certified::Nobody,
+        Some(Owner::Node(id)) => ClientIdentity::Node(id),
+        Some(Owner::Key(id)) => ClientIdentity::Key(id.into()),
+        Some(Owner::Nodes | Owner::Callers) | None => ClientIdentity::Nobody,
     }
 }
 

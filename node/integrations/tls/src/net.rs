@@ -14,7 +14,7 @@ use tokio_rustls::TlsConnector;
 
 use crate::errors::explain;
 use crate::handshake::Listener;
-use crate::names::PEER;
+use crate::names::PEER_DNS_NAME;
 use crate::{Tls, cryptography};
 
 /// The listener of another node to connect to.
@@ -40,7 +40,7 @@ impl Net for TlsNet {
             Target::Http => &certificates.forwarding,
         };
         let io = self.net.dial(address).await?;
-        let name = ServerName::try_from(PEER).map_err(io::Error::other)?;
+        let name = ServerName::try_from(PEER_DNS_NAME).map_err(io::Error::other)?;
         let connector = TlsConnector::from(Arc::clone(config));
         match connector.connect(name, io).await {
             Ok(stream) => Ok(Box::new(stream)),

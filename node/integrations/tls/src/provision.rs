@@ -4,9 +4,9 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::authority::{Authority, DAYS, IssueError, Pair, Signs, Subject};
+use crate::authority::{Authority, CaKind, IssueError, PemPair, Subject, VALIDITY_DAYS};
 use crate::directory::{
-    CALLERS, NODES, PEER_CERTIFICATE, PEER_KEY, SERVER_CERTIFICATE, SERVER_KEY, write,
+    CALLER_CA_FILE, NODE_CA_FILE, PEER_CERTIFICATE, PEER_KEY, SERVER_CERTIFICATE, SERVER_KEY, write,
 };
 
 const NODES_KEY: &str = "nodes.key";
@@ -24,6 +24,7 @@ pub enum Failed {
     #[error("{}: {source}", path.display())]
     Certificate { path: PathBuf, source: IssueError },
     #[error("{} already contains a CA. Issue certificates from it with `onsale certs node`", .0.display())]
+    /// The directory already has a CA.
     There(PathBuf),
 }
 
@@ -48,8 +49,8 @@ impl Authorities {
             Ok(authority)
         };
         // The nodes' key is written last, because its presence marks the directory as complete.
-        let callers = make(Signs::Callers, CALLERS, CALLERS_KEY)?;
-        let nodes = make(Signs::Nodes, NODES, NODES_KEY)?;
+        let callers = make(CaKind::Callers, CALLER_CA_FILE, CALLERS_KEY)?;
+        let nodes = make(CaKind::Nodes, NODE_CA_FILE, NODES_KEY)?;
         Ok(Authorities {
             dir: dir.to_owned(),
             nodes,
@@ -64,25 +65,25 @@ impl Authorities {
                 units::file::read_to_string(&path, units::file::SETTINGS_BYTES_MAX)
                     .map_err(io_error(&path))
             };
-            let pair = Pair {
+            let pair = PemPair {
                 certificate: text(certificate)?,
                 key: text(key)?,
             };
             Authority::read(&pair).map_err(issue_error(&dir.join(certificate)))
         };
         Ok(Authorities {
-            nodes: read(NODES, NODES_KEY)?,
-            callers: read(CALLERS, CALLERS_KEY)?,
+            nodes: read(NODE_CA_FILE, NODES_KEY)?,
+            callers: read(CALLER_CA_FILE, CALLERS_KEY)?,
             dir: dir.to_owned(),
         })
     }
 
     /// Issues a node's certificates and returns its directory. `hosts` is saved for the next renewal.
-    pub fn node(&self, id: u64, hosts: &[String], now_s: u64) -> Result<PathBuf, Failed> {
+    pub fn issue_node(&self, id: u64, hosts: &[String], now_s: u64) -> Result<PathBuf, Failed> {
         let dir = self.dir.join(format!("node-{id}"));
         std::fs::create_dir_all(&dir).map_err(io_error(&dir))?;
         let hosts = self.hosts(&dir, hosts)?;
-        for name in [NODES, CALLERS] {
+        for name in [NODE_CA_FILE, CALLER_CA_FILE] {
             let path = self.dir.join(name);
             let text = units::file::read_to_string(&path, units::file::SETTINGS_BYTES_MAX)
                 .map_err(io_error(&path))?;
@@ -91,7 +92,7 @@ impl Authorities {
         }
         let issue = |subject| {
             self.nodes
-                .issue(&subject, now_s, DAYS)
+                .issue(&subject, now_s, VALIDITY_DAYS)
                 .map_err(issue_error(&dir))
         };
         let server = issue(Subject::Hosts(hosts))?;
@@ -102,11 +103,11 @@ impl Authorities {
     }
 
     /// Issues a client certificate that can replace an API key, and returns its directory.
-    pub fn caller(&self, key_id: &str, now_s: u64) -> Result<PathBuf, Failed> {
+    pub fn issue_caller(&self, key_id: &str, now_s: u64) -> Result<PathBuf, Failed> {
         let dir = self.dir.join(format!("key-{key_id}"));
         std::fs::create_dir_all(&dir).map_err(io_error(&dir))?;
         let subject = Subject::Key(key_id.to_owned());
-        let pair = self.callers.issue(&subject, now_s, DAYS);
+        let pair = self.callers.issue(&subject, now_s, VALIDITY_DAYS);
         let pair = pair.map_err(issue_error(&dir))?;
         write_pair(&dir, &pair, CALLER_CERTIFICATE, CALLER_KEY)?;
         Ok(dir)
@@ -133,10 +134,20 @@ impl Authorities {
         }
         Ok(hosts)
     }
+
+    #[deprecated = "renamed to `issue_node`"]
+    pub fn node(&self, id: u64, hosts: &[String], now_s: u64) -> Result<PathBuf, Failed> {
+        self.issue_node(id, hosts, now_s)
+    }
+
+    #[deprecated = "renamed to `issue_caller`"]
+    pub fn caller(&self, key_id: &str, now_s: u64) -> Result<PathBuf, Failed> {
+        self.issue_caller(key_id, now_s)
+    }
 }
 
 /// Writes the key, then the certificate. A node that reloads in between sees a mismatch, and keeps its old pair.
-fn write_pair(dir: &Path, pair: &Pair, certificate: &str, key: &str) -> Result<(), Failed> {
+fn write_pair(dir: &Path, pair: &PemPair, certificate: &str, key: &str) -> Result<(), Failed> {
     for (name, text) in [(key, &pair.key), (certificate, &pair.certificate)] {
         let path = dir.join(name);
         write(&path, text).map_err(io_error(&path))?;

@@ -5,10 +5,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::components::{Accepted, Certified, Incoming, Io, Net, WallClock};
-use cluster::production::{SystemWall, Tcp};
+use cluster::components::{ClientIdentity, InboundConnection, Incoming, Io, Net, WallClock};
+use cluster::production::{SystemWallClock, Tcp};
 use futures::StreamExt as _;
-use tls::authority::{Authority, Pair, Subject};
+use tls::authority::{Authority, PemPair, Subject};
 use tls::directory::{self, TlsSettings};
 use tls::provision::{Authorities, CALLER_CERTIFICATE, CALLER_KEY};
 use tls::{Client, Listener, Tls};
@@ -17,7 +17,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 const YEAR_S: u64 = 365 * 86_400;
 
 fn now_s() -> u64 {
-    SystemWall.now_ms() / 1000
+    SystemWallClock.now_ms() / 1000
 }
 
 fn settings(dir: &Path, node: u64) -> TlsSettings {
@@ -40,7 +40,7 @@ impl Certs {
         let dir = tempfile::tempdir().unwrap();
         let authorities = Authorities::make(dir.path(), cluster, now_s()).unwrap();
         for node in 1..=3 {
-            authorities.node(node, &[], now_s()).unwrap();
+            authorities.issue_node(node, &[], now_s()).unwrap();
         }
         Certs { dir, authorities }
     }
@@ -50,13 +50,13 @@ impl Certs {
     }
 
     fn open(&self, node: u64) -> Arc<Tls> {
-        Tls::open(settings(&self.path(node), node), Arc::new(SystemWall)).unwrap()
+        Tls::open(settings(&self.path(node), node), Arc::new(SystemWallClock)).unwrap()
     }
 
     /// Replaces node 1's certificate with one for the given subject and start time.
     fn reissue(&self, subject: &Subject, from_s: u64) {
         let read = |name| std::fs::read_to_string(self.dir.path().join(name)).unwrap();
-        let authority = Authority::read(&Pair {
+        let authority = Authority::read(&PemPair {
             certificate: read("nodes.pem"),
             key: read("nodes.key"),
         });
@@ -79,7 +79,7 @@ async fn listen(net: &dyn Net) -> (String, Incoming) {
 async fn ping(
     dialing: impl Future<Output = io::Result<Box<dyn Io>>>,
     incoming: &mut Incoming,
-) -> (io::Result<()>, io::Result<Certified>) {
+) -> (io::Result<()>, io::Result<ClientIdentity>) {
     let client = async {
         let mut io = dialing.await?;
         io.write_all(b"ping").await?;
@@ -87,7 +87,7 @@ async fn ping(
         io.read_exact(&mut echo).await.map(|_| ())
     };
     let server = async {
-        let mut accepted: Accepted = incoming.next().await.unwrap()?;
+        let mut accepted: InboundConnection = incoming.next().await.unwrap()?;
         let mut request = [0; 4];
         accepted.read_exact(&mut request).await?;
         accepted.write_all(&request).await?;
@@ -100,13 +100,13 @@ async fn ping(
 #[tokio::test]
 async fn nodes_identify_each_other_by_certificate() {
     let certs = Certs::new("east");
-    let (one, two) = (certs.open(1), certs.open(2));
-    let peers = two.between_nodes(Arc::new(Tcp));
+    let (node_1, node_2) = (certs.open(1), certs.open(2));
+    let peers = node_2.wrap_peer_net(Arc::new(Tcp));
     let (address, mut incoming) = listen(peers.as_ref()).await;
-    let net = one.between_nodes(Arc::new(Tcp));
+    let net = node_1.wrap_peer_net(Arc::new(Tcp));
     let (client, server) = ping(net.dial(&address), &mut incoming).await;
     client.unwrap();
-    assert_eq!(server.unwrap(), Certified::Node(1));
+    assert_eq!(server.unwrap(), ClientIdentity::Node(1));
 }
 
 #[track_caller]
@@ -119,19 +119,19 @@ fn assert_contains(message: &str, parts: &[&str]) {
 #[tokio::test]
 async fn node_of_another_cluster_is_refused_with_the_cause() {
     let (certs, other) = (Certs::new("east"), Certs::new("east"));
-    let one = certs.open(1);
+    let node_1 = certs.open(1);
     // The foreign CA is copied too, so the node's own check passes.
     for file in ["nodes.pem", "peer.key", "peer.pem"] {
         std::fs::copy(other.path(1).join(file), certs.path(1).join(file)).unwrap();
     }
-    let two = certs.open(2);
-    let peers = two.between_nodes(Arc::new(Tcp));
+    let node_2 = certs.open(2);
+    let peers = node_2.wrap_peer_net(Arc::new(Tcp));
     let (address, mut incoming) = listen(peers.as_ref()).await;
-    one.reload().unwrap();
-    let net = one.between_nodes(Arc::new(Tcp));
+    node_1.reload().unwrap();
+    let net = node_1.wrap_peer_net(Arc::new(Tcp));
     let (client, server) = ping(net.dial(&address), &mut incoming).await;
     assert!(client.is_err());
-    assert_eq!(two.refused(), 1);
+    assert_eq!(node_2.refused(), 1);
     let reason = tls::explain(&server.unwrap_err());
     let cause = "a CA that the other end does not trust";
     assert_contains(&reason, &[cause, "`onsale certs node`"]);
@@ -140,10 +140,10 @@ async fn node_of_another_cluster_is_refused_with_the_cause() {
 #[tokio::test]
 async fn peer_listener_refuses_caller_certificate() {
     let certs = Certs::new("east");
-    let peers = certs.open(2).between_nodes(Arc::new(Tcp));
+    let peers = certs.open(2).wrap_peer_net(Arc::new(Tcp));
     let (address, mut incoming) = listen(peers.as_ref()).await;
     let authorities = Authorities::read(certs.path(1).parent().unwrap()).unwrap();
-    let dir = authorities.caller("00ab12cd", now_s()).unwrap();
+    let dir = authorities.issue_caller("00ab12cd", now_s()).unwrap();
     let (certificate, key) = (dir.join(CALLER_CERTIFICATE), dir.join(CALLER_KEY));
     let ca_cert = certs.path(1).join("nodes.pem");
     let caller = Client::new(
@@ -176,7 +176,7 @@ impl Net for Pinned {
 fn node_reports_problems_with_its_own_certificate() {
     let certs = Certs::new("east");
     let assert_fails = |parts: &[&str]| {
-        let result = Tls::open(settings(&certs.path(1), 1), Arc::new(SystemWall));
+        let result = Tls::open(settings(&certs.path(1), 1), Arc::new(SystemWallClock));
         assert_contains(&result.unwrap_err().to_string(), parts);
     };
     certs.reissue(&Subject::Node(1), now_s() - 2 * YEAR_S);
@@ -208,24 +208,29 @@ fn node_reports_problems_with_its_own_certificate() {
 #[tokio::test]
 async fn reload_accepts_renewed_pair_and_rejects_mismatched_pair() {
     let certs = Certs::new("east");
-    let one = certs.open(1);
-    assert!(!one.reload().unwrap(), "nothing has changed");
-    let before = one.expiries();
-    certs.authorities.node(1, &[], now_s() + 1000).unwrap();
-    assert!(one.reload().unwrap(), "the certificates were renewed");
-    assert!(one.expiries()[0].ends_s > before[0].ends_s);
+    let node_1 = certs.open(1);
+    assert!(!node_1.reload().unwrap(), "nothing has changed");
+    let before = node_1.expiries();
+    certs
+        .authorities
+        .issue_node(1, &[], now_s() + 1000)
+        .unwrap();
+    assert!(node_1.reload().unwrap(), "the certificates were renewed");
+    assert!(node_1.expiries()[0].ends_s > before[0].ends_s);
 
     std::fs::copy(
         certs.path(2).join("peer.key"),
         certs.path(1).join("peer.key"),
     )
     .unwrap();
-    one.reload().expect_err("the key belongs to another node");
-    let error = one.fault().unwrap();
+    node_1
+        .reload()
+        .expect_err("the key belongs to another node");
+    let error = node_1.last_reload_error().unwrap();
     assert!(error.why.contains("does not match its private key"));
-    let peers = certs.open(2).between_nodes(Arc::new(Tcp));
+    let peers = certs.open(2).wrap_peer_net(Arc::new(Tcp));
     let (address, mut incoming) = listen(peers.as_ref()).await;
-    let net = one.between_nodes(Arc::new(Tcp));
+    let net = node_1.wrap_peer_net(Arc::new(Tcp));
     let (client, _) = ping(net.dial(&address), &mut incoming).await;
     client.expect("the previous certificates stay in use");
 }
@@ -233,24 +238,24 @@ async fn reload_accepts_renewed_pair_and_rejects_mismatched_pair() {
 #[tokio::test]
 async fn partners_connect_with_or_without_a_certificate() {
     let certs = Certs::new("east");
-    let two = certs.open(2);
+    let node_2 = certs.open(2);
     let (address, incoming) = listen(&Tcp).await;
-    let mut incoming = two.accept_all(Listener::Partners, incoming);
+    let mut incoming = node_2.accept_all(Listener::Partners, incoming);
     let ca_cert = certs.dir.path().join("nodes.pem");
     let anonymous = Client::new(Arc::new(Tcp), &ca_cert, None).unwrap();
     let (client, server) = ping(anonymous.dial(&address), &mut incoming).await;
     client.unwrap();
-    assert_eq!(server.unwrap(), Certified::Nobody);
+    assert_eq!(server.unwrap(), ClientIdentity::Nobody);
 
-    let dir = certs.authorities.caller("00ab12cd", now_s()).unwrap();
+    let dir = certs.authorities.issue_caller("00ab12cd", now_s()).unwrap();
     let (certificate, key) = (dir.join(CALLER_CERTIFICATE), dir.join(CALLER_KEY));
     let partner = Client::new(Arc::new(Tcp), &ca_cert, Some((&certificate, &key))).unwrap();
     let (client, server) = ping(partner.dial(&address), &mut incoming).await;
     client.unwrap();
-    assert_eq!(server.unwrap(), Certified::Key("00ab12cd".into()));
+    assert_eq!(server.unwrap(), ClientIdentity::Key("00ab12cd".into()));
 
     // A certificate from the callers' CA never authenticates a node.
-    let peers = two.between_nodes(Arc::new(Tcp));
+    let peers = node_2.wrap_peer_net(Arc::new(Tcp));
     let (address, mut incoming) = listen(peers.as_ref()).await;
     let (client, server) = ping(partner.dial(&address), &mut incoming).await;
     assert!(client.is_err() && server.is_err());
@@ -259,9 +264,9 @@ async fn partners_connect_with_or_without_a_certificate() {
 #[tokio::test]
 async fn plaintext_is_accepted_only_during_migration() {
     let certs = Certs::new("east");
-    let (one, two) = (certs.open(1), certs.open(2));
+    let (node_1, node_2) = (certs.open(1), certs.open(2));
     let (address, incoming) = listen(&Tcp).await;
-    let mut incoming = two.accept_all(Listener::Http, incoming);
+    let mut incoming = node_2.accept_all(Listener::Http, incoming);
     let mut plain = Tcp.dial(&address).await.unwrap();
     plain.write_all(b"GET / HTTP/1.1\r\n\r\n").await.unwrap();
     let (mut response, result) = (String::new(), incoming.next());
@@ -274,20 +279,20 @@ async fn plaintext_is_accepted_only_during_migration() {
         takes_plain: true,
         ..settings(&certs.path(3), 3)
     };
-    let three = Tls::open(migrating, Arc::new(SystemWall)).unwrap();
+    let node_3 = Tls::open(migrating, Arc::new(SystemWallClock)).unwrap();
     let (address, incoming) = listen(&Tcp).await;
-    let mut incoming = three.accept_all(Listener::Peers, incoming);
+    let mut incoming = node_3.accept_all(Listener::Peers, incoming);
     let (client, server) = ping(Tcp.dial(&address), &mut incoming).await;
     client.unwrap();
-    assert_eq!(server.unwrap(), Certified::Nobody);
-    let net = one.between_nodes(Arc::new(Tcp));
+    assert_eq!(server.unwrap(), ClientIdentity::Nobody);
+    let net = node_1.wrap_peer_net(Arc::new(Tcp));
     let (client, server) = ping(net.dial(&address), &mut incoming).await;
     client.unwrap();
-    assert_eq!(server.unwrap(), Certified::Node(1));
+    assert_eq!(server.unwrap(), ClientIdentity::Node(1));
 
     // A node without TLS closes the connection at the handshake, and the caller retries in plaintext.
     let (address, mut old) = listen(&Tcp).await;
-    let net = three.between_nodes(Arc::new(Tcp));
+    let net = node_3.wrap_peer_net(Arc::new(Tcp));
     let dialing = tokio::spawn(async move { net.dial(&address).await.map(|_| ()) });
     drop(old.next().await.unwrap().unwrap());
     assert!(old.next().await.unwrap().is_ok());
@@ -297,9 +302,9 @@ async fn plaintext_is_accepted_only_during_migration() {
 #[tokio::test(start_paused = true)]
 async fn silent_client_times_out() {
     let certs = Certs::new("east");
-    let two = certs.open(2);
+    let node_2 = certs.open(2);
     let (silent, server) = tokio::io::duplex(64);
-    let handshake = two.accept(Listener::Partners, Accepted::plain(server));
+    let handshake = node_2.accept(Listener::Partners, InboundConnection::plain(server));
     let result = tokio::time::timeout(Duration::from_secs(6), handshake).await;
     let error = result.expect("the handshake ends").err().unwrap();
     assert_eq!(error.kind(), io::ErrorKind::TimedOut);

@@ -10,7 +10,10 @@ pub const FILES: &[(&str, &[u8])] = &[
 ];
 
 /// The modules of the page in `place/` that repeat a queue draw. The shop serves them too.
-pub const DRAW: &[(&str, &[u8])] = &[
+pub const QUEUE_DRAW_FILES: &[(&str, &[u8])] = &[
     ("draw.js", include_bytes!("../place/draw.js")),
     ("hashes.js", include_bytes!("../place/hashes.js")),
 ];
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::QUEUE_DRAW_FILES as DRAW;

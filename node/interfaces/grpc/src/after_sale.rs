@@ -1,15 +1,19 @@
 //! `AfterSaleService`: returns, exchanges, gifts and resale.
+//!
+//! A *deal* is an order that involves an exchange, a voucher or a resold ticket. An *offer* is a ticket that is listed
+//! for resale, and a *place* is a ticket's position in its order. The `Describe` calls attach personal data, which
+//! `privacy::seal` encrypts first.
 
 mod quotes;
 mod terms;
 
 use actors::codec::answer::AnswerDetail;
-use domain::after_sale::Mark;
+use domain::after_sale::TicketIndexKey;
 use domain::ids::{OrderId, SaleId};
 use domain::rejection::Rejection;
 use domain::{Sale, TicketNumber};
 use onsale_engine::input::Violations;
-use onsale_engine::routing::peer::{Reader, peer_request};
+use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
 use proto::channel::v1 as pb;
 use proto::channel::v1::after_sale_service_client::AfterSaleServiceClient;
 use proto::channel::v1::after_sale_service_server::AfterSaleService;
@@ -21,7 +25,7 @@ use crate::payment_page::Page;
 use crate::reads::{self, Consistency, Location};
 use crate::sales::{Sales, id_or_key, parse_id};
 use crate::season::Seasons;
-use crate::{Lane, Port, contacts, output, privacy, status};
+use crate::{CallCategory, Port, contacts, output, privacy, status};
 
 const OFFERS_MAX: usize = 500;
 
@@ -46,13 +50,13 @@ impl AfterSale {
         &self,
         event_id: u64,
         request: Request<M>,
-        local: fn(&Sale, M, Reader, u64) -> Result<T, Status>,
+        local: fn(&Sale, M, ReaderIdentity, u64) -> Result<T, Status>,
         remote: fn(AfterSaleServiceClient<onsale_engine::gateway::PeerChannel>, Request<M>) -> F,
     ) -> RpcResult<T> {
-        let (reader, deadline) = reads::admit(&self.port, Lane::Selling, &request)?;
+        let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let message = request.into_inner();
         let sale = SaleId(event_id);
-        match reads::find(&self.port, reader, sale, Consistency::Leader, deadline).await? {
+        match reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline).await? {
             Location::Remote(channel) => {
                 let request = peer_request(message, reader, Some(deadline));
                 let call = remote(AfterSaleServiceClient::new(channel), request);
@@ -60,7 +64,8 @@ impl AfterSale {
                 Ok(Response::new(response.into_inner()))
             }
             Location::Local(replica) => {
-                reads::await_local(deadline, replica.prove()).await?;
+                // Confirm leadership first, so that the read sees every acknowledged change.
+                reads::await_local(deadline, replica.read_barrier()).await?;
                 let read =
                     replica.read_now(move |sale, now_ms| local(sale, message, reader, now_ms));
                 reads::await_local(deadline, read).await?.map(Response::new)
@@ -72,13 +77,13 @@ impl AfterSale {
 fn quote_return(
     sale: &Sale,
     message: pb::QuoteReturnRequest,
-    Reader { partner, .. }: Reader,
+    ReaderIdentity { partner, .. }: ReaderIdentity,
     now_ms: u64,
 ) -> Result<pb::QuoteReturnResponse, Status> {
-    let mut check = Violations::default();
-    let order = check.uuid("order_id", &message.order_id);
-    let places = check.places("places", &message.places);
-    check.finish(()).map_err(status::bad_request)?;
+    let mut violations = Violations::default();
+    let order = violations.uuid("order_id", &message.order_id);
+    let places = violations.places("places", &message.places);
+    violations.finish(()).map_err(status::bad_request)?;
     match sale.quote_return(OrderId(order), &places, partner, now_ms) {
         Ok(quote) => Ok(pb::QuoteReturnResponse {
             refund: quote.refund,
@@ -92,24 +97,24 @@ fn quote_return(
 fn list_offers(
     sale: &Sale,
     message: pb::ListOffersRequest,
-    Reader { channel, .. }: Reader,
+    ReaderIdentity { channel, .. }: ReaderIdentity,
     now_ms: u64,
 ) -> Result<pb::ListOffersResponse, Status> {
-    let mut check = Violations::default();
+    let mut violations = Violations::default();
     let from = if message.from.is_empty() {
         TicketNumber::default()
     } else {
-        check.ticket("from", &message.from)
+        violations.ticket("from", &message.from)
     };
-    check.finish(()).map_err(status::bad_request)?;
-    let mut numbers = sale.marked(Mark::Offered, from);
+    violations.finish(()).map_err(status::bad_request)?;
+    let mut numbers = sale.tickets_indexed_under(TicketIndexKey::Offered, from);
     let offers = numbers.by_ref().take(OFFERS_MAX).filter_map(|number| {
         let ticket = sale.ticket(number).ok()?;
         sale.check_resellable(&ticket, Some(channel), now_ms).ok()?;
         let price = sale.ticket_record(number)?.offer?.price;
         Some(pb::Offer {
             ticket: TicketId::short(number),
-            ticket_type: sale.bearer(&ticket).kind.to_owned(),
+            ticket_type: sale.ticket_class(&ticket).kind.to_owned(),
             seat: Some(pb::SeatRun {
                 section: ticket.place.section.into(),
                 first: ticket.place.seat,
@@ -118,7 +123,7 @@ fn list_offers(
             trip: (ticket.trip).and_then(|trip| crate::inventory::trip_message(sale, trip)),
             price,
             total: sale.resale_total(&ticket, price).unwrap_or(price),
-            is_taken: sale.is_taken(number, now_ms),
+            is_taken: sale.has_pending_resale(number, now_ms),
         })
     });
     Ok(pb::ListOffersResponse {
@@ -131,7 +136,7 @@ fn list_offers(
 fn get_case(
     sale: &Sale,
     message: pb::GetCaseRequest,
-    Reader { partner, .. }: Reader,
+    ReaderIdentity { partner, .. }: ReaderIdentity,
     _: u64,
 ) -> Result<pb::GetCaseResponse, Status> {
     let id = OrderId(parse_id("order_id", &message.order_id)?);
@@ -144,6 +149,7 @@ fn get_case(
     let case = sale.case(id).cloned().unwrap_or_default();
     Ok(pb::GetCaseResponse {
         returned: case.returned,
+        // `at_partner` lists money that the partner handles itself. Its negative amounts are refunds.
         returned_by_partner: case
             .at_partner
             .iter()
@@ -275,6 +281,7 @@ impl AfterSaleService for AfterSale {
     ) -> RpcResult<pb::MakeDealResponse> {
         let partners = self.port.partners()?;
         let message = request.get_mut();
+        // No payment page is needed if the partner has taken the money, or allows only a total of zero.
         let order_to_pay = message
             .order
             .as_mut()
@@ -287,6 +294,7 @@ impl AfterSaleService for AfterSale {
         let result = self.sales.execute(request).await?;
         let seats = output::runs(&result.done.seats);
         let payment = match (result.detail, page) {
+            // Seats in the result mean that the deal is complete, with nothing left to pay.
             _ if !seats.is_empty() => None,
             (Some(AnswerDetail::Payment(payment)), Some(page)) => {
                 Some(page.open(partners, *payment).await?)
@@ -385,7 +393,7 @@ impl AfterSaleService for AfterSale {
         &self,
         request: Request<pb::GetOrderDetailsRequest>,
     ) -> RpcResult<pb::GetOrderDetailsResponse> {
-        let (reader, deadline) = reads::admit(&self.port, Lane::Selling, &request)?;
+        let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         crate::order_details::get(&self.port, request.into_inner(), reader, deadline)
             .await
             .map(Response::new)

@@ -32,6 +32,7 @@ impl Step {
             .finalize();
         let mut key = [0; 16];
         key.copy_from_slice(&digest[..16]);
+        // Keep the 48-bit timestamp, and set the version and variant bits.
         key[..6].copy_from_slice(&base[..6]);
         key[6] = 0x70 | key[6] & 0x0f;
         key[8] = 0x80 | key[8] & 0x3f;
@@ -87,6 +88,7 @@ pub async fn buy<T: Future<Output = Result<Vec<Ticket>, Status>>>(
     let order = GetTicketsRequest {
         event_id,
         order_id: key.clone(),
+        // `draw` asks for the ticket codes as SVG images.
         draw: draw && places as usize <= RENDER_MAX,
         places: Vec::new(),
     };
@@ -102,6 +104,7 @@ pub async fn buy<T: Future<Output = Result<Vec<Ticket>, Status>>>(
 
 /// Returns whether the request itself was rejected, so that a retry would change nothing.
 fn is_final(error: &Status) -> bool {
+    // Only a sale's rejections carry the `retry` key, which advises what to change in a new request.
     let info = error.get_details_error_info();
     info.is_some_and(|info| info.metadata.contains_key("retry"))
         || error.code() == tonic::Code::InvalidArgument

@@ -16,7 +16,7 @@ impl Call {
         }
     }
 
-    pub fn with<T>(&self, message: T) -> Request<T> {
+    pub fn new_request<T>(&self, message: T) -> Request<T> {
         Request::from_parts(self.metadata.clone(), self.extensions.clone(), message)
     }
 }

@@ -1,12 +1,14 @@
 //! `CatalogueService`: events, their offers and their seat maps.
+//!
+//! A caller's API key may be restricted to one organiser. `reader.bound` is that restriction.
 
 use std::sync::Arc;
 
 use domain::ids::SaleId;
-use onsale_engine::archive::ArchiveNote;
+use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::catalogue::{self, InvalidField, Viewer};
 use onsale_engine::routing::EventEntry;
-use onsale_engine::routing::peer::{Reader, peer_request};
+use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
 use onsale_engine::summary::SaleSummary;
 use proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
 use proto::channel::v1::catalogue_service_server::CatalogueService;
@@ -22,7 +24,7 @@ use xxhash_rust::xxh3::xxh3_128;
 use crate::reads::{self, Consistency, Location};
 use crate::seat_map_page::{self, Start};
 use crate::seat_maps::SeatMaps;
-use crate::{Lane, Port, status};
+use crate::{CallCategory, Port, status};
 
 const PAGE_DEFAULT: usize = 100;
 const PAGE_MAX: usize = 1000;
@@ -84,7 +86,7 @@ impl CatalogueService for Catalogue {
         &self,
         request: Request<ListEventsRequest>,
     ) -> Result<Response<ListEventsResponse>, Status> {
-        let (reader, _) = reads::admit(&self.port, Lane::Reporting, &request)?;
+        let (reader, _) = reads::admit(&self.port, CallCategory::Reporting, &request)?;
         let ListEventsRequest {
             page_size,
             page_token,
@@ -118,7 +120,7 @@ impl CatalogueService for Catalogue {
             entries.extend(
                 events
                     .into_iter()
-                    .filter(|event| reader.bound.knows(&event.organiser)),
+                    .filter(|event| reader.bound.can_access(&event.organiser)),
             );
         }
         let has_more = entries.len() > page_size;
@@ -128,7 +130,10 @@ impl CatalogueService for Catalogue {
             _ => String::new(),
         };
         Ok(Response::new(ListEventsResponse {
-            events: entries.into_iter().map(catalogue::described).collect(),
+            events: entries
+                .into_iter()
+                .map(catalogue::event_from_entry)
+                .collect(),
             next_page_token,
         }))
     }
@@ -137,7 +142,7 @@ impl CatalogueService for Catalogue {
         &self,
         request: Request<SearchEventsRequest>,
     ) -> Result<Response<SearchEventsResponse>, Status> {
-        let (reader, _) = reads::admit(&self.port, Lane::Reporting, &request)?;
+        let (reader, _) = reads::admit(&self.port, CallCategory::Reporting, &request)?;
         let viewer = Viewer {
             partner: Some(reader),
             now_ms: match &self.port {
@@ -147,8 +152,9 @@ impl CatalogueService for Catalogue {
             },
         };
         let by_id = !request.get_ref().event_ids.is_empty();
+        // Drafts are hidden from searches, but can be looked up by ID.
         let is_shown = |entry: &EventEntry| {
-            reader.bound.knows(&entry.organiser)
+            reader.bound.can_access(&entry.organiser)
                 && entry
                     .listing
                     .as_ref()
@@ -167,25 +173,33 @@ impl CatalogueService for Catalogue {
         &self,
         request: Request<GetEventRequest>,
     ) -> Result<Response<GetEventResponse>, Status> {
-        let (reader, deadline) = reads::admit(&self.port, Lane::Reporting, &request)?;
+        let (reader, deadline) = reads::admit(&self.port, CallCategory::Reporting, &request)?;
         let message = request.into_inner();
         let sale = SaleId(message.event_id);
-        let replica =
-            match reads::find(&self.port, reader, sale, Consistency::Any, deadline).await? {
-                Location::Local(replica) => replica,
-                Location::Remote(channel) => {
-                    let request = peer_request(message, reader, Some(deadline));
-                    let mut client = CatalogueServiceClient::new(channel);
-                    return reads::await_peer(deadline, client.get_event(request)).await;
-                }
-            };
-        let channel = (reader != Reader::staff()).then_some(reader.channel);
-        let read = replica.read_or_note(
+        let replica = match reads::find_replica(
+            &self.port,
+            reader,
+            sale,
+            Consistency::Any,
+            deadline,
+        )
+        .await?
+        {
+            Location::Local(replica) => replica,
+            Location::Remote(channel) => {
+                let request = peer_request(message, reader, Some(deadline));
+                let mut client = CatalogueServiceClient::new(channel);
+                return reads::await_peer(deadline, client.get_event(request)).await;
+            }
+        };
+        let channel = (reader != ReaderIdentity::staff()).then_some(reader.channel);
+        // An archived sale is answered from its cached note, so that it need not be loaded.
+        let read = replica.read_or_cached(
             move |sale, now_ms| {
                 let summary = SaleSummary::for_channel(sale, channel, now_ms);
                 (summary, sale.rules().test_mode)
             },
-            |note: &ArchiveNote| Some((note.figures.clone(), note.test_mode)),
+            |note: &ArchiveSummary| Some((note.figures.clone(), note.test_mode)),
         );
         let (summary, test_mode) = reads::await_local(deadline, read).await?;
         let event = match self.port.router().event(sale) {
@@ -203,19 +217,26 @@ impl CatalogueService for Catalogue {
         &self,
         request: Request<GetSeatMapRequest>,
     ) -> Result<Response<GetSeatMapResponse>, Status> {
-        let (reader, deadline) = reads::admit(&self.port, Lane::Reporting, &request)?;
+        let (reader, deadline) = reads::admit(&self.port, CallCategory::Reporting, &request)?;
         let message = request.into_inner();
         let sale = SaleId(message.event_id);
-        let replica =
-            match reads::find(&self.port, reader, sale, Consistency::Any, deadline).await? {
-                Location::Local(replica) => replica,
-                Location::Remote(channel) => {
-                    let request = peer_request(message, reader, Some(deadline));
-                    let mut client = CatalogueServiceClient::new(channel)
-                        .max_decoding_message_size(LAYOUT_BYTES_MAX);
-                    return reads::await_peer(deadline, client.get_seat_map(request)).await;
-                }
-            };
+        let replica = match reads::find_replica(
+            &self.port,
+            reader,
+            sale,
+            Consistency::Any,
+            deadline,
+        )
+        .await?
+        {
+            Location::Local(replica) => replica,
+            Location::Remote(channel) => {
+                let request = peer_request(message, reader, Some(deadline));
+                let mut client = CatalogueServiceClient::new(channel)
+                    .max_decoding_message_size(LAYOUT_BYTES_MAX);
+                return reads::await_peer(deadline, client.get_seat_map(request)).await;
+            }
+        };
         let layout = reads::await_local(deadline, replica.layout()).await?;
         let hash = xxh3_128(&layout);
         let etag = format!("{hash:032x}");

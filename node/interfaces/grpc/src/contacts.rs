@@ -2,7 +2,9 @@
 
 use domain::command::{CommandKind, Service};
 use domain::ids::OrderId;
-use onsale_engine::input::{Checkout, Personal as _, Prepared, ToRecord, Violations};
+use onsale_engine::input::{
+    Checkout, EncryptedCommand, HasPersonalData as _, ToRecord, Violations,
+};
 use proto::channel::v1 as pb;
 use tonic::{Request, Status};
 
@@ -11,6 +13,7 @@ use crate::privacy::seal_person;
 use crate::sales::Sales;
 use crate::{Port, status};
 
+/// The log level (version of the replicated log) that the cluster needs for these commands.
 const LEVEL: u32 = CommandKind::DescribeCheckout.about().level;
 
 /// Stores the people that a payment names, if any. The payment starts afterwards, so it never exists without them.
@@ -49,7 +52,7 @@ pub(crate) async fn store(
         let envelope = seal_person(port, call, event_id, person, LEVEL).await?;
         holders.push((*place, envelope));
     }
-    let request = call.with(Prepared {
+    let request = call.new_request(EncryptedCommand {
         event_id,
         key: Some(checkout.key.clone()),
         service: Service::DescribeCheckout {
@@ -70,12 +73,12 @@ pub(crate) async fn send_ticket(
     request: &Request<pb::GiveTicketRequest>,
     recipient: &pb::Contact,
 ) -> Result<u64, Status> {
-    let (message, mut check) = (request.get_ref(), Violations::default());
-    let order = OrderId(check.uuid("order_id", &message.order_id));
-    let place = check.place("place", message.place);
-    let holder = message.person(&mut check);
-    let recipient = check.reachable("recipient", recipient);
-    check.finish(()).map_err(status::bad_request)?;
+    let (message, mut violations) = (request.get_ref(), Violations::default());
+    let order = OrderId(violations.uuid("order_id", &message.order_id));
+    let place = violations.ticket_index("place", message.place);
+    let holder = message.person(&mut violations);
+    let recipient = violations.notification_contact("recipient", recipient);
+    violations.finish(()).map_err(status::bad_request)?;
 
     let (call, event_id) = (Call::new(request), message.event_id);
     let recipient = seal_person(port, &call, event_id, &recipient, LEVEL).await?;
@@ -83,7 +86,7 @@ pub(crate) async fn send_ticket(
         Some(person) => Some(seal_person(port, &call, event_id, person, LEVEL).await?),
         None => None,
     };
-    let request = call.with(Prepared {
+    let request = call.new_request(EncryptedCommand {
         event_id,
         key: Some(message.idempotency_key.to_vec()),
         service: Service::SendTicket {
@@ -101,17 +104,17 @@ pub(crate) async fn send_ticket(
 pub(crate) async fn visitor_command(
     port: &Port,
     request: &Request<pb::JoinRequest>,
-) -> Result<Option<Prepared>, Status> {
-    let (message, mut check) = (request.get_ref(), Violations::default());
+) -> Result<Option<EncryptedCommand>, Status> {
+    let (message, mut violations) = (request.get_ref(), Violations::default());
     let Some(contact) = &message.contact else {
         return Ok(None);
     };
-    let visitor = check.visitor("visitor", &message.visitor);
-    let person = check.reachable("contact", contact);
-    check.finish(()).map_err(status::bad_request)?;
+    let visitor = violations.visitor("visitor", &message.visitor);
+    let person = violations.notification_contact("contact", contact);
+    violations.finish(()).map_err(status::bad_request)?;
     let (call, event_id) = (Call::new(request), message.event_id);
     let contact = Box::pin(seal_person(port, &call, event_id, &person, LEVEL)).await?;
-    Ok(Some(Prepared {
+    Ok(Some(EncryptedCommand {
         event_id,
         key: None,
         service: Service::DescribeVisitor { visitor, contact },

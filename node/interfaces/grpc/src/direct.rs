@@ -46,6 +46,7 @@ where
         if !request.body().is_end_stream() {
             second = request.body_mut().frame().await;
         }
+        // The fast path applies only if nothing follows the message.
         if second.is_none()
             || data(&second).is_some_and(Bytes::is_empty) && request.body().is_end_stream()
         {

@@ -73,7 +73,7 @@ where
         // A successful response has its status in the trailers, not in these headers.
         if let Ok(response) = &mut response
             && let Some(error) = Status::from_header_map(response.headers())
-            && let Some(detailed) = status::of_transport(&error, self.layer.bytes_max)
+            && let Some(detailed) = status::from_transport_error(&error, self.layer.bytes_max)
         {
             // This fails only on text that is invalid in a header, and the text is our own.
             let _ = detailed.add_header(response.headers_mut());

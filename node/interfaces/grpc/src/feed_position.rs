@@ -4,7 +4,7 @@
 use cluster::Cluster;
 use cluster::types::Term;
 use domain::ids::{OrderId, SaleId};
-use domain::{OrderMark, Sale};
+use domain::{OrderCursor, Sale};
 use tonic::Status;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
@@ -12,7 +12,9 @@ use crate::status;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Position {
-    mark: OrderMark,
+    /// The numbers of new orders (`placed`) and later changes (`changed`) read so far, and an epoch (`trials`) that
+    /// changes with a test-data reset or a restore.
+    mark: OrderCursor,
     /// The hash of the history before the mark. Positions from release 0.3 and earlier have none.
     history: Option<u32>,
     /// The term of the last forced takeover or recovery, or 0. Every survivor knows it before any group sells again.
@@ -35,7 +37,7 @@ impl Position {
         let narrow = |number: u64| u32::try_from(number).unwrap_or(u32::MAX);
         match numbers[..] {
             [event_id, trials, placed, changed] if event_id == event.0 => {
-                position.mark = OrderMark {
+                position.mark = OrderCursor {
                     trials: narrow(trials),
                     placed: narrow(placed),
                     changed: narrow(changed),
@@ -52,9 +54,9 @@ impl Position {
         }
     }
 
-    /// Release 0.3 ignores the last part, because it is not a number.
+    /// Formats the position. Release 0.3 ignores the last part, because it is not a number.
     pub fn encode(self, SaleId(event): SaleId) -> String {
-        let OrderMark {
+        let OrderCursor {
             trials,
             placed,
             changed,
@@ -67,8 +69,10 @@ impl Position {
     pub fn is_known_to(self, sale: &Sale) -> bool {
         let is_same_history = match self.history {
             Some(hash) => hash == self.hash_before(self.mark, sale),
+            // An old position has no hash, so it is trusted only if there has never been a takeover.
             None => self.takeover == 0,
         };
+        // The start of the feed is always valid. Otherwise, an empty read must leave the mark unchanged.
         self.mark.placed == 0
             || (is_same_history && sale.orders_after(self.mark, 0).next == self.mark)
     }
@@ -78,7 +82,7 @@ impl Position {
         let from = if self.is_known_to(sale) {
             self.mark
         } else {
-            OrderMark::default()
+            OrderCursor::default()
         };
         let updates = sale.orders_after(from, limit);
         self.history = Some(self.hash_before(updates.next, sale));
@@ -88,7 +92,7 @@ impl Position {
 
     /// Hashes the takeover term and the last order before `mark`. The order reveals a rewind that happened outside
     /// Onsale, such as a return to a disk snapshot.
-    fn hash_before(self, mark: OrderMark, sale: &Sale) -> u32 {
+    fn hash_before(self, mark: OrderCursor, sale: &Sale) -> u32 {
         let last = mark.placed.checked_sub(1).and_then(|it| sale.nth_order(it));
         xxh3_64_with_seed(&last.map_or(0, |id| id.0).to_le_bytes(), self.takeover) as u32
     }
@@ -106,7 +110,7 @@ mod tests {
     use super::*;
 
     /// Reads the feed of a sale that has these orders.
-    fn follow(text: &str, takeover: Term, orders: &[u128]) -> (Vec<u128>, String) {
+    fn read_feed(text: &str, takeover: Term, orders: &[u128]) -> (Vec<u128>, String) {
         let sections = vec![SectionPlan::General {
             capacity: 9,
             category: 0,
@@ -139,15 +143,18 @@ mod tests {
 
     #[test]
     fn feed_restarts_unless_the_position_belongs_to_its_history() {
-        let (_, stored) = follow("", 0, &[1, 2]);
+        let (_, stored) = read_feed("", 0, &[1, 2]);
+        // Both positions follow the second order. The literal is in the old format, without a hash.
         for text in [stored.as_str(), "7.0.2.0"] {
-            assert_eq!(follow(text, 0, &[1, 2, 3]).0, [3]);
-            assert_eq!(follow(text, 0, &[1]).0, [1]);
-            let (orders, next) = follow(text, 2_000, &[1, 2]);
+            assert_eq!(read_feed(text, 0, &[1, 2, 3]).0, [3]);
+            // The feed restarts if orders were lost, and once after a takeover (here in term 2,000).
+            assert_eq!(read_feed(text, 0, &[1]).0, [1]);
+            let (orders, next) = read_feed(text, 2_000, &[1, 2]);
             assert_eq!(orders, [1, 2]);
-            assert_eq!(follow(&next, 2_000, &[1, 2, 3]).0, [3]);
+            assert_eq!(read_feed(&next, 2_000, &[1, 2, 3]).0, [3]);
         }
-        assert_eq!(follow(&stored, 0, &[1, 4, 5]).0, [1, 4, 5]);
-        assert_eq!(follow("7.0.2.1", 0, &[1, 2]).0, [1, 2]);
+        // It also restarts if the second order differs, or the position counts a change that never happened.
+        assert_eq!(read_feed(&stored, 0, &[1, 4, 5]).0, [1, 4, 5]);
+        assert_eq!(read_feed("7.0.2.1", 0, &[1, 2]).0, [1, 2]);
     }
 }

@@ -7,7 +7,7 @@ use std::future::{Ready, ready};
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
-use cluster::components::Certified;
+use cluster::components::ClientIdentity;
 use futures::future::Either;
 use onsale_auth::{Authenticator, Caller, Refused, Verified};
 use onsale_engine::shedding::Shedder;
@@ -23,7 +23,7 @@ use crate::status;
 pub fn identify<B>(auth: &Authenticator, request: &http::Request<B>) -> Result<Caller, Refused> {
     let header = request.headers().get(http::header::AUTHORIZATION);
     match (header, request.extensions().get()) {
-        (None, Some(Certified::Key(key_id))) => auth.certified_partner(key_id),
+        (None, Some(ClientIdentity::Key(key_id))) => auth.certified_partner(key_id),
         _ => auth.partner(header.and_then(|value| value.to_str().ok())),
     }
 }
@@ -36,7 +36,7 @@ fn admit<B>(
 ) -> Result<Caller, Status> {
     let Guard { auth, shedder } = guard;
     let caller = match request.headers().get(http::header::AUTHORIZATION) {
-        Some(header) => auth.repeat_partner(header.as_bytes(), last_verified),
+        Some(header) => auth.partner_cached(header.as_bytes(), last_verified),
         None => identify(auth, request),
     };
     let caller = caller.map_err(status::unauthenticated)?;
@@ -96,7 +96,7 @@ where
     }
 
     fn call(&mut self, mut request: http::Request<Q>) -> Self::Future {
-        if let Some(policy) = Method::of(request.uri().path()).policy() {
+        if let Some(policy) = Method::from_path(request.uri().path()).policy() {
             match admit(&self.guard, &mut self.last_verified, &request, policy) {
                 Ok(caller) => request.extensions_mut().insert(caller),
                 Err(error) => return Either::Right(ready(Ok(error.into_http()))),

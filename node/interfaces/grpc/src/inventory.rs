@@ -1,4 +1,7 @@
 //! Answers `GetInventory` and `GetGroup` from a sale, and converts tickets' trips and entry periods to messages.
+//!
+//! A *line* is a transport route. Each of its coaches has one section for each *leg* between adjacent stops, and a
+//! *trip* covers consecutive legs. A *group* is a set of buyers whose orders stand only if enough of them join in time.
 
 use domain::after_sale::GroupStage;
 use domain::ids::{ChannelId, PartnerId, SaleId};
@@ -14,22 +17,22 @@ use proto::channel::v1::seats_service_client::SeatsServiceClient;
 use tonic::{Request, Response, Status};
 
 use crate::reads::{self, Consistency, Location};
-use crate::{Lane, Port, output, status};
+use crate::{CallCategory, Port, output, status};
 
 pub(crate) async fn get(
     port: &Port,
     request: Request<pb::GetInventoryRequest>,
 ) -> Result<Response<pb::GetInventoryResponse>, Status> {
-    let (reader, deadline) = reads::admit(port, Lane::Selling, &request)?;
+    let (reader, deadline) = reads::admit(port, CallCategory::Selling, &request)?;
     let message = request.into_inner();
-    let mut check = Violations::default();
+    let mut violations = Violations::default();
     let options = PurchaseOptions {
-        trip: read_trip(message.trip.as_ref(), &mut check),
+        trip: read_trip(message.trip.as_ref(), &mut violations),
         ..PurchaseOptions::default()
     };
-    check.finish(()).map_err(status::bad_request)?;
+    violations.finish(()).map_err(status::bad_request)?;
     let sale = SaleId(message.event_id);
-    let replica = match reads::find(port, reader, sale, Consistency::Any, deadline).await? {
+    let replica = match reads::find_replica(port, reader, sale, Consistency::Any, deadline).await? {
         Location::Local(replica) => replica,
         Location::Remote(channel) => {
             let request = peer_request(message, reader, Some(deadline));
@@ -65,6 +68,7 @@ fn offers(
     let available = sale.availability(channel, trip, now_ms);
     let mut sections: Vec<pb::SectionOffer> = available.into_iter().map(offer).collect();
     describe(inventory, &mut sections);
+    // A coach is offered under the section of the trip's first leg, which lists the sections of all its legs.
     if let Some((line, trip)) = line.zip(trip) {
         for coach in &line.coaches {
             let legs = coach.iter().take(trip.to.into()).skip(trip.from.into());
@@ -121,15 +125,16 @@ pub(crate) fn group(
     partner: PartnerId,
     now_ms: u64,
 ) -> Result<pb::GetGroupResponse, Status> {
-    let mut check = Violations::default();
-    let name = check.line("group", &message.group);
-    check.finish(()).map_err(status::bad_request)?;
-    let name = actors::spelling::group_name(sale, partner, &name).unwrap_or(name);
+    let mut violations = Violations::default();
+    let name = violations.text_line("group", &message.group);
+    violations.finish(()).map_err(status::bad_request)?;
+    let name = actors::normalization::group_name(sale, partner, &name).unwrap_or(name);
     let group = sale.group(partner, &name, now_ms);
     let group = group.ok_or_else(|| status::rejected(Rejection::UnknownGroup, now_ms))?;
     let state = match group.stage {
         GroupStage::Waiting => pb::GroupState::Waiting,
         GroupStage::Complete => pb::GroupState::Complete,
+        // The group did not fill up in time.
         GroupStage::LetGo => pb::GroupState::LetGo,
     };
     Ok(pb::GetGroupResponse {
@@ -150,6 +155,7 @@ pub(crate) fn entry_period(
     section: u16,
     ticket_type: &str,
 ) -> Option<pb::EntryPeriod> {
+    // An empty list of sections or types means that the rule applies to all.
     let rules = sale.policy().entry.ways.iter().filter(|rule| {
         let is_type = |name: &String| name.eq_ignore_ascii_case(ticket_type);
         (rule.sections.is_empty() || rule.sections.contains(&section))
@@ -157,6 +163,7 @@ pub(crate) fn entry_period(
     });
     let from_ms = rules.clone().map(|rule| rule.from_ms).min().unwrap_or(0);
     let ends = rules.map(|rule| rule.until_ms);
+    // 0 means no end, so it counts as the latest.
     let until_ms = ends.max_by_key(|at_ms| (*at_ms == 0, *at_ms)).unwrap_or(0);
     let add_ons = &sale.inventory().additions;
     let is_add_on = add_ons.iter().any(|it| it.section == section);

@@ -57,10 +57,10 @@ use domain::ids::{ChannelId, PartnerId, SaleId};
 use onsale_auth::challenge::{Challenge, ProofOfWork};
 use onsale_auth::pass::PassKeys;
 use onsale_auth::risk::{RiskScorer, Rules};
-use onsale_auth::{Authenticator, Bound, Caller, Joins, RateLimit};
-use onsale_engine::gateway::{Entry, Gateway};
+use onsale_auth::{Authenticator, Caller, JoinLimiter, OrganiserScope, RateLimit};
+use onsale_engine::gateway::{EntryPoint, Gateway};
 use onsale_engine::routing::Router;
-use onsale_engine::routing::peer::{READER, Reader};
+use onsale_engine::routing::peer::{READER_HEADER, ReaderIdentity};
 use onsale_engine::shedding::Shedder;
 use onsale_engine::trace::{CallSpan, Tracer};
 use onsale_engine::wait_times::WaitTimes;
@@ -70,9 +70,12 @@ use tonic::{Request, Status};
 
 /// The conversion of partners' bytes into command records, exposed so that it can be fuzzed without a node.
 pub mod records {
-    pub use crate::session::split::{CutOff, ForSale, Splitter, count};
+    pub use crate::session::split::{SaleBatch, Splitter, TruncatedCall, count};
     pub use onsale_auth::pass::NoPassKeys;
-    pub use onsale_engine::input::{Stamp, ToRecord};
+    pub use onsale_engine::input::{CallerIdentity, ToRecord};
+
+    #[doc(hidden)] // Former names, kept for compatibility.
+    pub use self::{CallerIdentity as Stamp, SaleBatch as ForSale, TruncatedCall as CutOff};
 }
 
 pub use self::config::{Config, PartnerConfig};
@@ -81,6 +84,9 @@ pub use self::server::{ServeFailure, for_peers, serve};
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::Port as Entrance;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::CallCategory as Lane;
 
 /// The state that all services on the partner port share. Cheap to clone.
 #[derive(Clone)]
@@ -92,7 +98,7 @@ pub struct Partners {
     probe_limit: Arc<RateLimit<PartnerId>>,
     /// Limits the rate at which session calls are refused.
     refusal_limit: Arc<RateLimit<PartnerId>>,
-    joins: Arc<Joins>,
+    joins: Arc<JoinLimiter>,
     shedder: Arc<Shedder>,
     pass_keys: Arc<dyn PassKeys>,
     risk: Arc<dyn RiskScorer>,
@@ -126,14 +132,14 @@ impl Partners {
             report_limit: Arc::new(RateLimit::per_second(config.reports_per_s)),
             refusal_limit: Arc::new(RateLimit::per_second(config.refusals_per_s)),
             probe_limit: Arc::new(RateLimit::per_second(probe::CALLS_PER_S)),
-            joins: Arc::new(Joins::new(config.joins)),
+            joins: Arc::new(JoinLimiter::new(config.joins)),
             shedder: Arc::new(Shedder::new(gateway.clone())),
             risk: Arc::new(Rules::new(config.risk)),
             challenge: Arc::new(ProofOfWork),
             pass_keys,
             config: Arc::new(config),
             auth,
-            gateway: gateway.entered_by(Entry::Unary),
+            gateway: gateway.with_entry_point(EntryPoint::Unary),
             router,
             clock: wall,
             shutdown,
@@ -169,13 +175,14 @@ impl Partners {
 
     /// Reports another organiser's event as unknown if the caller is restricted to one organiser.
     fn check_visible(&self, caller: &Caller, sale: SaleId) -> Result<(), Status> {
-        let bound = caller.bound();
+        // The organiser to which the caller is restricted. The default is unrestricted.
+        let bound = caller.organiser_scope();
         let is_visible = || {
             self.router
                 .event(sale)
-                .is_some_and(|event| bound.knows(&event.organiser))
+                .is_some_and(|event| bound.can_access(&event.organiser))
         };
-        if bound == Bound::default() || is_visible() {
+        if bound == OrganiserScope::default() || is_visible() {
             Ok(())
         } else {
             Err(status::failed(FailureReason::UnknownEvent, 0))
@@ -189,7 +196,7 @@ impl Partners {
         self.report_limit
             .check(caller.partner, 1)
             .map_err(status::over_limit)?;
-        if self.gateway.is_crowded() {
+        if self.gateway.is_over_half_full() {
             Err(status::failed(
                 FailureReason::Busy,
                 self.config.busy_retry_ms,
@@ -207,7 +214,7 @@ fn call_span<T>(request: &Request<T>) -> Option<Arc<CallSpan>> {
 
 /// The purpose of a call, which selects its rate limit and its priority under load.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Lane {
+pub enum CallCategory {
     Selling,
     Reporting,
 }
@@ -234,24 +241,28 @@ impl Port {
     }
 
     /// Admits a read, and returns the partner for which it is made.
-    fn reader<T>(&self, lane: Lane, request: &Request<T>) -> Result<Reader, Status> {
+    fn admit_reader<T>(
+        &self,
+        lane: CallCategory,
+        request: &Request<T>,
+    ) -> Result<ReaderIdentity, Status> {
         match self {
             Port::Partners(partners) => {
                 let caller = match lane {
-                    Lane::Selling => partners.admit(request)?,
-                    Lane::Reporting => partners.admit_report(request)?,
+                    CallCategory::Selling => partners.admit(request)?,
+                    CallCategory::Reporting => partners.admit_report(request)?,
                 };
-                Ok(Reader::of(&caller))
+                Ok(ReaderIdentity::of(&caller))
             }
             Port::Peers(_) => request
                 .metadata()
-                .get(READER)
+                .get(READER_HEADER)
                 .and_then(|value| value.to_str().ok()?.split_once('/'))
                 .and_then(|(partner, channel)| {
-                    Some(Reader {
+                    Some(ReaderIdentity {
                         partner: PartnerId(partner.parse().ok()?),
                         channel: ChannelId(channel.parse().ok()?),
-                        bound: Bound::default(),
+                        bound: OrganiserScope::default(),
                     })
                 })
                 .ok_or_else(|| Status::unauthenticated("the forwarded request has no partner ID")),

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use cluster::components::{Accepted, Certified};
+use cluster::components::{ClientIdentity, InboundConnection};
 use futures::future::Either;
 use futures::{FutureExt as _, Stream, StreamExt as _};
 use hyper::body::Incoming;
@@ -43,7 +43,7 @@ const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(10);
 pub async fn serve<S>(
     partners: &Partners,
     service: S,
-    incoming: impl Stream<Item = std::io::Result<Accepted>>,
+    incoming: impl Stream<Item = std::io::Result<InboundConnection>>,
 ) where
     S: Service<Request<Incoming>, Response = Response<Body>, Error = Infallible>
         + Clone
@@ -51,6 +51,7 @@ pub async fn serve<S>(
         + 'static,
     S::Future: Send,
 {
+    // Each connection holds a receiver, so this both signals the shutdown and shows when all have ended.
     let closing = watch::Sender::new(());
     let mut incoming = Box::pin(incoming.take_until(shutdown(partners)));
     while let Some(accepted) = incoming.next().await {
@@ -61,10 +62,10 @@ pub async fn serve<S>(
         };
         let (service, certified) = (RefCell::new(service.clone()), io.certified.clone());
         let executor = Executor::default();
-        let announcer = executor.clone();
+        let call_executor = executor.clone();
         let calls = service_fn(move |mut request: Request<Incoming>| {
-            announcer.announce(Method::of(request.uri().path()).is_short());
-            if matches!(certified, Certified::Key(_)) {
+            call_executor.set_next_is_short(Method::from_path(request.uri().path()).is_short());
+            if matches!(certified, ClientIdentity::Key(_)) {
                 request.extensions_mut().insert(certified.clone());
             }
             let limit = deadline::header_timeout(request.headers());
@@ -139,13 +140,13 @@ struct PendingPreface {
 
 /// A connection from the injected listener, counted while it is open.
 struct Connection {
-    io: Accepted,
+    io: InboundConnection,
     preface: Option<PendingPreface>,
     metrics: Arc<RpcMetrics>,
 }
 
 impl Connection {
-    fn open(io: Accepted, metrics: &Arc<RpcMetrics>) -> Connection {
+    fn open(io: InboundConnection, metrics: &Arc<RpcMetrics>) -> Connection {
         metrics.observe_connect();
         let deadline = Box::pin(tokio::time::sleep(PREFACE_TIMEOUT));
         Connection {

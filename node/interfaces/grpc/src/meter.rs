@@ -76,14 +76,14 @@ impl Meter {
         parent: Option<&http::HeaderValue>,
         request: &http::Request<B>,
     ) -> Option<Arc<CallSpan>> {
-        if !method.is_partners() {
+        if !method.is_partner_rpc() {
             return None;
         }
         let is_authenticated = || identify(&self.auth, request).is_ok();
         let state = || request.headers().get(STATE_HEADER)?.to_str().ok();
         let parent = parent.and_then(|value| value.to_str().ok());
         self.tracer
-            .call_of(method.label(), parent, state, is_authenticated)
+            .start_authenticated_call(method.label(), parent, state, is_authenticated)
     }
 }
 
@@ -118,7 +118,7 @@ where
     }
 
     fn call(&mut self, mut request: http::Request<Q>) -> Self::Future {
-        let method = Method::of(request.uri().path());
+        let method = Method::from_path(request.uri().path());
         let parent = request.headers().get(&TRACE_PARENT).cloned();
         let span = self.meter.trace(method, parent.as_ref(), &request);
         if let Some(span) = &span {
@@ -158,6 +158,7 @@ where
             meter.metrics.observe_answer(meter.method, elapsed);
             // A successful response has its status in the trailers.
             let code = Status::from_header_map(response.headers()).map_or(Code::Ok, |s| s.code());
+            // A stream that opened successfully is counted later, when it ends.
             let is_open_stream = code == Code::Ok && meter.method.is_stream();
             meter.code = (!is_open_stream).then_some(code);
             let method = meter.method.label();
@@ -177,7 +178,7 @@ where
 
 /// Ends the span, and adds its `traceparent` to the response headers.
 fn end_span(span: &CallSpan, code: Code, headers: &mut http::HeaderMap) {
-    span.note("rpc.grpc.status_code", Value::Number(code as u64));
+    span.set_attribute("rpc.grpc.status_code", Value::Number(code as u64));
     if let Ok(parent) = http::HeaderValue::try_from(span.traceparent()) {
         headers.insert(TRACE_HEADER, parent);
     }

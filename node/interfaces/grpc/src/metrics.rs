@@ -73,7 +73,7 @@ impl Method {
     const HEALTH: Method = Method(PARTNER_METHODS.len());
     const OTHER: Method = Method(METHOD_COUNT - 1);
 
-    pub fn of(path: &str) -> Method {
+    pub fn from_path(path: &str) -> Method {
         match PARTNER_METHODS.iter().position(|it| it.path == path) {
             Some(index) => Method(index),
             None if path == HEALTH_PATH => Method::HEALTH,
@@ -87,7 +87,7 @@ impl Method {
     }
 
     /// Returns whether the method belongs to a partner service.
-    pub fn is_partners(self) -> bool {
+    pub fn is_partner_rpc(self) -> bool {
         self.0 < PARTNER_METHODS.len()
     }
 
@@ -129,7 +129,7 @@ impl Method {
 
 /// The encoding of calls in a session: packed bytes, or nested protobuf messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Form {
+pub enum CallEncoding {
     Packed,
     Nested,
 }
@@ -243,10 +243,10 @@ impl RpcMetrics {
         self.session_messages.inc();
     }
 
-    pub fn observe_session_calls(&self, form: Form, calls: usize) {
+    pub fn observe_session_calls(&self, form: CallEncoding, calls: usize) {
         let counter = match form {
-            Form::Packed => &self.packed_calls,
-            Form::Nested => &self.nested_calls,
+            CallEncoding::Packed => &self.packed_calls,
+            CallEncoding::Nested => &self.nested_calls,
         };
         counter.inc_by(calls as u64);
     }
@@ -266,14 +266,14 @@ mod tests {
         labels.sort_unstable();
         labels.dedup();
         assert_eq!(labels.len(), METHOD_COUNT, "{labels:?}");
-        let label = |path| Method::of(path).label();
+        let label = |path| Method::from_path(path).label();
         assert_eq!(
             label("/onsale.channel.v1.SeatsService/GetSeats"),
             "get_seats"
         );
         assert_eq!(label(HEALTH_PATH), "health");
         assert_eq!(label("/a.b/C"), "other");
-        let session = Method::of("/onsale.channel.v1.SessionService/Session");
+        let session = Method::from_path("/onsale.channel.v1.SessionService/Session");
         assert!(session.is_stream() && !Method::HEALTH.is_stream());
     }
 
@@ -287,7 +287,10 @@ mod tests {
             metrics.observe_end(method, Some(Code::from_i32(number)));
         };
         for number in 0..500_000 {
-            count(Method::of(&format!("/odd.v{number}/Call{number}")), number);
+            count(
+                Method::from_path(&format!("/odd.v{number}/Call{number}")),
+                number,
+            );
         }
         for method in (0..METHOD_COUNT).map(Method) {
             (0..17).for_each(|code| count(method, code));
@@ -296,6 +299,7 @@ mod tests {
             .encode_to_string(&registry.gather())
             .expect("is text");
         let series = text.lines().filter(|line| !line.starts_with('#')).count();
+        // Each method has 17 status counters, 15 histogram series and a gauge. The rest is a margin.
         assert!(series <= METHOD_COUNT * 34 + 10, "{series}");
     }
 

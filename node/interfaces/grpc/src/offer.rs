@@ -5,7 +5,7 @@ use domain::ids::{ChannelId, SaleId};
 use domain::inventory::Inventory;
 use domain::price::TicketType;
 use domain::vault::Term;
-use onsale_engine::archive::ArchiveNote;
+use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::catalogue;
 use onsale_engine::offer::Offer;
 use onsale_engine::providers::built_in;
@@ -19,7 +19,7 @@ use xxhash_rust::xxh3::xxh3_128;
 
 use crate::reads::{self, Consistency, Location};
 use crate::seat_maps::SeatMaps;
-use crate::{Lane, Partners, Port, status};
+use crate::{CallCategory, Partners, Port, status};
 
 /// The names in a `SeatMap`. Decoding it skips the seats.
 #[derive(Clone, PartialEq, prost::Message)]
@@ -41,11 +41,12 @@ pub(crate) async fn get(
     seat_maps: &SeatMaps,
     request: Request<pb::GetOfferRequest>,
 ) -> Result<pb::GetOfferResponse, Status> {
-    let (reader, deadline) = reads::admit(port, Lane::Selling, &request)?;
+    let (reader, deadline) = reads::admit(port, CallCategory::Selling, &request)?;
     let mut message = request.into_inner();
     let cached_etag = std::mem::take(&mut message.if_none_match);
     let id = SaleId(message.event_id);
-    let (event, mut offer) = match reads::find(port, reader, id, Consistency::Any, deadline).await?
+    let (event, mut offer) = match reads::find_replica(port, reader, id, Consistency::Any, deadline)
+        .await?
     {
         Location::Remote(channel) => {
             let request = peer_request(message, reader, Some(deadline));
@@ -56,14 +57,15 @@ pub(crate) async fn get(
         }
         Location::Local(replica) => {
             let (channel, skip_archive) = (reader.channel, message.skip_archive);
-            let read = replica.read_or_note(
+            // With `skip_archive`, an archived sale is not loaded: its cached note gives a summary without tickets.
+            let read = replica.read_or_cached(
                 move |sale, now_ms| {
                     let tickets = Offer::of(sale, channel, now_ms);
                     let offer = from_sale(sale, channel, now_ms);
                     let summary = SaleSummary::for_channel(sale, Some(channel), now_ms);
                     (summary, Some((tickets, offer)))
                 },
-                move |note: &ArchiveNote| skip_archive.then(|| (note.figures.clone(), None)),
+                move |note: &ArchiveSummary| skip_archive.then(|| (note.figures.clone(), None)),
             );
             let (summary, parts) = reads::await_local(deadline, read).await?;
             let offer = if let Some((tickets, mut offer)) = parts {
@@ -187,17 +189,19 @@ fn add_names(offer: &mut pb::SaleOffer, names: PlanNames) {
 
 /// Adds the parts that depend on the configuration of the node that the partner called.
 fn add_node_settings(offer: &mut pb::SaleOffer, event: &pb::Event, partners: &Partners) {
+    // Offer the event's payment providers, except those that an operator has suspended ("held off") or that lack the
+    // currency. `live_account()` is `None` for a sandbox.
     let (providers, wallets) = (&partners.config.providers, &partners.config.wallets);
     let providers = providers.of_event(SaleId(event.event_id));
     // A configured sandbox replaces the built-in one.
-    let sandbox = (event.test_mode && providers.iter().all(|it| it.real().is_some()))
+    let sandbox = (event.test_mode && providers.iter().all(|it| it.live_account().is_some()))
         .then_some((built_in::NAME, "sandbox"));
     let configured = providers
         .iter()
-        .filter(|it| !it.is_held_off())
+        .filter(|it| !it.is_manually_disabled())
         .filter_map(|provider| {
             let name = provider.name.as_str();
-            match provider.real() {
+            match provider.live_account() {
                 Some(account) => Some((name, account.kind_for(&offer.currency)?)),
                 None => Some((name, "sandbox")),
             }
@@ -214,16 +218,21 @@ fn add_node_settings(offer: &mut pb::SaleOffer, event: &pb::Event, partners: &Pa
         .chain(std::mem::take(&mut offer.providers))
         .collect();
     let clock = &partners.clock;
+    // After a jump in the host's clock, log time (`confirmed_ms`) lags until the jump is confirmed. Meanwhile, hide
+    // bank transfer (the only method with a nonzero `pay_within_ms`) if its deadline is unreliable and there is an
+    // alternative.
     if offer.providers.len() > 1 && !clock.is_confirmed() {
         // The deadline of a bank transfer is in log time, so the buyer could be shown a date that is too close or past.
         let gap_ms = clock.now_ms().saturating_sub(clock.confirmed_ms());
         // Confirming the clock postpones that deadline, which must not move it past the event's start.
         let starts_ms = u64::try_from(event.starts_at_ms).unwrap_or(0);
-        let is_useful = |within_ms: u64| {
+        let has_reliable_deadline = |within_ms: u64| {
             let wait = clock.confirmed_ms()..clock.now_ms().saturating_add(within_ms);
             within_ms == 0 || (gap_ms < within_ms / 2 && !wait.contains(&starts_ms))
         };
-        offer.providers.retain(|it| is_useful(it.pay_within_ms));
+        offer
+            .providers
+            .retain(|it| has_reliable_deadline(it.pay_within_ms));
     }
     let notifier = &partners.config.notifier;
     offer.sends_email &= notifier.sends_email(&event.organiser, &offer.paper_carriers);

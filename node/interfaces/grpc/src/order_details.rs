@@ -1,4 +1,7 @@
 //! `GetOrderDetails`: everything that a buyer's order page shows beside the tickets, in one read.
+//!
+//! Personal data is stored in the sale's *vault*, as numbered entries that each hold an encrypted *envelope*. An
+//! order's *case* is its after-sale record, and `gathering` is its state in group buying.
 
 use std::sync::Arc;
 
@@ -7,13 +10,13 @@ use domain::command::TicketActions;
 use domain::ids::{OrderId, PartnerId, SaleId};
 use domain::price::List;
 use domain::rejection::Rejection;
-use domain::season::Standing;
+use domain::season::SeasonStatus;
 use domain::vault::Envelope;
 use domain::{Feature, Sale, Ticket};
 use onsale_api::privacy::Person;
 use onsale_api::text::id_text;
 use onsale_engine::privacy::Decryptor;
-use onsale_engine::routing::peer::{Reader, peer_request};
+use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
 use proto::channel::v1 as pb;
 use proto::channel::v1::after_sale_service_client::AfterSaleServiceClient;
 use tokio::time::Instant;
@@ -38,7 +41,7 @@ struct EncryptedDetails {
 pub(crate) async fn get(
     port: &Port,
     message: pb::GetOrderDetailsRequest,
-    reader: Reader,
+    reader: ReaderIdentity,
     deadline: Instant,
 ) -> Result<pb::GetOrderDetailsResponse, Status> {
     let event_id = message.event_id;
@@ -47,7 +50,7 @@ pub(crate) async fn get(
         return Err(status::upgrade_unfinished(Feature::OrderDetails.level()));
     }
     let sale = SaleId(event_id);
-    let location = reads::find(port, reader, sale, Consistency::Leader, deadline).await?;
+    let location = reads::find_replica(port, reader, sale, Consistency::Leader, deadline).await?;
     let mut details = match location {
         Location::Remote(channel) => {
             let mut leader = AfterSaleServiceClient::new(channel);
@@ -62,7 +65,8 @@ pub(crate) async fn get(
                 EncryptedDetails::read(sale, event_id, id, reader.partner, actions_at_ms)
             });
             let encrypted = reads::await_local(deadline, linearizable(&replica, read)).await?;
-            let decryptor = Decryptor::clear(port.router().master_file(), event_id);
+            // `unmasked` means that the decrypted data is not masked.
+            let decryptor = Decryptor::unmasked(port.router().master_file(), event_id);
             encrypted
                 .and_then(|it| it.decrypt(&decryptor))
                 .map_err(|reason| status::rejected(reason, 0))?
@@ -70,6 +74,7 @@ pub(crate) async fn get(
     };
     if let Port::Partners(partners) = port {
         let config = &partners.config;
+        // The receipt from a destination that ships paper tickets is a tracking number.
         let shipments = details
             .receipts
             .iter()
@@ -99,7 +104,8 @@ impl EncryptedDetails {
         let case = sale.case(id).cloned().unwrap_or_default();
         let tickets = sale.tickets(id).unwrap_or_default();
         let envelope = |number: Option<u32>| sale.vault().envelope(number).cloned();
-        let entry = |number: Option<u32>| {
+        // Returns the public ID of a vault entry, or an empty string if there is none or it was erased.
+        let entry_id = |number: Option<u32>| {
             number
                 .filter(|_| envelope(number).is_some())
                 .map(|it| format!("{event_id}.{it}"))
@@ -125,13 +131,13 @@ impl EncryptedDetails {
                 can_exchange,
                 can_give,
                 can_resell,
-                recipient_entry: entry(recipient(ticket)),
+                recipient_entry: entry_id(recipient(ticket)),
                 recipient_url: String::new(),
             }
         });
         let season = sale
             .season(id)
-            .filter(|season| season.standing != Standing::Unsold);
+            .filter(|season| season.standing != SeasonStatus::Unsold);
         let details = pb::GetOrderDetailsResponse {
             order: Some(orders::order_message(
                 order,
@@ -141,7 +147,7 @@ impl EncryptedDetails {
             payment: sale
                 .payment(id)
                 .and_then(|_| actors::codec::payment::status(sale, id, partner).ok()),
-            contact_entry: entry(case.contact),
+            contact_entry: entry_id(case.contact),
             tickets: actions.collect(),
             invoices: invoices(sale, event_id, id),
             email_changes: case.email_changes,
@@ -176,7 +182,7 @@ impl EncryptedDetails {
 
     fn decrypt(self, decryptor: &Decryptor) -> Result<pb::GetOrderDetailsResponse, Rejection> {
         let decrypt = |envelope: Option<Arc<Envelope>>| {
-            envelope.map(|it| decryptor.open(Some(&it))).transpose()
+            envelope.map(|it| decryptor.decrypt(Some(&it))).transpose()
         };
         let mut details = self.details;
         details.contact = decrypt(self.contact)?.map(contact);
@@ -218,6 +224,7 @@ fn invoices(sale: &Sale, event_id: u64, order: OrderId) -> Vec<pb::Invoice> {
         let taxes = amounts.by_rate().into_iter();
         pb::Invoice {
             id: id(index),
+            // A document refers to the latest invoice before it.
             refers_to: documents[..index]
                 .iter()
                 .rposition(|it| !it.is_credit_note())

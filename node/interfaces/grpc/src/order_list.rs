@@ -12,8 +12,8 @@ use domain::Feature;
 use domain::rejection::Rejection;
 use domain::vault::Origin;
 use futures::future::join_all;
-use onsale_engine::privacy_search::{Entry, Search, TOGETHER};
-use onsale_engine::routing::peer::{Reader, is_rejected_with};
+use onsale_engine::privacy_search::{CONCURRENT_EVENTS, Entry, Search};
+use onsale_engine::routing::peer::{ReaderIdentity, is_rejected_with};
 use proto::channel::v1 as pb;
 use tonic::{Request, Status};
 
@@ -32,10 +32,10 @@ pub(crate) async fn list(
     }
     let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
     let query = privacy::parse_query(request.get_ref().person.as_ref(), caller.partner)?;
-    let (router, reader) = (Arc::clone(&partners.router), Reader::of(&caller));
+    let (router, reader) = (Arc::clone(&partners.router), ReaderIdentity::of(&caller));
     let search = Search::new(
         router,
-        |organiser| reader.bound.knows(organiser),
+        |organiser| reader.bound.can_access(organiser),
         Some(caller.partner),
         deadline,
     );
@@ -48,8 +48,10 @@ pub(crate) async fn list(
     let entries: BTreeSet<String> = findings.entries().map(Entry::id).collect();
     let mut pending = first_orders(findings.entries().collect());
     let (mut examined, mut orders) = (BTreeSet::new(), Vec::new());
+    // Read the pending orders in concurrent batches, each order once. The successors of an exchanged order join the
+    // list.
     while !pending.is_empty() && examined.len() < EXAMINED_MAX {
-        let count = TOGETHER.min(EXAMINED_MAX - examined.len());
+        let count = CONCURRENT_EVENTS.min(EXAMINED_MAX - examined.len());
         let mut batch = pending.split_off(pending.len().saturating_sub(count));
         batch.retain(|order| examined.insert(order.clone()));
         let mut reads = Vec::new();
@@ -108,6 +110,7 @@ fn listed_orders(
         .contact
         .iter()
         .filter(|_| entries.contains(&details.contact_entry));
+    // Each item is (gift's position in the order, URL, ticket count). Position 0 stands for the buyer's own order.
     let own = own.map(|contact| (0, &contact.order_url, details.tickets.len() as u32));
     let gifts = details
         .tickets

@@ -7,11 +7,11 @@ use cluster::Cluster;
 use domain::Feature;
 use domain::ids::{OrderId, SaleId};
 use domain::order::Order;
-use domain::sale::{OrderEnding, OrderHistory, Priced, Sale};
+use domain::sale::{OrderEnding, OrderHistory, PriceWithList, Sale};
 use futures::stream::BoxStream;
 use futures::{StreamExt as _, TryStreamExt as _};
 use onsale_api::prices::price_message;
-use onsale_engine::routing::peer::{Reader, peer_request};
+use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
 use proto::channel::v1::sales_service_client::SalesServiceClient;
 use proto::channel::v1::{
     GetOrderResponse, NamedSeats, OrderState, Price, PricePart, WatchOrdersRequest,
@@ -26,7 +26,7 @@ use crate::metrics::Method;
 use crate::reads::{self, Consistency, Location};
 use crate::seats::until_ended;
 use crate::stream_end::stream_end;
-use crate::{Lane, Port, deadline, output, staleness};
+use crate::{CallCategory, Port, deadline, output, staleness};
 
 /// The maximum number of orders that are scanned for one message.
 const SCAN_LIMIT: usize = 500;
@@ -38,14 +38,14 @@ const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(5);
 pub type Orders = BoxStream<'static, Result<WatchOrdersResponse, Status>>;
 
 pub async fn watch(port: &Port, request: Request<WatchOrdersRequest>) -> Result<Orders, Status> {
-    let reader = port.reader(Lane::Reporting, &request)?;
+    let reader = port.admit_reader(CallCategory::Reporting, &request)?;
     let event_id = request.get_ref().event_id;
     let end = stream_end(port, Method::WATCH_ORDERS, &request, event_id)?;
     let deadline = deadline::for_call(request.metadata(), port.timeout())?;
     let message = request.into_inner();
     let sale = SaleId(event_id);
     let position = Position::parse(sale, &message.position, port.router().cluster())?;
-    let mut location = reads::find(port, reader, sale, Consistency::Any, deadline).await?;
+    let mut location = reads::find_replica(port, reader, sale, Consistency::Any, deadline).await?;
     // This replica may only be behind, which is no reason to send all orders again.
     if let Location::Local(replica) = &location
         && !message.position.is_empty()
@@ -55,7 +55,7 @@ pub async fn watch(port: &Port, request: Request<WatchOrdersRequest>) -> Result<
         )
         .await?
     {
-        location = reads::find(port, reader, sale, Consistency::Leader, deadline).await?;
+        location = reads::find_replica(port, reader, sale, Consistency::Leader, deadline).await?;
     }
     let orders = match location {
         Location::Local(replica) => {
@@ -64,7 +64,7 @@ pub async fn watch(port: &Port, request: Request<WatchOrdersRequest>) -> Result<
                 cluster: port.router().cluster().cloned(),
                 due: Instant::now(),
             });
-            until_ended(follow(replica, reader, position, heartbeat), stale)
+            until_ended(poll_orders(replica, reader, position, heartbeat), stale)
         }
         Location::Remote(channel) => {
             let request = peer_request(message, reader, None);
@@ -98,9 +98,10 @@ impl Heartbeat {
     }
 }
 
-fn follow(
+/// Polls the replica, and streams the partner's orders after `position`.
+fn poll_orders(
     replica: SaleHandle,
-    reader: Reader,
+    reader: ReaderIdentity,
     position: Position,
     heartbeat: Option<Heartbeat>,
 ) -> Orders {
@@ -120,6 +121,7 @@ fn follow(
                         .filter(|order| order.partner == reader.partner)?;
                     Some((order, extras(sale, *id)))
                 });
+                // The stream has caught up if the replica is current and a further read would not move the position.
                 let caught_up = is_confirmed && next.advance(sale, 1).1 == next;
                 (orders.collect::<Vec<_>>(), next, caught_up)
             });
@@ -208,7 +210,7 @@ fn ending_message(ending: OrderEnding) -> proto::channel::v1::OrderEnding {
 
 /// The data for an order's message that the sale stores outside the order.
 pub(crate) struct OrderExtras {
-    priced: Option<Priced>,
+    priced: Option<PriceWithList>,
     /// The amount that the buyer paid above face value in a resale.
     premium: i64,
     history: OrderHistory,

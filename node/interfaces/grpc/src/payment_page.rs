@@ -29,7 +29,8 @@ pub struct Page {
     provider: Option<Arc<Provider>>,
     pub(crate) event_id: u64,
     options: PageOptions,
-    /// How far the provider's time is ahead of log time, while the clock is provisional.
+    /// How far real time, which the provider uses, is ahead of the sale's log time. It is nonzero only while a jump in
+    /// the host's clock is unconfirmed.
     gap_ms: u64,
 }
 
@@ -96,8 +97,9 @@ impl Page {
         }
         let provider = violations.finish(provider)?.ok_or_else(Vec::new)?;
         provider.name.as_str().clone_into(&mut request.provider);
-        // Nodes of earlier releases can neither read such a link nor find its payment at Stripe.
-        if provider.real().is_some()
+        // Describe the purchase on the page of a real (not sandbox) provider, but only after the upgrade: nodes of
+        // earlier releases can neither read such a link nor find its payment at Stripe.
+        if provider.live_account().is_some()
             && Feature::PaymentDescriptions.is_active_at(partners.router.log_level())
         {
             options.purchase = purchase(request, partners);
@@ -113,9 +115,9 @@ impl Page {
     /// Fails if an operator has suspended the provider by opening its circuit breaker.
     pub fn check_available(&self) -> Result<(), Status> {
         if let Some(provider) = &self.provider
-            && provider.is_held_off()
+            && provider.is_manually_disabled()
         {
-            return Err(status::provider_held_off(provider.name.as_str()));
+            return Err(status::provider_suspended(provider.name.as_str()));
         }
         Ok(())
     }
@@ -139,6 +141,7 @@ impl Page {
         let money = Money::new(&payment.currency, payment.amount);
         let terms = providers::terms(id, money, payment.started_at_ms);
         let mut options = Cow::Borrowed(&self.options);
+        // Complete the purchase description, if `new` started one.
         if options.purchase != Purchase::default() {
             let purchase = &mut options.to_mut().purchase;
             purchase.tickets = payment.ticket_count;
@@ -152,7 +155,7 @@ impl Page {
         if payment.pay_until_ms > 0 {
             payment.pay_until_ms += self.gap_ms;
         }
-        let page = provider.page(terms, payment.pay_until_ms, &options);
+        let page = provider.checkout_url(terms, payment.pay_until_ms, &options);
         payment.url = page.unwrap_or_else(|| {
             let provider = provider.name.as_str();
             let (amount, currency) = (payment.amount, &payment.currency);
@@ -190,10 +193,10 @@ fn purchase(request: &StartPaymentRequest, partners: &Partners) -> Purchase {
     if let Some(entry) = partners.router.event(SaleId(request.event_id)) {
         let event = Performance::of(&entry);
         purchase.event = event.title(&purchase.language).to_owned();
-        purchase.fall_back_on(event.title("en"));
+        purchase.set_fallback_descriptor(event.title("en"));
         purchase.date = event
             .starts_at_ms
-            .map(|at_ms| event.zone.show(at_ms))
+            .map(|at_ms| event.zone.format_time(at_ms))
             .unwrap_or_default();
     }
     purchase

@@ -8,7 +8,7 @@ use actors::codec::payment;
 use domain::Feature;
 use domain::ids::{OrderId, SaleId};
 use domain::rejection::Rejection;
-use onsale_engine::routing::peer::{Reader, is_rejected_with, peer_request};
+use onsale_engine::routing::peer::{ReaderIdentity, is_rejected_with, peer_request};
 use proto::channel::v1::payments_service_client::PaymentsServiceClient;
 use proto::channel::v1::payments_service_server::PaymentsService;
 use proto::channel::v1::{
@@ -22,7 +22,7 @@ use tonic::{Request, Response, Status};
 use crate::payment_page::Page;
 use crate::reads::{self, Consistency, Location};
 use crate::sales::{Sales, parse_id};
-use crate::{Lane, Port, contacts, status};
+use crate::{CallCategory, Port, contacts, status};
 
 #[derive(Clone)]
 pub struct Payments {
@@ -42,13 +42,15 @@ impl Payments {
     async fn read(
         &self,
         message: GetPaymentRequest,
-        reader: Reader,
+        reader: ReaderIdentity,
         deadline: Instant,
     ) -> Result<Payment, Status> {
         let id = OrderId(parse_id("order_id", &message.order_id)?);
         let sale = SaleId(message.event_id);
         let replica =
-            match reads::find(&self.port, reader, sale, Consistency::Leader, deadline).await? {
+            match reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline)
+                .await?
+            {
                 Location::Local(replica) => replica,
                 Location::Remote(channel) => {
                     let request = peer_request(message, reader, Some(deadline));
@@ -58,7 +60,7 @@ impl Payments {
                 }
             };
         let read = async {
-            replica.prove().await?;
+            replica.read_barrier().await?;
             let read = replica.read(move |sale| payment::status(sale, id, reader.partner));
             read.await
         };
@@ -76,6 +78,8 @@ impl PaymentsService for Payments {
         let partners = self.port.partners()?;
         let may_be_free = request.get_ref().provider.is_empty()
             && Feature::FreeCheckout.is_active_at(partners.router.log_level());
+        // `page` stays an `Err` if there is no provider. That error is reported only if the order turns out not to be
+        // free.
         let page = match Page::new(request.get_mut(), partners) {
             Ok(page) => page.check_available().map(|()| Ok(page))?,
             // Without a provider, the sale accepts only a total of zero.
@@ -131,7 +135,7 @@ impl PaymentsService for Payments {
         &self,
         request: Request<GetPaymentRequest>,
     ) -> Result<Response<GetPaymentResponse>, Status> {
-        let (reader, deadline) = reads::admit(&self.port, Lane::Selling, &request)?;
+        let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let payment = self.read(request.into_inner(), reader, deadline).await?;
         Ok(Response::new(GetPaymentResponse {
             payment: Some(payment),

@@ -2,9 +2,9 @@
 
 use domain::PriceList;
 use domain::ids::{BuyerId, ChannelId, SaleId};
-use domain::price::{FeePer, PurchaseOptions, Skip, Spot, Step, TICKETS_MAX};
+use domain::price::{FeePer, PriceLocation, PurchaseOptions, Skip, Step, TICKETS_MAX};
 use domain::rejection::Rejection;
-use domain::sale::Enquiry;
+use domain::sale::QuoteQuery;
 use onsale_api::prices::{price_message, skip_reason};
 use onsale_engine::input::{Violations, read_buyer, read_trip, read_types};
 use onsale_engine::offer::Offer;
@@ -18,7 +18,7 @@ use proto::channel::v1::{
 use tonic::{Request, Response, Status};
 
 use crate::reads::{self, Consistency, Location};
-use crate::{Lane, Port, status};
+use crate::{CallCategory, Port, status};
 
 #[derive(Clone)]
 pub struct Prices(pub(crate) Port);
@@ -29,17 +29,18 @@ impl PricesService for Prices {
         &self,
         request: Request<GetPriceListRequest>,
     ) -> Result<Response<GetPriceListResponse>, Status> {
-        let (reader, deadline) = reads::admit(&self.0, Lane::Reporting, &request)?;
+        let (reader, deadline) = reads::admit(&self.0, CallCategory::Reporting, &request)?;
         let message = request.into_inner();
         let sale = SaleId(message.event_id);
-        let replica = match reads::find(&self.0, reader, sale, Consistency::Any, deadline).await? {
-            Location::Local(replica) => replica,
-            Location::Remote(channel) => {
-                let request = peer_request(message, reader, Some(deadline));
-                let mut client = PricesServiceClient::new(channel);
-                return reads::await_peer(deadline, client.get_price_list(request)).await;
-            }
-        };
+        let replica =
+            match reads::find_replica(&self.0, reader, sale, Consistency::Any, deadline).await? {
+                Location::Local(replica) => replica,
+                Location::Remote(channel) => {
+                    let request = peer_request(message, reader, Some(deadline));
+                    let mut client = PricesServiceClient::new(channel);
+                    return reads::await_peer(deadline, client.get_price_list(request)).await;
+                }
+            };
         let read = replica.read_now(move |sale, now_ms| {
             (sale.price_list(), Offer::of(sale, reader.channel, now_ms))
         });
@@ -47,6 +48,7 @@ impl PricesService for Prices {
         let (version, price_list) =
             price_list.ok_or_else(|| status::rejected(Rejection::NoPrices, 0))?;
         let mut list = list_message(version, &price_list, reader.channel);
+        // Add the all-in price, which includes fees, to each base price that is on offer.
         for (listed, offered) in list.categories.iter_mut().zip(offer.categories()) {
             for price in &mut listed.prices {
                 let all_in = offered
@@ -63,7 +65,7 @@ impl PricesService for Prices {
         &self,
         request: Request<QuoteTicketsRequest>,
     ) -> Result<Response<QuoteTicketsResponse>, Status> {
-        let (reader, deadline) = reads::admit(&self.0, Lane::Selling, &request)?;
+        let (reader, deadline) = reads::admit(&self.0, CallCategory::Selling, &request)?;
         let message = request.into_inner();
         let QuoteInput {
             spots,
@@ -71,14 +73,15 @@ impl PricesService for Prices {
             buyer,
         } = parse_quote(&message).map_err(status::bad_request)?;
         let sale = SaleId(message.event_id);
-        let replica = match reads::find(&self.0, reader, sale, Consistency::Any, deadline).await? {
-            Location::Local(replica) => replica,
-            Location::Remote(channel) => {
-                let request = peer_request(message, reader, Some(deadline));
-                let mut client = PricesServiceClient::new(channel);
-                return reads::await_peer(deadline, client.quote_tickets(request)).await;
-            }
-        };
+        let replica =
+            match reads::find_replica(&self.0, reader, sale, Consistency::Any, deadline).await? {
+                Location::Local(replica) => replica,
+                Location::Remote(channel) => {
+                    let request = peer_request(message, reader, Some(deadline));
+                    let mut client = PricesServiceClient::new(channel);
+                    return reads::await_peer(deadline, client.quote_tickets(request)).await;
+                }
+            };
         let channel = reader.channel;
         let quote = replica.read_with_options(options, move |sale, now_ms, options| {
             let mut skipped = Vec::new();
@@ -87,7 +90,7 @@ impl PricesService for Prices {
                     skipped.push((rule, reason));
                 }
             };
-            let enquiry = Enquiry {
+            let enquiry = QuoteQuery {
                 now_ms,
                 partner: reader.partner,
                 channel,
@@ -100,15 +103,16 @@ impl PricesService for Prices {
         });
         let quote = reads::await_local(deadline, quote).await?;
         let (priced, mut skipped) = quote.map_err(|reason| status::rejected(reason, 0))?;
-        let limits = &priced.by.list.limits;
+        // `limits` are the price list's rules, and a rule's `who` says which buyers qualify.
+        let rules = &priced.by.list.limits;
         // The name of a rule must not reveal its promo code to a buyer who has not entered it.
         skipped.retain(|(rule, reason)| {
-            let rule = &limits[usize::from(*rule)];
+            let rule = &rules[usize::from(*rule)];
             let codes = &rule.who.codes;
             *reason != Skip::NotOpen || codes.binary_search(&rule.id.to_uppercase()).is_err()
         });
         let skipped = skipped.into_iter().map(|(rule, reason)| SkippedRule {
-            name: limits[usize::from(rule)].id.clone(),
+            name: rules[usize::from(rule)].id.clone(),
             reason: skip_reason(reason).into(),
         });
         Ok(Response::new(QuoteTicketsResponse {
@@ -120,7 +124,7 @@ impl PricesService for Prices {
 
 struct QuoteInput {
     /// The category and section of each ticket.
-    spots: Vec<Spot>,
+    spots: Vec<PriceLocation>,
     options: PurchaseOptions,
     buyer: BuyerId,
 }
@@ -128,35 +132,40 @@ struct QuoteInput {
 fn parse_quote(
     message: &QuoteTicketsRequest,
 ) -> Result<QuoteInput, Vec<tonic_types::FieldViolation>> {
-    let mut check = Violations::default();
+    let mut violations = Violations::default();
     let (mut spots, mut options) = (Vec::new(), PurchaseOptions::default());
     for (index, line) in message.lines.iter().take(TICKETS_MAX + 1).enumerate() {
         let field = format!("lines[{index}]");
         let Some(tickets) = &line.tickets else {
-            check.add(&field, "must specify tickets");
+            violations.add(&field, "must specify tickets");
             continue;
         };
         let category = u16::try_from(line.category).unwrap_or_else(|_| {
-            check.add(&field, "there is no such category");
+            violations.add(&field, "there is no such category");
             0
         });
-        let section = (line.section).map(|section| check.section(&field, section));
+        let section = (line.section).map(|section| violations.section(&field, section));
         let line_types = std::slice::from_ref(tickets);
         let next = options.tickets.len();
-        read_types(line_types, &field, &mut options.tickets, &mut check);
+        read_types(line_types, &field, &mut options.tickets, &mut violations);
         let count = options.tickets.get(next).map_or(0, |it| it.count);
         if spots.len() <= TICKETS_MAX {
-            let spot = Spot { category, section };
+            let spot = PriceLocation { category, section };
             spots.extend(std::iter::repeat_n(spot, count.into()));
         }
     }
     if !(1..=TICKETS_MAX).contains(&spots.len()) {
-        check.add("lines", format!("must contain 1 to {TICKETS_MAX} tickets"));
+        violations.add("lines", format!("must contain 1 to {TICKETS_MAX} tickets"));
     }
-    read_buyer(&message.codes, &message.member, &mut options, &mut check);
-    options.trip = read_trip(message.trip.as_ref(), &mut check);
-    let buyer = BuyerId(check.padded("buyer", &message.buyer));
-    check.finish(QuoteInput {
+    read_buyer(
+        &message.codes,
+        &message.member,
+        &mut options,
+        &mut violations,
+    );
+    options.trip = read_trip(message.trip.as_ref(), &mut violations);
+    let buyer = BuyerId(violations.padded_key("buyer", &message.buyer));
+    violations.finish(QuoteInput {
         spots,
         options,
         buyer,

@@ -1,4 +1,6 @@
 //! Encrypts ("seals") the personal data in partners' requests, and serves the rpcs that export and erase it.
+//!
+//! A *subject* is the person whom the data is about. Each stored record of a person is an *entry*.
 
 use std::sync::Arc;
 
@@ -10,8 +12,8 @@ use domain::vault::Envelope;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use onsale_api::privacy::{Criterion, Field, Person, receipt};
 use onsale_auth::Caller;
-use onsale_engine::input::{Personal, Sealed, Violations};
-use onsale_engine::privacy_search::{self, Findings, Search, SearchFailure, TOGETHER};
+use onsale_engine::input::{HasPersonalData, Violations, WithEnvelope};
+use onsale_engine::privacy_search::{self, CONCURRENT_EVENTS, Findings, Search, SearchFailure};
 use proto::channel::v1 as pb;
 use proto::channel::v1::FailureReason;
 use proto::channel::v1::person::KnownBy;
@@ -41,20 +43,20 @@ pub(crate) fn search_error(failure: SearchFailure) -> Status {
 }
 
 /// Seals the person in a request. A malformed request stays unsealed, and is refused later with all its violations.
-pub(crate) async fn seal<M: Personal>(
+pub(crate) async fn seal<M: HasPersonalData>(
     port: &Port,
     request: Request<M>,
-) -> Result<Request<Sealed<M>>, Status> {
-    let mut check = Violations::default();
-    let person = request.get_ref().person(&mut check);
-    let Ok(Some(person)) = check.finish(person) else {
-        return Ok(request.map(|message| Sealed(message, None)));
+) -> Result<Request<WithEnvelope<M>>, Status> {
+    let mut violations = Violations::default();
+    let person = request.get_ref().person(&mut violations);
+    let Ok(Some(person)) = violations.finish(person) else {
+        return Ok(request.map(|message| WithEnvelope(message, None)));
     };
     let event_id = request.get_ref().event_id();
     let call = Call::new(&request);
     let level = Feature::PersonalData.level();
     let envelope = seal_person(port, &call, event_id, &person, level).await?;
-    Ok(request.map(|message| Sealed(message, Some(envelope))))
+    Ok(request.map(|message| WithEnvelope(message, Some(envelope))))
 }
 
 /// Seals a person for a command that needs this log level.
@@ -69,10 +71,10 @@ pub(crate) async fn seal_person(
     if partners.router.log_level() < level {
         return Err(status::upgrade_unfinished(level));
     }
-    let caller = partners.caller(&call.with(()))?;
+    let caller = partners.caller(&call.new_request(()))?;
     partners.check_visible(&caller, SaleId(event_id))?;
     let router = Arc::clone(&partners.router);
-    let envelope = privacy_search::seal(router, (event_id, caller.partner), person).await;
+    let envelope = privacy_search::encrypt_person(router, (event_id, caller.partner), person).await;
     envelope.map_err(|reason| status::rejected(reason, 0))
 }
 
@@ -91,12 +93,12 @@ pub(crate) fn parse_query(
         }
         None => return Err(bad_field("person", "is missing")),
     };
-    let mut check = Violations::default();
-    let text = check.line("person", text);
+    let mut violations = Violations::default();
+    let text = violations.text_line("person", text);
     if text.is_empty() {
-        check.add("person", "must not be empty");
+        violations.add("person", "must not be empty");
     }
-    check
+    violations
         .finish(Criterion::Text(field, text))
         .map_err(status::bad_request)
 }
@@ -128,16 +130,20 @@ impl<'a> SubjectCall<'a> {
         let partners = partners(port)?;
         let caller = partners.admit_report(request)?;
         let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
-        let (query, bound) = (parse_query(person, caller.partner)?, caller.bound());
+        let (query, bound) = (
+            parse_query(person, caller.partner)?,
+            caller.organiser_scope(),
+        );
         let router = Arc::clone(&partners.router);
         let search = Search::new(
             router,
-            |organiser| bound.knows(organiser),
+            |organiser| bound.can_access(organiser),
             Some(caller.partner),
             deadline,
         );
+        // A partner does not see the entries that staff added to its orders.
         let findings = search
-            .without_staffs()
+            .without_staff_entries()
             .find(&query)
             .await
             .map_err(search_error)?;
@@ -169,7 +175,10 @@ impl<'a> SubjectCall<'a> {
             let (log_index, _) = status::into_result(answer, self.partners.clock.now_ms())?;
             Ok((event_id, log_index))
         });
-        results.buffer_unordered(TOGETHER).try_collect().await
+        results
+            .buffer_unordered(CONCURRENT_EVENTS)
+            .try_collect()
+            .await
     }
 }
 
@@ -178,9 +187,10 @@ pub(crate) async fn export(
     request: Request<pb::ExportSubjectRequest>,
 ) -> Result<pb::ExportSubjectResponse, Status> {
     let call = SubjectCall::find(port, &request, request.get_ref().person.as_ref()).await?;
-    call.send(call.findings.readings()).await?;
+    // The access is recorded in the audit log before any data is returned.
+    call.send(call.findings.audit_commands()).await?;
     let entries = call.findings.entries().map(|entry| {
-        let (order, place) = entry.given_for();
+        let (order, place) = entry.order_and_position();
         pb::PersonalEntry {
             entry: entry.id(),
             event_id: entry.event_id,
@@ -192,7 +202,7 @@ pub(crate) async fn export(
                 .map_or_else(Vec::new, |order| order.0.to_be_bytes().to_vec())
                 .into(),
             place: place.unwrap_or(0),
-            texts: entry.person.given(),
+            texts: entry.person.non_empty_fields(),
         }
     });
     Ok(pb::ExportSubjectResponse {
@@ -209,15 +219,21 @@ pub(crate) async fn erase(
     // Some events may already have erased their part, so every failure from here on is an unknown outcome.
     let mut commits = Vec::new();
     for round in call.findings.erasures(router) {
-        commits.extend(call.send(round).await.map_err(|_| status::unknown())?);
+        commits.extend(
+            call.send(round)
+                .await
+                .map_err(|_| status::unknown_outcome())?,
+        );
     }
-    let indexes = privacy_search::indexes(router, &call.findings, &commits);
+    // The receipt holds the erasure's log indexes, with which `GetErasure` checks its progress.
+    let indexes = privacy_search::scrub_indexes(router, &call.findings, &commits);
     Ok(pb::EraseSubjectResponse {
         erased: call.findings.entries().len() as u32,
-        receipt: receipt::write(&indexes.map_err(|_| status::unknown())?),
+        receipt: receipt::write(&indexes.map_err(|_| status::unknown_outcome())?),
     })
 }
 
+/// Reports which nodes have removed ("scrubbed") the erased data from their disks, and which have yet to.
 pub(crate) fn erasure(
     port: &Port,
     request: &Request<pb::GetErasureRequest>,

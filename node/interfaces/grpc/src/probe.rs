@@ -11,13 +11,13 @@ use domain::ids::{IdempotencyKey, SaleId};
 use futures::future::try_join_all;
 use onsale_engine::gateway::boxed;
 use onsale_engine::routing::Router;
-use onsale_engine::routing::peer::{Reader, peer_request};
+use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
 use proto::channel::v1::sales_service_client::SalesServiceClient;
 use proto::channel::v1::{FailureReason, ProbeSalesRequest};
 use tokio::time::Instant;
 use tonic::{Code, Request, Status};
 
-use crate::{Lane, Port, deadline, reads, status};
+use crate::{CallCategory, Port, deadline, reads, status};
 
 /// The rate limit for each partner. Probes do not count against its other limits.
 pub const CALLS_PER_S: u32 = 100;
@@ -29,7 +29,7 @@ const EVENTS_SEARCHED: usize = 1000;
 struct Probe<'a> {
     router: &'a dyn Router,
     cluster: &'a Cluster,
-    reader: Reader,
+    reader: ReaderIdentity,
     key: IdempotencyKey,
     deadline: Instant,
 }
@@ -46,9 +46,9 @@ pub async fn run(
                 .probe_limit
                 .check(caller.partner, 1)
                 .map_err(status::over_limit)?;
-            Reader::of(&caller)
+            ReaderIdentity::of(&caller)
         }
-        Port::Peers(_) => port.reader(Lane::Selling, request)?,
+        Port::Peers(_) => port.admit_reader(CallCategory::Selling, request)?,
     };
     let router: &dyn Router = port.router().as_ref();
     let probe = Probe {
@@ -61,6 +61,7 @@ pub async fn run(
     if matches!(port, Port::Partners(_)) {
         return reads::await_peer(probe.deadline, probe.check_all()).await;
     }
+    // This is a forwarded probe, so check only the groups that it names.
     let groups: Vec<GroupId> = request
         .metadata()
         .get_all(GROUP)
@@ -124,7 +125,7 @@ impl Probe<'_> {
         Ok(())
     }
 
-    /// Returns the event that is least likely to be archived.
+    /// Returns the event that is least likely to be archived: one without a date, or else the one that starts last.
     fn latest_event(&self, group: GroupId) -> Option<SaleId> {
         let map = self.cluster.map();
         let newest = map.sales.values().rev().take(EVENTS_SEARCHED);

@@ -11,7 +11,7 @@ use proto::channel::v1::{
 };
 use tonic::{Request, Status};
 
-use crate::{Lane, Port, reads, status};
+use crate::{CallCategory, Port, reads, status};
 
 pub fn get(
     port: &Port,
@@ -66,7 +66,7 @@ fn organiser<T>(
     request: &Request<T>,
     event_id: u64,
 ) -> Result<(Arc<Map>, String), Status> {
-    let (reader, _) = reads::admit(port, Lane::Reporting, request)?;
+    let (reader, _) = reads::admit(port, CallCategory::Reporting, request)?;
     let router = port.router();
     let map = router
         .cluster()
@@ -80,12 +80,12 @@ fn organiser<T>(
     }
     let event = router
         .event(SaleId(event_id))
-        .filter(|event| reader.bound.knows(&event.organiser));
+        .filter(|event| reader.bound.can_access(&event.organiser));
     let event = event.ok_or_else(|| status::failed(FailureReason::UnknownEvent, 0))?;
     Ok((map, event.organiser))
 }
 
-/// Returns the organiser whose profile stands for the whole cluster.
+/// Returns the cluster's only organiser, or an empty name if there are several or none.
 pub(crate) fn default_organiser(map: &Map) -> &str {
     let organisers = map.sales.values().map(|sale| &sale.organiser);
     let organisers = organisers.filter(|name| !name.is_empty());

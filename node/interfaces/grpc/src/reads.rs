@@ -5,15 +5,15 @@ use std::time::Duration;
 use actors::SaleHandle;
 use actors::sale::ReadFailure;
 use domain::ids::SaleId;
-use onsale_auth::Bound;
+use onsale_auth::OrganiserScope;
 use onsale_engine::gateway::PeerChannel;
-use onsale_engine::routing::Owner;
-use onsale_engine::routing::peer::Reader;
+use onsale_engine::routing::LeaderLocation;
+use onsale_engine::routing::peer::ReaderIdentity;
 use proto::channel::v1::FailureReason;
 use tokio::time::Instant;
 use tonic::{Request, Status};
 
-use crate::{Lane, Port, deadline, status};
+use crate::{CallCategory, Port, deadline, status};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Consistency {
@@ -34,9 +34,9 @@ pub enum Location {
 const RETRY_DELAY: Duration = Duration::from_millis(50);
 
 /// Finds a replica to read from, waiting for a leader until the deadline.
-pub async fn find(
+pub async fn find_replica(
     port: &Port,
-    reader: Reader,
+    reader: ReaderIdentity,
     sale: SaleId,
     consistency: Consistency,
     deadline: Instant,
@@ -44,25 +44,30 @@ pub async fn find(
     let router = port.router();
     let is_peer = matches!(port, Port::Peers(_));
     let event = router.event(sale);
+    // `bound` is the organiser to which the caller is restricted. The default is unrestricted.
     let is_visible = match &event {
-        Some(event) => reader.bound.knows(&event.organiser),
+        Some(event) => reader.bound.can_access(&event.organiser),
         // A replica may know of a sale before this node's map does.
-        None => reader.bound == Bound::default() && router.replica(sale).is_some(),
+        None => reader.bound == OrganiserScope::default() && router.replica(sale).is_some(),
     };
     if !is_visible {
         return Err(status::failed(FailureReason::UnknownEvent, 0));
     }
     loop {
         let replica = router.replica(sale);
+        // A forwarded read is served here whatever its consistency, because the sender has already chosen this node.
         if let Some(replica) = &replica
             && (consistency == Consistency::Any || is_peer)
             && router.has_caught_up(replica)
         {
             return Ok(Location::Local(replica.clone()));
         }
+        // Otherwise, use the sale's leader (`keeper`). A read is never forwarded twice.
         match (router.keeper(sale), replica) {
-            (Owner::Here, Some(replica)) => return Ok(Location::Local(replica)),
-            (Owner::There(channel), _) if !is_peer => return Ok(Location::Remote(channel)),
+            (LeaderLocation::Here, Some(replica)) => return Ok(Location::Local(replica)),
+            (LeaderLocation::There(channel), _) if !is_peer => {
+                return Ok(Location::Remote(channel));
+            }
             _ => {}
         }
         if is_peer || Instant::now() + RETRY_DELAY >= deadline {
@@ -75,10 +80,10 @@ pub async fn find(
 /// Admits a read, and returns its caller and deadline.
 pub fn admit<T>(
     port: &Port,
-    lane: Lane,
+    lane: CallCategory,
     request: &Request<T>,
-) -> Result<(Reader, Instant), Status> {
-    let reader = port.reader(lane, request)?;
+) -> Result<(ReaderIdentity, Instant), Status> {
+    let reader = port.admit_reader(lane, request)?;
     let deadline = deadline::for_call(request.metadata(), port.timeout())?;
     Ok((reader, deadline))
 }

@@ -9,11 +9,11 @@ use actors::sale::ReadFailure;
 use domain::ids::{HoldId, OrderId, PartnerId, SaleId};
 use domain::outcome::{Done, SeatRuns};
 use domain::rejection::Rejection;
-use domain::sale::HoldNow;
+use domain::sale::HoldLookup;
 use onsale_api::prices::price_message;
 use onsale_auth::bugs::{Bug, planted};
-use onsale_engine::input::{self, Stamp, ToRecord, Violations};
-use onsale_engine::routing::peer::{Reader, peer_request};
+use onsale_engine::input::{self, CallerIdentity, ToRecord, Violations};
+use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
 use onsale_engine::seat_names::SeatNames;
 use proto::channel::v1::sales_service_client::SalesServiceClient;
 use proto::channel::v1::sales_service_server::SalesService;
@@ -29,7 +29,7 @@ use tonic::{Request, Response, Status};
 
 use crate::orders::{self, order_message};
 use crate::reads::{self, Consistency, Location};
-use crate::{Lane, Port, deadline, output, status, unary};
+use crate::{CallCategory, Port, deadline, output, status, unary};
 
 /// A partner's request that the sale has executed successfully.
 pub(crate) struct Executed<M> {
@@ -38,7 +38,7 @@ pub(crate) struct Executed<M> {
     pub done: Done,
     pub detail: Option<AnswerDetail>,
     /// The caller, for follow-up reads.
-    pub reader: Reader,
+    pub reader: ReaderIdentity,
     pub deadline: Instant,
 }
 
@@ -74,10 +74,10 @@ impl Sales {
         })
     }
 
-    /// Returns the price of a hold that was just placed. The hold stands even if its price cannot be read.
+    /// Returns the price of a hold that was just placed. The hold stays valid even if its price cannot be read.
     async fn price(
         &self,
-        reader: Reader,
+        reader: ReaderIdentity,
         event_id: u64,
         hold_id: &bytes::Bytes,
         places: SeatRuns,
@@ -85,7 +85,7 @@ impl Sales {
     ) -> Option<Price> {
         let sale = SaleId(event_id);
         let id = HoldId(parse_id("hold_id", hold_id).ok()?);
-        match reads::find(&self.port, reader, sale, Consistency::Leader, deadline).await {
+        match reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline).await {
             Ok(Location::Local(replica)) => {
                 let priced =
                     replica.read(move |sale| sale.reported_price(id, reader.partner, &places));
@@ -102,6 +102,7 @@ impl Sales {
                 let mut client = SalesServiceClient::new(channel);
                 let response = reads::await_peer(deadline, client.get_hold(request)).await;
                 let response = response.ok()?.into_inner();
+                // If the hold's seats have changed since, its price no longer belongs to this response.
                 response
                     .price
                     .filter(|_| response.seats == output::runs(&places))
@@ -122,8 +123,9 @@ impl Sales {
         let message = request.into_inner();
         let mut record = Vec::with_capacity(128);
         let keys = partners.pass_keys.as_ref();
-        input::encode(&message, Stamp::of(&caller), keys, &mut record)
-            .map_err(status::not_taken)?;
+        input::encode(&message, CallerIdentity::of(&caller), keys, &mut record)
+            .map_err(status::invalid_input)?;
+        // During an upgrade, refuse commands that need a newer version ("level") of the log than the cluster has.
         let min_level = record::split(&record).map_or(0, |(header, _)| header.level());
         let level = partners.router.log_level();
         if min_level > level {
@@ -140,7 +142,7 @@ impl Sales {
             log_index,
             done,
             detail,
-            reader: Reader::of(&caller),
+            reader: ReaderIdentity::of(&caller),
             deadline,
         })
     }
@@ -280,13 +282,15 @@ impl SalesService for Sales {
         &self,
         request: Request<GetHoldRequest>,
     ) -> Result<Response<GetHoldResponse>, Status> {
-        let (reader, deadline) = reads::admit(&self.port, Lane::Selling, &request)?;
+        let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let message = request.into_inner();
         let id = HoldId(parse_id("hold_id", &message.hold_id)?);
         let name_seats = message.name_seats;
         let sale = SaleId(message.event_id);
         let replica =
-            match reads::find(&self.port, reader, sale, Consistency::Leader, deadline).await? {
+            match reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline)
+                .await?
+            {
                 Location::Local(replica) => replica,
                 Location::Remote(channel) => {
                     let request = peer_request(message, reader, Some(deadline));
@@ -295,16 +299,16 @@ impl SalesService for Sales {
                 }
             };
         let read = replica.read_now(move |sale, now_ms| {
-            let hold = sale.hold_now(id);
+            let hold = sale.look_up_hold(id);
             let details = match &hold {
-                HoldNow::Held(hold) => Some(hold::Unlabelled::read(sale, hold, now_ms)),
-                HoldNow::Ordered(_) | HoldNow::Gone(_) => None,
+                HoldLookup::Held(hold) => Some(hold::Unlabelled::read(sale, hold, now_ms)),
+                HoldLookup::Ordered(_) | HoldLookup::Gone(_) => None,
             };
             (hold, details)
         });
         let is_caller = |partner: PartnerId| partner == reader.partner;
         match reads::await_local(deadline, linearizable(&replica, read)).await? {
-            (HoldNow::Held(hold), Some(details)) if is_caller(hold.partner) => {
+            (HoldLookup::Held(hold), Some(details)) if is_caller(hold.partner) => {
                 let seats = self
                     .seat_names(name_seats, &replica, &hold.seats, deadline)
                     .await?;
@@ -313,13 +317,13 @@ impl SalesService for Sales {
                     .await?;
                 Ok(Response::new(details.with_labels(seats, &places)))
             }
-            (HoldNow::Ordered(order), _) if is_caller(order.partner) => {
-                Err(status::ordered(order.id))
+            (HoldLookup::Ordered(order), _) if is_caller(order.partner) => {
+                Err(status::already_ordered(order.id))
             }
-            (HoldNow::Held(_) | HoldNow::Ordered(_), _) => {
+            (HoldLookup::Held(_) | HoldLookup::Ordered(_), _) => {
                 Err(status::rejected(Rejection::HoldOfAnotherPartner, 0))
             }
-            (HoldNow::Gone(reason), _) => Err(status::rejected(reason, 0)),
+            (HoldLookup::Gone(reason), _) => Err(status::rejected(reason, 0)),
         }
     }
 
@@ -327,13 +331,15 @@ impl SalesService for Sales {
         &self,
         request: Request<GetOrderRequest>,
     ) -> Result<Response<GetOrderResponse>, Status> {
-        let (reader, deadline) = reads::admit(&self.port, Lane::Selling, &request)?;
+        let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let message = request.into_inner();
         let id = OrderId(parse_id("order_id", &message.order_id)?);
         let name_seats = message.name_seats;
         let sale = SaleId(message.event_id);
         let replica =
-            match reads::find(&self.port, reader, sale, Consistency::Leader, deadline).await? {
+            match reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline)
+                .await?
+            {
                 Location::Local(replica) => replica,
                 Location::Remote(channel) => {
                     let request = peer_request(message, reader, Some(deadline));
@@ -360,8 +366,9 @@ pub(crate) async fn linearizable<T>(
     replica: &SaleHandle,
     read: impl Future<Output = Result<T, ReadFailure>>,
 ) -> Result<T, ReadFailure> {
+    // `planted` enables a deliberate bug for mutation tests.
     if !planted(Bug::OrderUnproved) {
-        replica.prove().await?;
+        replica.read_barrier().await?;
     }
     read.await
 }

@@ -15,7 +15,7 @@ use bytes::Bytes;
 use domain::ids::{OrderId, SaleId};
 use futures::future::try_join_all;
 use onsale_engine::input::{Checkout, Violations};
-use onsale_engine::routing::peer::{Reader, peer_request};
+use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
 use proto::channel::v1 as pb;
 use proto::channel::v1::sales_service_server::SalesService as _;
 use proto::channel::v1::season_service_client::SeasonServiceClient;
@@ -27,7 +27,7 @@ use tonic::{Request, Response, Status};
 use crate::call::Call;
 use crate::reads::{self, Consistency, Location};
 use crate::sales::{Executed, Sales, id_or_key, parse_id};
-use crate::{Lane, Port, deadline, output, status};
+use crate::{CallCategory, Port, deadline, output, status};
 
 /// The pause between polls of a round. It doubles each time.
 const PAUSE_MIN: Duration = Duration::from_millis(10);
@@ -57,14 +57,14 @@ impl Seasons {
         others: &[u64],
     ) -> Result<Instant, Status> {
         let partners = self.port.partners()?;
-        let bound = partners.caller(request)?.bound();
-        let mut check = Violations::default();
-        let events = check.events(first, others);
-        for event in check.finish(events).map_err(status::bad_request)? {
+        let bound = partners.caller(request)?.organiser_scope();
+        let mut violations = Violations::default();
+        let events = violations.events(first, others);
+        for event in violations.finish(events).map_err(status::bad_request)? {
             let entry = partners.router.event(event);
-            if !entry.is_some_and(|entry| bound.knows(&entry.organiser)) {
+            if !entry.is_some_and(|entry| bound.can_access(&entry.organiser)) {
                 let unknown = status::failed(FailureReason::UnknownEvent, 0);
-                return Err(view::in_event(event.0, unknown));
+                return Err(view::with_event_id(event.0, unknown));
             }
         }
         let min_level = domain::command::CommandKind::BuySeason.about().level;
@@ -79,12 +79,12 @@ impl Seasons {
         &self,
         event_id: u64,
         order_id: &Bytes,
-        reader: Reader,
+        reader: ReaderIdentity,
         deadline: Instant,
     ) -> Result<pb::GetSeasonResponse, Status> {
         let order = OrderId(parse_id("order_id", order_id)?);
         let sale = SaleId(event_id);
-        match reads::find(&self.port, reader, sale, Consistency::Leader, deadline).await? {
+        match reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline).await? {
             Location::Remote(channel) => {
                 let message = pb::GetSeasonRequest {
                     event_id,
@@ -97,7 +97,7 @@ impl Seasons {
                 Ok(response.into_inner())
             }
             Location::Local(replica) => {
-                reads::await_local(deadline, replica.prove()).await?;
+                reads::await_local(deadline, replica.read_barrier()).await?;
                 let read = replica.read(move |sale| sale.season_of(order, reader.partner).cloned());
                 match reads::await_local(deadline, read).await? {
                     Ok(season) => Ok(view::season(season)),
@@ -109,6 +109,8 @@ impl Seasons {
 
     /// Waits until the round is settled in all events, and returns its outcome. If the deadline passes first, a refusal
     /// is still final, but anything else is an unknown outcome.
+    ///
+    /// `verdict` maps the season ticket's state to the outcome, or to `None` while it is undecided.
     async fn await_outcome<M>(
         &self,
         start: &Executed<M>,
@@ -116,7 +118,7 @@ impl Seasons {
         order_id: &Bytes,
         verdict: fn(&pb::GetSeasonResponse) -> Option<Result<(), Status>>,
     ) -> Result<(), Status> {
-        let (mut pause, mut fallback) = (PAUSE_MIN, status::unknown());
+        let (mut pause, mut fallback) = (PAUSE_MIN, status::unknown_outcome());
         loop {
             if let Ok(season) = self
                 .read(first, order_id, start.reader, start.deadline)
@@ -125,7 +127,7 @@ impl Seasons {
                 match verdict(&season) {
                     Some(result) if season.settled => return result,
                     Some(Err(error)) => fallback = error,
-                    Some(Ok(())) | None => fallback = status::unknown(),
+                    Some(Ok(())) | None => fallback = status::unknown_outcome(),
                 }
             }
             if Instant::now() + pause >= start.deadline {
@@ -168,7 +170,7 @@ impl SeasonService for Seasons {
                 .await?;
         }
         let start = self.sales.execute(request).await;
-        let start = start.map_err(|error| view::in_event(first, error))?;
+        let start = start.map_err(|error| view::with_event_id(first, error))?;
         let message = &start.message;
         let order_id = id_or_key(message.order_id.clone(), message.idempotency_key.clone());
         self.await_outcome(&start, first, &order_id, |season| match season.state() {
@@ -197,7 +199,7 @@ impl SeasonService for Seasons {
     ) -> RpcResult<pb::CancelSeasonResponse> {
         let first = request.get_ref().event_id;
         let start = self.sales.execute(request).await;
-        let start = start.map_err(|error| view::in_event(first, error))?;
+        let start = start.map_err(|error| view::with_event_id(first, error))?;
         let order_id = &start.message.order_id;
         self.await_outcome(&start, first, order_id, |season| match season.state() {
             SeasonState::Cancelled => Some(Ok(())),
@@ -212,19 +214,20 @@ impl SeasonService for Seasons {
         &self,
         request: Request<pb::GetSeasonRequest>,
     ) -> RpcResult<pb::GetSeasonResponse> {
-        let (reader, deadline) = reads::admit(&self.port, Lane::Selling, &request)?;
+        let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let (call, message) = (Call::new(&request), request.into_inner());
         let read = self.read(message.event_id, &message.order_id, reader, deadline);
         let mut season = read.await?;
+        // Each event has its order only once the purchase has settled successfully.
         if message.with_orders && season.settled && season.state() != SeasonState::Refused {
             let orders = season.parts.iter_mut().map(async |part| {
-                let request = call.with(pb::GetOrderRequest {
+                let request = call.new_request(pb::GetOrderRequest {
                     event_id: part.event_id,
                     order_id: message.order_id.clone(),
                     name_seats: true,
                 });
                 let order = self.sales.get_order(request).await;
-                let order = order.map_err(|error| view::in_event(part.event_id, error))?;
+                let order = order.map_err(|error| view::with_event_id(part.event_id, error))?;
                 part.order = Some(order.into_inner());
                 Ok::<(), Status>(())
             });

@@ -49,6 +49,7 @@ pub fn page(map: &[u8], start: Start, bytes_max: usize) -> Option<(Bytes, Option
             }
             let at = Start { section, row };
             row += 1;
+            // Skip the rows of earlier pages, and all rows once this page is full.
             if at < start || next.is_some() {
                 continue;
             }

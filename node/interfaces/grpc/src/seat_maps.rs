@@ -7,7 +7,7 @@ use std::collections::VecDeque;
 use std::sync::{Mutex, PoisonError};
 
 use bytes::Bytes;
-use plan::{LayoutFault, unpack};
+use plan::{LayoutError, unpack};
 
 /// Enough for about ten venues of 20,000 seats.
 const CAPACITY_BYTES: usize = 16 << 20;
@@ -20,7 +20,7 @@ pub struct SeatMaps {
 
 impl SeatMaps {
     /// Returns the decompressed form of `packed`, whose hash is `hash`.
-    pub fn unpacked(&self, hash: u128, packed: &[u8]) -> Result<Bytes, LayoutFault> {
+    pub fn unpacked(&self, hash: u128, packed: &[u8]) -> Result<Bytes, LayoutError> {
         if let Some(map) = self.get(hash) {
             return Ok(map);
         }

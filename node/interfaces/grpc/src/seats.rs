@@ -27,7 +27,7 @@ use crate::meter::CallMeter;
 use crate::metrics::Method;
 use crate::reads::{self, Consistency, Location};
 use crate::stream_end::stream_end;
-use crate::{Lane, Port, deadline, staleness, status};
+use crate::{CallCategory, Port, deadline, staleness, status};
 
 const CHANGES_PER_MESSAGE: usize = 2000;
 /// How long to wait for this replica to reach a later revision, such as one from the leader's snapshot.
@@ -54,7 +54,7 @@ impl SeatsService for Seats {
         &self,
         request: Request<GetSeatsRequest>,
     ) -> Result<Response<GetSeatsResponse>, Status> {
-        let (reader, deadline) = reads::admit(&self.0, Lane::Reporting, &request)?;
+        let (reader, deadline) = reads::admit(&self.0, CallCategory::Reporting, &request)?;
         let message = request.into_inner();
         let consistency = if message.linearizable {
             Consistency::Leader
@@ -62,7 +62,7 @@ impl SeatsService for Seats {
             Consistency::Any
         };
         let sale = SaleId(message.event_id);
-        match reads::find(&self.0, reader, sale, consistency, deadline).await? {
+        match reads::find_replica(&self.0, reader, sale, consistency, deadline).await? {
             Location::Local(replica) => {
                 let seats = replica.seats(message.linearizable);
                 let view = reads::await_local(deadline, seats).await?;
@@ -81,35 +81,36 @@ impl SeatsService for Seats {
         &self,
         request: Request<WatchSeatsRequest>,
     ) -> Result<Response<Self::WatchSeatsStream>, Status> {
-        let reader = self.0.reader(Lane::Reporting, &request)?;
+        let reader = self.0.admit_reader(CallCategory::Reporting, &request)?;
         let event_id = request.get_ref().event_id;
         let end = stream_end(&self.0, Method::WATCH_SEATS, &request, event_id)?;
         let deadline = deadline::for_call(request.metadata(), self.0.timeout())?;
         let message = request.into_inner();
         let sale = SaleId(event_id);
-        let changes = match reads::find(&self.0, reader, sale, Consistency::Any, deadline).await? {
-            Location::Local(replica) => {
-                let stale = staleness::watch(&self.0, &replica)?;
-                let from = Revision(message.from_revision);
-                let caught_up_by = deadline.min(Instant::now() + CATCH_UP_MAX);
-                let feed = loop {
-                    match replica.watch(from).await {
-                        Ok(feed) => break feed,
-                        Err(WatchFailure::FromTheFuture) if Instant::now() < caught_up_by => {
-                            tokio::time::sleep(CATCH_UP_PAUSE).await;
+        let changes =
+            match reads::find_replica(&self.0, reader, sale, Consistency::Any, deadline).await? {
+                Location::Local(replica) => {
+                    let stale = staleness::watch(&self.0, &replica)?;
+                    let from = Revision(message.from_revision);
+                    let caught_up_by = deadline.min(Instant::now() + CATCH_UP_MAX);
+                    let feed = loop {
+                        match replica.watch(from).await {
+                            Ok(feed) => break feed,
+                            Err(WatchFailure::FromTheFuture) if Instant::now() < caught_up_by => {
+                                tokio::time::sleep(CATCH_UP_PAUSE).await;
+                            }
+                            Err(failure) => return Err(watch_error(failure)),
                         }
-                        Err(failure) => return Err(watch_error(failure)),
-                    }
-                };
-                until_ended(follow(feed), stale)
-            }
-            Location::Remote(channel) => {
-                let request = peer_request(message, reader, None);
-                let mut client = SeatsServiceClient::new(channel);
-                let response = reads::await_peer(deadline, client.watch_seats(request)).await?;
-                response.into_inner().map_err(reads::peer_error).boxed()
-            }
-        };
+                    };
+                    until_ended(stream_changes(feed), stale)
+                }
+                Location::Remote(channel) => {
+                    let request = peer_request(message, reader, None);
+                    let mut client = SeatsServiceClient::new(channel);
+                    let response = reads::await_peer(deadline, client.watch_seats(request)).await?;
+                    response.into_inner().map_err(reads::peer_error).boxed()
+                }
+            };
         let stream = until_ended(changes, end);
         let Port::Partners(partners) = &self.0 else {
             return Ok(Response::new(stream));
@@ -141,7 +142,7 @@ fn sale_moved<T>() -> impl futures::Stream<Item = Result<T, Status>> {
     futures::stream::once(async { Err(status::failed(FailureReason::NoLeader, 0)) })
 }
 
-fn follow(feed: ChangeFeed) -> BoxStream<'static, Result<WatchSeatsResponse, Status>> {
+fn stream_changes(feed: ChangeFeed) -> BoxStream<'static, Result<WatchSeatsResponse, Status>> {
     struct Cursor {
         feed: ChangeFeed,
         changes: Arc<[WatchedChange]>,

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use cluster::DateLayer;
-use cluster::components::Accepted;
+use cluster::components::InboundConnection;
 use futures::Stream;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
@@ -60,12 +60,12 @@ pub enum ServeFailure {
 /// finishes calls in progress. Anything that is left after `Config::drain` is dropped.
 pub async fn serve(
     partners: Partners,
-    incoming: impl Stream<Item = std::io::Result<Accepted>> + Send,
+    incoming: impl Stream<Item = std::io::Result<InboundConnection>> + Send,
 ) -> Result<(), ServeFailure> {
     boxed(partners, Box::pin(incoming)).await
 }
 
-type Connections<'a> = BoxStream<'a, std::io::Result<Accepted>>;
+type Connections<'a> = BoxStream<'a, std::io::Result<InboundConnection>>;
 
 /// Boxes the server, so that it is compiled here, once and fully optimised, instead of in each crate that awaits it.
 #[inline(never)]
@@ -170,7 +170,7 @@ fn serve_sales(
     request: hyper::Request<Incoming>,
     bytes_max: usize,
 ) -> ResponseFuture {
-    match Method::of(request.uri().path()) {
+    match Method::from_path(request.uri().path()) {
         Method::PLACE_HOLD => Box::pin(async move {
             match direct::read(request, bytes_max).await {
                 Ok(request) => Ok(direct::respond(sales.place_hold(request).await)),

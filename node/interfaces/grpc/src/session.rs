@@ -23,10 +23,10 @@ use domain::ids::SaleId;
 use domain::rejection::Rejection;
 use futures::Stream;
 use futures::future::BoxFuture;
-use onsale_auth::{Bound, Caller};
-use onsale_engine::gateway::{Entry, Gateway};
-use onsale_engine::input::{self, InputError, Stamp, ToRecord};
-use onsale_engine::routing::peer::Reader;
+use onsale_auth::{Caller, OrganiserScope};
+use onsale_engine::gateway::{EntryPoint, Gateway};
+use onsale_engine::input::{self, CallerIdentity, InputError, ToRecord};
+use onsale_engine::routing::peer::ReaderIdentity;
 use onsale_engine::trace::{CallSpan, STATE_HEADER, TRACE_HEADER};
 use proto::channel::v1::session_call::Call;
 use proto::channel::v1::session_result::Result as Outcome;
@@ -39,9 +39,9 @@ use tonic::{Code, Request, Response, Status, Streaming};
 use tonic_types::FieldViolation;
 
 use self::replies::{Pages, Replies};
-use self::split::{ForSale, Splitter};
+use self::split::{SaleBatch, Splitter};
 use crate::meter::CallMeter;
-use crate::metrics::{Form, Method};
+use crate::metrics::{CallEncoding, Method};
 use crate::payment_page::Page;
 use crate::stream_end::partner_stream_end;
 use crate::waiting_room::{Admission, CaptchaCheck, CaptchaError, Refusal, VISITORS_MAX};
@@ -65,7 +65,7 @@ impl SessionService for Sessions {
         let caller = partners.caller(&request)?;
         let timeout = deadline::timeout(request.metadata())?;
         let ending = partner_stream_end(&partners, Method::SESSION, caller.clone(), None, timeout);
-        let stamp = Stamp::of(&caller);
+        let stamp = CallerIdentity::of(&caller);
         let header = |name| request.metadata().get(name)?.to_str().ok();
         let trace_parent = partners
             .tracer
@@ -73,7 +73,7 @@ impl SessionService for Sessions {
         Ok(Response::new(Session {
             trace_parent,
             span: None,
-            gateway: partners.gateway.entered_by(Entry::Session),
+            gateway: partners.gateway.with_entry_point(EntryPoint::Session),
             meter: CallMeter::begin(&partners.metrics, Method::SESSION),
             requests: request.into_inner(),
             is_reading: true,
@@ -101,7 +101,8 @@ pub struct Session {
     gateway: Gateway,
     meter: CallMeter,
     caller: Caller,
-    stamp: Stamp,
+    /// The partner and channel that are written into each command record.
+    stamp: CallerIdentity,
     /// The version of the key set against which the caller's key was last checked.
     keys_version: u64,
     requests: Streaming<SessionRequest>,
@@ -158,7 +159,7 @@ impl Session {
                 },
                 Poll::Ready(Some(Err(error))) => {
                     let bytes_max = self.partners.config.message_bytes_max;
-                    let detailed = status::of_transport(&error, bytes_max);
+                    let detailed = status::from_transport_error(&error, bytes_max);
                     self.stop_reading(Some(detailed.unwrap_or(error)));
                 }
                 Poll::Ready(None) => self.stop_reading(None),
@@ -180,10 +181,11 @@ impl Session {
         self.partners.metrics.observe_session_message();
         let SessionRequest { calls, packed } = request;
         let level = self.partners.router.log_level();
-        self.splitter.follow_level(level);
-        self.splitter.follow_shedder(&self.partners.shedder);
+        self.splitter.set_log_level(level);
+        self.splitter.apply_shedding(&self.partners.shedder);
         let tracer = &self.partners.tracer;
         let span = tracer.message("session_message", self.trace_parent.as_ref());
+        // Held-back packed calls must not share a batch with traced or nested calls.
         if span.is_some() || !calls.is_empty() {
             self.flush();
         }
@@ -210,8 +212,8 @@ impl Session {
 
     fn handle_packed(&mut self, packed: &[u8]) -> Result<(), Status> {
         let busy_ms = self.partners.config.busy_retry_ms;
-        let gathered = self.splitter.collected();
-        let mut capacity = self.replies.capacity().saturating_sub(gathered);
+        let held_back = self.splitter.collected();
+        let mut capacity = self.replies.capacity().saturating_sub(held_back);
         let mut wait_ms = busy_ms;
         if self.partners.call_limit.is_on() {
             let calls = split::count(packed);
@@ -220,11 +222,12 @@ impl Session {
                 wait_ms = millis(limit.retry_after);
             }
         }
-        if let Err(error) = self.splitter.packed(packed, capacity, wait_ms) {
-            self.splitter.truncate(gathered);
+        if let Err(error) = self.splitter.collect_packed(packed, capacity, wait_ms) {
+            self.splitter.truncate(held_back);
             let violation = FieldViolation::new("packed", error.to_string());
             return Err(status::bad_request(vec![violation]));
         }
+        // Calls that are spread thinly over many sales are held back until `flush`. Others are submitted now.
         if self.span.is_some() || !self.splitter.is_scattered() {
             self.submit(false, None);
         }
@@ -239,6 +242,8 @@ impl Session {
         }
     }
 
+    /// Validates and submits nested calls. `capacity` counts how many more may be outstanding, and the rest get BUSY. A
+    /// detailed error is queued like any other answer, so it needs capacity too.
     fn handle_nested(&mut self, calls: Vec<SessionCall>) {
         let mut capacity = self.replies.capacity();
         let mut wait_ms = self.partners.config.busy_retry_ms;
@@ -273,14 +278,16 @@ impl Session {
                 capacity -= self.refuse(call_id, Refusal::Malformed(violations));
                 continue;
             }
+            // Prepare a payment's page now, so that its URL can be added to the answer.
             if let Some(Call::StartPayment(start)) = &mut call {
                 match Page::new(start, &self.partners) {
                     Ok(page) if page.check_available().is_err() => {
-                        let wait_ms = status::HELD_OFF_RETRY_MS;
+                        let wait_ms = status::PROVIDER_SUSPENDED_RETRY_MS;
                         self.splitter.refuse(call_id, FailureReason::Busy, wait_ms);
                         continue;
                     }
                     Ok(page) => _ = pages.insert(call_id, page),
+                    // The call is refused below.
                     Err(_) if capacity == 0 => {}
                     Err(violations) => {
                         capacity -= self.refuse(call_id, Refusal::Malformed(violations));
@@ -288,12 +295,13 @@ impl Session {
                     }
                 }
             }
-            let mut check = None;
+            // Screen a waiting-room join, which may leave a CAPTCHA to verify.
+            let mut captcha_check = None;
             if capacity > 0
                 && let Some(Call::Join(join)) = &mut call
             {
-                match self.partners.let_join(self.stamp, join) {
-                    Ok(captcha) => check = captcha,
+                match self.partners.screen_join(self.stamp, join) {
+                    Ok(captcha) => captcha_check = captcha,
                     Err(error) => {
                         capacity -= self.refuse(call_id, error);
                         continue;
@@ -316,6 +324,7 @@ impl Session {
                     capacity.saturating_sub(self.spawn_status(call_id, request, capacity, wait_ms));
                 continue;
             }
+            // Encode the call as a command record, and collect it for its sale.
             self.scratch.clear();
             let keys = self.partners.pass_keys.as_ref();
             match request.map(|request| {
@@ -341,7 +350,7 @@ impl Session {
                 }
                 Some(Ok(sale)) => {
                     capacity -= 1;
-                    match check {
+                    match captcha_check {
                         None => self.splitter.record(sale, call_id, &self.scratch),
                         Some(check) => self.spawn_join(check, sale, call_id),
                     }
@@ -357,7 +366,9 @@ impl Session {
         let responder = self.replies.responder(call_id, 1);
         let (gateway, record, deadline) =
             (self.gateway.clone(), self.scratch.clone(), self.deadline());
-        self.partners.metrics.observe_session_calls(Form::Nested, 1);
+        self.partners
+            .metrics
+            .observe_session_calls(CallEncoding::Nested, 1);
         tokio::spawn(async move {
             responder.answer(match check.finish(deadline).await {
                 Ok(()) => {
@@ -430,11 +441,11 @@ impl Session {
             return 0;
         }
         let responder = self.replies.responder(call_id, calls as u32);
-        let reader = Reader {
+        let reader = ReaderIdentity {
             partner: self.stamp.partner,
             channel: self.stamp.channel,
             // Only a caller that sells for all organisers can open a session.
-            bound: Bound::default(),
+            bound: OrganiserScope::default(),
         };
         let deadline = self.deadline();
         let admission = self.admission.clone();
@@ -458,10 +469,12 @@ impl Session {
         self.deadline.map_or(limit, |deadline| deadline.min(limit))
     }
 
+    /// Sends the collected calls to their sales. They are answered as nested messages if `nested`, and otherwise
+    /// packed.
     fn submit(&mut self, nested: bool, pages: Option<Arc<Pages>>) {
         let deadline = self.deadline();
         let mut calls = 0;
-        for ForSale {
+        for SaleBatch {
             sale,
             records,
             call_ids,
@@ -481,7 +494,11 @@ impl Session {
                 self.span.clone(),
             );
         }
-        let form = if nested { Form::Nested } else { Form::Packed };
+        let form = if nested {
+            CallEncoding::Nested
+        } else {
+            CallEncoding::Packed
+        };
         self.partners.metrics.observe_session_calls(form, calls);
     }
 

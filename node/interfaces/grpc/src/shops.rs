@@ -16,22 +16,23 @@ pub(crate) async fn announce(
 ) -> Result<AnnounceShopResponse, Status> {
     let partners = privacy::partners(port)?;
     let (caller, message) = (partners.admit(&request)?, request.get_ref());
-    let mut check = Violations::default();
+    let mut violations = Violations::default();
+    // Reuse the validation of a contact's order URL.
     let link = Person {
         order_url: message.url.clone(),
         ..Person::default()
     };
     if message.url.is_empty() || !link.errors().is_empty() {
-        check.add(
+        violations.add(
             "url",
             "must be an https:// or http:// URL of up to 1,000 bytes",
         );
     }
     let bytes: usize = message.secrets.iter().map(|secret| secret.len()).sum();
     if !(1..=SECRETS_BYTES_MAX).contains(&bytes) || message.secrets.iter().any(|it| it.is_empty()) {
-        check.add("secrets", "must not be empty, and at most 16 KiB in all");
+        violations.add("secrets", "must not be empty, and at most 16 KiB in all");
     }
-    check.finish(()).map_err(status::bad_request)?;
+    violations.finish(()).map_err(status::bad_request)?;
     let shop = RelayShopRequest {
         partner_id: caller.partner.0,
         organiser: caller.organiser.as_deref().map(str::to_owned),

@@ -26,32 +26,32 @@ pub(crate) fn send_link(
         organiser.unwrap_or_else(default).to_owned()
     } else {
         let event = partners.router.event(SaleId(message.event_id));
-        let event = event.filter(|event| caller.bound().knows(&event.organiser));
+        let event = event.filter(|event| caller.organiser_scope().can_access(&event.organiser));
         event
             .ok_or_else(|| status::failed(FailureReason::UnknownEvent, 0))?
             .organiser
     };
-    let mut check = Violations::default();
+    let mut violations = Violations::default();
     let email = SignInEmail {
         partner: caller.partner,
-        key: IdempotencyKey(check.uuid("idempotency_key", &message.idempotency_key)),
+        key: IdempotencyKey(violations.uuid("idempotency_key", &message.idempotency_key)),
         at_ms: partners.clock.now_ms(),
         organiser,
-        to: recipient(message, &mut check),
+        to: recipient(message, &mut violations),
         code: message.code.clone(),
         valid_minutes: message.valid_minutes,
     };
     let is_allowed = |it: u8| it.is_ascii_alphanumeric() || it == b'-';
     if message.code.len() > CODE_BYTES_MAX || !message.code.bytes().all(is_allowed) {
-        check.add(
+        violations.add(
             "code",
             format!("must be at most {CODE_BYTES_MAX} ASCII letters, digits and hyphens"),
         );
     }
     if !(2..=1_440).contains(&message.valid_minutes) {
-        check.add("valid_minutes", "must be 2 to 1440");
+        violations.add("valid_minutes", "must be 2 to 1440");
     }
-    check.finish(()).map_err(status::bad_request)?;
+    violations.finish(()).map_err(status::bad_request)?;
     match partners.config.notifier.queue_sign_in(email) {
         Ok(()) => Ok(SendLinkResponse {}),
         Err(NotQueued::NoServer) => Err(status::no_email_server()),
@@ -60,20 +60,20 @@ pub(crate) fn send_link(
     }
 }
 
-fn recipient(message: &SendLinkRequest, check: &mut Violations) -> Person {
+fn recipient(message: &SendLinkRequest, violations: &mut Violations) -> Person {
     let to = Person {
-        mail: check.line("mail", &message.mail),
-        language: check.line("language", &message.language),
+        mail: violations.text_line("mail", &message.mail),
+        language: violations.text_line("language", &message.language),
         order_url: message.url.trim().into(),
         ..Person::default()
     };
     for (field, text) in [("mail", &to.mail), ("url", &to.order_url)] {
         if text.is_empty() {
-            check.add(field, "must not be empty");
+            violations.add(field, "must not be empty");
         }
     }
     for (field, error) in to.errors() {
-        check.add(field.trim_start_matches("order_"), error);
+        violations.add(field.trim_start_matches("order_"), error);
     }
     to
 }

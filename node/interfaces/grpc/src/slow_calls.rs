@@ -37,7 +37,7 @@ impl SlowCalls {
             return;
         }
         let mut throttle = self.throttle.lock().unwrap_or_else(PoisonError::into_inner);
-        let Some(left_out) = throttle.pass(LOGS_PER_SECOND, Instant::now()) else {
+        let Some(left_out) = throttle.try_acquire(LOGS_PER_SECOND, Instant::now()) else {
             return;
         };
         drop(throttle);

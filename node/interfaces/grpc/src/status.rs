@@ -22,6 +22,13 @@ use tonic_types::{ErrorDetails, FieldViolation, StatusExt as _};
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::{describe as said, into_result as of_answer};
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{
+    PROVIDER_SUSPENDED_RETRY_MS as HELD_OFF_RETRY_MS, already_ordered as ordered,
+    from_transport_error as of_transport, invalid_input as not_taken,
+    provider_suspended as provider_held_off, unknown_outcome as unknown,
+};
+
 const DOMAIN: &str = "onsale.dev";
 
 /// The default delay for `Retry::Later`. It is long enough that retries do not overload the node.
@@ -35,7 +42,7 @@ const ELECTION_WAIT: Duration = Duration::from_millis(500);
 const DISK_FULL_WAIT: Duration = Duration::from_secs(1);
 
 /// The delay for a payment whose provider's breaker is held open.
-pub const HELD_OFF_RETRY_MS: u32 = 5_000;
+pub const PROVIDER_SUSPENDED_RETRY_MS: u32 = 5_000;
 
 const NO_EFFECT: &str = ". This attempt had no effect, but an earlier one with the same idempotency key may \
      have succeeded";
@@ -59,7 +66,7 @@ pub fn into_result(answer: Answer, now_ms: u64) -> Result<(u64, Done), Status> {
             reason,
             retry_after_ms,
         } => Err(failed(reason, retry_after_ms)),
-        Answer::Unknown => Err(unknown()),
+        Answer::Unknown => Err(unknown_outcome()),
     }
 }
 
@@ -69,7 +76,7 @@ pub fn rejected(rejection: Rejection, now_ms: u64) -> Status {
 }
 
 /// Reports that the requested hold has become this order.
-pub fn ordered(order: OrderId) -> Status {
+pub fn already_ordered(order: OrderId) -> Status {
     let order = uuid::Uuid::from_u128(order.0).to_string();
     rejected_with(vec![("order_id", order)], Rejection::HoldConfirmed, 0)
 }
@@ -89,7 +96,11 @@ fn rejected_with(extra: Metadata, rejection: Rejection, now_ms: u64) -> Status {
     if rejection.retry() == Retry::Later {
         details.set_retry_info(Some(retry_delay(rejection, now_ms)));
     }
-    Status::with_error_details(code(about.class), rejection::sentence(rejection), details)
+    Status::with_error_details(
+        code(about.class),
+        rejection::explanation(rejection),
+        details,
+    )
 }
 
 /// Reports a call that failed and is certain to have had no effect.
@@ -140,6 +151,7 @@ pub fn shed(shed: Shed) -> Status {
     let mut message =
         format!("calls of the class {class} are temporarily refused by load shedding");
     let mut metadata = vec![("shed", class)];
+    // The classes from `Holds` upwards include commands.
     if shed.class >= onsale_api::shedding::Class::Holds {
         message += NO_EFFECT;
         metadata.push(EARLIER_ATTEMPTS);
@@ -148,10 +160,10 @@ pub fn shed(shed: Shed) -> Status {
 }
 
 /// Reports that an operator has opened the payment provider's circuit breaker.
-pub fn provider_held_off(provider: &str) -> Status {
+pub fn provider_suspended(provider: &str) -> Status {
     let message = format!("payments through {provider} are temporarily suspended{NO_EFFECT}");
     let metadata = [("breaker", provider), EARLIER_ATTEMPTS];
-    busy(message, &metadata, HELD_OFF_RETRY_MS)
+    busy(message, &metadata, PROVIDER_SUSPENDED_RETRY_MS)
 }
 
 /// Returns BUSY, and also puts the delay in the header that gRPC clients' retry policies obey.
@@ -180,7 +192,7 @@ pub(crate) fn stale() -> Status {
 }
 
 /// Reports that the command may or may not take effect.
-pub fn unknown() -> Status {
+pub fn unknown_outcome() -> Status {
     status(
         Code::Unknown,
         "UNKNOWN_OUTCOME",
@@ -263,6 +275,7 @@ pub fn unauthenticated(error: Refused) -> Status {
         | Refused::NoRole
         | Refused::NoOrganiser
         | Refused::SellsNothing => "API_KEY_INVALID",
+        // This node cannot tell yet whether the key is valid, so the caller should retry.
         Refused::Unknown => {
             let reason = failure_name(FailureReason::NoLeader);
             return status(
@@ -291,7 +304,7 @@ pub fn over_limit(limit: OverLimit) -> Status {
 }
 
 /// Reports a request that could not be converted to a command.
-pub fn not_taken(error: InputError) -> Status {
+pub fn invalid_input(error: InputError) -> Status {
     match error {
         InputError::Malformed(violations) => bad_request(violations),
         InputError::PassInvalid(fault) => rejected(Rejection::PassInvalid { fault }, 0),
@@ -302,7 +315,7 @@ pub fn not_taken(error: InputError) -> Status {
 pub fn upgrade_unfinished(level: Level) -> Status {
     let metadata = HashMap::from([("needs_log_level".to_owned(), level.to_string())]);
     let details = ErrorDetails::with_error_info("UPGRADE_UNFINISHED", DOMAIN, metadata);
-    let release = level::release(level);
+    let release = level::first_release(level);
     let message = format!(
         "this call requires onsale {release}, and the cluster's upgrade to it is not \
          finished. Ask the operator to finish it"
@@ -362,7 +375,7 @@ pub fn revision_ahead() -> Status {
 
 /// Adds details to an error that tonic itself raised, and returns `None` for any other. The services' errors always
 /// have details, so these codes without details can only come from tonic.
-pub fn of_transport(error: &Status, bytes_max: usize) -> Option<Status> {
+pub fn from_transport_error(error: &Status, bytes_max: usize) -> Option<Status> {
     if !error.details().is_empty() {
         return None;
     }

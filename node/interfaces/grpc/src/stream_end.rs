@@ -25,19 +25,21 @@ pub fn partner_stream_end(
     let shedder = partners.shedder();
     let class = method.policy().and_then(|policy| policy.class);
     let router = partners.router.clone();
+    // A transfer of the event matters only to a caller that is restricted to one organiser.
     let event_id = event_id.filter(|_| caller.organiser.is_some());
     async move {
         let check_owner = || match event_id.and_then(|id| router.event(SaleId(id))) {
-            Some(event) if !caller.bound().knows(&event.organiser) => {
+            Some(event) if !caller.organiser_scope().can_access(&event.organiser) => {
                 Err(FailureReason::UnknownEvent)
             }
+            // Still allowed. The duration is the time until the next check, and `MAX` waits for a change instead.
             _ => Ok(Duration::MAX),
         };
         tokio::select! {
             error = timed_out(timeout) => error,
             // An error means that the sender was dropped, which also counts as a shutdown.
             _ = shutdown.wait_for(|down| *down) => status::shutting_down(),
-            shed = shedder.ends(class) => status::shed(shed),
+            shed = shedder.wait_until_shed(class) => status::shed(shed),
             reason = auth.until_refused(check_owner), if event_id.is_some() => status::failed(reason, 0),
             error = auth.until_invalid(&caller) => status::unauthenticated(error),
         }

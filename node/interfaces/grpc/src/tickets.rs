@@ -10,12 +10,12 @@ use domain::after_sale::TicketRecord;
 use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId, SeatRef};
 use domain::outcome::{SeatRun, SeatRuns};
 use domain::rejection::Rejection;
-use domain::sale::Priced;
+use domain::sale::PriceWithList;
 use domain::vault::Envelope;
 use domain::{Sale, TicketNumber};
 use onsale_auth::secret::random;
 use onsale_engine::privacy::Decryptor;
-use onsale_engine::routing::peer::{Reader, is_rejected_with, peer_request};
+use onsale_engine::routing::peer::{ReaderIdentity, is_rejected_with, peer_request};
 use onsale_engine::seat_names::SeatNames;
 use proto::channel::v1::tickets_service_client::TicketsServiceClient;
 use proto::channel::v1::tickets_service_server::TicketsService;
@@ -33,14 +33,14 @@ use crate::inventory::{entry_period, trip_message};
 use crate::output::RENDER_MAX;
 use crate::reads::{self, Consistency, Location};
 use crate::sales::{Sales, linearizable, parse_id};
-use crate::{Lane, Port, buying, status, unary};
+use crate::{CallCategory, Port, buying, status, unary};
 
 /// An order's tickets, copied out of the sale so that their codes can be computed on another thread.
 struct OrderTickets {
     tickets: Vec<Draft>,
     /// The encrypted names of the tickets' holders.
     holders: BTreeMap<TicketNumber, Arc<Envelope>>,
-    priced: Option<Priced>,
+    priced: Option<PriceWithList>,
     secret: [u8; 32],
     is_rotating_only: bool,
 }
@@ -75,7 +75,7 @@ impl OrderTickets {
                     trip: ticket.trip.and_then(|trip| trip_message(sale, trip)),
                     slot_starts_ms: slot.map_or(0, |slot| slot.starts_ms),
                     departs_ms: sale.departs_ms(section).unwrap_or(0),
-                    entry: entry_period(sale, section, sale.bearer(&ticket).kind),
+                    entry: entry_period(sale, section, sale.ticket_class(&ticket).kind),
                     ..Ticket::default()
                 },
                 ticket,
@@ -111,13 +111,15 @@ impl Tickets {
     async fn read(
         &self,
         message: &GetTicketsRequest,
-        reader: Reader,
+        reader: ReaderIdentity,
         deadline: Instant,
     ) -> Result<GetTicketsResponse, Status> {
         let id = OrderId(parse_id("order_id", &message.order_id)?);
         let sale = SaleId(message.event_id);
         let replica =
-            match reads::find(&self.port, reader, sale, Consistency::Leader, deadline).await? {
+            match reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline)
+                .await?
+            {
                 Location::Local(replica) => replica,
                 Location::Remote(channel) => {
                     let request = peer_request(message.clone(), reader, Some(deadline));
@@ -130,6 +132,7 @@ impl Tickets {
         let order = reads::await_local(deadline, linearizable(&replica, read)).await?;
         let order = order.map_err(|reason| status::rejected(reason, 0))?;
         let mut drafts = order.tickets;
+        // `places` selects tickets by their one-based position in the order.
         if !message.places.is_empty() {
             let place = |draft: &Draft| u32::from(draft.ticket.number.place) + 1;
             let places: Vec<u32> = drafts.iter().map(place).collect();
@@ -145,10 +148,10 @@ impl Tickets {
             );
             return Err(status::bad_field("draw", reason));
         }
-        let decryptor = Decryptor::clear(self.port.router().master_file(), message.event_id);
+        let decryptor = Decryptor::unmasked(self.port.router().master_file(), message.event_id);
         let mut holders = BTreeMap::new();
         for (number, envelope) in &order.holders {
-            let person = decryptor.open(Some(envelope));
+            let person = decryptor.decrypt(Some(envelope));
             holders.insert(*number, person.map_err(|it| status::rejected(it, 0))?.name);
         }
         self.add_seat_names(&replica, &mut drafts, deadline).await?;
@@ -196,6 +199,7 @@ impl Tickets {
         let Port::Partners(partners) = &self.port else {
             return Err(status::rejected(Rejection::NoTicketSecret, 0));
         };
+        // 32 bytes for the secret, and 10 for the idempotency key.
         let random: [u8; 42] = random().map_err(|error| status::internal(&error.to_string()))?;
         let (secret, rest) = random.split_at(32);
         let key = uuid::Builder::from_unix_timestamp_millis(
@@ -203,6 +207,7 @@ impl Tickets {
             rest.try_into().unwrap_or(&[0; 10]),
         );
         let request = domain::command::Request {
+            // Zero means that the command comes from the node itself, not from a partner.
             partner: PartnerId(0),
             channel: ChannelId(0),
             key: IdempotencyKey(key.into_uuid().as_u128()),
@@ -236,7 +241,7 @@ async fn run_blocking<T: Send + 'static>(
 fn ticket_message(
     draft: Draft,
     holder: String,
-    priced: Option<&Priced>,
+    priced: Option<&PriceWithList>,
     key: &EventKey,
     render: Option<bool>,
 ) -> Ticket {
@@ -248,10 +253,11 @@ fn ticket_message(
     let rotating = key.rotating(id);
     let without_codes = Ticket {
         number: TicketId::short(ticket.number),
-        typed_number: TicketId::typed(key.event_id(), ticket.number, ticket.order),
+        typed_number: TicketId::display_number(key.event_id(), ticket.number, ticket.order),
         ticket_type: ticket_type.map_or_else(String::new, |kind| kind.id.clone()),
         ticket_type_name: ticket_type.map_or_else(String::new, |kind| {
             let names = kind.names.iter();
+            // Prefer an English name, then one without a language.
             let best = names.min_by_key(|(tag, _)| (!tag.starts_with("en"), !tag.is_empty()));
             best.map_or(&kind.id, |(_, name)| name).clone()
         }),
@@ -291,7 +297,7 @@ impl TicketsService for Tickets {
         &self,
         request: Request<GetTicketsRequest>,
     ) -> Result<Response<GetTicketsResponse>, Status> {
-        let (reader, deadline) = reads::admit(&self.port, Lane::Selling, &request)?;
+        let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let message = request.into_inner();
         match self.read(&message, reader, deadline).await {
             Err(error) if is_rejected_with(&error, Rejection::NoTicketSecret) => {

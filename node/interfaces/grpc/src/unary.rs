@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use actors::calls::{Answers, Calls};
+use actors::calls::{AnswerReceiver, Calls};
 use actors::codec::answer::{Answer, AnswerDetail, decode};
 use bytes::Bytes;
 use domain::ids::SaleId;
@@ -38,7 +38,7 @@ pub async fn submit_detailed(
 ) -> (Answer, Option<AnswerDetail>) {
     let (calls, reply) = Calls::one(record.into(), deadline);
     gateway.submit_traced(sale, calls, span);
-    reply.detailed_by(deadline + GRACE).await
+    reply.wait_detailed_until(deadline + GRACE).await
 }
 
 /// Collects the answers to a batch of records, indexed by call ID.
@@ -50,7 +50,7 @@ struct State {
     done: Option<oneshot::Sender<()>>,
 }
 
-impl Answers for Collector {
+impl AnswerReceiver for Collector {
     fn answer(&self, packed: Bytes, _count: u32) {
         let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         for (call_id, answer) in decode(&packed) {

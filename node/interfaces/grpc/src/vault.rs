@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use onsale_engine::master_key;
-use onsale_engine::privacy_search::leader::here;
+use onsale_engine::privacy_search::leader::fetch_local;
 use onsale_engine::routing::Router;
 use proto::channel::v1::FailureReason;
 use proto::cluster::v1::vault_service_server::VaultService;
@@ -24,7 +24,8 @@ impl VaultService for VaultReads {
         &self,
         request: Request<FindEnvelopesRequest>,
     ) -> Result<Response<FindEnvelopesResponse>, Status> {
-        match here(&*self.0, request.into_inner()).await {
+        // `fetch_local` searches this node's replica.
+        match fetch_local(&*self.0, request.into_inner()).await {
             Some(Ok(page)) => Ok(Response::new(page)),
             Some(Err(reason)) => Err(status::rejected(reason, 0)),
             None => Err(status::failed(FailureReason::NoLeader, 0)),

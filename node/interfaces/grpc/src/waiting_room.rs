@@ -22,8 +22,10 @@ use futures::stream::BoxStream;
 use onsale_api::rejection;
 use onsale_auth::enqueue::JoinPolicy;
 use onsale_auth::pass::{self, Claims};
-use onsale_engine::input::{self, InputError, Prepared, Stamp, ToRecord, Violations};
-use onsale_engine::routing::peer::{Reader, peer_request};
+use onsale_engine::input::{
+    self, CallerIdentity, EncryptedCommand, InputError, ToRecord, Violations,
+};
+use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
 use onsale_engine::trace::CallSpan;
 use proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use proto::channel::v1::admission_service_server::AdmissionService;
@@ -43,7 +45,7 @@ use crate::meter::CallMeter;
 use crate::metrics::Method;
 use crate::reads::{self, Consistency, Location};
 use crate::stream_end::partner_stream_end;
-use crate::{Lane, Partners, contacts, deadline, status, unary};
+use crate::{CallCategory, Partners, contacts, deadline, status, unary};
 
 pub use self::captcha::{CaptchaCheck, CaptchaError};
 pub use self::entry::Refusal;
@@ -77,14 +79,14 @@ impl Admission {
     async fn execute<M: ToRecord>(
         &self,
         message: &M,
-        stamp: Stamp,
+        stamp: CallerIdentity,
         deadline: Instant,
         span: Option<Arc<CallSpan>>,
     ) -> Result<(u64, Done), Status> {
         let partners = self.partners()?;
         let mut record = Vec::with_capacity(64);
         input::encode(message, stamp, partners.pass_keys.as_ref(), &mut record)
-            .map_err(status::not_taken)?;
+            .map_err(status::invalid_input)?;
         let sale = SaleId(message.event_id());
         let answer = unary::submit(&partners.gateway, sale, record, deadline, span).await;
         status::into_result(answer, partners.clock.now_ms())
@@ -97,7 +99,7 @@ impl From<Refusal> for Status {
             Refusal::Malformed(violations) => status::bad_request(violations),
             Refusal::UnknownEvent => status::failed(FailureReason::UnknownEvent, 0),
             Refusal::OverLimit(limit) => status::over_limit(limit),
-            Refusal::PassInvalid(fault) => status::not_taken(InputError::PassInvalid(fault)),
+            Refusal::PassInvalid(fault) => status::invalid_input(InputError::PassInvalid(fault)),
             Refusal::Challenge(challenge) => status::challenge_required(challenge),
         }
     }
@@ -155,19 +157,21 @@ impl AdmissionService for Admission {
         let holders_call = (!request.get_ref().holders.is_empty()).then(|| Call::new(&request));
         let mut message = request.into_inner();
         partners.check_visible(&caller, SaleId(message.event_id))?;
-        let stamp = Stamp::of(&caller);
-        if let Some(check) = partners.let_join(stamp, &mut message)? {
+        let stamp = CallerIdentity::of(&caller);
+        // Screen the join for rate limits and bots. This may leave a CAPTCHA to verify.
+        if let Some(captcha_check) = partners.screen_join(stamp, &mut message)? {
             // A malformed join must not spend its token.
             let result = message.to_record(stamp, &mut Vec::new());
             result.map_err(status::bad_request)?;
-            check.finish(deadline).await?;
+            captcha_check.finish(deadline).await?;
         }
+        // To rejoin, the visitor's earlier admission must be ended first.
         if message.rejoin {
             let level = CommandKind::EndTurn.about().level;
             if partners.router.log_level() < level {
                 return Err(status::upgrade_unfinished(level));
             }
-            let end = Prepared {
+            let end = EncryptedCommand {
                 event_id: message.event_id,
                 key: None,
                 service: Service::EndTurn {
@@ -211,13 +215,15 @@ impl AdmissionService for Admission {
             );
         }
         violations.finish(()).map_err(status::bad_request)?;
-        let stamp = Stamp::of(&caller);
+        let stamp = CallerIdentity::of(&caller);
         let parties = party_sizes(&message)?;
         let sale = SaleId(message.event_id);
         partners.check_visible(&caller, sale)?;
         let policy = JoinPolicy::of(partners.pass_keys.as_ref(), sale, caller.partner);
         let now_ms = partners.clock.now_ms();
         let mut response = JoinManyResponse::default();
+        // Verify each visitor's token, and encode the accepted joins. `indexes` maps each record to its position in the
+        // request.
         let (mut records, mut indexes) = (Vec::new(), Vec::with_capacity(visitors.len()));
         let tokens = message.enqueue_tokens.iter().map(String::as_str);
         let tokens = tokens.chain(std::iter::repeat(""));
@@ -227,7 +233,7 @@ impl AdmissionService for Admission {
                 tokio::task::yield_now().await;
             }
             let class = message.priority_class;
-            let priority_class = match policy.enter(*visitor, token, class, now_ms) {
+            let priority_class = match policy.verify_join(*visitor, token, class, now_ms) {
                 Ok(class) => class,
                 Err(fault) => {
                     response
@@ -265,7 +271,7 @@ impl AdmissionService for Admission {
         &self,
         request: Request<StatusRequest>,
     ) -> Result<Response<StatusResponse>, Status> {
-        let (reader, deadline) = reads::admit(&self.rooms.port, Lane::Reporting, &request)?;
+        let (reader, deadline) = reads::admit(&self.rooms.port, CallCategory::Reporting, &request)?;
         let StatusRequest { event_id, visitor } = request.into_inner();
         let visitors = vec![parse_visitor(&visitor)?];
         let places = self
@@ -281,7 +287,7 @@ impl AdmissionService for Admission {
         &self,
         request: Request<StatusManyRequest>,
     ) -> Result<Response<StatusManyResponse>, Status> {
-        let (reader, deadline) = reads::admit(&self.rooms.port, Lane::Reporting, &request)?;
+        let (reader, deadline) = reads::admit(&self.rooms.port, CallCategory::Reporting, &request)?;
         let response = self.read_places(reader, request.into_inner(), deadline);
         response.await.map(Response::new)
     }
@@ -293,7 +299,7 @@ impl AdmissionService for Admission {
         let partners = self.partners()?;
         let caller = partners.caller(&request)?;
         let timeout = deadline::timeout(request.metadata())?;
-        let (reader, deadline) = reads::admit(&self.rooms.port, Lane::Reporting, &request)?;
+        let (reader, deadline) = reads::admit(&self.rooms.port, CallCategory::Reporting, &request)?;
         let WatchPlaceRequest { event_id, visitor } = request.into_inner();
         let (sale, visitor) = (SaleId(event_id), parse_visitor(&visitor)?);
         let places = self
@@ -330,7 +336,7 @@ impl AdmissionService for Admission {
         let span = crate::call_span(&request);
         let message = request.into_inner();
         partners.check_visible(&caller, SaleId(message.event_id))?;
-        let stamp = Stamp::of(&caller);
+        let stamp = CallerIdentity::of(&caller);
         let (log_index, _) = self.execute(&message, stamp, deadline, span).await?;
         Ok(Response::new(LeaveResponse { log_index }))
     }
@@ -340,7 +346,7 @@ impl AdmissionService for Admission {
         request: Request<ClaimRequest>,
     ) -> Result<Response<ClaimResponse>, Status> {
         let partners = self.partners()?;
-        let (reader, deadline) = reads::admit(&self.rooms.port, Lane::Selling, &request)?;
+        let (reader, deadline) = reads::admit(&self.rooms.port, CallCategory::Selling, &request)?;
         let ClaimRequest { event_id, visitor } = request.into_inner();
         let (event, visitor) = (SaleId(event_id), parse_visitor(&visitor)?);
         let place = self
@@ -371,15 +377,19 @@ impl AdmissionService for Admission {
         }))
     }
 
+    /// Returns the evidence with which a visitor can verify the shuffle of the lobby (those who joined before the
+    /// opening): a Merkle path, the seed, and the public random value (`beacon`) that was mixed in.
     async fn proof(
         &self,
         request: Request<ProofRequest>,
     ) -> Result<Response<ProofResponse>, Status> {
-        let (reader, deadline) = reads::admit(&self.rooms.port, Lane::Reporting, &request)?;
+        let (reader, deadline) = reads::admit(&self.rooms.port, CallCategory::Reporting, &request)?;
         let message = request.into_inner();
         let (sale, visitor) = (SaleId(message.event_id), parse_visitor(&message.visitor)?);
         let replica =
-            match reads::find(&self.rooms.port, reader, sale, Consistency::Any, deadline).await? {
+            match reads::find_replica(&self.rooms.port, reader, sale, Consistency::Any, deadline)
+                .await?
+            {
                 Location::Local(replica) => replica,
                 Location::Remote(channel) => {
                     let request = peer_request(message, reader, Some(deadline));
@@ -405,7 +415,7 @@ impl AdmissionService for Admission {
                 .map_or_else(Default::default, |seed| hash(&seed.0)),
             beacon: evidence.beacon.as_ref().map_or_else(Default::default, hash),
             party_size: proof.status.party.into(),
-            listed_as: crate::output::id(shuffle::listed_as(visitor, proof.salt).0),
+            listed_as: crate::output::id(shuffle::published_id(visitor, proof.salt).0),
             salt: proof.salt.as_ref().map_or_else(Default::default, hash),
         }))
     }
@@ -414,7 +424,7 @@ impl AdmissionService for Admission {
         &self,
         request: Request<GetRoomRequest>,
     ) -> Result<Response<GetRoomResponse>, Status> {
-        let (reader, deadline) = reads::admit(&self.rooms.port, Lane::Reporting, &request)?;
+        let (reader, deadline) = reads::admit(&self.rooms.port, CallCategory::Reporting, &request)?;
         let sale = SaleId(request.get_ref().event_id);
         self.rooms
             .overview(reader, sale, deadline)
@@ -432,7 +442,7 @@ impl AdmissionService for Admission {
         let (call, span) = (Call::new(&request), crate::call_span(&request));
         let entry = people::waitlist_entry(&self.rooms.port, &call, request.into_inner()).await?;
         let (log_index, _) = self
-            .execute(&entry, Stamp::of(&caller), deadline, span)
+            .execute(&entry, CallerIdentity::of(&caller), deadline, span)
             .await?;
         Ok(Response::new(JoinWaitlistResponse { log_index }))
     }
@@ -472,7 +482,7 @@ fn join_rejection(at: u32, rejection: Rejection) -> JoinRefused {
         at,
         reason: rejection::name(rejection).to_owned(),
         again: false,
-        detail: rejection::sentence(rejection).into_owned(),
+        detail: rejection::explanation(rejection).into_owned(),
     }
 }
 
@@ -537,7 +547,7 @@ impl Admission {
     /// Serves `StatusMany`, both as a unary call and in a session.
     pub(crate) async fn read_places(
         &self,
-        reader: Reader,
+        reader: ReaderIdentity,
         message: StatusManyRequest,
         deadline: Instant,
     ) -> Result<StatusManyResponse, Status> {

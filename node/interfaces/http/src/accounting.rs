@@ -72,7 +72,7 @@ async fn fetch_revenue(
     let path = format!("/v1/events/{event_id}/revenue?{query}");
     let revenue = app
         .forward
-        .ask(&address, &path, credentials.clone(), REMOTE_TIMEOUT)
+        .get_json(&address, &path, credentials.clone(), REMOTE_TIMEOUT)
         .await;
     revenue.ok_or_else(|| {
         Problem::new(

@@ -1,8 +1,12 @@
 //! Handlers for after-sale operations: the event policy, refunds, cancellation, postponement and unusual orders.
+//!
+//! Some API types have older names: `TakeBack` selects tickets to refund or void, `Worth` is a refund quote, and `Case`
+//! is an order's after-sale record. A *place* is a ticket's position in its order, and a `Service` is an after-sale
+//! command.
 
 use domain::command::Service;
 use domain::ids::OrderId;
-use onsale_admin::logging::OPERATORS;
+use onsale_admin::logging::STAFF_ACTIONS_TARGET;
 use onsale_admin::money::refunds::notes;
 use onsale_api::problem::Problem;
 use onsale_api::requests::{
@@ -66,7 +70,7 @@ pub fn routes(routes: &mut RouteTable) {
 /// Applies an after-sale command to the event in the path.
 pub(crate) async fn apply_service(call: &Call, service: Service) -> Response {
     let (event_id, key) = (call.event_id()?, call.key);
-    call.reply(move |admin| async move { admin.serve(event_id, key, service).await })
+    call.reply(move |admin| async move { admin.run_service(event_id, key, service).await })
         .await
 }
 
@@ -92,8 +96,8 @@ async fn cancel(call: Call) -> Response {
 
 async fn postpone(call: Call) -> Response {
     let (event_id, key, request) = (call.event_id()?, call.key, call.json::<Postpone>()?);
-    requests::instant("starts_at", &request.starts_at)?;
-    requests::instant("answer_until", &request.answer_until)?;
+    requests::parse_unix_ms("starts_at", &request.starts_at)?;
+    requests::parse_unix_ms("answer_until", &request.answer_until)?;
     let caller = call.caller()?;
     call.reply(move |admin| async move { admin.postpone(&caller, event_id, key, request).await })
         .await
@@ -102,13 +106,13 @@ async fn postpone(call: Call) -> Response {
 async fn show_order(call: Call) -> Response {
     let (event_id, order) = (call.event_id()?, call.order_id()?);
     let caller = call.caller()?;
-    call.reply(move |admin| async move { admin.case(&caller, event_id, order).await })
+    call.reply(move |admin| async move { admin.read_order_details(&caller, event_id, order).await })
         .await
 }
 
 async fn quote_refund(call: Call) -> Response {
     let (event_id, order, OnePlace { place }) = (call.event_id()?, call.order_id()?, call.query()?);
-    let places = requests::places("place", place.as_slice())?;
+    let places = requests::ticket_indexes("place", place.as_slice())?;
     call.reply(move |admin| async move {
         let quote = admin.query(event_id, move |sale, _| {
             sale.quote_staff_refund(order, &places)
@@ -147,13 +151,14 @@ async fn cancel_tickets(
 ) -> Response {
     let (event_id, key) = (call.event_id()?, call.key);
     let (order, TakeBack { places, reason }) = (call.order_id()?, call.json()?);
-    requests::text("reason", &reason, true)?;
-    let service = service(order, requests::places("places", &places)?);
+    requests::validate_text("reason", &reason, true)?;
+    let service = service(order, requests::ticket_indexes("places", &places)?);
     let (operator, path) = (call.caller()?.key_id, call.request.path());
-    tracing::info!(target: OPERATORS, operator, path, ?places, "{log_message}");
+    tracing::info!(target: STAFF_ACTIONS_TARGET, operator, path, ?places, "{log_message}");
     call.reply(move |admin| async move {
-        let refund = admin.serve(event_id, key, service);
-        notes::explained(&admin, (event_id, order), key, &reason, refund).await
+        let refund = admin.run_service(event_id, key, service);
+        // Runs the refund, and stores the reason as its note.
+        notes::refund_with_note(&admin, (event_id, order), key, &reason, refund).await
     })
     .await
 }
@@ -161,21 +166,22 @@ async fn cancel_tickets(
 async fn goodwill(call: Call) -> Response {
     let (event_id, key) = (call.event_id()?, call.key);
     let (order, Goodwill { amount, reason }) = (call.order_id()?, call.json()?);
-    requests::text("reason", &reason, true)?;
-    requests::text("amount", &amount, true)?;
+    requests::validate_text("reason", &reason, true)?;
+    requests::validate_text("amount", &amount, true)?;
     let (operator, path) = (call.caller()?.key_id, call.request.path());
-    tracing::info!(target: OPERATORS, operator, path, amount, "goodwill refund requested");
+    tracing::info!(target: STAFF_ACTIONS_TARGET, operator, path, amount, "goodwill refund requested");
     call.reply(move |admin| async move {
         let refund = admin.refund_goodwill(event_id, key, order, &amount);
-        notes::explained(&admin, (event_id, order), key, &reason, refund).await
+        notes::refund_with_note(&admin, (event_id, order), key, &reason, refund).await
     })
     .await
 }
 
 async fn note_reversal(call: Call) -> Response {
     let (event_id, key) = (call.event_id()?, call.key);
-    let (order, index, Note { note }) = (call.order_id()?, call.number("index")?, call.json()?);
-    requests::text("note", &note, false)?;
+    let (order, index, Note { note }) =
+        (call.order_id()?, call.numeric_param("index")?, call.json()?);
+    requests::validate_text("note", &note, false)?;
     call.reply(move |admin| async move {
         notes::edit(&admin, event_id, key, (order, index), &note).await
     })
@@ -184,8 +190,8 @@ async fn note_reversal(call: Call) -> Response {
 
 async fn receipt(call: Call) -> Response {
     let (order, Receipt { destination, text }) = (call.order_id()?, call.json()?);
-    requests::text("destination", &destination, true)?;
-    requests::text("text", &text, true)?;
+    requests::validate_text("destination", &destination, true)?;
+    requests::validate_text("text", &text, true)?;
     let record = Service::RecordReceipt {
         order,
         destination,

@@ -2,8 +2,8 @@
 
 use actix_web::HttpResponse;
 use actix_web::http::header::ContentType;
-use onsale_admin::Sealed;
-use onsale_audit::export::{CHECKPOINTS_PATH, LINES_PATH, Lines, Signed};
+use onsale_admin::RecordedTreeHeads;
+use onsale_audit::export::{CHECKPOINTS_PATH, LINES_PATH, Lines, SignedCheckpoint};
 use onsale_audit::search::{Page, Query};
 use onsale_auth::role::Right::*;
 
@@ -19,10 +19,10 @@ pub fn routes(routes: &mut RouteTable) {
         .summary("Searches the audit log for the changes and ledger postings that the caller may \
              read.");
     routes.post(CHECKPOINTS_PATH, needs(ReadAudit).organiser_scoped(), checkpoint)
-        .response::<Signed>()
+        .response::<SignedCheckpoint>()
         .summary("Records the tree heads of all audit logs and returns a signed checkpoint.");
     routes.post("/v1/audit/groups/{group_id}/seals", needs(ReadAudit).organiser_scoped(), record_tree_heads)
-        .response::<Sealed>()
+        .response::<RecordedTreeHeads>()
         .summary("Records the tree heads of one group's audit logs. This is one step of a \
              checkpoint.");
     routes.get(LINES_PATH, needs(ExportAudit), lines)
@@ -45,8 +45,8 @@ async fn checkpoint(call: Call) -> Response {
 }
 
 async fn record_tree_heads(call: Call) -> Response {
-    let (_permit, group) = (report_permit(&call)?, call.number("group_id")?);
-    call.reply(move |admin| async move { admin.seal_trails(group).await })
+    let (_permit, group) = (report_permit(&call)?, call.numeric_param("group_id")?);
+    call.reply(move |admin| async move { admin.record_tree_heads(group).await })
         .await
 }
 

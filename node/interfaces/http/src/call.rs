@@ -2,6 +2,8 @@
 //!
 //! A handler passes its work to `Call`, which runs it on the main runtime and records it in the audit log. If only
 //! another node can do the work, `Call` forwards the request to that node.
+//!
+//! `Operator` is any authenticated caller, and a `ForwardedRequest` is a forwarded request.
 
 mod input;
 pub(crate) mod recording;
@@ -17,7 +19,7 @@ use actix_web::http::header::{AUTHORIZATION, ContentType, HeaderName, HeaderValu
 use actix_web::{FromRequest, HttpMessage as _, HttpRequest, HttpResponse, web};
 use bytes::Bytes;
 use cluster::author;
-use cluster::components::Certified;
+use cluster::components::ClientIdentity;
 use domain::ids::{HoldId, IdempotencyKey, OrderId};
 use futures::TryStreamExt as _;
 use futures::future::{BoxFuture, LocalBoxFuture};
@@ -26,8 +28,8 @@ use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::text::id_text;
 use onsale_auth::role::{Right, Role};
-use onsale_engine::forward::{CALLER_HEADER, HOP_HEADER, Hop, HopFailure};
-use onsale_engine::trace::{CallSpan, TRACE_HEADER, within};
+use onsale_engine::forward::{CALLER_HEADER, ForwardError, ForwardedRequest, HOP_HEADER};
+use onsale_engine::trace::{CallSpan, TRACE_HEADER, with_span};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -121,6 +123,8 @@ impl Call {
             .ok_or_else(|| Problem::new(Reason::Internal, "the route has no access policy"))
     }
 
+    /// Identifies the caller by a session cookie, a client certificate or a bearer token. On routes that allow it, a
+    /// joining node may use its node certificate or the cluster's secret.
     fn authenticate(&self) -> Result<Operator, Problem> {
         let admin = &self.app.admin;
         let authorization = header(&self.request, AUTHORIZATION.as_str());
@@ -135,11 +139,11 @@ impl Call {
             return admin.authorize(token);
         }
         let lets_nodes_join = self.policy()?.lets_nodes_join;
-        match self.request.conn_data::<Certified>() {
-            Some(Certified::Key(key_id)) if authorization.is_none() => {
+        match self.request.conn_data::<ClientIdentity>() {
+            Some(ClientIdentity::Key(key_id)) if authorization.is_none() => {
                 return admin.authorize_certified(key_id);
             }
-            Some(Certified::Node(node)) => match header(&self.request, CALLER_HEADER) {
+            Some(ClientIdentity::Node(node)) => match header(&self.request, CALLER_HEADER) {
                 None | Some(JOINING) if lets_nodes_join => return Ok(joining_node()),
                 // That node has verified the caller's certificate.
                 Some(key_id) if admin.is_member(*node) => return admin.authorize_certified(key_id),
@@ -167,7 +171,7 @@ impl Call {
 
     /// Returns the event and the orders in it that the path refers to, if any.
     fn subject(&self) -> Option<(u64, Subject)> {
-        let (event_id, policy) = (self.number("event_id").ok()?, self.policy().ok()?);
+        let (event_id, policy) = (self.numeric_param("event_id").ok()?, self.policy().ok()?);
         let id = |name| onsale_api::requests::id(name, self.request.match_info().get(name)?).ok();
         let is_about_orders = matches!(policy.right, Right::ReadOrders | Right::ManageOrders);
         let subject = match (id("order_id"), id("hold_id")) {
@@ -191,16 +195,19 @@ impl Call {
     fn check_access(&self, operator: &Operator) -> Result<(), Problem> {
         let policy = self.policy()?;
         let event_id = self.param("event_id").parse().ok();
-        onsale_admin::box_office::pairing::must_allow(
+        // A phone that is paired as a scanner is limited by its pairing.
+        onsale_admin::box_office::pairing::check_paired_access(
             &self.app.admin,
             operator,
             policy.right,
             event_id,
         )?;
+        // A caller limited to one organiser may use that organiser's events, and routes that enforce the limit
+        // themselves.
         if let Some(organiser) = &operator.organiser {
             let event = self.request.match_info().get("event_id");
             match event.map(str::parse) {
-                Some(Ok(event_id)) => self.app.admin.must_be_of(event_id, organiser)?,
+                Some(Ok(event_id)) => self.app.admin.check_event_owner(event_id, organiser)?,
                 // The handler reports the malformed ID.
                 Some(Err(_)) => {}
                 None if policy.knows_organisers => {}
@@ -258,7 +265,7 @@ impl Call {
     }
 
     pub fn event_id(&self) -> Result<u64, Problem> {
-        self.number("event_id")
+        self.numeric_param("event_id")
     }
 
     pub fn order_id(&self) -> Result<OrderId, Problem> {
@@ -267,13 +274,13 @@ impl Call {
 
     /// Returns a ticket's zero-based index in its order. The path parameter counts from 1.
     pub fn ticket_index(&self) -> Result<u16, Problem> {
-        let index = self.number::<u16>("place")?.checked_sub(1);
+        let index = self.numeric_param::<u16>("place")?.checked_sub(1);
         index
             .ok_or_else(|| Problem::bad_request(format!("place: {}", units::message!("input.one"))))
     }
 
     /// Parses a numeric path parameter.
-    pub fn number<T: std::str::FromStr>(&self, name: &str) -> Result<T, Problem> {
+    pub fn numeric_param<T: std::str::FromStr>(&self, name: &str) -> Result<T, Problem> {
         let text = self.param(name);
         text.parse()
             .map_err(|_| Problem::bad_request(format!("{name}: {text:?} is not a number")))
@@ -366,6 +373,8 @@ impl Call {
         })
     }
 
+    /// Runs `work` with a timeout and audits it. Forwards the request if `work` reports that another node must handle
+    /// it.
     async fn run_any(
         &self,
         work: BoxFuture<'static, Answer<AnyResult>>,
@@ -374,13 +383,15 @@ impl Call {
         let caller = self.caller()?;
         let subject = self.subject();
         let work = async move {
+            // An outside point of sale may only access its own partner's orders and holds.
             if let Some((event_id, subject)) = subject {
-                admin.must_handle(&caller, event_id, subject).await?;
+                admin.check_in_scope(&caller, event_id, subject).await?;
             }
             work.await
         };
-        let work = within(self.span(), work);
-        let work = author::within(recording::author(&self.request), work);
+        // Carry the trace span, the audit identity and the collector of translatable messages into the task.
+        let work = with_span(self.span(), work);
+        let work = author::scope(recording::author(&self.request), work);
         let work = units::message::Collector::current().scope(work);
         let recorder = Recorder::for_request(&self.request);
         let task = self.app.runtime.spawn(async move {
@@ -396,12 +407,14 @@ impl Call {
         });
         let abort = task.abort_handle();
         let outcome = actix_web::rt::time::timeout(CALL_TIMEOUT, task).await;
+        // A write that timed out or panicked may still take effect.
         if !matches!(outcome, Ok(Ok(_)))
             && self.is_write()
             && let Some(recorder) = Recorder::for_request(&self.request)
         {
             recorder.record_unknown_outcome();
         }
+        // From the outside in: the timeout, the task's panic, and the work's own result.
         match outcome {
             Ok(Ok(Ok(value))) => Ok(Handled::Local(value)),
             Ok(Ok(Err(Refusal::Problem(problem)))) => Err(self.with_key(problem)),
@@ -462,7 +475,7 @@ impl Call {
             author.set_recorded();
         }
         let headers = self.request.headers().iter();
-        let mut headers = Hop::keep(
+        let mut headers = ForwardedRequest::forwardable_headers(
             headers.filter_map(|(name, value)| Some((name.as_str(), value.to_str().ok()?))),
         );
         headers.retain(|(name, _)| name != "idempotency-key");
@@ -473,7 +486,7 @@ impl Call {
             headers.retain(|(name, _)| name != TRACE_HEADER);
             headers.push((TRACE_HEADER.into(), span.traceparent()));
         }
-        let hop = Hop {
+        let hop = ForwardedRequest {
             method: self.request.method().to_string(),
             path_and_query: self
                 .request
@@ -490,8 +503,8 @@ impl Call {
             .runtime
             .spawn(async move { forward.send(&address, hop).await })
             .await
-            .unwrap_or_else(|error| Err(HopFailure::BrokeOff(error.to_string())));
-        let unreachable = |failure: HopFailure| {
+            .unwrap_or_else(|error| Err(ForwardError::BrokeOff(error.to_string())));
+        let unreachable = |failure: ForwardError| {
             Problem::new(Reason::NodeUnreachable, format!("node {node} {failure}"))
                 .with("node_id", node)
         };
@@ -527,7 +540,7 @@ impl Call {
                 }
                 Ok(response.body(body))
             }
-            Err(HopFailure::BrokeOff(_)) if self.is_write() => Err(self.unknown_outcome()),
+            Err(ForwardError::BrokeOff(_)) if self.is_write() => Err(self.unknown_outcome()),
             Err(failure) => Err(unreachable(failure)),
         }
     }

@@ -38,7 +38,7 @@ pub async fn watch(call: Call) -> Response {
     let event_id = call.event_id()?;
     let query: ChangesQuery = call.query()?;
     let permit = permit(&call)?;
-    let feed = call.run(move |admin| async move { admin.follow(event_id, query.from).await });
+    let feed = call.run(move |admin| async move { admin.watch_seats(event_id, query.from).await });
     let feed = match feed.await? {
         Handled::Local(feed) => feed,
         Handled::Remote(response) => return Ok(response),
@@ -150,7 +150,7 @@ mod tests {
     async fn collect(feed: Feed, stop_server: bool) -> Vec<Bytes> {
         let (messages, mut queue) = mpsc::channel(QUEUE_LEN);
         let (stopping, stopped) = watch::channel(false);
-        let permit = onsale_auth::shares::Shares::new(1);
+        let permit = onsale_auth::shares::TenantSemaphore::new(1);
         let permit = permit.take("", "").expect("is free");
         let task = tokio::spawn(pump(feed, messages, stopped, permit));
         let mut received = vec![queue.recv().await.expect("says that it is connected")];

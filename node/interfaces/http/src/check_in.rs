@@ -1,4 +1,6 @@
 //! Handlers for check-in at the venue's gates, online and offline.
+//!
+//! To *redeem* a ticket is to check it in. `pairing::check_gates` limits a paired phone to its own gates.
 
 use onsale_admin::box_office::{attendance, door_search, pairing};
 use onsale_api::requests::{Redeem, Upload};
@@ -31,7 +33,7 @@ pub fn routes(routes: &mut RouteTable) {
 async fn redeem(call: Call) -> Response {
     let (event_id, key) = (call.event_id()?, call.key);
     let (request, metrics) = (call.json::<Redeem>()?.checked()?, call.app.metrics.clone());
-    pairing::must_be_at(&call.app.admin, &call.caller()?, [request.gate.as_str()])?;
+    pairing::check_gates(&call.app.admin, &call.caller()?, [request.gate.as_str()])?;
     let response = call.reply(move |admin| async move {
         let verdict = door_search::redeem(&admin, event_id, key, request).await?;
         metrics.observe_scan(verdict.passes);
@@ -43,14 +45,14 @@ async fn redeem(call: Call) -> Response {
 async fn upload(call: Call) -> Response {
     let (event_id, upload) = (call.event_id()?, call.json::<Upload>()?.checked()?);
     let gates = upload.scans.iter().map(|scan| scan.passage.gate.as_str());
-    pairing::must_be_at(&call.app.admin, &call.caller()?, gates)?;
+    pairing::check_gates(&call.app.admin, &call.caller()?, gates)?;
     call.reply(move |admin| async move { admin.upload_scans(event_id, upload).await })
         .await
 }
 
 async fn offline_bundle(call: Call) -> Response {
     let (event_id, key) = (call.event_id()?, call.key);
-    call.reply(move |admin| async move { admin.kit(event_id, key).await })
+    call.reply(move |admin| async move { admin.offline_bundle(event_id, key).await })
         .await
 }
 

@@ -1,6 +1,8 @@
 //! Serves the pages that send a buyer's browser to a payment provider, and from there back to the shop.
 //!
-//! They need no API key, because each URL contains a sealed `Link`, which only a node can create.
+//! They need no API key, because each URL contains a sealed (tamper-proof) `Link`, which only a node can create. Its
+//! `terms` identify the payment, and `back` is the shop's return URL. A `Checkout` is a provider account, and its
+//! `real` is the client for that provider.
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -48,7 +50,7 @@ pub fn routes(routes: &mut RouteTable) {
 fn resolve_link(request: &HttpRequest, app: &AppState) -> Result<(Checkout, Link), Problem> {
     let param = |name| request.match_info().get(name).unwrap_or("");
     let found = app.admin.checkout(param("provider")).and_then(|account| {
-        let link = account.real.unseal(param("link"))?;
+        let link = account.real.verify_link(param("link"))?;
         Some((account, link))
     });
     found.ok_or_else(|| {
@@ -77,6 +79,7 @@ async fn send_to_provider(request: HttpRequest, app: Data<AppState>) -> Response
             ];
             return Ok(html_response(StatusCode::OK).body(page::explanation(&lines, &link.back)));
         }
+        // `phone` is the IP address of the buyer's phone.
         link.purchase.phone = buyer_address(&request);
     }
     let (admin, task_account, task_link) = (Arc::clone(&app.admin), account.clone(), link.clone());
@@ -85,6 +88,7 @@ async fn send_to_provider(request: HttpRequest, app: Data<AppState>) -> Response
         Ok(next_step) => next_step,
         Err(problem) => return Ok(failure_page(&problem, &link.back)),
     };
+    // The provider returns the buyer to this node, and the cookie then supplies the shop's URL.
     let return_url = account.real.back(&link.terms);
     let mut response = html_response(StatusCode::OK);
     let cookie_link = Link {
@@ -93,7 +97,7 @@ async fn send_to_provider(request: HttpRequest, app: Data<AppState>) -> Response
     };
     response.insert_header((
         SET_COOKIE,
-        cookie(&return_url, &account.real.seal(&cookie_link)),
+        cookie(&return_url, &account.real.sign_link(&cookie_link)),
     ));
     Ok(match next_step {
         NextAction::Address(url) if account.real.checks_referrer() => {
@@ -103,13 +107,14 @@ async fn send_to_provider(request: HttpRequest, app: Data<AppState>) -> Response
         NextAction::Ended => redirect(response, &return_url),
         NextAction::Form(url, fields) => response.body(page::form(&url, &fields)),
         NextAction::Code(code) => {
-            let text = page::code(
+            // Show a QR code. The page reloads with the code in its link.
+            let text = page::qr_code(
                 &link.purchase.summary(account.real.title(), usize::MAX),
                 &link.terms,
                 &code,
                 &return_url,
             );
-            let refresh_url = account.real.page(&Link { code, ..link });
+            let refresh_url = account.real.checkout_url(&Link { code, ..link });
             response.insert_header((
                 "refresh",
                 format!("{REFRESH_S}; url={}", escape_url(&refresh_url)),
@@ -190,11 +195,11 @@ async fn return_to_shop(request: HttpRequest, app: Data<AppState>) -> Response {
         .headers()
         .get_all(COOKIE)
         .filter_map(|value| value.to_str().ok());
-    let shop = (cookies.flat_map(|line| line.split(';')))
+    let shop_link = (cookies.flat_map(|line| line.split(';')))
         .filter_map(|pair| {
             account
                 .real
-                .unseal(pair.trim().strip_prefix(SHOP_COOKIE)?.strip_prefix('=')?)
+                .verify_link(pair.trim().strip_prefix(SHOP_COOKIE)?.strip_prefix('=')?)
         })
         .find(|link| link.terms == terms && !link.back.is_empty());
     let (admin, provider, payment) = (Arc::clone(&app.admin), Arc::clone(&account.real), terms.id);
@@ -209,7 +214,7 @@ async fn return_to_shop(request: HttpRequest, app: Data<AppState>) -> Response {
     if let Some(url) = provider.page_to_revisit(payment).filter(|_| !has_cancelled) {
         return Ok(redirect(html_response(StatusCode::OK), &url));
     }
-    Ok(match shop {
+    Ok(match shop_link {
         Some(link) => redirect(html_response(StatusCode::OK), &link.back),
         None => html_response(StatusCode::OK).body(page::notice(
             "请返回商店查看订单 · Return to the shop to see your order.",
@@ -232,7 +237,7 @@ fn html_response(status: StatusCode) -> HttpResponseBuilder {
         .content_type("text/html; charset=utf-8")
         .insert_header((CACHE_CONTROL, "no-store"))
         .insert_header((REFERRER_POLICY, "strict-origin"))
-        .insert_header((CONTENT_SECURITY_POLICY, page::policy()));
+        .insert_header((CONTENT_SECURITY_POLICY, page::content_security_policy()));
     response
 }
 

@@ -1,4 +1,5 @@
-//! Handlers for `/v1/nodes/{node_id}/clock`.
+//! Handlers for `/v1/nodes/{node_id}/clock`. After a jump in the host's clock, a node's time is *provisional*: sales do
+//! not follow the jump until it is confirmed.
 
 use onsale_api::requests::ConfirmClock;
 use onsale_api::responses::ClockStatus;
@@ -19,13 +20,13 @@ pub fn routes(routes: &mut RouteTable) {
 }
 
 async fn show(call: Call) -> Response {
-    let node_id = call.number("node_id")?;
+    let node_id = call.numeric_param("node_id")?;
     call.reply(move |admin| async move { admin.read_clock(node_id) })
         .await
 }
 
 async fn confirm(call: Call) -> Response {
-    let node_id = call.number("node_id")?;
+    let node_id = call.numeric_param("node_id")?;
     let ConfirmClock { time } = call.json()?;
     call.reply(move |admin| async move { admin.confirm_clock(node_id, &time) })
         .await

@@ -93,6 +93,7 @@ mod tests {
         for name in &names {
             let content = console::content(name).unwrap();
             let directory = name.trim_end_matches(|letter: char| letter != '/');
+            // The split consumes a path's first dot, so `../x` is left as `./x`, and `./x` as `/x`.
             for import in String::from_utf8_lossy(&content).split(" from \".").skip(1) {
                 let path = import.split_once('"').unwrap().0;
                 let path = match path.strip_prefix("./") {

@@ -39,7 +39,7 @@ async fn list(call: Call) -> Response {
 }
 
 async fn part(call: Call) -> Response {
-    let (event_id, sequence) = (call.event_id()?, call.number("sequence")?);
+    let (event_id, sequence) = (call.event_id()?, call.numeric_param("sequence")?);
     let (key, caller, EmailPart { attachment }) = (call.key, call.caller()?, call.query()?);
     let disposition = if attachment.is_some() {
         "attachment"

@@ -177,7 +177,7 @@ pub async fn show(call: Call) -> Response {
     let query: ShowQuery = call.query()?;
     call.reply(move |admin| async move {
         if query.linearizable {
-            admin.prove_current(event_id).await?;
+            admin.read_barrier(event_id).await?;
         }
         admin.summary(event_id).await
     })
@@ -209,7 +209,7 @@ pub struct LayoutQuery {
 }
 
 impl LayoutQuery {
-    pub fn is_positions(&self) -> Result<bool, Problem> {
+    pub fn wants_positions_only(&self) -> Result<bool, Problem> {
         match self.form.as_deref() {
             None | Some("full") => Ok(false),
             Some("positions") => Ok(true),
@@ -222,7 +222,7 @@ impl LayoutQuery {
 
 pub async fn layout(call: Call) -> Response {
     let event_id = call.event_id()?;
-    let positions = call.query::<LayoutQuery>()?.is_positions()?;
+    let positions = call.query::<LayoutQuery>()?.wants_positions_only()?;
     let layout = call.run(move |admin| async move { admin.read_layout(event_id).await });
     let layout = match layout.await? {
         Handled::Local(layout) => layout,
@@ -252,9 +252,10 @@ async fn plan(call: Call) -> Response {
         .await
 }
 
+/// Returns this node's own, possibly stale, view of the event (its `Belief`).
 pub async fn observe(call: Call) -> Response {
     let event_id = call.event_id()?;
-    call.reply(move |admin| async move { admin.belief(event_id).await })
+    call.reply(move |admin| async move { admin.debug_replica(event_id).await })
         .await
 }
 

@@ -1,4 +1,4 @@
-//! Handlers for saved halls, and for the conversion of files to seating plans.
+//! Handlers for halls (saved, reusable seating plans), and for the conversion of files to seating plans.
 
 use onsale_api::halls::{ConvertedPlan, Hall, HallList, SaveHall, SavedHall, plan_of};
 use onsale_api::problem::Problem;
@@ -101,7 +101,7 @@ async fn plan(call: Call) -> Response {
 }
 
 async fn layout(call: Call) -> Response {
-    let positions = call.query::<LayoutQuery>()?.is_positions()?;
+    let positions = call.query::<LayoutQuery>()?.wants_positions_only()?;
     read(call, move |hall| {
         Ok(crate::layout::view(0, plan_of(hall)?.seat_map, positions))
     })

@@ -35,6 +35,7 @@ fn readiness(health: Health) -> Result<Value, Problem> {
     } = health;
     if is_ready {
         let mut body = json!({ "ready": true, "node_id": node_id });
+        // A disputed group's replicas disagree, but this node's has not been stopped, so the node stays ready.
         if !disputed_groups.is_empty() {
             body["disputed_groups"] = disputed_groups.into();
         }

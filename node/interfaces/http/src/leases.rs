@@ -33,7 +33,7 @@ async fn take_lease(call: Call) -> Response {
 
 async fn report_lease(call: Call) -> Response {
     let (order, ReportLease { sold, is_last }) = (call.order_id()?, call.json()?);
-    let sold = requests::places("sold", &sold)?;
+    let sold = requests::ticket_indexes("sold", &sold)?;
     let report = Service::ReportLease {
         order,
         sold,

@@ -3,7 +3,7 @@
 use actix_web::HttpResponse;
 use domain::after_sale::Creditor;
 use domain::command::Service;
-use onsale_admin::logging::OPERATORS;
+use onsale_admin::logging::STAFF_ACTIONS_TARGET;
 use onsale_api::problem::Problem;
 use onsale_api::requests::{
     self, BookTransfer, Collected, DebtPaid, DebtQuery, Period, RefundPaid,
@@ -68,9 +68,9 @@ async fn refund_paid(call: Call) -> Response {
 
 async fn mark_paid(call: &Call, creditor: Creditor, amount: String) -> Response {
     let (event_id, key) = (call.event_id()?, call.key);
-    requests::text("amount", &amount, true)?;
+    requests::validate_text("amount", &amount, true)?;
     let (operator, path) = (call.caller()?.key_id, call.request.path());
-    tracing::info!(target: OPERATORS, operator, path, amount, "payment to a buyer reported");
+    tracing::info!(target: STAFF_ACTIONS_TARGET, operator, path, amount, "payment to a buyer reported");
     call.reply(move |admin| async move { admin.mark_paid(event_id, key, creditor, &amount).await })
         .await
 }

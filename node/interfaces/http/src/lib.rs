@@ -85,7 +85,7 @@ use actix_web::web;
 use cluster::components::Net;
 use cluster::socket::listen;
 use onsale_admin::Admin;
-use onsale_engine::forward::Forward;
+use onsale_engine::forward::HttpForwarder;
 use onsale_engine::trace::Tracer;
 use tls::Tls;
 use tokio::runtime::Handle;
@@ -147,7 +147,7 @@ impl Http {
         let app = web::Data::new(AppState::new(
             admin,
             Handle::current(),
-            Forward::new(net),
+            HttpForwarder::new(net),
             settings.plan_bytes_max,
             registry,
             stopped,

@@ -12,7 +12,7 @@ use actix_service::{
 use actix_web::dev::{AppConfig, Service as _};
 use actix_web::web::Data;
 use actix_web::{App, Error};
-use cluster::components::Accepted;
+use cluster::components::InboundConnection;
 use futures::future::Either;
 use tls::{Listener, Tls};
 use tokio::net::TcpStream;
@@ -38,6 +38,7 @@ where
     let app = App::new().app_data(app).configure(routes::configure);
     let app = app
         .wrap_fn(|request, router| {
+            // Payment webhooks are frequent, so they bypass the router.
             if payments::is_plain_webhook(&request) {
                 Either::Left(Box::pin(payments::serve_webhook(request)))
             } else {
@@ -51,11 +52,13 @@ where
         .keep_alive(KeepAlive::Timeout(crate::proxy::IDLE_TIMEOUT))
         .client_request_timeout(HEADER_TIMEOUT)
         .client_disconnect_timeout(DISCONNECT_TIMEOUT)
-        .on_connect_ext(move |accepted: &Accepted, connection: &mut Extensions| {
-            // The guard is dropped with the connection.
-            connection.insert(metrics.observe_connect());
-            connection.insert(accepted.certified.clone());
-        })
+        .on_connect_ext(
+            move |accepted: &InboundConnection, connection: &mut Extensions| {
+                // The guard is dropped with the connection.
+                connection.insert(metrics.observe_connect());
+                connection.insert(accepted.certified.clone());
+            },
+        )
         .finish(map_config(app, |()| AppConfig::default()));
     fn_service(move |stream| handshake(stream, tls.clone())).and_then(http)
 }
@@ -63,9 +66,9 @@ where
 async fn handshake(
     stream: TcpStream,
     tls: Option<Arc<Tls>>,
-) -> Result<(Accepted, Protocol, Option<SocketAddr>), DispatchError> {
+) -> Result<(InboundConnection, Protocol, Option<SocketAddr>), DispatchError> {
     let peer = stream.peer_addr().ok();
-    let accepted = Accepted::plain(stream);
+    let accepted = InboundConnection::plain(stream);
     let accepted = match tls {
         Some(tls) => tls.accept(Listener::Http, accepted).await?,
         None => accepted,

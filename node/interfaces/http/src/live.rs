@@ -114,7 +114,7 @@ impl Topics {
             ));
         }
         match (self.event_id, &caller.organiser) {
-            (Some(event_id), Some(organiser)) => admin.must_be_of(event_id, organiser),
+            (Some(event_id), Some(organiser)) => admin.check_event_owner(event_id, organiser),
             _ => Ok(()),
         }
     }
@@ -218,6 +218,7 @@ impl Live {
                     }
                     (Some(first), None) => batch = Some(first),
                     (None, _) => {
+                        // The feed has ended, for example because the client fell behind. Start again from a snapshot.
                         batch = None;
                         // Wait for a tick, to avoid a busy loop if the next feed also ends immediately.
                         ticks.tick().await;
@@ -242,24 +243,25 @@ impl Live {
             return Ok(());
         };
         if let Some(from) = from
-            && let Ok(feed) = self.admin.follow(event_id, from).await
+            && let Ok(feed) = self.admin.watch_seats(event_id, from).await
         {
             self.feed = feed;
             return Ok(());
         }
         let seats = self.admin.read_seats(event_id, false).await?;
         self.pending += &message("seats", Some(seats.revision), &seats);
-        self.feed = self.admin.follow(event_id, seats.revision).await?;
+        self.feed = self.admin.watch_seats(event_id, seats.revision).await?;
         Ok(())
     }
 
     /// Reads every topic except seats, and queues a message for each one that has changed.
     async fn poll_topics(&mut self) -> Answer<()> {
         if let Some(event_id) = self.topics.event_id {
-            self.admin.must_be_current(event_id)?;
+            self.admin.check_not_stale(event_id)?;
             if self.topics.queue {
                 match self.admin.read_queue(event_id).await {
                     Err(Refusal::Problem(problem)) if problem.reason == "NO_ROOM" => {
+                        // The event has no waiting room, which is sent as `null`.
                         self.push_if_changed("queue", &())
                     }
                     result => self.push_if_changed("queue", &result?),

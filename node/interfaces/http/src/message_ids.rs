@@ -42,7 +42,7 @@ pub(crate) fn attach(response: ServiceResponse, collector: &Collector) -> Servic
 }
 
 /// Collects the messages of another node's response, which this node is about to quote.
-pub(crate) fn adopt(json: &[u8]) {
+pub(crate) fn collect_from_peer(json: &[u8]) {
     let body: Value = serde_json::from_slice(json).unwrap_or_default();
     let collector = Collector::current();
     for entry in Vec::<MessageId>::deserialize(&body["message_ids"]).unwrap_or_default() {
@@ -57,6 +57,7 @@ fn with_message_ids(json: &[u8], collector: &Collector) -> Option<Bytes> {
     if body.as_object()?.contains_key("message_ids") {
         return None;
     }
+    // Walk every string in the body, and in the arguments of each message found.
     let (mut pending, mut shown) = (vec![body], Vec::new());
     while let Some(value) = pending.pop() {
         match value {
@@ -78,6 +79,7 @@ fn with_message_ids(json: &[u8], collector: &Collector) -> Option<Bytes> {
             _ => {}
         }
     }
+    // Append the field to the original text, which leaves the rest of the body unchanged.
     let fields = str::from_utf8(json).ok()?.strip_suffix('}')?;
     let list = serde_json::to_string(&shown).ok()?;
     (!shown.is_empty()).then(|| format!("{fields},\"message_ids\":{list}}}").into())
@@ -103,7 +105,7 @@ mod tests {
         leader.run(|| message!("team.exists", "withheld"));
         let text = leader.run(|| message!("gate.early", message!("duration.hours", 3)));
         let json = format!(r#"{{"detail":"code: {text}"}}"#).into_bytes();
-        follower.run(|| adopt(&with_message_ids(&json, &leader).unwrap()));
+        follower.run(|| collect_from_peer(&with_message_ids(&json, &leader).unwrap()));
         let body: Value =
             serde_json::from_slice(&with_message_ids(&json, &follower).unwrap()).unwrap();
         let expected = serde_json::json!([

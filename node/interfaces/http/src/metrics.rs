@@ -121,6 +121,7 @@ mod tests {
             family.map_or(0, |family| family.get_metric().len())
         };
         let routes = ROUTES as usize;
+        // Each route has four status classes for its own method, and one series for all unsupported methods.
         assert_eq!(series("onsale_http_calls_total"), routes * 4 + routes);
         assert_eq!(series("onsale_http_call_seconds"), routes);
     }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use actix_web::http::Method;
 use actix_web::web::Data;
 use actix_web::{HttpRequest, HttpResponse};
-use cluster::components::Certified;
+use cluster::components::ClientIdentity;
 use futures::future::join_all;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::{Invite, Join, Replace, SetAddresses, Transfer};
@@ -83,7 +83,8 @@ pub async fn list(call: Call) -> Response {
 
 pub async fn join(call: Call) -> Response {
     let node = call.json::<Join>()?.into_node()?;
-    if let Some(Certified::Node(certified)) = call.request.conn_data()
+    // A node's certificate may only add that same node, unless a member is forwarding the request.
+    if let Some(ClientIdentity::Node(certified)) = call.request.conn_data()
         && !(call.is_forwarded() && call.app.admin.is_member(*certified))
         && *certified != node.node_id
     {
@@ -115,19 +116,19 @@ pub async fn accept(request: HttpRequest, app: Data<AppState>) -> Response {
 }
 
 pub async fn promote(call: Call) -> Response {
-    let node_id = call.number("node_id")?;
+    let node_id = call.numeric_param("node_id")?;
     call.reply_empty(move |admin| async move { admin.promote(node_id).await })
         .await
 }
 
 pub async fn drain(call: Call) -> Response {
-    let node_id = call.number("node_id")?;
+    let node_id = call.numeric_param("node_id")?;
     call.reply_empty(move |admin| async move { admin.drain(node_id).await })
         .await
 }
 
 pub async fn replace(call: Call) -> Response {
-    let node_id = call.number("node_id")?;
+    let node_id = call.numeric_param("node_id")?;
     let Replace { peer_address } = call.json()?;
     call.reply_empty(
         move |admin| async move { admin.replace(node_id, peer_address.as_deref()).await },
@@ -136,7 +137,7 @@ pub async fn replace(call: Call) -> Response {
 }
 
 async fn set_addresses(call: Call) -> Response {
-    let node_id = call.number("node_id")?;
+    let node_id = call.numeric_param("node_id")?;
     let request: SetAddresses = call.json()?;
     request.check()?;
     call.reply_empty(move |admin| async move { admin.set_addresses(node_id, &request).await })
@@ -151,7 +152,7 @@ struct RemoveQuery {
 }
 
 pub async fn remove(call: Call) -> Response {
-    let node_id = call.number("node_id")?;
+    let node_id = call.numeric_param("node_id")?;
     let query: RemoveQuery = call.query()?;
     call.reply_empty(move |admin| async move {
         admin.remove(node_id, query.accept_reduced_redundancy).await
@@ -169,7 +170,7 @@ pub async fn set_log_filter(call: Call) -> Response {
 }
 
 async fn get_or_set_log_filter(call: Call, filter: Option<String>) -> Response {
-    let node_id = call.number("node_id")?;
+    let node_id = call.numeric_param("node_id")?;
     call.reply(move |admin| async move { admin.log_filter(node_id, filter) })
         .await
 }
@@ -184,8 +185,8 @@ pub async fn set_sampling(call: Call) -> Response {
 }
 
 async fn get_or_set_sampling(call: Call, ratio: Option<f64>) -> Response {
-    let node_id = call.number("node_id")?;
-    call.reply(move |admin| async move { admin.sample(node_id, ratio) })
+    let node_id = call.numeric_param("node_id")?;
+    call.reply(move |admin| async move { admin.trace_sampling(node_id, ratio) })
         .await
 }
 
@@ -209,6 +210,7 @@ pub async fn groups(call: Call) -> Response {
     if query.local || call.is_forwarded() {
         return Ok(HttpResponse::Ok().json(local));
     }
+    // `answering` marks this node.
     let others: Vec<NodeView> = nodes.into_iter().filter(|node| !node.answering).collect();
     let forward = call.app.forward.clone();
     let credentials = call.credentials();
@@ -218,7 +220,7 @@ pub async fn groups(call: Call) -> Response {
             async move {
                 let path = "/v1/groups?local=true";
                 let response = forward
-                    .ask::<GroupList>(&node.http_address, path, credentials, PEER_TIMEOUT)
+                    .get_json::<GroupList>(&node.http_address, path, credentials, PEER_TIMEOUT)
                     .await;
                 (node.node_id, response)
             }
@@ -262,6 +264,7 @@ fn merge_group(group: &mut GroupView, view: GroupView) {
     let is_from_leader =
         view.term >= group.term && view.members.iter().any(|member| member.state == "leader");
     if is_newer || is_from_leader {
+        // Keep the known leader only within the same term.
         group.leader = view.leader.or(group.leader.filter(|_| !is_newer));
         group.term = view.term;
         group.voters = view.voters;
@@ -288,21 +291,21 @@ fn merge_group(group: &mut GroupView, view: GroupView) {
 }
 
 pub async fn transfer(call: Call) -> Response {
-    let group_id = call.number("group_id")?;
+    let group_id = call.numeric_param("group_id")?;
     let body: Transfer = call.json()?;
-    call.reply_empty(move |admin| async move { admin.hand_over(group_id, body.to).await })
+    call.reply_empty(move |admin| async move { admin.transfer_leadership(group_id, body.to).await })
         .await
 }
 
 /// Rebuilds the stopped replica on the node that receives the request.
 pub async fn rebuild(call: Call) -> Response {
-    let group_id = call.number("group_id")?;
+    let group_id = call.numeric_param("group_id")?;
     call.reply_empty(move |admin| async move { admin.rebuild_replica(group_id).await })
         .await
 }
 
 pub async fn snapshot(call: Call) -> Response {
-    let group_id = call.number("group_id")?;
+    let group_id = call.numeric_param("group_id")?;
     call.reply_empty(move |admin| async move { admin.take_snapshot(group_id).await })
         .await
 }

@@ -45,6 +45,7 @@ pub(crate) fn document(table: &RouteTable) -> Value {
     for route in table.iter() {
         let method = route.method.as_str().to_lowercase();
         let mut released = operation(route, &mut schemas);
+        // A route with a newer ("standard") path is listed under both, and its released path is deprecated.
         if let Some(standard) = standard_route(route.path) {
             paths[standard][&method] = released.clone();
             paths[standard][&method]["operationId"] = operation_id(&route.method, standard).into();
@@ -194,6 +195,7 @@ fn without_null(schema: &Value) -> Value {
     let mut schema = schema.clone();
     if let Some(fields) = schema.as_object_mut() {
         fields.retain(|_, value| !value.is_null());
+        // schemars lists the non-null alternative first.
         if let Some(Value::Array(types)) = fields.get("type") {
             fields["type"] = types[0].clone();
         }
@@ -234,7 +236,7 @@ mod tests {
     fn assert_compatible_with(earlier: &str) {
         let [earlier, current] =
             [earlier, &OPENAPI].map(|text| serde_json::from_str(text).expect("is JSON"));
-        let breaks = additions::breaks(&earlier, &current);
+        let breaks = additions::breaking_changes(&earlier, &current);
         assert!(breaks.is_empty(), "{}", breaks.join("\n"));
     }
 
@@ -275,6 +277,7 @@ mod tests {
             .unwrap()
             .keys()
         {
+            // schemars tells apart types with the same name by appending a number.
             assert!(
                 !name.contains(|letter: char| letter.is_ascii_digit()),
                 "{name}: give one `schemars(rename)`"

@@ -92,6 +92,7 @@ async fn webhook(request: HttpRequest, app: Data<AppState>, Body(body): Body) ->
 
 /// Acknowledges a webhook once it is in the log. After an error, the provider sends it again.
 async fn receive(request: &HttpRequest, app: &AppState, provider: &str, body: &[u8]) -> Response {
+    // Real providers have a `Checkout` account. The rest of this function serves the sandbox.
     if let Some(account) = app.admin.checkout(provider) {
         return Box::pin(receive_native(request, app, account, body.into())).await;
     }
@@ -134,7 +135,7 @@ async fn receive_native(
     let admin = std::sync::Arc::clone(&app.admin);
     let webhook = Message { headers, body };
     let account = admin.webhook_receiver(account, &webhook);
-    let handle = async move { admin.take_callback(&account, webhook).await };
+    let handle = async move { admin.handle_webhook(&account, webhook).await };
     let (status, text) = app.runtime.spawn(handle).await.map_err(task_failed)??;
     let status = StatusCode::from_u16(status).unwrap_or(StatusCode::OK);
     Ok(HttpResponse::build(status)

@@ -45,6 +45,7 @@ impl Policy {
         self
     }
 
+    /// Overrides the default of `covers_all_orders`.
     pub const fn all_orders(mut self, covers: bool) -> Policy {
         self.covers_all_orders = Some(covers);
         self
@@ -55,6 +56,7 @@ impl Policy {
         self
     }
 
+    /// Also admits a node that is joining the cluster.
     pub const fn or_new_node(mut self) -> Policy {
         self.lets_nodes_join = true;
         self

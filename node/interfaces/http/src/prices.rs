@@ -99,7 +99,7 @@ async fn explain_in_event(call: Call) -> Response {
     .await
 }
 
-/// Reads a query pair by pair, because `ticket` and `code` may be repeated.
+/// Parses the example order to price (a `Question`) pair by pair, because `ticket` and `code` may be repeated.
 fn parse_query(pairs: Vec<(String, String)>) -> Result<Question, Problem> {
     let mut question = Question::default();
     for (name, value) in pairs {

@@ -9,7 +9,7 @@ use actix_web::http::header::{CACHE_CONTROL, CONTENT_DISPOSITION};
 use bytes::Bytes;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
-use onsale_admin::OrderWalk;
+use onsale_admin::OrderScan;
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::reports::{CSV, Format, NDJSON, Report, XLSX};
@@ -66,7 +66,7 @@ pub(crate) fn table_responses(route: RouteBuilder<'_>) -> RouteBuilder<'_> {
 }
 
 /// A table and, for an order list, a cursor over the orders after the table's rows.
-type Contents = (Table, Option<OrderWalk>);
+type Contents = (Table, Option<OrderScan>);
 
 async fn named_report(call: Call) -> Response {
     let report = serde_json::from_value(call.param("report").into());
@@ -137,6 +137,7 @@ pub(crate) fn report_permit(call: &Call) -> Result<Permit, Problem> {
         })
 }
 
+/// Replies with the table as JSON, or streams it as a file if there is a `format`.
 pub(crate) async fn reply_table(
     call: &Call,
     format: Option<Format>,
@@ -189,6 +190,7 @@ pub(crate) async fn reply_table(
         .streaming(ReceiverStream::new(queue)))
 }
 
+/// Encodes and sends the table's rows, and then those that remain in the cursor.
 async fn export(
     format: Format,
     (table, mut cursor): Contents,

@@ -28,6 +28,7 @@ pub(crate) fn guard(call: Call, response: HttpResponse) -> HttpResponse {
     })
 }
 
+/// Relays a large or streaming body until `revoked` resolves. An event stream then ends normally, and a download fails.
 fn stream_until(
     response: HttpResponse,
     revoked: impl Future<Output = ()> + 'static,

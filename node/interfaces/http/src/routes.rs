@@ -11,7 +11,7 @@ use actix_web::web::{self, ServiceConfig, get, head};
 use actix_web::{
     Error, HttpMessage as _, HttpRequest, HttpResponse, Resource, ResponseError as _, Route,
 };
-use onsale_admin::logging::OPERATORS;
+use onsale_admin::logging::STAFF_ACTIONS_TARGET;
 use onsale_api::operation::Operator;
 use onsale_api::problem::{Problem, Reason};
 use onsale_engine::trace::{CallSpan, STATE_HEADER, TRACE_HEADER, Value};
@@ -175,7 +175,7 @@ async fn observe(
         && let Some(operator) = request.extensions().get::<Operator>()
     {
         tracing::info!(
-            target: OPERATORS,
+            target: STAFF_ACTIONS_TARGET,
             operator = operator.key_id,
             role = operator.role.name(),
             method,
@@ -196,7 +196,7 @@ fn start_span(request: &ServiceRequest) -> Option<Arc<CallSpan>> {
     let app = request.app_data::<web::Data<AppState>>()?;
     let header = |name| request.headers().get(name)?.to_str().ok();
     let state = || header(STATE_HEADER);
-    let span = app.tracer.call("http", header(TRACE_HEADER), state)?;
+    let span = app.tracer.start_call("http", header(TRACE_HEADER), state)?;
     request.extensions_mut().insert(Arc::clone(&span));
     Some(span)
 }
@@ -215,7 +215,7 @@ fn finish_span(span: &CallSpan, response: &mut ServiceResponse<impl MessageBody>
         "{method} {}",
         route.as_deref().unwrap_or("unknown")
     ));
-    span.note(
+    span.set_attribute(
         "http.response.status_code",
         Value::Number(status.as_u16().into()),
     );

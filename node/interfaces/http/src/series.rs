@@ -2,6 +2,9 @@
 //!
 //! A request processes the performances in order. A step that needs another node is forwarded with the caller's
 //! credentials.
+//!
+//! The `SourceEvent` is the event that is copied, and a *member* is a performance's entry in the series. A member keeps
+//! its `creation_key` until its copy is complete, so that a retry can resume it.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,7 +12,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use domain::ids::IdempotencyKey;
 use futures::{FutureExt as _, TryStreamExt as _};
-use onsale_admin::Original;
+use onsale_admin::SourceEvent;
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::{ChangeEvent, CreateEvent};
@@ -21,7 +24,7 @@ use onsale_api::series::{
 use onsale_api::text::id_text;
 use onsale_api::timestamp;
 use onsale_auth::role::Right::*;
-use onsale_engine::forward::{Hop, HopFailure, MESSAGE_IDS_HEADER};
+use onsale_engine::forward::{ForwardError, ForwardedRequest, MESSAGE_IDS_HEADER};
 use serde::Serialize;
 use serde_json::{Value, json};
 use tokio::time::Instant;
@@ -101,14 +104,15 @@ impl Job {
                 _ if start_ms == original.starts_at_ms => {
                     (row.event_id, row.outcome) = (Some(self.event_id), Unchanged)
                 }
+                // A complete performance exists for this date. Note if it has been rescheduled since (0 means no date).
                 Ok(Some(member)) if member.creation_key.is_empty() => {
                     (row.event_id, row.outcome) = (Some(member.sale_id), Unchanged);
                     let moved = admin
-                        .start_if_created(member.sale_id)
+                        .created_event_start_ms(member.sale_id)
                         .filter(|at_ms| ![0, start_ms].contains(at_ms));
-                    row.notes.extend(
-                        moved.map(|at_ms| format!("it has moved to {}", original.zone.show(at_ms))),
-                    );
+                    row.notes.extend(moved.map(|at_ms| {
+                        format!("it has moved to {}", original.zone.format_time(at_ms))
+                    }));
                 }
                 Ok(None) if start_ms < admin.now_ms() as i64 => {
                     (row.outcome, row.notes) = (Skipped, vec!["the date is in the past".into()]);
@@ -120,7 +124,7 @@ impl Job {
                     let copy = self.copy(&original, start_ms, fixed_dates, &mut row.event_id);
                     let copied = copy.boxed().await;
                     has_failed = copied.is_err();
-                    record(&mut row, copied);
+                    record_outcome(&mut row, copied);
                 }
             }
             rows.push(row);
@@ -132,7 +136,7 @@ impl Job {
     /// `created` once the event exists.
     async fn copy(
         &self,
-        original: &Original,
+        original: &SourceEvent,
         start_ms: i64,
         fixed_sale_dates: bool,
         created: &mut Option<u64>,
@@ -142,11 +146,13 @@ impl Job {
             .plan_performance(&self.caller, original, start_ms, self.app.make_key())
             .await?;
         let event_id = member.sale_id;
+        // Without a creation key, the copy is already complete.
         let Ok(key) = <[u8; 16]>::try_from(&member.creation_key[..]) else {
             *created = Some(event_id);
             return Ok((Unchanged, Vec::new()));
         };
-        if admin.start_if_created(event_id).is_none() {
+        // Create the event, unless an earlier attempt did. Then copy its settings, prices and policy.
+        if admin.created_event_start_ms(event_id).is_none() {
             let key = IdempotencyKey(u128::from_be_bytes(key));
             let body = new_event(original, start_ms)?;
             let event = serde_json::from_slice::<CreateEvent<'_>>(&body)
@@ -209,7 +215,7 @@ impl Job {
                 ..Default::default()
             };
             if Instant::now() < self.deadline {
-                record(&mut row, self.change_one(event.event_id, &change).await);
+                record_outcome(&mut row, self.change_one(event.event_id, &change).await);
             }
             rows.push(row);
         }
@@ -265,7 +271,7 @@ impl Job {
             }
             refusal => return Err(refusal),
         };
-        let hop = Hop {
+        let hop = ForwardedRequest {
             method: method.into(),
             path_and_query: format!("/v1/events{path}"),
             headers: vec![
@@ -275,7 +281,7 @@ impl Job {
             ],
             body,
         };
-        let unreachable = |failure: HopFailure| {
+        let unreachable = |failure: ForwardError| {
             Problem::new(Reason::NodeUnreachable, format!("node {node} {failure}"))
         };
         let response = self
@@ -291,7 +297,7 @@ impl Job {
             .await
             .map_err(unreachable)?;
         let body = parts.concat();
-        crate::message_ids::adopt(&body);
+        crate::message_ids::collect_from_peer(&body);
         if is_success {
             return Ok(body);
         }
@@ -302,7 +308,7 @@ impl Job {
 }
 
 /// Returns the body of `POST /v1/events` for a copy.
-fn new_event(original: &Original, start_ms: i64) -> Result<Bytes, Problem> {
+fn new_event(original: &SourceEvent, start_ms: i64) -> Result<Bytes, Problem> {
     #[derive(Serialize)]
     struct Body<'a> {
         #[serde(flatten)]
@@ -317,7 +323,7 @@ fn new_event(original: &Original, start_ms: i64) -> Result<Bytes, Problem> {
         "address": entry.address,
         "organiser": entry.organiser,
         "time_zone": entry.time_zone,
-        "starts_at": timestamp::show(start_ms),
+        "starts_at": timestamp::format(start_ms),
         "ends_at": shifted(original, entry.ends_at.as_deref(), start_ms),
         "sale_closes_at": shifted(original, entry.sale_closes_at.as_deref(), start_ms),
         "test_mode": entry.test_mode,
@@ -330,14 +336,14 @@ fn new_event(original: &Original, start_ms: i64) -> Result<Bytes, Problem> {
 }
 
 /// Moves one of the original's timestamps to the performance that starts at `start_ms`.
-fn shifted(original: &Original, at: Option<&str>, start_ms: i64) -> Option<String> {
+fn shifted(original: &SourceEvent, at: Option<&str>, start_ms: i64) -> Option<String> {
     let at_ms = original
         .zone
-        .shift(timestamp::read(at?)?, original.starts_at_ms, start_ms);
-    Some(timestamp::show(at_ms))
+        .shift(timestamp::parse(at?)?, original.starts_at_ms, start_ms);
+    Some(timestamp::format(at_ms))
 }
 
-fn record(row: &mut PerformanceResult, answer: Answer<(PerformanceOutcome, Vec<String>)>) {
+fn record_outcome(row: &mut PerformanceResult, answer: Answer<(PerformanceOutcome, Vec<String>)>) {
     row.outcome = Failed;
     match answer {
         Ok(outcome) => (row.outcome, row.notes) = outcome,

@@ -70,8 +70,11 @@ impl Session {
             .into_iter()
             .filter(|right| caller.role.may(*right));
         Session {
-            key_id: onsale_auth::username::shown(&caller.key_id, caller.organiser.as_deref())
-                .into(),
+            key_id: onsale_auth::username::strip_own_suffix(
+                &caller.key_id,
+                caller.organiser.as_deref(),
+            )
+            .into(),
             name,
             has_password,
             role: caller.role.name(),

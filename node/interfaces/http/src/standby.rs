@@ -36,7 +36,7 @@ struct SiteQuery {
 }
 
 async fn add(call: Call) -> Response {
-    let node_id = call.number("node_id")?;
+    let node_id = call.numeric_param("node_id")?;
     call.reply_empty(move |admin| async move { admin.stand_by(node_id).await })
         .await
 }
@@ -50,11 +50,16 @@ async fn show(call: Call) -> Response {
 /// Makes the standby site active. This is idempotent.
 async fn take_over(call: Call) -> Response {
     let request: TakeOver = call.json()?;
+    // Accepting a loss of data makes this a forced takeover instead of a planned one.
     let loss = request.loss()?;
     call.reply(move |admin| async move {
         match loss {
             None => admin.switch_site(&request.site).await,
-            Some(loss) => admin.seize(&request.site, &loss, &request.without).await,
+            Some(loss) => {
+                admin
+                    .force_takeover(&request.site, &loss, &request.without)
+                    .await
+            }
         }
     })
     .await

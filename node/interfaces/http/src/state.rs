@@ -5,8 +5,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 use domain::ids::IdempotencyKey;
 use onsale_admin::Admin;
 use onsale_admin::box_office::door_list::DoorLists;
-use onsale_auth::shares::Shares;
-use onsale_engine::forward::Forward;
+use onsale_auth::shares::TenantSemaphore;
+use onsale_engine::forward::HttpForwarder;
 use onsale_engine::trace::Tracer;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
@@ -25,15 +25,15 @@ const REPORTS_MAX: usize = 12;
 pub struct AppState {
     pub(crate) admin: Arc<Admin>,
     pub(crate) runtime: Handle,
-    pub(crate) forward: Forward,
+    pub(crate) forward: HttpForwarder,
     pub(crate) plan_bytes_max: usize,
     pub(crate) registry: prometheus::Registry,
     pub(crate) metrics: HttpMetrics,
     pub(crate) tracer: Tracer,
     /// One permit per open feed.
-    pub(crate) feeds: Shares,
+    pub(crate) feeds: TenantSemaphore,
     /// One permit per report or export under way.
-    pub(crate) reports: Shares,
+    pub(crate) reports: TenantSemaphore,
     /// Becomes true when the node shuts down, which ends the feeds.
     pub(crate) stopping: watch::Receiver<bool>,
     pub(crate) door_lists: Arc<DoorLists>,
@@ -45,7 +45,7 @@ impl AppState {
     pub fn new(
         admin: Arc<Admin>,
         runtime: Handle,
-        forward: Forward,
+        forward: HttpForwarder,
         plan_bytes_max: usize,
         registry: prometheus::Registry,
         stopping: watch::Receiver<bool>,
@@ -59,8 +59,8 @@ impl AppState {
             plan_bytes_max,
             metrics: HttpMetrics::new(&registry)?,
             registry,
-            feeds: Shares::new(FEEDS_MAX),
-            reports: Shares::new(REPORTS_MAX),
+            feeds: TenantSemaphore::new(FEEDS_MAX),
+            reports: TenantSemaphore::new(REPORTS_MAX),
             stopping,
             tracer,
             door_lists: Arc::default(),

@@ -136,7 +136,7 @@ async fn event_takings(call: Call) -> Response {
 
 async fn all_owed(call: Call) -> Response {
     let caller = cluster_caller(&call)?;
-    call.reply(move |_| async move { owed::of_all(&caller).await })
+    call.reply(move |_| async move { owed::list_all(&caller).await })
         .await
 }
 

@@ -1,4 +1,7 @@
 //! Handlers for the delivery of notifications: its progress, and the messages that were not delivered.
+//!
+//! `post` is the API's older name for notifications. A *destination* is a webhook endpoint, email server or SMS
+//! service.
 
 use domain::command::Resolution;
 use onsale_api::problem::Problem;
@@ -32,7 +35,7 @@ async fn report(call: Call) -> Response {
     // A box office may be confined to its partner's orders.
     let hides_orders = !role.may(ReadOrders) || role.is_clerk();
     call.reply(move |admin| async move {
-        let mut report = admin.post_report(event_id).await?;
+        let mut report = admin.delivery_report(event_id).await?;
         if hides_orders && let Some(messages) = report["undelivered"].as_array_mut() {
             for message in messages {
                 message["order_id"] = Value::Null;
@@ -67,7 +70,7 @@ async fn resolve(call: Call, is_dismissal: bool) -> Response {
         return Err(Problem::bad_request("give either `sequence` or `all`"));
     }
     if let Some(to) = &to {
-        requests::text("to", to, true)?;
+        requests::validate_text("to", to, true)?;
         if all || is_dismissal {
             return Err(Problem::bad_request(
                 "to: can be given only when one message is resent",

@@ -46,7 +46,8 @@ pub async fn finish(call: Call) -> Response {
 }
 
 async fn preview(call: Call) -> Response {
-    // Another node also needs to know which events are unaffected.
+    // A forwarded request gets the unfiltered report, because the asking node must also learn which events are
+    // unaffected.
     if call.is_forwarded() {
         return call
             .reply(|admin| async move { Ok(admin.preview_upgrade().await) })
@@ -65,8 +66,12 @@ fn examine(call: &Call) -> impl Future<Output = UpgradeReport> + use<> {
             let addresses = app.admin.upgraded_peers(&report.upgrade);
             let requests = addresses.iter().map(|address| {
                 let path = "/v1/upgrade/preview";
-                app.forward
-                    .ask::<UpgradeReport>(address, path, credentials.clone(), PEER_TIMEOUT)
+                app.forward.get_json::<UpgradeReport>(
+                    address,
+                    path,
+                    credentials.clone(),
+                    PEER_TIMEOUT,
+                )
             });
             for other in join_all(requests).await.into_iter().flatten() {
                 report.complete_with(other);

@@ -1,8 +1,10 @@
 //! Handlers for an event's waiting room, and for the keys that sign the passes of admitted visitors.
+//!
+//! The HTTP API calls the waiting room a *queue*, and the domain calls it a *room*. To *arm* it is to enable it.
 
 use actix_web::HttpResponse;
 use domain::command::{Command, SetRoom};
-use domain::waiting_room::pace::Ceilings;
+use domain::waiting_room::pace::AdmissionLimits;
 use onsale_api::requests::{
     ArmQueue, Beacon, MoveQueue, QueueOptions, QueueSettings, RemoveVisitor, Trust,
 };
@@ -81,6 +83,7 @@ pub async fn set(call: Call) -> Response {
         paused,
         closed,
         per_minute,
+        // The most visitors who may be admitted and still buying at the same time.
         at_the_desk: max_active,
         hold_ms,
         weights,
@@ -89,7 +92,7 @@ pub async fn set(call: Call) -> Response {
         let set = Command::SetRoom(SetRoom {
             is_paused: paused,
             is_closed: closed,
-            ceilings: Ceilings {
+            ceilings: AdmissionLimits {
                 per_minute,
                 at_the_desk: max_active,
                 hold_ms,

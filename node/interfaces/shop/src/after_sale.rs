@@ -15,7 +15,7 @@ mod resell;
 mod reservation;
 
 use crate::offer::{self, Sale};
-use crate::order_link::{Order, place, ticket_title};
+use crate::order_link::{Order, ticket_position, ticket_title};
 use crate::prelude::*;
 use crate::timetable::at_ticket_time;
 use crate::{sign_in, terms};
@@ -42,7 +42,7 @@ pub fn routes(routes: &mut Routes) {
 }
 
 /// A request to change an order.
-struct Change<'a> {
+struct OrderChange<'a> {
     cx: &'a Context,
     event_id: u64,
     order: Order,
@@ -51,11 +51,11 @@ struct Change<'a> {
     error: Option<String>,
 }
 
-impl<'a> Change<'a> {
-    async fn open(cx: &'a Context) -> Result<Change<'a>, Error> {
+impl<'a> OrderChange<'a> {
+    async fn open(cx: &'a Context) -> Result<OrderChange<'a>, Error> {
         let order = Order::open(cx).await?;
         let event_id = order.link.event_id;
-        Ok(Change {
+        Ok(OrderChange {
             cx,
             event_id,
             order,
@@ -65,16 +65,20 @@ impl<'a> Change<'a> {
     }
 
     /// Unwraps a result. If the buyer can fix the error, this stores the first one for the page and returns `None`.
-    fn attempt<T>(&mut self, result: Result<T, impl Into<Error>>) -> Result<Option<T>, Error> {
+    fn ok_or_show_error<T>(
+        &mut self,
+        result: Result<T, impl Into<Error>>,
+    ) -> Result<Option<T>, Error> {
         match result.map_err(Into::<Error>::into) {
             Ok(value) => Ok(Some(value)),
+            // An add-on, such as parking, would be left without a ticket.
             Err(Error::Refused(refusal)) if refusal.is("ADDITION_ALONE") => {
                 self.error
                     .get_or_insert(self.cx.t("after.add_on_alone").into());
                 Ok(None)
             }
             Err(error) => {
-                self.error.get_or_insert(self.cx.recover(error)?);
+                self.error.get_or_insert(self.cx.form_error_message(error)?);
                 Ok(None)
             }
         }
@@ -105,7 +109,7 @@ impl<'a> Change<'a> {
             .filter_map(|place| place.parse().ok());
         let mut places: Vec<u32> = submitted.take(TICKETS_MAX).collect();
         if let ([], [only]) = (&places[..], &self.order.tickets[..]) {
-            return vec![place(only)];
+            return vec![ticket_position(only)];
         }
         places.sort_unstable();
         places.dedup();
@@ -171,7 +175,7 @@ impl<'a> Change<'a> {
                     fieldset.choices {
                         legend { (question) }
                         @for ticket in tickets {
-                            (ui::choice("checkbox", "ticket", &place(ticket).to_string(), selected.contains(&place(ticket)), self.label(ticket)))
+                            (ui::choice("checkbox", "ticket", &ticket_position(ticket).to_string(), selected.contains(&ticket_position(ticket)), self.label(ticket)))
                         }
                     }
                     input type="hidden" name="selected" value="1";
@@ -218,7 +222,7 @@ fn totals(cx: &Context, sale: &Sale, rows: &[(&str, i64)], (name, total): (&str,
 }
 
 /// Reads an amount that the form's page had quoted.
-fn quoted(cx: &Context, name: &str) -> Result<i64, Error> {
+fn quoted_amount(cx: &Context, name: &str) -> Result<i64, Error> {
     cx.value(name)
         .parse()
         .map_err(|_| Error::Invalid(cx.t("after.incomplete").into()))
@@ -236,7 +240,7 @@ impl Person<'_> {
         let is_missing = !value.contains(char::is_alphanumeric);
         match field {
             _ if !cx.is_post() => None,
-            "email" => sign_in::address(value)
+            "email" => sign_in::normalize_email(value)
                 .is_none()
                 .then(|| cx.t("checkout.email_invalid")),
             "name" if is_missing => Some(cx.t("checkout.holder_missing")),
@@ -255,11 +259,11 @@ impl Person<'_> {
         {
             return Err(Error::Invalid(cx.t("after.check_details").into()));
         }
-        let mail = sign_in::address(cx.value("email")).unwrap_or_default();
+        let mail = sign_in::normalize_email(cx.value("email")).unwrap_or_default();
         Ok(api::Contact {
             name: cx.value("name").into(),
             language: cx.language().code().into(),
-            subject: sign_in::subject(cx, &mail),
+            subject: sign_in::subject_id(cx, &mail),
             mail,
             ..Default::default()
         })

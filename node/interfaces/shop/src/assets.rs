@@ -21,7 +21,7 @@ fn files() -> impl Iterator<Item = (&'static str, &'static [u8])> {
     FILES
         .iter()
         .chain(onsale_assets::FILES)
-        .chain(onsale_assets::DRAW)
+        .chain(onsale_assets::QUEUE_DRAW_FILES)
         .copied()
 }
 

@@ -18,6 +18,8 @@ pub use self::status::Status;
 use crate::prelude::*;
 
 pub fn routes(routes: &mut Routes) {
+    // A public page is the same for everybody, and is cached for the given number of seconds. A leading `^` means that
+    // the path has no language prefix.
     routes.public("/", 10, home::page);
     routes.public("/search", 10, search::page);
     routes.public("/e/{event}", 5, event::page);

@@ -101,6 +101,7 @@ impl Cache {
                 entry.max_wait,
             )
         };
+        // If another request is reloading a value that expired only recently, do not wait for it.
         let is_loading = loading.try_lock().is_err();
         if let Some(value) = &stale
             && overdue < max_wait
@@ -108,6 +109,7 @@ impl Cache {
         {
             return Ok(value.clone());
         }
+        // The previous holder of the lock may have stored a fresh value.
         let _guard = loading.lock().await;
         if let Some(result) = self.fresh(key) {
             return result;
@@ -120,6 +122,7 @@ impl Cache {
             Ok(loaded) if !loaded.as_ref().is_err_and(Error::is_unavailable) => {
                 self.entries().store(key, ttl, loaded)
             }
+            // The load timed out, or the engine is unavailable. Serve the stale value, and retry soon.
             failed => {
                 let mut entries = self.entries();
                 let entry = entries.entry(key);
@@ -237,6 +240,7 @@ mod tests {
         for (pause, delay_ms, result, expected) in [
             (TTL, 1, Ok(1), Some(1)),
             (TTL, 1, Err("BUSY"), Some(1)),
+            // The first slow load times out. The second gets twice as long, and completes.
             (TTL, 3000, Ok(2), Some(1)),
             (TTL, 3000, Ok(2), Some(2)),
             (TTL, 1, Err("UNKNOWN_EVENT"), None),

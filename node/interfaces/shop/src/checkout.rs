@@ -1,8 +1,8 @@
 //! The basket and the checkout, on the one page `/c/TOKEN`.
 //!
-//! The token (`basket`) names a hold and carries what the buyer has typed. Every request reads the hold's `state` from
-//! the engine, and shows the `form`, a `pending` payment or one of the `status` pages. Pickers create a basket with
-//! [`place`].
+//! The token (`basket`) names a *hold*, the engine's temporary reservation of seats, and carries what the buyer has
+//! typed. Every request reads the hold's `state` from the engine, and shows the `form`, a `pending` payment or one of
+//! the `status` pages. The ticket pickers create a basket with [`place`].
 
 mod basket;
 mod change;
@@ -19,14 +19,14 @@ mod status;
 mod summary;
 
 pub use holding::{Selection, held_seats, hold, place};
-pub use limits::with_codes;
+pub use limits::limit_code_attempts;
 pub use methods::{BANK_TRANSFER, page_options, provider_choices};
 
 use crate::metrics::{Outcome, Step};
 use crate::prelude::*;
 use basket::Basket;
-use details::{Details, Problems};
-use state::{Held, State};
+use details::{Details, FormErrors};
+use state::{HeldBasket, State};
 
 pub fn routes(routes: &mut Routes) {
     routes.get("/c/{token}", show);
@@ -36,15 +36,18 @@ pub fn routes(routes: &mut Routes) {
 
 async fn show(cx: Context) -> Reply {
     let basket = Basket::open(&cx, cx.param("token"))?;
-    render(&cx, &basket, &Problems::default()).await
+    render(&cx, &basket, &FormErrors::default()).await
 }
 
-async fn render(cx: &Context, basket: &Basket, problems: &Problems) -> Reply {
+async fn render(cx: &Context, basket: &Basket, problems: &FormErrors) -> Reply {
     let state = state::read(cx, basket).await;
+    // Count this view in the purchase funnel's metrics, unless it follows a POST or shows an open payment.
     match &state {
         _ if cx.is_post() => {}
         Ok(State::Held(held)) if held.hold.open_payment.is_some() => {}
-        Ok(State::Held(_)) | Err(_) => cx.metrics().count_step(Step::Checkout, Outcome::of(&state)),
+        Ok(State::Held(_)) | Err(_) => cx
+            .metrics()
+            .count_step(Step::Checkout, Outcome::from_result(&state)),
         Ok(State::Ordered(_)) => cx.metrics().count_step(Step::Confirmation, Outcome::Ok),
         Ok(_) => {}
     }
@@ -70,7 +73,7 @@ async fn submit(cx: Context) -> Reply {
     if cx.has("email") {
         basket.details = Details::read(&cx);
     }
-    let mut problems = Problems::default();
+    let mut problems = FormErrors::default();
     let outcome = match state::read(&cx, &basket).await? {
         State::Held(held) => perform_action(&cx, &mut basket, *held, &mut problems).await,
         State::Ended { .. } | State::Cancelled if cx.value("do") == "again" => {
@@ -82,14 +85,14 @@ async fn submit(cx: Context) -> Reply {
         Ok(next) => next,
         // Another tab, a double click or the hold's expiry got there first. The page shows the result.
         Err(Error::Refused(refusal))
-            if state::is_gone(&refusal)
+            if state::is_hold_gone(&refusal)
                 || refusal.is("PAYMENT_OPEN")
                 || refusal.is("KEY_REUSED") =>
         {
             None
         }
         Err(error) => {
-            problems.explain(&cx, error)?;
+            problems.add_error(&cx, error)?;
             None
         }
     };
@@ -107,11 +110,13 @@ async fn submit(cx: Context) -> Reply {
 async fn perform_action(
     cx: &Context,
     basket: &mut Basket,
-    held: Held,
-    problems: &mut Problems,
+    held: HeldBasket,
+    problems: &mut FormErrors,
 ) -> Result<Option<String>, Error> {
     let action = cx.value("do");
     basket.update_from(&held.hold);
+    // "withdraw" cancels a bank transfer, "switch" changes the payment method, and "choose" starts over with other
+    // seats.
     match (action, &held.hold.open_payment) {
         ("withdraw", Some(open)) if open.transfer.is_some() => basket.id.release(cx).await?,
         // A button on a stale page must not release tickets whose payment is pending.
@@ -121,6 +126,7 @@ async fn perform_action(
         ("extend", _) => change::extend(cx, basket, &held).await?,
         ("release", _) => basket.id.release(cx).await?,
         ("pay", Some(open)) => return payment::resume(cx, basket, &held, open).await,
+        // The basket cannot be edited while a payment is open.
         (_, Some(_)) => {}
         ("choose", None) => {
             // Otherwise the picker could not offer the same seats to a different party.
@@ -128,6 +134,8 @@ async fn perform_action(
             return Ok(Some(change::new_choice_url(cx, basket)));
         }
         (_, None) => {
+            // The form carries the total, and fingerprints of the tickets and terms that it showed. If any of them has
+            // changed, the buyer must review the basket before paying.
             let is_current = cx.value("contents") == basket.fingerprint();
             let has_new_conditions = action == "pay"
                 && !held.hold.is_event_cancelled
@@ -137,17 +145,17 @@ async fn perform_action(
             } else {
                 held
             };
-            let shown = cx.value("total").parse::<i64>().unwrap_or(-1);
+            let shown_total = cx.value("total").parse::<i64>().unwrap_or(-1);
             let url = cx.url(basket.path(cx));
             return match action {
                 "add" => Ok(Some(change::picker_url(cx, basket, &held))),
-                "pay" if shown != held.due() => Ok(Some(format!("{url}?was={shown}"))),
+                "pay" if shown_total != held.due() => Ok(Some(format!("{url}?was={shown_total}"))),
                 _ if !is_current => Ok(Some(format!("{url}?note=changed"))),
                 "pay" if has_new_conditions => Ok(Some(format!("{url}?note=conditions"))),
                 "pay" => {
                     let started = payment::start(cx, basket, &held, problems).await;
                     let outcome = if problems.is_empty() {
-                        Outcome::of(&started)
+                        Outcome::from_result(&started)
                     } else {
                         Outcome::Refused
                     };

@@ -120,6 +120,8 @@ impl Client {
                 health.probe_at = Some(now + AVOID_FOR);
                 tokio::spawn(Arc::clone(node).probe());
             }
+            // Nodes that are up come first, then those whose avoidance ends soonest. Healthy nodes tie, so the cursor
+            // decides.
             (
                 health.probe_at.is_some(),
                 health.avoided_until.max(Some(now)),
@@ -183,7 +185,8 @@ impl Node {
     }
 }
 
-/// Reads that the engine sheds under load are not retried, because the caches can serve stale copies.
+/// Reads that the engine sheds under load are not retried, because the caches can serve stale copies. Neither are calls
+/// that hit an open circuit breaker or have a rejected API key.
 fn is_worth_retrying(refusal: &Refusal) -> bool {
     refusal.is_unavailable()
         && !matches!(refusal.get("shed"), "browsing" | "watching" | "polls")

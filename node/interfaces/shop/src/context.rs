@@ -96,7 +96,7 @@ impl Context {
     }
 
     /// Returns the client's address as a key for limits.
-    pub fn client(&self) -> [u8; 16] {
+    pub fn client_key(&self) -> [u8; 16] {
         self.request.client
     }
 

@@ -1,4 +1,5 @@
-//! Renews the link that a contact has stored, so that an email carries a token sealed with the shop's current secret.
+//! Renews the shop link that is stored with a buyer's contact details, so that an email carries a token *sealed*
+//! (encrypted and authenticated) with the shop's current secret.
 
 use serde::Serialize;
 
@@ -24,6 +25,7 @@ pub fn renew(path: &str, secrets: &[Vec<u8>], target: Option<Target>) -> Option<
     let (page, query) = page.split_at(page.find('?').unwrap_or(page.len()));
     let (kind, token) = page.split_once('/').unwrap_or((page, ""));
     let purpose = match kind {
+        // Event pages and the order list have no token.
         "e" | "orders" => return Some(path.to_owned()),
         _ if !Keys::is_token(token) => return None,
         "o" => "order",
@@ -33,6 +35,7 @@ pub fn renew(path: &str, secrets: &[Vec<u8>], target: Option<Target>) -> Option<
         _ => return None,
     };
     let keys = Keys::new(secrets)?;
+    // Opening at time 0 ignores the token's expiry.
     if let Ok(value) = keys.open(purpose, token, 0) {
         let renewed = keys.seal(purpose, &value, u64::MAX);
         // A gift is recognised by its stored token, so a different token must refer to that one through a `GiftLink`.

@@ -99,7 +99,7 @@ impl Context {
     }
 
     /// Returns an idempotency key, which is the same whenever this form is posted with this content.
-    pub fn key(&self, label: &str) -> Bytes {
+    pub fn idempotency_key(&self, label: &str) -> Bytes {
         let content = serde_urlencoded::to_string(self.fields()).unwrap_or_default();
         self.derive_key(
             self.posted_key(),
@@ -144,7 +144,7 @@ impl Context {
 
     /// Returns the buyer only if the browser has sent its cookie.
     pub fn buyer_cookie(&self) -> Option<[u8; 16]> {
-        self.open("buyer", self.cookie(BUYER_COOKIE)?).ok()
+        self.unseal("buyer", self.cookie(BUYER_COOKIE)?).ok()
     }
 
     fn key_field(&self, key: &[u8]) -> Markup {
@@ -156,7 +156,7 @@ impl Context {
     }
 
     fn posted_token(&self) -> Option<FormToken> {
-        self.open("form", &self.request().form_token).ok()
+        self.unseal("form", &self.request().form_token).ok()
     }
 
     fn posted_key(&self) -> &Bytes {

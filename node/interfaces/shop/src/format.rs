@@ -62,7 +62,7 @@ impl Context {
     }
 
     /// Returns an event's start, or its first and last day. It is empty if the event has no date.
-    pub fn when(&self, event: &api::Event) -> String {
+    pub fn event_dates(&self, event: &api::Event) -> String {
         let (start, end, zone) = (event.starts_at_ms, event.ends_at_ms, &event.time_zone);
         if start == 0 {
             String::new()
@@ -74,7 +74,7 @@ impl Context {
     }
 
     /// Returns an event's venue and city.
-    pub fn place(&self, event: &api::Event) -> String {
+    pub fn venue_and_city(&self, event: &api::Event) -> String {
         let city = event.listing.as_ref().map_or("", |listing| &listing.city);
         let mut parts = vec![self.name(event, &event.venue), self.name(event, city)];
         parts.retain(|part| !part.is_empty());

@@ -1,7 +1,8 @@
 //! Ticket pickers for everything but single seats: standing areas, passes, add-ons, time slots, trips, seasons and
 //! groups.
 //!
-//! Each kind filters the event's sections, and the buyer then chooses quantities in one shared form.
+//! Each kind filters the event's sections, and the buyer then chooses quantities in one shared form, whose quantity
+//! fields start with `n.`. A [`PickerRequest`] holds the request's data that all kinds need.
 
 mod groups;
 mod products;
@@ -14,8 +15,8 @@ mod visit;
 use api::SectionKind;
 
 use self::products::Product;
-use self::visit::{Problem, Visit};
-use crate::checkout::{Selection, place, with_codes};
+use self::visit::{PickerRequest, Problem};
+use crate::checkout::{Selection, limit_code_attempts, place};
 use crate::prelude::*;
 
 /// The parameters that choose a trip or a time slot.
@@ -43,6 +44,8 @@ pub async fn picker(cx: &Context, event_id: u64) -> Result<Option<Response>, Err
             .sections
             .iter()
             .all(|section| section.kind() == SectionKind::Single);
+    // The seat picker handles events with only ordinary sections, its own posted form, and an explicit request for the
+    // map.
     if has_map(offer, &inventory) && (is_plain || cx.is_post() || cx.has("view")) {
         return Ok(None);
     }
@@ -61,10 +64,11 @@ fn has_map(offer: &api::SaleOffer, inventory: &api::GetInventoryResponse) -> boo
 
 async fn page(cx: Context) -> Reply {
     let event_id = crate::offer::from_path(&cx).await?.event.event_id;
-    let visit = match Visit::load(&cx, event_id).await? {
+    let visit = match PickerRequest::load(&cx, event_id).await? {
         Ok(visit) => visit,
         Err(path) => return Ok(Response::redirect(&path)),
     };
+    // The "apply" button submits a promo code. Reload the page with the buyer's choices, without holding tickets.
     if cx.is_post() && cx.has("apply") {
         let fields = cx
             .fields()
@@ -77,6 +81,7 @@ async fn page(cx: Context) -> Reply {
             &visit.url("places", &Vec::from_iter(params)),
         ));
     }
+    // List the products of the chosen time slot or trip.
     let mut inventory = visit::inventory(&cx, &visit.sale, None).await?;
     let trip = trips::chosen(&cx, &inventory);
     let (chooser, mut products) = if inventory.stops.is_empty() {
@@ -90,20 +95,21 @@ async fn page(cx: Context) -> Reply {
     } else {
         (trips::chooser(&visit, &inventory), Vec::new())
     };
+    // A promo code can add ticket types, and a group invitation can remove some.
     let unlock = quotes::unlock(&visit, trip.clone(), &mut products);
-    let (has_code, mut problem) = match with_codes(&cx, visit.codes().len(), Box::pin(unlock)).await
-    {
-        Ok(is_accepted) => (is_accepted, None),
-        Err(error) => (false, Some(visit.problem(error, None)?)),
-    };
+    let (has_code, mut problem) =
+        match limit_code_attempts(&cx, visit.codes().len(), Box::pin(unlock)).await {
+            Ok(is_accepted) => (is_accepted, None),
+            Err(error) => (false, Some(visit.problem(error, None)?)),
+        };
     groups::restrict(&cx, &inventory, &mut products);
     let has_products = !products.is_empty();
     products.retain(|product| !product.prices.is_empty());
     if cx.is_post() && problem.is_none() {
-        let shown = products::shown_total(&cx);
-        match hold(&visit, &products, trip, shown).await {
+        let shown_total = products::shown_total(&cx);
+        match hold(&visit, &products, trip, shown_total).await {
             Ok(checkout) => return Ok(Response::redirect(&checkout)),
-            Err(error) => problem = Some(visit.problem(error, shown)?),
+            Err(error) => problem = Some(visit.problem(error, shown_total)?),
         }
     }
     let group = groups::explain(&visit, &inventory).await;
@@ -126,7 +132,7 @@ async fn page(cx: Context) -> Reply {
     visit.show(header, cx.t(title), problem, body).await
 }
 
-fn form(visit: &Visit, products: &[Product], problem: Option<&Problem>) -> Markup {
+fn form(visit: &PickerRequest, products: &[Product], problem: Option<&Problem>) -> Markup {
     let (cx, offer) = (&visit.cx, &visit.sale.offer);
     let order_fee = products
         .iter()
@@ -141,7 +147,7 @@ fn form(visit: &Visit, products: &[Product], problem: Option<&Problem>) -> Marku
         script type="module" src=(crate::assets::url("kinds.js")) {}
     };
     let body = html! {
-        (visit.hidden(&CHOICE_PARAMS))
+        (visit.hidden_fields(&CHOICE_PARAMS))
         @if products.is_empty() {
             p { @if offer.takes_codes { (cx.t("kinds.code_required")) } @else { (cx.t("seats.none_left")) } }
         }
@@ -153,13 +159,13 @@ fn form(visit: &Visit, products: &[Product], problem: Option<&Problem>) -> Marku
             }
         }
         (visit.code_field(products.is_empty()))
-        @if products.iter().any(|product| product.left > 0) || cx.is_post() { (visit.submit(problem, total)) }
+        @if products.iter().any(|product| product.left > 0) || cx.is_post() { (visit.submit_bar(problem, total)) }
     };
     cx.form(visit.url("places", &[]), body)
 }
 
 /// Links to the other ways of getting tickets.
-async fn links(visit: &Visit, inventory: &api::GetInventoryResponse) -> Markup {
+async fn links(visit: &PickerRequest, inventory: &api::GetInventoryResponse) -> Markup {
     let (cx, offer) = (&visit.cx, &visit.sale.offer);
     let request = api::ListOffersRequest {
         event_id: visit.event_id(),
@@ -182,10 +188,10 @@ async fn links(visit: &Visit, inventory: &api::GetInventoryResponse) -> Markup {
 }
 
 async fn hold(
-    visit: &Visit,
+    visit: &PickerRequest,
     products: &[Product],
     trip: Option<api::Trip>,
-    shown: Option<i64>,
+    shown_total: Option<i64>,
 ) -> Result<String, Error> {
     let lines = products::lines(&visit.cx, products)?;
     let tickets: i64 = lines
@@ -193,7 +199,7 @@ async fn hold(
         .flat_map(|line| &line.tickets)
         .map(|tickets| i64::from(tickets.count))
         .sum();
-    let total_max = shown.map(|shown| shown.saturating_add(ROUNDING * (tickets - 1)));
+    let total_max = shown_total.map(|shown| shown.saturating_add(ROUNDING * (tickets - 1)));
     let selection = Selection {
         lines,
         trip,

@@ -138,6 +138,8 @@ mod tests {
         }
     }
 
+    /// Returns the literal keys that the sources under `path` pass to translation methods, but that have no English
+    /// text.
     fn missing_keys(path: &Path) -> Vec<String> {
         if path.is_dir() {
             return path

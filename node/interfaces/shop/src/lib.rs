@@ -65,7 +65,7 @@ pub use server::Server;
 #[doc(hidden)]
 pub use shop::HostClock;
 #[doc(hidden)]
-pub use starting::Starting;
+pub use starting::StartupState;
 
 const LOG_TARGET: &str = "onsale::shop";
 

@@ -73,6 +73,8 @@ impl Limiter {
     }
 }
 
+/// Forgets the half of the keys that have used the least of their allowance, so that a flood of new keys cannot reset a
+/// heavy user.
 fn forget_lightest_half(table: &mut HashMap<u64, i64>) {
     let mut times: Vec<i64> = table.values().copied().collect();
     let median = *times.select_nth_unstable(table.len() / 2).1;

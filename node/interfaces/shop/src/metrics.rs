@@ -38,7 +38,7 @@ pub enum Outcome {
 }
 
 impl Outcome {
-    pub fn of<T>(result: &Result<T, Error>) -> Outcome {
+    pub fn from_result<T>(result: &Result<T, Error>) -> Outcome {
         match result {
             Ok(_) => Outcome::Ok,
             Err(Error::Internal(_)) => Outcome::Failed,
@@ -114,6 +114,7 @@ impl Metrics {
             &["method"],
             registry
         )?;
+        // Create one series now, so that the metric is exported before the first call.
         calls.with_label_values(&["get_offer"]);
         let metrics = Metrics {
             can_sell: register_int_gauge_with_registry!(
@@ -205,7 +206,7 @@ mod tests {
             ("OTHER_MASTER_KEY", Outcome::Failed),
         ] {
             assert_eq!(
-                Outcome::of::<()>(&Err(Refusal::new(reason).into())),
+                Outcome::from_result::<()>(&Err(Refusal::new(reason).into())),
                 outcome,
                 "{reason}"
             );

@@ -44,6 +44,7 @@ async fn fetch(cx: &Context, event_id: u64, skip_archive: bool) -> Result<Arc<Sa
             ..Default::default()
         };
         let response = cx.call(request).await?;
+        // A rough estimate of the decoded size, for the cache.
         let bytes = 4 * prost::Message::encoded_len(&response);
         let mut sale = Sale {
             event: response.event.unwrap_or_default(),
@@ -59,7 +60,7 @@ async fn fetch(cx: &Context, event_id: u64, skip_archive: bool) -> Result<Arc<Sa
         Ok::<_, Error>((sale, bytes))
     };
     let key = format!("offer/{event_id}/{skip_archive}");
-    cx.memo(key, Duration::from_secs(1), read).await
+    cx.get_or_load(key, Duration::from_secs(1), read).await
 }
 
 impl Sale {
@@ -243,7 +244,8 @@ fn category_row(cx: &Context, sale: &Sale, category: &api::CategoryOffer) -> Mar
     }
 }
 
-/// Announces when a price ends.
+/// Announces when a price ends. A *tier*, such as early bird, ends at a time, after a number of tickets, or at
+/// whichever comes first.
 fn price_rise(cx: &Context, sale: &Sale, price: &api::AllInPrice) -> Option<String> {
     let time = |at_ms: u64| cx.date_time(at_ms, &sale.event.time_zone);
     let Some(tier) = &price.tier else {

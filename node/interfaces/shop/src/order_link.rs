@@ -1,4 +1,7 @@
 //! The links to an order and to one ticket, and what each allows its holder to do.
+//!
+//! Each link is a *sealed* (encrypted and authenticated) token. A ticket's *place* is its position in the order, and
+//! its *generation* rises whenever it gets a new code. An *erasure* deletes the buyer's personal data.
 
 use serde::{Deserialize, Serialize};
 
@@ -70,7 +73,7 @@ impl OrderLink {
 
     /// Reads a token, or a URL that ends with one.
     pub fn read(cx: &Context, url: &str) -> Result<OrderLink, Error> {
-        cx.open("order", last_segment(url))
+        cx.unseal("order", last_segment(url))
     }
 
     /// Returns the path without a language.
@@ -124,7 +127,7 @@ impl OrderLink {
         TicketLink {
             event_id: self.event_id,
             order_id: self.order_id,
-            place: place(ticket),
+            place: ticket_position(ticket),
             generation: ticket.generation,
         }
     }
@@ -132,7 +135,7 @@ impl OrderLink {
 
 impl TicketLink {
     pub fn read(cx: &Context) -> Result<TicketLink, Error> {
-        cx.open("ticket", cx.param("token"))
+        cx.unseal("ticket", cx.param("token"))
     }
 
     /// Returns the path without a language.
@@ -158,7 +161,7 @@ impl GiftLink {
     /// Returns the path of a gift in its recipient's list.
     pub fn path(&self, cx: &Context, stored_url: &str) -> String {
         let token = last_segment(stored_url);
-        if cx.open::<TicketLink>("ticket", token).is_ok() {
+        if cx.unseal::<TicketLink>("ticket", token).is_ok() {
             format!("/t/{token}")
         } else {
             format!("/t/{}", cx.seal("ticket", self, u64::MAX))
@@ -187,6 +190,8 @@ impl Order {
         };
         let details = cx.call(request).await?;
         let contact = details.contact.clone().unwrap_or_default();
+        // Changing the email address stores a replacement link in the contact. `newest` is that link, if the visitor
+        // presented a different one. Only the owner may still use a replaced link.
         let newest = OrderLink::read(cx, &contact.order_url)
             .ok()
             .filter(|newest| {
@@ -199,7 +204,7 @@ impl Order {
         let needs_sign_in = link.revision < details.email_changes;
         let is_owner = (link.belongs_to_browser(cx) && !needs_sign_in)
             || sign_in::email(cx)
-                .is_some_and(|email| sign_in::address(&contact.mail) == Some(email));
+                .is_some_and(|email| sign_in::normalize_email(&contact.mail) == Some(email));
         // An erasure removes the newest link and the address, but not the count of changes.
         if (needs_sign_in || newest.is_some()) && !is_owner {
             return Err(Error::Invalid(cx.t("orders.replaced_link").into()));
@@ -230,7 +235,9 @@ impl Order {
     }
 
     pub fn ticket(&self, wanted: u32) -> Option<&api::Ticket> {
-        self.tickets.iter().find(|ticket| place(ticket) == wanted)
+        self.tickets
+            .iter()
+            .find(|ticket| ticket_position(ticket) == wanted)
     }
 
     pub fn actions(&self, place: u32) -> api::TicketActions {
@@ -285,7 +292,7 @@ pub fn last_segment(url: &str) -> &str {
 }
 
 /// Returns a ticket's position in its order, counted from 1.
-pub fn place(ticket: &api::Ticket) -> u32 {
+pub fn ticket_position(ticket: &api::Ticket) -> u32 {
     ticket
         .number
         .split_once('-')

@@ -58,7 +58,7 @@ fn back_to_order(cx: &Context, order: &Order) -> Markup {
 }
 
 /// Returns the label and the explanation for an order without tickets.
-fn ending(cx: &Context, order: &api::GetOrderResponse) -> Option<[&'static str; 2]> {
+fn no_tickets_texts(cx: &Context, order: &api::GetOrderResponse) -> Option<[&'static str; 2]> {
     let name = order
         .ending()
         .as_str_name()

@@ -97,7 +97,7 @@ impl Page {
     }
 
     /// Lets the page load from another origin.
-    pub fn allow(mut self, origin: &str) -> Page {
+    pub fn allow_origin(mut self, origin: &str) -> Page {
         if origin
             .bytes()
             .all(|byte| byte.is_ascii_alphanumeric() || b":/.-_*".contains(&byte))

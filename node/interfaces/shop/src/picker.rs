@@ -144,6 +144,7 @@ impl Form<'_> {
         let mut available = Availability::load(self.cx, self.picker.event_id, &self.sale.offer)
             .await
             .ok()?;
+        // Mark seats in categories that cannot be bought as unavailable, and the buyer's own held seats as available.
         let mut categories = 0..self.sale.offer.categories.len() as u32;
         if !categories.all(|category| self.sells(category)) {
             for (section, details) in (0..).zip(&plan.map.sections) {

@@ -20,7 +20,7 @@ pub struct Plan {
 
 /// Returns an event's plan.
 pub async fn plan(cx: &Context, event_id: u64) -> Result<Arc<Plan>, Error> {
-    cx.memo(format!("plan/{event_id}"), TTL, fetch(cx, event_id))
+    cx.get_or_load(format!("plan/{event_id}"), TTL, fetch(cx, event_id))
         .await
 }
 

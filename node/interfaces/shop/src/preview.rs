@@ -15,7 +15,7 @@ pub fn preview_path(secret: Vec<u8>, event_id: u64, expires_at_ms: u64) -> Strin
 /// Returns the event whose preview the request's path allows.
 pub fn event_id(cx: &Context) -> Result<u64, Error> {
     let event_id = cx.id("event")?;
-    cx.open::<()>(&purpose(event_id), cx.param("token"))
+    cx.unseal::<()>(&purpose(event_id), cx.param("token"))
         .map_err(|_| Error::NotFound)?;
     Ok(event_id)
 }

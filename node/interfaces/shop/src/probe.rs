@@ -57,6 +57,7 @@ impl Monitor {
             Err(refusal) => {
                 let has_lasted = self.failing_since.get_or_insert(started).elapsed() >= GRACE;
                 let problem = Some(Problem::from_refusal(&refusal));
+                // A healthy instance gets a grace period. One that already has a problem reports a new reason at once.
                 if (has_lasted || before.is_some()) && problem != before {
                     tracing::warn!(target: LOG_TARGET, reason = %refusal.reason, detail = %refusal.message, "the shop cannot sell");
                     metrics.set_problem(problem);
@@ -74,6 +75,7 @@ mod tests {
     async fn only_lasting_failures_withdraw_an_instance() {
         let metrics = Metrics::new(&prometheus::Registry::new()).unwrap();
         let mut monitor = Monitor::default();
+        // Each row has a probe's error, its duration, and the problem reported afterwards.
         for (reason, takes_s, expected) in [
             (Some("RATE_LIMITED"), 8, Some("starting")),
             (Some("API_KEY_INVALID"), 0, Some("api_key")),

@@ -1,7 +1,10 @@
 //! The waiting room and the waiting list.
 //!
-//! A visitor's place in the queue is stored in a sealed token (`Entry`). Their position is computed from that token and
-//! the room's cached state, so only visitors near the head of the queue cause calls to the engine.
+//! A visitor's place in the queue is stored in an encrypted token (`Entry`). Their position is computed from that token
+//! and the room's cached state, so only visitors near the head of the queue cause calls to the engine.
+//!
+//! In a *high-demand* room, visitors name the attendees when they join, and those names are *binding*: tickets are sold
+//! only to them.
 
 mod batch;
 mod challenge;
@@ -32,6 +35,7 @@ pub struct Pass {
     pub buyer: [u8; 16],
     pub token: String,
     pub tickets_max: u32,
+    /// The number of tickets that the visitor asked for when joining.
     pub party: u32,
     /// The people whom the visitor named in the queue.
     pub holders: Vec<api::Holder>,
@@ -66,7 +70,7 @@ pub async fn room(cx: &Context, event_id: u64) -> Result<Option<Arc<api::Room>>,
         let size = prost::Message::encoded_len(&room);
         Ok::<_, Error>((room, size))
     };
-    cx.memo(format!("room {event_id}"), Duration::from_secs(1), read)
+    cx.get_or_load(format!("room {event_id}"), Duration::from_secs(1), read)
         .await
         .map(Some)
 }
@@ -97,6 +101,7 @@ pub async fn gate(cx: &Context, event_id: u64) -> Result<Gate, Error> {
     let is_binding = room
         .as_ref()
         .map_or(entry.is_binding, |room| room.high_demand);
+    // The visitor joined before the room required names, and must now register them.
     if is_binding && !entry.is_binding {
         return entrance();
     }
@@ -108,7 +113,7 @@ pub async fn gate(cx: &Context, event_id: u64) -> Result<Gate, Error> {
         // The names of an earlier place do not carry over to a new one.
         Ok(pass) if !is_binding || pass.number == entry.number => pass,
         Err(refusal) if refusal.is_unavailable() => return Err(refusal.into()),
-        _ => return Ok(Gate::Queue(cx.url(entry.checked_path(cx)))),
+        _ => return Ok(Gate::Queue(cx.url(entry.exact_status_path(cx)))),
     };
     let allowed = room.map_or(pass.tickets_left.max(entry.party), |room| room.pass_tickets);
     Ok(Gate::Open(Some(Pass {

@@ -93,7 +93,7 @@ impl Response {
     }
 
     /// Finishes a response for one visitor.
-    pub fn send_private(mut self, request: &HeaderMap, cookies: &[String]) -> HttpResponse {
+    pub fn finish_private(mut self, request: &HeaderMap, cookies: &[String]) -> HttpResponse {
         if !self.headers.contains_key(header::CACHE_CONTROL) {
             self.headers
                 .insert("x-robots-tag", HeaderValue::from_static("noindex"));
@@ -108,13 +108,13 @@ impl Response {
     }
 
     /// Finishes a response that is the same for everybody.
-    pub fn into_public(mut self, ttl_s: u64) -> Public {
+    pub fn into_public(mut self, ttl_s: u64) -> PublicResponse {
         self.add_defaults(&format!("public, max-age={ttl_s}, stale-if-error=3600"));
         let etag = format!("\"{:016x}\"", xxh3_64(&self.body));
         let mut plain = self.header("etag", &format!("W/{etag}"));
         // The buffer in which the body was built may be much larger.
         plain.body = Bytes::copy_from_slice(&plain.body);
-        Public {
+        PublicResponse {
             compressed: plain.compressed(Compression::default()),
             plain,
             etag,
@@ -173,18 +173,18 @@ impl Response {
 }
 
 /// A public response, ready to be sent many times.
-pub struct Public {
+pub struct PublicResponse {
     plain: Response,
     compressed: Option<Response>,
     etag: String,
 }
 
-impl Public {
+impl PublicResponse {
     pub fn is_short_lived(&self) -> bool {
         self.plain.headers[header::CACHE_CONTROL] == SHORT_LIVED
     }
 
-    pub fn send(&self, request: &HeaderMap) -> HttpResponse {
+    pub fn to_http(&self, request: &HeaderMap) -> HttpResponse {
         let compressed = self.compressed.as_ref().filter(|_| accepts_gzip(request));
         let mut response = compressed.unwrap_or(&self.plain).clone();
         let cached = request
@@ -199,7 +199,7 @@ impl Public {
     }
 
     /// Returns the approximate size in memory, with the headers.
-    pub fn bytes(&self) -> usize {
+    pub fn size_bytes(&self) -> usize {
         self.compressed
             .iter()
             .chain([&self.plain])

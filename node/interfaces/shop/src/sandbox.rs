@@ -43,7 +43,7 @@ async fn show(cx: Context) -> Reply {
         event_id,
         order_id,
         return_url,
-    } = cx.open(PURPOSE, cx.param("token"))?;
+    } = cx.unseal(PURPOSE, cx.param("token"))?;
     let request = api::GetPaymentRequest {
         event_id,
         order_id: order_id.into(),
@@ -84,7 +84,7 @@ async fn finish(cx: Context) -> Reply {
         event_id,
         order_id,
         return_url,
-    } = cx.open(PURPOSE, cx.param("token"))?;
+    } = cx.unseal(PURPOSE, cx.param("token"))?;
     let abandon = cx.value("choice") != "pay";
     let request = api::FinishTestPaymentRequest {
         event_id,

@@ -26,6 +26,7 @@ async fn tickets(cx: Context) -> Reply {
     let pass = match gate(&cx, event_id).await? {
         Gate::Open(pass) => pass,
         Gate::Queue(path) if cx.value("basket").is_empty() => return Ok(Response::redirect(&path)),
+        // A buyer who adds to a basket has already passed the waiting room.
         Gate::Queue(_) => None,
     };
     if let Some(response) = kinds::picker(&cx, event_id).await? {
@@ -40,17 +41,17 @@ async fn tickets(cx: Context) -> Reply {
             &choice.url(&link(&cx, event_id, "tickets")),
         ));
     }
-    let mut shown = None;
+    let mut shown_total = None;
     let placed = async {
         let selection;
-        (selection, shown) = selection::read(&cx, &sale, &choice).await?;
+        (selection, shown_total) = selection::read(&cx, &sale, &choice).await?;
         checkout::place(&cx, selection).await
     };
     let error = match placed.await {
         Ok(path) => return Ok(Response::redirect(&path)),
         Err(error) => error,
     };
-    let failure = Failure::new(&cx, &sale.offer, error, shown)?;
+    let failure = Failure::new(&cx, &sale.offer, error, shown_total)?;
     show(&cx, &sale, pass, Some(failure)).await
 }
 
@@ -67,7 +68,7 @@ impl Failure {
         cx: &Context,
         offer: &api::SaleOffer,
         error: Error,
-        shown: Option<i64>,
+        shown_total: Option<i64>,
     ) -> Result<Failure, Error> {
         let refusal = match &error {
             Error::Refused(refusal) => Some(refusal.clone()),
@@ -81,7 +82,7 @@ impl Failure {
             .as_ref()
             .is_some_and(|refusal| refusal.is("SOLD_OUT") || refusal.is("NOT_ENOUGH_ADJACENT"));
         let money = |amount| cx.money(amount, &offer.currency, offer.decimals);
-        let message = match new_total.zip(shown) {
+        let message = match new_total.zip(shown_total) {
             Some((total, shown)) => cx.tf(
                 "seats.price_changed",
                 &[("total", &money(total)), ("shown", &money(shown))],
@@ -89,7 +90,7 @@ impl Failure {
             None if is_full && matches!(Choice::read(cx).area, Area::Wheelchair(_)) => {
                 cx.t("seats.no_wheelchair_place").to_owned()
             }
-            None => cx.recover(error)?,
+            None => cx.form_error_message(error)?,
         };
         Ok(Failure {
             message,
@@ -191,7 +192,7 @@ fn nothing_to_buy(cx: &Context, sale: &Sale, is_open: bool) -> Markup {
     } else {
         cx.t("seats.not_on_sale")
     };
-    ui::empty(
+    ui::empty_state(
         "ticket",
         title,
         html! {

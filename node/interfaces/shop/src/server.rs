@@ -21,10 +21,10 @@ use crate::health::ONLY_IF_SELLING;
 use crate::language::Language;
 use crate::limit::Limit;
 use crate::metrics::{Metrics, RouteSeries};
-use crate::response::{HttpResponse, Public, Reply, Response};
+use crate::response::{HttpResponse, PublicResponse, Reply, Response};
 use crate::routes::{Kind, Route, Routes, split_language};
 use crate::shop::Shop;
-use crate::starting::Starting;
+use crate::starting::StartupState;
 use crate::{LOG_TARGET, address, assets, error_page};
 
 const CACHE_BYTES: usize = 32 << 20;
@@ -65,24 +65,24 @@ struct Shared {
 /// A value of the page cache. It names its route, so that a hit is counted without routing.
 struct CachedPage {
     route: usize,
-    page: Public,
+    page: PublicResponse,
 }
 
 impl Server {
     /// Creates an instance without contacting a node. The error says which setting is unusable.
     pub fn new(config: Config, registry: &prometheus::Registry) -> Result<Server, String> {
-        Server::start(config, Starting::new(registry)?)
+        Server::start(config, StartupState::new(registry)?)
     }
 
     /// Creates an instance whose metrics are already registered.
     #[doc(hidden)]
-    pub fn start(config: Config, starting: Starting) -> Result<Server, String> {
+    pub fn start(config: Config, starting: StartupState) -> Result<Server, String> {
         Server::with_routes(config, starting, &ROUTES)
     }
 
     fn with_routes(
         config: Config,
-        Starting(metrics): Starting,
+        StartupState(metrics): StartupState,
         routes: &'static LazyLock<Routes>,
     ) -> Result<Server, String> {
         Ok(Server(Arc::new(Shared {
@@ -110,13 +110,13 @@ impl Server {
     ) -> HttpResponse {
         let (head, body) = request.into_parts();
         if let Some(response) = self.sales_health(&head) {
-            return response.send_private(&head.headers, &[]);
+            return response.finish_private(&head.headers, &[]);
         }
         let (series, response) = if is_read(&head)
             && let Some(Ok(value)) = self.0.pages.fresh(target(&head))
         {
             let CachedPage { route, page } = cached(&value);
-            (&self.0.series[*route], page.send(&head.headers))
+            (&self.0.series[*route], page.to_http(&head.headers))
         } else {
             let routes: &'static Routes = self.0.routes;
             let route = routes.find(head.uri.path(), head.method == Method::POST);
@@ -154,7 +154,7 @@ impl Server {
             let response = Response::default()
                 .status(405)
                 .header("allow", "GET, HEAD, POST");
-            return response.send_private(&head.headers, &[]);
+            return response.finish_private(&head.headers, &[]);
         }
         if let Some(route) = route
             && matches!(route.kind, Kind::Public { .. })
@@ -174,7 +174,7 @@ impl Server {
             (None, _) => nearest_page(&cx, self.0.routes),
             (Some(route), _) => match route.kind {
                 Kind::Public { ttl_s } => match self.public(&cx, &head, route, ttl_s).await {
-                    Ok(value) => return cached(&value).page.send(&head.headers),
+                    Ok(value) => return cached(&value).page.to_http(&head.headers),
                     Err(error) => Err(error),
                 },
                 Kind::Private => private(&cx, route).await,
@@ -185,7 +185,7 @@ impl Server {
             Ok(response) => response,
             Err(error) => error_page::show(&cx, error).await,
         };
-        response.send_private(&head.headers, &cx.new_cookies())
+        response.finish_private(&head.headers, &cx.new_cookies())
     }
 
     fn warn_of_unknown_proxy(&self, head: &Parts, peer: IpAddr) {
@@ -239,13 +239,13 @@ impl Server {
         ttl_s: u64,
     ) -> Result<Value, Error> {
         if !self.0.pages.contains(target(head)) {
-            visitor.limit(&PAGES, &visitor.client(), 1)?;
+            visitor.check_rate_limit(&PAGES, &visitor.client_key(), 1)?;
         }
         let load = Box::pin(async move {
             let page = run(route, self.context(head, Some(route), &[], None))
                 .await?
                 .into_public(ttl_s);
-            let bytes = page.bytes();
+            let bytes = page.size_bytes();
             let route = route.index;
             Ok::<_, Error>((Arc::new(CachedPage { route, page }) as Value, bytes))
         });
@@ -259,7 +259,7 @@ impl Server {
 
     async fn post(&self, cx: &Context, route: &'static Route) -> Reply {
         cx.check_form()?;
-        cx.limit(&FORMS, &cx.client(), 1)?;
+        cx.check_rate_limit(&FORMS, &cx.client_key(), 1)?;
         let permit = self.0.posts.clone().try_acquire_owned();
         let permit = permit.map_err(|_| Refusal::new("BUSY"))?;
         let handler = run(route, cx.clone());
@@ -272,7 +272,7 @@ impl Server {
 }
 
 async fn private(cx: &Context, route: &Route) -> Reply {
-    cx.limit(&PAGES, &cx.client(), 1)?;
+    cx.check_rate_limit(&PAGES, &cx.client_key(), 1)?;
     run(route, cx.clone()).await
 }
 

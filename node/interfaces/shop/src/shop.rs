@@ -85,7 +85,7 @@ impl Shop {
             let bytes = 4 * response.len();
             Ok((decode::<R::Response>(response)?, bytes))
         };
-        self.memo(key, Duration::from_secs(ttl_s), load)
+        self.get_or_load(key, Duration::from_secs(ttl_s), load)
             .await
             .map_err(|error| match error {
                 Error::Refused(refusal) => refusal,
@@ -94,7 +94,7 @@ impl Shop {
     }
 
     /// Caches any value. `load` returns it with its size in bytes. Each type has its own keys.
-    pub async fn memo<T: Any + Send + Sync>(
+    pub async fn get_or_load<T: Any + Send + Sync>(
         &self,
         key: String,
         ttl: Duration,
@@ -121,7 +121,7 @@ impl Shop {
             let bytes = 2 * prost::Message::encoded_len(&event);
             Ok((event, bytes))
         };
-        self.memo(event_id.to_string(), Duration::from_secs(2), load)
+        self.get_or_load(event_id.to_string(), Duration::from_secs(2), load)
             .await
     }
 
@@ -180,7 +180,7 @@ impl Shop {
         self.0.keys.seal(purpose, &value, expires_at_ms)
     }
 
-    pub fn open<T: DeserializeOwned>(&self, purpose: &str, token: &str) -> Result<T, Error> {
+    pub fn unseal<T: DeserializeOwned>(&self, purpose: &str, token: &str) -> Result<T, Error> {
         let value = self.0.keys.open(purpose, token, now_ms())?;
         postcard::from_bytes(&value).map_err(|_| Error::BadLink)
     }
@@ -202,10 +202,15 @@ impl Shop {
     }
 
     /// Takes `cost` from the allowance of `key`.
-    pub fn limit(&self, limit: &Limit, key: &[u8], cost: u32) -> Result<(), Error> {
+    pub fn check_rate_limit(
+        &self,
+        check_rate_limit: &Limit,
+        key: &[u8],
+        cost: u32,
+    ) -> Result<(), Error> {
         self.0
             .limiter
-            .charge(limit, key, cost.into())
+            .charge(check_rate_limit, key, cost.into())
             .map_err(Error::TooMany)
     }
 

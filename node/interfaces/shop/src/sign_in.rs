@@ -20,7 +20,7 @@ const SIGN_INS_TO_MAILBOX: Limit = Limit::new("sign_ins_to_mailbox", 16, HOUR);
 
 /// Returns the address with which this browser is signed in.
 pub fn email(cx: &Context) -> Option<String> {
-    cx.open(COOKIE, cx.cookie(COOKIE)?).ok()
+    cx.unseal(COOKIE, cx.cookie(COOKIE)?).ok()
 }
 
 pub fn start_session(cx: &Context, email: &str, is_remembered: bool) {
@@ -49,7 +49,7 @@ pub fn half_width(c: char) -> char {
 }
 
 /// Returns an address in the form by which the engine compares it. The engine validates it fully.
-pub fn address(typed: &str) -> Option<String> {
+pub fn normalize_email(typed: &str) -> Option<String> {
     let address: String = typed
         .trim()
         .chars()
@@ -66,8 +66,8 @@ pub fn address(typed: &str) -> Option<String> {
 }
 
 /// Returns one key for the spellings that many servers deliver to one inbox.
-pub fn mailbox(email: &str) -> String {
-    let email = address(email).unwrap_or_default().to_lowercase();
+pub fn mailbox_key(email: &str) -> String {
+    let email = normalize_email(email).unwrap_or_default().to_lowercase();
     let (name, host) = email.split_once('@').unwrap_or_default();
     format!(
         "{}@{host}",
@@ -76,9 +76,9 @@ pub fn mailbox(email: &str) -> String {
 }
 
 /// Returns the ID that joins a buyer's contact and ticket holders, so that an export or erasure finds them together.
-pub fn subject(shop: &Shop, email: &str) -> String {
+pub fn subject_id(shop: &Shop, email: &str) -> String {
     let hash = |email: String| hex::encode(&shop.keyed_hash("subject", &[email.as_bytes()])[..16]);
-    address(email).map(hash).unwrap_or_default()
+    normalize_email(email).map(hash).unwrap_or_default()
 }
 
 /// Counts one email to an address that anybody could have typed.
@@ -91,11 +91,11 @@ pub fn limit_sign_ins(cx: &Context, email: &str) -> Result<(), Error> {
 }
 
 fn count_email(cx: &Context, email: &str, to_mailbox: &Limit) -> Result<(), Error> {
-    let (client, mailbox) = (cx.client(), mailbox(email));
-    cx.limit(&BY_CLIENT, &client, 1)?;
+    let (client, mailbox) = (cx.client_key(), mailbox_key(email));
+    cx.check_rate_limit(&BY_CLIENT, &client, 1)?;
     let pair = [&client[..], mailbox.as_bytes()].concat();
-    cx.limit(&BY_CLIENT_TO_MAILBOX, &pair, 1)?;
-    cx.limit(to_mailbox, mailbox.as_bytes(), 1)
+    cx.check_rate_limit(&BY_CLIENT_TO_MAILBOX, &pair, 1)?;
+    cx.check_rate_limit(to_mailbox, mailbox.as_bytes(), 1)
 }
 
 #[cfg(test)]
@@ -105,10 +105,13 @@ mod tests {
     #[test]
     fn aliases_share_a_mailbox_but_not_an_address() {
         assert_eq!(
-            address(" A.da+1＠Example.org ").as_deref(),
+            normalize_email(" A.da+1＠Example.org ").as_deref(),
             Some("a.da+1@example.org")
         );
-        assert_eq!(mailbox("A.da+1@Example.org"), mailbox("ada@example.org"));
+        assert_eq!(
+            mailbox_key("A.da+1@Example.org"),
+            mailbox_key("ada@example.org")
+        );
         for typo in [
             "ada",
             "ada@",
@@ -118,7 +121,7 @@ mod tests {
             "a@@b.org",
             "a@b.org\nBcc: c",
         ] {
-            assert_eq!(address(typo), None, "{typo}");
+            assert_eq!(normalize_email(typo), None, "{typo}");
         }
     }
 }

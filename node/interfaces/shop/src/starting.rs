@@ -6,13 +6,13 @@ use crate::health::{ONLY_IF_SELLING, Problem};
 use crate::metrics::{Metrics, RouteSeries};
 
 #[derive(Clone)]
-pub struct Starting(pub(crate) Arc<Metrics>);
+pub struct StartupState(pub(crate) Arc<Metrics>);
 
-impl Starting {
-    pub fn new(registry: &prometheus::Registry) -> Result<Starting, String> {
+impl StartupState {
+    pub fn new(registry: &prometheus::Registry) -> Result<StartupState, String> {
         let metrics = Metrics::new(registry)
             .map_err(|error| format!("cannot register the shop's metrics: {error}"))?;
-        Ok(Starting(Arc::new(metrics)))
+        Ok(StartupState(Arc::new(metrics)))
     }
 
     /// Reports that the instance needs an operator.

@@ -1,4 +1,8 @@
 //! Refund, exchange and transfer terms, as a list of sentences with local dates and amounts.
+//!
+//! The engine groups tickets with the same terms into a *set*, whose `places` are their positions in the order. A
+//! *tier* gives the share of the price that is refunded, in parts per million, up to a deadline. *Final* ticket types
+//! are not refundable.
 
 use crate::prelude::*;
 use crate::{format, offer};
@@ -99,6 +103,7 @@ async fn render(
             .iter()
             .flat_map(|category| &category.prices)
             .collect();
+        // Mention fees unless there are certainly none. Postage for paper tickets counts as one.
         has_fees = !sale.offer.paper_carriers.is_empty()
             || prices.is_empty()
             || prices.iter().any(|price| price.fees > 0);

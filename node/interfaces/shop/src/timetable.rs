@@ -88,6 +88,7 @@ pub fn ticket_times(event: &api::Event, ticket: &api::Ticket) -> Option<(i64, i6
     }
 }
 
+/// Narrows the event's times to the period in which a ticket allows entry. A time of 0 is unset.
 fn entry_times(event: &api::Event, entry: api::EntryPeriod) -> (i64, i64) {
     let start = event.starts_at_ms.max(entry.from_ms as i64);
     let ends = [event.ends_at_ms, entry.until_ms as i64];
@@ -114,6 +115,7 @@ mod tests {
     #[test]
     fn entry_times_narrow_a_festival_but_not_an_evening() {
         const HOUR_MS: i64 = DAY_MS / 24;
+        // All times are in hours, and the event starts at 12.
         for (case, event_end, (from, until), expected) in [
             ("evening", 15, (11, 13), (12, 15)),
             ("evening without an end", 0, (11, 13), (12, 0)),

@@ -55,7 +55,7 @@ pub fn paragraphs(text: &str) -> Markup {
 }
 
 /// Stands in for a list that has nothing to show.
-pub fn empty(symbol: &str, title: &str, body: Markup) -> Markup {
+pub fn empty_state(symbol: &str, title: &str, body: Markup) -> Markup {
     html! { div.empty { span.status-mark { (icon(symbol)) } h2 { (title) } (body) } }
 }
 
@@ -101,7 +101,7 @@ pub fn event_header(cx: &Context, event: &api::Event) -> Markup {
             (poster(event, picture.as_deref()))
             div {
                 a href={ (cx.url("/e/")) (event.event_id) } { (cx.title(event)) }
-                p { span { (cx.when(event)) } " " span { (cx.place(event)) } }
+                p { span { (cx.event_dates(event)) } " " span { (cx.venue_and_city(event)) } }
             }
         }
     }

@@ -74,10 +74,13 @@ pub fn run(args: Args) -> anyhow::Result<()> {
             let now_s = now_s();
             let authorities = Authorities::make(&dir, &cluster, now_s)?;
             for id in 1..=nodes {
-                let path = authorities.node(id, &hosts, now_s)?.display().to_string();
+                let path = authorities
+                    .issue_node(id, &hosts, now_s)?
+                    .display()
+                    .to_string();
                 println!("node {id}: tls.directory = {path:?}");
             }
-            let ca_cert = dir.join(tls::directory::NODES);
+            let ca_cert = dir.join(tls::directory::NODE_CA_FILE);
             println!(
                 "CA certificate for clients: {} (pass it to ctl with --ca-cert or \
                  ONSALE_CA_CERT)",
@@ -89,7 +92,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
             folder: dir,
             hosts,
         } => {
-            let path = Authorities::read(&dir)?.node(id, &hosts, now_s())?;
+            let path = Authorities::read(&dir)?.issue_node(id, &hosts, now_s())?;
             let path = path.display().to_string();
             println!("node {id}: tls.directory = {path:?}");
         }
@@ -97,7 +100,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
             key_id,
             folder: dir,
         } => {
-            let path = Authorities::read(&dir)?.caller(&key_id, now_s())?;
+            let path = Authorities::read(&dir)?.issue_caller(&key_id, now_s())?;
             println!("key {key_id}: {}", path.display());
         }
         Command::Accept {

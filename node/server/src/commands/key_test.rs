@@ -6,10 +6,10 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, ensure};
 use onsale_api::master_key::key_name;
-use onsale_backup::encrypted::Encrypted;
+use onsale_backup::encrypted::EncryptedSamples;
 use onsale_backup::print;
 use onsale_engine::master_key::stored_secrets;
-use onsale_engine::privacy::{Master, MasterFile};
+use onsale_engine::privacy::{MasterKeyFile, MasterKeys};
 
 use crate::config::Config;
 
@@ -26,7 +26,7 @@ impl KeyFile {
     pub(super) fn after_restore(
         &self,
         config: Option<&Config>,
-        data: &Encrypted,
+        data: &EncryptedSamples,
     ) -> anyhow::Result<()> {
         match self.test(config, data) {
             Err(error) if self.master_key.is_none() => print(format_args!("WARNING: {error:#}")),
@@ -35,20 +35,24 @@ impl KeyFile {
     }
 
     /// Tests the key and prints the result. It is not an error if this machine has no key file.
-    pub(super) fn test(&self, config: Option<&Config>, data: &Encrypted) -> anyhow::Result<()> {
+    pub(super) fn test(
+        &self,
+        config: Option<&Config>,
+        data: &EncryptedSamples,
+    ) -> anyhow::Result<()> {
         let Some(needed) = needed_keys(data) else {
             return print(
                 "no master key is needed: the backup has no personal data or stored secrets",
             );
         };
-        let configured = config.map(|it| MasterFile::locate(&it.privacy, &it.node.data_dir));
+        let configured = config.map(|it| MasterKeyFile::locate(&it.privacy, &it.node.data_dir));
         let readable = configured.filter(|path| File::open(path).is_ok());
         let Some(path) = self.master_key.clone().or(readable) else {
             return print(format_args!(
                 "master key NOT tested: there is no readable key file (--master-key or privacy.master_key). This backup needs {needed}"
             ));
         };
-        let summary = MasterFile::read_keys(&path).and_then(|keys| try_keys(&keys, data));
+        let summary = MasterKeyFile::read_keys(&path).and_then(|keys| try_keys(&keys, data));
         let path = path.display();
         let context = || format!("this backup needs {needed}, and {path} does not open it");
         print(summary.with_context(context)?)
@@ -56,12 +60,13 @@ impl KeyFile {
 }
 
 /// Describes the keys that a node needs for this data, or returns `None` if nothing is encrypted.
-fn needed_keys(data: &Encrypted) -> Option<String> {
+fn needed_keys(data: &EncryptedSamples) -> Option<String> {
     let in_keyring = data.map.keyring.as_ref().map_or(&[][..], |it| &it.key_ids);
     // An event may use a key that the keyring lacks, if the root group's backup ends just before a key rotation.
     let samples = data.samples.values();
     let used = samples.flat_map(|it| [it.master, it.key_id()]);
     let mut ids: BTreeSet<u64> = used.filter(|id| !in_keyring.contains(id)).collect();
+    // Of the keyring's keys, only the newest is needed, because it unlocks the older ones.
     ids.extend(in_keyring.last());
     if ids.is_empty() {
         let has_secrets = !stored_secrets(&data.map).is_empty();
@@ -73,14 +78,15 @@ fn needed_keys(data: &Encrypted) -> Option<String> {
     Some(Vec::from_iter(names).join(" and "))
 }
 
-fn try_keys(keys: &[[u8; 32]], data: &Encrypted) -> anyhow::Result<String> {
-    let names = Vec::from_iter(keys.iter().map(|key| key_name(Master::new(key).id()))).join(", ");
-    let master = Master::unlock(keys, data.map.keyring.as_ref())
+fn try_keys(keys: &[[u8; 32]], data: &EncryptedSamples) -> anyhow::Result<String> {
+    let names =
+        Vec::from_iter(keys.iter().map(|key| key_name(MasterKeys::new(key).id()))).join(", ");
+    let master = MasterKeys::unlock(keys, data.map.keyring.as_ref())
         .with_context(|| format!("the file has {names}"))?;
     let mut events = BTreeSet::new();
     for ((event_id, _), envelope) in &data.samples {
         ensure!(
-            master.open(*event_id, envelope).is_ok(),
+            master.decrypt_person(*event_id, envelope).is_ok(),
             "cannot decrypt the personal data of event {event_id}. The file has {names}; it must list the needed keys, oldest first"
         );
         events.insert(event_id);
@@ -110,10 +116,13 @@ mod tests {
 
     #[test]
     fn key_is_tried_on_contacts_and_on_secrets() {
-        let master = Master::new(&[1; 32]);
-        let (mut contacts, mut secrets) = (Encrypted::default(), Encrypted::default());
+        let master = MasterKeys::new(&[1; 32]);
+        let (mut contacts, mut secrets) =
+            (EncryptedSamples::default(), EncryptedSamples::default());
         assert_eq!(needed_keys(&contacts), None);
-        let envelope = master.seal(5, PartnerId(1), &Default::default()).unwrap();
+        let envelope = master
+            .encrypt_person(5, PartnerId(1), &Default::default())
+            .unwrap();
         contacts.samples.insert((5, master.id()), envelope.into());
         let server = secrets.map.mail_servers.entry(String::new()).or_default();
         let password = master.encrypt_secret(&mail_context(server), "a").unwrap();
@@ -123,8 +132,9 @@ mod tests {
             assert!(try_keys(&[[1; 32]], data).is_ok() && try_keys(&[[2; 32]], data).is_err());
         }
 
-        let new_id = Master::new(&[2; 32]).id();
-        let both = Master::unlock(&[[1; 32], [2; 32]], None).unwrap();
+        // After a rotation, the new key alone opens the old data, and the old key no longer does.
+        let new_id = MasterKeys::new(&[2; 32]).id();
+        let both = MasterKeys::unlock(&[[1; 32], [2; 32]], None).unwrap();
         contacts.map.keyring = Some(both.rotated(new_id).unwrap().keyring().clone());
         let expected = format!("the master key {new_id:016x}");
         assert_eq!(needed_keys(&contacts).unwrap(), expected);

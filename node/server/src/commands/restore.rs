@@ -45,7 +45,7 @@ pub struct Args {
 }
 
 fn parse_restore_point(text: &str) -> Result<u64, &'static str> {
-    restore_point::read(text, now_ms())
+    restore_point::parse(text, now_ms())
         .ok_or("expected a timestamp such as 2026-09-01T10:15:00+02:00 or \"10 minutes ago\"")
 }
 
@@ -71,6 +71,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
             state: NodeState::Active,
         }),
         segment_mib: config.clone().unwrap_or_default().log.segment_mib,
+        // Fencing permanently stops the original cluster's nodes, so that two clusters never sell the same seats.
         fences: !args.no_fence,
     };
     let outcome = match (&config, &args.source.config) {
@@ -105,6 +106,7 @@ fn restore_in_place(
         "--in-place replaces the node's own data. Pass its node.data_dir, {}",
         config.node.data_dir.display()
     );
+    // Work out where the restored cluster will back up to, and validate everything before changing any data.
     let mut target = config.backup.clone();
     match &args.backup_to {
         Some(to) if to.contains("://") => target.to.clone_from(to),
@@ -118,6 +120,7 @@ fn restore_in_place(
         "the restored cluster cannot back up to {from}, which it is restored from. Nothing was changed. \
          Pass the old location with --from, and an empty one with --backup-to"
     );
+    // Restoring from elsewhere while also moving `backup.to` would abandon the cluster's own, possibly newer, backup.
     if let Some(own) = Store::configured(&config.backup)?
         && target.to != config.backup.to
         && resolve(from.as_ref())? != resolve(config.backup.to.as_ref())?
@@ -145,6 +148,7 @@ fn restore_in_place(
         .map_err(|(key, reason)| anyhow::anyhow!("{key} {reason}"))?;
     let store = Store::configured(&target)?;
 
+    // Move the old data aside. Only the first node gets restored data in its place.
     let first = in_place::first_node(backup)?;
     let (set_aside, outcome) = if first.id == config.node.id {
         let outcome = block_on(in_place::restore(backup, options, &args.folder, store))?;
@@ -168,6 +172,7 @@ fn restore_in_place(
     };
     if let Some(old) = set_aside {
         print(format_args!("the old data is in {}", old.display()))?;
+        // A gap file lists the orders that a restore dropped. They remain lost until an operator reinstates them.
         let gap = old.join(onsale_backup::gap::GAP_FILE);
         let earlier =
             serde_json::from_slice::<onsale_api::gap::Gap>(&fs::read(&gap).unwrap_or_default());
@@ -178,6 +183,7 @@ fn restore_in_place(
             ))?;
         }
     }
+    // Update the configuration file last, once the restore has succeeded.
     if let Some((text, mut handle)) = edit {
         handle
             .write_all(text.as_bytes())

@@ -10,7 +10,7 @@ use cluster::production::Tcp;
 use futures::FutureExt as _;
 use onsale_admin::logging::{self, Logs};
 use onsale_api::setting::check_address;
-use onsale_engine::privacy::MasterFile;
+use onsale_engine::privacy::MasterKeyFile;
 use prometheus::Registry;
 use proto::channel::v1::ListPassKeysRequest;
 use proto::channel::v1::admission_service_client::AdmissionServiceClient;
@@ -71,7 +71,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     let config = args.config.as_deref().map(Config::read).transpose()?;
     let mut config = config.unwrap_or_default();
     if args.print_secret {
-        let file = MasterFile::new(&config.privacy, &config.node.data_dir, false).ok();
+        let file = MasterKeyFile::new(&config.privacy, &config.node.data_dir, false).ok();
         let master = file.and_then(|file| file.open_offline().ok()).context(
             "cannot read the master key. Run this command where the node runs, with its --config, after opening its shop once",
         )?;
@@ -139,7 +139,7 @@ async fn serve(
     check_api_key(args, &settings).await?;
     shop::limit_connections(&mut settings);
     let is_public_url = !settings.public_url.is_empty();
-    shop::announce(&mut settings, "http", address);
+    shop::print_url(&mut settings, "http", address);
     shop::email_links::keep_announcing(&settings, is_public_url)?;
     let server = onsale_shop::Server::new(settings, &registry).map_err(anyhow::Error::msg)?;
     server

@@ -9,21 +9,24 @@ use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context as _, bail, ensure};
-use onsale_engine::providers::{Providers, Real, page};
+use onsale_engine::providers::{LiveAccount, Providers, page};
 use payments::PaymentId;
-use payments::account::{Date, Failure, NextAction, RefundRequest, Terms};
+use payments::account::{Date, Failure, NextAction, PaymentTerms, RefundRequest};
 use payments::sandbox::{PaymentStatus, RefundState};
 use prices::Currency;
 
 use self::webhooks::Receiver;
 use crate::config::Config;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::AccountArgs as Named;
+
 /// How many intervals to wait for a webhook without `--listen` or `--node`, when it may not reach this machine at all.
 const WEBHOOK_POLLS: u64 = 5;
 
 /// The account that both subcommands use.
 #[derive(clap::Args, Clone, Debug)]
-pub struct Named {
+pub struct AccountArgs {
     /// The provider's name in the configuration.
     pub provider: String,
     /// Node configuration file that lists the provider under [[payment.providers]].
@@ -42,7 +45,7 @@ pub struct Named {
 )]
 pub struct Args {
     #[command(flatten)]
-    pub named: Named,
+    pub named: AccountArgs,
     /// Currency code, such as EUR. Alipay, WeChat Pay and UnionPay accept only CNY.
     #[arg(long)]
     pub currency: String,
@@ -67,7 +70,7 @@ pub struct Args {
 #[derive(clap::Args, Clone, Debug)]
 pub struct StatementArgs {
     #[command(flatten)]
-    pub named: Named,
+    pub named: AccountArgs,
     /// Statement date, such as 2026-09-01. Stripe and PayPal use UTC; the other providers use Beijing time.
     #[arg(long)]
     pub day: Date,
@@ -76,8 +79,8 @@ pub struct StatementArgs {
     pub out: PathBuf,
 }
 
-impl Named {
-    fn open(&self) -> anyhow::Result<Arc<Real>> {
+impl AccountArgs {
+    fn open(&self) -> anyhow::Result<Arc<LiveAccount>> {
         let providers = Providers::from(&Config::read(&self.config)?.payment);
         let name = &self.provider;
         let Some(provider) = providers.find(name) else {
@@ -85,7 +88,7 @@ impl Named {
             bail!("{file} has no provider {name:?}. Choose one of [{names}].");
         };
         provider.open()?;
-        provider.real().cloned().with_context(|| {
+        provider.live_account().cloned().with_context(|| {
             format!("{name} is a sandbox provider and has no account. Choose a real provider.")
         })
     }
@@ -101,7 +104,7 @@ pub fn fetch_statement(args: StatementArgs) -> anyhow::Result<()> {
 
 pub fn run(args: Args) -> anyhow::Result<()> {
     let code = &args.currency;
-    let currency = Currency::of(code)
+    let currency = Currency::from_code(code)
         .with_context(|| format!("--currency {code} is not an ISO 4217 currency code"))?;
     let test = AccountTest {
         client: args.named.open()?,
@@ -123,16 +126,17 @@ pub fn run(args: Args) -> anyhow::Result<()> {
 }
 
 struct AccountTest {
-    client: Arc<Real>,
+    /// The client for an account at a real provider, as opposed to a sandbox.
+    client: Arc<LiveAccount>,
     currency: Currency,
     args: Args,
 }
 
 impl AccountTest {
     /// Returns the terms of a test payment. It belongs to event 0, which does not exist in any cluster.
-    fn terms(&self, serial: u128) -> anyhow::Result<Terms> {
+    fn terms(&self, serial: u128) -> anyhow::Result<PaymentTerms> {
         let now = SystemTime::now().duration_since(UNIX_EPOCH)?;
-        let terms = Terms {
+        let terms = PaymentTerms {
             id: PaymentId {
                 event: 0,
                 order: now.as_nanos() << 8 | serial,
@@ -142,19 +146,23 @@ impl AccountTest {
             started_s: now.as_secs(),
         };
         ensure!(
-            self.client.takes(&terms),
+            self.client.accepts(&terms),
             "the provider does not accept {}",
-            self.show(terms.amount)
+            self.format_amount(terms.amount)
         );
         Ok(terms)
     }
 
-    fn show(&self, amount: i64) -> String {
-        format!("{} {}", self.currency.show(amount), self.currency.code)
+    fn format_amount(&self, amount: i64) -> String {
+        format!(
+            "{} {}",
+            self.currency.format_amount(amount),
+            self.currency.code
+        )
     }
 
     /// Starts a payment twice, to check that the request is idempotent.
-    async fn begin(&self, terms: &Terms) -> anyhow::Result<NextAction> {
+    async fn begin(&self, terms: &PaymentTerms) -> anyhow::Result<NextAction> {
         let expires_s = terms.started_s + self.args.wait_s;
         let begin = || self.client.begin(terms.clone(), expires_s);
         begin().await.context("cannot start a payment")?;
@@ -164,7 +172,7 @@ impl AccountTest {
     async fn close_unpaid(&self) -> anyhow::Result<()> {
         let terms = self.terms(0)?;
         self.begin(&terms).await?;
-        let status = self.client.ask(terms.clone()).await;
+        let status = self.client.poll_status(terms.clone()).await;
         let status = status.context("cannot query a payment")?;
         ensure!(
             status.is_open,
@@ -183,7 +191,7 @@ impl AccountTest {
     }
 
     /// Asks the user to pay. Returns the payment, and the provider's ID of its charge.
-    async fn pay(&self) -> anyhow::Result<(Terms, String)> {
+    async fn pay(&self) -> anyhow::Result<(PaymentTerms, String)> {
         let (terms, dir) = (self.terms(1)?, tempfile::tempdir()?);
         let file = |html: String| {
             let path = dir.path().join("pay.html");
@@ -192,11 +200,14 @@ impl AccountTest {
         let address = match self.begin(&terms).await? {
             NextAction::Address(url) => url,
             NextAction::Form(url, fields) => file(page::form(&url, &fields))?,
-            NextAction::Code(code) => file(page::code(self.client.title(), &terms, &code, ""))?,
+            NextAction::Code(code) => file(page::qr_code(self.client.title(), &terms, &code, ""))?,
             NextAction::Ended => bail!("a payment that was just started has already ended"),
         };
-        println!("Pay {} in a browser: {address}", self.show(terms.amount));
-        let query = || self.client.ask(terms.clone());
+        println!(
+            "Pay {} in a browser: {address}",
+            self.format_amount(terms.amount)
+        );
+        let query = || self.client.poll_status(terms.clone());
         let outcome = self.poll(query, |status| !status.is_open).await;
         // Closing cancels an unpaid payment. For a paid one, it must report the same charge.
         let closed = self.client.close(terms.clone()).await;
@@ -224,7 +235,7 @@ impl AccountTest {
         Ok((terms, charge.id.clone()))
     }
 
-    async fn refund(&self, terms: &Terms, charge: &str) -> anyhow::Result<()> {
+    async fn refund(&self, terms: &PaymentTerms, charge: &str) -> anyhow::Result<()> {
         // The first refund is the smaller one. If the provider executed it twice, the second exceeds the charge.
         let first = terms.amount / 2;
         for (number, amount) in [(0, first), (1, terms.amount - first)] {
@@ -250,7 +261,7 @@ impl AccountTest {
                     .find_map(|it| it.refund_failure.as_deref())
                     .unwrap_or("the provider gave no reason")
             );
-            println!("ok: refunded {}", self.show(amount));
+            println!("ok: refunded {}", self.format_amount(amount));
         }
         Ok(())
     }

@@ -114,6 +114,8 @@ impl Config {
                 );
                 return Err(invalid_setting(&key("roles"), reason));
             }
+            // An issuer with a client ID is used for browser sign-on. Its own URL must then be secure, and `keys` is
+            // optional.
             if !issuer.client_id.is_empty() {
                 if !onsale_auth::issuer::flow::is_secure(name) {
                     let reason = format!("must begin with https://, but is {name:?}");
@@ -122,6 +124,7 @@ impl Config {
                     continue;
                 }
             }
+            // `keys` is the URL of the issuer's signing keys. Plain HTTP is safe only on the loopback interface.
             let plain_url = issuer.keys.strip_prefix("http://");
             let plain_host = plain_url.and_then(|rest| rest.split('/').next());
             if !issuer.keys.starts_with("https://") && !plain_host.is_some_and(is_loopback) {
@@ -162,6 +165,7 @@ impl Config {
                 );
                 return Err(invalid_setting(&key("page"), reason));
             }
+            // A sandbox provider has an address, and a real one has an account.
             match &provider.account {
                 None => check_address(&key("address"), &provider.address)?,
                 Some(_) if !provider.address.is_empty() || !provider.decimals.is_empty() => {

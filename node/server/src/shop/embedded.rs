@@ -10,10 +10,10 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use cluster::Cluster;
-use cluster::components::{Accepted, Io};
+use cluster::components::{InboundConnection, Io};
 use futures::FutureExt as _;
 use onsale_admin::{Admin, ShopLinks};
-use onsale_shop::{Connection, Handshake, Server, Starting};
+use onsale_shop::{Connection, Handshake, Server, StartupState};
 use prometheus::Registry;
 use tls::{Listener, Tls};
 use tokio::io::unix::AsyncFd;
@@ -22,7 +22,7 @@ use tokio::net::TcpStream;
 use tokio::sync::{mpsc, watch};
 use tokio::time::{sleep, timeout};
 
-use super::{Dial, announce, channel, listen};
+use super::{Dial, channel, listen, print_url};
 use crate::config::ShopConfig;
 
 const LOG_TARGET: &str = "onsale::serve::shop";
@@ -41,7 +41,7 @@ const LONG_PAUSE: Duration = Duration::from_secs(10);
 pub struct Node {
     pub admin: Arc<Admin>,
     pub cluster: Cluster,
-    pub in_process: mpsc::Sender<Accepted>,
+    pub in_process: mpsc::Sender<InboundConnection>,
     pub tls: Option<Arc<Tls>>,
     pub registry: Registry,
     pub stopping: watch::Receiver<bool>,
@@ -57,6 +57,7 @@ pub fn start(config: &ShopConfig, node: Node) -> anyhow::Result<()> {
         }
         return Ok(());
     }
+    // The shop uses the node's clock, whose confirmed time lags until a clock jump has been confirmed.
     let [apparent, confirmed] = [node.cluster.clock(); 2].map(Arc::clone);
     let clock = onsale_shop::HostClock {
         now_ms: Box::new(move || apparent.now_ms()),
@@ -69,7 +70,7 @@ pub fn start(config: &ShopConfig, node: Node) -> anyhow::Result<()> {
         return Ok(());
     };
     let scheme = if node.tls.is_some() { "https" } else { "http" };
-    announce(&mut settings, scheme, &address);
+    print_url(&mut settings, scheme, &address);
     node.admin.link_to_shop(links(&settings));
     let is_lazy = *config == ShopConfig::default();
     tokio::spawn(async move {
@@ -121,7 +122,8 @@ impl Node {
             idle.readable().await?.retain_ready();
             listener = idle.into_inner();
         }
-        let starting = Starting::new(&self.registry).map_err(anyhow::Error::msg)?;
+        let starting = StartupState::new(&self.registry).map_err(anyhow::Error::msg)?;
+        // `serve` returns when links are revoked, and is then restarted with new credentials on the same socket.
         loop {
             let copy = tokio::net::TcpListener::from_std(listener.try_clone()?)?;
             let mut serving = self.serve(settings.clone(), copy, starting.clone()).boxed();
@@ -143,7 +145,7 @@ impl Node {
         &self,
         mut settings: onsale_shop::Config,
         listener: tokio::net::TcpListener,
-        starting: Starting,
+        starting: StartupState,
     ) -> anyhow::Result<()> {
         let (cluster, mut versions) = (self.cluster.clone(), self.cluster.map_version());
         let revocations = move || {
@@ -198,7 +200,7 @@ impl Node {
     }
 
     /// Sends an error page to one visitor at a time, so that nobody hangs while the shop cannot start.
-    async fn refuse_visitors(&self, listener: &tokio::net::TcpListener, starting: &Starting) {
+    async fn refuse_visitors(&self, listener: &tokio::net::TcpListener, starting: &StartupState) {
         loop {
             let Ok((stream, _)) = listener.accept().await else {
                 sleep(SHORT_PAUSE).await;
@@ -233,18 +235,21 @@ impl Node {
     }
 }
 
-async fn connect(in_process: mpsc::Sender<Accepted>) -> io::Result<Box<dyn Io>> {
+async fn connect(in_process: mpsc::Sender<InboundConnection>) -> io::Result<Box<dyn Io>> {
     let (client, server) = tokio::io::duplex(BUFFER_BYTES);
-    let result = in_process.send(Accepted::plain(server)).await;
+    let result = in_process.send(InboundConnection::plain(server)).await;
     result.map_err(|_| io::ErrorKind::ConnectionRefused)?;
     Ok(Box::new(client))
 }
 
 /// Performs the TLS handshake, if TLS is on.
-async fn accept(tls: Option<Arc<Tls>>, stream: TcpStream) -> io::Result<Accepted> {
+async fn accept(tls: Option<Arc<Tls>>, stream: TcpStream) -> io::Result<InboundConnection> {
     match tls {
-        Some(tls) => tls.accept(Listener::Http, Accepted::plain(stream)).await,
-        None => Ok(Accepted::plain(stream)),
+        Some(tls) => {
+            tls.accept(Listener::Http, InboundConnection::plain(stream))
+                .await
+        }
+        None => Ok(InboundConnection::plain(stream)),
     }
 }
 

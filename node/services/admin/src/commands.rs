@@ -14,7 +14,7 @@ use domain::ids::{ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SaleId}
 use domain::outcome::SeatRuns;
 use domain::rejection::Rejection;
 use domain::rules::SaleRules;
-use domain::sale::HoldNow;
+use domain::sale::HoldLookup;
 use futures::future::BoxFuture;
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
@@ -24,7 +24,7 @@ use onsale_engine::trace;
 use tokio::time::Instant;
 
 use crate::Admin;
-use crate::refusals::floors_problem;
+use crate::refusals::minimum_quotas_problem;
 
 /// How long a command is retried.
 pub(crate) const RETRY_TIMEOUT: Duration = Duration::from_secs(10);
@@ -36,8 +36,9 @@ pub(crate) const OPERATOR: PartnerId = PartnerId(0);
 pub(crate) const NO_CHANNEL: ChannelId = ChannelId(0);
 
 /// Derives the idempotency key of one step of a request that sends several commands.
-pub fn step_key(key: IdempotencyKey, step_key: u8) -> IdempotencyKey {
-    IdempotencyKey(key.0 ^ u128::from(step_key) << 56 ^ 0x005e_71ce_0ff1_ce00)
+pub fn step(key: IdempotencyKey, step: u8) -> IdempotencyKey {
+    // The arbitrary constant makes even step 0 differ from the request's key. The key's timestamp is unchanged.
+    IdempotencyKey(key.0 ^ u128::from(step) << 56 ^ 0x005e_71ce_0ff1_ce00)
 }
 
 /// Returns the partner and channel under which the caller sells.
@@ -46,17 +47,17 @@ pub fn seller(caller: &Operator) -> (PartnerId, ChannelId) {
 }
 
 /// Maps an error that follows a successful command, so that the caller retries with the same key.
-pub fn retry_with<E>(key: IdempotencyKey) -> impl Fn(E) -> Problem {
+pub fn retry_with_same_key<E>(key: IdempotencyKey) -> impl Fn(E) -> Problem {
     move |_| Problem::unknown_outcome().with("idempotency_key", id_text(key.0))
 }
 
-/// Like [`retry_with`], but keeps the error if the order no longer exists, because a retry could never succeed.
+/// Like [`retry_with_same_key`], but keeps the error if the order no longer exists, because a retry could never succeed.
 pub fn retry_unless_gone(key: IdempotencyKey) -> impl Fn(Refusal) -> Problem {
     let permanent = [Rejection::OrderCancelled, Rejection::UnknownOrder]
         .map(|reason| Problem::rejected(reason).reason);
     move |refusal| match refusal {
         Refusal::Problem(problem) if permanent.contains(&problem.reason) => problem,
-        other => retry_with(key)(other),
+        other => retry_with_same_key(key)(other),
     }
 }
 
@@ -67,8 +68,8 @@ pub struct Executed {
 }
 
 impl Admin {
-    /// Runs a [`Service`] command.
-    pub fn serve(
+    /// Runs a [`Service`] command, such as a refund or a scan, on the event's sale.
+    pub fn run_service(
         &self,
         event_id: u64,
         key: IdempotencyKey,
@@ -84,11 +85,14 @@ impl Admin {
         key: IdempotencyKey,
         command: Command<'_>,
     ) -> Answer<responses::Applied> {
-        Ok(self.carry_out(event_id, key, command).await?.applied)
+        Ok(self
+            .command_with_seats(event_id, key, command)
+            .await?
+            .applied)
     }
 
     /// Like [`Admin::command`], but also returns the affected seats.
-    pub async fn carry_out(
+    pub async fn command_with_seats(
         &self,
         event_id: u64,
         key: IdempotencyKey,
@@ -123,10 +127,12 @@ impl Admin {
     ) -> Answer<responses::Applied> {
         let held = self.leading_replica(event_id)?.hold(hold).await;
         let partner = match held.map_err(|failure| self.read_failed(failure))? {
-            HoldNow::Held(held) => (held.partner, held.channel),
-            HoldNow::Ordered(_) => return Err(Problem::rejected(Rejection::HoldConfirmed).into()),
+            HoldLookup::Held(held) => (held.partner, held.channel),
+            HoldLookup::Ordered(_) => {
+                return Err(Problem::rejected(Rejection::HoldConfirmed).into());
+            }
             // This may be a retry. The sale stores the first answer under the partner's ID.
-            HoldNow::Gone(reason) => {
+            HoldLookup::Gone(reason) => {
                 let partner = self.placed_by(hold).await;
                 partner.ok_or_else(|| Problem::rejected(reason))?
             }
@@ -144,7 +150,7 @@ impl Admin {
         command: Command<'_>,
     ) -> Answer<Executed> {
         // A new event may reach its leader before it reaches this node's map, but never the reverse.
-        self.entry(event_id)?;
+        self.event_entry(event_id)?;
         self.require_level(command.kind().about().level)?;
         let request = Request {
             partner,
@@ -161,12 +167,13 @@ impl Admin {
         }
     }
 
+    /// Puts an event on sale, unless it is scheduled to open later.
     pub async fn open(&self, event_id: u64, key: IdempotencyKey) -> Answer<responses::Applied> {
-        let opens_ms = self.entry(event_id)?.details.sale_opens_at_ms;
+        let opens_ms = self.event_entry(event_id)?.details.sale_opens_at_ms;
         if opens_ms > self.confirmed_ms() as i64 {
             let reason = format!(
                 "the sale opens by itself at {}. To open it earlier, change or remove its sale_opens_at",
-                self.zone(event_id).show(opens_ms)
+                self.zone(event_id).format_time(opens_ms)
             );
             return Err(Problem::new(Reason::Conflict, reason).into());
         }
@@ -182,7 +189,7 @@ impl Admin {
         key: IdempotencyKey,
         rules: SaleRules,
     ) -> Answer<responses::Applied> {
-        let test_mode = self.entry(event_id)?.test_mode;
+        let test_mode = self.event_entry(event_id)?.test_mode;
         let rules = SaleRules { test_mode, ..rules };
         self.require_rule_support(&rules)?;
         self.check_floors(event_id, &rules).await?;
@@ -195,14 +202,14 @@ impl Admin {
         let summary = self.replica(event_id)?.summary().await;
         let counts = summary.map_err(|failure| self.read_failed(failure))?.counts;
         let seats = [counts.free, counts.held, counts.sold, counts.blocked];
-        match floors_problem(rules, seats.into_iter().map(u64::from).sum()) {
+        match minimum_quotas_problem(rules, seats.into_iter().map(u64::from).sum()) {
             Some(problem) => Err(problem.into()),
             None => Ok(()),
         }
     }
 
     /// Runs a command that is already encoded.
-    pub async fn decide(
+    pub async fn run_encoded(
         &self,
         event_id: u64,
         key: IdempotencyKey,
@@ -224,7 +231,7 @@ impl Admin {
             .map(|record| self.with_principal(record));
         let records: Vec<Bytes> = records.collect::<Option<_>>().ok_or_else(too_long)?;
         let (gateway, deadline) = (&self.parts.gateway, Instant::now() + RETRY_TIMEOUT);
-        let outcomes = gateway.decide_all(SaleId(event_id), &records, deadline);
+        let outcomes = gateway.execute_all(SaleId(event_id), &records, deadline);
         Ok(outcomes.await)
     }
 
@@ -246,8 +253,38 @@ impl Admin {
         let (calls, reply) = Calls::one(records, deadline);
         let (gateway, traced) = (&self.parts.gateway, trace::current());
         gateway.submit_traced(SaleId(event_id), calls, traced);
-        let outcome = reply.by(deadline + ANSWER_GRACE).await;
+        let outcome = reply.wait_until(deadline + ANSWER_GRACE).await;
         to_result(event_id, key, outcome)
+    }
+
+    #[deprecated = "renamed to `run_service`"]
+    pub fn serve(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        service: Service,
+    ) -> BoxFuture<'_, Answer<responses::Applied>> {
+        self.run_service(event_id, key, service)
+    }
+
+    #[deprecated = "renamed to `command_with_seats`"]
+    pub async fn carry_out(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        command: Command<'_>,
+    ) -> Answer<Executed> {
+        self.command_with_seats(event_id, key, command).await
+    }
+
+    #[deprecated = "renamed to `run_encoded`"]
+    pub async fn decide(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        record: Bytes,
+    ) -> Result<Executed, Problem> {
+        self.run_encoded(event_id, key, record).await
     }
 }
 

@@ -3,7 +3,7 @@
 //!
 //! Also refuses features that the cluster's log level does not allow until an upgrade is finished.
 
-use actors::calls::one_answer;
+use actors::calls::reply_channel;
 use actors::codec::document;
 use cluster::level::{self, Level};
 use domain::Feature;
@@ -38,9 +38,9 @@ impl Admin {
             return Err(problem.with("bytes", bytes).with("max", max).into());
         }
         let deadline = Instant::now() + RETRY_TIMEOUT;
-        let (answers, reply) = one_answer();
+        let (answers, reply) = reply_channel();
         handle.import(document, answers, deadline);
-        let outcome = reply.by(deadline + ANSWER_GRACE).await;
+        let outcome = reply.wait_until(deadline + ANSWER_GRACE).await;
         Ok(to_result(event_id, request.key, outcome)?)
     }
 
@@ -74,7 +74,7 @@ impl Admin {
             "this feature requires onsale {}, and the cluster's upgrade to it is not \
              finished. Run `onsale ctl upgrade` to see which nodes are missing, then \
              `onsale ctl upgrade finish`",
-            level::release(level)
+            level::first_release(level)
         );
         Err(Problem::new(Reason::UpgradeUnfinished, reason)
             .with("log_level", current)

@@ -33,7 +33,8 @@ impl Admin {
     pub async fn add_house_box_office(&self, caller: &Operator) -> Answer<()> {
         let cluster = &self.parts.cluster;
         if caller.sells_as == Some(SELLER) && !cluster.map().partners.contains_key(&SELLER.0.0) {
-            self.change_map(Change::PutPartner(partner().put())).await?;
+            self.change_map(Change::PutPartner(partner().to_proto()))
+                .await?;
         }
         Ok(())
     }

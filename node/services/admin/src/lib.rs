@@ -16,7 +16,6 @@ mod team;
 // Shared by several subjects.
 mod commands;
 mod documents;
-mod erased;
 mod house_box_office;
 mod locks;
 pub mod logging;
@@ -26,6 +25,7 @@ mod refusals;
 mod replicas;
 mod seats;
 pub mod shop;
+mod type_erased;
 
 use std::sync::Arc;
 
@@ -36,11 +36,11 @@ use onsale_api::operation::{Health, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_auth::password::Passwords;
 use onsale_auth::role::Role;
-use onsale_auth::shares::Shares;
+use onsale_auth::shares::TenantSemaphore;
 use onsale_auth::{Authenticator, Identity, RateLimit, Refused};
 use onsale_engine::forecast::ForecastStore;
 use onsale_engine::forecast::price::Proposals;
-use onsale_engine::forward::Forward;
+use onsale_engine::forward::HttpForwarder;
 use onsale_engine::gateway::{Batcher, Gateway};
 use onsale_engine::providers::{ProviderClient, Providers};
 use onsale_engine::recommend::{AlsoBought, Recommendations};
@@ -51,24 +51,30 @@ use tokio::sync::{Mutex, Semaphore, watch};
 
 use self::logging::Logs;
 
-pub use self::box_office::order_list::OrderWalk;
-pub use self::commands::{Executed, retry_unless_gone, retry_with, seller, step_key};
-pub use self::erased::blocking;
+pub use self::box_office::order_list::OrderScan;
+pub use self::commands::{Executed, retry_unless_gone, retry_with_same_key, seller, step};
 pub use self::events::checklist::ShopLinks;
-pub use self::events::series::Original;
+pub use self::events::series::SourceEvent;
 pub use self::money::checkout::Checkout;
 pub use self::money::payment_list;
 pub use self::operations::attention;
-pub use self::operations::audit::Sealed;
+pub use self::operations::audit::RecordedTreeHeads;
 #[doc(hidden)]
 pub use self::operations::problems;
 pub use self::order_scope::Subject;
-pub use self::seats::with_name;
+pub use self::seats::with_seat_name;
+pub use self::type_erased::blocking;
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::{
     Executed as Carried, blocking as apart, retry_unless_gone as unknown_unless_gone,
-    retry_with as unknown, step_key as step,
+    retry_with_same_key as unknown,
+};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{
+    OrderScan as OrderWalk, RecordedTreeHeads as Sealed, SourceEvent as Original,
+    with_seat_name as with_name,
 };
 
 /// The parts of a node's configuration that the use cases read.
@@ -113,13 +119,13 @@ pub struct Parts {
 pub struct Admin {
     parts: Parts,
     /// Seating plans are large, so they are parsed one at a time.
-    importing: Semaphore,
+    plan_import_permits: Semaphore,
     /// Serialises the assignment of partner IDs.
-    numbering: Mutex<()>,
+    partner_id_lock: Mutex<()>,
     /// An event's prices, policy and start depend on one another, so they change one at a time.
-    editing: locks::Locks<u64>,
+    event_locks: locks::Locks<u64>,
     /// Each organiser's files are parsed one at a time.
-    parsing: locks::Locks<String>,
+    parse_locks: locks::Locks<String>,
     /// Price proposals that wait for a decision.
     proposals: Proposals,
     recommendations: Recommendations,
@@ -127,7 +133,8 @@ pub struct Admin {
     _also_bought: Option<Arc<AlsoBought>>,
     provider_client: ProviderClient,
     payment_updates: Batcher,
-    trees: operations::audit::TreesByGroup,
+    /// The Merkle trees over each group's audit log.
+    audit_trees: operations::audit::TreesByGroup,
     passwords: Passwords,
     /// New keys are derived from this, so that a retried request gets the same one.
     key_seed: std::sync::OnceLock<[u8; 32]>,
@@ -137,14 +144,17 @@ pub struct Admin {
     reset_emails: RateLimit<String>,
     /// The steps of single sign-on, by provider. Each occupies a blocking thread.
     provider_calls: RateLimit<String>,
-    sign_ons: Shares,
+    /// Limits concurrent single sign-ons.
+    sign_ons: TenantSemaphore,
     /// Tests of payment accounts, by organiser. Each occupies a blocking thread.
     account_tests: RateLimit<String>,
-    names: onsale_engine::seat_names::SeatNames,
+    seat_name_cache: onsale_engine::seat_names::SeatNames,
     venues: box_office::check_in::VenueCache,
     catalogue: onsale_engine::catalogue::Catalogue,
+    /// The sign-in link for a new cluster's first operator.
     first_link: team::session::FirstLink,
-    rehearsals: Shares,
+    /// Limits concurrent visitor simulations.
+    rehearsals: TenantSemaphore,
     shop_links: std::sync::OnceLock<ShopLinks>,
     staff_emails: locks::Locks<String>,
     problems: problems::State,
@@ -159,7 +169,7 @@ pub fn organiser(name: Option<String>, caller: &Operator) -> Result<Option<Strin
     let Some(name) = name else {
         return Ok(own.map(str::to_owned));
     };
-    onsale_api::requests::text("organiser", &name, false)?;
+    onsale_api::requests::validate_text("organiser", &name, false)?;
     if !caller.can_access(&name) {
         let reason = format!(
             "organiser: this key is limited to {:?}",
@@ -183,7 +193,7 @@ impl Admin {
         Admin {
             provider_client: ProviderClient {
                 providers: parts.settings.providers.clone(),
-                forward: Forward::new(Arc::clone(&parts.components.net)),
+                forward: HttpForwarder::new(Arc::clone(&parts.components.net)),
             },
             _also_bought: parts
                 .index
@@ -191,21 +201,21 @@ impl Admin {
                 .map(|index| parts.place.recommend_from(index)),
             payment_updates: Batcher::new(parts.gateway.clone(), commands::RETRY_TIMEOUT),
             parts,
-            importing: Semaphore::new(1),
-            numbering: Mutex::new(()),
-            editing: Default::default(),
-            parsing: Default::default(),
+            plan_import_permits: Semaphore::new(1),
+            partner_id_lock: Mutex::new(()),
+            event_locks: Default::default(),
+            parse_locks: Default::default(),
             proposals: Proposals::default(),
             recommendations: Recommendations::default(),
-            trees: Default::default(),
+            audit_trees: Default::default(),
             passwords: Passwords::default(),
             key_seed: Default::default(),
             link_emails: RateLimit::per_hour(200),
             reset_emails: RateLimit::per_hour(3),
             provider_calls: RateLimit::per_minute(600),
-            sign_ons: Shares::new(16),
+            sign_ons: TenantSemaphore::new(16),
             account_tests: RateLimit::per_minute(30),
-            names: Default::default(),
+            seat_name_cache: Default::default(),
             shop_links: Default::default(),
             staff_emails: Default::default(),
             problems: Default::default(),
@@ -214,7 +224,7 @@ impl Admin {
             first_link: Default::default(),
             previews: Arc::new(Semaphore::new(4)),
             test_messages: Arc::new(Semaphore::new(4)),
-            rehearsals: Shares::new(events::rehearsal::CONCURRENCY),
+            rehearsals: TenantSemaphore::new(events::rehearsal::CONCURRENCY),
         }
     }
 
@@ -260,7 +270,7 @@ impl Admin {
     pub fn authorize_certified(&self, key_id: &str) -> Result<Operator, Problem> {
         let identity = self
             .authenticator()
-            .certified(key_id)
+            .identify_certified(key_id)
             .map_err(auth_problem)?;
         Ok(self.to_operator(identity))
     }
@@ -291,8 +301,8 @@ impl Admin {
     }
 
     /// Checks that an event belongs to an organiser. Any other event is reported as not found.
-    pub fn must_be_of(&self, event_id: u64, organiser: &str) -> Result<(), Problem> {
-        if self.entry(event_id)?.organiser == organiser {
+    pub fn check_event_owner(&self, event_id: u64, organiser: &str) -> Result<(), Problem> {
+        if self.event_entry(event_id)?.organiser == organiser {
             Ok(())
         } else {
             Err(Problem::unknown_event(event_id))
@@ -309,5 +319,10 @@ impl Admin {
     /// have been confirmed yet.
     pub fn now_ms(&self) -> u64 {
         self.parts.components.wall.now_ms()
+    }
+
+    #[deprecated = "renamed to `check_event_owner`"]
+    pub fn must_be_of(&self, event_id: u64, organiser: &str) -> Result<(), Problem> {
+        self.check_event_owner(event_id, organiser)
     }
 }

@@ -21,6 +21,7 @@ impl<K: Ord> Locks<K> {
     pub(crate) async fn lock(&self, key: K) -> OwnedMutexGuard<()> {
         let lock = {
             let mut locks = lock(&self.0);
+            // Drop the locks that nobody holds or waits for.
             locks.retain(|_, lock| Arc::strong_count(lock) > 1);
             Arc::clone(locks.entry(key).or_default())
         };
@@ -35,7 +36,8 @@ impl Admin {
         event_id: u64,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, Problem> {
-        self.parse_for(&self.entry(event_id)?.organiser, work).await
+        self.parse_for(&self.event_entry(event_id)?.organiser, work)
+            .await
     }
 
     /// Parses a file on a blocking thread. Each organiser parses one file at a time, which bounds its memory use.
@@ -44,8 +46,8 @@ impl Admin {
         organiser: &str,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, Problem> {
-        let guard = self.parsing.lock(organiser.to_owned()).await;
-        let parsed = crate::erased::spawn_blocking(move || {
+        let guard = self.parse_locks.lock(organiser.to_owned()).await;
+        let parsed = crate::type_erased::spawn_blocking(move || {
             // The work continues if the request times out, so it has to own the lock.
             let _guard = guard;
             work()

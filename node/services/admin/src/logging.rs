@@ -18,6 +18,9 @@ use tracing_subscriber::{EnvFilter, reload};
 use self::limit::{CallSites, Limit};
 use self::safe::{SafeFields, SafeJson};
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::STAFF_ACTIONS_TARGET as OPERATORS;
+
 type Reload = Box<dyn Fn(EnvFilter) -> Result<(), reload::Error> + Send + Sync>;
 
 /// `node.log_filter`, `node.log_format` and `node.log_lines_per_s`.
@@ -109,7 +112,7 @@ impl Logs {
 }
 
 /// The log target for staff actions. It is exempt from the rate limit.
-pub const OPERATORS: &str = "onsale::operators";
+pub const STAFF_ACTIONS_TARGET: &str = "onsale::operators";
 
 #[cfg(test)]
 mod tests {

@@ -7,14 +7,14 @@ use domain::after_sale::{Case, Creditor, ReversalReason};
 use domain::ids::{OrderId, SeatRef};
 use domain::order::{Order, OrderState};
 use domain::rejection::Rejection;
-use domain::sale::Priced;
+use domain::sale::PriceWithList;
 use domain::vault::Envelope;
 use domain::{Sale, Ticket};
 use onsale_api::prices::price_message;
 use onsale_api::text::id_text;
 use onsale_api::timestamp;
 use onsale_engine::privacy::Decryptor;
-use onsale_engine::seat_names::{place_name, ticket_place};
+use onsale_engine::seat_names::{place_name, ticket_seat_name};
 use proto::channel::v1::SeatMap;
 use serde_json::{Value, json};
 use tickets::kit::Listed;
@@ -25,7 +25,7 @@ pub struct WholeOrder {
     /// The order's after-sale record: its returns, exchanges and receipts.
     pub case: Case,
     pub contact: Option<Arc<Envelope>>,
-    pub priced: Option<Priced>,
+    pub priced: Option<PriceWithList>,
     pub tickets: Vec<WholeTicket>,
     /// The note of each reversal.
     pub(crate) notes: Vec<Option<Arc<Envelope>>>,
@@ -35,6 +35,7 @@ pub struct WholeOrder {
     refunded: i64,
     /// The refund that its seller has yet to pay.
     refund_owed: i64,
+    /// The money that was retained when tickets were removed from the order.
     kept: i64,
     refundable: i64,
     /// The amount paid above face value in a resale.
@@ -43,7 +44,7 @@ pub struct WholeOrder {
 
 pub struct WholeTicket {
     pub ticket: Ticket,
-    /// The ticket as a gate sees it. The holder's name is empty until `WholeOrder::open_holders`.
+    /// The ticket as a gate sees it. The holder's name is empty until `WholeOrder::decrypt_holders`.
     pub listed: Listed,
     holder: Option<Arc<Envelope>>,
     /// Whether the buyer may see its barcode, because it is neither transferred nor offered for resale.
@@ -70,7 +71,7 @@ impl WholeOrder {
             holder: sale.holder(ticket.number).cloned(),
             is_buyers: sale
                 .ticket_record(ticket.number)
-                .is_none_or(|stub| !stub.is_given && stub.offer.is_none()),
+                .is_none_or(|record| !record.is_given && record.offer.is_none()),
         });
         let payment = actors::codec::payment::status(sale, id, order.partner).unwrap_or_default();
         Some(WholeOrder {
@@ -88,16 +89,16 @@ impl WholeOrder {
             refund_due: payment.refund_due,
             refunded: payment.refunded,
             refund_owed: sale.debt(Creditor::Buyer { order: id }),
-            kept: sale.kept(id),
+            kept: sale.retained_amount(id),
             refundable: sale.refundable(id).unwrap_or(0),
             premium: sale.premium(id),
         })
     }
 
     /// Decrypts the holders' names. Returns whether there are any.
-    pub fn open_holders(&mut self, decryptor: &Decryptor) -> Result<bool, Rejection> {
+    pub fn decrypt_holders(&mut self, decryptor: &Decryptor) -> Result<bool, Rejection> {
         for ticket in &mut self.tickets {
-            ticket.listed.holder = decryptor.open(ticket.holder.as_ref())?.name;
+            ticket.listed.holder = decryptor.decrypt(ticket.holder.as_ref())?.name;
         }
         Ok(self.tickets.iter().any(|ticket| ticket.holder.is_some()))
     }
@@ -110,11 +111,11 @@ impl WholeOrder {
     ) -> Result<Value, Rejection> {
         let reversals = self.case.money.iter().flat_map(|money| &money.reversals);
         let rows = reversals.zip(&self.notes).map(|(reversal, note)| {
-            let note = decryptor.open(note.as_ref())?.note;
+            let note = decryptor.decrypt(note.as_ref())?.note;
             let seats = reversal.seats.iter();
             let places = seats.map(|&(section, seat)| place_name(map, SeatRef { section, seat }));
             Ok::<_, Rejection>(json!({
-                "at": timestamp::show(reversal.at_ms as i64),
+                "at": timestamp::format(reversal.at_ms as i64),
                 "reason": reason_name(reversal.reason),
                 "note": note,
                 "places": places.collect::<Value>(),
@@ -131,12 +132,13 @@ impl WholeOrder {
         let price = priced.map(|priced| price_message(priced, order.channel));
         let price = price.unwrap_or_default();
         let tickets = self.tickets.iter().enumerate().map(|(index, item)| {
+            // `by` is the price list by which the order was priced.
             let kind = priced.and_then(|it| it.by.list.types.get(usize::from(item.ticket.kind?)));
             let mut ticket = json!({
                 "number": TicketId::short(item.ticket.number),
-                "typed_number": TicketId::typed(event_id, item.ticket.number, order.id),
+                "typed_number": TicketId::display_number(event_id, item.ticket.number, order.id),
                 "ticket_type": item.listed.kind,
-                "place": ticket_place(map, item.ticket.place, item.ticket.last_section),
+                "place": ticket_seat_name(map, item.ticket.place, item.ticket.last_section),
                 "price": price.tickets.get(index).map(|ticket| ticket.price),
                 "tax_ppm": kind.map(|kind| kind.tax_ppm),
                 "holder": item.listed.holder,
@@ -156,6 +158,7 @@ impl WholeOrder {
             "partner_id": order.partner.0,
             "state": match order.state {
                 OrderState::Cancelled => "cancelled",
+                // `gone` lists the tickets that were removed from the order.
                 OrderState::Paid if case.gone.is_empty() => "paid",
                 OrderState::Paid => "partly returned",
             },

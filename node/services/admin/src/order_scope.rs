@@ -1,8 +1,8 @@
 //! Decides which orders a box-office key may handle. The venue's own box office handles all orders, while an outside
 //! point of sale is *confined* to those of its partner.
 //!
-//! The HTTP layer calls `must_handle` for every path that refers to orders. Lists filter by `confined_to` and
-//! `hides_lease`.
+//! The HTTP layer calls `check_in_scope` for every path that refers to orders. Lists filter by `confined_to` and
+//! `hides_lease`. A *lease* is an order that assigns seats to a box office, which sells them offline.
 
 use domain::ids::{HoldId, OrderId, PartnerId};
 use domain::policy::SellerKind;
@@ -73,11 +73,11 @@ impl Admin {
             let map = self.map();
             let key = map.keys.get(&caller.key_id);
             let explicit = key.and_then(|key| key.access.as_ref()?.all_orders);
-            let is_house = caller.sells_as == Some(crate::house_box_office::SELLER);
+            let is_venue_box_office = caller.sells_as == Some(crate::house_box_office::SELLER);
             OrderScope {
                 partner: caller.sells_as.map_or(OPERATOR, |(partner, _)| partner),
                 all_orders: if Feature::OrderScope.is_active_at(map.log_level()) {
-                    explicit.or(is_house.then_some(true))
+                    explicit.or(is_venue_box_office.then_some(true))
                 } else {
                     Some(true)
                 },
@@ -86,7 +86,7 @@ impl Admin {
     }
 
     /// Reports an order or hold outside the caller's scope as unknown.
-    pub async fn must_handle(
+    pub async fn check_in_scope(
         &self,
         caller: &Operator,
         event_id: u64,
@@ -116,5 +116,15 @@ impl Admin {
             (all_orders, _) => all_orders == Some(false),
         };
         Ok(is_confined.then_some(scope.partner))
+    }
+
+    #[deprecated = "renamed to `check_in_scope`"]
+    pub async fn must_handle(
+        &self,
+        caller: &Operator,
+        event_id: u64,
+        subject: Subject,
+    ) -> Answer<()> {
+        self.check_in_scope(caller, event_id, subject).await
     }
 }

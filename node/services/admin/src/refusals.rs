@@ -20,7 +20,7 @@ use crate::Admin;
 impl Admin {
     pub(crate) async fn change_map(&self, change: Change) -> Answer<()> {
         let result = self.parts.cluster.change_map(change).await;
-        result.map(drop).map_err(map_failed)
+        result.map(drop).map_err(map_change_failed)
     }
 
     pub(crate) fn redirect_to(&self, node: NodeId) -> Refusal {
@@ -35,7 +35,7 @@ impl Admin {
     }
 
     /// Redirects to a group's leader, if that is another node.
-    pub(crate) fn to_leader(&self, group: GroupId) -> Refusal {
+    pub(crate) fn redirect_to_leader(&self, group: GroupId) -> Refusal {
         match self.parts.cluster.leader(group) {
             Some(node) => self.redirect_to(node),
             None => no_leader(),
@@ -59,7 +59,7 @@ impl Admin {
     pub(crate) fn create_failed(&self, failure: CreateFailure, group: GroupId) -> Refusal {
         match failure {
             CreateFailure::Invalid(reason) => Problem::new(Reason::InvalidPlan, reason).into(),
-            CreateFailure::NotLeader => self.to_leader(group),
+            CreateFailure::NotLeader => self.redirect_to_leader(group),
             CreateFailure::DiskFull => Problem::new(
                 Reason::DiskFull,
                 "the disk of the group's leader is full, so nothing was created. Free some \
@@ -76,14 +76,14 @@ impl Admin {
 
     pub(crate) fn admin_failed(&self, failure: AdminFailure) -> Refusal {
         match failure {
-            AdminFailure::UnknownGroup(group) => self.to_leader(group),
+            AdminFailure::UnknownGroup(group) => self.redirect_to_leader(group),
             AdminFailure::NoLeader(group) => {
                 Problem::new(Reason::NoLeader, format!("group {group} has no leader"))
                     .with("group_id", group)
                     .into()
             }
             AdminFailure::Refused(reason) => Problem::new(Reason::Conflict, reason).into(),
-            AdminFailure::Map(failure) => map_failed(failure),
+            AdminFailure::Map(failure) => map_change_failed(failure),
         }
     }
 }
@@ -106,26 +106,26 @@ pub(crate) fn no_leader() -> Refusal {
 }
 
 /// Returns the error for an event whose creation was interrupted.
-pub(crate) fn unfinished(event_id: u64) -> Problem {
+pub(crate) fn creation_unfinished(event_id: u64) -> Problem {
     let reason = "the event has not been fully created. Repeat the request that created it, with the \
          same Idempotency-Key";
     Problem::new(Reason::Conflict, reason).with("event_id", event_id)
 }
 
 /// Returns an error if the channels' minimum quotas (*floors*) add up to more seats than the venue has.
-pub(crate) fn floors_problem(rules: &SaleRules, seats: u64) -> Option<Problem> {
+pub(crate) fn minimum_quotas_problem(rules: &SaleRules, seats: u64) -> Option<Problem> {
     let floors: u64 = rules.channels.iter().map(|it| u64::from(it.floor)).sum();
     if floors <= seats {
         return None;
     }
     let problem = Problem::rejected(Rejection::RulesInvalid)
-        .because("rules.channels: the floors add up to more seats than the venue has");
+        .with_explanation("rules.channels: the floors add up to more seats than the venue has");
     Some(problem.with("floors", floors).with("seats", seats))
 }
 
 /// Returns the error for manually opening a sale whose waiting room has not opened yet.
 pub(crate) fn room_not_open(room: &RoomView, zone: &Zone) -> Option<Problem> {
-    let opens_at = timestamp::show(room.open_at_ms as i64);
+    let opens_at = timestamp::format(room.open_at_ms as i64);
     let reason = match room.phase {
         RoomPhase::Open => return None,
         RoomPhase::AwaitsBeacon => {
@@ -140,7 +140,7 @@ pub(crate) fn room_not_open(room: &RoomView, zone: &Zone) -> Option<Problem> {
         ),
     };
     let phase = room.sale_phase;
-    let problem = Problem::rejected(Rejection::PhaseForbids { phase }).because(reason);
+    let problem = Problem::rejected(Rejection::PhaseForbids { phase }).with_explanation(reason);
     Some(problem.with("opens_at", opens_at))
 }
 
@@ -152,7 +152,7 @@ pub(crate) fn explain_room(
     let invalid = rejection::name(Rejection::RoomPlanInvalid);
     match (answer, error) {
         (Err(Refusal::Problem(problem)), Some(error)) if problem.reason == invalid => {
-            Err(problem.because(error).into())
+            Err(problem.with_explanation(error).into())
         }
         (answer, _) => answer,
     }
@@ -160,7 +160,7 @@ pub(crate) fn explain_room(
 
 /// Describes the first invalid setting of a waiting room.
 pub(crate) fn room_error(room: &NewRoom, now_ms: u64, zone: &Zone) -> Option<String> {
-    times_error(room.lobby_at_ms, room.open_at_ms, now_ms, zone).or_else(|| room.fault())
+    times_error(room.lobby_at_ms, room.open_at_ms, now_ms, zone).or_else(|| room.validation_error())
 }
 
 pub(crate) fn times_error(
@@ -182,7 +182,7 @@ pub(crate) fn times_error(
     })
 }
 
-pub(crate) fn map_failed(failure: MapFailure) -> Refusal {
+pub(crate) fn map_change_failed(failure: MapFailure) -> Refusal {
     match failure {
         MapFailure::Rejected(rejection) => rejected(rejection).into(),
         MapFailure::NoLeader => Problem::new(
@@ -239,7 +239,7 @@ pub(crate) fn rejected(rejection: MapRejection) -> Problem {
 #[cfg(test)]
 mod tests {
     use domain::waiting_room::LaneRules;
-    use domain::waiting_room::pace::Ceilings;
+    use domain::waiting_room::pace::AdmissionLimits;
     use onsale_engine::example::open_room;
 
     use super::*;
@@ -259,7 +259,7 @@ mod tests {
             waits_for_beacon: false,
             pass_life_ms: 1,
             pass_tickets: 1,
-            ceilings: Ceilings::default(),
+            ceilings: AdmissionLimits::default(),
             lanes: vec![everybody],
         }
     }

@@ -17,7 +17,7 @@ impl Admin {
     /// Returns this node's replica after proving that it leads, so that it has every acknowledged change.
     pub async fn fresh_replica(&self, event_id: u64) -> Answer<SaleHandle> {
         let replica = self.leading_replica(event_id)?;
-        let proof = replica.prove().await;
+        let proof = replica.read_barrier().await;
         proof.map_err(|failure| self.read_failed(failure))?;
         Ok(replica)
     }
@@ -28,7 +28,7 @@ impl Admin {
         replica: &SaleHandle,
         read: impl FnOnce(&Sale, u64) -> T + Send + 'static,
     ) -> Answer<T> {
-        let result = crate::erased::read_now(replica, read).await;
+        let result = crate::type_erased::read_now(replica, read).await;
         result.map_err(|failure| self.read_failed(failure))
     }
 
@@ -44,7 +44,7 @@ impl Admin {
     pub async fn seat_names(&self, replica: &SaleHandle) -> Answer<Arc<SeatMap>> {
         let layout = replica.layout().await;
         let layout = layout.map_err(|failure| self.read_failed(failure))?;
-        let map = self.names.map(&layout);
+        let map = self.seat_name_cache.map(&layout);
         Ok(map.map_err(internal)?)
     }
 

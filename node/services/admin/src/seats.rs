@@ -3,12 +3,12 @@
 use domain::command::Command;
 use domain::ids::{HoldId, IdempotencyKey, OrderId, SaleId};
 use domain::outcome::SeatRun;
-use domain::sale::HoldNow;
+use domain::sale::HoldLookup;
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::Problem;
 use onsale_api::requests::SeatList;
 use onsale_api::responses;
-use plan::names::{Numbered, seat_names};
+use plan::names::{SeatRange, seat_names};
 use proto::channel::v1::SeatMap;
 
 use crate::Admin;
@@ -73,12 +73,12 @@ impl Admin {
         command: Command<'_>,
         map: &SeatMap,
     ) -> Answer<responses::Applied> {
-        match self.carry_out(event_id, key, command).await {
+        match self.command_with_seats(event_id, key, command).await {
             Ok(Executed { applied, seats }) => Ok(responses::Applied {
                 places: truncate(places(map, seats.as_slice())),
                 ..applied
             }),
-            Err(Refusal::Problem(problem)) => Err(with_name(problem, map).into()),
+            Err(Refusal::Problem(problem)) => Err(with_seat_name(problem, map).into()),
             Err(redirect) => Err(redirect),
         }
     }
@@ -113,8 +113,8 @@ impl Admin {
             return Vec::new();
         };
         match handle.hold(hold).await {
-            Ok(HoldNow::Held(held)) => self.places(sale, held.seats.as_slice()).await,
-            Ok(HoldNow::Ordered(order)) => self.places(sale, order.seats.as_slice()).await,
+            Ok(HoldLookup::Held(held)) => self.places(sale, held.seats.as_slice()).await,
+            Ok(HoldLookup::Ordered(order)) => self.places(sale, order.seats.as_slice()).await,
             _ => Vec::new(),
         }
     }
@@ -136,7 +136,7 @@ fn truncate(mut places: Vec<responses::Place>) -> Vec<responses::Place> {
 /// Names seats, a row at a time.
 pub(crate) fn places(map: &SeatMap, runs: &[SeatRun]) -> Vec<responses::Place> {
     let rows = runs.iter().flat_map(|run| {
-        let seats = Numbered {
+        let seats = SeatRange {
             section: run.section,
             first: run.first,
             count: run.count.into(),
@@ -155,12 +155,12 @@ pub(crate) fn places(map: &SeatMap, runs: &[SeatRun]) -> Vec<responses::Place> {
 }
 
 /// Adds the printed name of the seat to an error that identifies one by its index.
-pub fn with_name(problem: Problem, map: &SeatMap) -> Problem {
+pub fn with_seat_name(problem: Problem, map: &SeatMap) -> Problem {
     let number = |name: &str| problem.in_the_way.get(name)?.parse::<u32>().ok();
     let (Some(section), Some(first)) = (number("section"), number("seat")) else {
         return problem;
     };
-    let seats = Numbered {
+    let seats = SeatRange {
         section: u16::try_from(section).unwrap_or(u16::MAX),
         first,
         count: 1,

@@ -10,8 +10,8 @@ use cluster::map::Partner;
 use cluster::node::MapFailure;
 use onsale_auth::key;
 use onsale_auth::secret::random;
-use onsale_engine::privacy::Master;
-use onsale_engine::privacy_search::agreed_master;
+use onsale_engine::privacy::MasterKeys;
+use onsale_engine::privacy_search::verified_master_keys;
 use proto::log::v1::PutKey;
 use proto::log::v1::map_change::Change;
 
@@ -31,18 +31,18 @@ pub(crate) fn partner() -> Partner {
 }
 
 /// Returns the secret that seals the shop's links, unless the configuration has one.
-pub fn secret(master: &Master) -> String {
+pub fn secret(master: &MasterKeys) -> String {
     hex::encode(master.derive_revocable("shop secret", &[]))
 }
 
 /// The salt is random, so the key that replaces a revoked one differs from it.
-fn derived_key(master: &Master, salt: &[u8]) -> Option<key::NewKey> {
+fn derived_key(master: &MasterKeys, salt: &[u8]) -> Option<key::NewKey> {
     let secret = master.derive_revocable("shop key", salt);
     let bytes = [&KEY_ID[..], &secret[..16], salt].concat();
     Some(key::make(bytes.try_into().ok()?))
 }
 
-pub(crate) fn new_key(master: &Master) -> anyhow::Result<PutKey> {
+pub(crate) fn new_key(master: &MasterKeys) -> anyhow::Result<PutKey> {
     let key = derived_key(master, &random::<16>()?).context("cannot derive a key")?;
     Ok(PutKey {
         key_id: key.key_id,
@@ -59,20 +59,20 @@ impl Admin {
         let cluster = &self.parts.cluster;
         if !cluster.map().partners.contains_key(&u32::from(ID)) {
             cluster
-                .change_map(Change::PutPartner(partner().put()))
+                .change_map(Change::PutPartner(partner().to_proto()))
                 .await?;
         }
         Ok(())
     }
 
     /// Returns the master key from which the shop's credentials are derived.
-    pub async fn shop_master(&self) -> anyhow::Result<Arc<Master>> {
-        let master = agreed_master(Arc::clone(self.router()) as _).await;
+    pub async fn shop_master(&self) -> anyhow::Result<Arc<MasterKeys>> {
+        let master = verified_master_keys(Arc::clone(self.router()) as _).await;
         master.map_err(|_| anyhow!("this node does not have the cluster's master key. Give all nodes the same privacy.master_key file"))
     }
 
     /// Returns the shop's API key, and creates it if there is none. After an error, try again.
-    pub async fn shop_key(&self, master: &Master) -> anyhow::Result<String> {
+    pub async fn shop_key(&self, master: &MasterKeys) -> anyhow::Result<String> {
         let (cluster, key_id) = (&self.parts.cluster, hex::encode(KEY_ID));
         self.add_shop_partner().await?;
         let mut map = cluster.map();

@@ -125,7 +125,9 @@ impl LocalPeriod {
             let Some(text) = text else {
                 return Ok(unbounded);
             };
-            let at_ms = zone.read(text.trim()).map(|at_ms| at_ms.max(0) as u64);
+            let at_ms = zone
+                .parse_time(text.trim())
+                .map(|at_ms| at_ms.max(0) as u64);
             at_ms.ok_or_else(|| {
                 Problem::bad_request(format!(
                     "{field}: {text:?} is not a valid date or timestamp, such as 2027-01-31"
@@ -155,7 +157,7 @@ mod tests {
             until: Some("2027-03-29".into()),
         };
         let period = period.at(&Zone::find("Europe/Berlin").unwrap()).unwrap();
-        let bounds = [period.start, period.end].map(|at_ms| timestamp::show(at_ms as i64));
+        let bounds = [period.start, period.end].map(|at_ms| timestamp::format(at_ms as i64));
         assert_eq!(bounds, ["2027-03-27T23:00:00Z", "2027-03-28T22:00:00Z"]);
     }
 }

@@ -6,6 +6,9 @@ use onsale_auth::risk::HARDNESS_MAX;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::CohortCounts as Side;
+
 const NAME_MAX: usize = 40;
 
 /// The behaviour that a feature flag controls. The flag's name selects it.
@@ -51,7 +54,7 @@ impl Behaviour {
 /// Request counts in one time window, for buyers either with or without the feature.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "ReleaseSide")]
-pub struct Side {
+pub struct CohortCounts {
     pub calls: u64,
     /// Holds that were rejected or not decided, and failed challenges.
     pub failed: u64,

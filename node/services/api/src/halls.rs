@@ -89,7 +89,7 @@ impl SaveHall {
         organiser: String,
         saved_at_ms: u64,
     ) -> Result<(PutHall, Vec<String>), Problem> {
-        requests::text("name", &self.name, true)?;
+        requests::validate_text("name", &self.name, true)?;
         let document = self.document.as_deref().map_or("null", RawValue::get);
         if document.len() > DOCUMENT_BYTES_MAX {
             return Err(too_large());
@@ -170,7 +170,7 @@ pub fn plan_of(hall: &PutHall) -> Result<Normalised, Problem> {
 impl ConvertedPlan {
     /// Reads a pretix plan, a sketch or a seat list. `name` is used if the file has none.
     pub fn of(file: Vec<u8>, name: String) -> Result<ConvertedPlan, Problem> {
-        requests::text("name", &name, false)?;
+        requests::validate_text("name", &name, false)?;
         let options = Options {
             dedupe: true,
             ..Options::default()

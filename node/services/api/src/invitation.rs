@@ -31,7 +31,7 @@ pub fn make(
     node: u64,
     hosts: &[String],
 ) -> anyhow::Result<(String, String, String)> {
-    let dir = Authorities::read(ca_dir)?.node(node, hosts, now_s())?;
+    let dir = Authorities::read(ca_dir)?.issue_node(node, hosts, now_s())?;
     let mut files = Files::new();
     for file in std::fs::read_dir(&dir)? {
         let file = file?;

@@ -1,4 +1,7 @@
 //! Formats a ledger's balances, postings and settlements as JSON. Amounts are in minor units.
+//!
+//! A *posting* is one balanced double-entry record, and a *leg* is its amount on one account. Partner 0 is the
+//! organiser's own counter, so its account is cash that the organiser already holds.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -67,8 +70,8 @@ impl DebtKind {
 
 /// Formats an amount for display, such as `12.50 EUR`.
 pub fn format_amount(amount: i64, currency: &str) -> String {
-    match prices::Currency::of(currency) {
-        Some(unit) => format!("{} {currency}", unit.show(amount)),
+    match prices::Currency::from_code(currency) {
+        Some(unit) => format!("{} {currency}", unit.format_amount(amount)),
         None => amount.to_string(),
     }
 }
@@ -132,7 +135,7 @@ pub fn posting(ledger: &Ledger, number: u32) -> Option<Value> {
     let posting = ledger.posting(number)?;
     Some(json!({
         "number": number + 1,
-        "at": timestamp::show(posting.at_ms as i64),
+        "at": timestamp::format(posting.at_ms as i64),
         "cause": cause_name(posting.cause),
         "order_id": (posting.order.0 != 0).then(|| id_text(posting.order.0)),
         "legs": legs(ledger, posting.legs.iter().copied()),
@@ -167,6 +170,7 @@ pub fn settlement(ledger: &Ledger, period_ms: Range<u64>) -> Value {
     full_settlement(ledger, period_ms, &BTreeMap::new())["parties"].take()
 }
 
+/// Returns whether the account belongs to somebody with whom the platform settles.
 fn is_party(account: Account) -> bool {
     matches!(
         account,
@@ -203,12 +207,15 @@ pub fn full_settlement(
                 },
                 other => other,
             };
+            // Within a currency, parties sort first. A credit is negative in the ledger, so subtracting gives what is
+            // owed.
             let key = (leg.currency, !is_party(account), account);
             let sum = &mut owed.entry(key).or_default()[column];
             *sum = sum.wrapping_sub(leg.amount);
         }
     }
     let (mut accounts, mut parties) = (Vec::new(), Vec::new());
+    // For each currency: what the organiser is owed, and the counter cash that is deducted from it.
     let mut payouts: BTreeMap<_, (i64, i64)> = BTreeMap::new();
     for ((currency, _, account), sums) in owed {
         let owed = sums.into_iter().fold(0, i64::wrapping_add);

@@ -12,18 +12,18 @@ pub use self::utc_and_local as repeated;
 /// Turns `2027-06-01T12:00:00+02:00` into `2027-06-01 12:00 +02:00`. Any other text is returned as it is.
 pub fn at_venue(text: &str) -> String {
     let zone = Zone::of_timestamp(text).unwrap_or_default();
-    match timestamp::read(text) {
-        Some(unix_ms) => format!("{} {}", zone.show(unix_ms), zone.name()),
+    match timestamp::parse(text) {
+        Some(unix_ms) => format!("{} {}", zone.format_time(unix_ms), zone.name()),
         None => text.to_owned(),
     }
 }
 
 /// Formats a timestamp as `2027-06-01T10:00:00Z (2027-06-01 12:00 local time)`. Any other text is returned as it is.
 pub fn utc_and_local(text: &str) -> String {
-    let Some(unix_ms) = timestamp::read(text) else {
+    let Some(unix_ms) = timestamp::parse(text) else {
         return text.to_owned();
     };
-    let utc = timestamp::show(unix_ms);
+    let utc = timestamp::format(unix_ms);
     match format_local(unix_ms.div_euclid(1000)) {
         Some(local) => format!("{utc} ({local} local time)"),
         None => utc,

@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::problem::Problem;
-use crate::requests::text;
+use crate::requests::validate_text;
 
 const PASSWORD_BYTES_MAX: usize = 1024;
 
@@ -59,9 +59,9 @@ impl MailServer {
     pub fn to_stored(&self, organiser: String) -> Result<pb::PutMailServer, Problem> {
         let host = self.host.trim().trim_matches(['[', ']']);
         let (username, sender) = (self.username.trim(), self.sender.trim());
-        text("host", host, true)?;
-        text("username", username, false)?;
-        text("sender", sender, true)?;
+        validate_text("host", host, true)?;
+        validate_text("username", username, false)?;
+        validate_text("sender", sender, true)?;
         if self.port == 0 {
             return Err(Problem::bad_request("port: must be 1 to 65535"));
         }

@@ -7,10 +7,13 @@ use bytes::Bytes;
 use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
 use domain::rules::SaleRules;
 use domain::waiting_room::LaneRules;
-use domain::waiting_room::pace::Ceilings;
+use domain::waiting_room::pace::AdmissionLimits;
 use onsale_auth::role::{Right, Role, Roles};
 
 use crate::problem::Problem;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::NewKeyParams as KeyToMake;
 
 /// The reason why this node did not carry out a request.
 #[derive(Debug)]
@@ -67,7 +70,7 @@ impl Operator {
 
 /// The parameters of a new key.
 #[derive(Debug)]
-pub struct KeyToMake {
+pub struct NewKeyParams {
     pub partner_id: Option<u32>,
     pub role: Role,
     /// Empty if the key is valid for all organisers.
@@ -137,10 +140,13 @@ pub struct EventChange {
 pub struct NewRoom {
     pub lobby_at_ms: u64,
     pub open_at_ms: u64,
+    /// Whether the shuffle waits for a public random value to mix into the seed.
     pub waits_for_beacon: bool,
+    /// How long an admitted visitor's pass is valid.
     pub pass_life_ms: u32,
     pub pass_tickets: u16,
-    pub ceilings: Ceilings,
+    /// The operator's limits on admission.
+    pub ceilings: AdmissionLimits,
     pub lanes: Vec<LaneRules>,
 }
 

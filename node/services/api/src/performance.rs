@@ -1,10 +1,15 @@
 //! Parses and validates an event's time zone, address, end and sales window, for storage in the cluster map.
+//!
+//! Times are Unix milliseconds, and 0 means that a time is not set.
 
 use proto::log::v1::SaleDetails;
 use serde::Serialize;
 
 use crate::problem::Problem;
 use crate::time_zone::Zone;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::parse_timestamp as read;
 
 // Clap would show a doc comment as the description of the command.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, clap::Args)]
@@ -69,12 +74,14 @@ impl Details {
         let time = |field: &str, text: Option<&str>, default: i64| match text.map(str::trim) {
             None => Ok(default),
             Some("") => Ok(0),
-            Some(text) => read(&zone, field, text),
+            Some(text) => parse_timestamp(&zone, field, text),
         };
         let start_ms = time("starts_at", starts_at, old_start_ms)?;
+        // An event that gets its first date without any time zone is pinned to UTC.
         if old_start_ms == 0 && start_ms != 0 && zone_of(&new, listed_zone).is_none() {
             new.offset = "UTC".into();
         }
+        // Moves a time along with the start. It stays if it or the old start is unset, and is removed with the start.
         let shift = |at_ms: i64| match (at_ms, old_start_ms, start_ms) {
             (0, ..) | (_, 0, _) => at_ms,
             (.., 0) => 0,
@@ -108,6 +115,7 @@ fn check_text(field: &str, text: &str) -> Result<(), Problem> {
 fn check_times(start_ms: i64, details: &SaleDetails, zone: &Zone) -> Result<(), Problem> {
     let end_ms = details.ends_at_ms;
     let (opens_ms, closes_ms) = (details.sale_opens_at_ms, details.sale_closes_at_ms);
+    // The sale ends at its closing time, or else at the event's end, or else a day after the start.
     let last_ms = [closes_ms, end_ms].into_iter().find(|at_ms| *at_ms != 0);
     let last_ms =
         last_ms.or((start_ms > 0 && !details.open_ended).then_some(start_ms + 86_400_000));
@@ -116,11 +124,14 @@ fn check_times(start_ms: i64, details: &SaleDetails, zone: &Zone) -> Result<(), 
     } else if end_ms != 0 && start_ms == 0 {
         "ends_at: the event has no start. Set starts_at too".to_owned()
     } else if end_ms != 0 && end_ms <= start_ms {
-        format!("ends_at: must be after the start, {}", zone.show(start_ms))
+        format!(
+            "ends_at: must be after the start, {}",
+            zone.format_time(start_ms)
+        )
     } else if let Some(last_ms) = last_ms.filter(|last_ms| *last_ms <= opens_ms) {
         format!(
             "sale_opens_at: {}",
-            units::message!("terms.closing", zone.show(last_ms))
+            units::message!("terms.closing", zone.format_time(last_ms))
         )
     } else {
         return Ok(());
@@ -154,8 +165,8 @@ pub fn named_zone(name: &str) -> Result<Zone, Problem> {
 }
 
 /// Parses a timestamp. One without an offset is interpreted in `zone`.
-pub fn read(zone: &Zone, field: &str, text: &str) -> Result<i64, Problem> {
-    zone.read(text).ok_or_else(|| {
+pub fn parse_timestamp(zone: &Zone, field: &str, text: &str) -> Result<i64, Problem> {
+    zone.parse_time(text).ok_or_else(|| {
         Problem::bad_request(format!(
             "{field}: {text:?} is not a valid timestamp, such as 2026-09-01T19:30:00+02:00"
         ))
@@ -200,7 +211,7 @@ mod tests {
             new.ends_at_ms,
         ];
         assert_eq!(
-            times.map(crate::timestamp::show),
+            times.map(crate::timestamp::format),
             [
                 "2026-12-31T23:00:00Z",
                 "2027-03-27T11:00:00Z",

@@ -9,6 +9,9 @@ use proto::channel::v1::SeatMap;
 use crate::problem::{Problem, Reason};
 use crate::timestamp;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::decode_text as text;
+
 /// Resolves a price list for an event. Each category that has seats must have prices, and rules may only refer to
 /// existing sections. `starts_at_ms` is 0 if the event has no date.
 pub fn for_event(source: &PriceList, map: &SeatMap, starts_at_ms: i64) -> Result<List, Problem> {
@@ -53,7 +56,7 @@ pub fn categories_in_use(map: &SeatMap) -> BTreeSet<&str> {
 }
 
 /// Decodes a price list.
-pub fn text(file: &[u8]) -> Result<String, Problem> {
+pub fn decode_text(file: &[u8]) -> Result<String, Problem> {
     decode(file, "a price list", prices::BYTES_MAX)
 }
 
@@ -74,12 +77,12 @@ fn decode(file: &[u8], kind: &str, bytes_max: usize) -> Result<String, Problem> 
 
 /// Reads the source of a list that a sale already has.
 pub fn read_stored(text: &str) -> Result<PriceList, Problem> {
-    PriceList::read_stored(text, timestamp::read)
+    PriceList::read_stored(text, timestamp::parse)
         .map_err(|errors| Problem::new(Reason::Internal, errors.to_string()))
 }
 
 pub fn read(text: &str) -> Result<PriceList, Problem> {
-    PriceList::read(text, timestamp::read)
+    PriceList::read(text, timestamp::parse)
         .map_err(|errors| Problem::new(Reason::BadRequest, errors.to_string().replace('\n', "; ")))
 }
 

@@ -41,11 +41,11 @@ pub fn report(list: PriceList, map: Option<&SeatMap>) -> Report {
     let (unmatched, unknown_sections) = map.map(|map| compare(&list, map)).unwrap_or_default();
     let (fee_descriptions, rule_descriptions) = (list.describe_fees(), list.describe_rules());
     let warnings = match map {
-        Some(map) => with_event(map, 0, |event| list.idle_rules(Some(event))),
-        None => list.idle_rules(None),
+        Some(map) => with_event(map, 0, |event| list.rule_warnings(Some(event))),
+        None => list.rule_warnings(None),
     };
     let currency = list.currency();
-    let show = |price: &Option<i64>| price.map(|price| currency.show(price));
+    let show = |price: &Option<i64>| price.map(|price| currency.format_amount(price));
     let PriceList {
         list, categories, ..
     } = list;
@@ -121,7 +121,7 @@ pub fn preview(
     now_ms: i64,
 ) -> anyhow::Result<Preview> {
     let parse = |text: String| {
-        timestamp::read(&text).with_context(|| {
+        timestamp::parse(&text).with_context(|| {
             format!("{text:?} is not a valid timestamp, such as 2026-09-01T19:30:00Z")
         })
     };

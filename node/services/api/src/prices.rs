@@ -3,14 +3,15 @@
 use domain::ids::ChannelId;
 use domain::price::Skip;
 use domain::promo_codes::{CodeState, EnteredCode};
-use domain::sale::Priced;
+use domain::sale::PriceWithList;
 use proto::channel::v1::{Price, PricePart, SkipReason, TicketPrice, UnusedCode};
 
 /// Itemises a price. `channel` is the sales channel of the hold or order, which determines the fees.
-pub fn price_message(priced: &Priced, channel: ChannelId) -> Price {
+pub fn price_message(priced: &PriceWithList, channel: ChannelId) -> Price {
+    // `by` is the price list that was applied. `listed` gives the undiscounted prices, and `off` means discounts.
     let (price, list) = (&priced.price, &priced.by.list);
-    let tickets = price.tickets.iter().zip(price.listed());
-    let tickets = tickets.zip(price.off_by_ticket());
+    let tickets = price.tickets.iter().zip(price.list_prices());
+    let tickets = tickets.zip(price.discounts_by_ticket());
     let tickets = tickets.map(|((paid, listed), discounts)| TicketPrice {
         ticket_type: list.types[usize::from(paid.kind)].id.clone(),
         list: listed,
@@ -30,6 +31,7 @@ pub fn price_message(priced: &Priced, channel: ChannelId) -> Price {
     let added_tax = if list.taxes.included { 0 } else { price.tax };
     let ticket_total: i64 = price.tickets.iter().map(|paid| paid.price).sum();
     let mut fees_left = (price.total - added_tax - ticket_total).max(0);
+    // Consecutive lines of the same fee are merged into one item.
     let fees = std::iter::from_fn(|| {
         let first = lines.next()?;
         let mut amount = first.amount;
@@ -53,6 +55,7 @@ pub fn price_message(priced: &Priced, channel: ChannelId) -> Price {
     }
 }
 
+/// Explains why a promo code that the buyer entered had no effect. Returns `None` if it was applied.
 fn unused_code(entry: &EnteredCode) -> Option<UnusedCode> {
     let (reason, detail) = match entry.state {
         CodeState::Used | CodeState::Spent => return None,

@@ -1,8 +1,8 @@
 //! Personal data and the criteria for finding it. The engine encrypts and searches it.
 
+pub mod normalize;
 mod person;
 pub mod receipt;
-pub mod spelling;
 
 pub use self::person::Person;
 use domain::ids::PartnerId;
@@ -10,13 +10,18 @@ use domain::ids::PartnerId;
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::Criterion as Wanted;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::normalize as spelling;
+
 /// A searchable field. Encrypted data is found through *tags*, which are keyed hashes of these fields.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Field {
+    /// A partner's own ID for the person.
     Subject(PartnerId),
     Name,
     Mail,
     Phone,
+    /// The last digits of a phone number, which its national and international forms share.
     PhoneTail,
     Address,
     Document,
@@ -46,10 +51,10 @@ impl Criterion {
     pub fn fits(&self, person: &Person) -> bool {
         match self {
             Criterion::Text(Field::PhoneTail, phone) => {
-                spelling::is_same_phone(phone, &person.phone)
+                normalize::is_same_phone(phone, &person.phone)
             }
             Criterion::Text(Field::Name, name) => {
-                spelling::bare(name) == spelling::bare(&person.name)
+                normalize::fold_text(name) == normalize::fold_text(&person.name)
                     || units::text::person::same(name, &person.name)
             }
             _ => true,

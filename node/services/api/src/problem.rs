@@ -161,7 +161,7 @@ impl Problem {
     }
 
     /// Replaces the explanation with a more specific one.
-    pub fn because(mut self, detail: impl Into<String>) -> Problem {
+    pub fn with_explanation(mut self, detail: impl Into<String>) -> Problem {
         self.detail = detail.into();
         self
     }
@@ -246,7 +246,7 @@ impl Problem {
             kind: urn(code),
             title: title(code),
             status: status(rejection.about().class),
-            detail: rejection::sentence(rejection).into_owned(),
+            detail: rejection::explanation(rejection).into_owned(),
             reason: code.into(),
             in_the_way: details
                 .map(|(name, value)| (name.to_owned(), value))
@@ -259,6 +259,11 @@ impl Problem {
     #[deprecated = "renamed to `is_transient`"]
     pub fn is_passing(&self) -> bool {
         self.is_transient()
+    }
+
+    #[deprecated = "renamed to `with_explanation`"]
+    pub fn because(self, detail: impl Into<String>) -> Problem {
+        self.with_explanation(detail)
     }
 }
 

@@ -8,7 +8,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::problem::{Problem, Reason};
-use crate::requests::{language, text};
+use crate::requests::{language, validate_text};
 
 /// The limit exists because every node keeps all profiles in its cluster map.
 const PROFILE_BYTES_MAX: usize = 200_000;
@@ -136,7 +136,7 @@ impl From<pb::PutProfile> for Profile {
 }
 
 fn single_line(field: &str, value: &str) -> Result<String, Problem> {
-    text(field, value.trim(), false).map(|()| value.trim().to_owned())
+    validate_text(field, value.trim(), false).map(|()| value.trim().to_owned())
 }
 
 fn multiline(

@@ -61,7 +61,10 @@ pub fn generate(secret: &[u8], prefix: &str, count: usize) -> Result<Codes, Prob
 
 /// Validates a code, and returns its lookup key and its spelling, which form an entry of `Codes`.
 fn to_entry(code: &str) -> Result<(String, String), String> {
-    let (key, spelling) = (fold(code), prices::lower(code).to_ascii_uppercase());
+    let (key, spelling) = (
+        fold(code),
+        prices::lowercase_non_ascii(code).to_ascii_uppercase(),
+    );
     if key.len().max(spelling.len()) > ID_MAX {
         Err(format!("is longer than {ID_MAX} bytes. Shorten it"))
     } else if code

@@ -1,15 +1,20 @@
 //! Converts a sale's rejections to the error codes, messages and details that partners and operators see.
+//!
+//! A `PassFault` is the reason why a waiting-room pass was refused. `PassFault::Unsaid` means that none was recorded.
 
 use std::borrow::Cow;
 
 use domain::ids::SeatRef;
-use domain::rejection::{Fact, PassFault, Phase, Rejection, Retry};
+use domain::rejection::{DetailValue, PassFault, Phase, Rejection, Retry};
 use proto::channel::v1 as pb;
 use proto::channel::v1::RejectionReason;
 use units::message;
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::details as in_the_way;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::explanation as sentence;
 
 pub fn reason(rejection: Rejection) -> RejectionReason {
     let number = i32::from(rejection.about().number);
@@ -23,11 +28,11 @@ pub fn name(rejection: Rejection) -> &'static str {
 }
 
 /// Returns a human-readable explanation.
-pub fn sentence(rejection: Rejection) -> Cow<'static, str> {
+pub fn explanation(rejection: Rejection) -> Cow<'static, str> {
     let sentence = rejection.about().sentence;
     match rejection {
         Rejection::PassInvalid { fault } if fault != PassFault::Unsaid => {
-            format!("{sentence}: {}", fault.sentence()).into()
+            format!("{sentence}: {}", fault.description()).into()
         }
         Rejection::SeatTaken { seat, count, .. } => seat_message(seat, count, "held or sold"),
         Rejection::SeatBlocked { seat, count, .. } => seat_message(seat, count, "not for sale"),
@@ -58,15 +63,15 @@ fn fault_name(fault: PassFault) -> &'static str {
 pub fn details(rejection: Rejection) -> Vec<(&'static str, String)> {
     let facts = rejection.facts().into_iter();
     let pairs = facts.flat_map(|(name, fact)| match fact {
-        Fact::Seat(SeatRef { section, seat }) => {
+        DetailValue::Seat(SeatRef { section, seat }) => {
             vec![("section", section.to_string()), ("seat", seat.to_string())]
         }
-        Fact::Pass(PassFault::Unsaid) => Vec::new(),
-        Fact::Pass(fault) => vec![(name, fault_name(fault).to_owned())],
-        Fact::Phase(phase) => vec![(name, phase_name(phase).to_owned())],
+        DetailValue::Pass(PassFault::Unsaid) => Vec::new(),
+        DetailValue::Pass(fault) => vec![(name, fault_name(fault).to_owned())],
+        DetailValue::Phase(phase) => vec![(name, phase_name(phase).to_owned())],
         // Bit n stands for the n-th seat after the first.
-        Fact::Number(mask) if name == "which" => vec![("offsets", offsets(mask))],
-        Fact::Number(number) => vec![(name, number.to_string())],
+        DetailValue::Number(mask) if name == "which" => vec![("offsets", offsets(mask))],
+        DetailValue::Number(number) => vec![(name, number.to_string())],
     });
     pairs.collect()
 }
@@ -130,7 +135,7 @@ mod tests {
                 held,
                 next_deadline_ms: 0,
             };
-            (sentence(rejection), rejection.retry())
+            (explanation(rejection), rejection.retry())
         };
         assert_eq!(
             explain(0, 0),

@@ -33,7 +33,7 @@ use crate::timestamp;
 
 pub use self::after_sale::{
     CancelEvent, EndLease, Goodwill, OnePlace, Postpone, Receipt, ReportLease, SelectMessages,
-    TakeBack, TakeLease, Through, places,
+    TakeBack, TakeLease, Through, ticket_indexes,
 };
 pub use self::box_office::{CounterHold, CounterOrder, Holder, Rehearsal, Reserve, VoucherCode};
 pub use self::catalogue::{CatalogueQuery, language, listing};
@@ -69,6 +69,12 @@ pub use self::waiting_room::{
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::{LostOperation as Lost, parse_time as moment};
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{
+    parse_partner_key as chosen_key, parse_unix_ms as instant, ticket_indexes as places,
+    validate_text as text,
+};
+
 const TEXT_CHARS_MAX: usize = 200;
 
 /// Parses a 16-byte ID from a UUID, with or without hyphens.
@@ -80,7 +86,7 @@ pub fn id(field: &str, text: &str) -> Result<u128, Problem> {
 
 /// Parses a partner's key for a buyer or a visitor: either the original text of up to 16 bytes, or a UUID. A key with
 /// leading or trailing spaces can only be given as a UUID.
-pub fn chosen_key(field: &str, text: &str) -> Result<u128, Problem> {
+pub fn parse_partner_key(field: &str, text: &str) -> Result<u128, Problem> {
     let text = text.trim();
     if let Ok(id) = id(field, text) {
         return Ok(id);
@@ -97,13 +103,13 @@ pub fn chosen_key(field: &str, text: &str) -> Result<u128, Problem> {
 }
 
 /// Like `parse_time`, but clamps a time before 1970 to 0.
-pub fn instant(field: &str, text: &str) -> Result<u64, Problem> {
+pub fn parse_unix_ms(field: &str, text: &str) -> Result<u64, Problem> {
     parse_time(field, text).map(|ms| u64::try_from(ms).unwrap_or(0))
 }
 
 /// Parses an RFC 3339 timestamp to Unix milliseconds.
 pub fn parse_time(field: &str, text: &str) -> Result<i64, Problem> {
-    timestamp::read(text).ok_or_else(|| {
+    timestamp::parse(text).ok_or_else(|| {
         Problem::bad_request(format!(
             "{field}: {text:?} is not a valid timestamp, such as 2026-09-01T19:30:00Z"
         ))
@@ -111,12 +117,12 @@ pub fn parse_time(field: &str, text: &str) -> Result<i64, Problem> {
 }
 
 /// Validates a text field: it must be one short line without control characters.
-pub fn text(field: &str, text: &str, required: bool) -> Result<(), Problem> {
-    let detail = if required && text.trim().is_empty() {
+pub fn validate_text(field: &str, validate_text: &str, required: bool) -> Result<(), Problem> {
+    let detail = if required && validate_text.trim().is_empty() {
         message!("input.empty")
-    } else if text.chars().count() > TEXT_CHARS_MAX {
+    } else if validate_text.chars().count() > TEXT_CHARS_MAX {
         message!("input.long")
-    } else if text.contains(units::text::is_forbidden) {
+    } else if validate_text.contains(units::text::is_forbidden) {
         message!("input.control")
     } else {
         return Ok(());

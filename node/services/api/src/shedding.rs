@@ -57,7 +57,12 @@ impl Class {
     }
 
     /// The inverse of [`Class::depth`]. Returns `None` for 0.
-    pub fn at(depth: u32) -> Option<Class> {
+    pub fn from_depth(depth: u32) -> Option<Class> {
         Class::ALL.into_iter().take(depth as usize).next_back()
+    }
+
+    #[deprecated = "renamed to `from_depth`"]
+    pub fn at(depth: u32) -> Option<Class> {
+        Self::from_depth(depth)
     }
 }

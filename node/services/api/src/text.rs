@@ -21,5 +21,5 @@ pub fn key_text(id: u128) -> Option<String> {
 
 /// Formats Unix milliseconds as RFC 3339.
 pub fn time_text(unix_ms: u64) -> String {
-    timestamp::show(i64::try_from(unix_ms).unwrap_or(i64::MAX))
+    timestamp::format(i64::try_from(unix_ms).unwrap_or(i64::MAX))
 }

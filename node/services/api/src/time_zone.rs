@@ -35,7 +35,7 @@ impl Zone {
     }
 
     fn fixed(offset: &str) -> Option<Zone> {
-        let minutes = -timestamp::read(&format!("1970-01-01T00:00{offset}"))? / 60_000;
+        let minutes = -timestamp::parse(&format!("1970-01-01T00:00{offset}"))? / 60_000;
         if minutes == 0 {
             return Some(Zone::default());
         }
@@ -61,13 +61,13 @@ impl Zone {
     }
 
     /// Formats a time like `2027-02-01 19:30`.
-    pub fn show(&self, unix_ms: i64) -> String {
+    pub fn format_time(&self, unix_ms: i64) -> String {
         self.civil(unix_ms).strftime("%Y-%m-%d %H:%M").to_string()
     }
 
     /// Parses a timestamp. One without an offset is interpreted in this zone.
-    pub fn read(&self, text: &str) -> Option<i64> {
-        let at_ms = timestamp::read(text)?;
+    pub fn parse_time(&self, text: &str) -> Option<i64> {
+        let at_ms = timestamp::parse(text)?;
         if text.ends_with(['Z', 'z']) || Zone::of_timestamp(text).is_some() {
             return Some(at_ms);
         }
@@ -110,6 +110,16 @@ impl Zone {
         };
         start().unwrap_or(unix_ms)
     }
+
+    #[deprecated = "renamed to `format_time`"]
+    pub fn show(&self, unix_ms: i64) -> String {
+        self.format_time(unix_ms)
+    }
+
+    #[deprecated = "renamed to `parse_time`"]
+    pub fn read(&self, text: &str) -> Option<i64> {
+        self.parse_time(text)
+    }
 }
 
 impl Default for Zone {
@@ -133,7 +143,7 @@ impl Local {
 /// RFC 3339 in whole seconds: `2027-02-01T19:30:00+01:00`.
 impl fmt::Display for Local {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let clock = timestamp::show(self.clock_ms().div_euclid(1000) * 1000);
+        let clock = timestamp::format(self.clock_ms().div_euclid(1000) * 1000);
         let clock = clock.trim_end_matches('Z');
         let sign = if self.offset_s < 0 { '-' } else { '+' };
         let minutes = self.offset_s.abs() / 60;
@@ -146,7 +156,7 @@ mod tests {
     use super::*;
 
     fn at(text: &str) -> i64 {
-        timestamp::read(text).unwrap()
+        timestamp::parse(text).unwrap()
     }
 
     #[test]

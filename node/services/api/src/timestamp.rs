@@ -4,12 +4,15 @@
 use jiff::SignedDuration;
 use jiff::civil::{Date, DateTime, Time};
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{format as show, parse as read};
+
 const EPOCH: DateTime = DateTime::constant(1970, 1, 1, 0, 0, 0, 0);
 /// The Gregorian calendar repeats every 400 years.
 const CYCLE_MS: i64 = 146_097 * 86_400_000;
 
 /// Formats a timestamp as `2026-09-01T19:30:00Z`. Milliseconds appear only if they are not zero.
-pub fn show(unix_ms: i64) -> String {
+pub fn format(unix_ms: i64) -> String {
     // Callers may pass any number, but jiff's calendar ends with the year 9999.
     let at = EPOCH + SignedDuration::from_millis(unix_ms.rem_euclid(CYCLE_MS));
     let year = i64::from(at.year()) + 400 * unix_ms.div_euclid(CYCLE_MS);
@@ -19,7 +22,7 @@ pub fn show(unix_ms: i64) -> String {
 }
 
 /// Parses `2026-09-01` or `2026-09-01T19:30`, with optional seconds, fraction, and `Z` or offset. The default is UTC.
-pub fn read(text: &str) -> Option<i64> {
+pub fn parse(text: &str) -> Option<i64> {
     let (date, time) = text.split_once(['T', 't', ' ']).unwrap_or((text, "00:00"));
     let (time, zone) = time.split_at(time.find(['Z', 'z', '+', '-']).unwrap_or(time.len()));
     if shape(date) != "9999-99-99" {
@@ -62,24 +65,24 @@ fn shape(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::{read, show};
+    use super::{format, parse};
 
     #[test]
     fn timestamps_round_trip() {
-        assert_eq!(show(0), "1970-01-01T00:00:00Z");
-        assert_eq!(show(1_788_291_000_000), "2026-09-01T19:30:00Z");
-        assert_eq!(show(-1), "1969-12-31T23:59:59.999Z");
+        assert_eq!(format(0), "1970-01-01T00:00:00Z");
+        assert_eq!(format(1_788_291_000_000), "2026-09-01T19:30:00Z");
+        assert_eq!(format(-1), "1969-12-31T23:59:59.999Z");
         for ms in (-5_000_000_000_000..9_000_000_000_000).step_by(86_399_873_001) {
-            assert_eq!(read(&show(ms)), Some(ms));
+            assert_eq!(parse(&format(ms)), Some(ms));
         }
     }
 
     #[test]
     fn extreme_years_are_supported() {
         for text in ["0000-01-01T00:00:00Z", "9999-12-31T23:59:59.990Z"] {
-            assert_eq!(read(text).map(show).as_deref(), Some(text));
+            assert_eq!(parse(text).map(format).as_deref(), Some(text));
         }
-        assert_eq!(show(i64::MAX), "292278994-08-17T07:12:55.807Z");
+        assert_eq!(format(i64::MAX), "292278994-08-17T07:12:55.807Z");
     }
 
     #[test]
@@ -94,14 +97,14 @@ mod tests {
             "2026-09-01T21:30+02",
             "2026-09-01T14:00:00-05:30",
         ] {
-            assert_eq!(read(text), expected, "{text}");
+            assert_eq!(parse(text), expected, "{text}");
         }
         assert_eq!(
-            read("2024-02-29").map(show),
+            parse("2024-02-29").map(format),
             Some("2024-02-29T00:00:00Z".into())
         );
         assert_eq!(
-            read("2026-09-01T00:00:00.1239999Z").map(|ms| ms % 1000),
+            parse("2026-09-01T00:00:00.1239999Z").map(|ms| ms % 1000),
             Some(123)
         );
     }
@@ -129,7 +132,7 @@ mod tests {
             "0000-01-01T00:00+00:01",
             "9999-12-31T23:59-00:01",
         ] {
-            assert_eq!(read(text), None, "{text}");
+            assert_eq!(parse(text), None, "{text}");
         }
     }
 }

@@ -10,13 +10,14 @@ pub fn keys(code: &str) -> Vec<u128> {
     if code.is_ascii() || code.len() > TEXT_MAX {
         return vec![voucher_key(code)];
     }
-    let spellings = text::encodings(code).into_iter().chain(text::keys(code));
+    let spellings = text::normal_forms(code).into_iter().chain(text::keys(code));
     let mut keys: Vec<u128> = spellings.map(|code| voucher_key(&code)).collect();
     keys.dedup();
     keys
 }
 
-/// Returns the key of the existing voucher with this code, or else the key for a new voucher.
+/// Returns the key of the existing voucher with this code, or else the key for a new voucher. `level` is the version of
+/// the replicated log's rules.
 pub fn key_in(sale: &Sale, code: &str, level: u32) -> u128 {
     if !Feature::AnySpelling.is_active_at(level) || code.len() > TEXT_MAX {
         return voucher_key(code);

@@ -14,9 +14,12 @@ use serde::{Deserialize, Serialize};
 use crate::line::Line;
 use crate::log::CLUSTER;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{KEY_PREFIX as KEY_BEGINS, LOG_PREFIX as TRAIL_BEGINS, SignedCheckpoint as Signed};
+
 pub const FIRST_LINE: &str = "onsale audit export 1";
-pub const KEY_BEGINS: &str = "key ";
-pub const TRAIL_BEGINS: &str = "trail ";
+pub const KEY_PREFIX: &str = "key ";
+pub const LOG_PREFIX: &str = "trail ";
 
 pub const CHECKPOINTS_PATH: &str = "/v1/audit/checkpoints";
 pub const LINES_PATH: &str = "/v1/audit/lines";
@@ -24,7 +27,7 @@ pub const LINES_PATH: &str = "/v1/audit/lines";
 /// A signed checkpoint that covers all audit logs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "AuditCheckpoint")]
-pub struct Signed {
+pub struct SignedCheckpoint {
     /// The text to save: a signed note in the c2sp.org/tlog-checkpoint format.
     pub checkpoint: String,
     /// The public key that verifies the checkpoint, as NAME+ID+KEY.
@@ -49,12 +52,13 @@ pub struct Lines {
 
 /// Writes the export for a checkpoint. `get` requests a path and returns the response body.
 pub fn write(
-    signed: &Signed,
+    signed: &SignedCheckpoint,
     get: &dyn Fn(&str) -> anyhow::Result<Vec<u8>>,
     out: &mut dyn Write,
 ) -> anyhow::Result<()> {
     let (key, checkpoint) = (&signed.key, &signed.checkpoint);
-    write!(out, "{FIRST_LINE}\n{KEY_BEGINS}{key}\n{checkpoint}")?;
+    write!(out, "{FIRST_LINE}\n{KEY_PREFIX}{key}\n{checkpoint}")?;
+    // The group and size of each event log, collected from the tree heads in the cluster's log.
     let mut logs: BTreeMap<String, (u32, u64)> = BTreeMap::new();
     copy(CLUSTER, 0, signed.size, get, out, &mut |text| {
         let (_leaf, json) = text.split_once(' ').context("a line has no hash")?;
@@ -93,7 +97,7 @@ fn copy(
             break;
         }
         if after == 0 {
-            writeln!(out, "{TRAIL_BEGINS}{log}")?;
+            writeln!(out, "{LOG_PREFIX}{log}")?;
         }
         out.write_all(page.as_bytes())?;
         for line in page.lines() {

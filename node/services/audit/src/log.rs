@@ -1,6 +1,7 @@
 //! A common interface to the three kinds of audit log: the cluster's, an event's changes, and an event's ledger.
 //!
-//! A change is stored with a `Byline`, which identifies the caller and the request.
+//! A change is stored with a `Byline`, which identifies the caller and the request. In stored names, a *trail* is an
+//! audit log, a *seal* is a Merkle tree head, the *books* are the ledger, and a *trial* is a run in test mode.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -127,7 +128,7 @@ impl AuditLog {
         Some(Line {
             trail: self.name.clone(),
             number: index as u64 + 1,
-            at: timestamp::show(self.at_ms(index)? as i64),
+            at: timestamp::format(self.at_ms(index)? as i64),
             ..line
         })
     }

@@ -2,6 +2,8 @@
 //!
 //! There is no index. A binary search finds the end of the time range, and a backward scan applies the other filters
 //! until the page is full.
+//!
+//! A `Byline` is the caller and request stored with a change. A `Seal` is a Merkle tree head, which searches omit.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -103,7 +105,7 @@ impl Search {
         allowed: Option<BTreeSet<u64>>,
     ) -> Result<Search, String> {
         let time = |name: &str, text: &Option<String>| {
-            let parse = |text: &String| timestamp::read(text.trim()).map(|ms| ms.max(0) as u64);
+            let parse = |text: &String| timestamp::parse(text.trim()).map(|ms| ms.max(0) as u64);
             let invalid = || {
                 format!(
                     "{name}: must be a date or timestamp, such as 2026-09-01 or \
@@ -161,9 +163,12 @@ impl Search {
                 let key = sort_key(log, index);
                 let is_full = found.len() > self.page_size;
                 let oldest = found.keys().next().filter(|_| is_full);
+                // The scan goes back in time, so stop before the range, or once a record is too old to enter the full
+                // page.
                 if key.0 < self.from_ms || oldest.is_some_and(|oldest| key < *oldest) {
                     break;
                 }
+                // A record at or before an event's last removal belongs to an earlier event with that ID.
                 let is_of_deleted_event = |summary: &Summary| match summary {
                     Summary::Change(change) => removals.get(&change.event_id) >= Some(&index),
                     Summary::Money | Summary::Seal => false,
@@ -197,7 +202,7 @@ impl Search {
                 .into_iter()
                 .chain(&mut change.subject)
             {
-                *text = username::shown(text, self.organiser.as_deref()).to_owned();
+                *text = username::strip_own_suffix(text, self.organiser.as_deref()).to_owned();
             }
         }
         line
@@ -248,10 +253,11 @@ impl Search {
         match summary {
             Summary::Change(caller) => {
                 let organiser = self.organiser.as_deref();
+                // Changes to the organiser's own keys have no event, but are shown unless the query names one.
                 let is_own_key = self.query.event_id.is_none()
                     && !caller.organiser.is_empty()
                     && organiser == Some(&caller.organiser);
-                let name = username::shown(&caller.actor, organiser);
+                let name = username::strip_own_suffix(&caller.actor, organiser);
                 let is_actor = |actor: &str| {
                     actor == name || username::name_and_subject(name).contains(&actor)
                 };
@@ -289,7 +295,7 @@ fn sort_key(log: &AuditLog, index: usize) -> SortKey<'_> {
 }
 
 fn line_key(line: &Line) -> SortKey<'_> {
-    let at_ms = timestamp::read(&line.at).unwrap_or(0);
+    let at_ms = timestamp::parse(&line.at).unwrap_or(0);
     (at_ms as u64, &line.trail, line.number)
 }
 

@@ -1,4 +1,7 @@
 //! Tests that forged exports are detected, that the bytes of leaves never change, and that searches filter correctly.
+//!
+//! A *leaf* is one record as hashed in a Merkle tree. The format calls an audit log a *trail*, a tree head a *seal*, a
+//! record's caller its `byline`, and a run in test mode a *trial*. *Reopening* an event discards its test ledger.
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -9,7 +12,7 @@ use domain::audit_log::{AuditLog as SaleLog, DELETION, Record};
 use domain::command::CommandKind;
 use domain::ids::{OrderId, PartnerId};
 use domain::ledger::{Account, Cause, Leg, Posting};
-use domain::price::Word;
+use domain::price::ShortString;
 use domain::rejection::Rejection;
 use domain::stored::Stored as _;
 use domain::waiting_room::merkle::leaf_hash;
@@ -18,11 +21,11 @@ use prost::Message as _;
 use proto::log::v1::map_change::Change;
 use proto::log::v1::{AuditRecord, Byline, ExtendTrail, MapChange, Seal};
 
-use crate::export::{self, Lines, Signed};
+use crate::export::{self, Lines, SignedCheckpoint};
 use crate::log::AuditLog;
 use crate::note::Signer;
 use crate::search::{Kind, Query, Search};
-use crate::trees::Trees;
+use crate::trees::MerkleTrees;
 use crate::verify::{SavedCheckpoint, Verdict, VerifyError, verify};
 
 /// 2026-01-01.
@@ -88,7 +91,7 @@ impl History {
     }
 
     fn event_logs(&self) -> Vec<AuditLog> {
-        let providers = vec![Word::new("stripe").unwrap()];
+        let providers = vec![ShortString::new("stripe").unwrap()];
         let stored = (
             (self.records.clone(), self.test_run),
             (providers, self.postings.clone()),
@@ -97,6 +100,7 @@ impl History {
         AuditLog::of_event(7, &Arc::new(log)).collect()
     }
 
+    /// Returns the event's changes, its ledger if it has postings, and the cluster's log, in that order.
     fn logs(&self) -> Vec<AuditLog> {
         let mut logs = self.event_logs();
         logs.push(AuditLog::of_cluster(self.cluster.clone()));
@@ -113,12 +117,12 @@ impl History {
         self.cluster.apply(change, Ok(()));
     }
 
-    fn checkpoint(&mut self, signer: &Signer) -> Signed {
-        let seals = Trees::default().seals(1, &self.event_logs(), &self.cluster);
+    fn checkpoint(&mut self, signer: &Signer) -> SignedCheckpoint {
+        let seals = MerkleTrees::default().new_tree_heads(1, &self.event_logs(), &self.cluster);
         self.change_map(None, Some(Change::ExtendTrail(ExtendTrail { seals })));
         let size = self.cluster.len() as u64;
-        let root = Trees::default().root(&AuditLog::of_cluster(self.cluster.clone()));
-        Signed {
+        let root = MerkleTrees::default().root(&AuditLog::of_cluster(self.cluster.clone()));
+        SignedCheckpoint {
             checkpoint: signer.checkpoint(size, root),
             key: signer.key.to_string(),
             size,
@@ -198,6 +202,7 @@ fn leaf_bytes_never_change() {
     let (mut history, _) = fixture("anna");
     history.records[0].rejection = Rejection::UnknownOrder.about().number;
     let logs = history.logs();
+    // Log 0 is the event's changes, 1 its ledger, and 2 the cluster's log.
     let text = |log: usize, at| logs[log].line(at).unwrap().text();
     let call = |actor: &str| {
         format!(
@@ -254,6 +259,7 @@ fn leaf_bytes_of_tree_heads_calls_and_deletions_never_change() {
         ..record(START_MS + 1, "")
     });
     let logs = history.logs();
+    // Log 0 is the event's changes, and 1 the cluster's log.
     let text = |log: usize, at| logs[log].line(at).unwrap().text();
     assert_eq!(
         text(1, 0),
@@ -308,6 +314,7 @@ fn account_and_cause_names_never_change() {
 fn genuine_export_verifies_and_reports_what_is_proven() {
     let file = export();
     let verdict = check(&file).unwrap();
+    // Four changes, four postings and five cluster records, of which the saved checkpoint covers 2 + 2 + 3.
     assert_eq!(
         (verdict.trails, verdict.records, verdict.kept_records),
         (3, 13, 7)
@@ -428,6 +435,7 @@ fn test_ledger_may_be_dropped_only_after_its_incarnation_was_reopened() {
         history.checkpoint(&signer());
         let ended = format!("event/7/trial-{run}/{created_ms}/{began_ms}");
 
+        // Reopening another event with the same ID does not excuse the missing ledger.
         let mut recreated = history.clone();
         recreated.postings.clear();
         let mut logs = recreated.event_logs();
@@ -436,6 +444,7 @@ fn test_ledger_may_be_dropped_only_after_its_incarnation_was_reopened() {
         let file = recreated.export_with(&signer(), logs);
         assert!(matches!(check(&file), Err(VerifyError::Dropped(name)) if name == ended));
 
+        // Reopening the event itself does, but the ledger of the next test run is required.
         history.records.push(reopening(START_MS + 9));
         history.postings[0].at_ms = START_MS + 9;
         history.test_run = Some(run + 1);
@@ -486,12 +495,12 @@ fn rewrite_by_key_holder_is_detected_only_by_saved_checkpoint() {
 
 #[test]
 fn cached_tree_has_same_root_as_new_tree() {
-    let (mut history, mut trees) = (History::default(), Trees::default());
+    let (mut history, mut trees) = (History::default(), MerkleTrees::default());
     history.add_changes(&["anna"; 5]);
     let older = history.event_logs();
     history.add_changes(&["bo"; 6]);
     for logs in [&older, &history.event_logs(), &older] {
-        assert_eq!(trees.root(&logs[0]), Trees::default().root(&logs[0]));
+        assert_eq!(trees.root(&logs[0]), MerkleTrees::default().root(&logs[0]));
     }
 }
 
@@ -564,6 +573,7 @@ fn search_handles_a_year_of_records() {
             }
         };
         let records = (0..PER_EVENT).map(|number| {
+            // This step spreads a million records over 365 days.
             let at_ms = START_MS + (number * EVENTS + event_id) * 31_536;
             record(at_ms, actor(number))
         });

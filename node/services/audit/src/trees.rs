@@ -11,13 +11,16 @@ use proto::log::v1::Seal;
 
 use crate::log::AuditLog;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::MerkleTrees as Trees;
+
 #[derive(Default)]
-pub struct Trees {
+pub struct MerkleTrees {
     /// Each log's tree and last leaf, by the log's name.
     cache: HashMap<String, (Tree, Option<Hash>)>,
 }
 
-impl Trees {
+impl MerkleTrees {
     /// Returns the root hash over all records of a log.
     pub fn root(&mut self, log: &AuditLog) -> Hash {
         let (tree, last) = self.cache.entry(log.name.clone()).or_default();
@@ -38,7 +41,7 @@ impl Trees {
 
     /// Returns a tree head (`Seal`) for each log that has grown, or has moved here from another group, since its last
     /// tree head in the cluster's log.
-    pub fn seals(
+    pub fn new_tree_heads(
         &mut self,
         group_id: GroupId,
         logs: &[AuditLog],
@@ -49,6 +52,7 @@ impl Trees {
             .retain(|name, _| signed_sizes.contains_key(&**name));
         for head in cluster.iter().filter_map(|record| record.seal.as_ref()) {
             if let Some(size) = signed_sizes.get_mut(&*head.trail) {
+                // A head from another group means that the log has moved, and needs a new head that names this group.
                 *size = if head.group_id == group_id {
                     head.size.max(*size)
                 } else {
@@ -64,5 +68,15 @@ impl Trees {
             root: self.root(log).to_vec().into(),
         });
         heads.collect()
+    }
+
+    #[deprecated = "renamed to `new_tree_heads`"]
+    pub fn seals(
+        &mut self,
+        group_id: GroupId,
+        logs: &[AuditLog],
+        cluster: &cluster::map::RootAuditLog,
+    ) -> Vec<Seal> {
+        self.new_tree_heads(group_id, logs, cluster)
     }
 }

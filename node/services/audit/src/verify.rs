@@ -17,7 +17,7 @@ use base64::engine::general_purpose::STANDARD;
 use domain::waiting_room::merkle::{Tree, leaf_hash};
 use onsale_api::timestamp;
 
-use crate::export::{FIRST_LINE, KEY_BEGINS, TRAIL_BEGINS};
+use crate::export::{FIRST_LINE, KEY_PREFIX, LOG_PREFIX};
 use crate::line::{DONE, Line};
 use crate::log::{CLUSTER, Name, read_name};
 use crate::note::{Checkpoint, Key};
@@ -65,6 +65,7 @@ pub fn verify(
     }
     let (heads, saved_size) = checkpoints(&signer, &export_note, saved)?;
 
+    // Verify the cluster's log, and collect from it the tree heads that each event's logs must match.
     let mut pending: BTreeMap<String, Heads> = BTreeMap::new();
     let mut saved_sizes: BTreeMap<String, u64> = [(CLUSTER.to_owned(), saved_size)].into();
     if file.heading()?.as_deref() != Some(CLUSTER) {
@@ -83,6 +84,7 @@ pub fn verify(
         heads.push(Head { root, source });
     })?;
 
+    // Verify the events' logs, and note when test data was reset.
     let (mut log_count, mut reopenings) = (1, Reopenings::new());
     while let Some(name) = file.heading()? {
         let line = file.number - 1;
@@ -97,7 +99,7 @@ pub fn verify(
                 && change.outcome == DONE
                 && let Some((event_id, Name::Changes { life: created_ms })) = read_name(&name)
             {
-                let at_ms = timestamp::read(&line.at).unwrap_or(0).max(0) as u64;
+                let at_ms = timestamp::parse(&line.at).unwrap_or(0).max(0) as u64;
                 reopenings
                     .entry((event_id, created_ms))
                     .or_default()
@@ -107,6 +109,7 @@ pub fn verify(
         log_count += 1;
     }
 
+    // The logs that are still pending were signed, but are not in the export.
     let ended_trials: BTreeSet<String> = pending.into_keys().collect();
     for name in &ended_trials {
         if !is_reset_test_ledger(name, &reopenings) {
@@ -141,6 +144,7 @@ fn is_reset_test_ledger(name: &str, reopenings: &Reopenings) -> bool {
     else {
         return false;
     };
+    // Event IDs can be reused. If the name has no creation time (0), any event created since the ledger began counts.
     let incarnations = match created_ms {
         0 => (event_id, began_ms)..=(event_id, u64::MAX),
         _ => (event_id, created_ms)..=(event_id, created_ms),
@@ -222,7 +226,7 @@ impl<R: BufRead> Reader<R> {
 
     /// Returns whether the current section has another line.
     fn in_section(&self) -> bool {
-        (self.line.as_ref()).is_some_and(|line| !line.starts_with(TRAIL_BEGINS.as_bytes()))
+        (self.line.as_ref()).is_some_and(|line| !line.starts_with(LOG_PREFIX.as_bytes()))
     }
 
     /// Reads the key and the checkpoint.
@@ -234,7 +238,7 @@ impl<R: BufRead> Reader<R> {
             return Err(VerifyError::NoExport);
         }
         let second = self.text()?;
-        let key = second.strip_prefix(KEY_BEGINS).map(str::parse);
+        let key = second.strip_prefix(KEY_PREFIX).map(str::parse);
         let key = key.and_then(Result::ok).ok_or(VerifyError::NoKey)?;
         let mut note = String::new();
         for _ in 0..NOTE_LINES_MAX {
@@ -250,7 +254,7 @@ impl<R: BufRead> Reader<R> {
         if self.line.is_none() {
             return Ok(None);
         }
-        Ok(self.text()?.strip_prefix(TRAIL_BEGINS).map(str::to_owned))
+        Ok(self.text()?.strip_prefix(LOG_PREFIX).map(str::to_owned))
     }
 
     /// Verifies the records of one log, and returns how many there are.

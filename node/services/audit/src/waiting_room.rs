@@ -4,12 +4,15 @@
 //! The *lobby* is everyone who joined before the sale opened, and is shuffled with a seed whose hash was published in
 //! advance. A file must equal the serialisation of its content byte for byte. The signature by the cluster's pass key
 //! covers what the shuffle cannot prove, such as why a visitor was removed.
+//!
+//! That hash is the *commitment*, and a *beacon* is a public random value that is mixed into the seed. A `EvidenceEntry` is one
+//! visitor's entry, their `place` is their position in a lane, and *released* means admitted.
 
 use std::fmt;
 
-use actors::sale::Published;
+use actors::sale::PublishedEvidence;
 use domain::ids::VisitorId;
-use domain::waiting_room::shuffle::{self, Line, Mismatch, Seed};
+use domain::waiting_room::shuffle::{self, EvidenceEntry, Mismatch, Seed};
 use domain::waiting_room::{Reason, Removal};
 use ed25519_dalek::{Signature, Signer as _, SigningKey, VerifyingKey};
 use onsale_auth::pass::PassKey;
@@ -157,7 +160,7 @@ impl fmt::Display for MismatchMessage<'_> {
 }
 
 impl Evidence {
-    pub fn new(event_id: u64, published: &Published, key: &PassKey) -> Evidence {
+    pub fn new(event_id: u64, published: &PublishedEvidence, key: &PassKey) -> Evidence {
         let evidence = &published.evidence;
         let content = Content {
             event_id,
@@ -195,7 +198,7 @@ impl Evidence {
         evidence.verify_signature(key_id)?;
         let content = evidence.content;
         let lines = content.visitors.iter().map(decode_visitor);
-        let lines: Vec<Line> = lines.collect::<Result<_, _>>()?;
+        let lines: Vec<EvidenceEntry> = lines.collect::<Result<_, _>>()?;
         let seed = content.seed.map(|text| unhex("seed", &text).map(Seed));
         let beacon = content.beacon.map(|text| unhex("beacon", &text));
         let published = shuffle::Evidence {
@@ -260,7 +263,7 @@ fn decode_removal(departure: &Departure) -> Removal {
     }
 }
 
-fn encode_visitor(line: &Line) -> Visitor {
+fn encode_visitor(line: &EvidenceEntry) -> Visitor {
     Visitor {
         visitor: format!("{:032x}", line.visitor.0),
         lane: line.lane,
@@ -271,9 +274,9 @@ fn encode_visitor(line: &Line) -> Visitor {
     }
 }
 
-fn decode_visitor(entry: &Visitor) -> Result<Line, EvidenceError> {
+fn decode_visitor(entry: &Visitor) -> Result<EvidenceEntry, EvidenceError> {
     let visitor: [u8; 16] = unhex("visitor", &entry.visitor)?;
-    Ok(Line {
+    Ok(EvidenceEntry {
         visitor: VisitorId(u128::from_be_bytes(visitor)),
         lane: entry.lane,
         place: entry.place,
@@ -309,7 +312,7 @@ pub fn unhex<const N: usize>(field: &'static str, text: &str) -> Result<[u8; N],
 #[cfg(test)]
 mod tests {
     use domain::ids::{ChannelId, PartnerId};
-    use domain::waiting_room::pace::Ceilings;
+    use domain::waiting_room::pace::AdmissionLimits;
     use domain::waiting_room::{Arrival, LaneRules, Plan, WaitingRoom};
 
     use super::*;
@@ -327,7 +330,7 @@ mod tests {
             waits_for_beacon: true,
             pass_life_ms: 600_000,
             pass_tickets: 4,
-            ceilings: Ceilings::default(),
+            ceilings: AdmissionLimits::default(),
             lanes: vec![lane],
         };
         let mut room = WaitingRoom::new(1, plan).unwrap();
@@ -341,13 +344,14 @@ mod tests {
             };
             room.join(&arrival, 10).unwrap();
         }
+        // Remove one visitor with reason code 42, then open the room and admit five.
         room.remove(VisitorId(3), None, 42, 20).unwrap();
-        room.pass_time(1_000);
+        room.run_timers(1_000);
         room.set_beacon([9; 32]).unwrap();
-        room.release(5, 2, 1_001, |_| {});
-        let published = Published {
+        room.admit_up_to(5, 2, 1_001, |_| {});
+        let published = PublishedEvidence {
             evidence: room.evidence(),
-            lines: room.lines(),
+            lines: room.evidence_entries(),
         };
         Evidence::new(4_711, &published, &PassKey::new([1; 32], 0)).to_bytes()
     }

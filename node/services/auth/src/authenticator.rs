@@ -2,6 +2,9 @@
 //! Authorisation is in `role`.
 //!
 //! There is no shared cache of verified keys. A connection may remember its own last one, as [`Verified`].
+//!
+//! `Refused::Unknown` means that this node cannot check keys yet, and `Refused::Ended` that the credential has expired.
+//! An expiry of 0 means never. A key's *fingerprint* distinguishes it from a later key with the same ID.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -75,7 +78,7 @@ impl Authenticator {
     }
 
     /// Also accepts tokens from these OIDC issuers.
-    pub fn vouched_by(self, issuers: Arc<Issuers>) -> Authenticator {
+    pub fn with_issuers(self, issuers: Arc<Issuers>) -> Authenticator {
         Authenticator { issuers, ..self }
     }
 
@@ -84,13 +87,13 @@ impl Authenticator {
     }
 
     /// Identifies a caller whose verified certificate names a key.
-    pub fn certified(&self, key_id: &str) -> Result<Identity, Refused> {
+    pub fn identify_certified(&self, key_id: &str) -> Result<Identity, Refused> {
         self.check_validity(key_id, self.record(key_id)?)
     }
 
     /// Returns the partner whose key a verified certificate names.
     pub fn certified_partner(&self, key_id: &str) -> Result<Caller, Refused> {
-        self.require_partner(|| self.certified(key_id))
+        self.require_partner(|| self.identify_certified(key_id))
     }
 
     /// Authenticates a partner by its `authorization` header. Every call is deferred until the map is up to date,
@@ -100,7 +103,7 @@ impl Authenticator {
     }
 
     /// Like [`Authenticator::partner`], but does not verify the credential in `last` again.
-    pub fn repeat_partner(
+    pub fn partner_cached(
         &self,
         authorization: &[u8],
         last: &mut Option<Verified>,
@@ -179,6 +182,7 @@ impl Authenticator {
         match issuer.as_str() {
             access_token::ISSUER => {
                 let claims = access_token::read(&self.keys.signing_keys(), text, now_ms)?;
+                // A single sign-on session has no stored key. Its token carries the roles.
                 if let Some(person) = self.issuers.session(&claims) {
                     let is_ready = self.keys.are_known();
                     return is_ready.then_some(person).ok_or(Refused::Unknown);
@@ -227,7 +231,7 @@ impl Authenticator {
     }
 
     /// Returns a user's password hash, if one is set and the account is currently valid.
-    pub fn password(&self, name: &str) -> Option<Arc<str>> {
+    pub fn password_hash(&self, name: &str) -> Option<Arc<str>> {
         let record = self.keys.find(name)?;
         let password = record
             .password
@@ -305,6 +309,30 @@ impl Authenticator {
     pub async fn shut(&self, caller: &Caller) -> Refused {
         self.until_invalid(caller).await
     }
+
+    #[deprecated = "renamed to `with_issuers`"]
+    pub fn vouched_by(self, issuers: Arc<Issuers>) -> Authenticator {
+        self.with_issuers(issuers)
+    }
+
+    #[deprecated = "renamed to `identify_certified`"]
+    pub fn certified(&self, key_id: &str) -> Result<Identity, Refused> {
+        self.identify_certified(key_id)
+    }
+
+    #[deprecated = "renamed to `partner_cached`"]
+    pub fn repeat_partner(
+        &self,
+        authorization: &[u8],
+        last: &mut Option<Verified>,
+    ) -> Result<Caller, Refused> {
+        self.partner_cached(authorization, last)
+    }
+
+    #[deprecated = "renamed to `password_hash`"]
+    pub fn password(&self, name: &str) -> Option<Arc<str>> {
+        self.password_hash(name)
+    }
 }
 
 #[cfg(test)]
@@ -320,6 +348,7 @@ mod tests {
 
     const NOW_MS: u64 = 1_800_000_000_000;
 
+    /// The keys by ID, and their version. Version 0 means that they are not known yet.
     struct Table(Mutex<BTreeMap<String, KeyRecord>>, watch::Sender<u64>);
 
     impl Table {
@@ -397,7 +426,7 @@ mod tests {
         let table = Table::new([(issued.key_id.clone(), expiring)]);
         let auth = Authenticator::new(table.clone());
         let (bearer, mut last) = (format!("Bearer {}", issued.text), None);
-        let mut accepts = |text: &str| auth.repeat_partner(text.as_bytes(), &mut last).is_ok();
+        let mut accepts = |text: &str| auth.partner_cached(text.as_bytes(), &mut last).is_ok();
         assert!(accepts(&bearer));
         table.0.lock().unwrap().clear();
         assert!(accepts(&bearer), "the key is not looked up again");

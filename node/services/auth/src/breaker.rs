@@ -2,6 +2,8 @@
 //!
 //! Payments and notifications remain due in their sale, so a blocked call is deferred, never lost. Each node has its
 //! own breakers. The engine's `shedding` module applies operators' cluster-wide overrides to them.
+//!
+//! A breaker's *standing* is its state. A `PutBrake` is an operator's manual override.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -12,6 +14,9 @@ use proto::log::v1::PutBrake;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::BreakerState as Standing;
 
 const LOG_TARGET: &str = "onsale::breaker";
 
@@ -47,7 +52,7 @@ impl Kind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[schemars(rename = "BreakerState")]
-pub enum Standing {
+pub enum BreakerState {
     /// Calls are made.
     Closed,
     /// The service has failed, and no call is made.
@@ -84,7 +89,7 @@ struct State {
 #[error("its circuit breaker is open")]
 pub struct Deferred;
 
-/// Permission for one call. If it is dropped without `settle`, the call counts as neither success nor failure.
+/// Permission for one call. If it is dropped without `record_outcome`, the call counts as neither success nor failure.
 #[derive(Debug)]
 pub struct Permit {
     breaker: Breaker,
@@ -100,7 +105,7 @@ impl Breaker {
                 shared.deferred.fetch_add(1, Ordering::Relaxed);
                 return Err(Deferred);
             }
-            is_probe = state.standing() == Standing::HalfOpen;
+            is_probe = state.standing() == BreakerState::HalfOpen;
             state.is_probing |= is_probe;
         }
         Ok(Permit {
@@ -117,9 +122,9 @@ impl Breaker {
         self.admit()
     }
 
-    pub fn standing(&self) -> Standing {
+    pub fn current_state(&self) -> BreakerState {
         let standing = self.read(|state| Some(state.standing()));
-        standing.unwrap_or(Standing::Closed)
+        standing.unwrap_or(BreakerState::Closed)
     }
 
     /// Returns the number of consecutive failures.
@@ -134,7 +139,7 @@ impl Breaker {
     }
 
     /// Applies the operator's latest manual override. A new one resets the failure count.
-    pub fn follow(&self, manual: Option<&PutBrake>, now_ms: u64) {
+    pub fn apply_override(&self, manual: Option<&PutBrake>, now_ms: u64) {
         let Some(shared) = &self.0 else { return };
         let (set_at_ms, until_ms) = manual.map_or((0, 0), |it| (it.set_at_ms, it.until_ms));
         let mut state = shared.lock();
@@ -148,6 +153,16 @@ impl Breaker {
         let shared = self.0.as_ref();
         shared.map_or_else(T::default, |shared| read(&shared.lock()))
     }
+
+    #[deprecated = "renamed to `current_state`"]
+    pub fn standing(&self) -> BreakerState {
+        self.current_state()
+    }
+
+    #[deprecated = "renamed to `apply_override`"]
+    pub fn follow(&self, manual: Option<&PutBrake>, now_ms: u64) {
+        self.apply_override(manual, now_ms)
+    }
 }
 
 impl PartialEq for Breaker {
@@ -160,7 +175,7 @@ impl Eq for Breaker {}
 
 impl Permit {
     /// Records whether the service responded. A rejection counts as a response.
-    pub fn settle(self, has_answered: bool) {
+    pub fn record_outcome(self, has_answered: bool) {
         let Some(shared) = &self.breaker.0 else {
             return;
         };
@@ -181,6 +196,11 @@ impl Permit {
             }
             _ => {}
         }
+    }
+
+    #[deprecated = "renamed to `record_outcome`"]
+    pub fn settle(self, has_answered: bool) {
+        self.record_outcome(has_answered)
     }
 }
 
@@ -211,23 +231,23 @@ impl State {
         }
     }
 
-    fn standing(&self) -> Standing {
+    fn standing(&self) -> BreakerState {
         if self.is_held_open {
-            Standing::HeldOpen
+            BreakerState::HeldOpen
         } else if self.failures() < FAILURES_MAX {
-            Standing::Closed
+            BreakerState::Closed
         } else if self.has_failed_within(PAUSE) {
-            Standing::Open
+            BreakerState::Open
         } else {
-            Standing::HalfOpen
+            BreakerState::HalfOpen
         }
     }
 
     fn blocks_calls(&self) -> bool {
         match self.standing() {
-            Standing::Closed => false,
-            Standing::HalfOpen => self.is_probing,
-            Standing::Open | Standing::HeldOpen => true,
+            BreakerState::Closed => false,
+            BreakerState::HalfOpen => self.is_probing,
+            BreakerState::Open | BreakerState::HeldOpen => true,
         }
     }
 }
@@ -238,7 +258,7 @@ pub struct Breakers(Arc<Mutex<BTreeMap<String, (Kind, Breaker)>>>);
 
 impl Breakers {
     /// Returns a service's breaker, creating it on first use.
-    pub fn of(&self, kind: Kind, service: &str) -> Breaker {
+    pub fn get_or_create(&self, kind: Kind, service: &str) -> Breaker {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let entry = all.entry(format!("{}:{service}", kind.name()));
         let (_, breaker) = entry.or_insert_with_key(|name| {
@@ -256,6 +276,11 @@ impl Breakers {
         let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         all.clone()
     }
+
+    #[deprecated = "renamed to `get_or_create`"]
+    pub fn of(&self, kind: Kind, service: &str) -> Breaker {
+        self.get_or_create(kind, service)
+    }
 }
 
 #[cfg(test)]
@@ -265,33 +290,33 @@ mod tests {
     use super::*;
 
     fn failing(times: u32) -> Breaker {
-        let breaker = Breakers::default().of(Kind::Payment, "stripe");
+        let breaker = Breakers::default().get_or_create(Kind::Payment, "stripe");
         fail(&breaker, times);
         breaker
     }
 
     fn fail(breaker: &Breaker, times: u32) {
-        (0..times).for_each(|_| breaker.admit().expect("may call").settle(false));
+        (0..times).for_each(|_| breaker.admit().expect("may call").record_outcome(false));
     }
 
     #[tokio::test(start_paused = true)]
     async fn breaker_opens_on_consecutive_failures_and_closes_after_a_probe() {
         let breaker = failing(FAILURES_MAX - 1);
-        breaker.admit().expect("is closed").settle(true);
+        breaker.admit().expect("is closed").record_outcome(true);
         fail(&breaker, FAILURES_MAX);
         assert_eq!(breaker.admit().err(), Some(Deferred));
         advance(PAUSE).await;
         fail(&breaker, 1);
-        assert_eq!(breaker.standing(), Standing::Open);
+        assert_eq!(breaker.current_state(), BreakerState::Open);
         advance(PAUSE).await;
         drop(breaker.admit().expect("a probe that is given up"));
         let probe = breaker.admit().expect("the next probe");
         assert!(breaker.admit().is_err(), "one probe at a time");
         let mut queued = Box::pin(breaker.admit_behind_probe());
         assert!(futures::poll!(&mut queued).is_pending());
-        probe.settle(true);
+        probe.record_outcome(true);
         assert!(queued.await.is_ok());
-        assert_eq!(breaker.standing(), Standing::Closed);
+        assert_eq!(breaker.current_state(), BreakerState::Closed);
         assert_eq!(breaker.deferred(), 2);
     }
 
@@ -304,17 +329,19 @@ mod tests {
                 until_ms,
                 ..PutBrake::default()
             };
-            breaker.follow(Some(&manual), 5);
+            breaker.apply_override(Some(&manual), 5);
         };
+        // The time is 5, so the first override holds the breaker open and the second closes it.
         set(1, 6);
         advance(2 * PAUSE).await;
         assert!(breaker.admit().is_err());
         set(2, 0);
         fail(&breaker, FAILURES_MAX);
+        // Applying the same override again does not reset the new failures.
         set(2, 0);
-        assert_eq!(breaker.standing(), Standing::Open);
+        assert_eq!(breaker.current_state(), BreakerState::Open);
         advance(FAILURE_TTL).await;
-        assert_eq!(breaker.standing(), Standing::Closed);
+        assert_eq!(breaker.current_state(), BreakerState::Closed);
         assert_eq!(breaker.failures(), 0);
     }
 }

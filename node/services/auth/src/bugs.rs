@@ -1,5 +1,5 @@
 //! Deliberate bugs in the gateway and the partner API, which prove that the simulation would detect them. As with
-//! `cluster::bugs`, they are compiled only with the `bugs` feature.
+//! `cluster::bugs`, they are compiled only with the `bugs` feature. The string is the name by which tests select a bug.
 
 cluster::deliberate_bugs! {
     /// A retry gets a new idempotency key.

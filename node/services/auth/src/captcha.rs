@@ -13,14 +13,17 @@ use sha2::{Digest as _, Sha256};
 use tokio::sync::Semaphore;
 
 use crate::breaker::{Breaker, Breakers, Kind};
-use crate::risk::Generations;
+use crate::risk::GenerationalCache;
 use crate::trust::Trust;
 
-pub use self::config::{Asks, CaptchaConfig, Service, WhenDown};
+pub use self::config::{CaptchaConfig, ChallengeScope, OutagePolicy, Service};
 pub use self::siteverify::Finding;
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::Submission as Shown;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{ChallengeScope as Asks, OutagePolicy as WhenDown};
 
 const LOG_TARGET: &str = "onsale::access::captcha";
 
@@ -45,7 +48,7 @@ impl Captchas {
                 0 => config.service.name().to_owned(),
                 others => format!("{}-{}", config.service.name(), others + 1),
             };
-            Captcha::open(config, breakers.of(Kind::Captcha, &name)).map(Arc::new)
+            Captcha::open(config, breakers.get_or_create(Kind::Captcha, &name)).map(Arc::new)
         });
         Ok(Captchas(captchas.collect::<anyhow::Result<_>>()?))
     }
@@ -68,7 +71,7 @@ pub struct Captcha {
     agent: ureq::Agent,
     checks: Arc<Semaphore>,
     breaker: Breaker,
-    passed: Mutex<Generations<[u8; 16], Instant>>,
+    passed: Mutex<GenerationalCache<[u8; 16], Instant>>,
 }
 
 /// A token and the visitor who submitted it.
@@ -92,7 +95,7 @@ impl Captcha {
             agent: outbound::agent(outbound::Destination::Captcha, options),
             checks: Arc::new(Semaphore::new(CHECKS_MAX)),
             breaker,
-            passed: Mutex::new(Generations::new(PASSED_MAX)),
+            passed: Mutex::new(GenerationalCache::new(PASSED_MAX)),
         })
     }
 
@@ -115,7 +118,7 @@ impl Captcha {
         let verify = move || {
             let _slot = slot;
             let finding = siteverify::verify(&self.agent, &self.config, &input.token, digest);
-            permit.settle(!matches!(finding, Finding::Down(_)));
+            permit.record_outcome(!matches!(finding, Finding::Down(_)));
             match &finding {
                 Finding::Passed => {
                     let mut passed = self.passed.lock().unwrap_or_else(PoisonError::into_inner);

@@ -80,6 +80,7 @@ impl Challenge for ProofOfWork {
             now_ms,
         } = *solution;
         let slot = now_ms / SLOT_MS;
+        // A deliberate bug for mutation tests.
         if planted(Bug::AnswerUnchecked) {
             return !answer.is_empty();
         }

@@ -1,5 +1,7 @@
 //! Decides who may join a waiting room. By default anyone may. If the operator trusts a partner's key for this purpose,
 //! visitors need an *enqueue token*, a JWT signed with that key. Every join is checked before it is logged.
+//!
+//! A `PassFault` is the reason why a token was refused.
 
 use domain::ids::{PartnerId, SaleId, VisitorId};
 use domain::rejection::PassFault;
@@ -35,13 +37,13 @@ impl JoinPolicy {
     }
 
     /// Returns whether a token is required.
-    pub fn asks(&self) -> bool {
+    pub fn requires_token(&self) -> bool {
         self.key.is_some()
     }
 
     /// Verifies `token`, which is empty if absent, and returns the visitor's priority class. An unexpected token is an
     /// error, so that nobody silently joins in another class than the signed one.
-    pub fn enter(
+    pub fn verify_join(
         &self,
         visitor: VisitorId,
         token: &str,
@@ -63,6 +65,22 @@ impl JoinPolicy {
                 }
             }
         }
+    }
+
+    #[deprecated = "renamed to `requires_token`"]
+    pub fn asks(&self) -> bool {
+        self.requires_token()
+    }
+
+    #[deprecated = "renamed to `verify_join`"]
+    pub fn enter(
+        &self,
+        visitor: VisitorId,
+        token: &str,
+        class: u32,
+        now_ms: u64,
+    ) -> Result<u32, PassFault> {
+        self.verify_join(visitor, token, class, now_ms)
     }
 }
 
@@ -129,8 +147,8 @@ mod tests {
     #[test]
     fn token_admits_its_visitor_and_may_set_the_class() {
         let policy = policy();
-        assert!(policy.asks());
-        let enter = |token: &str| policy.enter(VISITOR, token, 2, NOW_MS);
+        assert!(policy.requires_token());
+        let enter = |token: &str| policy.verify_join(VISITOR, token, 2, NOW_MS);
         assert_eq!(enter(&good("")), Ok(2));
         assert_eq!(enter(&good(r#","cls":8,"iss":"club""#)), Ok(8));
         assert_eq!(enter(&good(r#","cls":0"#)), Ok(0));
@@ -141,7 +159,7 @@ mod tests {
     #[test]
     fn missing_or_invalid_token_is_rejected() {
         let policy = policy();
-        let enter = |token: &str| policy.enter(VISITOR, token, 0, NOW_MS);
+        let enter = |token: &str| policy.verify_join(VISITOR, token, 0, NOW_MS);
         let exp = NOW_MS / 1000 + 60;
         let own = signer(5);
         let signed = |body: String| token(&own, "EdDSA", &body);
@@ -162,7 +180,7 @@ mod tests {
         }
         let good = good("");
         assert_eq!(enter(&good), Ok(0));
-        let later = policy.enter(VISITOR, &good, 0, exp * 1000);
+        let later = policy.verify_join(VISITOR, &good, 0, exp * 1000);
         assert_eq!(later, Err(PassFault::Ended));
         for at in 0..good.len() {
             assert!(enter(&good[..at]).is_err());
@@ -178,9 +196,9 @@ mod tests {
         let token = good("");
         let room = trusting(Purpose::Room);
         let policy = JoinPolicy::of(&room, EVENT, PARTNER);
-        assert!(!policy.asks());
-        assert_eq!(policy.enter(VISITOR, "", 1, NOW_MS), Ok(1));
-        let refused = policy.enter(VISITOR, &token, 1, NOW_MS);
+        assert!(!policy.requires_token());
+        assert_eq!(policy.verify_join(VISITOR, "", 1, NOW_MS), Ok(1));
+        let refused = policy.verify_join(VISITOR, &token, 1, NOW_MS);
         assert_eq!(refused, Err(PassFault::NoKeyTrusted));
         let key = room.key_for(Purpose::Room, EVENT, PARTNER).unwrap();
         assert!(read_token(&key, token.as_bytes(), EVENT, VISITOR, NOW_MS).is_ok());
@@ -192,9 +210,9 @@ mod tests {
             JoinPolicy::of(&NoPassKeys, EVENT, PARTNER),
         ];
         for policy in elsewhere {
-            assert!(!policy.asks());
-            assert_eq!(policy.enter(VISITOR, "", 1, NOW_MS), Ok(1));
-            let refused = policy.enter(VISITOR, &token, 1, NOW_MS);
+            assert!(!policy.requires_token());
+            assert_eq!(policy.verify_join(VISITOR, "", 1, NOW_MS), Ok(1));
+            let refused = policy.verify_join(VISITOR, &token, 1, NOW_MS);
             assert_eq!(refused, Err(PassFault::NoKeyTrusted));
         }
     }

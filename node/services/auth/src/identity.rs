@@ -112,18 +112,23 @@ impl Identity {
 
 /// The events that a caller may see: all, or one organiser's. It holds a hash of the name, so it is cheap to copy.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Bound(Option<u64>);
+pub struct OrganiserScope(Option<u64>);
 
-impl Bound {
-    fn to(organiser: &str) -> Bound {
+impl OrganiserScope {
+    fn to(organiser: &str) -> OrganiserScope {
         let digest = Sha256::digest(organiser.as_bytes());
         let first = digest.first_chunk().copied().unwrap_or_default();
-        Bound(Some(u64::from_be_bytes(first)))
+        OrganiserScope(Some(u64::from_be_bytes(first)))
     }
 
     /// Returns whether the caller may see this organiser's events.
+    pub fn can_access(self, organiser: &str) -> bool {
+        self == OrganiserScope::default() || self == OrganiserScope::to(organiser)
+    }
+
+    #[deprecated = "renamed to `can_access`"]
     pub fn knows(self, organiser: &str) -> bool {
-        self == Bound::default() || self == Bound::to(organiser)
+        self.can_access(organiser)
     }
 }
 
@@ -142,10 +147,15 @@ pub struct Caller {
 }
 
 impl Caller {
-    pub fn bound(&self) -> Bound {
+    pub fn organiser_scope(&self) -> OrganiserScope {
         self.organiser
             .as_deref()
-            .map_or_else(Bound::default, Bound::to)
+            .map_or_else(OrganiserScope::default, OrganiserScope::to)
+    }
+
+    #[deprecated = "renamed to `organiser_scope`"]
+    pub fn bound(&self) -> OrganiserScope {
+        self.organiser_scope()
     }
 }
 

@@ -119,7 +119,7 @@ impl Issuers {
     }
 
     /// Spawns tasks that refresh each issuer's keys. `fetch` is a blocking HTTP GET.
-    pub fn follow(
+    pub fn spawn_key_refresh(
         self: &Arc<Self>,
         fetch: impl Fn(&str) -> anyhow::Result<String> + Clone + Send + 'static,
     ) {
@@ -155,6 +155,14 @@ impl Issuers {
             sleep(FETCH_GAP_MIN).await;
             let _sooner = timeout(FETCH_EVERY - FETCH_GAP_MIN, issuer.unknown_key.notified()).await;
         }
+    }
+
+    #[deprecated = "renamed to `spawn_key_refresh`"]
+    pub fn follow(
+        self: &Arc<Self>,
+        fetch: impl Fn(&str) -> anyhow::Result<String> + Clone + Send + 'static,
+    ) {
+        self.spawn_key_refresh(fetch)
     }
 }
 
@@ -208,6 +216,7 @@ fn verify(
         .ok_or(Refused::Invalid)?;
     let (header, body) = signed.split_once('.').ok_or(Refused::Invalid)?;
     let Header { alg, kid, crit } = decode(header)?;
+    // HMAC algorithms are refused, because a public key must never serve as their secret.
     let algorithm = match alg.as_str() {
         "Ed25519" => Algorithm::EdDSA,
         name => name
@@ -221,6 +230,7 @@ fn verify(
         on_unknown_key();
         return Err(Refused::Invalid);
     };
+    // `crit` lists mandatory extensions, and none is supported.
     if crit.is_some()
         || !jsonwebtoken::crypto::verify(signature, signed.as_bytes(), key, algorithm)
             .unwrap_or(false)
@@ -413,7 +423,7 @@ mod tests {
         let issuers = Issuers::new(&[config()]);
         let fetched = Arc::new(AtomicU64::new(0));
         let count = Arc::clone(&fetched);
-        issuers.follow(move |address| {
+        issuers.spawn_key_refresh(move |address| {
             assert_eq!(address, "https://login.example/keys");
             count.fetch_add(1, Ordering::SeqCst);
             Ok(r#"{"keys": []}"#.into())

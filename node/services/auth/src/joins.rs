@@ -14,16 +14,16 @@ pub struct JoinLimits {
     pub node_per_s: u32,
 }
 
-pub struct Joins {
+pub struct JoinLimiter {
     visitor: RateLimit<(SaleId, PartnerId, VisitorId)>,
     address: RateLimit<u128>,
     event: RateLimit<SaleId>,
     node: RateLimit<()>,
 }
 
-impl Joins {
-    pub fn new(limits: JoinLimits) -> Joins {
-        Joins {
+impl JoinLimiter {
+    pub fn new(limits: JoinLimits) -> JoinLimiter {
+        JoinLimiter {
             visitor: RateLimit::per_minute(limits.visitor_per_min),
             address: RateLimit::per_minute(limits.address_per_min),
             event: RateLimit::per_second(limits.event_per_s),
@@ -54,7 +54,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn flood_from_one_address_or_visitor_does_not_affect_others() {
-        let joins = Joins::new(JoinLimits {
+        let joins = JoinLimiter::new(JoinLimits {
             visitor_per_min: 5,
             address_per_min: 30,
             event_per_s: 0,

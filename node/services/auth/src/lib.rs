@@ -28,6 +28,9 @@ pub mod trust;
 pub mod username;
 
 pub use self::authenticator::{Authenticator, Keys, Verified};
-pub use self::identity::{Bound, Caller, Identity, KeyRecord, PartnerRecord, Refused};
-pub use self::joins::{JoinLimits, Joins};
+pub use self::identity::{Caller, Identity, KeyRecord, OrganiserScope, PartnerRecord, Refused};
+pub use self::joins::{JoinLimiter, JoinLimits};
 pub use self::limit::{OverLimit, RateLimit};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{JoinLimiter as Joins, OrganiserScope as Bound};

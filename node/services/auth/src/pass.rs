@@ -116,6 +116,8 @@ struct Header<'a> {
     typ: &'a str,
 }
 
+/// The JWT form of [`Claims`]: `evt` is the event, `sub` the visitor, `ptr` the partner, `chn` the channel, and `max`
+/// the number of tickets.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Body {
@@ -314,16 +316,16 @@ mod tests {
         let keys = [key(1, 0), key(2, 1)];
         let good = sign(&keys, &claims(), NOW_MS).unwrap().into_bytes();
         let mut tried = 0;
-        let mut refused = |pass: &[u8]| {
+        let mut assert_refused = |pass: &[u8]| {
             tried += 1;
             assert!(!is_valid(&keys, pass), "{}", String::from_utf8_lossy(pass));
         };
         for at in 0..good.len() {
-            refused(&good[..at]);
+            assert_refused(&good[..at]);
             for bit in 0..8 {
                 let mut flipped = good.clone();
                 flipped[at] ^= 1 << bit;
-                refused(&flipped);
+                assert_refused(&flipped);
             }
         }
         let text = String::from_utf8(good.clone()).unwrap();
@@ -333,13 +335,15 @@ mod tests {
         for alg in ["none", "HS256", "ES256", "RS256", "eddsa", "Ed25519", ""] {
             let header = format!(r#"{{"alg":"{alg}","kid":"{key_id}","typ":"JWT"}}"#);
             let header = URL_SAFE_NO_PAD.encode(header);
-            refused(format!("{header}.{body}.{signature}").as_bytes());
-            refused(format!("{header}.{body}.").as_bytes());
-            refused(format!("{header}.{body}").as_bytes());
+            assert_refused(format!("{header}.{body}.{signature}").as_bytes());
+            assert_refused(format!("{header}.{body}.").as_bytes());
+            assert_refused(format!("{header}.{body}").as_bytes());
             // The signature is valid, but the header names another algorithm.
             let signed = format!("{header}.{body}");
             let own = SigningKey::from_bytes(&keys[1].secret).sign(signed.as_bytes());
-            refused(format!("{signed}.{}", URL_SAFE_NO_PAD.encode(own.to_bytes())).as_bytes());
+            assert_refused(
+                format!("{signed}.{}", URL_SAFE_NO_PAD.encode(own.to_bytes())).as_bytes(),
+            );
         }
         let mut rng = StdRng::seed_from_u64(9);
         for _ in 0..30_000 {
@@ -349,7 +353,7 @@ mod tests {
                 ..PassKey::new(rng.random(), 0)
             };
             let forged = sign(&[forger], &claims(), NOW_MS).unwrap();
-            refused(forged.as_bytes());
+            assert_refused(forged.as_bytes());
             let body = Body {
                 evt: rng.random(),
                 sub: format!("{:032x}", rng.random::<u128>()),
@@ -361,14 +365,14 @@ mod tests {
                 jti: String::new(),
             };
             let body = URL_SAFE_NO_PAD.encode(serde_json::to_vec(&body).unwrap());
-            refused(format!("{header}.{body}.{signature}").as_bytes());
+            assert_refused(format!("{header}.{body}.{signature}").as_bytes());
         }
         for _ in 0..40_000 {
             let mut bytes = vec![0; rng.random_range(0..400)];
             rng.fill(&mut bytes[..]);
-            refused(&bytes);
+            assert_refused(&bytes);
         }
-        refused(&vec![b'a'; PASS_LEN_MAX + 1]);
+        assert_refused(&vec![b'a'; PASS_LEN_MAX + 1]);
         assert!(tried > 100_000, "{tried}");
     }
 }

@@ -14,6 +14,9 @@ use argon2::{Algorithm, Argon2, Params, Version};
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::Throttled as NotLooked;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::placeholder_hash as unset;
+
 /// The allowed length of a password.
 pub const LEN: std::ops::RangeInclusive<usize> = 10..=200;
 
@@ -27,7 +30,7 @@ const ATTEMPTS_PER_MINUTE: u32 = 10;
 const DUMMY_HASH: &str = "$argon2id$v=19$m=19456,t=2,p=1$AAAAAAAAAAAAAAAAAAAAAA$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
 
 /// Returns what is stored for a user who has no password. Like a hash, it is unique, so sessions can depend on it.
-pub fn unset(random: [u8; 16]) -> String {
+pub fn placeholder_hash(random: [u8; 16]) -> String {
     format!("!{}", hex::encode(random))
 }
 

@@ -1,5 +1,8 @@
 //! Bot detection for waiting rooms: the [`RiskScorer`] trait, and [`Rules`], its default implementation. A verdict
 //! never rejects a visitor. It only demands a challenge, or moves them to a slower priority class.
+//!
+//! *Hardness* is the difficulty of a proof of work, in bits. `planted(...)` enables a deliberate bug for mutation
+//! tests.
 
 mod abandonment;
 mod generations;
@@ -12,11 +15,17 @@ use self::abandonment::Abandonment;
 use self::join_rate::JoinRate;
 use crate::bugs::{Bug, planted};
 
-pub use self::generations::Generations;
+pub use self::generations::GenerationalCache;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{
+    GenerationalCache as Generations, HARDNESS_MIN as HARDNESS_FIRST, HoldOutcome as Fate,
+    JoinAttempt as Arrival,
+};
 
 /// A request to join a waiting room.
 #[derive(Clone, Copy, Debug)]
-pub struct Arrival {
+pub struct JoinAttempt {
     pub event: SaleId,
     pub partner: PartnerId,
     pub visitor: VisitorId,
@@ -32,11 +41,11 @@ pub struct HoldEnded {
     pub partner: PartnerId,
     /// A buyer and a visitor with the same ID are the same person.
     pub buyer: BuyerId,
-    pub fate: Fate,
+    pub fate: HoldOutcome,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fate {
+pub enum HoldOutcome {
     /// It became an order.
     Kept,
     /// It expired, or was released unpaid.
@@ -45,15 +54,12 @@ pub enum Fate {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
+    /// The visitor joins without a challenge.
     Welcome,
     /// The visitor must first solve a challenge of this hardness.
-    Prove {
-        hardness: u8,
-    },
+    Prove { hardness: u8 },
     /// The visitor must solve a challenge, and then joins the slow class.
-    Slow {
-        hardness: u8,
-    },
+    Slow { hardness: u8 },
 }
 
 impl Verdict {
@@ -73,7 +79,7 @@ impl Verdict {
 
 /// Scores each join once, before it is logged. An implementation may keep a bounded amount of state.
 pub trait RiskScorer: Send + Sync + 'static {
-    fn judge(&self, arrival: &Arrival) -> Verdict;
+    fn judge(&self, arrival: &JoinAttempt) -> Verdict;
 
     /// Called soon after a hold ends in a sale with a local replica. A lagging node skips some holds, and a node that
     /// replays its log reports some twice.
@@ -96,18 +102,23 @@ pub struct RiskLimits {
 
 impl RiskLimits {
     /// Returns whether the rule on abandoned holds is enabled.
-    pub fn minds_holds(&self) -> bool {
+    pub fn tracks_abandoned_holds(&self) -> bool {
         self.abandoned_least > 0 && self.abandoned_per_100 > 0
+    }
+
+    #[deprecated = "renamed to `tracks_abandoned_holds`"]
+    pub fn minds_holds(&self) -> bool {
+        self.tracks_abandoned_holds()
     }
 }
 
 /// The bits of the easiest challenge: about 65,000 hashes, or a tenth of a second on a phone.
-pub const HARDNESS_FIRST: u8 = 16;
+pub const HARDNESS_MIN: u8 = 16;
 pub const HARDNESS_MAX: u8 = 24;
 
 /// Returns the hardness for a visitor who has reached `times` times a limit.
 fn hardness_for(times: u32) -> u8 {
-    HARDNESS_FIRST
+    HARDNESS_MIN
         .saturating_add(times.max(1).ilog2() as u8)
         .min(HARDNESS_MAX)
 }
@@ -130,8 +141,8 @@ impl Rules {
 }
 
 impl RiskScorer for Rules {
-    fn judge(&self, arrival: &Arrival) -> Verdict {
-        let Arrival { event, now, .. } = *arrival;
+    fn judge(&self, arrival: &JoinAttempt) -> Verdict {
+        let JoinAttempt { event, now, .. } = *arrival;
         let by_address = self.addresses.score(event, arrival.address, now);
         let device = arrival.device.filter(|_| !planted(Bug::DevicesUncounted));
         let by_device = self.devices.score(event, device, now);

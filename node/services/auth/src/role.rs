@@ -245,7 +245,7 @@ impl Role {
         matches!(self, Role::Scanner | Role::BoxOffice | Role::Organiser)
     }
 
-    pub fn write(self) -> pb::Role {
+    pub fn to_stored(self) -> pb::Role {
         match self {
             Role::Partner => pb::Role::Partner,
             Role::Scanner => pb::Role::Scanner,
@@ -259,7 +259,14 @@ impl Role {
 
     /// Converts a stored role, or returns `None` if it is unspecified.
     pub fn of(stored: pb::Role) -> Option<Role> {
-        Role::ALL.into_iter().find(|role| role.write() == stored)
+        Role::ALL
+            .into_iter()
+            .find(|role| role.to_stored() == stored)
+    }
+
+    #[deprecated = "renamed to `to_stored`"]
+    pub fn write(self) -> pb::Role {
+        self.to_stored()
     }
 }
 
@@ -293,7 +300,7 @@ mod tests {
     fn role_names_are_parsed_leniently() {
         for role in Role::ALL {
             assert_eq!(Role::read(role.name()), Some(role));
-            assert_eq!(Role::of(role.write()), Some(role));
+            assert_eq!(Role::of(role.to_stored()), Some(role));
         }
         assert_eq!(Role::read(" Box Office"), Some(Role::BoxOffice));
         assert_eq!(Role::read("admin"), None);

@@ -5,7 +5,10 @@
 
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
-pub struct Shares {
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::TenantSemaphore as Shares;
+
+pub struct TenantSemaphore {
     total: usize,
     holders: Mutex<Vec<Weak<Holder>>>,
 }
@@ -31,9 +34,9 @@ pub enum Exhausted {
     Key,
 }
 
-impl Shares {
-    pub fn new(total: usize) -> Shares {
-        Shares {
+impl TenantSemaphore {
+    pub fn new(total: usize) -> TenantSemaphore {
+        TenantSemaphore {
             total,
             holders: Mutex::default(),
         }
@@ -47,6 +50,7 @@ impl Shares {
             .iter()
             .filter_map(Weak::upgrade)
             .filter(|holder| holder.tenant == tenant);
+        // Holding twice what is still available is two thirds of the sum, and holding as much is half.
         if available == 0 {
             Err(Exhausted::Node)
         } else if own.clone().count() >= 2 * available {
@@ -70,7 +74,7 @@ mod tests {
 
     #[test]
     fn keys_and_tenants_leave_room_for_others() {
-        let shares = Shares::new(12);
+        let shares = TenantSemaphore::new(12);
         let take_all =
             |tenant, key| std::iter::from_fn(|| shares.take(tenant, key).ok()).collect::<Vec<_>>();
         let first = take_all("opera", "a");

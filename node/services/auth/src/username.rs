@@ -3,6 +3,9 @@
 
 use sha2::{Digest as _, Sha256};
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{strip_own_suffix as shown, without_suffix as bare};
+
 /// Separates a username from its suffix. Usernames cannot contain it.
 pub const SEPARATOR: char = '~';
 
@@ -12,7 +15,7 @@ pub fn with_suffix(name: &str, organiser: &str) -> String {
 }
 
 /// Strips the suffix of the caller's own organiser from a text that ends in a key ID.
-pub fn shown<'a>(text: &'a str, organiser: Option<&str>) -> &'a str {
+pub fn strip_own_suffix<'a>(text: &'a str, organiser: Option<&str>) -> &'a str {
     let organiser = organiser.filter(|_| text.contains(SEPARATOR));
     organiser
         .and_then(|own| text.strip_suffix(&with_suffix("", own)))
@@ -20,7 +23,7 @@ pub fn shown<'a>(text: &'a str, organiser: Option<&str>) -> &'a str {
 }
 
 /// Returns the username in a key ID.
-pub fn bare(key_id: &str) -> &str {
+pub fn without_suffix(key_id: &str) -> &str {
     key_id
         .split_once(SEPARATOR)
         .map_or(key_id, |(name, _)| name)

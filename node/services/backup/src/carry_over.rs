@@ -1,9 +1,15 @@
-//! Turns a [`Cut`], the states at the restore point and at the end of the backup, into a restored cluster's first
+//! Turns a [`RestoreState`], the states at the restore point and at the end of the backup, into a restored cluster's first
 //! state.
 //!
 //! `Map::rewind` and `rewind` declare which later changes are kept. This module applies them, and erases again the
 //! *envelopes* (encrypted personal data) that were erased later. Revisions and feed positions that clients have already
 //! seen must not be reused with another meaning, so both jump ahead.
+//!
+//! In this file, `last` and `later` are states at the end of the backup. A sale's *home* is the Raft group that owns
+//! it. The *gap* lists what was acknowledged after the restore point, and a *recording* lets `orders reinstate` reapply
+//! it. A *hole* is a missing part of a log: the entries after it cannot be replayed, so only `cut.facts` are read from
+//! them.
+//! *Adopted* events are restored with their last settings instead of those at the restore point.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -18,7 +24,7 @@ use domain::ids::{ChannelId, HoldId, IdempotencyKey, PartnerId};
 use domain::order::OrderState;
 use domain::outcome::Outcome;
 use domain::rejection::Phase;
-use domain::vault::{AT_ONCE_MAX, Origin};
+use domain::vault::{ENVELOPES_PER_COMMAND_MAX, Origin};
 use domain::{Feature, Sale};
 use onsale_api::gap::{Line, Recorded};
 use onsale_auth::pass;
@@ -26,7 +32,7 @@ use onsale_auth::secret::random;
 use proto::log::v1 as log;
 use proto::log::v1::map_change::Change;
 
-use crate::cut::{Cut, unpack};
+use crate::cut::{RestoreState, unpack};
 use crate::{gap, later_orders, now_ms, rewind};
 
 /// Revisions continue this far beyond the backup's last, so that a watcher's old revision is refused as too old.
@@ -56,7 +62,7 @@ pub struct CarriedOver {
 }
 
 /// Rewrites the cut's map, groups and audit log so that a cluster can start from them.
-pub fn prepare(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
+pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
     let mut report = CarriedOver::default();
     let homes = homes(&cut.map, &cut.groups);
     let mut rewound = report.rewind_map(cut, &homes)?;
@@ -69,6 +75,7 @@ pub fn prepare(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
         }
     }
 
+    // Season tickets span several events, so find the unfinished ones before changing any event.
     let in_flight = later_orders::seasons_in_flight(&cut.groups)?;
     let awaited = if cut.groups == cut.later_groups {
         BTreeMap::new()
@@ -86,7 +93,7 @@ pub fn prepare(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
             retired: _,
             moved: _,
         } = state;
-        let level = cluster::level::read(log_level.as_ref())?;
+        let level = cluster::level::from_proto(log_level.as_ref())?;
         // The source group of an unfinished move still has the sale, and takes it back.
         arrivals.clear();
         // The new directory has never held erased data.
@@ -95,9 +102,11 @@ pub fn prepare(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
             let event = stored.sale_id;
             let is_home = homes.get(&event) == Some(group);
             let mut sale = unpack(stored)?;
+            // `changed` is the last state if it differs. `last` is `None` only if the event was deleted.
             let changed = later.get(&event).filter(|last| **last != stored);
             let mut changed = changed.map(|last| unpack(last)).transpose()?;
             let last = changed.as_ref().or(later.get(&event).map(|_| &sale));
+            // Repeat the later erasures of personal data.
             let mut erased = erased_envelopes(&sale, last);
             let after_hole = cut.facts.erased.get(&event).into_iter().flatten();
             erased.extend(after_hole.filter(|number| sale.vault().get(**number).is_some()));
@@ -105,7 +114,7 @@ pub fn prepare(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
             if is_home {
                 report.orders.insert(event, sale.counts().orders);
                 report.erased += erased.len();
-                report.sealed += u64::from(sale.vault().held()) - erased.len() as u64;
+                report.sealed += u64::from(sale.vault().live_count()) - erased.len() as u64;
             }
             erase(&mut sale, erased);
             opened.extend((sale.phase() != Phase::Announced).then_some(event));
@@ -115,6 +124,7 @@ pub fn prepare(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
             let undone = rewound.events.entry(event).or_default();
             let mut state =
                 carry_forward(&sale, changed.as_ref(), &paid_later.unwrap_or_default())?;
+            // Apply the later changes that a restore keeps, and record the later orders for reinstatement.
             if is_home && let Some(last) = &mut changed {
                 let numbers = cut.facts.erased.get(&event);
                 erase(last, numbers.cloned().unwrap_or_default());
@@ -126,14 +136,15 @@ pub fn prepare(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
                 }
                 let lines = gap::between(event, Some(&sale), last, &cut.facts);
                 let last = last.export();
-                rewind::event(&mut state, &last, undone);
+                rewind::compare_event(&mut state, &last, undone);
                 report.add_later(event, &mut state, last, lines, &in_flight, &awaited)?;
             }
+            // Report the lost changes, and stop sales that are unsafe until the operator has acted.
             if is_home {
                 let incomplete = &cut.facts.incomplete;
                 let is_incomplete = incomplete.contains(&ROOT_GROUP) || incomplete.contains(group);
-                undone.pause("any that are missing from the backup", is_incomplete);
-                undone.pause("deletion", !later.contains_key(&event));
+                undone.list_and_pause("any that are missing from the backup", is_incomplete);
+                undone.list_and_pause("deletion", !later.contains_key(&event));
                 let notes = &mut report.notes;
                 if let Some(entry) = cut.map.sales.get(&event)
                     && (undone.needs_pause || !undone.changes.is_empty())
@@ -170,6 +181,7 @@ pub fn prepare(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
                      before you cancel it again or resume it"
                 ));
             }
+            // Store the new state in the group's snapshot.
             let encoded = snapshot::write(&state, level);
             let log::SaleSnapshot {
                 contents,
@@ -196,14 +208,15 @@ pub fn prepare(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
 
     reconcile(cut, &homes, &opened, &mut report.notes)?;
     report.notes.extend(rewound.notes);
-    rewind::audit_log(&mut cut.audit, &cut.later_audit, &mut report.notes)?;
+    rewind::rewind_audit_log(&mut cut.audit, &cut.later_audit, &mut report.notes)?;
     Ok(report)
 }
 
 impl CarriedOver {
+    /// Rewinds the cluster map, reports the later changes to keys, and replaces the key that signs passes and tokens.
     fn rewind_map(
         &mut self,
-        cut: &mut Cut,
+        cut: &mut RestoreState,
         homes: &BTreeMap<u64, GroupId>,
     ) -> anyhow::Result<RewindReport> {
         apply_after_hole(cut);
@@ -284,7 +297,7 @@ fn homes(map: &Map, groups: &BTreeMap<GroupId, log::GroupSnapshot>) -> BTreeMap<
 /// Returns the sale's envelopes that its last state no longer has. If the sale was deleted, that is all of them.
 fn erased_envelopes(sale: &Sale, last: Option<&Sale>) -> BTreeSet<u32> {
     let has = |sale: &Sale, number: u32| sale.vault().get(number).is_some();
-    let present = (0..sale.vault().taken()).filter(|number| has(sale, *number));
+    let present = (0..sale.vault().total_stored()).filter(|number| has(sale, *number));
     present
         .filter(|number| {
             !last.is_some_and(|last| has(last, *number) || was_renumbered(sale, last, *number))
@@ -310,9 +323,10 @@ fn was_renumbered(sale: &Sale, last: &Sale, number: u32) -> bool {
 }
 
 fn erase(sale: &mut Sale, numbers: BTreeSet<u32>) {
-    for numbers in Vec::from_iter(numbers).chunks(AT_ONCE_MAX) {
+    for numbers in Vec::from_iter(numbers).chunks(ENVELOPES_PER_COMMAND_MAX) {
         let numbers = numbers.to_vec();
         let command = Service::EraseEnvelopes { numbers };
+        // Partner 0 is the operator.
         apply(sale, PartnerId(0), command.into());
     }
 }
@@ -361,6 +375,8 @@ fn carry_forward(
         state.feed.trials = new_feed_epoch()?;
     }
     state.gate.secret = state.gate.secret.or(newest.ticket_secret());
+    // Keep later reissues, so that replaced ticket codes stay invalid. After a reset of test data, the order numbers
+    // refer to other orders.
     if let Some(last) = last.filter(|last| last.reset_count() == sale.reset_count()) {
         let reissued = Arc::unwrap_or_clone(last.image().state().gate.reissued).into_iter();
         let reissued = reissued.filter(|it| (it.ticket.order as usize) < state.orders.len());
@@ -382,7 +398,7 @@ fn new_feed_epoch() -> anyhow::Result<u32> {
 
 /// Makes the map and the groups agree if the restore point falls within the creation or deletion of an event.
 fn reconcile(
-    cut: &mut Cut,
+    cut: &mut RestoreState,
     homes: &BTreeMap<u64, GroupId>,
     opened: &BTreeSet<u64>,
     notes: &mut Vec<String>,
@@ -397,6 +413,7 @@ fn reconcile(
     }
     cut.groups
         .retain(|group, _| cut.map.groups.contains_key(group));
+    // An event that is in the map but in no group becomes unfinished (`Reserved`), and loses its group assignment.
     for (event, entry) in &mut cut.map.sales {
         if !homes.contains_key(event) {
             entry.state = SaleState::Reserved;
@@ -406,6 +423,7 @@ fn reconcile(
             ));
         }
     }
+    // An event that is in a group but not in the map is added under a placeholder name.
     for (event, group) in homes {
         if cut.map.sales.contains_key(event) {
             continue;
@@ -440,10 +458,11 @@ fn reconcile(
 
 /// Updates the last map with the revoked keys, unpublished events and reduced feature flags that follow a hole in the
 /// log.
-fn apply_after_hole(cut: &mut Cut) {
+fn apply_after_hole(cut: &mut RestoreState) {
     let (map, facts) = (&mut cut.later_map, &cut.facts);
     map.keys.retain(|id, _| !facts.revoked.contains(id));
     facts.drafts.iter().for_each(|event| map.unpublish(*event));
+    // The map calls a flag a release. `buckets` is its share of buyers, and `returned` the reason for its rollback.
     for put in &facts.flags {
         if put.is_removed {
             map.releases.remove(&put.name);

@@ -109,7 +109,7 @@ impl Claim {
     }
 
     /// Rewrites the claim if the store has lost it.
-    pub fn put_back(&self, store: &Store) -> anyhow::Result<()> {
+    pub fn rewrite_if_missing(&self, store: &Store) -> anyhow::Result<()> {
         store.put_if_absent(CLUSTER, self.0.clone())
     }
 

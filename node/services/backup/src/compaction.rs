@@ -30,6 +30,8 @@ pub fn runs(history: &History) -> Vec<Vec<(Chunk, u64)>> {
     chunks.truncate(chunks.len().saturating_sub(RECENT_CHUNKS));
     let (mut runs, mut run, mut run_bytes) = (Vec::new(), Vec::<(Chunk, u64)>::new(), 0);
     for (chunk, bytes) in chunks {
+        // A chunk extends the run if no entry is missing in between, both chunks are small, the run stays within its
+        // limits, and no snapshot (`base`) falls inside them.
         let continues = run.last().is_some_and(|(last, last_bytes)| {
             let mut bases = history.bases.iter();
             chunk.first <= last.last + 1

@@ -3,6 +3,10 @@
 //! Each leader ships its own group, so the backup may have an effect in one log and lack its cause in another. Running
 //! nodes never see such a state, so it is resolved here for the operations that span groups: moves, exchanges, imports
 //! and season tickets.
+//!
+//! An event's moves between groups are numbered. `came_by` is the move that brought a copy to its group, and
+//! `fenced_by` the move that *fenced* it, which stops it from accepting commands. The map's `stays` are the events'
+//! group assignments. A [`RestoreState`] holds the states at the restore point and at the end of the backup.
 
 mod events;
 mod exchanges;
@@ -20,7 +24,7 @@ use self::events::{Events, Groups};
 use self::exchanges::Exchanges;
 use self::imports::Imports;
 use crate::Backup;
-use crate::cut::Cut;
+use crate::cut::RestoreState;
 
 /// Steps from this long before the end of the shortest log are examined too, because clocks differ.
 const TAIL_MS: u64 = 60_000;
@@ -29,7 +33,7 @@ const IMPORT_MARGIN_MS: u64 = 1_000;
 
 /// Settles the last states of all groups, before `carry_over::prepare`. The shortest log ends at `complete_ms`. Returns
 /// notes for the operator.
-pub fn sales(
+pub fn settle_sales(
     backup: &Backup,
     complete_ms: u64,
     groups: &mut Groups,
@@ -43,6 +47,7 @@ pub fn sales(
         exchanges.add_finish(event, command);
         imports.add_step(event, command, at_ms + IMPORT_MARGIN_MS > complete_ms);
     })?;
+    // An exchange may have begun before the tail, so search the whole log for its terms.
     if exchanges.lacks_terms() {
         tail::read(backup, 0, |event, _, command| {
             exchanges.add_terms(event, command)
@@ -61,7 +66,7 @@ pub fn sales(
 /// Ends the exchanges and imports that are in progress at a restore point. The running cluster would decide them at a
 /// later time, and in a race with `orders reinstate`. Runs after `carry_over::prepare`, whose recordings need the
 /// unchanged state.
-pub fn point(cut: &mut Cut) -> anyhow::Result<Vec<String>> {
+pub fn settle_restore_point(cut: &mut RestoreState) -> anyhow::Result<Vec<String>> {
     let (mut events, mut later) = (Events::new(&cut.groups), Events::new(&cut.later_groups));
     let (mut exchanges, imports) = scan(&events)?;
     exchanges.adopt_decisions(&mut later)?;
@@ -106,7 +111,7 @@ fn keep_newest_copies(groups: &mut BTreeMap<GroupId, log::GroupSnapshot>) {
 
 /// Makes the map name the group that has each event, and ends all moves. A leader lifts any remaining fence. Runs after
 /// `carry_over::prepare`.
-pub fn map(cut: &mut Cut) {
+pub fn settle_map(cut: &mut RestoreState) {
     for (group, state) in &cut.groups {
         for event in state.sales.iter().map(|sale| sale.sale_id) {
             let Some(entry) = cut.map.sales.get_mut(&event) else {
@@ -126,13 +131,13 @@ pub fn map(cut: &mut Cut) {
             if entry.state == SaleState::Reserved {
                 entry.state = SaleState::Opened;
             }
-            let stay = Assignment {
+            let assignment = Assignment {
                 group: *group,
                 came_by: moved.came_by,
                 moves,
                 ..Assignment::default()
             };
-            cut.map.stays.insert(event, stay);
+            cut.map.stays.insert(event, assignment);
         }
     }
 }

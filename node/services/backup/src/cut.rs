@@ -1,8 +1,11 @@
-//! Replays a backup into a [`Cut`]: the cluster's state at the restore point, and its `later_*` state at the end of the
+//! Replays a backup into a [`RestoreState`]: the cluster's state at the restore point, and its `later_*` state at the end of the
 //! backup.
 //!
 //! Each log is cut before its first entry with a later timestamp. A cause in one group is committed before its effect
 //! in another is timestamped, so the cut has no effect without its cause, provided that the clocks agree.
+//!
+//! A *start* is a position from which a group can be replayed: a snapshot, or the beginning of its log. Its `span` is
+//! the range of restore points that such a replay reaches.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -28,7 +31,7 @@ use crate::read_ahead::ReadAhead;
 use crate::{Backup, format_time};
 
 #[derive(Default)]
-pub struct Cut {
+pub struct RestoreState {
     pub map: Map,
     pub audit: RootAuditLog,
     pub groups: BTreeMap<GroupId, log::GroupSnapshot>,
@@ -60,10 +63,12 @@ pub struct LogFacts {
     /// The groups whose last changes are unknown, because an object is missing.
     pub incomplete: BTreeSet<GroupId>,
     /// The events whose last time is beyond `horizon_ms`.
-    pub ahead: BTreeSet<u64>,
+    pub future_dated: BTreeSet<u64>,
     /// The events in which retention erased something after the restore point.
     pub expired: BTreeSet<u64>,
-    /// The times that the log skipped when a provisional time was confirmed, by the log time at which that began.
+    /// The ranges of real time that the log's clock jumped over. While the cluster's time is unconfirmed, that clock is
+    /// *provisional* and runs behind; confirming the time makes it jump. The key is the log time at which it became
+    /// provisional.
     skipped: BTreeMap<u64, Range<u64>>,
 }
 
@@ -72,10 +77,10 @@ pub fn horizon_ms() -> u64 {
     crate::now_ms() + 300_000
 }
 
-impl Cut {
+impl RestoreState {
     /// Replays all groups. The backup must cover `at_ms`.
-    pub async fn at(backup: &Backup, at_ms: u64) -> anyhow::Result<Cut> {
-        let mut cut = Cut::default();
+    pub async fn at(backup: &Backup, at_ms: u64) -> anyhow::Result<RestoreState> {
+        let mut cut = RestoreState::default();
         for group in backup.groups() {
             cut.replay_group(backup, group, at_ms).await?;
             cut.facts.read_unreachable(backup, group)?;
@@ -84,8 +89,8 @@ impl Cut {
     }
 
     /// Replays every group to the end of its log. The logs end at different times: see `converge`.
-    pub async fn latest(backup: &Backup) -> anyhow::Result<Cut> {
-        let mut cut = Cut::default();
+    pub async fn latest(backup: &Backup) -> anyhow::Result<RestoreState> {
+        let mut cut = RestoreState::default();
         for group in backup.groups() {
             let start = backup.history(group)?.starts().pop();
             let start =
@@ -93,7 +98,7 @@ impl Cut {
             let mut playback = Playback::begin(backup, group, &start).await?;
             playback.play(|_, _| false, |_| ()).await?;
             cut.digests += playback.digests;
-            cut.facts.check_clocks(&playback).await?;
+            cut.facts.record_future_clocks(&playback).await?;
             if group == ROOT_GROUP {
                 (cut.map, cut.audit) = playback.root.state();
             } else {
@@ -119,7 +124,7 @@ impl Cut {
         if missing.is_empty() || !backup.spans().iter().any(|span| span.contains(complete_ms)) {
             return Ok(());
         }
-        for (group, mut state) in Cut::at(backup, complete_ms).await?.groups {
+        for (group, mut state) in RestoreState::at(backup, complete_ms).await?.groups {
             state.sales.retain(|sale| missing.contains(&sale.sale_id));
             let later = self.later_groups.entry(group).or_default();
             later.sales.extend(state.sales);
@@ -129,6 +134,7 @@ impl Cut {
         Ok(())
     }
 
+    /// Replays one group to `at_ms` and then to the end of its log, and stores both states.
     async fn replay_group(
         &mut self,
         backup: &Backup,
@@ -156,8 +162,11 @@ impl Cut {
             self.groups.insert(group, playback.sales().await?);
         }
 
+        // Continue to the end of the backup. The counts of expired personal data, before and after, show in which
+        // events retention erased something meanwhile.
         let expired = |sale: &Sale| sale.vault().header().expired;
         let before = BTreeSet::from_iter(playback.read(None, expired).await?);
+        // Jump to the newest snapshot, and only scan the entries in between for facts.
         if let Some(newest) = starts.last().filter(|newest| *newest != start) {
             self.digests += playback.digests;
             let skipped = playback.index + 1..newest.first();
@@ -171,7 +180,7 @@ impl Cut {
             .play(|_, _| false, |entry| facts.observe(entry))
             .await?;
         self.digests += playback.digests;
-        facts.check_clocks(&playback).await?;
+        facts.record_future_clocks(&playback).await?;
         for (event, count) in playback.read(None, expired).await? {
             if count > 0 && !before.contains(&(event, count)) {
                 facts.expired.insert(event);
@@ -189,21 +198,24 @@ impl Cut {
 }
 
 impl LogFacts {
-    /// Returns what the log's clock showed at a time that it skipped.
+    /// Converts a real time that the log's clock jumped over into the provisional time that the clock showed then.
     pub fn provisional_ms(&self, at_ms: u64) -> Option<u64> {
         let mut gaps = self.skipped.iter();
         let (since_ms, gap) =
             gaps.find(|(_, gap)| gap.contains(&at_ms) && gap.end <= horizon_ms())?;
+        // The clock was behind by the length of the jump.
         Some(gap.start.saturating_sub(gap.end - at_ms).max(*since_ms))
     }
 
-    async fn check_clocks(&mut self, playback: &Playback) -> anyhow::Result<()> {
+    async fn record_future_clocks(&mut self, playback: &Playback) -> anyhow::Result<()> {
         for (event, at_ms) in playback.read(None, Sale::now_ms).await? {
-            self.ahead.extend((at_ms > horizon_ms()).then_some(event));
+            self.future_dated
+                .extend((at_ms > horizon_ms()).then_some(event));
         }
         Ok(())
     }
 
+    /// Collects the clock jumps and the holds' purchase options (`wishes`) from a log entry.
     fn observe(&mut self, entry: &Committed) {
         if entry.group == ROOT_GROUP {
             return;
@@ -223,7 +235,8 @@ impl LogFacts {
                     self.skipped.insert(since_ms, part.at_ms..to_ms);
                 }
             }
-            // Only records from after the first release can have purchase options.
+            // A record with purchase options declares a minimum log level (`says_from`), so the others need not be
+            // decoded.
             if record::split(bytes).is_some_and(|(header, _)| header.says_from > 0)
                 && let Ok(request) = record::decode(bytes, &mut scratch)
                 && let Command::PlaceHold(hold) = request.command
@@ -256,7 +269,8 @@ impl LogFacts {
     /// Reads the erasures, revocations, drafts and feature flags in chunks that no replay reaches.
     fn read_unreachable(&mut self, backup: &Backup, group: GroupId) -> anyhow::Result<()> {
         let history = backup.history(group)?;
-        self.incomplete.extend(history.hole(group).map(|_| group));
+        self.incomplete
+            .extend(history.describe_hole(group).map(|_| group));
         let end = history.starts().last().map_or(0, |start| start.end);
         let mut scratch = Scratch::default();
         each_entry(backup, group, end..u64::MAX, |entry| {
@@ -338,7 +352,7 @@ pub fn unpack(stored: &log::SaleSnapshot) -> anyhow::Result<Sale> {
             changes.clear();
             let apply = || match record::principal(bytes) {
                 [] => sale.apply(entry.at_ms, &request, &mut changes),
-                principal => sale.apply_by(entry.at_ms, &request, principal, &mut changes),
+                principal => sale.apply_audited(entry.at_ms, &request, principal, &mut changes),
             };
             // A command that panicked in the cluster fails here in the same way, with the same effect on the state.
             let _ = std::panic::catch_unwind(std::panic::AssertUnwindSafe(apply));

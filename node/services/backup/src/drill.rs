@@ -18,7 +18,7 @@ use onsale_auth::secret::random;
 use prometheus::Registry;
 use proto::log::v1::BackupDrill;
 
-use crate::encrypted::Encrypted;
+use crate::encrypted::EncryptedSamples;
 use crate::playback::{block_on, idle_sales};
 use crate::restore::{Options, Restored, restore_in_detail};
 use crate::verify::verify;
@@ -41,7 +41,7 @@ pub fn drill_with(
     open: impl FnOnce() -> anyhow::Result<Backup>,
     scratch: &Path,
     max_loss_s: u64,
-    test_key: impl FnOnce(&Encrypted) -> anyhow::Result<()>,
+    test_key: impl FnOnce(&EncryptedSamples) -> anyhow::Result<()>,
 ) -> anyhow::Result<()> {
     let (start, at_ms) = (Instant::now(), now_ms());
     let backup = open()?;
@@ -123,6 +123,7 @@ async fn start_and_check(dir: &Path, restored: &Restored) -> anyhow::Result<()> 
             );
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
+        // The restore's report (`mended`) has the expected number of orders for each event.
         for (event, orders) in &restored.mended.orders {
             let sale = sales.get(SaleId(*event));
             // The restore point fell within a move, so the sale is fenced. Only a real node would lift the fence.

@@ -11,27 +11,30 @@ use proto::log::v1::GroupSnapshot;
 use crate::cut::unpack;
 
 #[derive(Default)]
-pub struct Encrypted {
+pub struct EncryptedSamples {
     /// The cluster map, which has the keyring and the stored secrets.
     pub map: Map,
     /// One encrypted personal data entry for each pair of event ID and master key ID.
     pub samples: BTreeMap<(u64, u64), Arc<Envelope>>,
 }
 
-impl Encrypted {
+impl EncryptedSamples {
     pub(crate) fn sample(
         map: &Map,
         groups: &BTreeMap<GroupId, GroupSnapshot>,
-    ) -> anyhow::Result<Encrypted> {
+    ) -> anyhow::Result<EncryptedSamples> {
         let mut samples = BTreeMap::new();
         for stored in groups.values().flat_map(|group| &group.sales) {
             let sale = unpack(stored)?;
-            for entry in (0..sale.vault().taken()).filter_map(|number| sale.vault().get(number)) {
+            // `total_stored` is the number of entries ever stored. Erased ones are skipped.
+            for entry in
+                (0..sale.vault().total_stored()).filter_map(|number| sale.vault().get(number))
+            {
                 let key = (stored.sale_id, entry.envelope.key_id());
                 samples.insert(key, Arc::clone(&entry.envelope));
             }
         }
-        Ok(Encrypted {
+        Ok(EncryptedSamples {
             map: map.clone(),
             samples,
         })

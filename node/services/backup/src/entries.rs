@@ -20,6 +20,7 @@ pub struct Entries {
     chunks: ReadAhead,
     /// Digests of indexes that are not reached yet.
     digests: BTreeMap<u64, u64>,
+    /// `first..end` are the indexes to read, and `next` is the first that has not been read yet.
     first: u64,
     next: u64,
     end: u64,
@@ -80,6 +81,7 @@ impl Entries {
                 );
             }
         };
+        // Chunks may overlap. Where they do, they must contain the same entries.
         self.recent.retain(|entry| entry.index >= name.first);
         let is_repeated = |entry: &&BackupEntry| {
             (self.first..next).contains(&entry.index) && entry.index <= name.last
@@ -120,6 +122,8 @@ impl Entries {
         Ok(())
     }
 
+    /// Queues the digests of indexes below `before`. The earliest one that can be checked is that of the starting
+    /// state, at `first - 1`.
     fn emit_digests(&mut self, before: u64) {
         let later = self.digests.split_off(&before);
         let due = std::mem::replace(&mut self.digests, later).into_iter();

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::map::Map;
 use domain::Sale;
-use domain::after_sale::Source;
+use domain::after_sale::FundSource;
 use domain::hold::Hold;
 use domain::ids::OrderId;
 use domain::order::{Order, OrderState};
@@ -29,6 +29,7 @@ pub(crate) fn between(
 ) -> Vec<Line> {
     let mut lines = Vec::new();
     let mut confirmed = BTreeSet::new();
+    // Orders that were placed or changed after the restore point.
     for (number, order) in (1..).zip(last.orders()) {
         let before = base.and_then(|sale| sale.order(order.id));
         let is_paid = order.state == OrderState::Paid;
@@ -65,14 +66,15 @@ pub(crate) fn between(
             what: change,
         });
     }
+    // Tickets that were transferred to another person after the restore point. A transfer reissues the ticket's code.
     for reissue in last.image().state().gate.reissued.iter() {
-        let is_given = |sale: &Sale| {
+        let is_transferred = |sale: &Sale| {
             sale.ticket_record(reissue.ticket)
                 .is_some_and(|record| record.is_given)
         };
         let ticket = last.ticket(reissue.ticket).ok();
-        if is_given(last)
-            && !base.is_some_and(is_given)
+        if is_transferred(last)
+            && !base.is_some_and(is_transferred)
             && let Some(order) = ticket.and_then(|ticket| last.order(ticket.order))
         {
             let place = u32::from(reissue.ticket.place) + 1;
@@ -114,8 +116,10 @@ fn exchange_obstacle(base: Option<&Sale>, last: &Sale, id: OrderId) -> Option<&'
 
 /// Returns a reason if a plain hold and confirmation would not restore the order with its money in the right accounts.
 fn purchase_obstacle(sale: &Sale, id: OrderId) -> Option<&'static str> {
-    let is_plain = |source| [Source::Partner, Source::Payment { order: id }].contains(&source);
+    let is_plain =
+        |source| [FundSource::Partner, FundSource::Payment { order: id }].contains(&source);
     let funds = sale.funds(id);
+    // `case` is the order's after-sale record. A payment has a `deal` if it is for anything but a plain purchase.
     let (case, payment) = (sale.case(id), sale.payment(id));
     if funds.len() > 1
         || sale.season(id).is_some()
@@ -139,7 +143,10 @@ fn cancel_obstacle(sale: &Sale, id: OrderId) -> Option<&'static str> {
     if sale.season(id).is_some() {
         return Some("it is part of a season ticket");
     }
-    let is_partner_funded = sale.funds(id).iter().all(|it| it.source == Source::Partner);
+    let is_partner_funded = sale
+        .funds(id)
+        .iter()
+        .all(|it| it.source == FundSource::Partner);
     (sale.payment(id).is_some() || !is_partner_funded).then_some(
         "it may already have been refunded: check with the payment provider before you \
          cancel it",
@@ -153,7 +160,8 @@ fn order_change(kind: Acknowledged, sale: &Sale, order: &Order) -> Reinstate {
         let kinds = kinds.filter_map(|ticket| types.get(usize::from(ticket.kind)));
         let payment = sale.payment(order.id);
         let provider = payment.and_then(|payment| {
-            let elsewhere = payment.paying()?.elsewhere.as_deref();
+            // `elsewhere` is set if another provider than the payment's own collected the charge.
+            let elsewhere = payment.paying_charge()?.elsewhere.as_deref();
             Some(elsewhere.unwrap_or(&payment.provider).as_str().to_owned())
         });
         ReinstatedPrice {
@@ -213,8 +221,9 @@ fn hold_release(sale: &Sale, hold: &Hold) -> Reinstate {
     }
 }
 
+/// Lists one place for each ticket (its *head*), even if the ticket occupies several.
 fn seats(sale: &Sale, places: &SeatRuns) -> Vec<ReinstatedSeats> {
-    let heads = sale.heads(places);
+    let heads = sale.primary_places(places);
     let runs = heads.as_slice().iter().map(|run| ReinstatedSeats {
         section: run.section,
         first: run.first,
@@ -223,6 +232,7 @@ fn seats(sale: &Sale, places: &SeatRuns) -> Vec<ReinstatedSeats> {
     runs.collect()
 }
 
+/// Builds the gap file's contents, with the lines grouped by partner and sales channel.
 pub(crate) fn by_channel(
     lines: Vec<Line>,
     recordings: Vec<Recorded>,

@@ -1,12 +1,15 @@
 //! Derives from the names of a group's objects where a replay can start, how far it gets, and which restore points that
-//! covers. No object is read. `layout` explains chunks, bases, marks and heads.
+//! covers. No object is read.
+//!
+//! A *chunk* is a range of log entries, and a *base* is a snapshot. A *mark* states that everything acknowledged before
+//! a time is at or before a log index. A node's *head* is the object with its latest mark for each group.
 
 use std::collections::BTreeMap;
 
 use cluster::types::GroupId;
 use proto::log::v1::BackupMark;
 
-use crate::layout::{Base, Chunk, Damage, Mark, Object};
+use crate::layout::{BaseSnapshot, Chunk, Damage, Mark, Object};
 use crate::store::ObjectInfo;
 
 #[derive(Clone, Debug, Default)]
@@ -14,7 +17,7 @@ pub struct History {
     /// Sorted, each with its length in bytes. They may overlap.
     pub(crate) chunks: Vec<(Chunk, u64)>,
     /// Sorted.
-    pub(crate) bases: Vec<Base>,
+    pub(crate) bases: Vec<BaseSnapshot>,
     /// The marks that are stored as separate objects.
     pub(crate) marks: Vec<Mark>,
     /// The group's marks from the nodes' heads.
@@ -28,9 +31,9 @@ const CLOCK_SKEW_MAX_MS: u64 = 60_000;
 
 /// A position at which a replay can start, and how far the log continues from there without a hole.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Start {
+pub struct ReplayStart {
     /// The snapshot to load, or `None` for the beginning of the log.
-    pub(crate) base: Option<Base>,
+    pub(crate) base: Option<BaseSnapshot>,
     /// The first index that is missing.
     pub end: u64,
     /// The restore points that are reachable from here, if any.
@@ -56,7 +59,7 @@ impl Span {
     }
 }
 
-impl Start {
+impl ReplayStart {
     /// Returns the index of the first entry that a replay needs.
     pub fn first(&self) -> u64 {
         self.base.map_or(0, |base| base.index + 1)
@@ -123,7 +126,7 @@ impl History {
     }
 
     /// Returns the positions at which a replay can start, oldest first.
-    pub fn starts(&self) -> Vec<Start> {
+    pub fn starts(&self) -> Vec<ReplayStart> {
         // Runs of entries without a hole: the first index, and the first that is missing.
         let mut runs = BTreeMap::<u64, u64>::new();
         for (chunk, _) in &self.chunks {
@@ -134,6 +137,7 @@ impl History {
                 _ => drop(runs.insert(chunk.first, chunk.last + 1)),
             }
         }
+        // A replay starts at index 0 or after a snapshot, and reaches the end of the run that it starts in.
         let mut cache = BTreeMap::new();
         let beginning = runs.contains_key(&0).then_some(None);
         let bases = self.bases.iter().copied().map(Some);
@@ -142,8 +146,9 @@ impl History {
             let run = runs.range(..=first).next_back();
             let end = run.map_or(first, |(_, end)| first.max(*end));
             let until_ms = *cache.entry(end).or_insert_with(|| self.as_of_ms(end));
+            // An `until_ms` of 0 means that no mark dates these entries.
             let span = (until_ms >= from_ms.max(1)).then_some(Span { from_ms, until_ms });
-            Start { base, end, span }
+            ReplayStart { base, end, span }
         });
         starts.collect()
     }
@@ -167,7 +172,7 @@ impl History {
         let bases = self.bases.iter().map(|base| base.index);
         let damaged = self.damaged.iter().map(|(object, _)| match object {
             Object::Chunk(chunk) => chunk.last,
-            Object::Base(Base { index, .. }) | Object::Mark(Mark { index, .. }) => *index,
+            Object::Base(BaseSnapshot { index, .. }) | Object::Mark(Mark { index, .. }) => *index,
         });
         let marks = self.all_marks().map(|mark| mark.index);
         let indexes = marks.chain(bases).chain(damaged);
@@ -181,7 +186,7 @@ impl History {
     }
 
     /// Describes the hole that prevents restoring the latest state, if there is one.
-    pub(crate) fn hole(&self, group: GroupId) -> Option<String> {
+    pub(crate) fn describe_hole(&self, group: GroupId) -> Option<String> {
         let first = self.first_missing()?;
         let damage = self.damaged.last();
         let cause = damage.map_or(String::new(), |(_, damage)| format!(" ({damage})"));

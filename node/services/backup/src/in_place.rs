@@ -73,6 +73,7 @@ pub async fn promote_returning_nodes(cluster: Cluster, data_dir: PathBuf) {
         tokio::time::sleep(Duration::from_millis(500)).await;
         for node in pending.clone() {
             let state = cluster.map().nodes.get(&node).map(|it| it.state);
+            // Retry later if the node has not joined yet, or cannot be promoted yet.
             if !cluster.ready()
                 || state.is_none()
                 || (state == Some(NodeState::Learner) && cluster.promote(node).await.is_err())

@@ -1,5 +1,7 @@
 //! Measures the backup's lag by comparing the store with the committed indexes. Every node does this for every group,
 //! so the result does not depend on the configuration of a group's leader. It uses no wall clock.
+//!
+//! A *mark* says up to which log index a group is backed up. Each node stores its latest marks in its *head* object.
 
 use std::collections::BTreeMap;
 use std::time::Instant;

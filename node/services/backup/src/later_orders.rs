@@ -1,33 +1,38 @@
 //! Prepares a point-in-time restore so that the orders placed after the restore point can be reinstated under their
 //! original numbers. `reapply` does that from the [`Recording`] that is made here.
+//!
+//! An order's number is its position in the event's list of orders, and its ticket codes depend on it. A [`RestoreState`] has
+//! the cluster's state at the restore point and, in its `later_*` fields, at the end of the backup. The *log level* is
+//! the version of the replicated log's format and rules.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use actors::codec::snapshot;
 use cluster::types::GroupId;
 use domain::after_sale::{AfterSaleHeader, AfterSaleState, Deal};
-use domain::season::PURCHASE;
+use domain::season::PURCHASE_ROUND;
 use domain::state::SaleState;
 use domain::vault::VaultState;
 use domain::{Feature, Sale};
 use proto::log::v1 as log;
 
-use crate::cut::{Cut, unpack};
+use crate::cut::{RestoreState, unpack};
 use crate::reapply::{Choices, Recording, placeholder, rebuild_planes};
 
 /// Raises all events to the backup's last log level, which their later orders need.
-pub fn keep_log_level(cut: &mut Cut) -> anyhow::Result<()> {
+pub fn keep_log_level(cut: &mut RestoreState) -> anyhow::Result<()> {
     let level = cut.later_map.log_level();
     for group in cut.groups.values_mut().chain(cut.later_groups.values_mut()) {
-        if cluster::level::read(group.log_level.as_ref())? >= level {
+        if cluster::level::from_proto(group.log_level.as_ref())? >= level {
             continue;
         }
-        group.log_level = cluster::level::write(level);
+        group.log_level = cluster::level::to_proto(level);
         for stored in &mut group.sales {
             let mut sale = unpack(stored)?;
             sale.raise_level(level);
             let encoded = snapshot::write(&sale.export(), level);
             (stored.contents, stored.chapters) = (encoded.contents, encoded.chapters);
+            // `unpack` has applied a frozen sale's journal, which must not be applied twice.
             stored.frozen.iter_mut().for_each(|it| it.journal.clear());
         }
     }
@@ -35,7 +40,7 @@ pub fn keep_log_level(cut: &mut Cut) -> anyhow::Result<()> {
 }
 
 /// Adds the events that were created later and have orders: with their last settings, without orders, and not on sale.
-pub fn add_later_events(cut: &mut Cut, notes: &mut Vec<String>) -> anyhow::Result<()> {
+pub fn add_later_events(cut: &mut RestoreState, notes: &mut Vec<String>) -> anyhow::Result<()> {
     let existing = cut.groups.values().flat_map(|state| &state.sales);
     let mut existing: BTreeSet<u64> = existing.map(|sale| sale.sale_id).collect();
     for (group, later) in &cut.later_groups {
@@ -52,7 +57,7 @@ pub fn add_later_events(cut: &mut Cut, notes: &mut Vec<String>) -> anyhow::Resul
             let Some(state) = state.filter(|_| !last.orders.is_empty()) else {
                 continue;
             };
-            let level = cluster::level::read(state.log_level.as_ref())?;
+            let level = cluster::level::from_proto(state.log_level.as_ref())?;
             if level < last.level || !cut.map.groups.contains_key(&group) {
                 continue;
             }
@@ -72,14 +77,15 @@ pub fn add_later_events(cut: &mut Cut, notes: &mut Vec<String>) -> anyhow::Resul
 
 /// Resets the events that left test mode later to their last settings, without orders. Their test tickets would
 /// otherwise be valid instead of the real ones.
-pub fn keep_events_live(cut: &mut Cut, notes: &mut Vec<String>) -> anyhow::Result<()> {
+pub fn keep_events_live(cut: &mut RestoreState, notes: &mut Vec<String>) -> anyhow::Result<()> {
     for group in cut.groups.values_mut() {
-        let level = cluster::level::read(group.log_level.as_ref())?;
+        let level = cluster::level::from_proto(group.log_level.as_ref())?;
         for stored in &mut group.sales {
             let event = stored.sale_id;
             let modes =
                 [&cut.map, &cut.later_map].map(|map| map.sales.get(&event).map(|it| it.test_mode));
             let mut later = cut.later_groups.values().flat_map(|group| &group.sales);
+            // Both the cluster map and the event itself must show test mode at the restore point, but not at the end.
             if modes == [Some(true), Some(false)]
                 && let Some(last) = later.find(|it| it.sale_id == event)
                 && let last = unpack(last)?.export()
@@ -88,6 +94,7 @@ pub fn keep_events_live(cut: &mut Cut, notes: &mut Vec<String>) -> anyhow::Resul
                 && let base = unpack(stored)?.export()
                 && base.rules.test_mode
             {
+                // The audit log (`trail`) stays as it was at the restore point.
                 let state = SaleState {
                     trail: base.trail,
                     ..settings_of(last)?
@@ -116,16 +123,19 @@ fn settings_of(last: SaleState) -> anyhow::Result<SaleState> {
         note: last.note,
         ..Sale::new(&last.venue, last.rules, last.hash_seed)?.export()
     };
+    // Without orders and holds, only the blocked seats remain in the seat bitmaps (`planes`).
     rebuild_planes(&mut state);
     state.feed.trials = last.feed.trials;
     state.prices.lists = last.prices.lists;
     state.prices.codes = last.prices.codes;
+    // Of the after-sale state (`office`), keep the newest policy, in force from order 0, and the notification
+    // destinations, with their delivery progress reset.
     state.office = last.office.map(
         |AfterSaleState {
              desk: mut header, ..
          }| {
             for position in &mut header.positions {
-                *position = domain::after_sale::Position {
+                *position = domain::after_sale::OutboxCursor {
                     destination: std::mem::take(&mut position.destination),
                     ..Default::default()
                 };
@@ -143,6 +153,7 @@ fn settings_of(last: SaleState) -> anyhow::Result<SaleState> {
             }
         },
     );
+    // Of the personal data store (`vault`), keep only the newest privacy terms.
     state.vault = last.vault.map(|mut last| {
         let mut vault = VaultState::default();
         let terms = last.ledger.terms.pop().map(|(_, terms)| (0, terms));
@@ -163,7 +174,7 @@ pub fn seasons_in_flight(
                 .seasons
                 .into_iter();
             let open =
-                seasons.filter(|(_, season)| season.round == PURCHASE && !season.is_at_rest());
+                seasons.filter(|(_, season)| season.round == PURCHASE_ROUND && !season.is_idle());
             orders.extend(open.map(|(order, _)| order.0));
         }
     }
@@ -179,7 +190,7 @@ pub fn awaited_seasons(
     for stored in groups.values().flat_map(|state| &state.sales) {
         let state = unpack(stored)?.export();
         for (order, season) in &state.seasons {
-            if season.round == PURCHASE && !season.is_at_rest() {
+            if season.round == PURCHASE_ROUND && !season.is_idle() {
                 for event in &season.others {
                     awaited.entry(event.0).or_default().insert(order.0);
                 }
@@ -187,6 +198,7 @@ pub fn awaited_seasons(
         }
         for payment in state.payments.iter().filter(|it| it.is_open) {
             if let Some(Deal::Season { parts }) = payment.deal.as_deref() {
+                // The first part belongs to this event, which takes the payment.
                 for (event, _) in parts.iter().skip(1) {
                     awaited.entry(event.0).or_default().insert(payment.order.0);
                 }
@@ -212,8 +224,11 @@ pub fn prepare_for_seasons(
     }
 }
 
-/// Records the changes after the restore point. Anything that became an order by itself would take a later order's
-/// number, so season tickets in flight are completed as recorded, and open payments are left to the recording.
+/// Records the changes after the restore point, if there are any and the log level supports reinstating them.
+///
+/// A purchase that completed by itself in the restored cluster would take a later order's number. To prevent that, the
+/// season tickets `in_flight` are completed now, as recorded, and open payments without a charge are removed from
+/// `state` until the recording is reinstated.
 pub fn record(
     state: &mut SaleState,
     last: SaleState,
@@ -247,7 +262,7 @@ fn merge_only(state: &mut SaleState, recording: &Recording, orders: &BTreeSet<u1
 }
 
 /// Adds a second sale group if there is only one, because a recording is installed by moving the event.
-pub fn ensure_two_groups(cut: &mut Cut) {
+pub fn ensure_two_groups(cut: &mut RestoreState) {
     if let [only] = Vec::from_iter(cut.map.groups.keys().copied())[..] {
         cut.map
             .groups

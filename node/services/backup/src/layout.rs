@@ -44,7 +44,7 @@ pub struct Chunk {
 
 /// A snapshot, from which a replay can begin.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Base {
+pub struct BaseSnapshot {
     pub index: u64,
     pub at_ms: u64,
 }
@@ -60,7 +60,7 @@ pub struct Mark {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Object {
     Chunk(Chunk),
-    Base(Base),
+    Base(BaseSnapshot),
     Mark(Mark),
 }
 
@@ -77,7 +77,7 @@ impl Object {
                 last,
                 as_of_ms,
             }) => format!("log-{first:020}-{last:020}-{as_of_ms}"),
-            Object::Base(Base { index, at_ms }) => format!("snapshot-{index:020}-{at_ms}"),
+            Object::Base(BaseSnapshot { index, at_ms }) => format!("snapshot-{index:020}-{at_ms}"),
             Object::Mark(Mark { index, as_of_ms }) => format!("mark-{index:020}-{as_of_ms}"),
         }
     }
@@ -94,7 +94,7 @@ impl Object {
                 last,
                 as_of_ms,
             }),
-            ("snapshot", &[index, at_ms]) => Object::Base(Base { index, at_ms }),
+            ("snapshot", &[index, at_ms]) => Object::Base(BaseSnapshot { index, at_ms }),
             ("mark", &[index, as_of_ms]) => Object::Mark(Mark { index, as_of_ms }),
             _ => return None,
         };

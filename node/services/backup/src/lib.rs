@@ -55,12 +55,12 @@ mod tests;
 pub mod verify;
 
 use cluster::components::WallClock as _;
-use cluster::production::SystemWall;
+use cluster::production::SystemWallClock;
 
 pub use self::config::BackupConfig;
 pub use self::directory::open_directory;
 pub use self::entries::{Entries, Item};
-pub use self::history::{History, Span, Start};
+pub use self::history::{History, ReplayStart, Span};
 pub use self::playback::{Leaderless, idle_sales};
 pub use self::reader::{Backup, Snapshot};
 pub use self::shipping::Shipping;
@@ -70,13 +70,16 @@ pub use self::target::ensure_complete;
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::ensure_complete as must_be_whole;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::ReplayStart as Start;
+
 pub fn now_ms() -> u64 {
-    SystemWall.now_ms()
+    SystemWallClock.now_ms()
 }
 
 /// Formats Unix milliseconds for display.
 fn format_time(unix_ms: u64) -> String {
-    onsale_api::timestamp::show(unix_ms.min(domain::sale::TIME_MAX_MS) as i64)
+    onsale_api::timestamp::format(unix_ms.min(domain::sale::TIME_MAX_MS) as i64)
 }
 
 /// Prints a command's result, ignoring a closed pipe.

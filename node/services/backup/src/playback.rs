@@ -14,20 +14,20 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use cluster::group::{BarrierFailure, Group, Leadership, ProposeReply};
 use cluster::machine::{Committed, Machine, Machines as _};
-use cluster::restore::LoneRoot;
+use cluster::restore::StandaloneRoot;
 use cluster::types::{GroupId, ROOT_GROUP, Term};
 use prometheus::Registry;
 use prost::Message as _;
 use proto::log::v1 as log;
 
-use crate::{Backup, Entries, Item, Start};
+use crate::{Backup, Entries, Item, ReplayStart};
 
 pub struct Playback {
     group: GroupId,
     machine: Arc<dyn Machine>,
     sales: Option<Arc<Sales>>,
     /// Holds the cluster map, if this is the root group.
-    pub root: LoneRoot,
+    pub root: StandaloneRoot,
     items: std::iter::Peekable<Entries>,
     /// The index of the last entry or snapshot that the machine was given.
     pub index: u64,
@@ -56,8 +56,12 @@ pub fn block_on<T>(work: impl Future<Output = anyhow::Result<T>>) -> anyhow::Res
 
 impl Playback {
     /// Loads the state at a start.
-    pub async fn begin(backup: &Backup, group: GroupId, start: &Start) -> anyhow::Result<Playback> {
-        let root = LoneRoot::default();
+    pub async fn begin(
+        backup: &Backup,
+        group: GroupId,
+        start: &ReplayStart,
+    ) -> anyhow::Result<Playback> {
+        let root = StandaloneRoot::default();
         let sales = if group == ROOT_GROUP {
             None
         } else {

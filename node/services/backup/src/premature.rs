@@ -3,6 +3,10 @@
 //! It restores *envelopes* (encrypted personal data) whose retention has not ended, and holds that are not yet due.
 //! Times in the future are set back to the present. The last states are corrected too, so that neither the restore nor
 //! `orders reinstate` repeats the mistake. Requested erasures are never undone.
+//!
+//! A [`RestoreState`] has two states of each event: at the restore point (`base`) and at the end of the backup (`last`). A time
+//! counts as in the future if it is after `horizon_ms`, the present plus the allowed clock skew. An event's *vault*
+//! stores its envelopes by number in `kept`, where an erased one leaves an empty slot.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,15 +20,15 @@ use domain::outcome::SeatRun;
 use domain::rejection::Phase;
 use domain::season::PINNED_MS;
 use domain::state::SaleState;
-use domain::vault::{AT_ONCE_MAX, Origin, VaultEntry};
+use domain::vault::{ENVELOPES_PER_COMMAND_MAX, Origin, VaultEntry};
 use domain::{Sale, SectionPlanes, Stage};
 use prost::Message as _;
 use proto::log::v1 as log;
 
-use crate::cut::{Cut, each_entry, horizon_ms, unpack};
+use crate::cut::{RestoreState, each_entry, horizon_ms, unpack};
 use crate::playback::Playback;
 use crate::reapply::rebuild_planes;
-use crate::{Backup, Start, format_time, now_ms};
+use crate::{Backup, ReplayStart, format_time, now_ms};
 
 /// The facts about one event that are collected from the log.
 #[derive(Default)]
@@ -49,7 +53,7 @@ struct Suspect {
 /// Corrects both states of a cut. Returns lines for the operator.
 pub async fn undo(
     backup: &Backup,
-    cut: &mut Cut,
+    cut: &mut RestoreState,
     at_ms: Option<u64>,
 ) -> anyhow::Result<Vec<String>> {
     let (now_ms, mut notes) = (now_ms(), Vec::new());
@@ -57,7 +61,8 @@ pub async fn undo(
     if backup.groups.values().all(|it| it.spans().is_empty()) {
         return Ok(notes);
     }
-    let events = cut.facts.ahead.iter().chain(&cut.facts.expired);
+    // Search the logs for what the affected events lost.
+    let events = cut.facts.future_dated.iter().chain(&cut.facts.expired);
     let mut events: BTreeMap<_, _> = events.map(|event| (*event, Evidence::default())).collect();
     for group in backup.groups() {
         if group != ROOT_GROUP && !events.is_empty() {
@@ -69,6 +74,7 @@ pub async fn undo(
             }
         }
     }
+    // Correct each event. `rewritten` collects the names of the audit logs whose times change.
     let mut rewritten = Vec::new();
     for (event, evidence) in &mut events {
         let [base, last] = [&cut.groups, &cut.later_groups].map(|groups| {
@@ -86,11 +92,13 @@ pub async fn undo(
         }
         let entry = cut.map.sales.get(event).or(cut.later_map.sales.get(event));
         let restored = base.as_ref().unwrap_or(&last);
-        let ends_ms = restored.ends_ms(entry.map_or(0, |it| it.starts_at_ms.max(0) as u64));
+        let ends_ms =
+            restored.retention_starts_ms(entry.map_or(0, |it| it.starts_at_ms.max(0) as u64));
+        // Restore only the envelopes that are gone, although the terms of either state would still retain them.
         evidence.expired.retain(|number, item| {
             let mut terms = [restored, &last].into_iter().map(Sale::vault);
             last.vault().get(*number).is_none()
-                && terms.any(|it| it.until_ms(item, ends_ms) > now_ms)
+                && terms.any(|it| it.retained_until_ms(item, ends_ms) > now_ms)
         });
         if last.now_ms() > horizon_ms() {
             notes.push(format!(
@@ -110,7 +118,7 @@ pub async fn undo(
             ));
         }
         for group in cut.groups.values_mut().chain(cut.later_groups.values_mut()) {
-            let level = cluster::level::read(group.log_level.as_ref())?;
+            let level = cluster::level::from_proto(group.log_level.as_ref())?;
             for stored in group.sales.iter_mut().filter(|it| it.sale_id == *event) {
                 let state = evidence.correct(unpack(stored)?.export(), now_ms);
                 let encoded = snapshot::write(&state, level);
@@ -139,7 +147,7 @@ async fn collect_evidence(
     events: &mut BTreeMap<u64, Evidence>,
 ) -> anyhow::Result<()> {
     let (starts, horizon_ms) = (backup.history(group)?.starts(), horizon_ms());
-    let mut current = None::<(Start, Playback)>;
+    let mut current = None::<(ReplayStart, Playback)>;
     for Suspect {
         index,
         event,
@@ -147,7 +155,7 @@ async fn collect_evidence(
         expiries,
     } in suspects(backup, group, point_ms, events)?
     {
-        let covers = |start: &&Start| (start.first()..=start.end).contains(&index);
+        let covers = |start: &&ReplayStart| (start.first()..=start.end).contains(&index);
         let Some(start) = starts.iter().rfind(covers) else {
             continue;
         };
@@ -162,8 +170,12 @@ async fn collect_evidence(
             let vault = sale.vault();
             let is_jump = sale.now_ms() <= horizon_ms && at_ms > horizon_ms;
             let overdue = expiries.iter().flat_map(|starts_ms| {
-                let overdue = vault.overdue(sale.ends_ms(*starts_ms), at_ms.max(sale.now_ms()));
-                overdue.take(AT_ONCE_MAX * expiries.len())
+                let overdue = vault.overdue(
+                    sale.retention_starts_ms(*starts_ms),
+                    at_ms.max(sale.now_ms()),
+                );
+                // Each command erases at most `ENVELOPES_PER_COMMAND_MAX` envelopes.
+                overdue.take(ENVELOPES_PER_COMMAND_MAX * expiries.len())
             });
             let expired = overdue.filter_map(|number| Some((number, vault.get(number)?.clone())));
             let jump = is_jump.then(|| (at_ms, sale.export()));
@@ -212,6 +224,7 @@ fn suspects(
                     }
                 }
             }
+            // A batch is suspect if it is the event's first with a future time, or if it expires envelopes.
             if (at_ms > horizon_ms && jumped.insert(event)) || !expiries.is_empty() {
                 suspects.push(Suspect {
                     index,
@@ -233,15 +246,17 @@ impl Evidence {
     /// and tickets can only have expired.
     fn infer_expired(&mut self, base: &Sale, last: &Sale) {
         let (before, after) = (base.vault(), last.vault());
-        let is_later = |number: &&u32| **number >= before.taken() || before.get(**number).is_some();
-        let requested = self.requested.iter().filter(is_later);
+        // Count the known requests that took effect after the restore point, to compare with the vault's own counter.
+        let was_unerased_at_base =
+            |number: &&u32| **number >= before.total_stored() || before.get(**number).is_some();
+        let requested = self.requested.iter().filter(was_unerased_at_base);
         let requested = requested
             .filter(|number| after.get(**number).is_none())
             .count() as u32;
         if base.reset_count() == last.reset_count()
             && after.header().erased == before.header().erased + requested
         {
-            for number in 0..before.taken() {
+            for number in 0..before.total_stored() {
                 let lasting = before.get(number).filter(|item| {
                     matches!(
                         item.origin,
@@ -256,6 +271,7 @@ impl Evidence {
             .retain(|number, _| !self.requested.contains(number));
     }
 
+    /// Restores the expired envelopes. If the state's clock is in the future, also sets it back and revives the holds.
     fn correct(&self, mut state: SaleState, now_ms: u64) -> SaleState {
         let expired = self.expired.iter().map(|(number, it)| (*number, it));
         let count = self.put_back(&mut state, expired);
@@ -285,6 +301,7 @@ impl Evidence {
         let Some(vault) = &mut state.vault else {
             return 0;
         };
+        // Only envelopes under the same master key as the remaining ones are restored.
         let first = vault.kept.iter().flatten().next();
         let master = first.map(|it| it.envelope.master);
         let mut count = 0;
@@ -320,6 +337,8 @@ impl Evidence {
                     .is_some_and(|now| now.charges != base.charges)
             });
             let runs = hold.seats.as_slice();
+            // The deadline is still ahead, so only the jump expired the hold. It must not have been paid or confirmed
+            // since.
             if (state.now_ms + 1..=*jump_ms).contains(&hold.deadline_ms)
                 && !has_money
                 && !sold.contains(&hold.id)
@@ -347,6 +366,7 @@ impl Evidence {
     }
 }
 
+/// Returns whether all places of a run are free. A seated section has bitmaps with 64 seats in each word.
 fn is_available(state: &SaleState, run: &SeatRun) -> bool {
     match &state.planes[usize::from(run.section)] {
         SectionPlanes::General {
@@ -370,12 +390,14 @@ fn set_back(state: &mut SaleState, now_ms: u64) {
     let clamp = |at_ms: &mut u64| *at_ms = now_ms.min(*at_ms);
     state.now_ms = now_ms;
     for hold in &mut state.holds {
+        // A hold keeps its duration. `PINNED_MS` marks one that does not expire, because a season ticket has locked it.
         if hold.deadline_ms != PINNED_MS {
             hold.deadline_ms -= hold.placed_at_ms.saturating_sub(now_ms);
         }
         clamp(&mut hold.placed_at_ms);
     }
     state.holds.sort_by_key(|hold| (hold.deadline_ms, hold.id));
+    // The stored results and watermarks by which retried commands are recognised.
     for success in &mut state.successes {
         let early_ms = success.at_ms.saturating_sub(now_ms);
         success.done.deadline_ms = success.done.deadline_ms.saturating_sub(early_ms);

@@ -1,5 +1,8 @@
 //! Reads a backup's groups, snapshots and log entries. It verifies every object that it reads, and that overlapping
 //! chunks agree. A cluster may keep writing to the backup meanwhile.
+//!
+//! A *chunk* is a range of log entries, and a *base* is a snapshot. Each node's *head* object has a *mark* for each
+//! group, which says how far it is backed up. The *claim* names the cluster that owns the backup.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +10,7 @@ use anyhow::{Context as _, bail, ensure};
 use bytes::Bytes;
 use cluster::machine::Committed;
 use cluster::map::Map;
-use cluster::restore::{LoneRoot, unpack_snapshot};
+use cluster::restore::{StandaloneRoot, unpack_snapshot};
 use cluster::types::{GroupId, ROOT_GROUP};
 use futures::FutureExt as _;
 use prost::Message as _;
@@ -15,8 +18,8 @@ use proto::log::v1::map_change::Change;
 use proto::log::v1::{BackupHead, BackupMark, MapEntry};
 
 use crate::entries::Item;
-use crate::history::{History, Span, Start};
-use crate::layout::{self, Base, Damage, Object};
+use crate::history::{History, ReplayStart, Span};
+use crate::layout::{self, BaseSnapshot, Damage, Object};
 use crate::{BackupConfig, Entries, Store};
 
 /// A backup as it was when it was opened.
@@ -128,7 +131,7 @@ impl Backup {
         spans.retain(|span| (1..=span.until_ms).contains(&span.from_ms));
         if spans.is_empty() {
             let mut groups = self.groups.iter();
-            let missing = groups.find_map(|(group, history)| history.hole(*group));
+            let missing = groups.find_map(|(group, history)| history.describe_hole(*group));
             bail!(
                 missing
                     .unwrap_or("the backup has no restore point that covers all groups yet".into())
@@ -165,7 +168,7 @@ impl Backup {
     pub fn map(&self) -> anyhow::Result<Map> {
         let start = self.history(ROOT_GROUP)?.starts().pop();
         let start = start.context("the backup has no cluster map yet")?;
-        let root = LoneRoot::default();
+        let root = StandaloneRoot::default();
         let machine = root.machine();
         let not_ready = "internal error: the root group's state machine did not finish immediately";
         if let Some(snapshot) = self.snapshot(ROOT_GROUP, &start)? {
@@ -181,7 +184,11 @@ impl Backup {
     }
 
     /// Returns the state at a start, or `None` at the beginning of the log.
-    pub fn snapshot(&self, group: GroupId, start: &Start) -> anyhow::Result<Option<Snapshot>> {
+    pub fn snapshot(
+        &self,
+        group: GroupId,
+        start: &ReplayStart,
+    ) -> anyhow::Result<Option<Snapshot>> {
         let read = |base| read_base(&self.store, group, base);
         start.base.map(read).transpose()
     }
@@ -197,7 +204,7 @@ impl Backup {
         Ok(Entries::new(&self.store, group, chunks, digests, range))
     }
 
-    fn oldest(&self, group: GroupId) -> anyhow::Result<Start> {
+    fn oldest(&self, group: GroupId) -> anyhow::Result<ReplayStart> {
         let oldest = self.history(group)?.starts().first().copied();
         oldest.with_context(|| {
             format!("group {group} has no snapshot, and the start of its log is missing")
@@ -211,7 +218,11 @@ fn creates_group(entry: &Committed) -> bool {
     changes.any(|change| matches!(change.change, Some(Change::PutGroup(_))))
 }
 
-pub(crate) fn read_base(store: &Store, group: GroupId, base: Base) -> anyhow::Result<Snapshot> {
+pub(crate) fn read_base(
+    store: &Store,
+    group: GroupId,
+    base: BaseSnapshot,
+) -> anyhow::Result<Snapshot> {
     let name = Object::Base(base).name(group);
     let unpacked = unpack_snapshot(group, &store.read(&name)?);
     let (index, state) = unpacked.map_err(|error| Damage::new(&name, error))?;
@@ -254,7 +265,7 @@ pub(crate) fn read_history(
         anyhow::Ok(History::new(group, &listing, heads))
     };
     let first = list()?;
-    if first.hole(group).is_none() {
+    if first.describe_hole(group).is_none() {
         return Ok(first);
     }
     // A listing that races with a writer may show a chunk without its predecessor. The next listing has both.

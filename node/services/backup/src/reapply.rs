@@ -32,8 +32,11 @@ use self::record::Versions;
 pub(crate) use self::record::placeholder;
 pub(crate) use self::seats::rebuild_planes;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::LOST_ORDER_PURPOSE as KEPT_FOR;
+
 /// Seats that wait for a lost order are blocked for this purpose, followed by the order's ID.
-pub const KEPT_FOR: &str = domain::Purpose::LOST_ORDER;
+pub const LOST_ORDER_PURPOSE: &str = domain::Purpose::LOST_ORDER;
 
 /// The limit of a recording after decompression.
 const RECORDING_BYTES_MAX: u64 = 1 << 30;
@@ -91,7 +94,7 @@ impl Recording {
 
     /// Returns whether any order, payment or ticket has changed.
     pub fn has_changes(&self) -> bool {
-        record::split(&self.base) != record::split(&self.recorded)
+        record::records_by_order(&self.base) != record::records_by_order(&self.recorded)
     }
 
     /// Returns the event with the recorded results in it. Merging again changes nothing.
@@ -141,7 +144,9 @@ impl Recording {
 
     /// Returns the IDs of all orders, payments and holds that a merge could change.
     pub(crate) fn ids(&self) -> BTreeSet<u128> {
-        let orders = record::split(&self.recorded).into_keys().map(|id| id.0);
+        let orders = record::records_by_order(&self.recorded)
+            .into_keys()
+            .map(|id| id.0);
         let holds = self.base.holds.iter().map(|hold| hold.id.0);
         orders.chain(holds).collect()
     }

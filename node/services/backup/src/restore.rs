@@ -4,15 +4,15 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail, ensure};
-use cluster::map::{Expelled, Fencing, Map, NodeEntry, NodeState};
+use cluster::map::{ExpelledDir, Fencing, Map, NodeEntry, NodeState};
 use cluster::restore::Contents;
 use onsale_api::gap::Gap;
 use onsale_api::requests::Acknowledged;
 use prost::Message as _;
 
 use crate::carry_over::{CarriedOver, prepare};
-use crate::cut::Cut;
-use crate::encrypted::Encrypted;
+use crate::cut::RestoreState;
+use crate::encrypted::EncryptedSamples;
 use crate::gap::{self, GAP_FILE};
 use crate::target::Target;
 use crate::{Backup, claim, converge, format_time, later_orders, now_ms, premature};
@@ -50,7 +50,7 @@ pub struct Restored {
     pub gap: Gap,
     pub digests: u64,
     /// The nodes that the restored one fences off.
-    pub fenced: Vec<Expelled>,
+    pub fenced: Vec<ExpelledDir>,
     /// Whether it is an unfenced copy of an earlier point, whose gap file may be meant for a running cluster.
     pub is_earlier_copy: bool,
 }
@@ -59,7 +59,7 @@ pub struct Restored {
 #[doc(hidden)]
 pub struct Outcome {
     pub restored: Restored,
-    pub encrypted: Encrypted,
+    pub encrypted: EncryptedSamples,
     /// Where a restore in place has moved the old data.
     pub set_aside: Option<PathBuf>,
     /// After a restore in place, the nodes that are promoted when they join.
@@ -87,6 +87,7 @@ pub(crate) async fn restore_into(
 ) -> anyhow::Result<Outcome> {
     let dir = target.dir.clone();
     let mut backup = backup.clone();
+    // Replay the backup. Whenever an object turns out to be damaged, retry without it.
     let (mut cut, complete_ms) = loop {
         match replay(&backup, options.at_ms).await {
             Err(error) if backup.exclude(&error) => {}
@@ -103,15 +104,17 @@ pub(crate) async fn restore_into(
             first.context(hint)?.clone()
         }
     };
+    // Correct the replayed state: undo the effects of wrong clocks, finish work that spans groups, and carry over the
+    // later changes that must survive a restore.
     let mut notes = Vec::from_iter(backup.damage().map(|damage| format!("skipped: {damage}")));
     notes.extend(premature::undo(&backup, &mut cut, options.at_ms).await?);
-    let converged = converge::sales(&backup, complete_ms, &mut cut.later_groups)?;
+    let converged = converge::settle_sales(&backup, complete_ms, &mut cut.later_groups)?;
     notes.extend(converged);
     if options.at_ms.is_none() {
         cut.groups.clone_from(&cut.later_groups);
     } else {
         let groups = backup.groups.iter();
-        let holes = groups.filter_map(|(group, history)| history.hole(*group));
+        let holes = groups.filter_map(|(group, history)| history.describe_hole(*group));
         notes.extend(holes.map(|hole| {
             format!("{hole}. Orders and refunds from that point on are NOT in {GAP_FILE}")
         }));
@@ -122,24 +125,25 @@ pub(crate) async fn restore_into(
     }
     let mut report = prepare(&mut cut)?;
     if options.at_ms.is_none() {
-        converge::map(&mut cut);
+        converge::settle_map(&mut cut);
     } else {
-        notes.extend(converge::point(&mut cut)?);
+        notes.extend(converge::settle_restore_point(&mut cut)?);
         if !report.recordings.is_empty() {
             later_orders::ensure_two_groups(&mut cut);
         }
     }
-    let encrypted = Encrypted::sample(&cut.map, &cut.groups)?;
+    let encrypted = EncryptedSamples::sample(&cut.map, &cut.groups)?;
     let rejoining = target.is_in_place.then(|| {
         let nodes = cut.later_map.nodes.values();
         let others = nodes.filter(|it| it.id != node.id && it.state == NodeState::Active);
         Vec::from_iter(others.map(|it| it.id))
     });
+    // The map's `seizure` field lists the old data directories that the restored node fences off.
     let mut fenced = Vec::new();
     cut.map.seizure = Fencing::default();
     if options.fences {
         fenced = predecessors(&backup, &cut.later_map, &mut notes)?;
-        cut.map.seizure = cut.later_map.seizure.with(&fenced);
+        cut.map.seizure = cut.later_map.seizure.with_expelled(&fenced);
     }
     report.notes.extend(notes);
     let gap = gap::by_channel(
@@ -149,6 +153,7 @@ pub(crate) async fn restore_into(
         at_ms,
         complete_ms,
     );
+    // Write the directory. Its logs begin after the highest index in the backup.
     let ends = backup.groups.values().map(|history| history.end());
     let states = cut.groups.into_iter();
     let contents = Contents {
@@ -183,14 +188,14 @@ pub(crate) async fn restore_into(
 }
 
 /// Returns the state to restore, and the time until which the backup has everything.
-async fn replay(backup: &Backup, at_ms: Option<u64>) -> anyhow::Result<(Cut, u64)> {
+async fn replay(backup: &Backup, at_ms: Option<u64>) -> anyhow::Result<(RestoreState, u64)> {
     let ends = backup.groups.values().map(|history| history.spans().pop());
     let ends_ms = ends.map(|span| span.map_or(0, |span| span.until_ms));
     let complete_ms = ends_ms.fold(now_ms(), u64::min);
     let mut groups = backup.groups.iter();
-    let hole = groups.find_map(|(group, history)| history.hole(*group));
+    let hole = groups.find_map(|(group, history)| history.describe_hole(*group));
     let mut cut = match (at_ms, hole) {
-        (None, None) => Cut::latest(backup).await?,
+        (None, None) => RestoreState::latest(backup).await?,
         (None, Some(missing)) => {
             bail!("{missing}. With --at you can restore {}", coverage(backup)?)
         }
@@ -210,9 +215,10 @@ async fn replay(backup: &Backup, at_ms: Option<u64>) -> anyhow::Result<(Cut, u64
                 "{at} cannot be restored: the backup covers {}",
                 coverage(backup)?
             );
-            let cut = Cut::at(backup, at_ms).await?;
+            let cut = RestoreState::at(backup, at_ms).await?;
+            // If the log's clock was running behind at `at_ms`, cut at the time that it showed instead.
             match cut.facts.provisional_ms(at_ms) {
-                Some(log_ms) => Cut::at(backup, log_ms).await?,
+                Some(log_ms) => RestoreState::at(backup, log_ms).await?,
                 None => cut,
             }
         }
@@ -239,13 +245,13 @@ fn predecessors(
     backup: &Backup,
     map: &Map,
     notes: &mut Vec<String>,
-) -> anyhow::Result<Vec<Expelled>> {
+) -> anyhow::Result<Vec<ExpelledDir>> {
     let incarnations = claim::incarnations(&backup.store)?;
     let mut dirs = Vec::new();
     for node in map.nodes.values() {
         let before = dirs.len();
         for &(_, incarnation) in incarnations.range((node.id, 0)..=(node.id, u64::MAX)) {
-            dirs.push(Expelled {
+            dirs.push(ExpelledDir {
                 node: node.id,
                 life: incarnation,
                 peer_address: node.peer_address.clone(),
@@ -345,7 +351,7 @@ impl Restored {
             self.gap.complete_until
         )?;
         if !self.fenced.is_empty() {
-            let label = |it: &Expelled| format!("{} ({})", it.node, it.peer_address);
+            let label = |it: &ExpelledDir| format!("{} ({})", it.node, it.peer_address);
             let mut old: Vec<String> = self.fenced.iter().map(label).collect();
             old.dedup();
             write!(

@@ -2,8 +2,11 @@
 
 use onsale_api::timestamp;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::parse as read;
+
 /// Parses RFC 3339, its usual abbreviations, or a relative time such as `10 minutes ago` into Unix milliseconds.
-pub fn read(text: &str, now_ms: u64) -> Option<u64> {
+pub fn parse(text: &str, now_ms: u64) -> Option<u64> {
     let text = text.trim().to_ascii_lowercase();
     if let Some(duration) = text.strip_suffix("ago") {
         return now_ms.checked_sub(units::duration::seconds(duration)? * 1_000);
@@ -14,5 +17,5 @@ pub fn read(text: &str, now_ms: u64) -> Option<u64> {
         Some((time, zone)) if zone.starts_with(['+', '-']) => format!("{time}{zone}"),
         _ => text,
     };
-    u64::try_from(timestamp::read(&text)?).ok()
+    u64::try_from(timestamp::parse(&text)?).ok()
 }

@@ -1,4 +1,7 @@
 //! Deletes the objects that no restore point within `keep_days` needs. The root group's leader runs this.
+//!
+//! A *base* is a snapshot, a *chunk* is a range of log entries, and a *mark* records the time up to which the log is
+//! complete.
 
 use crate::Backup;
 use crate::layout::Object;
@@ -16,6 +19,7 @@ pub fn enforce(backup: &Backup, keep_from_ms: u64) -> anyhow::Result<usize> {
         let starts = history.starts();
         let usable = starts.iter().filter(|start| start.span.is_some());
         let mut bases = usable.filter_map(|start| start.base);
+        // The oldest restore point to keep is replayed from this snapshot, so everything before it can go.
         let Some(cutoff) = bases.rfind(|base| base.at_ms <= horizon_ms) else {
             continue;
         };

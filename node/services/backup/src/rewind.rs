@@ -3,6 +3,10 @@
 //! A change is kept, brought back by `orders reinstate`, or undone and listed. Undoing one that may have taken something
 //! off sale pauses the event. No pattern here has `..`, so new state does not compile until it has a rule. The map's
 //! rules are in `cluster/src/map/rewind.rs`, and `docs/reference/restores.md` lists them all.
+//!
+//! `base` is a value at the restore point, and `last` or `later` is that value at the end of the backup. If its
+//! condition is true, `undone.list(name, condition)` reports an undone change to the operator, and `undone.pause` also
+//! pauses the event.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -28,7 +32,7 @@ use crate::now_ms;
 const AWAITING: &str = "[Paused by a restore until `onsale ctl orders reinstate`] ";
 
 /// Compares an event at the restore point with its last state.
-pub fn event(state: &mut SaleState, last: &SaleState, undone: &mut UndoneChanges) {
+pub fn compare_event(state: &mut SaleState, last: &SaleState, undone: &mut UndoneChanges) {
     let opens_by_itself = opens_by_itself(state);
     let SaleState {
         // These never change.
@@ -81,14 +85,17 @@ pub fn event(state: &mut SaleState, last: &SaleState, undone: &mut UndoneChanges
     sale_rules(rules, &last.rules, undone);
     let is_changed = *phase != last.phase;
     match last.phase {
-        Phase::Closed => undone.pause("end of the sale", is_changed),
+        Phase::Closed => undone.list_and_pause("end of the sale", is_changed),
         Phase::Paused | Phase::Announced => undone.needs_pause |= is_changed,
-        Phase::Open => undone.list("opening", is_changed && !opens_by_itself),
+        Phase::Open => undone.record_if_changed("opening", is_changed && !opens_by_itself),
     }
     blocks(planes, last, undone);
     let [base, later] =
         [&*purposes, &last.purposes].map(|all| all.iter().filter(|it| it.name != OCCUPIED));
-    undone.list("purposes of blocked seats", !base.eq(later));
+    undone.record_if_changed("purposes of blocked seats", !base.eq(later));
+    // Unexpired holds that were placed or extended later are lost, unless a payment brings them back. One that lasts
+    // longer than the rules allow for buyers is a reservation. `PINNED_MS` is the deadline of a hold that a season
+    // ticket has locked.
     let paid_for = BTreeSet::from_iter(last.payments.iter().map(|payment| payment.hold));
     let existing = BTreeSet::from_iter(holds.iter().map(|hold| (hold.id, hold.deadline_ms)));
     let running = now_ms()..PINNED_MS;
@@ -99,19 +106,19 @@ pub fn event(state: &mut SaleState, last: &SaleState, undone: &mut UndoneChanges
         {
             let is_long =
                 hold.deadline_ms > hold.placed_at_ms + u64::from(last.rules.hold_life_max_ms);
-            undone.pause("reservations", is_long);
-            undone.list("unpaid holds", !is_long);
+            undone.list_and_pause("reservations", is_long);
+            undone.record_if_changed("unpaid holds", !is_long);
         }
     }
     match (&*room, &last.room) {
         (Some(base), Some(later)) => waiting_room(base, later, undone),
-        (base, later) => undone.pause("waiting room", base.is_some() != later.is_some()),
+        (base, later) => undone.list_and_pause("waiting room", base.is_some() != later.is_some()),
     }
     let mut pairs = orders.iter().zip(&last.orders);
     let is_reset = last.orders.len() < orders.len() || pairs.any(|(old, new)| old.id != new.id);
-    undone.list("reset of test orders", rules.test_mode && is_reset);
-    undone.list("note", *note != last.note);
-    undone.list("audit records", audit.len() != last.trail.len());
+    undone.record_if_changed("reset of test orders", rules.test_mode && is_reset);
+    undone.record_if_changed("note", *note != last.note);
+    undone.record_if_changed("audit records", audit.len() != last.trail.len());
 }
 
 fn price_lists(base: &PricesState, last: &PricesState, undone: &mut UndoneChanges) {
@@ -124,16 +131,16 @@ fn price_lists(base: &PricesState, last: &PricesState, undone: &mut UndoneChange
     } = base;
     match (lists.last(), last.lists.last()) {
         (Some(base), Some(later)) if !may_offer_more(&base.list, &later.list) => {
-            undone.list("price list", base != later);
+            undone.record_if_changed("price list", base != later);
         }
-        (base, later) => undone.pause("price list", base != later),
+        (base, later) => undone.list_and_pause("price list", base != later),
     }
     let is_any_removed = codes.0.iter().any(|(target, codes)| {
         let later = last.codes.0.get(target);
         later.is_none_or(|later| codes.keys().any(|code| !later.contains_key(code)))
     });
-    undone.pause("promo codes", is_any_removed);
-    undone.list("promo codes", *codes != last.codes);
+    undone.list_and_pause("promo codes", is_any_removed);
+    undone.record_if_changed("promo codes", *codes != last.codes);
 }
 
 /// Returns whether a list may sell a ticket, or accept a code, that the later one does not.
@@ -167,14 +174,14 @@ fn sale_rules(base: &SaleRules, last: &SaleRules, undone: &mut UndoneChanges) {
         hold_ttl_ms: _,
         hold_life_max_ms: _,
     } = base;
-    // A limit of 0 is no limit.
+    // A limit of 0 is no limit, so `wrapping_sub` turns it into the largest value.
     let is_stricter = last.buyer_limit.wrapping_sub(1) < buyer_limit.wrapping_sub(1)
         || last.hold_seats_max < *hold_seats_max
         || last.shared_buyers != *shared_buyers
         || last.channels != *channels;
-    undone.pause("rules", is_stricter);
-    undone.list("rules", base != last);
-    undone.pause("test mode", *test_mode != last.test_mode);
+    undone.list_and_pause("rules", is_stricter);
+    undone.record_if_changed("rules", base != last);
+    undone.list_and_pause("test mode", *test_mode != last.test_mode);
 }
 
 fn after_sale(base: &AfterSaleState, last: &AfterSaleState, undone: &mut UndoneChanges) {
@@ -222,7 +229,7 @@ fn after_sale(base: &AfterSaleState, last: &AfterSaleState, undone: &mut UndoneC
         rebookings: _,
     } = header;
     let has_new_messages = !last.desk.positions.is_empty() && outbox.len() != last.news.len();
-    undone.list("history of sent messages", has_new_messages);
+    undone.record_if_changed("history of sent messages", has_new_messages);
     let (last, default) = (&last.desk, Policy::default());
     let [base, later] =
         [policies, &last.policies].map(|all| all.last().map_or(&default, |(_, it)| &**it));
@@ -231,15 +238,15 @@ fn after_sale(base: &AfterSaleState, last: &AfterSaleState, undone: &mut UndoneC
         EventStatus::Cancelled => "cancellation",
         _ => "postponement",
     };
-    undone.pause(name, *status != last.fate);
+    undone.list_and_pause(name, *status != last.fate);
     let is_stricter = last.room_options.is_high_demand && !room_options.is_high_demand;
-    undone.pause("waiting room", is_stricter);
-    undone.list("waiting room", *room_options != last.room_options);
-    undone.list("closed settlement periods", *closed_ms != last.closed_ms);
-    undone.list("reviews of unusual orders", *reviewed != last.reviewed);
+    undone.list_and_pause("waiting room", is_stricter);
+    undone.record_if_changed("waiting room", *room_options != last.room_options);
+    undone.record_if_changed("closed settlement periods", *closed_ms != last.closed_ms);
+    undone.record_if_changed("reviews of unusual orders", *reviewed != last.reviewed);
     let [base, later] =
         [positions, &last.positions].map(|all| all.iter().flat_map(|it| &it.failed));
-    undone.list("list of failed messages", !base.eq(later));
+    undone.record_if_changed("list of failed messages", !base.eq(later));
 }
 
 fn policy(base: &Policy, last: &Policy, undone: &mut UndoneChanges) {
@@ -267,8 +274,8 @@ fn policy(base: &Policy, last: &Policy, undone: &mut UndoneChanges) {
         statement_descriptor: _,
     } = base;
     let later = (&last.entry, &last.handover, &last.sellers, &last.inventory);
-    undone.pause("policy", (entry, transfer, sellers, inventory) != later);
-    undone.list("policy", base != last);
+    undone.list_and_pause("policy", (entry, transfer, sellers, inventory) != later);
+    undone.record_if_changed("policy", base != last);
 }
 
 /// Keeps a longer retention, because the restored cluster would otherwise erase data for good.
@@ -289,7 +296,7 @@ fn personal_data(base: &mut Option<VaultState>, last: &VaultState, undone: &mut 
     } = base.as_ref().unwrap_or(&empty);
     let mut added = last.kept.iter().skip(entries.len()).flatten();
     let has_sign_ups = added.any(|it| it.origin.purpose() == Purpose::Reminder);
-    undone.list("sign-ups for reminders or the waiting list", has_sign_ups);
+    undone.record_if_changed("sign-ups for reminders or the waiting list", has_sign_ups);
     let [before, later] =
         [terms, &last.ledger.terms].map(|all| all.last().cloned().unwrap_or_default().1);
     let (mut terms, from) = (Terms::clone(&before), entries.len() as u32);
@@ -299,7 +306,7 @@ fn personal_data(base: &mut Option<VaultState>, last: &VaultState, undone: &mut 
         admission,
         reminder,
     } = &mut terms;
-    undone.pause("privacy terms", later.real_names && !*real_names);
+    undone.list_and_pause("privacy terms", later.real_names && !*real_names);
     for (term, later) in [
         (contact, &later.contact),
         (admission, &later.admission),
@@ -307,7 +314,7 @@ fn personal_data(base: &mut Option<VaultState>, last: &VaultState, undone: &mut 
     ] {
         term.keep_days = term.keep_days.max(later.keep_days);
     }
-    undone.list("privacy terms", terms != *later);
+    undone.record_if_changed("privacy terms", terms != *later);
     if terms != *before {
         let vault = base.get_or_insert_default();
         vault.ledger.terms.push((from, Arc::new(terms)));
@@ -332,18 +339,18 @@ fn waiting_room(base: &RoomState, last: &RoomState, undone: &mut UndoneChanges) 
         outside: _,
     } = base;
     let is_stopped = (last.is_paused && !is_paused) || (last.is_closed && !is_closed);
-    undone.pause("waiting room", is_stopped || *plan != last.plan);
-    undone.list(
+    undone.list_and_pause("waiting room", is_stopped || *plan != last.plan);
+    undone.record_if_changed(
         "waiting room",
         (*is_paused, *is_closed, beacon) != (last.is_paused, last.is_closed, &last.beacon),
     );
-    undone.pause("removals of visitors", *removals != last.removals);
+    undone.list_and_pause("removals of visitors", *removals != last.removals);
     let has_moved = (visitors, released) != (&last.visitors, &last.released);
-    undone.list("queue positions", has_moved);
+    undone.record_if_changed("queue positions", has_moved);
 }
 
 /// Returns the section and number of each seat that is blocked as occupied.
-pub(crate) fn occupied(state: &SaleState) -> BTreeSet<(u16, u32)> {
+pub(crate) fn occupied_seats(state: &SaleState) -> BTreeSet<(u16, u32)> {
     let purposes = state.purposes.iter().filter(|it| it.name == OCCUPIED);
     let runs = purposes.flat_map(|it| &it.seats);
     runs.flat_map(|run| {
@@ -357,7 +364,7 @@ pub(crate) fn occupied(state: &SaleState) -> BTreeSet<(u16, u32)> {
 /// Lists the seats that were blocked later, in the syntax of `events block`. Sales, and blocks of occupied seats, are
 /// reinstated.
 fn blocks(planes: &[SectionPlanes], last: &SaleState, undone: &mut UndoneChanges) {
-    let (occupied, mut runs) = (occupied(last), String::new());
+    let (occupied, mut runs) = (occupied_seats(last), String::new());
     for ((base, later), section) in planes.iter().zip(&last.planes).zip(0..=u16::MAX) {
         let (before, seats, held, sold, blocked) = match (base, later) {
             (
@@ -394,14 +401,14 @@ fn blocks(planes: &[SectionPlanes], last: &SaleState, undone: &mut UndoneChanges
         let has = |plane: &[u64], seat: u32| plane[seat as usize / 64] >> (seat % 64) & 1 == 1;
         let is_available = |seat| !(has(held, seat) || has(sold, seat) || has(blocked, seat));
         let has_unblocked = (0..*seats).any(|seat| has(before, seat) && is_available(seat));
-        undone.list("unblocked seats", has_unblocked);
+        undone.record_if_changed("unblocked seats", has_unblocked);
         let added = (0..*seats).filter(|seat| has(blocked, *seat) && !has(before, *seat));
         let added = Vec::from_iter(added.filter(|seat| !occupied.contains(&(section, *seat))));
         for run in added.chunk_by(|prev, next| prev + 1 == *next) {
             runs += &format!(" {section}:{}-{}", run[0], run[run.len() - 1]);
         }
     }
-    undone.pause(&format!("blocked seats{runs}"), !runs.is_empty());
+    undone.list_and_pause(&format!("blocked seats{runs}"), !runs.is_empty());
 }
 
 fn opens_by_itself(state: &SaleState) -> bool {
@@ -463,7 +470,7 @@ pub fn resume_reinstated(state: &mut SaleState) -> bool {
 
 /// Undoes the later records of the cluster's audit log, because they contain tree heads of events' records that are
 /// undone too. Keeps the key that signs checkpoints.
-pub fn audit_log(
+pub fn rewind_audit_log(
     audit: &mut RootAuditLog,
     last: &RootAuditLog,
     notes: &mut Vec<String>,

@@ -4,6 +4,9 @@
 //! - One thread writes the node's *head*, which has a *mark* for each group that says how far it has been shipped.
 //! - One thread monitors the store, and one does maintenance.
 //! - A supervisor starts shippers and reports the lag. Its loop never touches the store, so it works while that hangs.
+//!
+//! The *claim* is the object that names the cluster which owns the store. It is checked before shipped data is written.
+//! A *drill* is a test restore.
 
 mod maintenance;
 mod shipper;
@@ -127,7 +130,8 @@ impl Shipping {
 }
 
 impl Shared {
-    /// Returns the time by which objects are dated and pruned. Like the log's, it ignores an unconfirmed gap.
+    /// Returns the time by which objects are dated and pruned. Like the log's time, it ignores a jump of the clock
+    /// until that is confirmed.
     pub fn now_ms(&self) -> u64 {
         self.cluster.clock().confirmed_ms()
     }
@@ -151,6 +155,7 @@ impl Shared {
         let dirs = self.runtime.block_on(self.cluster.incarnations());
         let takeover = Takeover {
             term,
+            // The map records a forced takeover (`seizure`) only when it has finished.
             is_unfinished: self.cluster.map().seizure.term < term,
         };
         let claim = Claim::acquire(&self.store, &dirs, takeover)?;
@@ -160,13 +165,13 @@ impl Shared {
 
     /// Writes an object, if the claim still holds.
     pub fn put(&self, claim: &Claim, name: &str, bytes: Bytes) -> anyhow::Result<()> {
-        self.confirm(claim)?;
+        self.verify_claim(claim)?;
         self.store.put(name, bytes)
     }
 
     /// Checks that the store is still the claimed one, and that no forced takeover has begun since. Everything that the
     /// node read from its logs before this call then belongs to the store's history.
-    pub fn confirm(&self, claim: &Claim) -> anyhow::Result<()> {
+    pub fn verify_claim(&self, claim: &Claim) -> anyhow::Result<()> {
         if self.is_diverged.load(Ordering::Acquire) {
             return Err(diverged(&self.store));
         }
@@ -193,7 +198,7 @@ impl Shared {
         if !published.is_empty()
             && read_head(&self.store, &self.head_name()).is_ok_and(|head| head.marks == published)
         {
-            claim.put_back(&self.store)?;
+            claim.rewrite_if_missing(&self.store)?;
         }
         claim.reload(&self.store)?.with_context(|| {
             format!(
@@ -256,6 +261,8 @@ impl Shared {
         ErrorLog::default().record(self, self.write_head());
     }
 
+    /// Updates the lag and drill-age metrics. For a group that this node leads, the lag counts from its last published
+    /// mark, or from when the node became its leader if that is later.
     fn report_ages(&self, led_since: &BTreeMap<GroupId, Instant>) {
         let published = lock(&self.published).clone();
         let covered = led_since.iter().map(|(group, since)| {
@@ -276,7 +283,7 @@ impl Shared {
         loop {
             // Any node may ship committed entries, so one last round follows the loss of leadership.
             let (leads, is_last) = (self.led_groups().contains(&group), self.is_stopping());
-            let result = shipper.round(leads);
+            let result = shipper.ship_committed(leads);
             errors.record(self, result.with_context(|| format!("group {group}")));
             if is_last || !leads {
                 return;

@@ -7,7 +7,7 @@ use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, OpenOptionsExt as 
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, ensure};
-use cluster::disk::folder::FolderDisk;
+use cluster::disk::folder::DirectoryDisk;
 use cluster::restore::{Contents, write_data_dir};
 use cluster::types::NodeId;
 use onsale_api::gap::Gap;
@@ -41,7 +41,7 @@ pub struct Target {
     /// Whether it may hold old data, which is set aside.
     pub is_in_place: bool,
     /// Keeps the node from running on the old data.
-    _lock: Option<FolderDisk>,
+    _lock: Option<DirectoryDisk>,
 }
 
 /// Refuses a directory whose restore has not finished.
@@ -88,7 +88,7 @@ impl Target {
     pub fn replace(dir: &Path) -> anyhow::Result<Target> {
         let context = || format!("cannot use {}", dir.display());
         let (log, unfinished) = (dir.join("log"), dir.join(UNFINISHED));
-        let lock = match log.exists().then(|| FolderDisk::open(&log)).transpose() {
+        let lock = match log.exists().then(|| DirectoryDisk::open(&log)).transpose() {
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => anyhow::bail!(
                 "{} is in use. Nothing was changed. Stop the node first",
                 dir.display()

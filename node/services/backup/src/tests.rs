@@ -1,4 +1,8 @@
 //! Tests reading, retention, claims and encryption on backups that are written object by object.
+//!
+//! A *chunk* is a range of log entries, a *base* is a snapshot, and a *span* is a range of restore points. The *claim*
+//! names the cluster that owns a store by its data directories, as pairs of node ID and incarnation ID. Group 0 is the
+//! root group.
 
 mod carry_over;
 mod cross_event;
@@ -21,7 +25,7 @@ use tempfile::TempDir;
 
 use super::*;
 use crate::claim::{Claim, Takeover};
-use crate::layout::{self, Base, Chunk, Object};
+use crate::layout::{self, BaseSnapshot, Chunk, Object};
 
 /// A claimed store with the root group only.
 struct Fixture {
@@ -41,7 +45,9 @@ impl Fixture {
         Fixture { dir, store }
     }
 
-    fn chunk(&self, first: u64, last: u64, as_of_ms: u64, text: &str) -> String {
+    /// Stores the entries `first..=last` as a chunk that is complete until `as_of_ms`, and returns its name. Each
+    /// payload begins with `text`.
+    fn put_chunk(&self, first: u64, last: u64, as_of_ms: u64, text: &str) -> String {
         let entries = (first..=last).map(|index| BackupEntry {
             index,
             term: 1,
@@ -66,7 +72,7 @@ impl Fixture {
     }
 
     /// Stores a snapshot file that is taken from a real data directory.
-    async fn base(&self, index: u64, at_ms: u64) -> String {
+    async fn put_snapshot(&self, index: u64, at_ms: u64) -> String {
         let data = self.dir.path().join(format!("data-{index}"));
         let contents = Contents {
             node: NodeEntry {
@@ -90,7 +96,7 @@ impl Fixture {
         let files = std::fs::read_dir(data.join("snapshots")).unwrap();
         let mut files = files.map(|file| file.unwrap().path());
         let file = files.find(|file| file.extension().is_some_and(|it| it == "snap"));
-        let name = Object::Base(Base { index, at_ms }).name(0);
+        let name = Object::Base(BaseSnapshot { index, at_ms }).name(0);
         let bytes = std::fs::read(file.unwrap()).unwrap();
         self.store.put(&name, bytes.into()).unwrap();
         name
@@ -135,18 +141,18 @@ fn assert_fails<T>(result: Result<T, impl ToString>, expected: &str) {
 fn overlapping_chunks_are_deduplicated_and_must_agree() {
     let fixture = Fixture::new();
     for (first, last) in [(0, 5), (3, 4), (3, 9), (6, 7), (10, 10)] {
-        fixture.chunk(first, last, 100 + last, "a");
+        fixture.put_chunk(first, last, 100 + last, "a");
     }
     assert_eq!(fixture.indexes(), Ok((0..=10).collect()));
     assert_eq!(fixture.spans(), [(0, 110)]);
-    fixture.chunk(8, 12, 0, "b");
+    fixture.put_chunk(8, 12, 0, "b");
     assert_fails(fixture.indexes(), "two clusters");
 }
 
 #[test]
 fn corrupted_or_renamed_chunk_is_detected() {
     let fixture = Fixture::new();
-    let name = fixture.chunk(0, 2, 100, "a");
+    let name = fixture.put_chunk(0, 2, 100, "a");
     let bytes = fixture.store.read(&name).unwrap();
     for at in 0..bytes.len() {
         let mut damaged = bytes.to_vec();
@@ -161,26 +167,33 @@ fn corrupted_or_renamed_chunk_is_detected() {
 #[tokio::test]
 async fn hole_is_reported_and_has_no_restore_points() {
     let fixture = Fixture::new();
-    fixture.chunk(0, 5, 100, "a");
-    fixture.chunk(21, 25, 400, "a");
+    fixture.put_chunk(0, 5, 100, "a");
+    fixture.put_chunk(21, 25, 400, "a");
     assert_fails(fixture.indexes(), "6 to 20 are missing");
     assert_eq!(fixture.spans(), [(0, 100)]);
-    assert!(fixture.backup().history(0).unwrap().hole(0).is_some());
-    fixture.base(20, 300).await;
+    assert!(
+        fixture
+            .backup()
+            .history(0)
+            .unwrap()
+            .describe_hole(0)
+            .is_some()
+    );
+    fixture.put_snapshot(20, 300).await;
     assert_eq!(fixture.spans(), [(0, 100), (300, 400)]);
-    assert_eq!(fixture.backup().history(0).unwrap().hole(0), None);
+    assert_eq!(fixture.backup().history(0).unwrap().describe_hole(0), None);
 }
 
 #[tokio::test]
 async fn retention_keeps_recent_restore_points_and_always_the_newest() {
     let fixture = Fixture::new();
     for step in 0..6 {
-        fixture.chunk(step * 10, step * 10 + 9, (step + 1) * 100, "a");
+        fixture.put_chunk(step * 10, step * 10 + 9, (step + 1) * 100, "a");
     }
-    fixture.base(15, 190).await;
-    let second = fixture.base(35, 390).await;
+    fixture.put_snapshot(15, 190).await;
+    let second = fixture.put_snapshot(35, 390).await;
     // No mark is as recent as this snapshot, so it provides no restore point.
-    fixture.base(70, 700).await;
+    fixture.put_snapshot(70, 700).await;
     let enforce = |keep_from_ms| retention::enforce(&fixture.backup(), keep_from_ms);
 
     assert_eq!(enforce(189).unwrap(), 0);
@@ -200,49 +213,50 @@ async fn retention_keeps_recent_restore_points_and_always_the_newest() {
 #[test]
 fn claim_survives_node_replacement_and_refuses_another_cluster() {
     let fixture = Fixture::new();
-    let take = |incarnations: &[(u64, u64)]| {
+    let acquire = |incarnations: &[(u64, u64)]| {
         let incarnations = BTreeSet::from_iter(incarnations.iter().copied());
         Claim::acquire(&fixture.store, &incarnations, Takeover::default())
     };
-    assert_fails(take(&[(1, 12), (3, 33)]), "another cluster");
-    take(&[(2, 22), (3, 33)]).unwrap();
-    let claim = take(&[(3, 33), (4, 44)]).unwrap();
+    // A cluster is recognised if it has at least one data directory that the claim knows.
+    assert_fails(acquire(&[(1, 12), (3, 33)]), "another cluster");
+    acquire(&[(2, 22), (3, 33)]).unwrap();
+    let claim = acquire(&[(3, 33), (4, 44)]).unwrap();
 
-    fixture.chunk(0, 1, 1, "a");
+    fixture.put_chunk(0, 1, 1, "a");
     fixture.store.delete(layout::CLUSTER).unwrap();
     assert!(claim.reload(&fixture.store).unwrap().is_none());
-    assert_fails(take(&[(5, 55)]), "parts of a backup");
+    assert_fails(acquire(&[(5, 55)]), "parts of a backup");
 }
 
 #[test]
 fn claim_accepts_a_forced_takeover_only_while_the_store_is_empty() {
     let fixture = Fixture::new();
-    let take = |term, is_unfinished| {
+    let acquire = |term, is_unfinished| {
         let takeover = Takeover {
             term,
             is_unfinished,
         };
         Claim::acquire(&fixture.store, &[(2, 22), (term, 33)].into(), takeover)
     };
-    let first = take(0, false).unwrap();
-    assert_fails(take(1_000, true), "is finished");
-    let renewed = take(2_000, false).unwrap();
+    let first = acquire(0, false).unwrap();
+    assert_fails(acquire(1_000, true), "is finished");
+    let renewed = acquire(2_000, false).unwrap();
     assert_eq!(renewed.term(), 2_000);
     assert_eq!(renewed.started_ms(), first.started_ms());
     assert_eq!(first.reload(&fixture.store).unwrap().unwrap().term(), 2_000);
 
-    fixture.chunk(0, 1, 1, "a");
+    fixture.put_chunk(0, 1, 1, "a");
     let contents = || {
         let claim = fixture.store.read(layout::CLUSTER).unwrap();
         (claim, fixture.store.list(layout::NODES).unwrap().len())
     };
     let before = contents();
-    // After a restart the map may be older than the fence.
-    take(2_000, true).unwrap();
-    assert_fails(take(0, false), "does not know");
+    // After a restart, the cluster map may still show the same takeover as unfinished.
+    acquire(2_000, true).unwrap();
+    assert_fails(acquire(0, false), "does not know");
     for is_unfinished in [true, false] {
         let advice = "Set backup.to to an empty location on every node";
-        assert_fails(take(3_000, is_unfinished), advice);
+        assert_fails(acquire(3_000, is_unfinished), advice);
     }
     assert_eq!(contents(), before);
 }
@@ -250,7 +264,7 @@ fn claim_accepts_a_forced_takeover_only_while_the_store_is_empty() {
 #[test]
 fn backup_is_readable_only_by_its_owner() {
     let fixture = Fixture::new();
-    let chunk = fixture.chunk(0, 1, 1, "a");
+    let chunk = fixture.put_chunk(0, 1, 1, "a");
     fixture.store.put_if_absent(&chunk, Bytes::new()).unwrap();
     assert_eq!(fixture.indexes(), Ok(vec![0, 1]));
     for name in ["", "cluster", "group-0", &chunk] {
@@ -272,7 +286,7 @@ fn restore_point_accepts_common_formats() {
         "600s ago",
         "10 mins ago",
     ] {
-        let parsed = restore_point::read(text, at_ms + 600_000);
+        let parsed = restore_point::parse(text, at_ms + 600_000);
         assert_eq!(parsed, Some(at_ms), "{text}");
     }
     for text in [
@@ -282,21 +296,21 @@ fn restore_point_accepts_common_formats() {
         "2026-09-01 10:15 CEST",
         "99999999 days ago",
     ] {
-        assert_eq!(restore_point::read(text, at_ms), None, "{text}");
+        assert_eq!(restore_point::parse(text, at_ms), None, "{text}");
     }
 }
 
 #[test]
 fn damaged_head_is_skipped() {
     let fixture = Fixture::new();
-    fixture.chunk(0, 1, 100, "a");
+    fixture.put_chunk(0, 1, 100, "a");
     fixture.store.put("heads/7", "half".into()).unwrap();
     assert_eq!(fixture.spans(), [(0, 100)]);
     assert_eq!(
         fixture.backup().damaged_heads,
         ["heads/7 is damaged: it is truncated"]
     );
-    let later = fixture.chunk(2, 3, 200, "a");
+    let later = fixture.put_chunk(2, 3, 200, "a");
     let listing = fixture
         .store
         .list_after("group-0", &layout::before_chunk(2))
@@ -307,6 +321,7 @@ fn damaged_head_is_skipped() {
 #[test]
 fn encrypted_backup_opens_only_with_its_key() {
     let dir = tempfile::tempdir().unwrap();
+    // The key consists of one repeated hex digit. An empty `digit` means no key.
     let open = |name: &str, digit: &str| {
         let mut config = BackupConfig {
             to: dir.path().join(name).display().to_string(),

@@ -7,7 +7,7 @@ use anyhow::ensure;
 use cluster::types::GroupId;
 
 use crate::playback::Playback;
-use crate::{Backup, Span, Start, format_time};
+use crate::{Backup, ReplayStart, Span, format_time};
 
 /// The result of verifying a backup.
 #[derive(Clone, Debug, Default)]
@@ -37,7 +37,7 @@ pub async fn verify(backup: &Backup) -> anyhow::Result<Verdict> {
         }
         verdict.groups += 1;
         let history = backup.history(group)?;
-        verdict.holes.extend(history.hole(group));
+        verdict.holes.extend(history.describe_hole(group));
         verdict
             .repairs
             .extend(history.needs_snapshot().then_some(group));
@@ -57,11 +57,12 @@ async fn verify_group(
     verdict: &mut Verdict,
 ) -> anyhow::Result<()> {
     let history = backup.history(group)?;
+    // A replay can start at each snapshot, and at the beginning of the log. Each replay runs up to the next start.
     let starts = history.starts();
     // The digest that the replay reached at the next start, whose snapshot must match it.
     let mut expected = None;
     for (at, start) in starts.iter().enumerate() {
-        let next = starts.get(at + 1).map(Start::first);
+        let next = starts.get(at + 1).map(ReplayStart::first);
         let mut segment = *start;
         segment.end = next.map_or(start.end, |next| next.min(start.end));
         let mut playback = Playback::begin(backup, group, &segment).await?;
@@ -81,6 +82,8 @@ async fn verify_group(
         match next {
             Some(next) if next > start.end => {
                 let (first, last) = (start.end, next - 1);
+                // A leader stores a mark at the last shipped entry when it has to skip entries that were already
+                // purged.
                 let cause = if history.marks.iter().any(|mark| mark.index + 1 == first) {
                     "the store was unavailable for too long"
                 } else {

@@ -6,6 +6,12 @@ use actors::codec::answer;
 use bytes::Bytes;
 use proto::channel::v1::{FailureReason, RejectionReason};
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{
+    CallOutcome as Ending, PackedAnswer as Head, iter_packed as heads, pack_failures as failed,
+    pack_unknown as unknown,
+};
+
 const STATUS_REJECTED: u8 = 1;
 const STATUS_FAILED: u8 = 2;
 const STATUS_UNKNOWN: u8 = 3;
@@ -13,7 +19,7 @@ const HEADER_LEN: usize = 24;
 
 /// The outcome of a call, in enough detail to decide whether to retry it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Ending {
+pub enum CallOutcome {
     Done,
     /// Rejected by the sale.
     Rejected,
@@ -30,14 +36,14 @@ pub const BUSY: u16 = FailureReason::Busy as u16;
 
 /// A packed answer with its parsed header.
 #[derive(Clone, Copy, Debug)]
-pub struct Head<'a> {
+pub struct PackedAnswer<'a> {
     pub call_id: u32,
-    pub ending: Ending,
+    pub ending: CallOutcome,
     pub bytes: &'a [u8],
 }
 
 /// Iterates over packed answers, stopping at the first truncated one.
-pub fn heads(packed: &[u8]) -> impl Iterator<Item = Head<'_>> {
+pub fn iter_packed(packed: &[u8]) -> impl Iterator<Item = PackedAnswer<'_>> {
     let mut rest = packed;
     std::iter::from_fn(move || {
         let len = usize::from(u16::from_le_bytes(*rest.first_chunk()?));
@@ -50,14 +56,14 @@ pub fn heads(packed: &[u8]) -> impl Iterator<Item = Head<'_>> {
         };
         let ending = match header[2] {
             STATUS_REJECTED if reason()? == RejectionReason::KeyExpired as u16 => {
-                Ending::KeyExpired
+                CallOutcome::KeyExpired
             }
-            STATUS_REJECTED => Ending::Rejected,
-            STATUS_FAILED => Ending::Failed(reason()?),
-            STATUS_UNKNOWN => Ending::Unknown,
-            _ => Ending::Done,
+            STATUS_REJECTED => CallOutcome::Rejected,
+            STATUS_FAILED => CallOutcome::Failed(reason()?),
+            STATUS_UNKNOWN => CallOutcome::Unknown,
+            _ => CallOutcome::Done,
         };
-        Some(Head {
+        Some(PackedAnswer {
             call_id: u32::from_le_bytes([header[4], header[5], header[6], header[7]]),
             ending,
             bytes,
@@ -66,7 +72,11 @@ pub fn heads(packed: &[u8]) -> impl Iterator<Item = Head<'_>> {
 }
 
 /// Packs the same failure for every call. Also returns the number of answers.
-pub fn failed(call_ids: &CallIds, reason: FailureReason, retry_after_ms: u32) -> (Bytes, u32) {
+pub fn pack_failures(
+    call_ids: &CallIds,
+    reason: FailureReason,
+    retry_after_ms: u32,
+) -> (Bytes, u32) {
     let mut packed = Vec::with_capacity(call_ids.len() * (HEADER_LEN + 6));
     for call_id in call_ids.iter() {
         answer::put_failed(call_id, reason, retry_after_ms, &mut packed);
@@ -75,7 +85,7 @@ pub fn failed(call_ids: &CallIds, reason: FailureReason, retry_after_ms: u32) ->
 }
 
 /// Packs an "outcome unknown" answer for every call. Also returns the number of answers.
-pub fn unknown(call_ids: &CallIds) -> (Bytes, u32) {
+pub fn pack_unknown(call_ids: &CallIds) -> (Bytes, u32) {
     let mut packed = Vec::with_capacity(call_ids.len() * HEADER_LEN);
     for call_id in call_ids.iter() {
         answer::put_unknown(call_id, &mut packed);
@@ -85,7 +95,7 @@ pub fn unknown(call_ids: &CallIds) -> (Bytes, u32) {
 
 #[cfg(test)]
 mod tests {
-    use actors::codec::answer::{Answer, At};
+    use actors::codec::answer::{Answer, DecidedAt};
     use domain::outcome::Done;
     use domain::rejection::Rejection;
     use proptest::prelude::*;
@@ -94,7 +104,7 @@ mod tests {
 
     #[test]
     fn parsed_headers_match_the_codec() {
-        let at = At::default();
+        let at = DecidedAt::default();
         let rejected = |rejection| Answer::Rejected { at, rejection };
         let failed = |reason| Answer::Failed {
             reason,
@@ -105,24 +115,29 @@ mod tests {
             done: Done::default(),
         };
         let cases = [
-            (done, Ending::Done),
-            (rejected(Rejection::UnknownHold), Ending::Rejected),
-            (rejected(Rejection::KeyExpired), Ending::KeyExpired),
-            (failed(FailureReason::NoLeader), Ending::Failed(NO_LEADER)),
-            (failed(FailureReason::Busy), Ending::Failed(BUSY)),
-            (Answer::Unknown, Ending::Unknown),
+            (done, CallOutcome::Done),
+            (rejected(Rejection::UnknownHold), CallOutcome::Rejected),
+            (rejected(Rejection::KeyExpired), CallOutcome::KeyExpired),
+            (
+                failed(FailureReason::NoLeader),
+                CallOutcome::Failed(NO_LEADER),
+            ),
+            (failed(FailureReason::Busy), CallOutcome::Failed(BUSY)),
+            (Answer::Unknown, CallOutcome::Unknown),
         ];
         let mut packed = Vec::new();
         for (call_id, (answer, _)) in cases.iter().enumerate() {
             answer::encode(call_id as u32, answer, &mut packed);
         }
-        let parsed: Vec<_> = heads(&packed)
+        let parsed: Vec<_> = iter_packed(&packed)
             .map(|head| (head.call_id, head.ending))
             .collect();
         let expected: Vec<_> = (0..).zip(cases.iter().map(|(_, ending)| *ending)).collect();
         assert_eq!(parsed, expected);
         assert_eq!(
-            heads(&packed).map(|head| head.bytes.len()).sum::<usize>(),
+            iter_packed(&packed)
+                .map(|head| head.bytes.len())
+                .sum::<usize>(),
             packed.len()
         );
     }
@@ -130,7 +145,7 @@ mod tests {
     proptest! {
         #[test]
         fn any_bytes_are_read_without_panic(bytes in proptest::collection::vec(any::<u8>(), 0..200)) {
-            heads(&bytes).for_each(drop);
+            iter_packed(&bytes).for_each(drop);
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Offloads finished events from memory to files. A small summary of each, its [`ArchiveNote`], stays in memory.
+//! Offloads finished events from memory to files. A small summary of each, its [`ArchiveSummary`], stays in memory.
 
 mod files;
 pub mod retention;
@@ -11,19 +11,22 @@ use std::sync::Weak;
 use std::time::Duration;
 
 use actors::Sales;
-use actors::archive::{Archive, ArchivedBytes, Note};
+use actors::archive::{Archive, ArchivedBytes, CachedSummary};
 use cluster::Cluster;
 use domain::Sale;
 use domain::schedule::Schedule;
 
 use self::files::Directory;
 use self::retention::Expiries;
-use self::vault::VaultNote;
+use self::vault::VaultSummary;
 use crate::attention::Counts;
 use crate::summary::SaleSummary;
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::run as go_rounds;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::ArchiveSummary as ArchiveNote;
 
 /// The longest interval between two rounds. An event that was loaded for a read is offloaded again within two visits.
 const ROUND_MAX: Duration = Duration::from_secs(30);
@@ -35,19 +38,19 @@ const NOTE_TTL_MS: u64 = 3_600_000;
 const CENTURY_MS: u64 = 100 * 365 * 86_400_000;
 
 /// The data that lets a scan of all events skip loading an archived one.
-pub struct ArchiveNote {
+pub struct ArchiveSummary {
     pub figures: SaleSummary,
     pub test_mode: bool,
     pub schedule: Option<Schedule>,
     pub attention: Counts,
     pub expiries: Expiries,
-    pub vault: VaultNote,
+    pub vault: VaultSummary,
     pub revenue_period_ms: RangeInclusive<u64>,
     /// The times of the first and the last payment at a counter.
     pub till_period_ms: Option<(u64, u64)>,
 }
 
-impl ArchiveNote {
+impl ArchiveSummary {
     /// Returns the sale's schedule, or `None` if it needs one because only its policy has a start.
     pub fn schedule_of(sale: &Sale) -> Option<Schedule> {
         sale.after_sale_header()
@@ -71,21 +74,21 @@ impl Archive for DirectoryArchive {
         Ok(Box::new(self.0.put(bytes)?))
     }
 
-    fn note(&self, sale: &Sale, now_ms: u64) -> Note {
+    fn note(&self, sale: &Sale, now_ms: u64) -> CachedSummary {
         let summary = SaleSummary::of(sale, now_ms);
         let is_final = summary == SaleSummary::of(sale, now_ms + CENTURY_MS);
         let till_times = || sale.all_till_entries().map(|entry| entry.at_ms);
-        let content = ArchiveNote {
+        let content = ArchiveSummary {
             figures: summary,
             test_mode: sale.rules().test_mode,
-            schedule: ArchiveNote::schedule_of(sale),
+            schedule: ArchiveSummary::schedule_of(sale),
             attention: crate::attention::counts(sale, now_ms),
             expiries: Expiries::of(sale),
-            vault: VaultNote::of(sale.vault()),
+            vault: VaultSummary::of(sale.vault()),
             revenue_period_ms: sale.revenue_period_ms(),
             till_period_ms: till_times().min().zip(till_times().max()),
         };
-        Note {
+        CachedSummary {
             content: Box::new(content),
             until_ms: if is_final {
                 u64::MAX
@@ -102,7 +105,8 @@ pub async fn run(sales: Weak<Sales>, cluster: Cluster, archive_after: Duration) 
     loop {
         tokio::time::sleep(archive_after.min(ROUND_MAX)).await;
         let Some(sales) = sales.upgrade() else { return };
-        if !sales.rush().is_on() {
+        // `peak_load` is on during peak load.
+        if !sales.peak_load().is_on() {
             if unvisited.is_empty() {
                 unvisited = sales.ids();
             }

@@ -11,9 +11,12 @@ pub const KINDS: [(&str, Right); 9] = [
     ("unmatched_money", ReadMoney),
     ("refunds_owed", ReadMoney),
     ("unpaid_debts", ReadMoney),
+    // Notifications that could not be delivered.
     ("post_set_aside", ReadEvents),
+    // Seats that were assigned to an offline box office and are overdue.
     ("overdue_leases", ReadOrders),
     ("unusual_orders", ReadOrders),
+    // Visitors who wait in a paused waiting room.
     ("room_shut", ReadEvents),
     ("paused", ReadEvents),
 ];
@@ -35,7 +38,7 @@ pub fn counts(sale: &Sale, now_ms: u64) -> Counts {
         after_sale.set_aside.into(),
         after_sale.overdue_leases.into(),
         after_sale.unusual.into(),
-        paused_room.map_or(0, |room| room.census().waiting),
+        paused_room.map_or(0, |room| room.visitor_counts().waiting),
         (sale.phase_at(now_ms) == Phase::Paused).into(),
     ]
 }

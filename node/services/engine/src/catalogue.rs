@@ -10,7 +10,7 @@ use std::time::Duration;
 use domain::Feature;
 use domain::ids::{ChannelId, SaleId};
 use futures::{StreamExt as _, stream};
-use onsale_auth::Bound;
+use onsale_auth::OrganiserScope;
 use prost::Message as _;
 use proto::channel::v1::{
     DisplayName, Event, EventMedium, EventText, Listing, SearchEventsRequest, SearchEventsResponse,
@@ -20,16 +20,19 @@ use tokio::sync::Mutex;
 use tokio::time::{Instant, timeout_at};
 
 use self::search::Search;
-use crate::archive::ArchiveNote;
+use crate::archive::ArchiveSummary;
 use crate::performance::Performance;
-use crate::routing::peer::{Reader, event_at_peer};
-use crate::routing::{EventEntry, Owner, Router};
+use crate::routing::peer::{ReaderIdentity, event_at_peer};
+use crate::routing::{EventEntry, LeaderLocation, Router};
 use crate::summary::SaleSummary;
 
 pub use self::search::InvalidField;
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::{InvalidField as Fault, full_event as whole};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::event_from_entry as described;
 
 /// Summaries are cached, so that the load on the sales does not grow with the number of searches.
 const CACHE_TTL: Duration = Duration::from_secs(2);
@@ -52,7 +55,7 @@ pub struct Catalogue {
 /// The caller and time of a search. The default is a member of staff.
 #[derive(Clone, Copy, Default)]
 pub struct Viewer {
-    pub partner: Option<Reader>,
+    pub partner: Option<ReaderIdentity>,
     /// Needed only for `only_current`.
     pub now_ms: u64,
 }
@@ -119,7 +122,7 @@ impl Catalogue {
         &self,
         router: &dyn Router,
         entries: &[EventEntry],
-        reader: Option<Reader>,
+        reader: Option<ReaderIdentity>,
     ) -> Vec<Option<SaleSummary>> {
         let channel = reader.map(|reader| reader.channel);
         let mut cache = self.cache.lock().await;
@@ -172,36 +175,38 @@ fn keep_one_per_series(hits: &mut Vec<Hit>) -> BTreeMap<SaleId, u32> {
 /// organiser's orders count.
 async fn also_bought(router: &dyn Router, event: SaleId, viewer: Viewer) -> Option<Vec<SaleId>> {
     let (bound, organiser) = (viewer.partner?.bound, router.event(event)?.organiser);
-    if !bound.knows(&organiser) {
+    if !bound.can_access(&organiser) {
         return None;
     }
-    let scope = if bound == Bound::default() {
+    // The default `OrganiserScope` restricts nothing. `can_access` tests whether the partner may see an organiser's events.
+    let scope = if bound == OrganiserScope::default() {
         (String::new(), None)
     } else {
         let all = router.events_after(SaleId(0), usize::MAX).into_iter();
-        let own = all.filter(|entry| bound.knows(&entry.organiser));
+        let own = all.filter(|entry| bound.can_access(&entry.organiser));
         (organiser, Some(own.map(|entry| entry.sale).collect()))
     };
-    router.also_bought()?.with(event, scope).await
+    router.also_bought()?.related_events(event, scope).await
 }
 
 /// Reads the summary from the local replica, or from the leader if no local replica has caught up.
 async fn read_summary(
     router: &dyn Router,
     sale: SaleId,
-    reader: Option<Reader>,
+    reader: Option<ReaderIdentity>,
     deadline: Instant,
 ) -> Option<SaleSummary> {
+    // `keeper` locates the sale's leader, and `There` means another node.
     match (router.replica(sale), router.keeper(sale)) {
         (Some(replica), _) if router.has_caught_up(&replica) => {
             let channel = reader.map(|reader| reader.channel);
-            let read = replica.read_or_note(
+            let read = replica.read_or_cached(
                 move |sale, now_ms| SaleSummary::for_channel(sale, channel, now_ms),
-                |note: &ArchiveNote| Some(note.figures.clone()),
+                |note: &ArchiveSummary| Some(note.figures.clone()),
             );
             read.await.ok()
         }
-        (_, Owner::There(channel)) => {
+        (_, LeaderLocation::There(channel)) => {
             let mut event = event_at_peer(channel, sale, reader, deadline).await?;
             // During an upgrade, the leader may not know all-in prices yet.
             if let Some(prices) = &mut event.prices
@@ -217,7 +222,7 @@ async fn read_summary(
 }
 
 /// Returns an event as the cluster map describes it, without its listing.
-pub fn described(entry: EventEntry) -> Event {
+pub fn event_from_entry(entry: EventEntry) -> Event {
     let zone = Performance::of(&entry).zone;
     let starts_at_local = (entry.starts_at_ms != 0).then(|| zone.local(entry.starts_at_ms));
     Event {
@@ -245,7 +250,7 @@ pub fn described(entry: EventEntry) -> Event {
 /// Returns an event with its listing and its sale's summary.
 pub fn full_event(entry: EventEntry, summary: Option<SaleSummary>) -> Event {
     let listing = entry.listing.as_deref().map(listing);
-    let mut event = described(entry);
+    let mut event = event_from_entry(entry);
     event.listing = listing.map(|listing| Listing {
         zone: event.time_zone.clone(),
         ..listing

@@ -41,7 +41,7 @@ pub struct NodeClock {
     uses_system: AtomicBool,
     /// Only times before this can precede the last gap. It is 0 if there is no gap.
     gap_from_ms: AtomicU64,
-    /// Signals that the [`Mark`] should be saved immediately.
+    /// Signals that the [`ClockCheckpoint`] should be saved immediately.
     pub(crate) changed: Notify,
 }
 
@@ -65,7 +65,7 @@ impl Status {
 
 /// A checkpoint of the clock that survives restarts. The log is not enough, because an idle node appends nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Mark {
+pub(crate) struct ClockCheckpoint {
     pub confirmed_ms: u64,
     pub provisional_since_ms: Option<u64>,
 }
@@ -88,6 +88,7 @@ pub(crate) struct Readings {
 
 #[derive(Default)]
 struct Inner {
+    /// The confirmed time that the previous run saved.
     mark_ms: Option<u64>,
     /// The log's time, while the clocks are behind it and there is no mark. The confirmed time does not start from it,
     /// because earlier releases could leave one event far ahead of the others.
@@ -170,14 +171,14 @@ impl NodeClock {
     }
 
     /// Updates `events_ahead` from the ID and last timestamp of each local event.
-    pub(crate) fn compare_events(&self, stamps: &[(u64, u64)]) {
+    pub(crate) fn update_events_ahead(&self, stamps: &[(u64, u64)]) {
         let limit_ms = self.confirmed_ms().saturating_add(TOLERANCE_MS);
         let ahead = stamps.iter().filter(|(_, at_ms)| *at_ms > limit_ms);
         self.lock().events_ahead = ahead.map(|(id, _)| *id).collect();
     }
 
     /// Restores the mark that the previous run saved.
-    pub(crate) fn resume(&self, mark: Mark) {
+    pub(crate) fn resume(&self, mark: ClockCheckpoint) {
         let mut inner = self.lock();
         inner.mark_ms = Some(mark.confirmed_ms);
         inner.provisional_since_ms = mark.provisional_since_ms;
@@ -187,9 +188,9 @@ impl NodeClock {
         }
     }
 
-    pub(crate) fn mark(&self) -> Option<Mark> {
+    pub(crate) fn checkpoint(&self) -> Option<ClockCheckpoint> {
         let inner = self.lock();
-        (self.is_set() && inner.log_ahead_ms.is_none()).then(|| Mark {
+        (self.is_set() && inner.log_ahead_ms.is_none()).then(|| ClockCheckpoint {
             confirmed_ms: self.confirmed_ms().saturating_sub(inner.skipped_ms),
             provisional_since_ms: inner.provisional_since_ms,
         })
@@ -200,10 +201,13 @@ impl NodeClock {
         let Some(median_ms) = median_ms(readings.voters_ms.clone(), readings.voters) else {
             return;
         };
+        // A deliberate bug for mutation tests, which skips all the checks below.
         if believes_own_clock() {
-            return self.confirmed.follow(median_ms);
+            return self.confirmed.steer_towards(median_ms);
         }
         let inner = &mut *self.lock();
+        // Find the *expected* time, which continues the last confirmed one, and the *proposed* time, which the readings
+        // suggest. Without a second source (a witness), propose the voter's clock that best fits the expected time.
         let witness = readings.witness(median_ms);
         let expected_ms = if self.is_set() {
             let confirmed_ms = self.confirmed_ms().saturating_sub(inner.skipped_ms);
@@ -229,10 +233,11 @@ impl NodeClock {
         inner.was_witnessed |= witness.is_some();
         let credible = voters_ms
             .filter(|ms| !inner.was_witnessed || ms.saturating_sub(proposed_ms) <= TOLERANCE_MS);
-        self.confirmed.hear(credible.fold(proposed_ms, u64::max));
+        self.confirmed
+            .observe_latest(credible.fold(proposed_ms, u64::max));
         inner.check_agreement(readings.own_ms, proposed_ms);
 
-        let is_steady = inner.is_steady(difference(proposed_ms, expected_ms));
+        let is_steady = inner.track_steadiness(difference(proposed_ms, expected_ms));
         let is_synchronised = readings.is_synchronised && !inner.disagrees;
         // An unreachable node may have the only correct clock, so neither losing it nor restarting confirms the time.
         let agreeing = readings
@@ -251,6 +256,8 @@ impl NodeClock {
         } else {
             NEAR_MS
         };
+        // Step to the proposed time if something confirms it. Otherwise slew a small difference, or treat a large one
+        // as an unconfirmed gap.
         let confirmed_by = match witness {
             _ if inner.was_confirmed && distance_ms <= AGREE_MS => None,
             Some((_, by)) if is_synchronised || peers_suffice => Some(by),
@@ -262,7 +269,7 @@ impl NodeClock {
         if let Some(by) = confirmed_by {
             self.accept(inner, proposed_ms, by);
         } else if distance_ms <= NEAR_MS {
-            self.confirmed.follow(proposed_ms);
+            self.confirmed.steer_towards(proposed_ms);
             self.leave_provisional(inner, "the last confirmed time");
         } else {
             let gap = expected_ms..=proposed_ms;
@@ -274,6 +281,7 @@ impl NodeClock {
         self.uses_system.store(uses_system, Ordering::Relaxed);
     }
 
+    /// Marks the time as provisional, and keeps the clock running from the expected time.
     fn enter_provisional(&self, inner: &mut Inner, expected_ms: u64, proposed_ms: u64) {
         if !self.is_set() || inner.provisional_since_ms.is_none() {
             tracing::warn!(
@@ -294,9 +302,10 @@ impl NodeClock {
                 self.confirmed.step(now_ms);
             }
         }
-        self.confirmed.follow(now_ms);
+        self.confirmed.steer_towards(now_ms);
     }
 
+    /// Steps the clock to a time that the source `by` has confirmed, and records a long forward jump as a gap.
     fn accept(&self, inner: &mut Inner, to_ms: u64, by: &str) {
         let from_ms = if self.is_set() {
             self.confirmed_ms()
@@ -322,7 +331,7 @@ impl NodeClock {
             tracing::info!(target: LOG_TARGET, from, to, "the node's time was stepped");
         }
         self.confirmed.step(to_ms);
-        self.confirmed.follow(to_ms);
+        self.confirmed.steer_towards(to_ms);
         inner.was_confirmed = true;
         inner.offset_ms = 0;
         inner.skipped_ms = 0;
@@ -411,7 +420,8 @@ impl Inner {
         self.disagrees = disagrees;
     }
 
-    fn is_steady(&mut self, offset_ms: i64) -> bool {
+    /// Records the offset, and returns whether it has stayed about the same for `STEADY`.
+    fn track_steadiness(&mut self, offset_ms: i64) -> bool {
         self.steady
             .take_if(|(known_ms, _)| known_ms.abs_diff(offset_ms) > AGREE_MS);
         let (_, since) = self.steady.get_or_insert((offset_ms, Instant::now()));
@@ -447,7 +457,7 @@ impl Clock for NodeClock {
             || (inner.provisional_since_ms.is_some() && inner.offset_ms < 0)
     }
 
-    fn hear_caller(&self, caller_ms: u64) {
+    fn observe_caller_time(&self, caller_ms: u64) {
         let mut inner = self.lock();
         let proposed_ms = self.proposed_ms(&inner);
         // The caller may share this machine's clock, so the time stays provisional. A caller moves the time only after

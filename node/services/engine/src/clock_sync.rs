@@ -13,8 +13,8 @@ use prometheus::{PullingGauge, Registry};
 use tokio::time::{Instant, sleep, timeout};
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::archive::ArchiveNote;
-use crate::clock::{Mark, NodeClock, Readings, Status, kernel};
+use crate::archive::ArchiveSummary;
+use crate::clock::{ClockCheckpoint, NodeClock, Readings, Status, kernel};
 
 const LOG_TARGET: &str = "onsale::clock";
 
@@ -56,7 +56,7 @@ pub async fn start(
         |status| status.offset_ms() as f64 / 1_000.0,
     )?;
     // Without a readable mark, the log has the last known time.
-    let note = cluster.read_clock_note().await.unwrap_or_default();
+    let note = cluster.read_clock_state().await.unwrap_or_default();
     if let Some(mark) = parse(&String::from_utf8_lossy(&note)) {
         clock.resume(mark);
     }
@@ -89,6 +89,7 @@ async fn observe(clock: Arc<NodeClock>, sales: Weak<Sales>, cluster: Cluster) {
             readings.schedule_ms = schedule_ms(&cluster);
         }
         clock.observe(&Readings { log_ms, ..readings });
+        // The readings alone did not set the clock, so the next round also gets the log's last timestamp.
         if !clock.is_set() && has_majority && (may_read_log || cluster.ready()) {
             log_ms = Some(last_stamp_ms(&sales, &cluster).await);
         }
@@ -101,15 +102,15 @@ fn read_clocks(own_ms: u64, cluster: &Cluster) -> Option<Readings> {
     let voters = map
         .nodes
         .keys()
-        .filter(|node| map.counts_on(**node))
+        .filter(|node| map.counts_towards_majority(**node))
         .count();
-    if voters == 0 || !cluster.takes_part() {
+    if voters == 0 || !cluster.is_member() {
         // With an empty or outdated map, this clock alone could be mistaken for a majority.
         return None;
     }
     let mut readings = Readings {
         own_ms,
-        is_synchronised: kernel::confirms(own_ms),
+        is_synchronised: kernel::is_synchronised_at(own_ms),
         voters,
         ..Readings::default()
     };
@@ -118,7 +119,7 @@ fn read_clocks(own_ms: u64, cluster: &Cluster) -> Option<Readings> {
         .filter(|(_, (_, at))| at.elapsed() < READING_AGE_MAX)
         .map(|(node, (ms, at))| (node, ms.saturating_add(at.elapsed().as_millis() as u64)));
     for (node, reading_ms) in [(cluster.node_id(), own_ms)].into_iter().chain(peers) {
-        if map.counts_on(node) {
+        if map.counts_towards_majority(node) {
             readings.voters_ms.push(reading_ms);
         } else {
             readings.others_ms.push(reading_ms);
@@ -147,7 +148,7 @@ fn schedule_ms(cluster: &Cluster) -> Vec<u64> {
 async fn stamps(sales: &Weak<Sales>) -> Vec<(u64, u64)> {
     let mut stamps = Vec::new();
     for sale in sales.upgrade().map(|it| it.all()).unwrap_or_default() {
-        let read = sale.read_or_note(|sale, _| sale.now_ms(), |_: &ArchiveNote| Some(0));
+        let read = sale.read_or_cached(|sale, _| sale.now_ms(), |_: &ArchiveSummary| Some(0));
         stamps.push((sale.id().0, read.await.unwrap_or(0)));
     }
     stamps
@@ -168,27 +169,27 @@ async fn follow_changes(clock: Arc<NodeClock>, sales: Weak<Sales>, cluster: Clus
     let mut must_compare = false;
     loop {
         must_compare |= timeout(MARK_PERIOD, clock.changed.notified()).await.is_ok();
-        if let Some(mark) = clock.mark()
-            && let Err(error) = cluster.write_clock_note(encode(mark)).await
+        if let Some(mark) = clock.checkpoint()
+            && let Err(error) = cluster.write_clock_state(encode(mark)).await
         {
             tracing::warn!(target: LOG_TARGET, %error, "cannot store the confirmed time; trying again in a minute");
         }
         if must_compare && clock.is_confirmed() && cluster.ready() {
-            clock.compare_events(&stamps(&sales).await);
+            clock.update_events_ahead(&stamps(&sales).await);
             must_compare = !clock.events_ahead().is_empty();
         }
     }
 }
 
-fn encode(mark: Mark) -> String {
+fn encode(mark: ClockCheckpoint) -> String {
     let since_ms = mark.provisional_since_ms.unwrap_or(0);
     let times = format!("{} {since_ms}", mark.confirmed_ms);
     format!("{times} {:016x}\n", xxh3_64(times.as_bytes()))
 }
 
-fn parse(text: &str) -> Option<Mark> {
+fn parse(text: &str) -> Option<ClockCheckpoint> {
     let mut numbers = text.split(' ').map(|word| word.parse::<u64>().ok());
-    let mark = Mark {
+    let mark = ClockCheckpoint {
         confirmed_ms: numbers.next()??,
         provisional_since_ms: numbers.next()?.filter(|ms| *ms > 0),
     };
@@ -201,7 +202,7 @@ mod tests {
 
     #[test]
     fn damaged_mark_is_ignored() {
-        let mark = Mark {
+        let mark = ClockCheckpoint {
             confirmed_ms: 1_795_000_000_000,
             provisional_since_ms: Some(7),
         };

@@ -2,7 +2,7 @@
 
 use actors::sale::RoomView;
 use domain::rejection::Phase;
-use domain::waiting_room::{Census, RoomPhase};
+use domain::waiting_room::{RoomPhase, VisitorCounts};
 
 /// Returns an open waiting room without visitors.
 pub fn open_room() -> RoomView {
@@ -17,7 +17,7 @@ pub fn open_room() -> RoomView {
         open_at_ms: 2,
         pass_life_ms: 600_000,
         pass_tickets: 4,
-        census: Census::default(),
+        census: VisitorCounts::default(),
         free: 500,
         held: 100,
         sold: 100,

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use cluster::Cluster;
 use cluster::author::{self, Author};
-use onsale_api::feature_flags::Side;
+use onsale_api::feature_flags::CohortCounts;
 use prometheus::{
     IntCounterVec, IntGaugeVec, Registry, register_int_counter_vec_with_registry,
     register_int_gauge_vec_with_registry,
@@ -74,8 +74,9 @@ impl Watch {
     async fn follow(&self) {
         let mut versions = self.cluster.map_version();
         loop {
-            let (map, flags) = (self.cluster.map(), self.gateway.releases());
+            let (map, flags) = (self.cluster.map(), self.gateway.feature_flags());
             flags.sync(&map);
+            // `returned` is the reason for a rollback, or empty.
             let rolled_back = map.releases.values().filter(|it| !it.returned.is_empty());
             for (state, count) in [("on", flags.all().len()), ("returned", rolled_back.count())] {
                 self.states.with_label_values(&[state]).set(count as i64);
@@ -90,7 +91,7 @@ impl Watch {
     async fn evaluate(&self) {
         loop {
             tokio::time::sleep(EVALUATE_EVERY).await;
-            for flag in self.gateway.releases().all().iter() {
+            for flag in self.gateway.feature_flags().all().iter() {
                 let window = flag.canary().evaluate(flag.put.tolerance);
                 self.observe_window(window.unwrap_or_default());
                 let finding = flag.canary().finding.clone();
@@ -114,7 +115,7 @@ impl Watch {
             object: "/v1/releases".into(),
             ..Byline::default()
         });
-        match author::within(Some(author), self.cluster.change_map(change)).await {
+        match author::scope(Some(author), self.cluster.change_map(change)).await {
             Ok(_) => {
                 tracing::warn!(target: LOG_TARGET, name, finding, "a feature flag was rolled back")
             }
@@ -124,7 +125,7 @@ impl Watch {
         }
     }
 
-    fn observe_window(&self, window: [Side; 2]) {
+    fn observe_window(&self, window: [CohortCounts; 2]) {
         for (side, counts) in ["off", "on"].into_iter().zip(window) {
             self.calls.with_label_values(&[side]).inc_by(counts.calls);
             for (kind, calls) in [("failed", counts.failed), ("slow", counts.slow)] {

@@ -14,7 +14,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use arc_swap::ArcSwap;
 use cluster::map::{BUCKETS, Map};
 use domain::ids::{ChannelId, PartnerId, SaleId};
-use onsale_api::feature_flags::{Behaviour, Side};
+use onsale_api::feature_flags::{Behaviour, CohortCounts};
 use proto::log::v1::PutRelease;
 use siphasher::sip::SipHasher24;
 
@@ -43,6 +43,7 @@ impl FeatureFlag {
     /// Returns `None` if the flag is off for everyone, or is known only to a later version.
     fn new(put: &PutRelease) -> Option<FeatureFlag> {
         let behaviour = Behaviour::of(&put.name)?;
+        // `buckets` is the share of buyers, out of `BUCKETS`. `returned` is the reason for a rollback, or empty.
         let is_active = put.buckets > 0 && put.returned.is_empty();
         let flag = FeatureFlag {
             behaviour,
@@ -50,6 +51,7 @@ impl FeatureFlag {
             canary: Mutex::default(),
             put: put.clone(),
         };
+        // The flag's parameter must be in the range that the behaviour allows.
         (is_active && behaviour.values().0.contains(&put.value)).then_some(flag)
     }
 
@@ -81,7 +83,7 @@ impl FeatureFlag {
     }
 
     /// Returns the counts without and with the behaviour in the last evaluated window.
-    pub fn last_window(&self) -> Option<[Side; 2]> {
+    pub fn last_window(&self) -> Option<[CohortCounts; 2]> {
         self.canary().last
     }
 

@@ -19,10 +19,16 @@ mod backtest;
 
 pub use self::curve::{Curve, SOLD_OUT, Sample};
 pub use self::metrics::ForecastMetrics;
-pub use self::pace::Pace;
+pub use self::pace::RecentRateForecaster;
 pub use self::smoothing::Smoothing;
 pub use self::store::{ForecastStore, State};
-pub use self::work::{Closing, work};
+pub use self::work::{ClosingTimes, refresh_forecasts};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{
+    ClosingTimes as Closing, PredictionInterval as Band, RecentRateForecaster as Pace,
+    refresh_forecasts as work,
+};
 
 /// Estimates the future of a sale from its past alone.
 pub trait Forecaster: Send + Sync {
@@ -53,7 +59,7 @@ impl Model {
 
 /// A prediction interval: the 10th, 50th and 90th percentiles.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct Band<T> {
+pub struct PredictionInterval<T> {
     pub low: T,
     pub likely: T,
     pub high: T,
@@ -63,7 +69,7 @@ pub struct Band<T> {
 pub struct Outlook {
     pub model: Model,
     /// Seconds from the last sample until [`SOLD_OUT`] is reached, or `None` if that is beyond the horizon.
-    pub sell_out_s: Band<Option<f64>>,
+    pub sell_out_s: PredictionInterval<Option<f64>>,
     /// The seats sold at each requested time, or `None` if that time is beyond the horizon.
-    pub sold_at: Vec<Option<Band<f64>>>,
+    pub sold_at: Vec<Option<PredictionInterval<f64>>>,
 }

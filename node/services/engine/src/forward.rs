@@ -22,6 +22,9 @@ use crate::trace::{STATE_HEADER, TRACE_HEADER};
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::HopResponse as Passed;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{ForwardError as HopFailure, ForwardedRequest as Hop, HttpForwarder as Forward};
+
 /// Marks a request that has already been forwarded.
 pub const HOP_HEADER: &str = "x-onsale-hop";
 
@@ -63,26 +66,33 @@ const HEADERS_TIMEOUT: Duration = Duration::from_secs(30);
 const BODY_QUEUE: usize = 16;
 
 #[derive(Clone)]
-pub struct Forward {
+pub struct HttpForwarder {
     net: Arc<dyn Net>,
 }
 
 /// A request to forward.
 #[derive(Clone, Debug)]
-pub struct Hop {
+pub struct ForwardedRequest {
     pub method: String,
     pub path_and_query: String,
     pub headers: Vec<(String, String)>,
     pub body: Bytes,
 }
 
-impl Hop {
+impl ForwardedRequest {
     /// Returns the headers that should be forwarded.
-    pub fn keep<'a>(headers: impl Iterator<Item = (&'a str, &'a str)>) -> Vec<(String, String)> {
+    pub fn forwardable_headers<'a>(
+        headers: impl Iterator<Item = (&'a str, &'a str)>,
+    ) -> Vec<(String, String)> {
         headers
             .filter(|(name, _)| REQUEST_HEADERS.contains(name))
             .map(|(name, value)| (name.to_owned(), value.to_owned()))
             .collect()
+    }
+
+    #[deprecated = "renamed to `forwardable_headers`"]
+    pub fn keep<'a>(headers: impl Iterator<Item = (&'a str, &'a str)>) -> Vec<(String, String)> {
+        Self::forwardable_headers(headers)
     }
 }
 
@@ -97,17 +107,17 @@ pub struct HopResponse {
 
 impl HopResponse {
     /// Returns the body. A truncated one ends in an error, so that a partial export is not mistaken for a full one.
-    pub fn into_stream(self) -> impl Stream<Item = Result<Bytes, HopFailure>> {
+    pub fn into_stream(self) -> impl Stream<Item = Result<Bytes, ForwardError>> {
         let broken = stream::once(self.relay).filter_map(|is_complete| async {
             let is_complete = is_complete.unwrap_or(false);
-            (!is_complete).then(|| Err(HopFailure::BrokeOff("the response is incomplete".into())))
+            (!is_complete).then(|| Err(ForwardError::BrokeOff("the response is incomplete".into())))
         });
         ReceiverStream::new(self.body).map(Ok).chain(broken)
     }
 }
 
 #[derive(Debug, thiserror::Error)]
-pub enum HopFailure {
+pub enum ForwardError {
     /// The request was not sent.
     #[error("cannot be reached: {0}")]
     Unreachable(String),
@@ -116,20 +126,24 @@ pub enum HopFailure {
     BrokeOff(String),
 }
 
-impl Forward {
-    pub fn new(net: Arc<dyn Net>) -> Forward {
-        Forward { net }
+impl HttpForwarder {
+    pub fn new(net: Arc<dyn Net>) -> HttpForwarder {
+        HttpForwarder { net }
     }
 
     /// Sends the request, and returns once the response headers have arrived.
-    pub async fn send(&self, address: &str, hop: Hop) -> Result<HopResponse, HopFailure> {
+    pub async fn send(
+        &self,
+        address: &str,
+        hop: ForwardedRequest,
+    ) -> Result<HopResponse, ForwardError> {
         let io = timeout(CONNECT_TIMEOUT, self.net.dial(address))
             .await
-            .map_err(|_| HopFailure::Unreachable("the connection timed out".into()))?
-            .map_err(|error| HopFailure::Unreachable(error.to_string()))?;
+            .map_err(|_| ForwardError::Unreachable("the connection timed out".into()))?
+            .map_err(|error| ForwardError::Unreachable(error.to_string()))?;
         let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(io))
             .await
-            .map_err(|error| HopFailure::Unreachable(error.to_string()))?;
+            .map_err(|error| ForwardError::Unreachable(error.to_string()))?;
         // The task ends when the response body is finished or dropped.
         tokio::spawn(connection);
 
@@ -143,11 +157,11 @@ impl Forward {
         }
         let request = request
             .body(Full::new(hop.body))
-            .map_err(|error| HopFailure::Unreachable(error.to_string()))?;
+            .map_err(|error| ForwardError::Unreachable(error.to_string()))?;
         let response = timeout(HEADERS_TIMEOUT, sender.send_request(request))
             .await
-            .map_err(|_| HopFailure::BrokeOff("the response timed out".into()))?
-            .map_err(|error| HopFailure::BrokeOff(error.to_string()))?;
+            .map_err(|_| ForwardError::BrokeOff("the response timed out".into()))?
+            .map_err(|error| ForwardError::BrokeOff(error.to_string()))?;
 
         let status = response.status().as_u16();
         let headers = RESPONSE_HEADERS
@@ -167,14 +181,14 @@ impl Forward {
     }
 
     /// Fetches JSON from another node within `limit`. Returns `None` on any failure.
-    pub async fn ask<T: serde::de::DeserializeOwned>(
+    pub async fn get_json<T: serde::de::DeserializeOwned>(
         &self,
         address: &str,
         path_and_query: &str,
         credentials: (String, String),
         limit: Duration,
     ) -> Option<T> {
-        let hop = Hop {
+        let hop = ForwardedRequest {
             method: "GET".into(),
             path_and_query: path_and_query.into(),
             headers: vec![credentials],
@@ -190,6 +204,18 @@ impl Forward {
             is_ok.then(|| serde_json::from_slice(&text).ok()).flatten()
         };
         timeout(limit, fetch).await.ok().flatten()
+    }
+
+    #[deprecated = "renamed to `get_json`"]
+    pub async fn ask<T: serde::de::DeserializeOwned>(
+        &self,
+        address: &str,
+        path_and_query: &str,
+        credentials: (String, String),
+        limit: Duration,
+    ) -> Option<T> {
+        self.get_json(address, path_and_query, credentials, limit)
+            .await
     }
 }
 

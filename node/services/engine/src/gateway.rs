@@ -6,7 +6,7 @@
 //!            └── answers, passed through unchanged, or retried where that is safe
 //! ```
 //!
-//! A `Flight` is one delivery attempt of a batch. The gateway reads only the status of each packed answer. Every queue
+//! A `InFlightBatch` is one delivery attempt of a batch. The gateway reads only the status of each packed answer. Every queue
 //! is bounded, and calls that do not fit are answered BUSY. The leader is looked up for each attempt, so a leadership
 //! change delays calls, but does not fail them before their deadline.
 
@@ -26,17 +26,17 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use actors::calls::{Answers as _, CallIds, Calls};
-use domain::command::Load;
+use actors::calls::{AnswerReceiver as _, CallIds, Calls};
+use domain::command::MetricCategory;
 use domain::ids::{ChannelId, SaleId};
 use proto::channel::v1::FailureReason;
 
 use self::commands::{Commands, Tally};
-use self::flight::Flight;
+use self::flight::InFlightBatch;
 use self::link::Links;
-use self::metrics::Full;
+use self::metrics::BusyCause;
 use self::slow::SlowBatches;
-use crate::answers::failed;
+use crate::answers::pack_failures;
 use crate::feature_flags::FeatureFlags;
 use crate::trace::CallSpan;
 
@@ -44,7 +44,10 @@ pub use self::batcher::Batcher;
 pub use self::checkouts::Checkouts;
 pub use self::directory::{Directory, PeerChannel, Route, boxed};
 pub use self::forwarding::Forwarding;
-pub use self::metrics::{Entry, GatewayMetrics};
+pub use self::metrics::{EntryPoint, GatewayMetrics};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::EntryPoint as Entry;
 
 /// The gateway's limits.
 #[derive(Clone, Debug, PartialEq)]
@@ -83,7 +86,7 @@ impl Default for Config {
 #[derive(Clone)]
 pub struct Gateway {
     inner: Arc<Inner>,
-    entry: Entry,
+    entry: EntryPoint,
 }
 
 struct Inner {
@@ -99,7 +102,7 @@ struct Inner {
 }
 
 impl Gateway {
-    /// Creates a gateway whose calls count as operators' calls. See [`Gateway::entered_by`].
+    /// Creates a gateway whose calls count as operators' calls. See [`Gateway::with_entry_point`].
     pub fn new(config: Config, directory: Arc<dyn Directory>, metrics: GatewayMetrics) -> Gateway {
         let links = Links::new(&config, directory.clone());
         let slow = SlowBatches::new(config.slow_call);
@@ -115,12 +118,12 @@ impl Gateway {
                 checkouts: checkouts::Counts::default(),
                 flags: FeatureFlags::default(),
             }),
-            entry: Entry::Operator,
+            entry: EntryPoint::Operator,
         }
     }
 
     /// Returns a handle to the same gateway for another entry point.
-    pub fn entered_by(&self, entry: Entry) -> Gateway {
+    pub fn with_entry_point(&self, entry: EntryPoint) -> Gateway {
         Gateway {
             inner: self.inner.clone(),
             entry,
@@ -134,23 +137,24 @@ impl Gateway {
 
     /// Like [`Gateway::submit`], with the trace span that the calls belong to.
     pub fn submit_traced(&self, sale: SaleId, mut calls: Calls, span: Option<Arc<CallSpan>>) {
-        if self.inner.flags.is_any() && self.entry != Entry::Operator {
+        if self.inner.flags.is_any() && self.entry != EntryPoint::Operator {
             self.inner.flags.apply_to_holds(sale, &mut calls);
         }
         let (count, bytes) = (calls.call_ids.len(), calls.records.len());
         let config = &self.inner.config;
         let before = self.inner.in_flight.fetch_add(count, Ordering::Relaxed);
         let full = if before + count > config.calls_max {
-            Some(Full::Calls)
+            Some(BusyCause::Calls)
         } else if self.bytes_in_flight() + bytes > config.call_bytes_max {
-            Some(Full::Bytes)
+            Some(BusyCause::Bytes)
         } else {
             None
         };
         if let Some(full) = full {
             self.inner.in_flight.fetch_sub(count, Ordering::Relaxed);
             self.inner.metrics.observe_busy(full, count);
-            let checkouts = Commands::new(&calls.records, count).counts()[Load::Checkout as usize];
+            let checkouts =
+                Commands::new(&calls.records, count).counts()[MetricCategory::Checkout as usize];
             self.inner.checkouts.observe_answers(checkouts, false);
             self.inner.checkouts.observe_refusals(checkouts);
             let (packed, count) = self.busy(&calls.call_ids);
@@ -158,11 +162,16 @@ impl Gateway {
             return;
         }
         self.inner.metrics.observe_accepted(count);
-        self.dispatch(Flight::first(self.clone(), sale, calls, span));
+        self.dispatch(InFlightBatch::first_attempt(
+            self.clone(),
+            sale,
+            calls,
+            span,
+        ));
     }
 
     /// Returns the number of calls that are submitted but not yet answered.
-    pub fn calls_under_way(&self) -> usize {
+    pub fn calls_in_flight(&self) -> usize {
         self.inner.in_flight.load(Ordering::Relaxed)
     }
 
@@ -172,7 +181,7 @@ impl Gateway {
     }
 
     /// Returns this node's active feature flags.
-    pub fn releases(&self) -> &FeatureFlags {
+    pub fn feature_flags(&self) -> &FeatureFlags {
         &self.inner.flags
     }
 
@@ -181,14 +190,14 @@ impl Gateway {
     }
 
     /// Returns whether the gateway is more than half full, in which case deferrable work should wait.
-    pub fn is_crowded(&self) -> bool {
+    pub fn is_over_half_full(&self) -> bool {
         let config = &self.inner.config;
-        self.calls_under_way() > config.calls_max / 2
+        self.calls_in_flight() > config.calls_max / 2
             || self.bytes_in_flight() > config.call_bytes_max / 2
     }
 
     /// Sends a flight to the sale's leader. If that is not possible, answers its calls with a failure.
-    fn dispatch(&self, flight: Arc<Flight>) {
+    fn dispatch(&self, flight: Arc<InFlightBatch>) {
         let inner = &self.inner;
         let (sale, counts) = (flight.sale(), flight.counts());
         let (packed, count) = match inner.directory.route(sale, flight.calls()) {
@@ -203,19 +212,21 @@ impl Gateway {
                             self.busy(&calls.call_ids)
                         }
                     },
-                    None => failed(&calls.call_ids, FailureReason::NoLeader, 0),
+                    None => pack_failures(&calls.call_ids, FailureReason::NoLeader, 0),
                 }
             }
             Route::Full(calls) => self.busy(&calls.call_ids),
-            Route::NoLeader(calls) => failed(&calls.call_ids, FailureReason::NoLeader, 0),
-            Route::UnknownSale(calls) => failed(&calls.call_ids, FailureReason::UnknownEvent, 0),
+            Route::NoLeader(calls) => pack_failures(&calls.call_ids, FailureReason::NoLeader, 0),
+            Route::UnknownSale(calls) => {
+                pack_failures(&calls.call_ids, FailureReason::UnknownEvent, 0)
+            }
         };
         flight.answer(packed, count);
     }
 
     fn busy(&self, call_ids: &CallIds) -> (bytes::Bytes, u32) {
         let retry_ms = self.inner.config.busy_retry_ms;
-        failed(call_ids, FailureReason::Busy, retry_ms)
+        pack_failures(call_ids, FailureReason::Busy, retry_ms)
     }
 
     fn finish(&self, channel: Option<ChannelId>, count: u32, tally: &Tally, took: Duration) {
@@ -224,6 +235,26 @@ impl Gateway {
         self.inner
             .in_flight
             .fetch_sub(count as usize, Ordering::Relaxed);
+    }
+
+    #[deprecated = "renamed to `with_entry_point`"]
+    pub fn entered_by(&self, entry: EntryPoint) -> Gateway {
+        self.with_entry_point(entry)
+    }
+
+    #[deprecated = "renamed to `calls_in_flight`"]
+    pub fn calls_under_way(&self) -> usize {
+        self.calls_in_flight()
+    }
+
+    #[deprecated = "renamed to `feature_flags`"]
+    pub fn releases(&self) -> &FeatureFlags {
+        self.feature_flags()
+    }
+
+    #[deprecated = "renamed to `is_over_half_full`"]
+    pub fn is_crowded(&self) -> bool {
+        self.is_over_half_full()
     }
 }
 

@@ -5,11 +5,11 @@
 
 use std::sync::Arc;
 
-use actors::feed::{FeedItem, Missed};
+use actors::feed::{DroppedHoldEndings, FeedItem};
 use domain::change::Fact;
 use domain::ids::BuyerId;
 use index::TICK;
-use onsale_auth::risk::{Fate, HoldEnded, RiskScorer};
+use onsale_auth::risk::{HoldEnded, HoldOutcome, RiskScorer};
 use tokio::sync::mpsc;
 use tokio::sync::mpsc::error::TryRecvError;
 use tokio::time::MissedTickBehavior;
@@ -26,8 +26,8 @@ fn learn_facts(risk: &dyn RiskScorer, facts: impl IntoIterator<Item = Fact>) {
     for fact in facts {
         let (partner, buyer, fate) = match fact {
             Fact::HoldReleased { buyer, partner, .. }
-            | Fact::HoldExpired { buyer, partner, .. } => (partner, buyer, Fate::Abandoned),
-            Fact::OrderPlaced { buyer, partner, .. } => (partner, buyer, Fate::Kept),
+            | Fact::HoldExpired { buyer, partner, .. } => (partner, buyer, HoldOutcome::Abandoned),
+            Fact::OrderPlaced { buyer, partner, .. } => (partner, buyer, HoldOutcome::Kept),
             Fact::HoldPlaced { .. }
             | Fact::HoldChanged { .. }
             | Fact::OrderShrunk { .. }
@@ -49,12 +49,13 @@ fn learn_facts(risk: &dyn RiskScorer, facts: impl IntoIterator<Item = Fact>) {
 }
 
 /// Runs until the feed closes, pausing during peak load. It polls at the index's rate, so changes cause no wake-ups.
+/// `missed` holds the hold outcomes that did not get into the feed.
 pub async fn follow(
     risk: Arc<dyn RiskScorer>,
     mut feed: mpsc::Receiver<FeedItem>,
     mut to_index: Option<mpsc::Sender<FeedItem>>,
-    missed: Missed,
-    is_rushed: impl Fn() -> bool,
+    missed: DroppedHoldEndings,
+    is_peak_load: impl Fn() -> bool,
 ) {
     let mut interval = tokio::time::interval(TICK);
     interval.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -62,7 +63,7 @@ pub async fn follow(
         interval.tick().await;
         to_index = to_index.filter(|index| !index.is_closed());
         let mut taken = 0;
-        while !is_rushed() {
+        while !is_peak_load() {
             let permit = match to_index.as_ref().map(mpsc::Sender::try_reserve) {
                 None => None,
                 Some(Ok(permit)) => Some(permit),
@@ -82,7 +83,7 @@ pub async fn follow(
                 tokio::task::yield_now().await;
             }
         }
-        if !is_rushed() {
+        if !is_peak_load() {
             learn_facts(&*risk, missed.take());
         }
     }
@@ -95,7 +96,7 @@ mod tests {
     use actors::feed::Reservation;
     use domain::change::Change;
     use domain::ids::{HoldId, OrderId, PartnerId, Revision, SaleId, VisitorId};
-    use onsale_auth::risk::{Arrival, RiskLimits, Rules, Verdict};
+    use onsale_auth::risk::{JoinAttempt, RiskLimits, Rules, Verdict};
     use tokio::time::Instant;
 
     use super::*;
@@ -124,10 +125,10 @@ mod tests {
     }
 
     #[derive(Default)]
-    struct Recorder(Mutex<Vec<(u128, Fate)>>);
+    struct Recorder(Mutex<Vec<(u128, HoldOutcome)>>);
 
     impl RiskScorer for Recorder {
-        fn judge(&self, _: &Arrival) -> Verdict {
+        fn judge(&self, _: &JoinAttempt) -> Verdict {
             Verdict::Welcome
         }
 
@@ -143,7 +144,13 @@ mod tests {
         let (sender, feed) = mpsc::channel(16);
         let (to_index, mut index) = mpsc::channel(2);
         let scorer = Arc::clone(&recorder);
-        let task = follow(scorer, feed, Some(to_index), Missed::default(), || false);
+        let task = follow(
+            scorer,
+            feed,
+            Some(to_index),
+            DroppedHoldEndings::default(),
+            || false,
+        );
         let task = tokio::spawn(task);
         let batches = [
             item(&[Fact::RulesSet]),
@@ -177,9 +184,9 @@ mod tests {
             index.recv().await.expect("every batch is forwarded");
         }
         let ends = [
-            (11, Fate::Abandoned),
-            (12, Fate::Abandoned),
-            (13, Fate::Kept),
+            (11, HoldOutcome::Abandoned),
+            (12, HoldOutcome::Abandoned),
+            (13, HoldOutcome::Kept),
         ];
         assert_eq!(*recorder.0.lock().unwrap(), ends);
         // Scoring continues without an index.
@@ -195,7 +202,7 @@ mod tests {
     async fn outcomes_during_peak_load_are_scored_afterwards() {
         let recorder = Arc::new(Recorder::default());
         let (sender, feed) = mpsc::channel(16);
-        let missed = Missed::default();
+        let missed = DroppedHoldEndings::default();
         if let FeedItem::Changes { changes, .. } = item(&[expired(12)]) {
             missed.keep(&changes);
         }
@@ -209,7 +216,7 @@ mod tests {
         tokio::time::sleep(2 * TICK).await;
         assert_eq!(
             *recorder.0.lock().unwrap(),
-            [(11, Fate::Abandoned), (12, Fate::Abandoned)]
+            [(11, HoldOutcome::Abandoned), (12, HoldOutcome::Abandoned)]
         );
     }
 
@@ -223,7 +230,7 @@ mod tests {
             abandoned_per_100: 80,
         }));
         let verdict = |visitor| {
-            rules.judge(&Arrival {
+            rules.judge(&JoinAttempt {
                 event: SaleId(5),
                 partner: PARTNER,
                 visitor: VisitorId(visitor),

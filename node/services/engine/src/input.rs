@@ -24,31 +24,39 @@ use onsale_auth::token::read_token;
 use proto::channel::v1::JoinRequest;
 use tonic_types::FieldViolation;
 
-pub use self::checkout::{Checkout, Prepared, second_key};
-pub use self::lists::Lists;
+pub use self::checkout::{Checkout, EncryptedCommand, second_key};
+pub use self::lists::CommandBuffers;
 pub use self::lists::{read_buyer, read_trip, read_types};
-pub use self::personal::{Personal, Sealed};
+pub use self::personal::{HasPersonalData, WithEnvelope};
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::{InputError as NotTaken, encode as take};
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{
+    CallerIdentity as Stamp, CommandBuffers as Lists, EncryptedCommand as Prepared,
+    HasPersonalData as Personal, WithEnvelope as Sealed, authorise_join as enter,
+    verify_pass as show_pass,
+};
+
 /// The caller's identity, which is written into each record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Stamp {
+pub struct CallerIdentity {
     pub partner: PartnerId,
     pub channel: ChannelId,
 }
 
-impl Stamp {
-    pub fn of(caller: &Caller) -> Stamp {
-        Stamp {
+impl CallerIdentity {
+    pub fn of(caller: &Caller) -> CallerIdentity {
+        CallerIdentity {
             partner: caller.partner,
             channel: caller.channel,
         }
     }
 }
 
-/// Collects the invalid fields of a request.
+/// Collects the invalid fields of a request. Each reading method validates one field and returns its value. If the
+/// field is invalid, it records that and returns a placeholder.
 #[derive(Default, Debug)]
 pub struct Violations(Vec<FieldViolation>);
 
@@ -100,7 +108,7 @@ impl Violations {
     }
 
     /// Reads an opaque key of up to 16 bytes, padded with zeros.
-    pub fn padded(&mut self, field: &str, bytes: &[u8]) -> u128 {
+    pub fn padded_key(&mut self, field: &str, bytes: &[u8]) -> u128 {
         let mut padded = [0; 16];
         match padded.get_mut(..bytes.len()) {
             Some(front) => front.copy_from_slice(bytes),
@@ -111,7 +119,7 @@ impl Violations {
 
     /// Reads a visitor's key. Unlike a buyer's, it is required.
     pub fn visitor(&mut self, field: &str, bytes: &[u8]) -> VisitorId {
-        let visitor = self.padded(field, bytes);
+        let visitor = self.padded_key(field, bytes);
         if bytes.len() <= 16 && visitor == 0 {
             self.add(field, "must not be empty or all zero");
         }
@@ -147,6 +155,11 @@ impl Violations {
     pub fn none<T>(self, value: T) -> Result<T, Vec<FieldViolation>> {
         self.finish(value)
     }
+
+    #[deprecated = "renamed to `padded_key`"]
+    pub fn padded(&mut self, field: &str, bytes: &[u8]) -> u128 {
+        self.padded_key(field, bytes)
+    }
 }
 
 pub type Refused = Vec<FieldViolation>;
@@ -158,13 +171,13 @@ pub trait ToRecord {
     /// Returns the idempotency key, or `None` if this type of request has none.
     fn key(&self) -> Option<&[u8]>;
 
-    /// Builds the command, and adds each invalid field to `check`. `key` is the default for IDs that the partner left
-    /// out. `lists` provides the storage that the command borrows.
+    /// Builds the command, and adds each invalid field to `violations`. `key` is the default for IDs that the partner
+    /// left out. `lists` provides the storage that the command borrows.
     fn command<'a>(
         &'a self,
         key: u128,
-        check: &mut Violations,
-        lists: &'a mut Lists,
+        violations: &mut Violations,
+        lists: &'a mut CommandBuffers,
     ) -> Command<'a>;
 
     /// Returns the waiting-room pass sent with the request, or an empty slice.
@@ -178,12 +191,12 @@ pub trait ToRecord {
     }
 
     /// Appends the record to `out`, or returns the invalid fields.
-    fn to_record(&self, stamp: Stamp, out: &mut Vec<u8>) -> Result<(), Refused> {
-        let mut check = Violations::default();
+    fn to_record(&self, stamp: CallerIdentity, out: &mut Vec<u8>) -> Result<(), Refused> {
+        let mut violations = Violations::default();
         let key = self.key();
-        let key = key.map_or(0, |key| check.key("idempotency_key", key));
-        let mut lists = Lists::default();
-        let command = self.command(key, &mut check, &mut lists);
+        let key = key.map_or(0, |key| violations.key("idempotency_key", key));
+        let mut lists = CommandBuffers::default();
+        let command = self.command(key, &mut violations, &mut lists);
         let request = Request {
             partner: stamp.partner,
             channel: stamp.channel,
@@ -192,11 +205,11 @@ pub trait ToRecord {
             command,
         };
         let start = out.len();
-        if check.0.is_empty() && record::encode(&request, out).is_err() {
+        if violations.0.is_empty() && record::encode(&request, out).is_err() {
             out.truncate(start);
-            check.add("lines", "too long");
+            violations.add("lines", "too long");
         }
-        check.finish(())
+        violations.finish(())
     }
 }
 
@@ -211,7 +224,7 @@ pub enum InputError {
 /// Appends a request's record to `out`, and verifies and attaches its waiting-room pass, if any.
 pub fn encode<M: ToRecord + ?Sized>(
     request: &M,
-    stamp: Stamp,
+    stamp: CallerIdentity,
     keys: &dyn PassKeys,
     out: &mut Vec<u8>,
 ) -> Result<(), InputError> {
@@ -223,7 +236,7 @@ pub fn encode<M: ToRecord + ?Sized>(
         return Ok(());
     }
     let event = SaleId(request.event_id());
-    show_pass(out, start, event, request.pass(), keys).map_err(|error| {
+    verify_pass(out, start, event, request.pass(), keys).map_err(|error| {
         out.truncate(start);
         InputError::PassInvalid(error)
     })
@@ -240,12 +253,12 @@ fn with_keys_of(voucher: &str, record: &[u8], level: u32) -> Option<Vec<u8>> {
         return None;
     }
     let mut scratch = Default::default();
-    record::respelled(record, &record::decode(record, &mut scratch).ok()?, &keys)
+    record::with_normalized_request(record, &record::decode(record, &mut scratch).ok()?, &keys)
 }
 
 /// Verifies a buyer's admission, and notes it in the hold's record at `out[start..]`. `pass` is either a pass from the
 /// built-in waiting room, or a token from a trusted waiting room that the partner runs.
-pub fn show_pass(
+pub fn verify_pass(
     out: &mut Vec<u8>,
     start: usize,
     event: SaleId,
@@ -260,9 +273,10 @@ pub fn show_pass(
     let (partner, channel) = (header.partner, header.channel);
     let checked = pass::check(&keys.pass_keys(), pass, event, visitor, partner, channel);
     let Err(error) = checked else {
-        record::note_pass(out.get_mut(start..).unwrap_or_default());
+        record::mark_pass_verified(out.get_mut(start..).unwrap_or_default());
         return Ok(());
     };
+    // It is not a valid built-in pass, so try it as a token from the partner's own waiting room.
     let trusted = keys.key_for(Purpose::Room, event, partner);
     let trusted = trusted.ok_or(error)?;
     let token = read_token(&trusted, pass, event, visitor, keys.latest_ms());
@@ -277,7 +291,7 @@ pub fn show_pass(
 
 /// Verifies a visitor's permission to join a waiting room, and sets the priority class that it grants. An invalid
 /// visitor key is reported later, when the record is encoded.
-pub fn enter(
+pub fn authorise_join(
     join: &mut JoinRequest,
     partner: PartnerId,
     keys: &dyn PassKeys,
@@ -290,7 +304,7 @@ pub fn enter(
     }
     let policy = JoinPolicy::of(keys, SaleId(join.event_id), partner);
     join.priority_class =
-        policy.enter(visitor, &join.enqueue_token, join.priority_class, now_ms)?;
+        policy.verify_join(visitor, &join.enqueue_token, join.priority_class, now_ms)?;
     Ok(())
 }
 

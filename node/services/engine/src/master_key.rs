@@ -12,7 +12,7 @@ use proto::cluster::v1::vault_service_client::VaultServiceClient;
 use proto::cluster::v1::{GetKeyStatusRequest, GetKeyStatusResponse};
 use proto::log::v1::{PutIdentityProvider, PutMailServer};
 
-use crate::archive::ArchiveNote;
+use crate::archive::ArchiveSummary;
 use crate::providers::stored;
 use crate::routing::Router;
 
@@ -63,8 +63,8 @@ pub async fn envelope_keys(replica: &SaleHandle, key_id: u64) -> Option<(Option<
         let counts = Vec::from_iter(sale.envelopes_by_key());
         (sale.vault().master(), counts)
     };
-    let note = |note: &ArchiveNote| Some((note.vault.master, note.vault.by_key.clone()));
-    let (original, counts) = replica.read_or_note(read, note).await.ok()?;
+    let note = |note: &ArchiveSummary| Some((note.vault.master, note.vault.by_key.clone()));
+    let (original, counts) = replica.read_or_cached(read, note).await.ok()?;
     let others = counts.into_iter().filter(|(id, _)| *id != key_id);
     Some((original, others.map(|(_, count)| u64::from(count)).sum()))
 }
@@ -86,6 +86,8 @@ pub async fn status(router: &dyn Router) -> GetKeyStatusResponse {
         Err(error) => status.file_error = format!("{error:#}"),
     }
     status.key_id = master.as_ref().map_or(0, |master| master.key_id());
+    // The key is mismatched if an event uses another, or if there is encrypted data and none can be decrypted.
+    // `remaining` counts the secrets and records that are not under the current key yet.
     let secrets = stored_secrets(&map);
     let mut has_data = map.keyring.is_some() || !secrets.is_empty();
     let mut can_decrypt = map.keyring.is_some() && master.is_some();
@@ -138,11 +140,11 @@ mod tests {
     use proto::log::v1::map_change::Change;
 
     use super::*;
-    use crate::privacy::Master;
+    use crate::privacy::MasterKeys;
 
     #[test]
     fn rotation_reaches_every_kind_of_stored_secret() {
-        let (old, mut map) = (Master::new(&[1; 32]), Map::default());
+        let (old, mut map) = (MasterKeys::new(&[1; 32]), Map::default());
         let encrypt =
             |context: String| bytes::Bytes::from(old.encrypt_secret(&context, "secret").unwrap());
         let mail = map.mail_servers.entry(String::new()).or_default();
@@ -153,8 +155,8 @@ mod tests {
         account.encrypted_secrets = encrypt(stored::context(&account));
         map.payment_accounts.insert(String::new(), account.into());
 
-        let both = Master::unlock(&[[1; 32], [2; 32]], None).unwrap();
-        let new = both.rotated(Master::new(&[2; 32]).id()).unwrap();
+        let both = MasterKeys::unlock(&[[1; 32], [2; 32]], None).unwrap();
+        let new = both.rotated(MasterKeys::new(&[2; 32]).id()).unwrap();
         for (context, secret) in stored_secrets(&map.clone()) {
             let replace = new.reencrypt_secret(&context, secret).unwrap();
             map.apply(&Change::ReplaceSecret(replace)).unwrap();

@@ -16,10 +16,13 @@ pub mod usage;
 pub use self::certificates::Certificates;
 pub use self::channels::{CHANNELS_MAX, OTHER_CHANNELS};
 pub use self::health::Health;
-pub use self::metrics::LedMetrics;
+pub use self::metrics::LeaderMetrics;
 pub use self::process::Process;
 pub use self::rounds::{Source, poll};
 pub use actors::size::Size;
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::poll as look;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::LeaderMetrics as LedMetrics;

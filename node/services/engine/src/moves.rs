@@ -18,14 +18,17 @@ use tonic::{Request, Response, Status};
 
 use crate::gateway::boxed;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{MoveStepClient as Peers, MoveStepServer as Steps};
+
 /// The client side, which runs a step locally or sends it to the group's leader.
-pub struct Peers {
+pub struct MoveStepClient {
     pub sales: Arc<Sales>,
     pub cluster: Cluster,
 }
 
 #[async_trait::async_trait]
-impl ClusterAccess for Peers {
+impl ClusterAccess for MoveStepClient {
     fn map(&self) -> Arc<Map> {
         self.cluster.map()
     }
@@ -59,10 +62,10 @@ impl ClusterAccess for Peers {
 }
 
 /// The server side, on the peer listener.
-pub struct Steps(pub Arc<Sales>);
+pub struct MoveStepServer(pub Arc<Sales>);
 
 #[tonic::async_trait]
-impl MoveService for Steps {
+impl MoveService for MoveStepServer {
     async fn take_step(
         &self,
         request: Request<TakeStepRequest>,

@@ -2,14 +2,17 @@
 //!
 //! [`Offer::of`] copies a few counters from the sale. Prices are computed from that copy, with the code that
 //! prices a hold.
+//!
+//! A [`Supply`] is a pool of equivalent places in one section and price category. An *all-in* price includes fees and
+//! taxes. A *batch* is a number of tickets that goes on sale at a set time.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use domain::ids::ChannelId;
 use domain::price::{
-    Basket, FeePer, Kind, List, Price, PurchaseOptions, Scratch, Spot, Stock, TicketChoice,
-    TicketType, WHOLE_PPM, Word,
+    Basket, FeePer, Kind, List, Price, PriceLocation, PurchaseOptions, RuleStock, Scratch,
+    ShortString, TicketChoice, TicketType, WHOLE_PPM,
 };
 use domain::rejection::Phase;
 use domain::sale::Supply;
@@ -25,9 +28,10 @@ pub struct Offer {
     channel: ChannelId,
     /// Sorted by category and section, and limited by the channel's batches.
     supply: Vec<Supply>,
-    add_ons: Vec<Spot>,
+    add_ons: Vec<PriceLocation>,
     prices: Option<Arc<PriceList>>,
-    stock: Vec<Stock>,
+    /// The sales counts on which the price rules depend, one for each rule.
+    stock: Vec<RuleStock>,
     /// The lowest and highest fares of a train line, or (1, 1) for other events.
     fares: (u16, u16),
     /// The time at which the prices apply.
@@ -37,7 +41,7 @@ pub struct Offer {
 
 /// One ticket to be priced.
 #[derive(Clone, Copy)]
-struct Single<'a> {
+struct SingleTicket<'a> {
     kind: &'a TicketType,
     place: &'a Supply,
     fare: u16,
@@ -61,7 +65,7 @@ impl Offer {
         };
         let mut supply = sale.supply();
         let add_ons = supply.iter().filter(|place| place.is_add_on);
-        let add_ons: Vec<Spot> = add_ons.map(spot).collect();
+        let add_ons: Vec<PriceLocation> = add_ons.map(spot).collect();
         let mut sections = sale.availability(channel, None, now_ms);
         for place in &mut supply {
             if let Some(section) = sections.get(usize::from(place.section)) {
@@ -70,7 +74,7 @@ impl Offer {
         }
         sections.retain(|it| add_ons.iter().all(|spot| spot.section != Some(it.section)));
         let tickets: u32 = if sections.is_empty() {
-            sale.free_to_admit()
+            sale.available_admissions()
         } else {
             sections.iter().map(|it| it.tickets).sum()
         };
@@ -113,6 +117,7 @@ impl Offer {
             .list()
             .into_iter()
             .flat_map(|list| (0..=u16::MAX).zip(&list.types));
+        // The type must need no promo code or membership, and must not have ended. An `until_ms` of 0 means no end.
         types.filter(|(_, kind)| {
             kind.who.has(self.channel, &PurchaseOptions::default())
                 && !(1..=self.at_ms).contains(&kind.until_ms)
@@ -131,6 +136,7 @@ impl Offer {
 
     /// Returns the lowest all-in price of a category's first type, and the highest of any type.
     pub fn range(&self) -> Option<(i64, i64)> {
+        // Prefer available ordinary places, then any available ones, and use all if the event is sold out.
         self.range_of(|place| place.available > 0 && !place.is_accessible)
             .or_else(|| self.range_of(|place| place.available > 0))
             .or_else(|| self.range_of(|_| true))
@@ -144,7 +150,7 @@ impl Offer {
                 .any(|place| !place.is_add_on && include(place))
         });
         let ranges = categories.filter_map(|places| {
-            let listed = |at: u16| list.listed(places[0].category, at);
+            let listed = |at: u16| list.list_price(places[0].category, at);
             let (_, first) = self.types().find(|(at, _)| listed(*at).is_some())?;
             let (_, dearest) = self.types().max_by_key(|(at, _)| listed(*at))?;
             let (first, dearest) = (self.all_in(places, first)?, self.all_in(places, dearest)?);
@@ -203,12 +209,13 @@ impl Offer {
                 (rules << 1) | u64::from(rule.sections.binary_search(&place.section).is_ok())
             });
             let fare = if place.is_seated { self.fares.0 } else { 1 };
-            let single = Single { kind, place, fare };
+            let single = SingleTicket { kind, place, fare };
             let total = cache
                 .entry((rules, place.is_add_on, fare))
                 .or_insert_with(|| self.total(single, self.at_ms, &self.stock));
             totals.push((single, (*total)?));
         }
+        // Sections are listed only if their prices differ.
         let mut sections = Vec::new();
         if totals.windows(2).any(|pair| pair[0].1 != pair[1].1) {
             sections.extend(totals.iter().map(|(single, total)| pb::SectionTotal {
@@ -228,6 +235,7 @@ impl Offer {
         }
         let price = self.price(cheapest, self.at_ms, &self.stock)?;
         let (fees, order_fees) = self.fees(list, &price);
+        // For an add-on, these are the fees per order, which its main ticket pays. Otherwise it is 0.
         let paid_elsewhere = price.total - total;
         Some(pb::AllInPrice {
             ticket_type: kind.id.clone(),
@@ -240,8 +248,8 @@ impl Offer {
         })
     }
 
-    fn price(&self, single: Single<'_>, now_ms: u64, stock: &[Stock]) -> Option<Price> {
-        let kind = Word::new(&single.kind.id)?;
+    fn price(&self, single: SingleTicket<'_>, now_ms: u64, stock: &[RuleStock]) -> Option<Price> {
+        let kind = ShortString::new(&single.kind.id)?;
         let options = PurchaseOptions {
             tickets: vec![TicketChoice { kind, count: 1 }],
             ..PurchaseOptions::default()
@@ -261,7 +269,7 @@ impl Offer {
     }
 
     /// An add-on's total leaves out the fees per order, which the ticket beside it already includes.
-    fn total(&self, single: Single<'_>, now_ms: u64, stock: &[Stock]) -> Option<i64> {
+    fn total(&self, single: SingleTicket<'_>, now_ms: u64, stock: &[RuleStock]) -> Option<i64> {
         let price = self.price(single, now_ms, stock)?;
         if single.place.is_add_on {
             Some(price.total - self.fees(self.list()?, &price).1)
@@ -295,7 +303,7 @@ impl Offer {
     fn tier(
         &self,
         list: &List,
-        single: Single<'_>,
+        single: SingleTicket<'_>,
         price: &Price,
         total: i64,
     ) -> Option<pb::PriceTier> {
@@ -307,6 +315,7 @@ impl Offer {
             } else {
                 0
             };
+            // Price the ticket as if the discount had ended, by reaching either its sales limit or its end time.
             let (tickets, next_total) = match rule.kind {
                 Kind::First { until_sold, .. } => {
                     let mut stock = self.stock.clone();
@@ -326,12 +335,13 @@ impl Offer {
                 next_total,
             })
         });
+        // Discounts that are limited by quantity come first, then the earliest end.
         tiers.min_by_key(|tier| (tier.tickets == 0, tier.until_ms, tier.tickets))
     }
 }
 
-fn spot(place: &Supply) -> Spot {
-    Spot {
+fn spot(place: &Supply) -> PriceLocation {
+    PriceLocation {
         category: place.category,
         section: Some(place.section),
     }

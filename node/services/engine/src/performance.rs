@@ -111,7 +111,7 @@ impl Performance {
     /// Returns the name with the local start time, which distinguishes the performances of a series.
     pub fn label(&self) -> String {
         match self.starts_at_ms {
-            Some(at_ms) => format!("{}, {}", self.name, self.zone.show(at_ms)),
+            Some(at_ms) => format!("{}, {}", self.name, self.zone.format_time(at_ms)),
             None => self.name.clone(),
         }
     }

@@ -13,6 +13,9 @@ mod stored_secret;
 
 pub use self::config::PrivacyConfig;
 pub use self::decryptor::Decryptor;
-pub use self::master::Master;
-pub use self::master_file::MasterFile;
+pub use self::master::MasterKeys;
+pub use self::master_file::MasterKeyFile;
 pub use self::person_search::PersonSearch;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{MasterKeyFile as MasterFile, MasterKeys as Master};

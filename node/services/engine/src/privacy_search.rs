@@ -15,20 +15,28 @@ use domain::command::Service;
 use domain::ids::{OrderId, PartnerId, SaleId};
 use domain::rejection::Rejection;
 use domain::stored::Stored as _;
-use domain::vault::{AT_ONCE_MAX, Envelope, Origin, Reading, Tag, Tags, VaultEntry};
+use domain::vault::{
+    DisclosureKind, ENVELOPES_PER_COMMAND_MAX, Envelope, Origin, Tag, Tags, VaultEntry,
+};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use onsale_api::privacy::{Criterion, Field, Person};
 use proto::cluster::v1::FindEnvelopesRequest;
 use tokio::time::Instant;
 
-use crate::privacy::Master;
+use crate::privacy::MasterKeys;
 use crate::routing::Router;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{
+    CONCURRENT_EVENTS as TOGETHER, encrypt_person as seal, scrub_indexes as indexes,
+    verified_master_keys as agreed_master,
+};
 
 /// The partner ID of in-house sales. Its subjects are unique only within an organiser.
 const IN_HOUSE: PartnerId = PartnerId(0);
 
 /// The number of events queried concurrently.
-pub const TOGETHER: usize = 32;
+pub const CONCURRENT_EVENTS: usize = 32;
 /// Limits on the entries and the subjects that one search may find.
 const ENTRIES_MAX: usize = 20_000;
 const SUBJECTS_MAX: usize = 100;
@@ -48,7 +56,9 @@ pub struct Entry {
     pub number: u32,
     /// The record as the sale stores it.
     pub kept: VaultEntry,
+    /// The privacy statement under which the data was collected.
     pub statement: String,
+    /// The end of the retention period.
     pub until_ms: u64,
     pub person: Person,
 }
@@ -105,14 +115,14 @@ impl Search {
     }
 
     /// Excludes the entries that staff added to a partner's orders.
-    pub fn without_staffs(self) -> Search {
+    pub fn without_staff_entries(self) -> Search {
         Search {
             includes_staff: false,
             ..self
         }
     }
 
-    fn sees(&self, entry: &Entry) -> bool {
+    fn is_visible(&self, entry: &Entry) -> bool {
         self.includes_staff || !entry.kept.by_staff
     }
 
@@ -140,7 +150,7 @@ impl Search {
             return Err(SearchFailure::NotReady);
         }
         let mut findings = Findings::default();
-        self.add(wanted, None, &mut findings).await?;
+        self.add_matches(wanted, None, &mut findings).await?;
         if matches!(wanted, Criterion::Text(Field::Name, _)) {
             self.add_unfolded(wanted, &mut findings).await?;
         }
@@ -165,7 +175,7 @@ impl Search {
         check_limit(subjects.len(), SUBJECTS_MAX)?;
         for (partner, subject, organiser) in subjects {
             let wanted = Criterion::Text(Field::Subject(partner), subject);
-            self.add(&wanted, organiser, findings).await?;
+            self.add_matches(&wanted, organiser, findings).await?;
         }
         Ok(())
     }
@@ -185,7 +195,7 @@ impl Search {
             findings.entries.extend(found.entries);
             check_limit(findings.entries.len(), ENTRIES_MAX)?;
         }
-        findings.entries.retain(|_, entry| self.sees(entry));
+        findings.entries.retain(|_, entry| self.is_visible(entry));
         Ok(())
     }
 
@@ -196,7 +206,7 @@ impl Search {
         events.map(|(event_id, _)| *event_id).collect()
     }
 
-    async fn add(
+    async fn add_matches(
         &self,
         wanted: &Criterion,
         organiser: Option<&String>,
@@ -205,9 +215,9 @@ impl Search {
         let master = self.router.master_file().read().ok();
         let queries = stream::iter(self.events_of(organiser))
             .map(|event_id| self.in_event(event_id, master.as_deref(), wanted));
-        let mut answers = queries.buffer_unordered(TOGETHER);
+        let mut answers = queries.buffer_unordered(CONCURRENT_EVENTS);
         while let Some(mut found) = answers.try_next().await? {
-            found.entries.retain(|_, entry| self.sees(entry));
+            found.entries.retain(|_, entry| self.is_visible(entry));
             findings.entries.extend(found.entries);
             findings.events.extend(found.events);
             check_limit(findings.entries.len(), ENTRIES_MAX)?;
@@ -219,7 +229,7 @@ impl Search {
     async fn in_event(
         &self,
         event_id: u64,
-        master: Option<&Master>,
+        master: Option<&MasterKeys>,
         wanted: &Criterion,
     ) -> Result<Findings, SearchFailure> {
         let (Criterion::Text(field, text), Some(key)) = (wanted, master) else {
@@ -260,7 +270,7 @@ impl Search {
                 let entries = found.entries.into_iter();
                 findings
                     .entries
-                    .extend(entries.filter(|(_, entry)| self.sees(entry)));
+                    .extend(entries.filter(|(_, entry)| self.is_visible(entry)));
                 check_limit(findings.entries.len(), ENTRIES_MAX)?;
             }
             Ok(())
@@ -272,10 +282,12 @@ impl Search {
     async fn tagged(
         &self,
         event_id: u64,
-        master: Option<&Master>,
+        master: Option<&MasterKeys>,
         wanted: &Criterion,
         tag: Option<Tag>,
     ) -> Result<Findings, SearchFailure> {
+        // No entry has the number `u32::MAX`, so that request only checks the master key and reports whether the event
+        // has data.
         let (tag, from) = match (wanted, tag) {
             (_, Some(tag)) => (tag.to_bytes(), 0),
             (Criterion::Entry(event, number), _) if *event == event_id => (Vec::new(), *number),
@@ -283,7 +295,7 @@ impl Search {
         };
         let mut request = FindEnvelopesRequest {
             event_id,
-            master: master.map_or(0, Master::id),
+            master: master.map_or(0, MasterKeys::id),
             partner_id: self.partner.map(|partner| partner.0),
             tag: tag.into(),
             from,
@@ -291,6 +303,7 @@ impl Search {
         let mut findings = Findings::default();
         loop {
             let page = leader::fetch(&*self.router, request.clone(), self.deadline).await;
+            // If this node has no master key, report that instead of the event's key mismatch.
             let page = page.map_err(|failure| match (failure, master) {
                 (SearchFailure::Rejected(rejection), None) => self
                     .router
@@ -309,7 +322,7 @@ impl Search {
                 let kept = VaultEntry::from_bytes(&found.kept).ok_or(Rejection::NotSealed)?;
                 let person = master
                     .ok_or(Rejection::NoMasterKey)?
-                    .open(event_id, &kept.envelope)?;
+                    .decrypt_person(event_id, &kept.envelope)?;
                 if wanted.fits(&person) {
                     let entry = Entry {
                         event_id,
@@ -329,6 +342,11 @@ impl Search {
             }
         }
     }
+
+    #[deprecated = "renamed to `without_staff_entries`"]
+    pub fn without_staffs(self) -> Search {
+        self.without_staff_entries()
+    }
 }
 
 fn check_limit(count: usize, max: usize) -> Result<(), Rejection> {
@@ -342,19 +360,19 @@ fn check_limit(count: usize, max: usize) -> Result<(), Rejection> {
 ///
 /// Until this node has verified its master key, it first checks that no event uses another, because a cluster with two
 /// keys could neither export nor erase. A missing key is created only if every event reports that it has no data.
-pub async fn seal(
+pub async fn encrypt_person(
     router: Arc<dyn Router>,
     (event_id, partner): (u64, PartnerId),
     person: &Person,
 ) -> Result<Arc<Envelope>, Rejection> {
-    agreed_master(router)
+    verified_master_keys(router)
         .await?
-        .seal(event_id, partner, person)
+        .encrypt_person(event_id, partner, person)
         .map(Arc::new)
 }
 
-/// Returns the master key under the conditions of [`seal`].
-pub async fn agreed_master(router: Arc<dyn Router>) -> Result<Arc<Master>, Rejection> {
+/// Returns the master key under the conditions of [`encrypt_person`].
+pub async fn verified_master_keys(router: Arc<dyn Router>) -> Result<Arc<MasterKeys>, Rejection> {
     let file = router.master_file();
     let mut may_create = false;
     'compare: while !file.is_verified.load(Ordering::Relaxed) {
@@ -362,10 +380,11 @@ pub async fn agreed_master(router: Arc<dyn Router>) -> Result<Arc<Master>, Rejec
         may_create = router.is_ready();
         let deadline = Instant::now() + KEY_CHECK_TIMEOUT;
         let search = Search::new(Arc::clone(&router), |_| true, None, deadline);
+        // The probe matches nothing, but an event that uses another key rejects it.
         let (master, probe) = (file.read().ok(), Criterion::Entry(0, u32::MAX));
         let queries = stream::iter(search.events_of(None))
             .map(|event_id| search.in_event(event_id, master.as_deref(), &probe));
-        let (mut answers, mut found_data) = (queries.buffer_unordered(TOGETHER), false);
+        let (mut answers, mut found_data) = (queries.buffer_unordered(CONCURRENT_EVENTS), false);
         while let Some(answer) = answers.next().await {
             match answer {
                 Ok(found) => found_data |= found.events.values().any(|has_data| *has_data),
@@ -395,7 +414,7 @@ impl Entry {
     }
 
     /// Returns the order that the entry belongs to, and its ticket's one-based position in that order.
-    pub fn given_for(&self) -> (Option<OrderId>, Option<u32>) {
+    pub fn order_and_position(&self) -> (Option<OrderId>, Option<u32>) {
         match self.kept.origin {
             Origin::Order { order } | Origin::Note { order } => (Some(order), None),
             Origin::Checkout { order, place, .. } => {
@@ -410,6 +429,11 @@ impl Entry {
             | Origin::Waitlist { .. } => (None, None),
         }
     }
+
+    #[deprecated = "renamed to `order_and_position`"]
+    pub fn given_for(&self) -> (Option<OrderId>, Option<u32>) {
+        self.order_and_position()
+    }
 }
 
 impl Findings {
@@ -418,8 +442,8 @@ impl Findings {
     }
 
     /// Returns the audit commands that must be committed before the entries are shown.
-    pub fn readings(&self) -> Vec<(u64, Service)> {
-        let reading = Reading::Export;
+    pub fn audit_commands(&self) -> Vec<(u64, Service)> {
+        let reading = DisclosureKind::Export;
         let chunks = chunks(self.entries.keys()).into_iter();
         chunks
             .map(|(event_id, numbers)| (event_id, Service::NoteReading { reading, numbers }))
@@ -455,6 +479,11 @@ impl Findings {
             .map(|round| round.into_iter().map(erase).collect())
             .collect()
     }
+
+    #[deprecated = "renamed to `audit_commands`"]
+    pub fn readings(&self) -> Vec<(u64, Service)> {
+        self.audit_commands()
+    }
 }
 
 /// An event ID with as many of its entry numbers as fit in one command.
@@ -464,7 +493,9 @@ fn chunks<'a>(entries: impl IntoIterator<Item = &'a (u64, u32)>) -> Vec<Chunk> {
     let mut chunks: Vec<Chunk> = Vec::new();
     for (event_id, number) in entries {
         match chunks.last_mut() {
-            Some((last, numbers)) if last == event_id && numbers.len() < AT_ONCE_MAX => {
+            Some((last, numbers))
+                if last == event_id && numbers.len() < ENVELOPES_PER_COMMAND_MAX =>
+            {
                 numbers.push(*number)
             }
             _ => chunks.push((*event_id, vec![*number])),
@@ -498,11 +529,11 @@ fn group_of(router: &dyn Router, event_id: u64) -> Option<u32> {
     Some(router.cluster()?.map().sales.get(&event_id)?.group)
 }
 
-/// Returns the log index up to which each group must be scrubbed. It covers the erasures in `done`, given as (event ID,
-/// log index), and the copies that moving the searched events has left in other groups.
+/// Returns the log index up to which each group's files must be cleared of erased data. It covers the erasures in
+/// `done`, given as (event ID, log index), and the copies that moving the searched events has left in other groups.
 ///
 /// Fails while an event with personal data is being moved, because an erasure cannot reach its second copy.
-pub fn indexes(
+pub fn scrub_indexes(
     router: &dyn Router,
     findings: &Findings,
     done: &[(u64, u64)],
@@ -521,6 +552,7 @@ pub fn indexes(
             assigned.group_index(*index).ok_or_else(unread)?,
         );
     }
+    // `stays` has the events' group assignments, and `traces` the log positions of the copies in their former groups.
     for (event_id, assigned) in &map.stays {
         if findings.events.get(event_id) != Some(&true) {
             continue;
@@ -541,7 +573,7 @@ mod tests {
 
     #[test]
     fn entry_is_erased_after_those_found_through_it() {
-        let full = AT_ONCE_MAX as u32;
+        let full = ENVELOPES_PER_COMMAND_MAX as u32;
         let mut entries: BTreeSet<_> = (0..=full).map(|number| (2, number)).collect();
         entries.extend([(1, 0), (1, 1)]);
         let expected = [

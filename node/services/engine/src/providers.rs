@@ -1,5 +1,5 @@
 //! The configured payment providers: their checkout pages, their webhooks, and the calls that a sale's payment worker
-//! makes to them. Sandbox providers are called from here, and real ones through [`Real`].
+//! makes to them. Sandbox providers are called from here, and real ones through [`LiveAccount`].
 
 mod budget;
 pub mod built_in;
@@ -23,32 +23,35 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use domain::command::{Command, PaymentReference, Service};
 use domain::ids::{OrderId, SaleId};
-use domain::price::Word;
+use domain::price::ShortString;
 use domain::sale::PaymentTask;
 use domain::{ChargeName, Dispute, DisputeStage, Money};
-use onsale_auth::breaker::{Breaker, Standing as BreakerStanding};
-use payments::account::{Failure, Purchase, RefundRequest, Terms};
+use onsale_auth::breaker::{Breaker, BreakerState as BreakerStanding};
+use payments::account::{Failure, PaymentTerms, Purchase, RefundRequest};
 use payments::link::Link;
 use payments::sandbox::{
-    AskRefund, DisputeState, PAGE, PAYMENTS, PaymentRequest, PaymentStatus, REFUNDS, RefundState,
+    CreateRefund, DisputeState, PAGE, PAYMENTS, PaymentRequest, PaymentStatus, REFUNDS, RefundState,
 };
 use payments::signature::VerifyError;
 use payments::signature::standard::{self, Headers, Key};
 use payments::units::Units;
-use payments::{NoPaymentId, PaymentId};
+use payments::{ParsePaymentIdError, PaymentId};
 use tokio::time::{Instant, sleep_until, timeout};
 
 use self::budget::{Budget, Priority};
-use crate::forward::{Forward, Hop};
+use crate::forward::{ForwardedRequest, HttpForwarder};
 
 pub use self::config::PaymentConfig;
 pub use self::config::ProviderConfig;
-pub use self::real::Real;
+pub use self::real::LiveAccount;
 pub use self::registry::Providers;
 pub use self::webhooks::WebhookCounts;
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::WebhookError as NotTaken;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::LiveAccount as Real;
 
 const LOG_TARGET: &str = "onsale::providers";
 
@@ -57,7 +60,7 @@ const RESPONSE_BYTES_MAX: usize = 1 << 20;
 
 #[derive(Clone)]
 pub struct Provider {
-    pub name: Word,
+    pub name: ShortString,
     /// The base URL for buyers' browsers.
     page: String,
     /// The `host:port` that nodes call.
@@ -68,7 +71,7 @@ pub struct Provider {
     /// The timeout for calls to a sandbox.
     timeout: Duration,
     /// `None` for a sandbox.
-    real: Option<Arc<Real>>,
+    real: Option<Arc<LiveAccount>>,
     breaker: Breaker,
     budget: Arc<Budget>,
     webhooks: Arc<Mutex<webhooks::Webhooks>>,
@@ -111,7 +114,7 @@ pub enum WebhookError {
     #[error("the provider's message has no valid payment status")]
     Unreadable,
     #[error("{0}")]
-    NotOurs(#[from] NoPaymentId),
+    NotOurs(#[from] ParsePaymentIdError),
 }
 
 impl Provider {
@@ -119,36 +122,36 @@ impl Provider {
         let kind = config.account.as_ref().map(|account| account.kind());
         let budget = Arc::new(Budget::new(kind, config.requests_per_s));
         Provider {
-            name: Word::new(&config.name).unwrap_or_default(),
+            name: ShortString::new(&config.name).unwrap_or_default(),
             page: config.page.trim_end_matches('/').to_owned(),
             address: config.address.clone(),
             key: Key::read(&config.secret),
             secret: config.secret.clone(),
             units: Units(config.decimals.clone()),
             timeout: config.timeout(),
-            real: Real::new(config, &breaker, &budget).map(Arc::new),
+            real: LiveAccount::new(config, &breaker, &budget).map(Arc::new),
             breaker,
             budget,
             webhooks: Arc::default(),
         }
     }
 
-    pub fn real(&self) -> Option<&Arc<Real>> {
+    pub fn live_account(&self) -> Option<&Arc<LiveAccount>> {
         self.real.as_ref()
     }
 
     /// Returns whether an operator has opened the circuit breaker, so that no new payment may start.
-    pub fn is_held_off(&self) -> bool {
-        self.breaker.standing() == BreakerStanding::HeldOpen
+    pub fn is_manually_disabled(&self) -> bool {
+        self.breaker.current_state() == BreakerStanding::HeldOpen
     }
 
     /// Returns whether the provider does not respond, or does not let buyers start to pay.
     #[doc(hidden)]
     pub fn is_failing(&self) -> bool {
-        let refuses = |real: &Arc<Real>| real.failed_starts.is_failing(Instant::now());
-        match self.breaker.standing() {
+        let refuses = |real: &Arc<LiveAccount>| real.failed_starts.is_failing(Instant::now());
+        match self.breaker.current_state() {
             BreakerStanding::Open | BreakerStanding::HalfOpen => true,
-            BreakerStanding::Closed => self.real().is_some_and(refuses),
+            BreakerStanding::Closed => self.live_account().is_some_and(refuses),
             BreakerStanding::HeldOpen => false,
         }
     }
@@ -162,7 +165,12 @@ impl Provider {
     }
 
     /// Returns the URL of an order's checkout page, or `None` if the provider cannot charge the amount.
-    pub fn page(&self, terms: Terms, until_ms: u64, options: &PageOptions) -> Option<String> {
+    pub fn checkout_url(
+        &self,
+        terms: PaymentTerms,
+        until_ms: u64,
+        options: &PageOptions,
+    ) -> Option<String> {
         if let Some(real) = &self.real {
             let link = Link {
                 terms,
@@ -171,7 +179,7 @@ impl Provider {
                 code: String::new(),
                 purchase: options.purchase.clone(),
             };
-            return real.takes(&link.terms).then(|| real.page(&link));
+            return real.accepts(&link.terms).then(|| real.checkout_url(&link));
         }
         let request = PaymentRequest {
             payment: terms.id.to_string(),
@@ -186,7 +194,7 @@ impl Provider {
     }
 
     /// Verifies a sandbox's webhook, and converts it to commands.
-    pub fn read(
+    pub fn read_sandbox_webhook(
         &self,
         headers: Headers<'_>,
         body: &[u8],
@@ -236,6 +244,7 @@ impl Provider {
                 is_open: status.is_open || remaining > 0,
             });
             commands.extend(refunds::failure_reason(order, &name, charge));
+            // Refunds that were made directly at the provider.
             let outside = self.outside_refunds(order, &name, charge);
             let ended = charge.refunds.iter().filter_map(|it| match it.state {
                 RefundState::Pending => None,
@@ -287,15 +296,46 @@ impl Provider {
         }
         Ok((id, commands))
     }
+
+    #[deprecated = "renamed to `live_account`"]
+    pub fn real(&self) -> Option<&Arc<LiveAccount>> {
+        self.live_account()
+    }
+
+    #[deprecated = "renamed to `is_manually_disabled`"]
+    pub fn is_held_off(&self) -> bool {
+        self.is_manually_disabled()
+    }
+
+    #[deprecated = "renamed to `checkout_url`"]
+    pub fn page(
+        &self,
+        terms: PaymentTerms,
+        until_ms: u64,
+        options: &PageOptions,
+    ) -> Option<String> {
+        self.checkout_url(terms, until_ms, options)
+    }
+
+    #[deprecated = "renamed to `read_sandbox_webhook`"]
+    pub fn read(
+        &self,
+        headers: Headers<'_>,
+        body: &[u8],
+        now_ms: u64,
+    ) -> Result<(PaymentId, Vec<Command<'static>>), WebhookError> {
+        self.read_sandbox_webhook(headers, body, now_ms)
+    }
 }
 
 /// Calls providers for the payment workers of the sales that this node leads.
 pub struct ProviderClient {
     pub providers: Providers,
-    pub forward: Forward,
+    pub forward: HttpForwarder,
 }
 
 impl ProviderClient {
+    /// Calls a sandbox provider, within its rate limit and circuit breaker. Returns `None` on any failure.
     async fn request(
         &self,
         provider: &Provider,
@@ -304,7 +344,7 @@ impl ProviderClient {
         body: Bytes,
     ) -> Option<PaymentStatus> {
         let bearer = format!("Bearer {}", provider.secret);
-        let hop = Hop {
+        let hop = ForwardedRequest {
             method: method.to_owned(),
             path_and_query: path.clone(),
             headers: vec![
@@ -363,7 +403,7 @@ impl ProviderClient {
             serde_json::from_slice(&text).ok()
         };
         let status = timeout(provider.timeout, fetch).await.ok().flatten();
-        permit.settle(has_answered);
+        permit.record_outcome(has_answered);
         status
     }
 }
@@ -377,10 +417,12 @@ impl payment_worker::Providers for ProviderClient {
             .any(|it| it.budget.is_limited())
     }
 
+    /// Returns the highest payment rate that keeps every provider within its limit. `recent` lists the providers that
+    /// recent buyers chose.
     fn payments_per_minute(
         &self,
         sale: SaleId,
-        recent: &[Word],
+        recent: &[ShortString],
         is_admitting: bool,
     ) -> Option<u32> {
         let rates = self
@@ -407,12 +449,12 @@ impl payment_worker::Providers for ProviderClient {
         &self,
         sale: SaleId,
         due: &PaymentTask,
-        details: payment_worker::Terms,
+        details: payment_worker::PaymentLookup,
     ) -> Option<Vec<Command<'static>>> {
         if due.provider().is(domain::Payment::BANK_TRANSFER) {
             let reason =
                 "this was paid by bank transfer. Transfer the money back, and record the refund";
-            return Some(refunds::stop(due, reason));
+            return Some(refunds::stop_commands(due, reason));
         }
         if due.provider().is(built_in::NAME) {
             return Some(built_in::settle(due));
@@ -425,16 +467,16 @@ impl payment_worker::Providers for ProviderClient {
         };
         let mut status = match self.call(provider, payment, due, details).await? {
             Reply::Status(status) => status,
-            Reply::Refused(reason) => return Some(refunds::stop(due, &reason)),
+            Reply::Refused(reason) => return Some(refunds::stop_commands(due, &reason)),
             // The provider did respond, so other payments need not back off. This step remains due.
-            Reply::Blocked(reason) => return Some(refunds::delay(due, &reason)),
+            Reply::Blocked(reason) => return Some(refunds::delay_commands(due, &reason)),
         };
         for charge in &mut status.charges {
             let paid = self
                 .paid_refund(provider, payment, due, details, charge)
                 .await;
             // Every other refund that is owed has a step of its own, which knows its amount.
-            refunds::keep_paid(charge, |refund| Some(refund.number) == paid);
+            refunds::drop_unconfirmed_refunds(charge, |refund| Some(refund.number) == paid);
         }
         Some(provider.commands(&status).ok()?.1)
     }
@@ -442,7 +484,9 @@ impl payment_worker::Providers for ProviderClient {
 
 enum Reply {
     Status(PaymentStatus),
+    /// The provider rejected the request, so it is not retried.
     Refused(String),
+    /// The provider cannot execute the request yet, so it is retried later.
     Blocked(String),
 }
 
@@ -453,7 +497,7 @@ impl ProviderClient {
         provider: &Provider,
         payment: PaymentId,
         due: &PaymentTask,
-        details: payment_worker::Terms,
+        details: payment_worker::PaymentLookup,
     ) -> Option<Reply> {
         if let Some(real) = &provider.real {
             // This only waits for the circuit breaker. The call acquires its own permit.
@@ -473,6 +517,7 @@ impl ProviderClient {
             };
         }
         let status = match due {
+            // `Ask` polls the payment's status, or closes the payment if its time is over.
             PaymentTask::Ask { is_over, .. } => {
                 let path = format!("{PAYMENTS}/{payment}");
                 if *is_over {
@@ -489,7 +534,7 @@ impl ProviderClient {
                 is_part,
                 ..
             } => {
-                let refund = AskRefund {
+                let refund = CreateRefund {
                     payment: payment.to_string(),
                     charge: String::from_utf8_lossy(reference.as_bytes()).into_owned(),
                     number: *number,
@@ -509,14 +554,14 @@ impl ProviderClient {
 }
 
 async fn settle_at(
-    real: &Real,
+    real: &LiveAccount,
     payment: PaymentId,
     due: &PaymentTask,
-    details: payment_worker::Terms,
+    details: payment_worker::PaymentLookup,
 ) -> Result<PaymentStatus, Failure> {
     let terms = terms(payment, details.money, details.started_ms);
     match due {
-        PaymentTask::Ask { is_over: false, .. } => real.ask(terms).await,
+        PaymentTask::Ask { is_over: false, .. } => real.poll_status(terms).await,
         PaymentTask::Ask { is_over: true, .. } => real.close(terms).await,
         PaymentTask::Refund {
             reference,
@@ -537,8 +582,8 @@ async fn settle_at(
 }
 
 /// Describes a payment in the form that providers take.
-pub fn terms(id: PaymentId, money: Money, started_ms: u64) -> Terms {
-    Terms {
+pub fn terms(id: PaymentId, money: Money, started_ms: u64) -> PaymentTerms {
+    PaymentTerms {
         id,
         amount: money.amount,
         currency: money.currency().to_owned(),

@@ -102,6 +102,7 @@ impl Recommendations {
         let mut models = self.models.lock().await;
         models.retain(|_, model| {
             let age = model.at.elapsed();
+            // A small model is cheap to train, so it lasts only two seconds plus 10 ms for each order.
             let eager_ttl = Duration::from_millis(2_000 + 10 * model.orders as u64);
             age < MODEL_TTL && (!self.is_eager || age < eager_ttl)
         });

@@ -12,8 +12,11 @@ use proto::log::v1::PutListing;
 
 pub use self::cluster_map::ClusterRouter;
 use crate::gateway::PeerChannel;
-use crate::privacy::MasterFile;
+use crate::privacy::MasterKeyFile;
 use crate::recommend::AlsoBought;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::LeaderLocation as Owner;
 
 /// An event's entry in the cluster map.
 #[derive(Clone, Debug, PartialEq)]
@@ -30,7 +33,7 @@ pub struct EventEntry {
 }
 
 /// The location of a sale's leader.
-pub enum Owner {
+pub enum LeaderLocation {
     Here,
     /// On the peer that this channel connects to.
     There(PeerChannel),
@@ -48,13 +51,13 @@ pub trait Router: Send + Sync + 'static {
     /// Returns whether a local replica has caught up with its group. Until then, its state is stale.
     fn has_caught_up(&self, replica: &SaleHandle) -> bool;
     /// Returns the location of the sale's leader.
-    fn keeper(&self, sale: SaleId) -> Owner;
+    fn keeper(&self, sale: SaleId) -> LeaderLocation;
     /// Returns whether the node has recovered and caught up.
     fn is_ready(&self) -> bool;
     /// Returns the cluster's log format version. Commands that need a later one cannot be used yet.
     fn log_level(&self) -> Level;
     /// Returns the master key's file. A node that was given none refuses personal data.
-    fn master_file(&self) -> Arc<MasterFile> {
+    fn master_file(&self) -> Arc<MasterKeyFile> {
         Arc::default()
     }
     /// Returns the separate shop instances that have announced themselves.

@@ -6,7 +6,7 @@ use std::time::Duration;
 use actors::calls::Calls;
 use actors::codec::answer::{Answer, FailureReason};
 use actors::codec::record;
-use actors::season_coordinator::Events;
+use actors::season_coordinator::SaleClient;
 use cluster::Cluster;
 use cluster::map::MapRejection;
 use cluster::node::MapFailure;
@@ -19,27 +19,33 @@ use tokio::time::{Instant, timeout};
 
 use crate::gateway::Gateway;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::SaleAccess as Reach;
+
 /// Long enough to outlast a leader election.
 const TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The handles needed to reach any sale. The engine owns them.
-pub struct Reach {
+pub struct SaleAccess {
     pub gateway: Gateway,
     pub cluster: Cluster,
 }
 
-/// The sales' handle to [`Reach`]. It is weak to avoid a cycle, because the gateway holds the sales.
-pub struct OtherEvents(Weak<Reach>);
+/// The sales' handle to [`SaleAccess`]. It is weak to avoid a cycle, because the gateway holds the sales.
+pub struct OtherEvents(Weak<SaleAccess>);
 
 impl OtherEvents {
-    pub fn through(reach: &Arc<Reach>) -> OtherEvents {
+    pub fn through(reach: &Arc<SaleAccess>) -> OtherEvents {
         OtherEvents(Arc::downgrade(reach))
     }
 }
 
 #[async_trait::async_trait]
-impl Events for OtherEvents {
+impl SaleClient for OtherEvents {
+    /// Submits a command to an event. `Nothing` means that the outcome is unknown, and `Gone` that the event was
+    /// deleted.
     async fn ask(&self, event: SaleId, command: &Service) -> StepReply {
+        // The node itself sends this command, so it has no partner, channel or idempotency key.
         let request = Request {
             partner: PartnerId(0),
             channel: ChannelId(0),
@@ -55,7 +61,7 @@ impl Events for OtherEvents {
         let deadline = Instant::now() + TIMEOUT;
         let (calls, reply) = Calls::one(records.into(), deadline);
         reach.gateway.submit(event, calls);
-        match reply.by(deadline).await {
+        match reply.wait_until(deadline).await {
             Answer::Done { .. } => StepReply::Done,
             Answer::Rejected { rejection, .. } => StepReply::Refused(rejection),
             Answer::Failed {
@@ -67,7 +73,7 @@ impl Events for OtherEvents {
     }
 }
 
-impl Reach {
+impl SaleAccess {
     /// Asks the root group whether the event is gone, because this node's map may simply predate the event.
     async fn is_deleted(&self, event: SaleId) -> bool {
         if self.cluster.map().sales.contains_key(&event.0) {

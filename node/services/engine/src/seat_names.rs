@@ -6,10 +6,13 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use domain::ids::SeatRef;
 use domain::outcome::{SeatRun, SeatRuns};
-use plan::LayoutFault;
-use plan::names::{Named, Numbered, seat_names};
+use plan::LayoutError;
+use plan::names::{Named, SeatRange, seat_names};
 use proto::channel::v1::{NamedSeats, SeatMap};
 use xxhash_rust::xxh3::xxh3_128;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{ticket_seat_name as ticket_place, trip_section_name as through};
 
 /// The most seats in the cache. Each takes a few hundred bytes.
 const SEATS_MAX: usize = 400_000;
@@ -25,9 +28,9 @@ pub struct SeatNames {
 
 impl SeatNames {
     /// Returns the names of `seats` in a packed layout.
-    pub fn of(&self, layout: &[u8], seats: &SeatRuns) -> Result<Vec<NamedSeats>, LayoutFault> {
+    pub fn of(&self, layout: &[u8], seats: &SeatRuns) -> Result<Vec<NamedSeats>, LayoutError> {
         let map = self.map(layout)?;
-        let runs = seats.as_slice().iter().map(|run: &SeatRun| Numbered {
+        let runs = seats.as_slice().iter().map(|run: &SeatRun| SeatRange {
             section: run.section,
             first: run.first,
             count: run.count.into(),
@@ -38,7 +41,7 @@ impl SeatNames {
             .collect())
     }
 
-    pub fn map(&self, layout: &[u8]) -> Result<Arc<SeatMap>, LayoutFault> {
+    pub fn map(&self, layout: &[u8]) -> Result<Arc<SeatMap>, LayoutError> {
         let hash = xxh3_128(layout);
         let lock = || self.recent.lock().unwrap_or_else(PoisonError::into_inner);
         {
@@ -62,6 +65,7 @@ impl SeatNames {
         let map = Arc::new(map);
         let mut recent = lock();
         recent.push_back((hash, Arc::clone(&map)));
+        // Evict the least recently used layouts, but never the one just added.
         while recent.len() > 1
             && recent.iter().map(|(_, map)| seat_count(map)).sum::<usize>() > SEATS_MAX
         {
@@ -88,7 +92,7 @@ fn to_proto(named: Named<'_>) -> NamedSeats {
 
 /// Returns the name of a place as its plan prints it.
 pub fn place_name(map: &SeatMap, SeatRef { section, seat }: SeatRef) -> String {
-    let run = Numbered {
+    let run = SeatRange {
         section,
         first: seat,
         count: 1,
@@ -98,17 +102,19 @@ pub fn place_name(map: &SeatMap, SeatRef { section, seat }: SeatRef) -> String {
 }
 
 /// Returns the name of a ticket's seat. For a trip, it shows the first and last stops: `Coach 1 (Kiel – Basel)/3/2`.
-pub fn ticket_place(map: &SeatMap, head: SeatRef, last_section: u16) -> String {
+pub fn ticket_seat_name(map: &SeatMap, head: SeatRef, last_section: u16) -> String {
     let name = place_name(map, head);
     let section = |index: u16| Some(map.sections.get(usize::from(index))?.name.as_str());
     match section(head.section).zip(section(last_section)) {
-        Some((first, last)) if first != last => name.replacen(first, &through(first, last), 1),
+        Some((first, last)) if first != last => {
+            name.replacen(first, &trip_section_name(first, last), 1)
+        }
         _ => name,
     }
 }
 
 /// Returns one name for the sections of a trip's first and last leg.
-pub fn through(first: &str, last: &str) -> String {
+pub fn trip_section_name(first: &str, last: &str) -> String {
     const DASH: &str = " – ";
     match first.rsplit_once(DASH).zip(last.rsplit_once(DASH)) {
         Some(((from, _), (_, to))) => format!("{from}{DASH}{to}"),

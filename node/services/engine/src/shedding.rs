@@ -1,6 +1,9 @@
 //! Load shedding: refuses partners' calls class by class, so that confirmations, releases, refunds and tickets
 //! continue.
 //!
+//! Classes are shed in a fixed order: browsing, watching, polls, holds, payments. The first three are reads. A class's
+//! *depth* is its position in that order, from 1.
+//!
 //! `grpc/src/policy.rs` assigns each rpc a class. Calls, sessions and open streams consult the [`Shedder`], which
 //! [`Watch`] updates from manual overrides and measured load. Operators' calls, check-in and webhooks are never shed.
 
@@ -39,6 +42,7 @@ pub struct Shedder {
     /// The number of classes refused entirely. The next may be *rationed*: refused above `limit` calls in flight.
     blocked: AtomicU8,
     limit: AtomicUsize,
+    /// The depth that the measured load alone requires, without manual overrides.
     by_pressure: AtomicU8,
     /// Publishes `blocked` to open streams.
     updates: tokio::sync::watch::Sender<u8>,
@@ -69,7 +73,7 @@ impl Shedder {
             if class.depth() <= self.blocked.load(Relaxed) {
                 return Err(self.refuse(class, RETRY_MS));
             }
-            if self.gateway.calls_under_way() > self.limit.load(Relaxed) {
+            if self.gateway.calls_in_flight() > self.limit.load(Relaxed) {
                 return Err(self.refuse(class, RATIONED_RETRY_MS));
             }
         }
@@ -85,11 +89,11 @@ impl Shedder {
 
     /// Returns the last class that this node sheds because of its own load.
     pub fn by_pressure(&self) -> Option<Class> {
-        Class::at(self.by_pressure.load(Relaxed).into())
+        Class::from_depth(self.by_pressure.load(Relaxed).into())
     }
 
     /// Resolves when an open stream of this class has to end.
-    pub async fn ends(&self, class: Option<Class>) -> Shed {
+    pub async fn wait_until_shed(&self, class: Option<Class>) -> Shed {
         let Some(class) = class else {
             return std::future::pending().await;
         };
@@ -121,5 +125,10 @@ impl Shedder {
         self.by_pressure.store(pressure.depth(), Relaxed);
         self.updates
             .send_if_modified(|current| std::mem::replace(current, blocked) != blocked);
+    }
+
+    #[deprecated = "renamed to `wait_until_shed`"]
+    pub async fn ends(&self, class: Option<Class>) -> Shed {
+        self.wait_until_shed(class).await
     }
 }

@@ -25,12 +25,13 @@ pub struct Shops(Mutex<Vec<(Shop, Instant)>>);
 impl Shops {
     pub fn insert(&self, shop: Shop) {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let is_sibling =
+        let has_same_owner =
             |it: &Shop| it.partner_id == shop.partner_id && it.organiser == shop.organiser;
+        // Drop expired announcements, and the one that this replaces.
         all.retain(|(it, at)| {
-            at.elapsed() < REMEMBERED_FOR && !(is_sibling(it) && it.url == shop.url)
+            at.elapsed() < REMEMBERED_FOR && !(has_same_owner(it) && it.url == shop.url)
         });
-        if all.iter().filter(|(it, _)| is_sibling(it)).count() < URLS_MAX {
+        if all.iter().filter(|(it, _)| has_same_owner(it)).count() < URLS_MAX {
             all.push((shop, Instant::now()));
         }
     }

@@ -40,7 +40,7 @@ impl SaleSummary {
         let is_closed = sale.phase_at(now_ms) == Phase::Closed;
         let channel = channel.filter(|_| !is_closed);
         let offer = Offer::of(sale, channel.unwrap_or(ChannelId(0)), now_ms);
-        let left = channel.map_or_else(
+        let (available_now, available_later) = channel.map_or_else(
             || sale.tickets_left(now_ms),
             |_| (offer.tickets, offer.later),
         );
@@ -66,8 +66,9 @@ impl SaleSummary {
                 closed: room.is_closed(),
             }),
             prices: prices(sale, &offer, now_ms),
+            // The last day's orders, plus the visitors in the queue.
             popularity: u64::from(orders_since(sale, now_ms.saturating_sub(DAY_MS)))
-                + room.map_or(0, |room| room.census().waiting),
+                + room.map_or(0, |room| room.visitor_counts().waiting),
             sale_opens_at_ms: opens_at_ms(sale),
             sale_closes_at_ms: sale.sale_closes_ms().unwrap_or(0),
             takes_reminders: sale
@@ -75,8 +76,9 @@ impl SaleSummary {
                 .is_some_and(|(_, opens_ms)| now_ms < opens_ms)
                 && !cancelled,
             cancelled,
-            sold_out: counts.held == 0 && left == (0, 0),
-            tickets_available: if is_closed { 0 } else { left.0 },
+            // Held tickets may yet be released.
+            sold_out: counts.held == 0 && available_now == 0 && available_later == 0,
+            tickets_available: if is_closed { 0 } else { available_now },
             stops: policy
                 .inventory
                 .line
@@ -138,6 +140,8 @@ impl From<Event> for SaleSummary {
     }
 }
 
+/// Returns the ranges of list prices and of all-in prices, which include fees. If one is missing, the other replaces
+/// it.
 fn prices(sale: &Sale, offer: &Offer, now_ms: u64) -> Option<PriceRange> {
     let (list, listed, all_in) = (offer.list()?, list_prices(sale, now_ms), offer.range());
     let ((least, most), (all_in_least, all_in_most)) = (listed.or(all_in)?, all_in.or(listed)?);
@@ -160,9 +164,11 @@ fn list_prices(sale: &Sale, now_ms: u64) -> Option<(i64, i64)> {
     let rows = rows.filter(|(category, _)| !add_ons.contains(category));
     let offered = rows.flat_map(|(_, row)| list.types.iter().zip(row));
     let offered = offered.filter(|(kind, _)| {
+        // `who` restricts who may buy the type. An `until_ms` of 0 means that it never expires.
         kind.who == Default::default() && !(1..=now_ms).contains(&kind.until_ms)
     });
     let prices = offered.filter_map(|(_, price)| *price);
+    // On a transport line, the price is multiplied by the fare between the trip's stops.
     let line = sale.inventory().line.iter();
     let fares = line.flat_map(|line| line.fares.iter().flatten().copied().map(i64::from));
     let (low, high) = (prices.clone().min()?, prices.max()?);

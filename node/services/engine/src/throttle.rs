@@ -21,11 +21,11 @@ impl Throttle {
     }
 
     /// Returns `None` if `limit` is reached, and otherwise takes the number of items suppressed before this one.
-    pub fn pass(&mut self, limit: u32, now: Instant) -> Option<u64> {
+    pub fn try_acquire(&mut self, limit: u32, now: Instant) -> Option<u64> {
         self.admits(limit, now).then(|| self.take_left_out())
     }
 
-    /// Like [`Throttle::pass`], but leaves the suppressed count to be taken later.
+    /// Like [`Throttle::try_acquire`], but leaves the suppressed count to be taken later.
     pub fn admits(&mut self, limit: u32, now: Instant) -> bool {
         if now.duration_since(self.started) >= Duration::from_secs(1) {
             (self.started, self.allowed) = (now, 0);
@@ -48,6 +48,11 @@ impl Throttle {
     pub fn take_left_out(&mut self) -> u64 {
         std::mem::take(&mut self.suppressed)
     }
+
+    #[deprecated = "renamed to `try_acquire`"]
+    pub fn pass(&mut self, limit: u32, now: Instant) -> Option<u64> {
+        self.try_acquire(limit, now)
+    }
 }
 
 #[cfg(test)]
@@ -57,10 +62,10 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn items_over_the_limit_are_suppressed_and_counted() {
         let mut throttle = Throttle::new(Instant::now());
-        let passed = (0..25).filter(|_| throttle.pass(10, Instant::now()) == Some(0));
+        let passed = (0..25).filter(|_| throttle.try_acquire(10, Instant::now()) == Some(0));
         assert_eq!(passed.count(), 10);
         tokio::time::advance(Duration::from_secs(1)).await;
-        assert_eq!(throttle.pass(10, Instant::now()), Some(15));
-        assert_eq!(throttle.pass(10, Instant::now()), Some(0));
+        assert_eq!(throttle.try_acquire(10, Instant::now()), Some(15));
+        assert_eq!(throttle.try_acquire(10, Instant::now()), Some(0));
     }
 }

@@ -25,10 +25,16 @@ mod visit;
 
 pub use self::config::TraceConfig;
 pub use self::context::{STATE_HEADER, TRACE_HEADER};
-pub use self::lines::{LOG_TARGET, Lines};
+pub use self::lines::{LOG_TARGET, LogSink};
 pub use self::metrics::TraceMetrics;
 pub use self::span::{Kind, Sink, Span, TracePart, Value};
-pub use self::tracer::call::leg::Leg;
-pub use self::tracer::call::{CallSpan, current, within};
-pub use self::tracer::{NotARatio, Settings, Tracer};
-pub use self::visit::Visit;
+pub use self::tracer::call::leg::AttemptSpan;
+pub use self::tracer::call::{CallSpan, current, with_span};
+pub use self::tracer::{InvalidRatio, Settings, Tracer};
+pub use self::visit::ForwardedSpan;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{
+    AttemptSpan as Leg, ForwardedSpan as Visit, InvalidRatio as NotARatio, LogSink as Lines,
+    with_span as within,
+};

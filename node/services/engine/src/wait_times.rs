@@ -1,5 +1,8 @@
 //! Estimates how long waiting-room visitors will wait, and measures the accuracy of those estimates.
 //!
+//! A [`Place`] is a visitor's queue position as reported to them, and a [`QueueState`] is their state in the waiting room.
+//! *Released* visitors are those who have been admitted.
+//!
 //! A random sample of visitors is tracked from an estimate until the log admits them. The sampling interval grows with
 //! the estimate, so that about 32 per sale are tracked at once and long waits are not crowded out. Visitors are skipped
 //! if they are not expected to get a ticket, or will wait only a few seconds.
@@ -12,15 +15,15 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use actors::Sales;
-use actors::sale::{Places, RoomView};
+use actors::sale::{QueuePositions, RoomView};
 use domain::ids::{PartnerId, SaleId, VisitorId};
 use domain::rejection::Phase;
-use domain::waiting_room::{Status, Turn};
+use domain::waiting_room::{QueueState, Status};
 use prometheus::Registry;
 use proto::channel::v1::{Place, VisitorPhase};
 use tokio::time::{Instant, sleep, timeout};
 
-use self::forecast::{Flow, Forecasts};
+use self::forecast::{AdmissionRate, Forecasts};
 use self::metrics::WaitMetrics;
 
 /// The most visitors tracked at once, for each sale and for the node.
@@ -98,16 +101,16 @@ impl WaitTimes {
     }
 
     /// Records the total number of admissions so far, and returns the admission rate.
-    pub fn flow(&self, sale: SaleId, now: Instant, released: u64) -> Option<Flow> {
+    pub fn flow(&self, sale: SaleId, now: Instant, released: u64) -> Option<AdmissionRate> {
         self.forecasts.look(sale, now, released)
     }
 
     /// Returns the expected wait of a visitor who joins now, behind everyone else, as in the slowest lane. Returns
     /// `None` if the room is not admitting, or its rate is unknown.
-    pub fn of_newcomer_ms(&self, sale: SaleId, now: Instant, room: &RoomView) -> Option<u64> {
+    pub fn newcomer_wait_ms(&self, sale: SaleId, now: Instant, room: &RoomView) -> Option<u64> {
         let flow = self.flow(sale, now, room.census.released);
         let is_sold_out = room.free == 0 && room.held == 0;
-        if !room.lets_in() || room.is_paused || is_sold_out {
+        if !room.is_admitting() || room.is_paused || is_sold_out {
             return None;
         }
         match u32::try_from(room.census.waiting).unwrap_or(u32::MAX) {
@@ -117,7 +120,7 @@ impl WaitTimes {
     }
 
     /// Picks one of `visitors` to track, if a sample is due. Returns it with its index.
-    pub fn draw(
+    pub fn sample_visitor(
         &self,
         sale: SaleId,
         now: Instant,
@@ -140,7 +143,7 @@ impl WaitTimes {
         is_new.then_some((at, visitor))
     }
 
-    /// Starts tracking a visitor whom [`WaitTimes::draw`] picked, with the estimate that they were given.
+    /// Starts tracking a visitor whom [`WaitTimes::sample_visitor`] picked, with the estimate that they were given.
     pub fn follow(&self, sale: SaleId, visitor: Visitor, now: Instant, place: &Place) {
         let (Some(wait_ms), Some(p90_ms)) = (place.wait_ms, place.wait_p90_ms) else {
             return;
@@ -151,6 +154,7 @@ impl WaitTimes {
             wait: Duration::from_millis(wait_ms),
             wait_p90: Duration::from_millis(p90_ms),
         };
+        // `out_of_reach` means that the tickets are expected to sell out first.
         let is_waiting = place.phase() == VisitorPhase::Waiting && !place.out_of_reach;
         if !is_waiting || quote.wait < WAIT_MIN {
             return;
@@ -175,7 +179,7 @@ impl WaitTimes {
                 self.forget(sale);
                 continue;
             };
-            let read = timeout(POLL_TIMEOUT, replica.places(visitors.clone()));
+            let read = timeout(POLL_TIMEOUT, replica.queue_positions(visitors.clone()));
             match read.await {
                 Ok(Ok(Some(places))) => self.update(sale, Instant::now(), &visitors, &places),
                 Ok(Ok(None)) => self.forget(sale),
@@ -185,6 +189,7 @@ impl WaitTimes {
         }
     }
 
+    /// Returns the tracked visitors by sale. Also drops sales that have none, once their sampling interval has passed.
     fn visitors(&self, now: Instant) -> Vec<(SaleId, Vec<Visitor>)> {
         let mut tracked = self.lock();
         tracked
@@ -211,7 +216,7 @@ impl WaitTimes {
     }
 
     /// Records the waits that have ended. `places` has the statuses of `visitors`, in the same order.
-    fn update(&self, sale: SaleId, now: Instant, visitors: &[Visitor], places: &Places) {
+    fn update(&self, sale: SaleId, now: Instant, visitors: &[Visitor], places: &QueuePositions) {
         let mut tracked = self.lock();
         let Tracked { sales, total, .. } = &mut *tracked;
         let Some(sample) = sales.get_mut(&sale) else {
@@ -246,6 +251,21 @@ impl WaitTimes {
     fn lock(&self) -> MutexGuard<'_, Tracked> {
         self.tracked.lock().unwrap_or_else(PoisonError::into_inner)
     }
+
+    #[deprecated = "renamed to `newcomer_wait_ms`"]
+    pub fn of_newcomer_ms(&self, sale: SaleId, now: Instant, room: &RoomView) -> Option<u64> {
+        self.newcomer_wait_ms(sale, now, room)
+    }
+
+    #[deprecated = "renamed to `sample_visitor`"]
+    pub fn draw(
+        &self,
+        sale: SaleId,
+        now: Instant,
+        visitors: &[Visitor],
+    ) -> Option<(usize, Visitor)> {
+        self.sample_visitor(sale, now, visitors)
+    }
 }
 
 /// Returns `None` while the visitor is still waiting.
@@ -258,20 +278,20 @@ fn outcome(
     let elapsed = now.duration_since(quote.at);
     // A restarted replica may not know the visitor yet, so an unknown one counts as waiting.
     match status.map(|status| status.turn) {
-        None | Some(Turn::Lobby | Turn::Waiting { .. }) => {
+        None | Some(QueueState::Lobby | QueueState::Waiting { .. }) => {
             let is_over = room.sale_phase == Phase::Closed || elapsed > WAIT_MAX;
             is_over.then_some(Outcome::NeverAdmitted)
         }
-        Some(Turn::Admitted { ends_ms, .. }) => {
+        Some(QueueState::Admitted { ends_ms, .. }) => {
             // The admission is dated by log time, so the polling delay does not count.
             let from_ms = ends_ms.saturating_sub(room.pass_life_ms.into());
             let since = Duration::from_millis(room.now_ms.saturating_sub(from_ms));
             Some(Outcome::Admitted(elapsed.saturating_sub(since)))
         }
         // The admission happened since the last poll, two seconds ago.
-        Some(Turn::Served) => Some(Outcome::Admitted(elapsed)),
-        Some(Turn::Expired) => Some(Outcome::Unknown),
-        Some(Turn::Left | Turn::Removed { .. }) => Some(Outcome::Left),
+        Some(QueueState::Served) => Some(Outcome::Admitted(elapsed)),
+        Some(QueueState::Expired) => Some(Outcome::Unknown),
+        Some(QueueState::Left | QueueState::Removed { .. }) => Some(Outcome::Left),
     }
 }
 

@@ -111,11 +111,16 @@ pub(crate) fn amount(
         Ok(amount) if amount % currency.step == 0 => Ok(Some(amount)),
         Ok(_) => Err((
             field,
-            message!("import.step", text, currency.show(currency.step)),
+            message!("import.step", text, currency.format_amount(currency.step)),
         )),
         Err(_) => Err((
             field,
-            message!("import.amount", text, currency.code, currency.show(1_250)),
+            message!(
+                "import.amount",
+                text,
+                currency.code,
+                currency.format_amount(1_250)
+            ),
         )),
     }
 }

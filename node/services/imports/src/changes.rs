@@ -11,8 +11,8 @@ use domain::outcome::SeatRun;
 use domain::rejection::Rejection;
 use onsale_api::privacy::Person;
 use onsale_api::problem::Problem;
-use onsale_engine::privacy::Master;
-use plan::names::{Numbered, seat_names};
+use onsale_engine::privacy::MasterKeys;
+use plan::names::{SeatRange, seat_names};
 use proto::channel::v1::SeatMap;
 use units::message;
 
@@ -35,7 +35,7 @@ pub struct Event {
 pub struct Seller {
     pub partner: PartnerId,
     pub channel: ChannelId,
-    pub master: Arc<Master>,
+    pub master: Arc<MasterKeys>,
 }
 
 pub struct Changes {
@@ -60,12 +60,12 @@ pub(crate) fn single_seat(seat: SeatRef) -> SeatRun {
     }
 }
 
-pub(crate) fn too_many() -> String {
+pub(crate) fn too_many_error() -> String {
     message!("import.many_places", PLACES_MAX)
 }
 
 /// Maps each event's ID to the event and its seat index. Events with equal plans share an index.
-pub(crate) fn with_seats(events: &[Event]) -> BTreeMap<u64, (&Event, Arc<SeatIndex>)> {
+pub(crate) fn with_seat_indexes(events: &[Event]) -> BTreeMap<u64, (&Event, Arc<SeatIndex>)> {
     let mut by_id = BTreeMap::<u64, (&Event, Arc<SeatIndex>)>::new();
     for event in events {
         let same = by_id
@@ -89,7 +89,7 @@ pub(crate) fn label(performance: &Performance) -> String {
 }
 
 pub(crate) fn taken_error(map: &SeatMap, performance: &Performance, seat: SeatRef) -> RowError {
-    let range = Numbered {
+    let range = SeatRange {
         section: seat.section,
         first: seat.seat,
         count: 1,
@@ -135,20 +135,19 @@ impl Changes {
             let planned =
                 Vec::from_iter(planned.filter(|it| !matches!(it.item, Item::Holder { .. })));
             if sale.after_sale_header().fate == EventStatus::Cancelled && !planned.is_empty() {
-                report.refuse(message!("import.cancelled", label(&performance)));
+                report.add_file_error(message!("import.cancelled", label(&performance)));
             }
-            for (index, rejection) in sale.rehearse_import(planned.iter().map(|it| &it.item)) {
+            for (index, rejection) in sale.dry_run_import(planned.iter().map(|it| &it.item)) {
                 let PlannedItem { row, seat_rows, .. } = planned[index];
                 match rejection {
                     Rejection::SeatTaken { seat, .. } | Rejection::SeatBlocked { seat, .. } => {
                         let source = seat_rows.iter().find(|(it, _)| *it == seat);
                         let row = source.map_or(row, |(_, row)| row);
-                        report.fail(*row, taken_error(&map, &performance, seat));
+                        report.add_row_error(*row, taken_error(&map, &performance, seat));
                     }
-                    Rejection::SoldOut { .. } => {
-                        report.fail(*row, ("", message!("import.full", label(&performance))))
-                    }
-                    other => report.fail(*row, ("", Problem::rejected(other).detail)),
+                    Rejection::SoldOut { .. } => report
+                        .add_row_error(*row, ("", message!("import.full", label(&performance)))),
+                    other => report.add_row_error(*row, ("", Problem::rejected(other).detail)),
                 }
             }
         }

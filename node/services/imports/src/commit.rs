@@ -2,12 +2,15 @@
 //!
 //! Items are staged in every event, and the *home* event, which has the lowest ID, records the decision. If this node
 //! stops, the sales finish or roll back the import themselves.
+//!
+//! [`Step::Begin`] can be repeated, and fails once an event has aborted, so it also serves as the heartbeat and as the
+//! request for a vote. In a [`StepReply`], `Nothing` means that no answer came, and `Gone` that the event was deleted.
 
 use std::sync::Arc;
 use std::time::Duration;
 use std::vec::IntoIter;
 
-use actors::season_coordinator::Events;
+use actors::season_coordinator::SaleClient;
 use domain::command::Service;
 use domain::ids::SaleId;
 use domain::import::{Item, Step};
@@ -31,14 +34,14 @@ const STEP_TIMEOUT: Duration = Duration::from_secs(10);
 const BACK_OFF: Duration = Duration::from_millis(100);
 
 struct Coordinator<'a> {
-    events: &'a dyn Events,
+    events: &'a dyn SaleClient,
     id: u128,
     home: u64,
 }
 
 impl Changes {
     /// Returns each event with the command that starts the import there. Send them in this order, before `commit`.
-    pub fn beginnings(&self, id: u128) -> Vec<(u64, Service)> {
+    pub fn start_commands(&self, id: u128) -> Vec<(u64, Service)> {
         let home = self.home();
         Vec::from_iter(self.by_event.keys().map(|event_id| {
             let step = begin(*event_id, home);
@@ -51,7 +54,7 @@ impl Changes {
     }
 
     /// Aborts an import that could not be started in all its events.
-    pub async fn abort(self, events: &dyn Events, id: u128) {
+    pub async fn abort(self, events: &dyn SaleClient, id: u128) {
         let home = self.home();
         let coordinator = Coordinator { events, id, home };
         let event_ids = self.by_event.into_keys().collect();
@@ -59,7 +62,7 @@ impl Changes {
     }
 
     /// Stages all items and records the commit decision. The sales' leaders then apply the import.
-    pub async fn commit(self, events: &dyn Events, id: u128) -> Result<(), Problem> {
+    pub async fn commit(self, events: &dyn SaleClient, id: u128) -> Result<(), Problem> {
         let home = self.home();
         let coordinator = Coordinator { events, id, home };
         let (event_ids, mut stages) = (Vec::from_iter(self.by_event.keys().copied()), Vec::new());
@@ -84,10 +87,16 @@ impl Changes {
         let result = match decision {
             StepReply::Done => Ok(()),
             StepReply::Refused(rejection) => Err(Problem::rejected(rejection)),
+            // The home event may have committed, so neither decision can be announced.
             StepReply::Gone | StepReply::Nothing => return Err(Problem::unknown_outcome()),
         };
         coordinator.announce(event_ids, result.is_ok()).await;
         result
+    }
+
+    #[deprecated = "renamed to `start_commands`"]
+    pub fn beginnings(&self, id: u128) -> Vec<(u64, Service)> {
+        self.start_commands(id)
     }
 }
 
@@ -162,6 +171,7 @@ impl Coordinator<'_> {
     }
 }
 
+/// Takes the next batch of items, and encrypts their personal data.
 fn next_batch(
     rest: &mut IntoIter<PlannedItem>,
     event_id: u64,
@@ -174,13 +184,18 @@ fn next_batch(
         }) = rest.next()
     {
         if let Some(person) = person {
-            let envelope = Arc::new(seller.master.seal(event_id, seller.partner, &person)?);
+            let envelope = Arc::new(seller.master.encrypt_person(
+                event_id,
+                seller.partner,
+                &person,
+            )?);
             match &mut item {
                 Item::Order { order } => order.contact = Some(envelope),
                 Item::Holder { holder, .. } => *holder = envelope,
                 Item::Voucher { .. } | Item::Block { .. } => {}
             }
         }
+        // The item is encoded only to measure the batch.
         item.put(&mut bytes);
         items.push(item);
     }

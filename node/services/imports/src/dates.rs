@@ -38,6 +38,7 @@ impl ParsedDate {
         let unambiguous = |date, time: Option<Time>| ParsedDate {
             day_first: Some(date),
             month_first: Some(date),
+            // Spreadsheets write midnight for a date without a time.
             time: time.filter(|it| *it != Time::midnight()),
         };
         let normalised = text.replace(" UTC", "Z").replace(" +", "+");
@@ -54,6 +55,7 @@ impl ParsedDate {
         let month = text
             .rsplit(|it: char| !it.is_alphabetic())
             .find_map(month_number);
+        // How many of the numbers form the date: one in `20270304`, two in `4 March 2027`, and otherwise three.
         let date_len = match numbers.first()? {
             (digits, _) if digits.len() == 8 => 1,
             _ if month.is_some() => 2,
@@ -80,9 +82,11 @@ impl ParsedDate {
             (&[(year, _), (month, _), (day, _)], _) if year.len() == 4 => {
                 date(year, month.parse().ok(), day)
             }
+            // Dates with dots, such as `4.3.2027`, always have the day first.
             (&[(day, after), (month, _), (year, _)], _) if after.starts_with('.') => {
                 date(year, month.parse().ok(), day)
             }
+            // `4/3/2027` could be in either order.
             (&[(first, _), (second, _), (year, _)], _) => {
                 let day_first = date(year, second.parse().ok(), first);
                 let month_first = date(year, first.parse().ok(), second);
@@ -146,6 +150,7 @@ fn date(year: &str, month: Option<i8>, day: &str) -> Option<Date> {
     Date::new(year, month?, day.parse().ok()?).ok()
 }
 
+/// Parses `1930`, `19:30` or `7 pm`. The Chinese words for afternoon and evening also mean `pm`.
 fn parse_time(numbers: &[Number<'_>], text: &str) -> Option<Time> {
     let (hour, minute) = match numbers {
         [(both, _), ..] if both.len() >= 4 => (&both[..2], &both[2..4]),

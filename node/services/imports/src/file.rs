@@ -39,6 +39,7 @@ pub struct File {
     accepted: BTreeMap<u32, Option<u64>>,
 }
 
+/// Parses a spreadsheet. `columns` overrides the detected columns, as in `name:2,email:C`.
 pub(crate) fn read_table(
     bytes: &[u8],
     fields: &[Field],
@@ -87,7 +88,7 @@ impl File {
         let table = read_table(bytes, fields, options, query.columns.as_deref())?;
         let mut report = ImportReport::from_table(&table, fields);
         if let Some(advice) = fields::missing(kind, |field| table.has(field)) {
-            report.refuse(advice);
+            report.add_file_error(advice);
         }
         performances.sort_by_key(|it| (it.starts_at, it.event_id));
         let mut file = File {
@@ -106,7 +107,7 @@ impl File {
             }
             _ => {}
         }
-        if !file.report.is_refused() {
+        if !file.report.has_file_error() {
             file.accept_rows(zone, now.date());
         }
         Ok(file)
@@ -114,6 +115,7 @@ impl File {
 
     /// Returns the events that have rows, sorted by start.
     pub fn events(&self) -> Vec<Performance> {
+        // `None` stands for rows without a date, which apply to all selected events.
         let dated = BTreeSet::from_iter(self.accepted.values().copied());
         let is_used = |it: &&Performance| {
             dated.contains(&Some(it.event_id))
@@ -155,9 +157,11 @@ impl File {
                 .collect();
         }
         if is_season && !(2..=EVENTS_MAX).contains(&self.selected.len()) {
-            self.report.refuse(message!("import.season", EVENTS_MAX));
+            self.report
+                .add_file_error(message!("import.season", EVENTS_MAX));
         } else if self.selected.is_empty() {
-            self.report.refuse(message!("import.need_performance"));
+            self.report
+                .add_file_error(message!("import.need_performance"));
         }
         self.report.performances =
             Vec::from_iter(self.performances.iter().map(|it| ImportPerformance {
@@ -178,6 +182,7 @@ impl File {
                 .trim()
                 .to_owned()
         };
+        // Parse each distinct date first, because the order of day and month is inferred from the whole file.
         let mut dates = BTreeMap::new();
         for row in self.table.rows().filter(|_| self.table.has(field)) {
             dates
@@ -201,6 +206,7 @@ impl File {
                     return Err((field, message!("import.date_order", text)));
                 };
                 if is_expiry {
+                    // A voucher's date selects no event. Expired vouchers are skipped.
                     return Ok((date >= today).then_some(None));
                 }
                 let found = self.events_at(parsed, order);
@@ -215,7 +221,7 @@ impl File {
             match accept() {
                 Ok(Some(event_id)) => _ = self.accepted.insert(row.number, event_id),
                 Ok(None) => skipped.push(row.number),
-                Err(error) => report.fail(row.number, error),
+                Err(error) => report.add_row_error(row.number, error),
             }
         }
         report.note_rows(
@@ -232,13 +238,13 @@ impl File {
     /// Infers the order of day and month from dates that are valid in only one order, or else from the only order in
     /// which all dates match performances.
     fn date_order(&self, dates: &[ParsedDate]) -> Option<DateOrder> {
-        let only = |fits: &dyn Fn(Option<DateOrder>) -> bool| {
+        let only_order_that = |fits: &dyn Fn(Option<DateOrder>) -> bool| {
             let [day, month] = [DateOrder::DayFirst, DateOrder::MonthFirst]
                 .map(|order| fits(Some(order)).then_some(order));
             day.xor(month)
         };
-        only(&|order| dates.iter().any(|date| date.order() == order)).or_else(|| {
-            only(&|order| {
+        only_order_that(&|order| dates.iter().any(|date| date.order() == order)).or_else(|| {
+            only_order_that(&|order| {
                 self.table.has("event_date")
                     && dates
                         .iter()
@@ -261,7 +267,7 @@ impl File {
 }
 
 fn check_cells(row: &Row<'_>, kind: ImportKind) -> Result<(), RowError> {
-    if let Some(error) = row.fault_with_dates(&fields::DATES) {
+    if let Some(error) = row.error_with_dates(&fields::DATES) {
         return Err(("", error));
     }
     if row.cells.iter().any(|it| it.text.len() > CELL_BYTES_MAX)

@@ -10,13 +10,14 @@ use domain::promo_codes::{Codes, Target, TargetKind};
 use domain::{Purpose, Sale};
 use onsale_api::problem::Problem;
 use onsale_api::promo_codes::code_in;
-use plan::seat_list::{COLUMNS, Line, draw};
+use plan::seat_list::{COLUMNS, Line, to_plan};
 use sheets::{Options, Row};
 use units::message;
 
 use crate::cells;
 use crate::changes::{
-    Changes, Event, PLACES_MAX, PlannedItem, label, single_seat, taken_error, too_many, with_seats,
+    Changes, Event, PLACES_MAX, PlannedItem, label, single_seat, taken_error, too_many_error,
+    with_seat_indexes,
 };
 use crate::file::{File, Performance, read_table};
 use crate::report::{ImportCodeTarget, ImportReport, RowError};
@@ -38,19 +39,19 @@ pub fn seat_list(bytes: &[u8], query: SeatListQuery) -> Result<ImportReport, Pro
     let table = read_table(bytes, &COLUMNS, options, query.columns.as_deref())?;
     let (mut report, mut lines) = (ImportReport::from_table(&table, &COLUMNS), Vec::new());
     if !table.has("seat") && !table.has("places") {
-        report.refuse(message!("import.need_seats"));
+        report.add_file_error(message!("import.need_seats"));
         return Ok(report.finish());
     }
     for row in table.rows() {
-        match row.fault() {
-            Some(error) => report.fail(row.number, ("", error)),
+        match row.error() {
+            Some(error) => report.add_row_error(row.number, ("", error)),
             None => lines.push(Line {
                 number: row.number,
                 cells: COLUMNS.map(|(field, _)| format!("{:.300}", row.text(field))),
             }),
         }
     }
-    match draw(&query.name, &lines) {
+    match to_plan(&query.name, &lines) {
         Ok(plan) if report.errors.is_empty() => {
             let rows = plan.zones.iter().flat_map(|zone| &zone.rows);
             report.added = rows.map(|row| row.seats.len()).sum();
@@ -59,7 +60,7 @@ pub fn seat_list(bytes: &[u8], query: SeatListQuery) -> Result<ImportReport, Pro
         Ok(_) => {}
         Err(errors) => errors
             .into_iter()
-            .for_each(|error| report.fail(error.line, (error.column, error.message))),
+            .for_each(|error| report.add_row_error(error.line, (error.column, error.message))),
     }
     Ok(report.finish())
 }
@@ -72,12 +73,13 @@ pub fn promo_codes(mut file: File, sale: &Sale) -> (ImportReport, Option<Target>
     let prices = sale.price_list();
     let list = prices.as_ref().map(|(_, prices)| &prices.list);
     let target = code_target(&file, list, &mut report);
+    // Unless most codes contain spaces, a cell with a space is probably a remark instead of a code.
     let has_space = |row: &Row<'_>| row.text("code").contains(' ');
     let are_spaces_rare = file.rows().filter(|(row, _)| has_space(row)).count() * 2 <= report.rows;
     for (row, _) in file.rows() {
         let mut fail = |error: &str| {
             let message = message!("import.code", row.text("code"), error);
-            report.fail(row.number, ("code", message))
+            report.add_row_error(row.number, ("code", message))
         };
         match row.cell("code").and_then(code_in) {
             Some(Ok(_)) if are_spaces_rare && has_space(&row) => fail(message!("import.remark")),
@@ -122,21 +124,22 @@ fn code_target(file: &File, list: Option<&List>, report: &mut ImportReport) -> O
         }
     }
     if report.code_targets.is_empty() {
-        report.refuse(message!("import.no_target"));
+        report.add_file_error(message!("import.no_target"));
     } else if candidates.len() != 1 {
-        report.refuse(message!("import.need_target"));
+        report.add_file_error(message!("import.need_target"));
     }
     candidates.pop()
 }
 
+/// Plans to block the listed seats, grouped by the file's reason, which the sale calls a [`Purpose`].
 pub(crate) fn house_seats(
     file: &File,
     events: &[Event],
     changes: &mut Changes,
     report: &mut ImportReport,
 ) {
-    let (events, mut count) = (with_seats(events), 0);
-    // The reason and the row of each seat, by event.
+    let (events, mut count) = (with_seat_indexes(events), 0);
+    // First collect each event's seats, each with its index in `reasons` and its row in the file.
     let mut listed = BTreeMap::<u64, BTreeMap<SeatRef, (usize, u32)>>::new();
     let (mut reasons, mut whole_rows) = (Vec::new(), Vec::new());
     for (row, event_ids) in file.rows() {
@@ -165,14 +168,15 @@ pub(crate) fn house_seats(
             Ok(())
         };
         if let Err(error) = read() {
-            report.fail(row.number, error);
+            report.add_row_error(row.number, error);
         }
         if count > PLACES_MAX {
-            return report.refuse(too_many());
+            return report.add_file_error(too_many_error());
         }
     }
     whole_rows.dedup();
     report.note_rows("import.whole_row", &whole_rows);
+    // Then skip the seats that are already blocked, report those that are taken, and block the rest.
     for (event_id, mut seats) in listed {
         let (event, listed_count) = (events[&event_id].0, seats.len());
         let sale = &event.sale;
@@ -193,7 +197,7 @@ pub(crate) fn house_seats(
                 by_reason[reason].push(single_seat(seat));
                 report.added += 1;
             } else {
-                report.fail(row, taken_error(&event.map, &event.performance, seat));
+                report.add_row_error(row, taken_error(&event.map, &event.performance, seat));
             }
         }
         for (purpose, seats) in reasons.iter().zip(by_reason) {
@@ -240,13 +244,14 @@ pub fn refuse_vouchers_of(mut file: File, other: &Performance, sale: &Sale) -> F
                 .is_some()
         {
             let error = message!("import.voucher_twice", label(other));
-            report.fail(row.number, ("code", error));
+            report.add_row_error(row.number, ("code", error));
         }
     }
     file.report = report;
     file
 }
 
+/// Plans a voucher for each new code that has a balance. Vouchers are imported into exactly one event.
 pub(crate) fn vouchers(
     file: &File,
     events: &[Event],
@@ -256,10 +261,11 @@ pub(crate) fn vouchers(
     let [event] = events else { return };
     let (sale, event_id) = (&event.sale, event.performance.event_id);
     let Some((_, prices)) = sale.price_list() else {
-        return report.refuse(message!("import.no_prices"));
+        return report.add_file_error(message!("import.no_prices"));
     };
-    let (currency, mut rows, mut value) = (cells::currency(&prices.list), HashMap::new(), 0_i64);
-    let (mut spent, mut short) = (Vec::new(), Vec::new());
+    let (currency, mut row_by_key, mut total_value) =
+        (cells::currency(&prices.list), HashMap::new(), 0_i64);
+    let (mut spent_rows, mut short_code_rows) = (Vec::new(), Vec::new());
     for (row, _) in file.rows() {
         let mut read = || -> Result<(), RowError> {
             let balance = if cells::is_void(&row)? {
@@ -270,9 +276,10 @@ pub(crate) fn vouchers(
             let amount =
                 balance.ok_or_else(|| ("balance", message!("import.balance").to_owned()))?;
             if amount == 0 {
-                spent.push(row.number);
+                spent_rows.push(row.number);
                 return Ok(());
             }
+            // Rejects a code that is too long or has unreadable characters.
             cells::line(&row, "code")?;
             let code = cells::code(&row, "code")?;
             let length = code.chars().filter(|it| it.is_alphanumeric()).count();
@@ -280,24 +287,25 @@ pub(crate) fn vouchers(
                 return Err(("code", message!("import.guess", code, VOUCHER_CODE_MIN)));
             }
             let key = onsale_api::voucher::key_in(sale, code, sale.level());
-            if let Some(other) = rows.insert(key, row.number) {
+            if let Some(other) = row_by_key.insert(key, row.number) {
                 return Err(("code", message!("import.same_code", other)));
             }
             if sale.voucher(key).is_some() {
                 report.existing += 1;
             } else {
-                short.extend((length < VOUCHER_CODE_SAFE).then_some(row.number));
+                short_code_rows.extend((length < VOUCHER_CODE_SAFE).then_some(row.number));
                 let item = Item::Voucher { key, amount };
                 changes.add(event_id, PlannedItem::new(row.number, item));
-                (report.added, value) = (report.added + 1, value.saturating_add(amount));
+                (report.added, total_value) =
+                    (report.added + 1, total_value.saturating_add(amount));
             }
             Ok(())
         };
         if let Err(error) = read() {
-            report.fail(row.number, error);
+            report.add_row_error(row.number, error);
         }
     }
-    report.note_rows("import.spent", &spent);
-    report.note_rows("import.short", &short);
-    (report.value, report.currency) = (currency.show(value), currency.code);
+    report.note_rows("import.spent", &spent_rows);
+    report.note_rows("import.short", &short_code_rows);
+    (report.value, report.currency) = (currency.format_amount(total_value), currency.code);
 }

@@ -19,7 +19,7 @@ use units::text::fold;
 
 use crate::cells;
 use crate::changes::{
-    Changes, Event, PLACES_MAX, PlannedItem, Seller, single_seat, too_many, with_seats,
+    Changes, Event, PLACES_MAX, PlannedItem, Seller, single_seat, too_many_error, with_seat_indexes,
 };
 use crate::file::File;
 use crate::report::{ImportReport, RowError};
@@ -40,9 +40,12 @@ struct Reader<'a> {
     barcode_rows: HashMap<(u64, u64), u32>,
     ticket_count: usize,
     // The remaining fields collect row numbers for the report's notes.
+    /// Rows that are cancelled, declined or for no tickets, and are skipped.
     void: Vec<u32>,
+    /// Skipped rows whose barcode is still valid from an earlier import.
     void_but_valid: Vec<u32>,
     unpriced: Vec<u32>,
+    /// Rows whose price was applied to each of several tickets.
     multiplied: Vec<u32>,
     without_barcode: Vec<u32>,
 }
@@ -55,7 +58,7 @@ struct Draft<'a> {
     contact: Person,
     event_ids: &'a [u64],
     /// The tickets in each of those events.
-    parts: Vec<Vec<Ticket>>,
+    tickets_by_event: Vec<Vec<Ticket>>,
 }
 
 #[derive(Clone)]
@@ -74,6 +77,7 @@ enum Place {
     BestIn(Option<u16>),
 }
 
+/// Groups the file's rows into orders, and adds those that do not exist yet to `changes`.
 pub(crate) fn read(
     file: &File,
     events: &[Event],
@@ -85,15 +89,15 @@ pub(crate) fn read(
     let mut currencies = Vec::from_iter(events.iter().map(currency));
     currencies.dedup();
     if file.table.has("price") && currencies.contains(&None) {
-        return report.refuse(message!("import.no_prices"));
+        return report.add_file_error(message!("import.no_prices"));
     }
     if kind != ImportKind::Guests && currencies.len() > 1 {
-        return report.refuse(message!("import.currencies"));
+        return report.add_file_error(message!("import.currencies"));
     }
     let currency = currencies.pop().flatten();
     let mut reader = Reader {
         kind,
-        events: with_seats(events),
+        events: with_seat_indexes(events),
         currency: currency.filter(|_| kind != ImportKind::Guests),
         drafts: Vec::new(),
         draft_index: HashMap::new(),
@@ -108,10 +112,10 @@ pub(crate) fn read(
     };
     for (row, event_ids) in file.rows() {
         if let Err(error) = reader.add_row(&row, event_ids) {
-            report.fail(row.number, error);
+            report.add_row_error(row.number, error);
         }
         if reader.ticket_count > PLACES_MAX {
-            return report.refuse(too_many());
+            return report.add_file_error(too_many_error());
         }
     }
     report.note_rows("import.void", &reader.void);
@@ -123,6 +127,7 @@ pub(crate) fn read(
 }
 
 impl<'a> Reader<'a> {
+    /// Parses a row into tickets, and adds them to their order. Only a season ticket has several `event_ids`.
     fn add_row(&mut self, row: &Row<'_>, event_ids: &'a [u64]) -> Result<(), RowError> {
         let is_guest = self.kind == ImportKind::Guests;
         let quantity = cells::count(row, "quantity")?;
@@ -138,6 +143,7 @@ impl<'a> Reader<'a> {
             return Ok(());
         }
         let (contact, barcode) = (cells::person(row)?, self.barcode(row, event_ids[0])?);
+        // `None` if this import has no prices, and `Some(None)` if the row's price is missing.
         let price = match &self.currency {
             Some(currency) => Some(cells::amount(row, "price", currency)?),
             None => None,
@@ -151,12 +157,13 @@ impl<'a> Reader<'a> {
         } else {
             cells::line(row, "attendee")?
         };
-        let (mut parts, mut left) = (Vec::<Vec<Ticket>>::new(), price.flatten().unwrap_or(0));
+        let (mut tickets_by_event, mut price_left) =
+            (Vec::<Vec<Ticket>>::new(), price.flatten().unwrap_or(0));
         for (index, event_id) in event_ids.iter().enumerate() {
             // A season ticket's price is divided evenly, and the last performances take the remainder.
             let step = self.currency.as_ref().map_or(1, |currency| currency.step);
-            let price = left / step / (event_ids.len() - index) as i64 * step;
-            left -= price;
+            let price = price_left / step / (event_ids.len() - index) as i64 * step;
+            price_left -= price;
             let prices = self.events[event_id].0.sale.price_list();
             let kind = prices.map_or(Ok(0), |(_, prices)| ticket_type(row, &prices))?;
             let imported = ImportedTicket {
@@ -168,19 +175,20 @@ impl<'a> Reader<'a> {
             if barcode != 0 && places.len() > 1 {
                 return Err(("barcode", message!("import.one_person").into()));
             }
-            parts.push(Vec::from_iter(places.into_iter().map(|place| Ticket {
+            tickets_by_event.push(Vec::from_iter(places.into_iter().map(|place| Ticket {
                 row: row.number,
                 place,
                 imported,
                 holder: holder.clone(),
             })));
         }
-        if parts[0].len() > 1 && price.flatten().is_some_and(|price| price > 0) {
+        if tickets_by_event[0].len() > 1 && price.flatten().is_some_and(|price| price > 0) {
             self.multiplied.push(row.number);
         }
+        // Validate the order number, then identify the order by the most reliable value that the row has.
         cells::line(row, "order")?;
         let reference = cells::code(row, "order")?;
-        let identity = match parts[0][0].place {
+        let identity = match tickets_by_event[0][0].place {
             _ if is_guest && contact.name.is_empty() => {
                 return Err(("name", message!("import.name").into()));
             }
@@ -189,6 +197,7 @@ impl<'a> Reader<'a> {
                 format!("order {}", reference.trim_start_matches('0').to_lowercase())
             }
             _ if barcode != 0 => format!("barcode {barcode}"),
+            // Only numbered seats are in `seat_rows`. A standing place identifies nothing.
             Place::Named(seat) if self.seat_rows.contains_key(&(event_ids[0], seat)) => {
                 let name = fold(&contact.name);
                 format!("seat {} {} {name}", seat.section, seat.seat)
@@ -206,7 +215,7 @@ impl<'a> Reader<'a> {
             reference: reference.into(),
             contact,
             event_ids,
-            parts,
+            tickets_by_event,
         })
     }
 
@@ -269,21 +278,23 @@ impl<'a> Reader<'a> {
             self.drafts.push(new);
             return Ok(());
         };
-        let [first, next] = [&*draft, &new].map(|draft| draft.parts[0][0].place);
+        // A guest may have several rows only to list different seats. Anything else is a duplicate.
+        let [first, next] = [&*draft, &new].map(|draft| draft.tickets_by_event[0][0].place);
         let are_different_seats =
             first != next && matches!([first, next], [Place::Named(_), Place::Named(_)]);
         if self.kind == ImportKind::Guests && !are_different_seats {
             return Err(("name", message!("import.same_guest", draft.row)));
         }
-        if draft.parts[0].len() + new.parts[0].len() > TICKETS_MAX {
+        if draft.tickets_by_event[0].len() + new.tickets_by_event[0].len() > TICKETS_MAX {
             return Err(("order", message!("import.order_size", TICKETS_MAX)));
         }
+        // The first contact wins, unless a later one supplies the missing email address.
         if draft.contact == Person::default()
             || draft.contact.mail.is_empty() && !new.contact.mail.is_empty()
         {
             draft.contact = new.contact;
         }
-        for (tickets, more) in draft.parts.iter_mut().zip(new.parts) {
+        for (tickets, more) in draft.tickets_by_event.iter_mut().zip(new.tickets_by_event) {
             tickets.extend(more);
         }
         Ok(())
@@ -292,39 +303,48 @@ impl<'a> Reader<'a> {
     fn finish(mut self, send_tickets: bool, changes: &mut Changes, report: &mut ImportReport) {
         let (mut drafts, mut value) = (std::mem::take(&mut self.drafts), 0_i64);
         // Guests without seats go last, so that they do not take seats that other rows list.
-        drafts.sort_by_key(|draft| matches!(draft.parts[0][0].place, Place::BestIn(_)));
+        drafts.sort_by_key(|draft| matches!(draft.tickets_by_event[0][0].place, Place::BestIn(_)));
         let mut similar = Vec::new();
         for draft in drafts {
             let id = order_id(&changes.seller, draft.event_ids, &draft.identity);
             match self.exists(id, &draft) {
-                Ok(true) => report.existing += draft.parts[0].len(),
+                Ok(true) => report.existing += draft.tickets_by_event[0].len(),
                 Ok(false) => {
                     if self.resembles_earlier(&changes.seller, &draft) {
                         similar.push(draft.row);
                     }
-                    report.added += draft.parts[0].len();
-                    value = draft.parts.iter().flatten().fold(value, |sum, ticket| {
-                        sum.saturating_add(ticket.imported.price)
-                    });
+                    report.added += draft.tickets_by_event[0].len();
+                    value = draft
+                        .tickets_by_event
+                        .iter()
+                        .flatten()
+                        .fold(value, |sum, ticket| {
+                            sum.saturating_add(ticket.imported.price)
+                        });
                     self.add_items(id, draft, send_tickets, changes);
                 }
-                Err((row, error)) => report.fail(row, error),
+                Err((row, error)) => report.add_row_error(row, error),
             }
         }
         report.note_rows("import.similar", &similar);
         if let Some(currency) = self.currency {
-            (report.value, report.currency) = (currency.show(value), currency.code);
+            (report.value, report.currency) = (currency.format_amount(value), currency.code);
         }
     }
 
-    /// Returns whether a new order may be an earlier one that was edited in the file.
+    /// Returns whether a new order may be an earlier one that was edited in the file: a guest who had no email address
+    /// before, or a barcode that is already valid in one of the events.
     fn resembles_earlier(&self, seller: &Seller, draft: &Draft<'_>) -> bool {
         if self.kind == ImportKind::Guests {
             let identity = guest_identity(&draft.contact.name, "");
             let id = order_id(seller, draft.event_ids, &identity);
-            return self.events[&draft.event_ids[0]].0.sale.issued(id) > 0;
+            return self.events[&draft.event_ids[0]]
+                .0
+                .sale
+                .issued_ticket_count(id)
+                > 0;
         }
-        let barcode = draft.parts[0][0].imported.barcode;
+        let barcode = draft.tickets_by_event[0][0].imported.barcode;
         barcode != 0
             && self.events.values().any(|(Event { sale, .. }, _)| {
                 sale.imported_ticket(barcode)
@@ -347,10 +367,11 @@ impl<'a> Reader<'a> {
 
     /// Returns whether an earlier import created the order. Fails with the first row that contradicts that import.
     fn exists(&self, id: OrderId, draft: &Draft<'_>) -> Result<bool, (u32, RowError)> {
-        let has_order = |event_id: &u64| self.events[event_id].0.sale.issued(id) > 0;
+        // `issued_ticket_count` counts all tickets that the order ever had, including refunded ones.
+        let has_order = |event_id: &u64| self.events[event_id].0.sale.issued_ticket_count(id) > 0;
         let exists = draft.event_ids.iter().any(has_order);
         let differs = |row| (row, ("", message!("import.differs").to_owned()));
-        for (event_id, tickets) in draft.event_ids.iter().zip(&draft.parts) {
+        for (event_id, tickets) in draft.event_ids.iter().zip(&draft.tickets_by_event) {
             let sale = &self.events[event_id].0.sale;
             for ticket in tickets.iter().filter(|ticket| ticket.imported.barcode != 0) {
                 let earlier = sale.imported_ticket(ticket.imported.barcode);
@@ -362,24 +383,26 @@ impl<'a> Reader<'a> {
                     Some(_) if self.has_moved(*event_id, ticket) => {
                         return Err(differs(ticket.row));
                     }
+                    // An existing order cannot gain a barcode.
                     None if exists => return Err(differs(ticket.row)),
                     _ => {}
                 }
             }
-            if exists && (sale.issued(id) as usize) < tickets.len() {
+            if exists && (sale.issued_ticket_count(id) as usize) < tickets.len() {
                 return Err(differs(draft.row));
             }
         }
         Ok(exists)
     }
 
+    /// Adds the order to each of its events, followed by its ticket holders.
     fn add_items(&self, id: OrderId, draft: Draft<'_>, send_tickets: bool, changes: &mut Changes) {
         let season: Vec<SaleId> = match draft.event_ids {
             [_] => Vec::new(),
             ids => ids.iter().copied().map(SaleId).collect(),
         };
         let contact = Arc::new(draft.contact);
-        for (event_id, mut tickets) in draft.event_ids.iter().zip(draft.parts) {
+        for (event_id, mut tickets) in draft.event_ids.iter().zip(draft.tickets_by_event) {
             let sale = &self.events[event_id].0.sale;
             tickets.sort_by_key(|ticket| ticket.place);
             let seat_rows =

@@ -134,6 +134,7 @@ impl ImportReport {
             let note = message!("import.encoding", encoding, cell.text);
             report.notes.push(note);
         }
+        // Warn of an ignored column such as "Refunded", because its rows would be imported as valid.
         for column in &report.columns {
             let heading = &column.heading;
             let words = units::text::words(heading);
@@ -149,13 +150,13 @@ impl ImportReport {
             report.notes.push(note);
         }
         if report.rows == 0 {
-            report.refuse(message!("import.no_rows"));
+            report.add_file_error(message!("import.no_rows"));
         }
         report
     }
 
     /// Adds an error, unless the row already has one.
-    pub(crate) fn fail(&mut self, row: u32, (field, message): RowError) {
+    pub(crate) fn add_row_error(&mut self, row: u32, (field, message): RowError) {
         if self.failed.insert(row) {
             self.errors.push(ImportError {
                 row,
@@ -166,11 +167,11 @@ impl ImportReport {
     }
 
     /// Adds an error about the whole file.
-    pub(crate) fn refuse(&mut self, message: impl Into<String>) {
-        self.fail(0, ("", message.into()));
+    pub(crate) fn add_file_error(&mut self, message: impl Into<String>) {
+        self.add_row_error(0, ("", message.into()));
     }
 
-    pub(crate) fn is_refused(&self) -> bool {
+    pub(crate) fn has_file_error(&self) -> bool {
         self.failed.contains(&0)
     }
 

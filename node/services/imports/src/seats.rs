@@ -38,6 +38,7 @@ pub(crate) enum Selection {
 /// Normalises a name to its words and numbers, each followed by a space. Labels and leading zeros are dropped.
 fn key(name: &str) -> String {
     let letters = Vec::from_iter(simplify(name).chars());
+    // A new word starts wherever the kind of character changes, so `A12` becomes `a 12`.
     let class = |it: &char| {
         (
             it.is_alphanumeric(),
@@ -77,10 +78,10 @@ impl SeatIndex {
                 let row_keys = [key(&row.label), section_key.clone() + &key(&row.label)];
                 for plan_seat in &row.seats {
                     let number = key(&plan_seat.number);
-                    for (form, row_key) in row_keys.iter().enumerate() {
-                        let by_seat = index.seats[form].entry(row_key.clone() + &number);
+                    for (map_index, row_key) in row_keys.iter().enumerate() {
+                        let by_seat = index.seats[map_index].entry(row_key.clone() + &number);
                         by_seat.or_default().push(SeatRef { section, seat });
-                        let by_row = index.rows[form].entry(row_key.clone());
+                        let by_row = index.rows[map_index].entry(row_key.clone());
                         by_row.or_default().push(SeatRef { section, seat });
                     }
                     seat += 1;
@@ -91,6 +92,7 @@ impl SeatIndex {
         index
     }
 
+    /// Resolves the row's section, row and seat cells.
     pub fn find(&self, row: &Row<'_>) -> Result<Selection, RowError> {
         let texts =
             ["section", "row", "seat"].map(|field| value(row, field).trim_end_matches(".0"));
@@ -101,6 +103,7 @@ impl SeatIndex {
         };
         let unknown = || ("seat", message!("import.seat", name()));
         let ambiguous = || ("section", message!("import.ambiguous", name()));
+        // A standing area may be implied, if it is the only section, or be named in the seat column.
         let section = match texts {
             ["", "", ""] => self.standing.first().filter(|_| self.sections.len() == 1),
             ["", "", seat] => self
@@ -117,14 +120,15 @@ impl SeatIndex {
         if let Some(section) = section.filter(|it| self.standing.contains(it)) {
             return Ok(Selection::Standing(*section));
         }
-        let (mut prefix, form) = (section_key + &row_key, usize::from(section.is_some()));
+        let (mut prefix, map_index) = (section_key + &row_key, usize::from(section.is_some()));
+        // Handle rows whose seat cell is empty.
         match texts {
             ["", "", ""] if self.seats[0].is_empty() => {
                 return Err(("section", message!("import.areas").into()));
             }
             [_, "", ""] => return Ok(Selection::Unspecified(section.copied())),
             [_, _, ""] => {
-                let seats = self.rows[form].get(&prefix).ok_or_else(unknown)?;
+                let seats = self.rows[map_index].get(&prefix).ok_or_else(unknown)?;
                 let is_unique = seats.iter().all(|seat| seat.section == seats[0].section);
                 return is_unique
                     .then(|| Selection::WholeRow(seats.clone()))
@@ -132,8 +136,9 @@ impl SeatIndex {
             }
             _ => {}
         }
+        // If only the seat cell is filled, it may include the section too.
         let is_whole_name = prefix.is_empty();
-        let lookup = |key: &str| match self.seats[form]
+        let lookup = |key: &str| match self.seats[map_index]
             .get(key)
             .or_else(|| self.seats[1].get(key).filter(|_| is_whole_name))
         {
@@ -154,9 +159,11 @@ impl SeatIndex {
             let ((first_prefix, from), (last_prefix, to)) = last_number(&first)
                 .zip(last_number(&last))
                 .ok_or_else(unknown)?;
+            // In `A1, 3`, the second part inherits the row of the first.
             if !first_prefix.is_empty() {
                 prefix = base.clone() + first_prefix;
             }
+            // A range must stay within one row, and the total within the size of an order.
             if !prefix.ends_with(last_prefix)
                 || from.abs_diff(to).saturating_add(seats.len()) >= TICKETS_MAX
             {

@@ -11,7 +11,7 @@ use actors::codec::command::Scratch;
 use actors::codec::record;
 use actors::codec::snapshot::chapters;
 use actors::import_worker::take_step;
-use actors::season_coordinator::Events;
+use actors::season_coordinator::SaleClient;
 use domain::command::{Command, Request, Service};
 use domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
 use domain::import::ABORT_AFTER_MS;
@@ -22,7 +22,7 @@ use domain::rules::SaleRules;
 use domain::season::StepReply;
 use domain::{Feature, PriceList, Sale};
 use onsale_api::time_zone::Zone;
-use onsale_engine::privacy::Master;
+use onsale_engine::privacy::MasterKeys;
 use proto::channel::v1::SeatMap;
 use serde_json::{Value, json};
 use tokio::sync::Notify;
@@ -38,6 +38,7 @@ const HALL: &str =
 struct Theatre {
     state: Mutex<State>,
     map: Arc<SeatMap>,
+    /// Signals that the importing node has crashed.
     died: Notify,
 }
 
@@ -59,6 +60,7 @@ impl State {
         command: impl Into<Command<'a>>,
     ) -> Result<(), Rejection> {
         self.now_ms += 1;
+        // As in a UUIDv7, the top 48 bits are the time.
         let key = IdempotencyKey(u128::from(self.now_ms) << 80);
         let request = Request {
             partner: SHOP,
@@ -83,7 +85,8 @@ impl State {
 }
 
 #[async_trait::async_trait]
-impl Events for Theatre {
+impl SaleClient for Theatre {
+    /// Applies a command, unless the importing node crashes first. Event IDs are indexes into `sales`, plus 1.
     async fn ask(&self, event: SaleId, command: &Service) -> StepReply {
         {
             let mut state = self.state.lock().unwrap();
@@ -159,7 +162,8 @@ impl Theatre {
             .map(|it| [it.sold, it.held, it.blocked])
     }
 
-    fn check(&self, query: Value, file: impl AsRef<[u8]>) -> (ImportReport, Changes) {
+    /// Validates a file for the first event, without importing it.
+    fn preview(&self, query: Value, file: impl AsRef<[u8]>) -> (ImportReport, Changes) {
         let performances = [1, 2, 3].map(|day: i8| Performance {
             event_id: day as u64,
             name: "Hamlet".into(),
@@ -177,18 +181,18 @@ impl Theatre {
         let seller = Seller {
             partner: SHOP,
             channel: ChannelId(1),
-            master: Arc::new(Master::new(&[1; 32])),
+            master: Arc::new(MasterKeys::new(&[1; 32])),
         };
         check(file, events, seller).unwrap()
     }
 
     /// Returns the number of new and of existing entries, unless the import was aborted or its node died.
     async fn import(&self, query: Value, file: &str) -> Option<(usize, usize)> {
-        let (report, changes) = self.check(query, file);
+        let (report, changes) = self.preview(query, file);
         report.must_be_clean().unwrap();
         let id = self.with(|state| u128::from(state.now_ms));
         let importing = async {
-            for (event_id, begin) in changes.beginnings(id) {
+            for (event_id, begin) in changes.start_commands(id) {
                 assert_eq!(self.ask(SaleId(event_id), &begin).await, StepReply::Done);
             }
             report.added == 0 || changes.commit(self, id).await.is_ok()
@@ -197,6 +201,7 @@ impl Theatre {
             is_done = importing => is_done,
             () = self.died.notified() => false,
         };
+        // Let the import time out, then run the steps with which the sales' leaders finish or abort it.
         self.with(|state| {
             (state.interruption, state.now_ms) = (None, state.now_ms + ABORT_AFTER_MS)
         });

@@ -1,12 +1,14 @@
 //! Stores orders and ended holds in chunks of rows.
 //!
+//! Each chunk holds one [`ChunkKind`] of rows: orders, released holds or expired holds.
+//!
 //! Each full chunk's metadata stays in memory, at about five bytes per row. Newer rows are written as *short chunks*,
 //! and also stay in memory until there are enough for a full one. All writes go into the caller's batch. If it fails,
 //! the store and this state are both discarded.
 
 use std::collections::BTreeMap;
 
-use super::chunk::{self, Family, Meta, StoredRow};
+use super::chunk::{self, ChunkKind, Meta, StoredRow};
 use super::keys;
 use super::store::{Batch, IndexStore, StoreError};
 
@@ -16,7 +18,7 @@ pub(super) const CHUNK_ROWS: usize = if cfg!(test) { 4 } else { 512 };
 #[derive(Default)]
 pub(super) struct Archive {
     pub metas: BTreeMap<u64, Meta>,
-    tails: [Tail; Family::ALL.len()],
+    tails: [Tail; ChunkKind::ALL.len()],
     next_number: u64,
 }
 
@@ -64,7 +66,7 @@ impl Archive {
     fn load_short_chunk(&mut self, number: u64, rows: Vec<StoredRow>) -> bool {
         let family = rows
             .first()
-            .and_then(|stored| Family::from_state(stored.row.state));
+            .and_then(|stored| ChunkKind::from_state(stored.row.state));
         let Some(family) = family else { return false };
         let tail = &mut self.tails[family as usize];
         tail.rows.extend(rows);
@@ -74,20 +76,20 @@ impl Archive {
 
     /// Adds orders and ended holds. Live holds are ignored.
     pub fn insert(&mut self, rows: Vec<StoredRow>, batch: &mut Batch) {
-        let mut by_family: [Vec<StoredRow>; Family::ALL.len()] = Default::default();
+        let mut by_family: [Vec<StoredRow>; ChunkKind::ALL.len()] = Default::default();
         for stored in rows {
-            if let Some(family) = Family::from_state(stored.row.state) {
+            if let Some(family) = ChunkKind::from_state(stored.row.state) {
                 by_family[family as usize].push(stored);
             }
         }
-        for (family, rows) in Family::ALL.into_iter().zip(by_family) {
+        for (family, rows) in ChunkKind::ALL.into_iter().zip(by_family) {
             if !rows.is_empty() {
                 self.insert_family(family, rows, batch);
             }
         }
     }
 
-    fn insert_family(&mut self, family: Family, rows: Vec<StoredRow>, batch: &mut Batch) {
+    fn insert_family(&mut self, family: ChunkKind, rows: Vec<StoredRow>, batch: &mut Batch) {
         let tail = &mut self.tails[family as usize];
         if tail.rows.len() + rows.len() < CHUNK_ROWS {
             let number = self.next_number;
@@ -97,6 +99,7 @@ impl Archive {
             tail.numbers.push(number);
             return;
         }
+        // Replace the short chunks with full ones. The remainder starts a new tail.
         let Tail {
             rows: mut all,
             numbers,

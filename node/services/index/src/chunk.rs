@@ -18,22 +18,22 @@ pub(super) struct StoredRow {
 
 /// The kind of rows in a chunk. Keeping the kinds apart keeps each chunk's time range short.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Family {
+pub(super) enum ChunkKind {
     Orders = 0,
     Released = 1,
     Expired = 2,
 }
 
-impl Family {
-    pub const ALL: [Family; 3] = [Family::Orders, Family::Released, Family::Expired];
+impl ChunkKind {
+    pub const ALL: [ChunkKind; 3] = [ChunkKind::Orders, ChunkKind::Released, ChunkKind::Expired];
 
     /// Returns `None` for a live hold, which is not stored in a chunk.
-    pub fn from_state(state: RowState) -> Option<Family> {
+    pub fn from_state(state: RowState) -> Option<ChunkKind> {
         match state {
             RowState::Held => None,
-            RowState::Released => Some(Family::Released),
-            RowState::Expired => Some(Family::Expired),
-            RowState::Paid | RowState::Cancelled => Some(Family::Orders),
+            RowState::Released => Some(ChunkKind::Released),
+            RowState::Expired => Some(ChunkKind::Expired),
+            RowState::Paid | RowState::Cancelled => Some(ChunkKind::Orders),
         }
     }
 }
@@ -139,7 +139,7 @@ impl Tag {
 /// about 1 in 300.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Meta {
-    pub family: Family,
+    pub family: ChunkKind,
     pub first: SortKey,
     pub last: SortKey,
     filter: Vec<u64>,
@@ -150,7 +150,7 @@ const PROBES: u64 = 6;
 
 impl Meta {
     /// Summarises sorted rows. Returns `None` if there are none.
-    pub fn new(family: Family, rows: &[StoredRow]) -> Option<Meta> {
+    pub fn new(family: ChunkKind, rows: &[StoredRow]) -> Option<Meta> {
         let mut tags = Vec::with_capacity(rows.len() * 5);
         for StoredRow { row, .. } in rows {
             tags.push(Tag::Sale(row.sale.0).hash());
@@ -175,6 +175,7 @@ impl Meta {
         Some(meta)
     }
 
+    /// Returns a tag's bit positions in the filter, by double hashing.
     fn bits(&self, tag: u64) -> impl Iterator<Item = usize> + use<> {
         let bits = (self.filter.len() as u64 * 64).max(1);
         let step = (tag >> 32) | 1;
@@ -193,7 +194,8 @@ impl Meta {
         let wants_holds = query.kind == Kind::Holds;
         let has_id = |id| has(Tag::Order(id)) || wants_holds && has(Tag::Hold(id));
         let allowed = query.among.as_ref();
-        (wants_holds || self.family == Family::Orders)
+        // A search for holds reads every family, because an order is also a confirmed hold.
+        (wants_holds || self.family == ChunkKind::Orders)
             && self.last >= from
             && query.to_ms.is_none_or(|to| self.first.at_ms < to)
             && allowed.is_none_or(|sales| sales.iter().any(has_sale))
@@ -221,7 +223,7 @@ impl Meta {
             return None;
         }
         Some(Meta {
-            family: *Family::ALL.get(usize::from(family))?,
+            family: *ChunkKind::ALL.get(usize::from(family))?,
             first: SortKey::from_bytes(&first)?,
             last: SortKey::from_bytes(&last)?,
             filter: words
@@ -257,7 +259,7 @@ mod tests {
         let rows: Vec<StoredRow> = (0..512).map(row).collect();
         assert_eq!(decode(&encode(&rows)).as_deref(), Some(&rows[..]));
         assert_eq!(decode(&encode(&rows)[1..]), None);
-        let meta = Meta::new(Family::Orders, &rows).expect("there are rows");
+        let meta = Meta::new(ChunkKind::Orders, &rows).expect("there are rows");
         assert!(meta.encode().len() < 512 * 5);
         assert_eq!(Meta::decode(&meta.encode()).as_ref(), Some(&meta));
         let by_id = |id| Query {

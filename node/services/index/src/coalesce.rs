@@ -1,6 +1,9 @@
 //! Coalesces the changes of one *drain*, which is one read of the change feed, into a single write.
 //!
 //! A hold that was placed, extended and confirmed since the previous drain becomes one row that is written once.
+//!
+//! A sale's [`Watermark`] records the revision up to which it is indexed. To *reopen* a sale is to reset it, which
+//! deletes its orders.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -230,6 +233,8 @@ impl<'l> Drain<'l> {
                 None => row.state = RowState::Cancelled,
             },
             None => {
+                // The order is already stored, so the change gets a key of its own. The counter tells searches to look
+                // for such keys.
                 watermark.cancellations += 1;
                 self.amended.push((sale.0, order, seats_left));
             }
@@ -277,6 +282,7 @@ impl<'l> Drain<'l> {
             self.watermarks.remove(sale);
             batch.remove(keys::watermark(*sale));
         }
+        // A reset deletes the sale's orders, so their stored cancellations go too.
         for sale in self.reopened.difference(&self.invalid) {
             let prefix = keys::cancellations(*sale);
             let end = keys::prefix_end(&prefix);
@@ -298,6 +304,7 @@ impl<'l> Drain<'l> {
                 }
             }
         }
+        // Sort the touched rows into live holds and rows to archive. Invalid sales have no watermark, and are skipped.
         let mut rows = self.amended.len();
         let mut archived = Vec::new();
         let (mut ended, mut live) = (Vec::new(), Vec::new());

@@ -1,5 +1,5 @@
-//! Runs a search. It scans the short chunks and the live holds, and then reads the full chunks that may match, in time
-//! order, until the page is full.
+//! Runs a search. It scans the newest rows and the live holds, which are in memory. Then it reads the stored chunks of
+//! rows that may match, in time order, until the page is full.
 
 use super::archive::CHUNK_ROWS;
 use super::query::{Kind, Page, Query, QueryError};
@@ -118,6 +118,7 @@ impl Matches<'_> {
             let first = &self.redact(*first);
             let before = |row: &&Row| row.sort_key() < *first;
             let is_full = || self.rows.iter().filter(before).count() > limit;
+            // This chunk's start becomes the page token, so it must lie beyond `from`, or paging would never advance.
             if *first > self.from && (read_count >= CHUNKS_MAX || is_full()) {
                 return Ok(Some(*first));
             }

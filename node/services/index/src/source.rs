@@ -44,6 +44,6 @@ impl<F: Fn() -> bool + Send + Sync + 'static> Source for SaleActors<F> {
     }
 
     fn is_rushed(&self) -> bool {
-        self.sales.rush().is_on()
+        self.sales.peak_load().is_on()
     }
 }

@@ -1,5 +1,8 @@
 //! The index's worker thread. On each tick it drains the change feed and rebuilds invalidated sales, and between ticks
 //! it serves searches. Ticks are its only clock, so a test or a simulation can drive it.
+//!
+//! A sale's *watermark* is the revision up to which it is indexed. The worker regularly compares it with the sale's own
+//! revision, to detect lost changes. While the sales are under heavy load (`is_rushed`), nothing is written.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -47,7 +50,7 @@ const REBUILDS_PER_TICK: usize = 64;
 /// The maximum number of chunks that are checked for stale rows in one tick.
 const SWEEPS_PER_TICK: usize = 8;
 /// How long to wait before trying again to recreate the store.
-const RENEW_TICKS: u64 = 30 * TICKS_PER_S;
+const RECREATE_TICKS: u64 = 30 * TICKS_PER_S;
 
 pub struct Worker {
     opener: Box<dyn Opener>,
@@ -64,16 +67,18 @@ pub struct Worker {
     backoffs: HashMap<u64, Backoff>,
     /// Each sale's revision at the last comparison.
     last_revisions: HashMap<u64, u64>,
+    /// The last sale ID compared, or 0 to start from the beginning.
     compare_cursor: u64,
     /// Rows that may still be written; negative after a large drain.
     budget: i64,
     rows_per_s_max: i64,
     tick: u64,
-    renew_tick: u64,
+    // The earliest ticks for the next recreation of the store, comparison and drain.
+    recreate_tick: u64,
     compare_tick: u64,
     drain_tick: u64,
     /// Whether the feed was read to its end since revisions were last compared.
-    emptied: bool,
+    feed_was_emptied: bool,
     /// Whether changes that heavy load delayed may still be in the feed.
     has_backlog: bool,
 }
@@ -135,10 +140,10 @@ impl Worker {
             budget: rows_per_s_max,
             rows_per_s_max,
             tick: 0,
-            renew_tick: 0,
+            recreate_tick: 0,
             compare_tick: 0,
             drain_tick: 0,
-            emptied: false,
+            feed_was_emptied: false,
             has_backlog: false,
         }
     }
@@ -169,8 +174,8 @@ impl Worker {
         self.tick += elapsed;
         let share = (self.rows_per_s_max / TICKS_PER_S as i64).max(1);
         self.budget = (self.budget + share).min(self.rows_per_s_max);
-        if self.index.is_none() && self.tick >= self.renew_tick {
-            self.renew(Cause::Store, "it was not usable");
+        if self.index.is_none() && self.tick >= self.recreate_tick {
+            self.recreate_store(Cause::Store, "it was not usable");
         }
         if self.index.is_none() {
             // Discard the changes, so that the feed does not fill up needlessly.
@@ -178,7 +183,7 @@ impl Worker {
             return;
         }
         if let Err(error) = self.work().await {
-            self.renew(Cause::Store, &error.0);
+            self.recreate_store(Cause::Store, &error.0);
         }
         let rebuilding = usize::from(self.rebuilding.is_some());
         self.metrics
@@ -188,7 +193,7 @@ impl Worker {
     async fn work(&mut self) -> Result<(), StoreError> {
         if self.source.is_rushed() {
             // Delayed changes are not lost, so the comparison must only measure the lag.
-            self.emptied = false;
+            self.feed_was_emptied = false;
             self.has_backlog = true;
             self.drain_tick = self.tick + AFTER_RUSH_TICKS;
         } else {
@@ -196,7 +201,7 @@ impl Worker {
         }
         if self.tick >= self.compare_tick {
             self.compare_tick = self.tick + COMPARE_TICKS;
-            self.compare().await;
+            self.compare_revisions().await;
         }
         Ok(())
     }
@@ -219,6 +224,7 @@ impl Worker {
         Ok(())
     }
 
+    /// Writes the feed's changes as one batch, and invalidates the sales whose changes cannot be applied.
     fn drain(&mut self) -> Result<(), StoreError> {
         let Some(index) = &mut self.index else {
             return Ok(());
@@ -234,7 +240,7 @@ impl Worker {
                     continue;
                 }
                 Err(_) => {
-                    self.emptied = true;
+                    self.feed_was_emptied = true;
                     self.has_backlog = false;
                     break;
                 }
@@ -265,6 +271,7 @@ impl Worker {
         } else {
             (writes.watermarks.len() / WATERMARKS_PER_TICK) as u64
         };
+        // After a full batch more changes are probably waiting, so there is no pause.
         if change_count < DRAIN_CHANGES {
             self.drain_tick = self.tick + pause.min(PAUSE_TICKS_MAX);
         }
@@ -369,7 +376,7 @@ impl Worker {
     }
 
     /// Compares the watermarks of the next batch of sales with their revisions, and removes sales that left the node.
-    async fn compare(&mut self) {
+    async fn compare_revisions(&mut self) {
         let (Some(mut sales), Some(index)) = (self.source.sales(), &mut self.index) else {
             return;
         };
@@ -392,7 +399,7 @@ impl Worker {
         } else {
             0
         };
-        let emptied = std::mem::take(&mut self.emptied);
+        let emptied = std::mem::take(&mut self.feed_was_emptied);
         let mut lag = 0;
         for sale in batch {
             let is_invalid = self.rebuild_at.contains_key(&sale.0)
@@ -433,7 +440,7 @@ impl Worker {
             }
             Err(SearchError::Query(error)) => Err(error),
             Err(SearchError::Store(error)) => {
-                self.renew(Cause::Store, &error.0);
+                self.recreate_store(Cause::Store, &error.0);
                 Err(QueryError::Unavailable)
             }
         }
@@ -445,13 +452,13 @@ impl Worker {
                 self.index = Some(index);
                 self.metrics.observe_store(true);
             }
-            Ok(None) => self.renew(Cause::Format, "another version wrote it"),
-            Err(error) => self.renew(Cause::Store, &error.0),
+            Ok(None) => self.recreate_store(Cause::Format, "another version wrote it"),
+            Err(error) => self.recreate_store(Cause::Store, &error.0),
         }
     }
 
     /// Discards the whole store. The next comparison finds every sale missing, and schedules its rebuild.
-    fn renew(&mut self, cause: Cause, why: &str) {
+    fn recreate_store(&mut self, cause: Cause, why: &str) {
         tracing::warn!(target: LOG_TARGET, why, "discarding and rebuilding the index");
         self.metrics.count_rebuild(cause);
         // Close the store first, because sled locks its directory.
@@ -466,7 +473,7 @@ impl Worker {
             }
         }
         if self.index.is_none() {
-            self.renew_tick = self.tick + RENEW_TICKS;
+            self.recreate_tick = self.tick + RECREATE_TICKS;
         }
         self.metrics.observe_store(self.index.is_some());
     }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use onsale_api::accounting::{AccountingRows, DailyRevenue, Revenue};
 
 use crate::Kind::{Count, Moment, Money, Text};
-use crate::{About, Cell, Column, EventFacts, Row, Table};
+use crate::{Cell, Column, EventFacts, Provenance, Row, Table};
 
 /// A column's name, and the function that computes it.
 type Amount = (&'static str, fn(&Revenue) -> i64);
@@ -44,14 +44,14 @@ enum Group {
 }
 
 pub struct Accounting {
-    about: About,
+    about: Provenance,
     by: AccountingRows,
     /// The first cells of a row and its sums, by currency and group.
     rows: BTreeMap<(String, Group), (Row, Revenue)>,
 }
 
 impl Accounting {
-    pub fn new(about: About, by: AccountingRows) -> Accounting {
+    pub fn new(about: Provenance, by: AccountingRows) -> Accounting {
         Accounting {
             about,
             by,

@@ -8,7 +8,7 @@ use units::text::{is_unsafe, safe_json, safe_line};
 
 use crate::table::decimal;
 use crate::xlsx::Workbook;
-use crate::{About, Cell, Column, Kind, Row, Table};
+use crate::{Cell, Column, Kind, Provenance, Row, Table};
 
 pub struct Export {
     columns: Vec<Column>,
@@ -35,7 +35,7 @@ impl Table {
             return;
         }
         let zone = Zone::find(&self.about.zone).unwrap_or_default();
-        let start = zone.read(&self.about.starts_at);
+        let start = zone.parse_time(&self.about.starts_at);
         let start = start.map_or(Cell::Empty, |at_ms| Cell::Moment(zone.local(at_ms)));
         self.columns.extend([
             Column::new("event", Kind::Text),
@@ -65,7 +65,7 @@ impl Table {
 }
 
 impl Export {
-    pub fn new(format: Format, about: &About, columns: &[Column]) -> io::Result<Export> {
+    pub fn new(format: Format, about: &Provenance, columns: &[Column]) -> io::Result<Export> {
         let mut bytes = Vec::new();
         let writer = match format {
             Format::Xlsx => Writer::Xlsx(Box::new(Workbook::new(about, columns)?)),
@@ -169,7 +169,7 @@ mod tests {
             Column::new("name", Kind::Text),
             Column::summed("amount", Kind::Money),
         ];
-        let mut export = Export::new(format, &About::default(), &columns).unwrap();
+        let mut export = Export::new(format, &Provenance::default(), &columns).unwrap();
         let mut file = Vec::new();
         for name in names {
             let row = vec![Cell::text(name), Cell::Money(-150, 2)];

@@ -1,5 +1,7 @@
 //! The data that reports copy out of a sale. It is copied in short reads and processed elsewhere, so that the sale is
 //! not held up.
+//!
+//! An [`Envelope`] is encrypted personal data. An order's *case* is its record of refunds and other after-sale changes.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,9 +10,9 @@ use domain::check_in::Scan;
 use domain::ids::{PartnerId, SeatRef};
 use domain::order::{Order, OrderState};
 use domain::rejection::Rejection;
-use domain::sale::Priced;
+use domain::sale::PriceWithList;
 use domain::vault::Envelope;
-use domain::waiting_room::Census;
+use domain::waiting_room::VisitorCounts;
 use domain::{Sale, SectionPlanes, TicketNumber};
 use onsale_api::time_zone::Zone;
 use onsale_engine::privacy::Decryptor;
@@ -37,7 +39,8 @@ pub struct EventFacts {
     /// The seats that are not blocked.
     pub sellable: u32,
     /// The waiting room's visitor counts.
-    pub census: Option<Census>,
+    pub census: Option<VisitorCounts>,
+    /// Whether a buyer ID means the same person at every partner.
     pub shares_buyers: bool,
 }
 
@@ -45,13 +48,14 @@ pub struct OrderFacts {
     /// The order's zero-based number in its event.
     pub number: u32,
     pub order: Order,
-    pub priced: Option<Priced>,
+    pub priced: Option<PriceWithList>,
     /// The tickets that have not been returned.
     pub tickets: Vec<TicketFacts>,
     /// The original number of tickets.
     pub issued: u32,
     /// The scans by ticket position, including those of tickets that were returned later.
     pub scans: Vec<(u16, Vec<Scan>)>,
+    /// Whether the order stands for seats that were assigned to an offline box office.
     pub is_lease: bool,
     /// The amount refunded.
     pub returned: i64,
@@ -60,7 +64,7 @@ pub struct OrderFacts {
     /// The money retained for a discount that related orders have lost. It is in `total`, and not in `kept`.
     pub withheld: i64,
     pub contact: Option<Arc<Envelope>>,
-    /// Empty until [`OrderFacts::open`] decrypts it, like the email address and the holders' names.
+    /// Empty until [`OrderFacts::decrypt`] decrypts it, like the email address and the holders' names.
     pub name: String,
     pub mail: String,
 }
@@ -70,8 +74,9 @@ pub struct TicketFacts {
     pub place: SeatRef,
     /// The ticket's additional seats: the other days of a festival pass, or the other legs of a trip.
     pub also: Vec<SeatRef>,
-    /// See `Ticket::last_section`.
+    /// For a trip, the section of its last leg.
     pub last_section: u16,
+    /// The index of the ticket type in the price list.
     pub kind: Option<u16>,
     /// The price after discounts, without fees.
     pub price: Option<i64>,
@@ -100,7 +105,7 @@ impl EventFacts {
                 .price_list()
                 .map(|(_, it)| (it.list.currency.clone(), it.list.decimals)),
             sellable: counts.free + counts.held + counts.sold,
-            census: sale.room().map(|room| room.census()),
+            census: sale.room().map(|room| room.visitor_counts()),
             shares_buyers: sale.rules().shared_buyers,
             ..self
         }
@@ -118,13 +123,14 @@ impl EventFacts {
             .map_or(Cell::Empty, |(code, _)| Cell::text(code))
     }
 
-    pub fn moment(&self, unix_ms: i64) -> Cell {
+    pub fn timestamp(&self, unix_ms: i64) -> Cell {
         Cell::Moment(self.zone.local(unix_ms))
     }
 
     pub fn partner(&self, partner: PartnerId) -> Cell {
         match self.partners.get(&partner.0) {
             Some(name) => Cell::text(name),
+            // Partner 0 is the venue's own staff.
             None if partner.0 == 0 => Cell::text("house"),
             None => Cell::text(partner.0),
         }
@@ -144,10 +150,16 @@ impl EventFacts {
         }
         (None, section.category)
     }
+
+    #[deprecated = "renamed to `timestamp`"]
+    pub fn moment(&self, unix_ms: i64) -> Cell {
+        self.timestamp(unix_ms)
+    }
 }
 
 /// Returns each section's `[total, held, blocked, sold]` counts.
 pub fn section_counts(sale: &Sale) -> Vec<[u32; 4]> {
+    // A plane is a bitmap with one bit for each seat.
     let ones = |plane: Vec<u64>| plane.iter().map(|word| word.count_ones()).sum();
     let planes = (0..=u16::MAX).map_while(|section| sale.planes(section));
     planes
@@ -190,14 +202,20 @@ impl OrderFacts {
             holder: String::new(),
         });
         let tickets = tickets.collect();
-        let issued = sale.issued(id);
+        let issued = sale.issued_ticket_count(id);
         let scans = (0..=u16::MAX).take(issued as usize).filter_map(|place| {
             let ticket = TicketNumber {
                 order: number,
                 place,
             };
             let scans = sale.ticket_record(ticket)?.scans.iter();
-            Some((place, scans.filter(|scan| scan.counts()).cloned().collect()))
+            Some((
+                place,
+                scans
+                    .filter(|scan| scan.used_valid_code())
+                    .cloned()
+                    .collect(),
+            ))
         });
         // A plain cancellation leaves no after-sale record, and refunds the whole total.
         let cancelled = priced
@@ -213,7 +231,7 @@ impl OrderFacts {
             returned: case.map_or(cancelled.map_or(0, |priced| priced.price.total), |case| {
                 case.returned
             }),
-            kept: sale.kept(id) - withheld,
+            kept: sale.retained_amount(id) - withheld,
             withheld,
             contact: sale.contact(id).cloned(),
             name: String::new(),
@@ -224,11 +242,11 @@ impl OrderFacts {
     }
 
     /// Decrypts the names and the email address. Returns whether the order has any personal data.
-    pub fn open(&mut self, decryptor: &Decryptor) -> Result<bool, Rejection> {
-        let buyer = decryptor.open(self.contact.as_ref())?;
+    pub fn decrypt(&mut self, decryptor: &Decryptor) -> Result<bool, Rejection> {
+        let buyer = decryptor.decrypt(self.contact.as_ref())?;
         (self.name, self.mail) = (buyer.name, buyer.mail);
         for ticket in &mut self.tickets {
-            ticket.holder = decryptor.open(ticket.sealed_holder.as_ref())?.name;
+            ticket.holder = decryptor.decrypt(ticket.sealed_holder.as_ref())?.name;
         }
         let mut tickets = self.tickets.iter();
         Ok(self.contact.is_some() || tickets.any(|ticket| ticket.sealed_holder.is_some()))
@@ -261,9 +279,15 @@ impl OrderFacts {
 
     pub fn type_of(&self, ticket: &TicketFacts) -> &str {
         let kind = || {
+            // `by` is the price list under which the order was priced.
             let types = &self.priced.as_ref()?.by.list.types;
             types.get(usize::from(ticket.kind?))
         };
         kind().map_or("", |kind| &kind.id)
+    }
+
+    #[deprecated = "renamed to `decrypt`"]
+    pub fn open(&mut self, decryptor: &Decryptor) -> Result<bool, Rejection> {
+        self.decrypt(decryptor)
     }
 }

@@ -15,4 +15,7 @@ pub mod tallies;
 mod xlsx;
 
 pub use self::facts::{EventFacts, OrderFacts, section_counts};
-pub use self::table::{About, Cell, Column, Kind, Row, Table, Totals};
+pub use self::table::{Cell, Column, Kind, Provenance, Row, Table, Totals};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::Provenance as About;

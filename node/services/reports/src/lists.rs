@@ -1,10 +1,13 @@
 //! The columns and rows of the order list and the ticket list.
+//!
+//! In an order's [`PriceWithList`], `by` is the price list that applied, `price.off` lists the discounts, and a `kind` is the
+//! index of a ticket type.
 
-use domain::price::Paid;
-use domain::sale::Priced;
+use domain::price::PricedTicket;
+use domain::sale::PriceWithList;
 use onsale_api::text::{id_text, key_text};
-use onsale_engine::seat_names::ticket_place;
-use plan::names::{Numbered, seat_names};
+use onsale_engine::seat_names::ticket_seat_name;
+use plan::names::{SeatRange, seat_names};
 use tickets::TicketId;
 
 use crate::Kind::{Count, Moment, Money, Text};
@@ -83,12 +86,13 @@ impl List {
         }
     }
 
+    /// Appends one row for the order, or one for each of its tickets.
     pub fn add_rows(self, rows: &mut Vec<Row>, event: &EventFacts, facts: &OrderFacts) {
         let order = &facts.order;
-        let complete = |mut row: Row, amounts: &[Cell]| {
+        let with_shared_cells = |mut row: Row, amounts: &[Cell]| {
             row.reserve(SHARED_COLUMNS.len() + amounts.len());
             row.extend([
-                event.moment(order.placed_at_ms as i64),
+                event.timestamp(order.placed_at_ms as i64),
                 Cell::text(event.zone.name()),
                 event.partner(order.partner),
                 Cell::text(&event.name),
@@ -97,7 +101,7 @@ impl List {
                 event.currency(),
                 event
                     .start()
-                    .map_or(Cell::Empty, |start| event.moment(start.unix_ms)),
+                    .map_or(Cell::Empty, |start| event.timestamp(start.unix_ms)),
             ]);
             row.extend_from_slice(amounts);
             row
@@ -107,7 +111,7 @@ impl List {
             let amounts = priced
                 .map_or([0; 3], order_amounts)
                 .map(|amount| event.money(amount));
-            return rows.push(complete(order_cells(event, facts), &amounts));
+            return rows.push(with_shared_cells(order_cells(event, facts), &amounts));
         }
         let mut discounts = vec![0; facts.tickets.len()];
         for off in priced.iter().flat_map(|priced| &priced.price.off) {
@@ -120,35 +124,47 @@ impl List {
             let rate = rate.map_or(Cell::Empty, |ppm| Cell::text(f64::from(ppm) / 1e4));
             let entry = facts.first_entry(ticket);
             let row = vec![
-                Cell::Text(TicketId::typed(event.event_id, ticket.number, order.id)),
-                Cell::Text(ticket_place(&event.map, ticket.place, ticket.last_section)),
+                Cell::Text(TicketId::display_number(
+                    event.event_id,
+                    ticket.number,
+                    order.id,
+                )),
+                Cell::Text(ticket_seat_name(
+                    &event.map,
+                    ticket.place,
+                    ticket.last_section,
+                )),
                 Cell::text(facts.type_of(ticket)),
                 Cell::text(&ticket.holder),
                 Cell::text(&facts.name),
-                entry.map_or(Cell::Empty, |scan| event.moment(scan.at_ms as i64)),
+                entry.map_or(Cell::Empty, |scan| event.timestamp(scan.at_ms as i64)),
                 ticket.price.map_or(Cell::Empty, |price| event.money(price)),
             ];
             let short_number = Cell::Text(TicketId::short(ticket.number));
-            rows.push(complete(row, &[event.money(discount), rate, short_number]));
+            rows.push(with_shared_cells(
+                row,
+                &[event.money(discount), rate, short_number],
+            ));
         }
     }
 }
 
-fn tax_ppm(priced: &Priced, kind: u16) -> u32 {
+fn tax_ppm(priced: &PriceWithList, kind: u16) -> u32 {
     let types = &priced.by.list.types;
     types.get(usize::from(kind)).map_or(0, |kind| kind.tax_ppm)
 }
 
 /// Returns an order's discount, its fees including their tax, and its total tax.
-fn order_amounts(priced: &Priced) -> [i64; 3] {
+fn order_amounts(priced: &PriceWithList) -> [i64; 3] {
     let (price, list) = (&priced.price, &priced.by.list);
     let mut tickets: i64 = price.tickets.iter().map(|paid| paid.price).sum();
     if !list.taxes.included {
-        let taxed = |paid: &Paid| (paid.price, tax_ppm(priced, paid.kind));
+        let taxed = |paid: &PricedTicket| (paid.price, tax_ppm(priced, paid.kind));
         tickets += list.tax(&Vec::from_iter(price.tickets.iter().map(taxed)));
     }
     [
         price.off.iter().map(|off| off.amount).sum(),
+        // The fees are whatever the total includes beyond the tickets.
         (price.total - tickets).max(0),
         price.tax,
     ]
@@ -157,7 +173,7 @@ fn order_amounts(priced: &Priced) -> [i64; 3] {
 fn order_cells(event: &EventFacts, facts: &OrderFacts) -> Row {
     let (order, runs) = (&facts.order, facts.order.seats.as_slice());
     let names = runs.iter().flat_map(|run| {
-        let range = Numbered {
+        let range = SeatRange {
             section: run.section,
             first: run.first,
             count: run.count.into(),

@@ -4,14 +4,14 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use domain::after_sale::Mark;
+use domain::after_sale::TicketIndexKey;
 use domain::order::Order;
 use domain::vault::Tags;
 use domain::{Sale, TicketNumber};
 use onsale_api::reports::Filter;
-use onsale_api::requests::chosen_key;
-use onsale_engine::privacy::{Master, PersonSearch};
-use plan::names::Numbered;
+use onsale_api::requests::parse_partner_key;
+use onsale_engine::privacy::{MasterKeys, PersonSearch};
+use plan::names::SeatRange;
 use proto::channel::v1::SeatMap;
 use tickets::{EventKey, TicketId};
 
@@ -25,7 +25,7 @@ pub struct OrderSearch {
     person: Option<PersonSearch>,
     /// The text as an order ID, hold ID or buyer key.
     id: Option<u128>,
-    seats: Vec<Numbered>,
+    seats: Vec<SeatRange>,
     /// The orders that match the text as an order number, ticket number, ticket code or wristband ID.
     numbers: BTreeSet<u32>,
 }
@@ -35,20 +35,22 @@ impl OrderSearch {
     pub fn new(
         filter: Filter,
         (event_id, map): (u64, &SeatMap),
-        master: Option<Arc<Master>>,
+        master: Option<Arc<MasterKeys>>,
         sale: &Sale,
         now_ms: u64,
     ) -> OrderSearch {
         let text = filter.words.trim();
+        // Displayed order numbers start at 1.
         let number = text.trim_start_matches('#').parse::<u32>().ok();
         let number = number.and_then(|number| number.checked_sub(1));
         let secret = sale.ticket_secret().filter(|_| text.len() >= CODE_LEN_MIN);
         let decoded =
-            secret.and_then(|secret| EventKey::new(event_id, secret).read(text, now_ms).ok());
-        let tickets = units::text::encodings(text)
+            secret.and_then(|secret| EventKey::new(event_id, secret).verify(text, now_ms).ok());
+        // Find tickets by the ID of a linked wristband or card (a *medium*), by printed number, and by scanned code.
+        let tickets = units::text::normal_forms(text)
             .into_iter()
             .find_map(|id| {
-                sale.marked(Mark::medium(&id), TicketNumber::default())
+                sale.tickets_indexed_under(TicketIndexKey::medium(&id), TicketNumber::default())
                     .next()
             })
             .into_iter()
@@ -56,8 +58,8 @@ impl OrderSearch {
             .chain(decoded.map(|code| code.ticket.number));
         OrderSearch {
             person: master.map(|master| PersonSearch::new(master, event_id, text)),
-            id: chosen_key("q", text).ok().filter(|id| *id != 0),
-            seats: plan::names::all_numbered(map, text),
+            id: parse_partner_key("q", text).ok().filter(|id| *id != 0),
+            seats: plan::names::resolve_all(map, text),
             numbers: tickets.map(|ticket| ticket.order).chain(number).collect(),
             filter,
         }
@@ -65,12 +67,13 @@ impl OrderSearch {
 
     /// Returns whether the search has to decrypt names, which makes each order much slower to check.
     pub fn decrypts(&self, sale: &Sale) -> bool {
+        // An *unfolded* name is indexed only as it was typed, so finding another spelling requires decrypting it.
         self.person.as_ref().is_some_and(PersonSearch::may_be_name)
             && sale.vault().tagged(Tags::UNFOLDED, 0).next().is_some()
     }
 
     /// Returns whether the order with this zero-based number matches.
-    pub fn finds(&self, sale: &Sale, number: u32) -> bool {
+    pub fn matches(&self, sale: &Sale, number: u32) -> bool {
         let Some(order) = sale.nth_order(number).and_then(|id| sale.order(id)) else {
             return false;
         };
@@ -90,6 +93,7 @@ impl OrderSearch {
         };
         let runs = order.seats.as_slice().iter();
         let seats: usize = runs.map(|run| usize::from(run.count)).sum();
+        // Returned tickets keep their positions in the order, so they count towards the positions to search.
         let returned = sale.case(order.id).map_or(0, |case| case.gone.len());
         let places = (0..=u16::MAX).take(seats + returned);
         let holders = places.filter_map(|place| {
@@ -99,11 +103,11 @@ impl OrderSearch {
             })
         });
         let mut people = sale.contact(order.id).into_iter().chain(holders);
-        people.any(|envelope| person.finds(envelope))
+        people.any(|envelope| person.matches(envelope))
     }
 
     fn matches_id_or_seat(&self, order: &Order) -> bool {
-        let has_seat = |range: &Numbered| {
+        let has_seat = |range: &SeatRange| {
             let mut runs = order.seats.as_slice().iter();
             runs.any(|run| {
                 run.section == range.section
@@ -116,5 +120,10 @@ impl OrderSearch {
         self.id.is_some_and(|id| ids.contains(&id))
             || order.payment.as_bytes().eq_ignore_ascii_case(text)
             || self.seats.iter().any(has_seat)
+    }
+
+    #[deprecated = "renamed to `matches`"]
+    pub fn finds(&self, sale: &Sale, number: u32) -> bool {
+        self.matches(sale, number)
     }
 }

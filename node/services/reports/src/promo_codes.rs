@@ -63,6 +63,7 @@ impl CodeReport {
         };
         for entry in priced.price.codes.counted() {
             let rule = entry.target.rule_in(&priced.by.list);
+            // The discounts that this code's rule gave.
             let off = priced.price.off.iter().filter(|off| Some(off.rule) == rule);
             let key = (entry.target.clone(), entry.code.clone());
             let usage = self.codes.entry(key).or_default();
@@ -74,8 +75,9 @@ impl CodeReport {
     pub fn next_row(&mut self, sale: &Sale) -> Option<Row> {
         let ((target, code), usage) = self.codes.pop_first()?;
         let (list, uses) = (&self.prices.list, sale.code_uses(&target, &code));
+        // The limit is part of the target's eligibility (`who`). A removed code has no uses left.
         let limit = match usage.source {
-            Some(_) => target.who_in(list).and_then(|it| it.code_limit()),
+            Some(_) => target.audience_in(list).and_then(|it| it.code_limit()),
             None => Some(0),
         };
         let id = |kind| {

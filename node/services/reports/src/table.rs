@@ -47,7 +47,7 @@ pub type Row = Vec<Cell>;
 /// The source of a table's data.
 #[derive(Clone, Debug, Default, Serialize, JsonSchema)]
 #[schemars(rename = "TableAbout")]
-pub struct About {
+pub struct Provenance {
     pub report: String,
     /// The event's name; empty for a table over all events.
     pub event: String,
@@ -67,7 +67,7 @@ pub struct About {
 
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct Table {
-    pub about: About,
+    pub about: Provenance,
     pub columns: Vec<Column>,
     /// A report returns at most 5,000 rows. Export it to get all of them.
     #[schemars(with = "Vec<Vec<Option<CellValue>>>")]
@@ -227,7 +227,7 @@ impl Totals {
 
 impl Table {
     /// Creates a complete table, and computes its totals.
-    pub fn new(about: About, columns: &[Column], rows: Vec<Row>) -> Table {
+    pub fn new(about: Provenance, columns: &[Column], rows: Vec<Row>) -> Table {
         let mut totals = Totals::new(columns);
         rows.iter().for_each(|row| totals.add(row));
         Table {
@@ -263,7 +263,7 @@ mod tests {
         let row =
             |amount, currency| vec![Cell::Count(2), Cell::Money(amount, 2), Cell::text(currency)];
         let unpriced = vec![Cell::Count(1), Cell::Empty, Cell::Empty];
-        let totals = |rows| Table::new(About::default(), &columns, rows).totals;
+        let totals = |rows| Table::new(Provenance::default(), &columns, rows).totals;
         assert_eq!(
             totals(vec![unpriced, row(100, "EUR"), row(50, "EUR")]),
             [Cell::Count(5), Cell::Money(150, 2), Cell::text("EUR")]

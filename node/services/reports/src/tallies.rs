@@ -1,7 +1,8 @@
 //! The reports that aggregate orders.
 //!
 //! Each counts only the tickets that are still sold, dated by their purchase, so all reports have the same totals.
-//! Returned tickets appear in [`Refunds`].
+//! Returned tickets appear in [`Refunds`]. A cancelled order still counts towards the total if part of its refund was
+//! *withheld*, to pay for a discount that related orders lost.
 
 mod people;
 mod places;
@@ -15,7 +16,10 @@ use crate::Kind::{Count, Moment, Money, Share, Text};
 use crate::{Cell, Column, EventFacts, OrderFacts, Row};
 
 pub use self::people::{Entries, Funnel, ReturningBuyers};
-pub use self::places::{Heat, Prices, Sections};
+pub use self::places::{HeatMap, Prices, Sections};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{HeatMap as Heat, WeeklySales as Pace};
 
 const MINUTE_MS: i64 = 60_000;
 const HOUR_MS: i64 = 60 * MINUTE_MS;
@@ -131,7 +135,7 @@ impl Tally for Sales {
         let mut so_far = 0;
         let rows = self.intervals.drain(..).map(|(from_ms, sum)| {
             so_far += sum.tickets;
-            let mut row = vec![event.moment(from_ms)];
+            let mut row = vec![event.timestamp(from_ms)];
             row.extend(sum.cells(event));
             row.push(Cell::count(so_far));
             row
@@ -236,9 +240,9 @@ impl Tally for Refunds {
 /// The numbers of tickets and seats sold in each week before the event. Week 0 covers the last seven days, and any
 /// sales after the start.
 #[derive(Default)]
-pub struct Pace(BTreeMap<i64, (u64, u64)>);
+pub struct WeeklySales(BTreeMap<i64, (u64, u64)>);
 
-impl Tally for Pace {
+impl Tally for WeeklySales {
     fn columns(&self) -> &'static [Column] {
         const {
             &[
@@ -259,6 +263,7 @@ impl Tally for Pace {
         let (tickets, places) = self.0.entry(before_ms.max(0) / WEEK_MS).or_default();
         for ticket in &order.tickets {
             *tickets += 1;
+            // A festival pass or a trip occupies further seats.
             *places += 1 + ticket.also.len() as u64;
         }
     }
@@ -275,7 +280,7 @@ impl Tally for Pace {
             let share = Cell::share(places_so_far, event.sellable.into());
             vec![
                 Cell::text(&event.name),
-                event.moment(event.starts_at_ms),
+                event.timestamp(event.starts_at_ms),
                 Cell::Count(week),
                 Cell::count(tickets),
                 Cell::count(so_far),

@@ -10,7 +10,7 @@ use zip::write::{SimpleFileOptions, StreamWriter};
 use zip::{CompressionMethod, ZipWriter};
 
 use crate::table::decimal;
-use crate::{About, Cell, Column, Kind, Row, Totals};
+use crate::{Cell, Column, Kind, Provenance, Row, Totals};
 
 /// The data rows per sheet: the limit of 1,048,576, less the heading, an empty row and the totals.
 const SHEET_ROWS: u64 = if cfg!(test) { 2 } else { 1_048_573 };
@@ -46,14 +46,14 @@ struct SharedBuffer(Arc<Mutex<Vec<u8>>>);
 pub struct Workbook {
     zip: ZipWriter<StreamWriter<SharedBuffer>>,
     output: SharedBuffer,
-    about: About,
+    about: Provenance,
     columns: Vec<Column>,
     totals: Totals,
     sheets: usize,
 }
 
 impl Workbook {
-    pub fn new(about: &About, columns: &[Column]) -> io::Result<Workbook> {
+    pub fn new(about: &Provenance, columns: &[Column]) -> io::Result<Workbook> {
         let output = SharedBuffer::default();
         let zip = ZipWriter::new_stream(output.clone());
         let mut workbook = Workbook {
@@ -317,7 +317,7 @@ mod tests {
         ];
         let rows = ["<a>&", "_x0041_\u{7}\u{202e}\u{ffff}", "c"]
             .map(|name| vec![Cell::text(name), Cell::Count(7)]);
-        let mut workbook = Workbook::new(&About::default(), &columns).unwrap();
+        let mut workbook = Workbook::new(&Provenance::default(), &columns).unwrap();
         let mut file = workbook.write(&rows).unwrap();
         file.extend(workbook.finish().unwrap());
 

@@ -1,4 +1,7 @@
-//! The rpcs that let a shop without a database find and show a buyer's orders.
+//! Tests the rpcs that let a shop without a database find and show a buyer's orders.
+//!
+//! A `place` is a ticket's position in its order, from 1. `return_tickets` refunds tickets, and `redeem` scans one and
+//! returns the reason for refusing it, or "" if it is admitted.
 
 use bytes::Bytes;
 use pb::OrderEnding;
@@ -42,6 +45,7 @@ fn details(sale: &TestSale, order: &Bytes) -> pb::GetOrderDetailsResponse {
     rpc!(sale, AfterSale.get_order_details, request).unwrap()
 }
 
+/// Returns whether each ticket can be returned, exchanged, given away and resold.
 fn actions(sale: &TestSale, order: &Bytes) -> Vec<[bool; 4]> {
     let tickets = details(sale, order).tickets.into_iter();
     tickets
@@ -71,7 +75,7 @@ fn email_address_finds_current_orders_and_their_codes() {
 }
 
 fn list_follows_exchanges_gifts_and_new_addresses(sale: &TestSale) {
-    let old = sale.wait(sale.shop.buy(2)).order_id;
+    let old = sale.block_on(sale.shop.buy(2)).order_id;
     set_email(sale, &old, "typo@example.org");
     set_email(sale, &old, ADA);
     assert_eq!(details(sale, &old).invoices[0].total, 10_000);
@@ -80,7 +84,7 @@ fn list_follows_exchanges_gifts_and_new_addresses(sale: &TestSale) {
         first: 498,
         count: 2,
     }];
-    let new = sale.wait(sale.shop.exchange(&old, &[], seats)).order_id;
+    let new = sale.block_on(sale.shop.exchange(&old, &[], seats)).order_id;
     let exchanged = (1, OrderEnding::Exchanged, 0);
     let current = (2, OrderEnding::Unspecified, 0);
     assert_eq!(list(sale, "Ada@Example.org"), [current, exchanged]);
@@ -89,16 +93,17 @@ fn list_follows_exchanges_gifts_and_new_addresses(sale: &TestSale) {
         [&new[..]]
     );
 
+    // A gift gets a new code (the next `generation`), and the buyer loses control of it.
     let gift = pb::GiveTicketRequest {
         event_id: sale.event,
-        idempotency_key: sale.shop.key(),
+        idempotency_key: sale.shop.next_key(),
         order_id: new.clone(),
         place: 2,
         recipient: contact(BOB),
         ..Default::default()
     };
     rpc!(sale, AfterSale.give_ticket, gift).unwrap();
-    let tickets = sale.wait(sale.shop.tickets(&new));
+    let tickets = sale.block_on(sale.shop.tickets(&new));
     assert_eq!(
         Vec::from_iter(tickets.iter().map(|it| (it.is_given, it.generation))),
         [(false, 0), (true, 1)]
@@ -112,7 +117,7 @@ fn list_follows_exchanges_gifts_and_new_addresses(sale: &TestSale) {
         [&old, &new].map(|order| details(sale, order).email_changes),
         [1, 2]
     );
-    sale.wait(sale.shop.give_back(&new, &[1, 2]));
+    sale.block_on(sale.shop.return_tickets(&new, &[1, 2]));
     assert_eq!(
         list(sale, "eve@example.org"),
         [(2, OrderEnding::Refunded, 0)]
@@ -121,19 +126,20 @@ fn list_follows_exchanges_gifts_and_new_addresses(sale: &TestSale) {
 }
 
 fn rotating_only_withholds_static_codes(sale: &TestSale, inbox: &Path) {
-    let earlier = sale.wait(sale.shop.buy(1)).order_id;
+    let earlier = sale.block_on(sale.shop.buy(1)).order_id;
     let (api, event) = (sale.local.api(), sale.event);
     until("the policy is set", || {
         api.set_policy(event, "rotating_code_only = true").ok()
     });
-    let later = sale.wait(sale.shop.buy(1)).order_id;
+    let later = sale.block_on(sale.shop.buy(1)).order_id;
     let [printed, rotating] =
-        [&earlier, &later].map(|order| sale.wait(sale.shop.tickets(order)).remove(0));
+        [&earlier, &later].map(|order| sale.block_on(sale.shop.tickets(order)).remove(0));
     assert!(rotating.code.is_empty() && rotating.rotating.is_some());
     assert_eq!(sale.redeem("code", &printed.code), "");
     assert_eq!(actions(sale, &earlier), [[false; 4]]);
     assert_eq!(actions(sale, &later), [[true, true, true, false]]);
 
+    // The box office still issues printable codes.
     let cart = serde_json::json!({ "lines": [{ "quantity": 1 }] });
     let cart = sale.post("counter/holds", cart);
     let body = serde_json::json!({ "hold_id": cart["hold_id"], "payment_reference": "cash" });
@@ -141,6 +147,7 @@ fn rotating_only_withholds_static_codes(sale: &TestSale, inbox: &Path) {
     let code = order["tickets"][0]["code"].as_str().unwrap();
     assert_eq!(sale.redeem("code", code), "");
 
+    // The email must not contain a code, which would be a long word.
     set_email(sale, &later, "kim@example.org");
     let text = email(inbox, "kim@example.org");
     assert!(
@@ -152,7 +159,7 @@ fn rotating_only_withholds_static_codes(sale: &TestSale, inbox: &Path) {
 fn sign_in_email_needs_no_order(sale: &TestSale, inbox: &Path) {
     let send = |mail: &str, url: &str| {
         let request = pb::SendLinkRequest {
-            idempotency_key: sale.shop.key(),
+            idempotency_key: sale.shop.next_key(),
             mail: mail.into(),
             language: "zh".into(),
             url: url.into(),

@@ -25,6 +25,7 @@ fn events_with(sale: &TestSale, mail: &str) -> Vec<u64> {
     entries.iter().map(|entry| entry.event_id).collect()
 }
 
+/// Holds a season ticket for the fixture's event and `other`, and starts its payment twice to check the retry.
 fn start_season(sale: &TestSale, other: u64, mail: &str) -> pb::Payment {
     let best = pb::BestAvailable {
         quantity: 1,
@@ -36,7 +37,7 @@ fn start_season(sale: &TestSale, other: u64, mail: &str) -> pb::Payment {
     };
     let hold = pb::PlaceHoldRequest {
         event_id: sale.event,
-        idempotency_key: sale.shop.key(),
+        idempotency_key: sale.shop.next_key(),
         lines: vec![line],
         ..Default::default()
     };
@@ -48,7 +49,7 @@ fn start_season(sale: &TestSale, other: u64, mail: &str) -> pb::Payment {
     let start = pb::StartSeasonPaymentRequest {
         payment: Some(pb::StartPaymentRequest {
             event_id: sale.event,
-            idempotency_key: sale.shop.key(),
+            idempotency_key: sale.shop.next_key(),
             hold_id: held.hold_id,
             contact: Some(Box::new(contact(mail))),
             holders: vec![pb::Holder {
@@ -77,10 +78,11 @@ fn season_ticket_has_one_contact_from_checkout_on() {
     api.set_prices(other, PRICES).unwrap();
     let both = [sale.event, other];
 
+    // Ada pays, whereas Bob abandons his checkout.
     let order_id = sale.pay(Some(start_season(&sale, other, "ada@münchen.example")));
     let release = pb::ReleaseSeasonRequest {
         event_id: sale.event,
-        idempotency_key: sale.shop.key(),
+        idempotency_key: sale.shop.next_key(),
         hold_id: start_season(&sale, other, "bob@example.org").hold_id,
         other_event_ids: vec![other],
     };
@@ -93,10 +95,11 @@ fn season_ticket_has_one_contact_from_checkout_on() {
     });
     assert_eq!(events_with(&sale, "ada@münchen.example"), both);
 
+    // A correction in one event reaches both.
     let describe = |mail| {
         let request = pb::DescribeOrderRequest {
             event_id: other,
-            idempotency_key: sale.shop.key(),
+            idempotency_key: sale.shop.next_key(),
             order_id: order_id.clone(),
             contact: Some(contact(mail)),
             referral: String::new(),
@@ -110,9 +113,10 @@ fn season_ticket_has_one_contact_from_checkout_on() {
     });
     assert_eq!(events_with(&sale, "ada@example.org"), both);
 
+    // A gift concerns only its own event.
     let gift = pb::GiveTicketRequest {
         event_id: sale.event,
-        idempotency_key: sale.shop.key(),
+        idempotency_key: sale.shop.next_key(),
         order_id,
         place: 1,
         recipient: Some(contact("eve@example.org")),

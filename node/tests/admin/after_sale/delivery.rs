@@ -20,9 +20,9 @@ fn buy(sale: &TestSale, name: &str) -> bytes::Bytes {
     let held = rpc!(sale, Sales.place_hold, hold).unwrap();
     let confirm = pb::ConfirmHoldRequest {
         event_id: sale.event,
-        idempotency_key: sale.shop.key(),
+        idempotency_key: sale.shop.next_key(),
         hold_id: held.hold_id,
-        order_id: sale.shop.key(),
+        order_id: sale.shop.next_key(),
         payment_reference: "cash".into(),
     };
     let order_id = rpc!(sale, Sales.confirm_hold, confirm).unwrap().order_id;
@@ -56,6 +56,7 @@ fn message_states(sale: &TestSale, order_id: &[u8]) -> Vec<Value> {
 
 #[test]
 fn default_email_starts_with_the_server_and_bad_addresses_can_be_corrected() {
+    // An order from before there was an email server is never emailed.
     let mut sale = TestSale::open(Config::default(), "");
     let early = buy(&sale, "early");
     await_delivery(&sale, 0, 0);
@@ -67,7 +68,7 @@ fn default_email_starts_with_the_server_and_bad_addresses_can_be_corrected() {
         smtp.port
     );
     // A change of leader may repeat a message.
-    let take = || {
+    let take_recipients = || {
         let emails = smtp.take().into_iter();
         let tickets = emails.filter(|email| email.text.contains("application/pdf"));
         Vec::from_iter(BTreeSet::from_iter(tickets.map(|email| email.recipient)))
@@ -79,10 +80,11 @@ fn default_email_starts_with_the_server_and_bad_addresses_can_be_corrected() {
         sale.restart(node);
     }
 
+    // The mock defers mail to `typo@`, and rejects mail to `gone@` permanently.
     let [typo, unknown, dismissed, delivered] =
         ["typo", "gone", "gone", "ada"].map(|name| buy(&sale, name));
     await_delivery(&sale, 1, 3);
-    assert_eq!(take(), ["ada@buyer.example"]);
+    assert_eq!(take_recipients(), ["ada@buyer.example"]);
     sale.restart_leader();
     let listed = await_delivery(&sale, 1, 3);
     for (message, order, state, cause) in [
@@ -110,6 +112,7 @@ fn default_email_starts_with_the_server_and_bad_addresses_can_be_corrected() {
         assert_eq!(message_states(&sale, order), [state]);
     }
 
+    // Staff resend one message to another address, the shop corrects the second, and the third is dismissed.
     let resend = format!(
         "notifications resend EVENT relay {} --to",
         listed[0]["sequence"]
@@ -126,10 +129,11 @@ fn default_email_starts_with_the_server_and_bad_addresses_can_be_corrected() {
     set_address(&sale, &typo, "cy");
     sale.ctl("notifications dismiss EVENT relay --all");
     await_delivery(&sale, 0, 0);
-    assert_eq!(take(), ["bob@buyer.example", "cy@buyer.example"]);
+    assert_eq!(take_recipients(), ["bob@buyer.example", "cy@buyer.example"]);
     assert_eq!(message_states(&sale, &unknown), ["sent"]);
     assert_eq!(message_states(&sale, &dismissed), ["not_sent"]);
 
+    // A policy keeps the default email unless it lists its own notifications.
     let api = sale.local.api();
     api.set_policy(sale.event, "transfer = 'gift'").unwrap();
     assert_eq!(

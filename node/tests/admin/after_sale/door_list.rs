@@ -14,7 +14,7 @@ fn door_list_follows_scans_returns_and_erasures_across_a_restart() {
         let route = format!("gate/updates?cursor={cursor}");
         serde_json::from_slice(&until("a leader answers", || api.read(event, &route).ok())).unwrap()
     };
-    let bought = sale.wait(sale.shop.buy(3));
+    let bought = sale.block_on(sale.shop.buy(3));
     let hold = post("counter/holds", json!({ "lines": [{ "quantity": 1 }] }));
     post(
         "counter/orders",
@@ -28,7 +28,8 @@ fn door_list_follows_scans_returns_and_erasures_across_a_restart() {
         (update(&update(&first))["orders"] == json!([])).then_some(())
     });
 
-    sale.wait(sale.shop.give_back(&bought.order_id, &[1]));
+    // Refund the first ticket, and admit the second. `1-2` is ticket 2 of order 1, and "" means no refusal.
+    sale.block_on(sale.shop.return_tickets(&bought.order_id, &[1]));
     assert_eq!(sale.redeem("number", "1-2"), "");
     let second = update(&first);
     let order = &second["orders"][0];

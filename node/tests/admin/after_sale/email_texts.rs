@@ -40,14 +40,15 @@ fn emails_follow_a_gift_a_resale_an_exchange_and_a_move() {
 
     let gift = pb::GiveTicketRequest {
         event_id,
-        idempotency_key: sale.shop.key(),
+        idempotency_key: sale.shop.next_key(),
         order_id: order_id.clone(),
         place: 1,
         recipient: Some(contact("eve")),
         ..Default::default()
     };
     rpc!(sale, AfterSale.give_ticket, gift).unwrap();
-    let tickets = sale.wait(sale.shop.tickets(&order_id));
+    let tickets = sale.block_on(sale.shop.tickets(&order_id));
+    // Returns whether an email has the code of the ticket given to Eve, and of one that Ada keeps.
     let codes = |text: &str| [0, 3].map(|index| text.contains(&tickets[index].code));
     assert_eq!(codes(&email("ada", "Ticket transferred")), [false, false]);
     assert_eq!(codes(&email("eve", "A ticket for you")), [true, false]);
@@ -55,7 +56,7 @@ fn emails_follow_a_gift_a_resale_an_exchange_and_a_move() {
     let price = 8_000;
     let offer = pb::OfferTicketRequest {
         event_id,
-        idempotency_key: sale.shop.key(),
+        idempotency_key: sale.shop.next_key(),
         order_id: order_id.clone(),
         place: 2,
         price: Some(price),
@@ -63,9 +64,10 @@ fn emails_follow_a_gift_a_resale_an_exchange_and_a_move() {
     rpc!(sale, AfterSale.offer_ticket, offer).unwrap();
     assert!(email("ada", "Ticket offered").contains("at 80.00 EUR"));
 
+    // After a postponement, each person gets only their own codes, and only the buyer gets the order's details.
     let time = |days: u64| {
         let now = std::time::UNIX_EPOCH.elapsed().unwrap().as_millis() as u64;
-        onsale_api::timestamp::show((now + days * 86_400_000) as i64)
+        onsale_api::timestamp::format((now + days * 86_400_000) as i64)
     };
     sale.ctl(&format!(
         "returns postpone EVENT --to {} --answer-until {}",
@@ -89,15 +91,16 @@ fn emails_follow_a_gift_a_resale_an_exchange_and_a_move() {
         price,
         ..Default::default()
     };
-    let deal = sale.wait(sale.shop.deal(pb::make_deal_request::Deal::Resale(resale)));
+    let deal = sale.block_on(sale.shop.deal(pb::make_deal_request::Deal::Resale(resale)));
     describe(sale.pay(deal.payment), "bob");
     assert!(email("ada", "Ticket resold").contains("profit of 30.00 EUR"));
     assert!(
         email("bob", "Your resale ticket").contains("Resale premium: 30.00 EUR\nTotal: 80.00 EUR")
     );
 
-    let seats = sale.wait(sale.shop.give_back(&order_id, &[3]));
+    // Refund the third ticket, and exchange the fourth for the seat that this frees.
+    let seats = sale.block_on(sale.shop.return_tickets(&order_id, &[3]));
     assert!(email("ada", "Your refund").contains("Still in this order"));
-    sale.wait(sale.shop.exchange(&order_id, &[4], seats));
+    sale.block_on(sale.shop.exchange(&order_id, &[4], seats));
     assert_eq!(codes(&email("ada", "Tickets exchanged")), [false, false]);
 }

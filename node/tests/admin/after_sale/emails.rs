@@ -19,13 +19,14 @@ fn unsent_emails_are_readable_on_every_node_until_erased() {
     assert!(!test.status.success());
     assert!(String::from_utf8_lossy(&test.stderr).contains("email server is configured"));
 
+    // One more email than fits on a page.
     for number in 0..21 {
         let contact = Some(pb::Contact {
             name: "<b>Ada".into(),
             mail: format!("ada{number}@buyer.example"),
             ..Default::default()
         });
-        sale.set_contact(sale.wait(sale.shop.buy(1)).order_id, contact);
+        sale.set_contact(sale.block_on(sale.shop.buy(1)).order_id, contact);
     }
     let list = format!("/v1/events/{}/emails", sale.event);
     let newest = call(0, "GET", &list, "").json();

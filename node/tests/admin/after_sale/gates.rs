@@ -1,4 +1,7 @@
-//! Check-in at gates and sales at box offices, online and offline.
+//! Tests check-in at gates and sales at box offices, online and offline.
+//!
+//! `redeem` scans a ticket, and returns the reason for refusing it, or "" if it is admitted. The number `2-4` is ticket
+//! 4 of order 2. A *lease* assigns seats to a box office, which can then sell them offline.
 
 use serde_json::json;
 use tools::local::api::Api;
@@ -8,7 +11,8 @@ use super::*;
 #[test]
 fn concurrent_scans_admit_once_and_every_ticket_identifier_works() {
     let sale = TestSale::open(Config::default(), "transfer = \"gift\"");
-    for ticket in sale.wait(sale.shop.buy(20)).tickets {
+    // Scan each ticket on all three nodes at once. Exactly one scan must pass.
+    for ticket in sale.block_on(sale.shop.buy(20)).tickets {
         let barrier = std::sync::Barrier::new(3);
         let scan = |node: &tools::local::Node| {
             let api = Api::new(vec![node.http_address.clone()], sale.local.operator_key());
@@ -37,8 +41,10 @@ fn concurrent_scans_admit_once_and_every_ticket_identifier_works() {
             assert!(advice.starts_with(&expected), "{verdict}");
         }
     }
-    let bought = sale.wait(sale.shop.buy(4));
-    let (order_id, key) = (bought.order_id, || sale.shop.key());
+    // Of four tickets, the first is refunded, the second is linked to a wristband (`medium`), and the third is given
+    // away, which revokes its old code.
+    let bought = sale.block_on(sale.shop.buy(4));
+    let (order_id, key) = (bought.order_id, || sale.shop.next_key());
     let wristband = pb::DescribeTicketRequest {
         event_id: sale.event,
         idempotency_key: key(),
@@ -58,7 +64,7 @@ fn concurrent_scans_admit_once_and_every_ticket_identifier_works() {
         ..Default::default()
     };
     rpc!(sale, AfterSale.give_ticket, gift).unwrap();
-    sale.wait(sale.shop.give_back(&order_id, &[1]));
+    sale.block_on(sale.shop.return_tickets(&order_id, &[1]));
     let scans = [
         ("code", &*bought.tickets[0].code),
         ("code", &bought.tickets[2].code),
@@ -79,9 +85,10 @@ fn gate_and_box_office_work_offline() {
         Config::default(),
         "sellers = { partner = 1, kind = \"point of sale\" }",
     );
-    let early = sale.wait(sale.shop.buy(2)).tickets;
+    let early = sale.block_on(sale.shop.buy(2)).tickets;
     sale.ctl("leases take EVENT till.json --partner 1 --until 2099-01-01 --seats 9/1-5");
     sale.restart_leader();
+    // Runs the south gate against the last node, and returns (is admitted, was decided offline) for each code.
     let gate = |sale: &TestSale, codes: &[&str]| {
         let output = sale.run(2, "gate EVENT --name south", &codes.join("\r\n\r\n"));
         let lines = String::from_utf8(output.stdout).unwrap();
@@ -94,12 +101,14 @@ fn gate_and_box_office_work_offline() {
     };
     until("the gate has its offline bundle", || gate(&sale, &[]));
     assert!(sale.fails(2, "gate EVENT --name south --key wrong"));
+    // With its node down, the gate admits each of these once: a ticket that was used at the north gate, one that was
+    // sold offline, and one that is newer than the gate's data.
     sale.local.kill(2);
     let sold: Value =
         serde_json::from_slice(&sale.run(2, "ctl --json leases sell till.json", "").stdout)
             .unwrap();
-    let late = sale.wait(sale.shop.buy(1)).order_id;
-    let late = sale.wait(sale.shop.tickets(&late));
+    let late = sale.block_on(sale.shop.buy(1)).order_id;
+    let late = sale.block_on(sale.shop.tickets(&late));
     assert_eq!(sale.redeem("code", &early[0].code), "");
     let codes = [
         &*early[0].code,
@@ -112,10 +121,11 @@ fn gate_and_box_office_work_offline() {
         [(false, true); 3],
         "after a restart"
     );
+    // A typed number has check letters, which expose a ticket of another event even offline.
     let number = tickets::TicketId::read_short(&early[0].number).unwrap();
     let typed = format!(
         "{}\n{}",
-        tickets::TicketId::typed(sale.event + 1, number, domain::ids::OrderId(1)),
+        tickets::TicketId::display_number(sale.event + 1, number, domain::ids::OrderId(1)),
         early[0].typed_number
     );
     let output = sale.run(2, "gate EVENT --name south --by number", &typed);
@@ -125,6 +135,7 @@ fn gate_and_box_office_work_offline() {
         other.contains("wrong performance") && own.contains("already_redeemed"),
         "{lines}"
     );
+    // Back online, the gate uploads its scans, and the double entry is reported as a conflict.
     sale.restart(2);
     until("the scans are uploaded", || {
         gate(&sale, &codes[1..]).filter(|lines| *lines == [(false, false); 2])
@@ -147,10 +158,11 @@ fn gate_and_box_office_work_offline() {
     let upload = json!({ "clock_ms": clock_ms, "scans": scans });
     let response = sale.post("gate/scans", upload);
     let times = ["earlier_at", "at"].map(|field| {
-        onsale_api::timestamp::read(response["conflicts"][0][field].as_str().unwrap()).unwrap()
+        onsale_api::timestamp::parse(response["conflicts"][0][field].as_str().unwrap()).unwrap()
     });
     assert!(times[0] > clock_ms as i64 + 60_000, "{response}");
 
+    // The box office sells a second seat and ends its lease with a final report.
     sale.ctl("leases sell till.json 2-4");
     sale.ctl("leases report till.json --last");
     sale.restart_leader();

@@ -41,6 +41,7 @@ fn late_invoice_minus_credit_notes_equals_amount_paid() {
         "{warnings}"
     );
 
+    // The buyer pays 100.00. Voiding a ticket refunds nothing, and goodwill refunds 10.00, so 90.00 is invoiced.
     let order_id = sale.buy_by_card(0, 2);
     let order = uuid::Uuid::from_slice(&order_id).unwrap();
     sale.ctl(&format!(
@@ -74,6 +75,7 @@ fn late_invoice_minus_credit_notes_equals_amount_paid() {
         ])
     };
     let [first, second] = [0, 2].map(|at| sent[at]["document"]["id"].as_str().unwrap());
+    // The invoice, its reversal for the new VAT number, the corrected invoice, and the credit note for the last refund.
     let expected = json!([
         [9_000, null, null, "DE1", null],
         [0, 9_000, "correction", "DE1", first],

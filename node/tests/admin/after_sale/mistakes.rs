@@ -24,7 +24,8 @@ fn mistakes_are_reported_with_their_line_and_cause() {
             String::from_utf8(output.stderr).unwrap(),
         )
     };
-    let check = |args, file: &str, is_accepted, cause: &str| {
+    // Runs `ctl` on a file with this text, and asserts whether it succeeds and what its warning or error contains.
+    let assert_reported = |args, file: &str, is_accepted, cause: &str| {
         let (succeeded, errors) = run(args, file);
         assert!(
             succeeded == is_accepted && errors.contains(cause),
@@ -43,40 +44,40 @@ fn mistakes_are_reported_with_their_line_and_cause() {
         ("from = 2091-01-01T00:00:00Z", true, "after the end"),
     ] {
         let rule = format!("{PRICES}rule = {{ id = 'spring1', kind = 'percent', off = 5, {key} }}");
-        check(prices, &rule, is_accepted, cause);
+        assert_reported(prices, &rule, is_accepted, cause);
     }
     let entry = "entry.until = 2092-01-01T00:00:00Z";
     assert_eq!(run(policy, entry), (true, String::new()));
     let late = "reminder = { at = 2089-01-01T00:00:00Z, sale_opens = 2093-01-01T00:00:00Z }";
-    check(policy, &format!("{entry}\n{late}"), true, "never applies");
+    assert_reported(policy, &format!("{entry}\n{late}"), true, "never applies");
     let fee = "step = 0.05\nfee = { name = 'Booking', amount = 1.51 }";
-    check(
+    assert_reported(
         prices,
         &format!("{PRICES}{fee}"),
         true,
         "charged as it is written",
     );
-    check(
+    assert_reported(
         policy,
         &entry.replace("2092", "2089"),
         true,
         "before the event starts",
     );
-    check(
+    assert_reported(
         policy,
         "entry.doors = 'north, south'",
         true,
         "several entries",
     );
-    check(policy, "# No rules", true, "the policy is empty");
+    assert_reported(policy, "# No rules", true, "the policy is empty");
 
-    check(
+    assert_reported(
         "keys add --role sre --until 2020-01-01T00:00Z",
         "",
         true,
         "has passed",
     );
-    check(
+    assert_reported(
         "keys add --role scanner --organiser Théâtre",
         "",
         true,
@@ -85,7 +86,8 @@ fn mistakes_are_reported_with_their_line_and_cause() {
 
     let path = format!("/v1/events/{event}/queue");
     node.post(&path, r#"{"lobby_at": "2089-01-01T09:00:00Z", "opens_at": "2089-01-01T10:00:00Z", "per_minute": 0}"#);
-    check("queue set EVENT --max-active 0", "", true, "admits nobody");
+    assert_reported("queue set EVENT --max-active 0", "", true, "admits nobody");
+    // A reversed period is accepted on these routes.
     let backwards = "from=2089-02-01T00:00:00Z&until=2089-01-01T00:00:00Z";
     for route in ["reports/orders", "catalogue", "audit"] {
         node.get(&format!("/v1/{route}?{backwards}"));
@@ -97,7 +99,7 @@ fn mistakes_are_reported_with_their_line_and_cause() {
         ("pass_ttl_s", "0"),
         ("lanes", "[{ weight = 0 }]"),
     ] {
-        check(
+        assert_reported(
             "events apply file",
             &format!("{queue}\n{key} = {value}"),
             false,

@@ -10,6 +10,8 @@ fn ledger_matches_provider_after_refunds_disputes_and_cancellation() {
     );
     let [returned, exchanged, resold, lost, won] =
         [0, 2, 4, 6, 8].map(|first| sale.buy_by_card(first, 2));
+    // Close the accounting period. Of 500.00, the organiser is owed 450.00 and the partner 10%. Nothing below may
+    // change that.
     let period_end = sale.ctl("money close all")["events"][0]["closed_until"]
         .as_str()
         .unwrap()
@@ -25,12 +27,14 @@ fn ledger_matches_provider_after_refunds_disputes_and_cancellation() {
         let order = uuid::Uuid::from_slice(order).unwrap();
         format!("{}-{}", sale.event, order.simple())
     };
+    // Polls a ticket's validity with exit scans, which do not use it up. An empty reason means that it is valid.
     let await_verdict = |sale: &TestSale, number, reason| {
         until(reason, || {
             let exit = serde_json::json!({ "gate": "north", "number": number, "exit": true });
             (sale.post("gate/redeem", exit)["reason"] == reason).then_some(())
         })
     };
+    // An open dispute blocks the tickets. Losing it cancels them, and winning it restores them.
     for (order, number, outcome, reason) in
         [(&lost, "4-1", "lost", "canceled"), (&won, "5-1", "won", "")]
     {
@@ -40,15 +44,16 @@ fn ledger_matches_provider_after_refunds_disputes_and_cancellation() {
         await_verdict(&sale, number, reason);
     }
 
+    // Resell a ticket at face value. It has no code while it is on offer.
     let offer = pb::OfferTicketRequest {
         event_id: sale.event,
-        idempotency_key: sale.shop.key(),
+        idempotency_key: sale.shop.next_key(),
         order_id: resold.clone(),
         place: 2,
         price: Some(5_000),
     };
     rpc!(sale, AfterSale.offer_ticket, offer).unwrap();
-    assert_eq!(sale.wait(sale.shop.tickets(&resold))[1].code, "");
+    assert_eq!(sale.block_on(sale.shop.tickets(&resold))[1].code, "");
     let all = pb::ListOffersRequest {
         event_id: sale.event,
         from: String::new(),
@@ -62,17 +67,20 @@ fn ledger_matches_provider_after_refunds_disputes_and_cancellation() {
         price,
         ..Default::default()
     });
-    sale.pay(sale.wait(sale.shop.deal(resale)).payment);
+    sale.pay(sale.block_on(sale.shop.deal(resale)).payment);
 
-    let seats = sale.wait(sale.shop.give_back(&returned, &[1]));
+    // Refund a ticket, and exchange another for its seat at a higher price. The old ticket lasts until the difference
+    // is paid.
+    let seats = sale.block_on(sale.shop.return_tickets(&returned, &[1]));
     sale.restart_leader();
     let prices = PRICES.replace("50", "70");
     sale.local.api().set_prices(sale.event, &prices).unwrap();
-    let deal = sale.wait(sale.shop.exchange(&exchanged, &[2], seats));
+    let deal = sale.block_on(sale.shop.exchange(&exchanged, &[2], seats));
     sale.restart_leader();
-    assert_eq!(sale.wait(sale.shop.tickets(&exchanged)).len(), 2);
+    assert_eq!(sale.block_on(sale.shop.tickets(&exchanged)).len(), 2);
     sale.pay(deal.payment);
-    assert_eq!(sale.wait(sale.shop.tickets(&exchanged)).len(), 1);
+    assert_eq!(sale.block_on(sale.shop.tickets(&exchanged)).len(), 1);
+    // Checks the ledger against the provider's statement, and returns the statement's net amount.
     let reconciled_total = |sale: &TestSale| {
         until("all refunds are complete", || {
             Some(sale.ctl("returns show EVENT"))
@@ -85,8 +93,10 @@ fn ledger_matches_provider_after_refunds_disputes_and_cancellation() {
         let rows = sale.provider.statement().unwrap();
         rows.iter().map(|row| row.amount).sum::<i64>()
     };
+    // Of ten tickets, two were lost in the dispute, one was refunded, and one now costs 70.00.
     assert_eq!(reconciled_total(&sale), 6 * 5_000 + 7_000);
 
+    // Cancelling needs the event's name as confirmation. It refunds everything, leaving only the provider's fees.
     assert!(sale.fails(0, "ctl returns cancel-event EVENT --name Tosca"));
     sale.ctl("returns cancel-event EVENT --name aida");
     sale.restart_leader();
@@ -110,17 +120,18 @@ fn voided_and_goodwill_orders_reconcile_and_report_their_reason() {
         directory.path().display()
     );
     let sale = TestSale::open(toml::from_str(&config).unwrap(), "post = \"shop\"");
-    let [voided, gifted] =
+    let [voided, compensated] =
         [0, 2].map(|first| uuid::Uuid::from_slice(&sale.buy_by_card(first, 2)).unwrap());
     sale.ctl(&format!("returns void EVENT {voided} --reason fraud"));
     sale.ctl(&format!(
-        "returns goodwill EVENT {gifted} 100 --reason late"
+        "returns goodwill EVENT {compensated} 100 --reason late"
     ));
     until("the refund is complete", || {
         (sale.ctl("returns show EVENT")["refunds_under_way"] == 0).then_some(())
     });
     let statement = sale.provider.statement_file().unwrap();
     std::fs::write(sale.local.folder().join("statement.csv"), statement).unwrap();
+    // Two charges and one refund. The voided order's money is retained (`kept`).
     assert_eq!(sale.ctl("money reconcile all statement.csv")["matched"], 3);
     assert_eq!(
         sale.ctl(&format!("returns show EVENT {voided}"))["kept"],

@@ -1,4 +1,7 @@
-//! Personal data on three nodes: access by role, ID document checks at the gate, and a node with the wrong master key.
+//! Tests personal data on three nodes: access by role, ID document checks at the gate, and a node with the wrong master
+//! key.
+//!
+//! After an erasure, each node *scrubs* its disk by writing new snapshots and purging its log.
 
 mod erasure;
 mod footprint;
@@ -15,6 +18,7 @@ use super::*;
 use crate::admin::client::{ApiCall, Reply};
 
 struct Customer {
+    /// The shop's own ID for the customer.
     subject: &'static str,
     name: &'static str,
     mail: &'static str,
@@ -59,15 +63,16 @@ impl TestSale {
     }
 
     /// Returns a partner client once all nodes know its key and its event.
-    fn client(&self, key: &str, event: u64) -> Counter {
+    fn client(&self, key: &str, event: u64) -> TicketClient {
         for node in 0..3 {
             until("the node knows the key and the event", || {
                 let route = format!("GET /v1/events/{event}");
                 let status = |key| self.call_as(node, key, &route, json!(null)).status;
+                // A known partner key gets 403 from the admin API, and an unknown one 401.
                 ((status(key), status(self.local.operator_key())) == (403, 200)).then_some(())
             });
         }
-        self.wait(async { Counter::new(&self.local.partner_addresses(), key, event, 2) })
+        self.block_on(async { TicketClient::new(&self.local.partner_addresses(), key, event, 2) })
     }
 
     /// Calls a route such as `GET /v1/events/EVENT` as the operator.
@@ -86,11 +91,11 @@ impl TestSale {
     }
 
     /// Sells one ticket with the customer as buyer and holder. Returns the order's id.
-    fn sell(&self, shop: &Counter, event_id: u64, customer: &Customer) -> bytes::Bytes {
-        let order_id = self.wait(shop.buy(1)).order_id;
+    fn sell(&self, shop: &TicketClient, event_id: u64, customer: &Customer) -> bytes::Bytes {
+        let order_id = self.block_on(shop.buy(1)).order_id;
         let describe = pb::DescribeOrderRequest {
             event_id,
-            idempotency_key: shop.key(),
+            idempotency_key: shop.next_key(),
             order_id: order_id.clone(),
             contact: Some(pb::Contact {
                 subject: customer.subject.into(),
@@ -101,7 +106,7 @@ impl TestSale {
             }),
             referral: String::new(),
         };
-        self.wait(shop.call(describe, |node, request| async {
+        self.block_on(shop.call(describe, |node, request| async {
             Client::new(node).describe_order(request).await
         }));
         self.set_holder(shop, holder_request(shop, event_id, &order_id, customer))
@@ -109,7 +114,11 @@ impl TestSale {
         order_id
     }
 
-    fn set_holder(&self, shop: &Counter, request: pb::DescribeTicketRequest) -> Result<(), String> {
+    fn set_holder(
+        &self,
+        shop: &TicketClient,
+        request: pb::DescribeTicketRequest,
+    ) -> Result<(), String> {
         let response = shop.call(request, |node, request| async {
             Client::new(node).describe_ticket(request).await
         });
@@ -138,14 +147,14 @@ impl TestSale {
 }
 
 fn holder_request(
-    shop: &Counter,
+    shop: &TicketClient,
     event_id: u64,
     order: &bytes::Bytes,
     customer: &Customer,
 ) -> pb::DescribeTicketRequest {
     pb::DescribeTicketRequest {
         event_id,
-        idempotency_key: shop.key(),
+        idempotency_key: shop.next_key(),
         order_id: order.clone(),
         place: 1,
         holder: Some(customer.name.into()),
@@ -160,11 +169,11 @@ fn each_role_sees_what_it_needs_and_a_gate_learns_only_match_or_no_match() {
     let mut sale = open(|_| {});
     sale.ctl("privacy set EVENT --real-names true --purpose admission --statement Safety");
     let ada = sale.sell(&sale.shop, sale.event, &ADA);
-    let bob = sale.wait(sale.shop.buy(2)).order_id;
+    let bob = sale.block_on(sale.shop.buy(2)).order_id;
     let holder = Customer { subject: "", ..BOB };
     let request = holder_request(&sale.shop, sale.event, &bob, &holder);
     let no_document = pb::DescribeTicketRequest {
-        idempotency_key: sale.shop.key(),
+        idempotency_key: sale.shop.next_key(),
         document: String::new(),
         ..request.clone()
     };
@@ -180,7 +189,7 @@ fn each_role_sees_what_it_needs_and_a_gate_learns_only_match_or_no_match() {
     let error = sale.set_holder(&sale.shop, other).unwrap_err();
     assert!(error.ends_with("KEY_REUSED"));
     check_roles(&sale);
-    check_gates(&sale, &sale.wait(sale.shop.tickets(&ada))[0].code);
+    check_gates(&sale, &sale.block_on(sale.shop.tickets(&ada))[0].code);
     check_wrong_master_key(&mut sale, &ada);
 }
 
@@ -195,7 +204,8 @@ fn check_roles(sale: &TestSale) {
         let route = format!("GET /v1/reports/tickets{query}");
         sale.call_as(0, key, &route, json!(null)).text()
     };
-    let readings = || sale.ctl("privacy show EVENT")["readings"].take();
+    // Counts how often personal data was shown unmasked.
+    let unmasked_reads = || sale.ctl("privacy show EVENT")["readings"].take();
     let masked = list(auditor, "");
     assert!(
         masked.contains("A***") && !masked.contains("Quill"),
@@ -208,7 +218,7 @@ fn check_roles(sale: &TestSale) {
         json!({ "subject": "***", "name": "A***", "document": "***" })
     );
     assert_eq!(
-        (&found[1]["statement"], readings()),
+        (&found[1]["statement"], unmasked_reads()),
         (&json!("Safety"), json!(0))
     );
 
@@ -218,7 +228,8 @@ fn check_roles(sale: &TestSale) {
             && !unmasked.contains(BOB.name)
             && !unmasked.contains(ADA.document)
     );
-    assert_eq!(readings(), 1);
+    assert_eq!(unmasked_reads(), 1);
+    // An erasure needs the permission, and something that identifies exactly one person.
     for (key, body, status) in [
         (auditor, json!({ "mail": ADA.mail }), 403),
         (operator, json!({ "name": ADA.name }), 400),
@@ -251,6 +262,7 @@ fn check_gates(sale: &TestSale, code: &str) {
         assert!(!verdict.to_string().contains(BOB.document));
         verdict["reason"].as_str().unwrap().to_owned()
     };
+    // `2-1` is Bob's ticket, and `2-2` has no holder. Three wrong documents lock a ticket.
     assert_eq!(scan("2-2", Some(BOB.document)), "document_unknown");
     assert_eq!(scan("2-1", None), "document_needed");
     for guess in ["L898902C0", "L898902C1", ADA.document] {
@@ -260,6 +272,7 @@ fn check_gates(sale: &TestSale, code: &str) {
     let bundle = String::from_utf8(api.read(sale.event, "gate/kit").unwrap()).unwrap();
     assert!(bundle.contains(ADA.name) && !bundle.contains(ADA.document));
 
+    // After asking for a document, `onsale gate` accepts either the document or the next visitor's ticket.
     let (needed, differs) = ("STOP  document_needed", "STOP  document_differs");
     let next_visitor = [needed, "STOP  document_unknown", needed, differs];
     sale.assert_gate(1, "number", "1-1\n2-2\n1-1\n+X1\n", &next_visitor);
@@ -282,12 +295,13 @@ fn check_wrong_master_key(sale: &mut TestSale, order: &bytes::Bytes) {
     let key = sale.ctl("keys add --partner 1")["key"].take();
     let key = key.as_str().unwrap();
     sale.client(key, sale.event);
-    let shop = sale.wait(async { Counter::new(&address, key, sale.event, 3) });
+    let shop = sale.block_on(async { TicketClient::new(&address, key, sale.event, 3) });
+    // The key file is missing in the first pass, and has a different key in the second.
     for reason in ["NO_MASTER_KEY", "OTHER_MASTER_KEY"] {
         let refused = sale.set_holder(&shop, holder_request(&shop, sale.event, order, &ADA));
         assert!(refused.unwrap_err().ends_with(reason));
         let erase = sale.call(2, "POST /v1/subjects/erase", json!({ "mail": ADA.mail }));
-        assert_eq!(erase.problem(), reason);
+        assert_eq!(erase.problem_reason(), reason);
         let stop = format!("STOP  {}", reason.to_lowercase());
         sale.assert_gate(2, "number", "2-1\n", &[&stop]);
         std::fs::write(&file, "ab".repeat(32)).unwrap();

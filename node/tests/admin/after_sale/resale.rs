@@ -33,12 +33,13 @@ fn offers_end_with_the_event_and_orders_include_the_premium() {
     );
     let offer = pb::OfferTicketRequest {
         event_id,
-        idempotency_key: sale.shop.key(),
+        idempotency_key: sale.shop.next_key(),
         order_id,
         place: 1,
         price: Some(price),
     };
     rpc!(sale, AfterSale.offer_ticket, offer).unwrap();
+    // Moves the event's start, or removes it if `start` is empty, and lists the resale offers.
     let offers = |start: &str| {
         sale.ctl(&format!("events change EVENT --starts-at={start}"));
         let list = pb::ListOffersRequest {
@@ -54,7 +55,7 @@ fn offers_end_with_the_event_and_orders_include_the_premium() {
     let deal = pb::MakeDealRequest {
         order: Some(pb::StartPaymentRequest {
             event_id,
-            idempotency_key: sale.shop.key(),
+            idempotency_key: sale.shop.next_key(),
             ..Default::default()
         }),
         deal: Some(pb::make_deal_request::Deal::Resale(pb::Resale {

@@ -94,6 +94,8 @@ fn move_is_announced_once(node: &TestNode) {
     let past = format!("events change {event} --starts-at 2020-06-01T19:00");
     assert!(ctl(node, &past).contains("Check the year"));
     let start = json!(format!("{new}T19:00:00+09:00"));
+    // Only a real change of date or venue offers refunds. A repeat, a respelling or a correction does not. The entry
+    // times move with the date, and `answer_until` is the deadline for requesting a refund.
     for (body, refund_until) in [
         (json!({ "starts_at": start }), &start),
         (json!({ "starts_at": start }), &Value::Null),
@@ -137,6 +139,7 @@ fn file_sets_and_moves_an_event(node: &TestNode) {
         |name: &str, text: &str| std::fs::write(node.local.folder().join(name), text).unwrap();
     write("plan.json", HALL);
     write("prices.toml", PRICES);
+    // Applies an event file that starts on `day`, with a policy whose entry ends on the day `entry`.
     let apply = |head: &str, day: &str, entry: &str| {
         write(
             "policy.toml",

@@ -36,7 +36,7 @@ fn throttled_sms_is_retried_and_rejected_sms_blocks_no_others() {
             phone: phone.into(),
             ..Default::default()
         });
-        sale.set_contact(sale.wait(sale.shop.buy(1)).order_id, contact);
+        sale.set_contact(sale.block_on(sale.shop.buy(1)).order_id, contact);
     }
     let mut numbers = std::collections::BTreeSet::new();
     while numbers.len() < 2 {
@@ -53,6 +53,7 @@ fn throttled_sms_is_retried_and_rejected_sms_blocks_no_others() {
         Some(sale.ctl("post show EVENT")["destinations"][0].take())
             .filter(|status| status["waiting"] == 0)
     });
+    // The rejected message is listed as undeliverable, without its phone number.
     assert_eq!(status["set_aside"].as_array().unwrap().len(), 1);
     assert!(!status.to_string().contains("7700900"), "{status}");
 }

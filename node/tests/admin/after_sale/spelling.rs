@@ -21,7 +21,7 @@ fn hold(sale: &TestSale, code: &str) -> pb::PlaceHoldRequest {
     };
     pb::PlaceHoldRequest {
         event_id: sale.event,
-        idempotency_key: sale.shop.key(),
+        idempotency_key: sale.shop.next_key(),
         lines: vec![pb::HoldLine {
             line: Some(pb::hold_line::Line::BestAvailable(best)),
             tickets: vec![pb::TicketCount {
@@ -55,10 +55,12 @@ fn codes_match_in_any_spelling_and_retries_survive_a_new_list_and_leader() {
         [4_500, 2_500, 2_500, 2_500]
     );
 
+    // A retry gets its original price, although the new list has no codes.
     sale.local.api().set_prices(sale.event, PRICES).unwrap();
     sale.restart_leader();
     assert_eq!(total(&sale, &holds[2]), 2_500);
 
+    // Voucher and referral codes match in any spelling too.
     let voucher = json!({ "kind": "voucher_sold", "amount": "50", "code": "Noël-2027-ABCD", "reference": "v" });
     sale.post("books/transfers", voucher);
     for (hold_id, credit) in [
@@ -83,7 +85,7 @@ fn codes_match_in_any_spelling_and_retries_survive_a_new_list_and_leader() {
         total_max: Some(0),
         order: Some(pb::StartPaymentRequest {
             event_id: sale.event,
-            idempotency_key: sale.shop.key(),
+            idempotency_key: sale.shop.next_key(),
             hold_id: holds[0].idempotency_key.clone(),
             ..Default::default()
         }),
@@ -95,7 +97,7 @@ fn codes_match_in_any_spelling_and_retries_survive_a_new_list_and_leader() {
     let bought = rpc!(sale, AfterSale.make_deal, deal).unwrap();
     let referral = pb::DescribeOrderRequest {
         event_id: sale.event,
-        idempotency_key: sale.shop.key(),
+        idempotency_key: sale.shop.next_key(),
         order_id: bought.order_id,
         referral: "cafe".into(),
         contact: None,
@@ -106,11 +108,11 @@ fn codes_match_in_any_spelling_and_retries_survive_a_new_list_and_leader() {
 #[test]
 fn gate_prefers_the_exact_name_and_accepts_a_passport_spelling() {
     let sale = TestSale::open(Config::default(), r#"entry = { doors = "Nörth" }"#);
-    let order_id = sale.wait(sale.shop.buy(2)).order_id;
+    let order_id = sale.block_on(sale.shop.buy(2)).order_id;
     for (place, name) in [(1, "Jan Möller"), (2, "Jan Moller")] {
         let request = pb::DescribeTicketRequest {
             event_id: sale.event,
-            idempotency_key: sale.shop.key(),
+            idempotency_key: sale.shop.next_key(),
             order_id: order_id.clone(),
             place,
             holder: Some(name.into()),
@@ -118,6 +120,7 @@ fn gate_prefers_the_exact_name_and_accepts_a_passport_spelling() {
         };
         rpc!(sale, AfterSale.describe_ticket, request).unwrap();
     }
+    // An empty reason means that the ticket is admitted.
     for (name, reason) in [
         ("Moller Jan", "ambiguous"),
         ("Jan Morell", "invalid"),

@@ -6,7 +6,7 @@ use std::time::UNIX_EPOCH;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use onsale_engine::wallets::{Unsigned, WalletConfig, Wallets};
+use onsale_engine::wallets::{SignError, WalletConfig, Wallets};
 use serde_json::json;
 use tickets::rotating;
 use tonic_types::StatusExt as _;
@@ -91,7 +91,7 @@ fn passes_are_signed_and_open_the_gate() {
     }
     let prices = PRICES.replace("\"adult\"", "\"adult\", name = \"Full price\"");
     sale.local.api().set_prices(sale.event, &prices).unwrap();
-    let order_id = sale.wait(sale.shop.buy(3)).order_id;
+    let order_id = sale.block_on(sale.shop.buy(3)).order_id;
     let google = pb::GetGooglePassRequest {
         event_id: sale.event,
         order_id: order_id.clone(),
@@ -147,9 +147,10 @@ fn google_pass_has_a_rotating_code(
     });
     assert_eq!(claims, expected);
 
+    // Reissuing revokes the old pass. A pass for another issuer ID is returned unsigned.
     let reissue = pb::ReissueTicketRequest {
         event_id: sale.event,
-        idempotency_key: sale.shop.key(),
+        idempotency_key: sale.shop.next_key(),
         order_id: request.order_id.clone(),
         place: 1,
     };
@@ -161,6 +162,7 @@ fn google_pass_has_a_rotating_code(
     assert_eq!((&*unsigned.jwt, &*unsigned.save_url), ("", ""));
     let newer: Value = unsigned.object_json.parse().unwrap();
     assert!(newer["id"].as_str().unwrap().starts_with("77."));
+    // Only the new pass's current code is admitted, which the empty reason shows.
     let reasons = [(&object, 0), (&newer, 600), (&newer, 0)]
         .map(|(object, age_s)| sale.redeem("code", &rotating_code(object, age_s)));
     assert_eq!(reasons, ["revoked", "invalid", ""]);
@@ -200,6 +202,7 @@ fn apple_pass_is_a_signed_archive(sale: &TestSale, dir: &Path, request: &pb::Get
         "rm signature manifest.json; openssl dgst -sha1 -r *",
     )
     .unwrap();
+    // Each line has 40 hex digits, " *" and a file name.
     let hashes: Value = hashes
         .lines()
         .map(|line| (&line[42..], &line[..40]))
@@ -230,18 +233,19 @@ fn apple_pass_is_a_signed_archive(sale: &TestSale, dir: &Path, request: &pb::Get
 fn refusals_state_their_reason(sale: &TestSale, dir: &Path, request: &pb::GetApplePassRequest) {
     let offer = pb::OfferTicketRequest {
         event_id: sale.event,
-        idempotency_key: sale.shop.key(),
+        idempotency_key: sale.shop.next_key(),
         order_id: request.order_id.clone(),
         place: 3,
         price: Some(5000),
     };
     rpc!(sale, AfterSale.offer_ticket, offer).unwrap();
+    // Without its key, the signer fails.
     std::fs::remove_file(dir.join("pass.key")).unwrap();
-    let other_key = sale.local.api().partner("Other").unwrap().key;
+    let other_key = sale.local.api().create_partner("Other").unwrap().key;
     let refusal = |key: Option<&str>, request: pb::GetApplePassRequest| {
         let shop = key.map(|key| {
             sale.runtime.block_on(async {
-                Counter::new(&sale.local.partner_addresses(), key, sale.event, 2).unwrap()
+                TicketClient::new(&sale.local.partner_addresses(), key, sale.event, 2).unwrap()
             })
         });
         let call = shop
@@ -256,7 +260,7 @@ fn refusals_state_their_reason(sale: &TestSale, dir: &Path, request: &pb::GetApp
                     status.get_details_error_info().unwrap().reason,
                 ))
             });
-        sale.wait(call)
+        sale.block_on(call)
     };
     for (key, place, team_id, reason) in [
         (None, 0, "", "UNKNOWN_TICKET"),
@@ -285,7 +289,11 @@ async fn broken_signer_yields_no_signature() {
             ..WalletConfig::default()
         };
         let signer = Wallets::open(&config).unwrap().signer.unwrap();
-        assert_eq!(signer.sign(b"{}").await, Err(Unsigned::Failed), "{command}");
+        assert_eq!(
+            signer.sign(b"{}").await,
+            Err(SignError::Failed),
+            "{command}"
+        );
     }
 }
 

@@ -36,6 +36,7 @@ fn every_message_arrives_despite_receiver_failures() {
     let receiver = Arc::new(Mutex::new(Receiver::default()));
     let shared = Arc::clone(&receiver);
     let address = http::serve(move |request, stream| respond(&request, stream, &shared));
+    // Orders and paper tickets go to the webhook receiver, which at first never responds. The rest go to files.
     let mut config = String::from("[post]\ninside = [\"127.0.0.1\"]\n");
     for name in ["orders", "paper", "mail", "invoices", "accounting"] {
         config += &format!("[[post.destinations]]\nname = {name:?}\ncarries = {name:?}\n");
@@ -61,10 +62,11 @@ fn every_message_arrives_despite_receiver_failures() {
         contact: contact.clone(),
     };
     rpc!(sale, AfterSale.ask_reminder, reminder).unwrap();
-    let bought = sale.wait(sale.shop.buy(2));
+    let bought = sale.block_on(sale.shop.buy(2));
     sale.set_contact(bought.order_id.clone(), contact);
-    sale.wait(sale.shop.give_back(&bought.order_id, &[1]));
+    sale.block_on(sale.shop.return_tickets(&bought.order_id, &[1]));
     sale.ctl("returns postpone EVENT --to 2099-06-01T19:30Z --answer-until 2099-02-01");
+    // The file destinations get all their messages meanwhile.
     for (name, parts) in [
         (
             "mail",
@@ -103,12 +105,14 @@ fn every_message_arrives_despite_receiver_failures() {
         (receiver.lock().unwrap().attempts > 0).then_some(())
     });
 
+    // Makes the receiver respond with `status`, and returns the destination's state once its queue is empty.
     let drain = |sale: &TestSale, status| {
         receiver.lock().unwrap().status = status;
         until("no message is waiting", || {
             Some(orders(sale)).filter(|response| response["waiting"] == 0)
         })
     };
+    // Takes the distinct order messages received, each as [sequence, previous, id, type].
     let received = || {
         let messages = std::mem::take(&mut receiver.lock().unwrap().messages)
             .into_iter()
@@ -131,8 +135,9 @@ fn every_message_arrives_despite_receiver_failures() {
     );
     assert!(
         first.windows(2).all(|pair| pair[0][0] == pair[1][1]),
-        "a loss shows as a broken chain"
+        "each message must name the sequence number of the one before it"
     );
+    // The reference in the receiver's response is stored with the order.
     let case = pb::GetCaseRequest {
         event_id: sale.event,
         order_id: bought.order_id,
@@ -145,8 +150,9 @@ fn every_message_arrives_despite_receiver_failures() {
     });
     assert_eq!(tracked, "SF1");
 
+    // A message rejected with 422 is set aside. Rewinding to the start delivers it, and the others with their old IDs.
     drain(&sale, 422);
-    sale.wait(sale.shop.buy(1));
+    sale.block_on(sale.shop.buy(1));
     assert_eq!(drain(&sale, 422)["set_aside"].as_array().unwrap().len(), 1);
     drain(&sale, 200);
     sale.ctl("post rewind EVENT orders --through 0");

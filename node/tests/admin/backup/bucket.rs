@@ -19,7 +19,7 @@ impl Drop for Server {
 fn cluster_is_restored_from_a_bucket() {
     let dir = tempfile::tempdir().unwrap();
     std::fs::create_dir(dir.path().join("tickets")).unwrap();
-    let [address, console, _] = ports::free(|_| false)
+    let [address, console, _] = ports::reserve(|_| false)
         .unwrap()
         .map(|port| format!("127.0.0.1:{port}"));
     let from = "s3://tickets/on sale/1";
@@ -30,7 +30,7 @@ fn cluster_is_restored_from_a_bucket() {
     let started = Command::new("minio")
         .args(["server", "--address", &address])
         .args(["--console-address", &console])
-        .args(["--certs-dir", text(&dir.path().join(".certs"))])
+        .args(["--certs-dir", path_str(&dir.path().join(".certs"))])
         .arg(dir.path())
         .env("MINIO_ROOT_USER", &config.backup.access_key_id)
         .env("MINIO_ROOT_PASSWORD", &config.backup.secret_access_key)
@@ -45,7 +45,7 @@ fn cluster_is_restored_from_a_bucket() {
     until_backed_up(&config);
     let file = old.folder().join("node-1.toml");
     assert_ok(
-        onsale(&["backup-drill", "--config", text(&file)]),
+        onsale(&["backup-drill", "--config", path_str(&file)]),
         "1 orders restored",
     );
     sell(&old, event, 1);

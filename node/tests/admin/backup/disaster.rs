@@ -1,11 +1,11 @@
 //! A three-node cluster fails over and is then lost. It is restored to an earlier time, and later orders are
-//! reinstated.
+//! reinstated from the *gap* file, in which the restore lists what was acknowledged after that time.
 
 use super::*;
 
 const EMAILS: [&str; 2] = ["ada@example.org", "bob@example.org"];
 
-fn count_entries(local: &Local, email: &str) -> usize {
+fn count_entries(local: &LocalCluster, email: &str) -> usize {
     let found = post(local, "/v1/subjects/search", json!({ "mail": email }));
     found["entries"].as_array().unwrap().len()
 }
@@ -13,7 +13,7 @@ fn count_entries(local: &Local, email: &str) -> usize {
 #[test]
 fn lost_cluster_is_restored_to_a_point_in_time_and_reinstates_later_orders() {
     let store = tempfile::tempdir().unwrap();
-    let (config, from) = (backup_config(store.path()), text(store.path()));
+    let (config, from) = (backup_config(store.path()), path_str(store.path()));
     let mut old = crate::support::nodes::start(3, config.clone());
     let event = open_event(&old);
     let [ada, bob] =
@@ -22,7 +22,7 @@ fn lost_cluster_is_restored_to_a_point_in_time_and_reinstates_later_orders() {
     let key = key.as_str().unwrap();
 
     let leader = until("there is a leader", || {
-        old.api().event_proved(event).ok()?.leader
+        old.api().event_linearizable(event).ok()?.leader
     });
     let leader = old.index_of(leader).unwrap();
     old.kill(leader);
@@ -32,6 +32,8 @@ fn lost_cluster_is_restored_to_a_point_in_time_and_reinstates_later_orders() {
     let (confirmed_later, released_later) = (hold(&old, event, 3), hold(&old, event, 4));
     let at_ms = restore_point();
 
+    // Changes after the restore point. The restore itself must keep the erasure, the key's revocation and Ada's new
+    // code. The rest goes into the gap file.
     post(&old, &order_path(event, &bob, "cancel"), json!({}));
     let release = format!(
         "/v1/events/{event}/holds/{}/release",
@@ -48,7 +50,7 @@ fn lost_cluster_is_restored_to_a_point_in_time_and_reinstates_later_orders() {
     let reissued = reissue(&ada);
     let erased = post(&old, "/v1/subjects/erase", json!({ "mail": EMAILS[0] }));
     call(&old, "DELETE", &format!("/v1/keys/{key}"), json!({}));
-    let revision = old.api().event_proved(event).unwrap().revision;
+    let revision = old.api().event_linearizable(event).unwrap().revision;
     until_backed_up(&config);
     assert_ok(
         onsale(&["backup-drill", "--from", from]),
@@ -64,9 +66,9 @@ fn lost_cluster_is_restored_to_a_point_in_time_and_reinstates_later_orders() {
     }
     let output = spare.restore(from, Some(at_ms)).unwrap();
     println!("{verified}{output}");
-    assert_has(&output, "1 events, 3 orders");
-    assert_has(&output, "1 personal data entries erased, 1 keys revoked");
-    assert_has(
+    assert_contains(&output, "1 events, 3 orders");
+    assert_contains(&output, "1 personal data entries erased, 1 keys revoked");
+    assert_contains(
         &output,
         "4 orders confirmed, 1 cancelled, 0 partly returned, 1 holds released",
     );
@@ -88,7 +90,8 @@ fn lost_cluster_is_restored_to_a_point_in_time_and_reinstates_later_orders() {
         .unwrap();
     assert_err(ctl(&new, &["privacy", "erasure", receipt]), "Erase again");
 
-    let restored = new.api().event_proved(event).unwrap();
+    // `event_linearizable` is a linearizable read. The revision jumps ahead, so that none of the old cluster's is reused.
+    let restored = new.api().event_linearizable(event).unwrap();
     assert_eq!((restored.seats.sold, restored.seats.held), (3, 2));
     assert!(restored.revision > revision + 1_000_000);
     assert_eq!(EMAILS.map(|email| count_entries(&new, email)), [0, 1]);
@@ -98,15 +101,16 @@ fn lost_cluster_is_restored_to_a_point_in_time_and_reinstates_later_orders() {
     // Another buyer takes a seat before its order is reinstated.
     hold(&new, event, 5);
     let gap = spare.gap_file();
-    let output = ctl(&new, &["orders", "reinstate", text(&gap)]).unwrap_err();
-    assert_has(&output, "5 reinstated, 0 already applied, 1 in conflict");
-    assert_has(&output, later[3]["order_id"].as_str().unwrap());
-    let again = ctl(&new, &["orders", "reinstate", text(&gap)]).unwrap_err();
-    assert_has(&again, "0 reinstated, 5 already applied, 1 in conflict");
+    let output = ctl(&new, &["orders", "reinstate", path_str(&gap)]).unwrap_err();
+    assert_contains(&output, "5 reinstated, 0 already applied, 1 in conflict");
+    assert_contains(&output, later[3]["order_id"].as_str().unwrap());
+    let again = ctl(&new, &["orders", "reinstate", path_str(&gap)]).unwrap_err();
+    assert_contains(&again, "0 reinstated, 5 already applied, 1 in conflict");
     for order in &later[..3] {
         assert_eq!(tickets(&new, event, order), order["tickets"]);
     }
 
+    // Grow back to three nodes, which survive a failure and have a valid backup.
     for _ in 0..2 {
         let joined = new.join_one().unwrap();
         new.api().promote(new.nodes()[joined].id).unwrap();
@@ -122,5 +126,5 @@ fn lost_cluster_is_restored_to_a_point_in_time_and_reinstates_later_orders() {
     sell(&new, event, 6);
     assert_eq!(sold(&new, event), 6);
     until_backed_up(&spare.config);
-    onsale(&["verify-backup", "--config", text(&spare.file)]).unwrap();
+    onsale(&["verify-backup", "--config", path_str(&spare.file)]).unwrap();
 }

@@ -1,4 +1,5 @@
-//! `orders reinstate` keeps the orders of exchanges between events together.
+//! After a restore, `orders reinstate` re-creates the lost orders that are listed in the *gap* file. Orders that are
+//! linked by exchanges between events must be reinstated together.
 
 use super::*;
 
@@ -19,9 +20,10 @@ fn chain_of_exchanges_is_reinstated_in_all_events_or_none() {
     old.kill(0);
 
     let spare = SpareNode::replacing(&old);
-    spare.restore(text(store.path()), Some(at_ms)).unwrap();
+    spare.restore(path_str(store.path()), Some(at_ms)).unwrap();
     let (new, full_gap) = (spare.start(), std::fs::read(spare.gap_file()).unwrap());
-    let reinstate = || ctl(&new, &["orders", "reinstate", text(&spare.gap_file())]);
+    let reinstate = || ctl(&new, &["orders", "reinstate", path_str(&spare.gap_file())]);
+    // If any one event's line is deleted from the file, the other two are refused.
     for deleted in events {
         spare.edit_gap(|gap| {
             for channel in gap["channels"].as_array_mut().unwrap() {

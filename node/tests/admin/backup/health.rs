@@ -1,19 +1,24 @@
 //! A running cluster detects damage to its backup, and repairs it where possible.
+//!
+//! A *chunk* is a backed-up part of a Raft group's log. The *claim* is the file `cluster`, which says whose backup it
+//! is.
 
 use super::*;
 
-fn start(target: &Path, nodes: usize) -> (Local, Config) {
+fn start(target: &Path, nodes: usize) -> (LocalCluster, Config) {
     let mut config = backup_config(target);
     (config.backup.every_ms, config.backup.patience_s) = (50, 0);
     (crate::support::nodes::start(nodes, config.clone()), config)
 }
 
 /// Returns the chunks of an event's group, oldest first.
-fn chunks(target: &Path, local: &Local, event: u64) -> Vec<PathBuf> {
-    let group = local.api().event_proved(event).unwrap().group;
+fn chunks(target: &Path, local: &LocalCluster, event: u64) -> Vec<PathBuf> {
+    let group = local.api().event_linearizable(event).unwrap().group;
     let files = target.join(format!("group-{group}")).read_dir().unwrap();
     let files = files.map(|file| file.unwrap().path());
-    let mut chunks: Vec<PathBuf> = files.filter(|file| text(file).contains("/log-")).collect();
+    let mut chunks: Vec<PathBuf> = files
+        .filter(|file| path_str(file).contains("/log-"))
+        .collect();
     chunks.sort();
     chunks
 }
@@ -32,9 +37,9 @@ fn lost_chunk_and_lost_claim_are_repaired() {
     std::fs::remove_file(store.path().join("cluster")).unwrap();
     sell(&local, event, 3);
     until_backed_up(&config);
-    let output = onsale(&["backup-drill", "--from", text(store.path())]).unwrap();
-    assert_has(&output, "4 orders restored");
-    assert_has(&output, "objects are missing or damaged");
+    let output = onsale(&["backup-drill", "--from", path_str(store.path())]).unwrap();
+    assert_contains(&output, "4 orders restored");
+    assert_contains(&output, "objects are missing or damaged");
     assert!(store.path().join("cluster").exists());
 }
 
@@ -50,6 +55,7 @@ fn leader_without_a_backup_shows_in_the_lag_of_other_nodes() {
     local.restart(2).unwrap();
     local.wait_ready(2, Duration::from_secs(60)).unwrap();
     until("node 1 reports the lag", || {
+        // Make node 3, which has no backup target, the leader of group 0.
         ctl(&local, &["groups", "transfer", "0", "3"]).ok();
         (metric(&local, 0, "onsale_backup_lag_seconds") > 5.0).then_some(())
     });
@@ -60,6 +66,7 @@ fn older_copy_of_a_node_never_writes_into_its_backup() {
     let store = tempfile::tempdir().unwrap();
     let (mut local, config) = start(store.path(), 1);
     let event = open_event(&local);
+    // Copy the node's data, back up one order, and then roll the node back to the copy.
     let (data, copy) = (local.folder().join("node-1"), local.folder().join("copy"));
     local.kill(0);
     for part in ["log", "snapshots"] {
@@ -68,7 +75,7 @@ fn older_copy_of_a_node_never_writes_into_its_backup() {
             std::fs::copy(file.path(), copy.join(part).join(file.file_name())).unwrap();
         }
     }
-    let restart = |local: &mut Local| {
+    let restart = |local: &mut LocalCluster| {
         local.restart(0).unwrap();
         local.wait_ready(0, Duration::from_secs(60)).unwrap();
     };
@@ -97,8 +104,9 @@ fn older_copy_of_a_node_never_writes_into_its_backup() {
     until("the lag rises", || {
         (metric(&local, 0, "onsale_backup_lag_seconds") > 2.0).then_some(())
     });
+    // The backup still has only the original history.
     assert_ok(
-        SpareNode::replacing(&local).restore(text(store.path()), None),
+        SpareNode::replacing(&local).restore(path_str(store.path()), None),
         "1 events, 1 orders",
     );
 }
@@ -121,8 +129,8 @@ fn merged_chunks_replace_their_originals() {
     });
     assert!(is_deleted);
     let output = until("the deletions end", || {
-        onsale(&["backup-drill", "--from", text(store.path())]).ok()
+        onsale(&["backup-drill", "--from", path_str(store.path())]).ok()
     });
-    assert_has(&output, "420 orders restored");
-    onsale(&["verify-backup", "--from", text(store.path())]).unwrap();
+    assert_contains(&output, "420 orders restored");
+    onsale(&["verify-backup", "--from", path_str(store.path())]).unwrap();
 }

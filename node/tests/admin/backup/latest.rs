@@ -6,7 +6,7 @@ use super::*;
 fn latest_state_is_restored_without_manual_steps() {
     let store = tempfile::tempdir().unwrap();
     let target = store.path().join("backup");
-    let (mut config, from) = (backup_config(&target), text(&target));
+    let (mut config, from) = (backup_config(&target), path_str(&target));
     config.backup.key_file = store.path().join("backup.key");
     std::fs::write(&config.backup.key_file, "5a".repeat(32)).unwrap();
     let mut old = crate::support::nodes::start(3, config.clone());
@@ -20,15 +20,16 @@ fn latest_state_is_restored_without_manual_steps() {
     old.kill(0);
     let spare = SpareNode::replacing(&old);
     let output = spare.restore(from, None).unwrap();
-    assert_has(&output, "1 events, 2 orders");
-    assert_has(&output, "permanently stops these old nodes");
+    assert_contains(&output, "1 events, 2 orders");
+    assert_contains(&output, "permanently stops these old nodes");
     assert!(!output.contains("reinstate"), "{output}");
     assert_err(
-        onsale(&["serve", "--config", text(&spare.file)]),
+        onsale(&["serve", "--config", path_str(&spare.file)]),
         "still runs",
     );
     sell(&old, event, 2);
 
+    // Once the old cluster is down, the restored node starts, and the other two rejoin with empty disks.
     (1..3).for_each(|node| old.kill(node));
     let new = spare.start();
     assert_eq!(tickets(&new, event, &valid), valid["tickets"]);
@@ -58,10 +59,10 @@ fn restore_in_place_needs_one_command_on_each_node() {
     let dirs = [1, 2, 3].map(|id| local.folder().join(format!("node-{id}")));
     let restore = |dir: &Path, flags: &[&str]| {
         let file = dir.with_extension("toml");
-        let command = ["restore", "--in-place", "--config", text(&file)];
-        onsale(&[&command[..], &[text(dir)], flags].concat())
+        let command = ["restore", "--in-place", "--config", path_str(&file)];
+        onsale(&[&command[..], &[path_str(dir)], flags].concat())
     };
-    let flags = ["--backup-to", text(&after), "--at", &at];
+    let flags = ["--backup-to", path_str(&after), "--at", &at];
     for dir in &dirs {
         assert_err(restore(dir, &flags), "Stop the node first");
     }
@@ -90,12 +91,14 @@ fn restore_in_place_needs_one_command_on_each_node() {
         get(&local, &format!("/v1/events/{event}"))["phase"],
         "paused"
     );
+    // `gap.json` lists the orders from after the restore point.
     let gap = dirs[0].join("gap.json");
-    ctl(&local, &["orders", "reinstate", text(&gap)]).unwrap();
+    ctl(&local, &["orders", "reinstate", path_str(&gap)]).unwrap();
     sell(&local, event, 1);
     assert_eq!(sold(&local, event), 2);
     until_backed_up(&backup_config(&after));
+    // Restoring from the old backup again would lose the newer sales.
     let third = store.path().join("third");
-    let stale = ["--from", text(&before), "--backup-to", text(&third)];
+    let stale = ["--from", path_str(&before), "--backup-to", path_str(&third)];
     assert_err(restore(&dirs[0], &stale), "--accept-data-loss");
 }

@@ -7,16 +7,16 @@ fn cluster_continues_from_its_last_node() {
     let mut local = crate::admin::start(3, Config::default());
     let event = open_event(&local);
     let order = sell(&local, event, 0);
-    let recover = |local: &Local, args: &str| {
+    let recover = |local: &LocalCluster, args: &str| {
         let command = format!("nodes recover {args}");
         ctl(local, &Vec::from_iter(command.split(' ')))
     };
-    let refusal = |local: &Local, args| recover(local, args).unwrap_err();
-    assert_has(
+    let refusal = |local: &LocalCluster, args| recover(local, args).unwrap_err();
+    assert_contains(
         &refusal(&local, "--lost 3 --accept-data-loss"),
         "keeps a majority",
     );
-    assert_has(
+    assert_contains(
         &refusal(&local, "--lost 2,3 --accept-data-loss"),
         "still answers",
     );
@@ -31,8 +31,8 @@ fn cluster_continues_from_its_last_node() {
     until("the survivor answers", || {
         ctl(&local, &["nodes", "list"]).ok()
     });
-    assert_has(&refusal(&local, "--lost 2,3"), "--accept-data-loss");
-    assert_has(
+    assert_contains(&refusal(&local, "--lost 2,3"), "--accept-data-loss");
+    assert_contains(
         &refusal(&local, "--lost 2,7 --accept-data-loss"),
         "no node 7",
     );

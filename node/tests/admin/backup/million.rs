@@ -23,7 +23,7 @@ async fn buy(client: Arc<Client>, event: u64, seed: u64, orders: Arc<AtomicU64>)
     let mut keys = new_keys(seed);
     loop {
         keys.tick(tokio::time::Instant::now());
-        let (hold, order) = (keys.make(), keys.make());
+        let (hold, order) = (keys.next_id(), keys.next_id());
         let place_hold = hold_call(hold, 0, vec![Line::best(1)]);
         let payment = "paid".into();
         for (key, call) in [
@@ -46,13 +46,13 @@ fn a_million_orders_are_restored() {
     let target: u64 = std::env::var("ORDERS").map_or(1_000_000, |orders| orders.parse().unwrap());
     let store = tempfile::tempdir().unwrap();
     let mut base = Config::default();
-    base.backup.to = text(store.path()).into();
+    base.backup.to = path_str(store.path()).into();
     let mut old = start_program(&program, 3, base);
     // Twice the seats, so that the cluster is lost in the middle of the rush.
     let plan = venue::plan("Arena", (2 * target).div_ceil(EVENTS * 2_500) as u32, 2_500);
     let events = (0..EVENTS).map(|_| old.api().open_event(&hall(&plan)).unwrap().event_id);
     let events: Vec<u64> = events.collect();
-    let key = Bearer::new(&old.api().partner("Shop").unwrap().key).unwrap();
+    let key = Bearer::new(&old.api().create_partner("Shop").unwrap().key).unwrap();
 
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let orders = Arc::new(AtomicU64::new(0));
@@ -74,7 +74,11 @@ fn a_million_orders_are_restored() {
     }
     // Sales continue until the backup contains the target number of orders.
     let (sold_s, reached_ms) = (sale_start.elapsed().as_secs_f64(), MachineClock.now_ms());
-    let covered_ms = || Backup::open(text(store.path())).ok()?.covered_until_ms();
+    let covered_ms = || {
+        Backup::open(path_str(store.path()))
+            .ok()?
+            .covered_until_ms()
+    };
     until("the backup has the orders", || {
         covered_ms().filter(|at_ms| *at_ms > reached_ms)
     });
@@ -88,12 +92,12 @@ fn a_million_orders_are_restored() {
 
     let spare = SpareNode::replacing(&old);
     let restore = Command::new(&program)
-        .args(["restore", "--from", text(store.path())])
-        .args(["--config", text(&spare.file)])
+        .args(["restore", "--from", path_str(store.path())])
+        .args(["--config", path_str(&spare.file)])
         .arg(&spare.config.node.data_dir)
         .status();
     assert!(restore.unwrap().success());
-    let new = Local::resume(program, std::slice::from_ref(&spare.file)).unwrap();
+    let new = LocalCluster::resume(program, std::slice::from_ref(&spare.file)).unwrap();
     let restored: u64 = events.iter().map(|event| sold(&new, *event)).sum();
     let elapsed_s = crashed_at.elapsed().as_secs_f64();
     let acknowledged = orders.load(Ordering::Relaxed);

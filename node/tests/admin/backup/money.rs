@@ -1,4 +1,8 @@
 //! Reinstated orders keep their prices and their provider payments, and bypass the waiting room.
+//!
+//! A restore writes a *gap* file with a line for each order acknowledged after the restore point, and `orders
+//! reinstate` re-creates them. The file's *recordings* reproduce orders exactly. Without them, each order is priced
+//! again.
 
 use std::sync::Arc;
 
@@ -29,7 +33,7 @@ codes = ["FRIENDS"]
 "#;
 
 fn provider() -> ProviderConfig {
-    let [port, ..] = ports::free(|_| false).unwrap();
+    let [port, ..] = ports::reserve(|_| false).unwrap();
     ProviderConfig {
         name: "sandbox".into(),
         page: format!("http://127.0.0.1:{port}"),
@@ -40,12 +44,12 @@ fn provider() -> ProviderConfig {
 }
 
 /// Holds a seat as a partner and starts its payment. Returns the URL of the provider's payment page.
-pub fn start_payment(local: &Local, event: u64, key: &str, seat: u32) -> String {
+pub fn start_payment(local: &LocalCluster, event: u64, key: &str, seat: u32) -> String {
     let (nodes, key) = (local.partner_addresses(), Bearer::new(key).unwrap());
     tokio::runtime::Runtime::new().unwrap().block_on(async {
         let net: Arc<dyn Net> = Arc::new(Tcp);
         let mut keys = new_keys(seat.into());
-        let [hold, start, order] = [(); 3].map(|()| keys.make());
+        let [hold, start, order] = [(); 3].map(|()| keys.next_id());
         let place_hold = hold_call(hold, 0, vec![Line::Seats(vec![(0, seat)])]);
         let client = Client::unary(&net, &nodes, key.clone()).unwrap();
         let held = client
@@ -65,12 +69,13 @@ pub fn pay(page: &str) {
 }
 
 /// Starts a node and the provider that it takes payments through.
-pub fn start_with_provider(config: &mut Config) -> Local {
+pub fn start_with_provider(config: &mut Config) -> LocalCluster {
     config.payment.providers = vec![provider()];
     let local = crate::admin::start(1, config.clone());
     let sandbox = sandbox::Args {
         listen: config.payment.providers[0].address.clone(),
         secret: SECRET.into(),
+        // The webhook URL.
         news: vec![format!(
             "http://{}/payments/sandbox/news",
             local.nodes()[0].http_address
@@ -102,7 +107,7 @@ fn restore_keeps_the_latest_key_of_a_payment_account() {
 
     let spare = SpareNode::replacing(&old);
     assert_ok(
-        spare.restore(text(store.path()), Some(at_ms)),
+        spare.restore(path_str(store.path()), Some(at_ms)),
         "kept: payment account \"own\"",
     );
     post(&spare.start(), &format!("{path}/test"), json!({}));
@@ -111,20 +116,21 @@ fn restore_keeps_the_latest_key_of_a_payment_account() {
 #[test]
 fn gap_lines_without_a_recording_keep_their_prices_and_payments() {
     let store = tempfile::tempdir().unwrap();
-    let (mut config, from) = (backup_config(store.path()), text(store.path()));
+    let (mut config, from) = (backup_config(store.path()), path_str(store.path()));
     let mut old = start_with_provider(&mut config);
+    // Before the restore point: a plain event, one with a waiting room, and one with a pending payment.
     let (event, plan) = (open_event(&old), venue::plan("Hall", 1, 50));
     old.api().set_prices(event, PRICES).unwrap();
     let queued = old.api().create_event(&hall(&plan)).unwrap().event_id;
     until("the waiting room is enabled before it opens", || {
         let times = json!({ "lobby_at": "2020-01-01T00:00:00Z", "opens_at": api::time_in(Duration::from_secs(3)) });
         old.api()
-            .arm_queue(queued, &serde_json::from_value(times).unwrap())
+            .enable_waiting_room(queued, &serde_json::from_value(times).unwrap())
             .ok()
     });
     let paid_late = open_event(&old);
     old.api().set_prices(paid_late, PRICES).unwrap();
-    let early_key = old.api().partner("Early shop").unwrap().key;
+    let early_key = old.api().create_partner("Early shop").unwrap().key;
     let page = start_payment(&old, paid_late, &early_key, 1);
     let at_ms = restore_point();
     pay(&page);
@@ -132,12 +138,13 @@ fn gap_lines_without_a_recording_keep_their_prices_and_payments() {
         (sold(&old, paid_late) == 1).then_some(())
     });
 
+    // Three more orders will be lost: one with a discount, one paid at the provider, and one after a price rise.
     let seat = |seat| json!([{ "section": 0, "seat": seat }]);
     let cart = json!({ "codes": ["FRIENDS"], "lines": [
         { "seats": seat(7), "ticket_type": "adult" }, { "seats": seat(2), "ticket_type": "child" }] });
     let held = post(&old, &format!("/v1/events/{event}/counter/holds"), cart)["hold_id"].take();
     let family = confirm(&old, event, held, "");
-    let late_key = old.api().partner("Late shop").unwrap().key;
+    let late_key = old.api().create_partner("Late shop").unwrap().key;
     pay(&start_payment(&old, event, &late_key, 50));
     until("the payment becomes an order", || {
         (sold(&old, event) == 3).then_some(())
@@ -149,6 +156,7 @@ fn gap_lines_without_a_recording_keep_their_prices_and_payments() {
     until_backed_up(&config);
     old.kill(0);
 
+    // Only the last conflicts, because the price rise is lost too. Its seat is blocked ("KEPT") meanwhile.
     let spare = SpareNode::replacing(&old);
     assert_ok(
         spare.restore(from, Some(at_ms)),
@@ -156,25 +164,30 @@ fn gap_lines_without_a_recording_keep_their_prices_and_payments() {
     );
     let (new, gap) = (spare.start(), spare.gap_file());
     spare.edit_gap(|gap| drop(gap.as_object_mut().unwrap().remove("recordings")));
-    let output = ctl(&new, &["orders", "reinstate", text(&gap)]).unwrap_err();
-    assert_has(
+    let output = ctl(&new, &["orders", "reinstate", path_str(&gap)]).unwrap_err();
+    assert_contains(
         &output,
         "it cost 4000 EUR in minor units, and would cost 3000 EUR now",
     );
-    assert_has(&output, "[seats 0:9-9]; KEPT: 0:9-9");
+    assert_contains(&output, "[seats 0:9-9]; KEPT: 0:9-9");
     // The price is known only after the blocked seat has been held, so a retry must block it again.
-    let again = ctl(&new, &["orders", "reinstate", text(&gap)]).unwrap_err();
-    assert_has(&again, "EUR now [seats 0:9-9]; KEPT: 0:9-9");
+    let again = ctl(&new, &["orders", "reinstate", path_str(&gap)]).unwrap_err();
+    assert_contains(&again, "EUR now [seats 0:9-9]; KEPT: 0:9-9");
     assert_eq!(sold(&new, paid_late), 1);
     let restored = get(&new, &order_path(event, &family, "tickets"));
     assert_eq!(restored["tickets"], family["tickets"]);
     assert_eq!(restored["price"]["total"], family["price"]["total"]);
-    let output = ctl(&new, &["orders", "reinstate", text(&gap), "--at-any-price"]).unwrap();
-    assert_has(&output, "1 reinstated, 3 already applied");
+    let output = ctl(
+        &new,
+        &["orders", "reinstate", path_str(&gap), "--at-any-price"],
+    )
+    .unwrap();
+    assert_contains(&output, "1 reinstated, 3 already applied");
     assert_eq!(sold(&new, event), 4);
 
     // The order is linked to its payment again, so cancelling it refunds through the provider.
     let gap: Value = serde_json::from_slice(&std::fs::read(gap).unwrap()).unwrap();
+    // The order of "Late shop".
     let mut paid = gap["channels"][2]["lines"][0]["what"].clone();
     assert_eq!(paid["price"]["provider"], "sandbox");
     post(&new, &order_path(event, &paid, "cancel"), json!({}));
@@ -187,15 +200,17 @@ fn gap_lines_without_a_recording_keep_their_prices_and_payments() {
     until("the provider has refunded it", || {
         let payment = runtime.block_on(async {
             let payments = Payments::new(&net, &new.partner_addresses(), &key).unwrap();
-            payments.stands(event, order.as_bytes()).await
+            // Reads the payment's current state.
+            payments.status(event, order.as_bytes()).await
         });
         (payment.ok()?.ok()?.refunded == 3_000).then_some(())
     });
 
+    // Reuse that order in the event with the waiting room. It needs no pass there.
     paid["price"].take();
     paid["seats"][0]["first"] = 0.into();
     until("the room has opened the sale", || {
-        (new.api().event_proved(queued).ok()?.phase == "open").then_some(())
+        (new.api().event_linearizable(queued).ok()?.phase == "open").then_some(())
     });
     post(&new, &format!("/v1/events/{queued}/reinstatements"), paid);
     assert_eq!(sold(&new, queued), 1);

@@ -2,7 +2,7 @@
 
 use super::*;
 
-fn snapshot_and_purge(local: &Local, event: u64) {
+fn snapshot_and_purge(local: &LocalCluster, event: u64) {
     // The scrub that follows an erasure snapshots every group and purges its log.
     let subject = json!({ "mail": "ada@example.org" });
     post(local, "/v1/subjects/erase", subject);
@@ -23,7 +23,8 @@ fn sales_continue_during_backup_outage_and_gap_is_reported() {
     std::fs::create_dir(&real).unwrap();
     std::fs::write(&broken, "").unwrap();
     point_at(&real);
-    let (mut config, from) = (backup_config(&link), text(&link));
+    let (mut config, from) = (backup_config(&link), path_str(&link));
+    // How long the log keeps entries for a backup that has fallen behind.
     config.backup.patience_s = 1;
     let mut old = crate::admin::start(1, config.clone());
     let event = open_event(&old);
@@ -31,11 +32,13 @@ fn sales_continue_during_backup_outage_and_gap_is_reported() {
     let before_ms = restore_point();
     until_backed_up(&config);
 
+    // Another cluster must not write to the same store.
     let other = crate::admin::start(1, config.clone());
     until_logged(&other, 0, "the backup of another cluster");
     assert_eq!(metric(&other, 0, "onsale_backup_written_bytes_total"), 0.0);
     drop(other);
 
+    // The log is purged during the outage, which leaves a hole in the backup. Only times in it cannot be restored.
     point_at(&broken);
     sell(&old, event, 1);
     let within_ms = restore_point();
@@ -62,11 +65,12 @@ fn sales_continue_during_backup_outage_and_gap_is_reported() {
     let spare = SpareNode::replacing(&old);
     assert_err(spare.restore(from, Some(within_ms)), "cannot be restored");
 
+    // A truncated or missing log file is detected.
     let group = Backup::open(from).unwrap().map().unwrap().sales[&event].group;
     let files = real.join(format!("group-{group}")).read_dir().unwrap();
     let files = files.map(|file| file.unwrap().path());
     let newest = files
-        .filter(|file| text(file).contains("/log-"))
+        .filter(|file| path_str(file).contains("/log-"))
         .max()
         .unwrap();
     let bytes = std::fs::read(&newest).unwrap();
@@ -78,6 +82,6 @@ fn sales_continue_during_backup_outage_and_gap_is_reported() {
 
     // The erasure and two of the orders happened during the outage.
     let output = spare.restore(from, Some(before_ms)).unwrap();
-    assert_has(&output, "1 personal data entries erased");
-    assert_has(&output, "4 orders confirmed");
+    assert_contains(&output, "1 personal data entries erased");
+    assert_contains(&output, "4 orders confirmed");
 }

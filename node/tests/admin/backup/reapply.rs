@@ -1,17 +1,18 @@
-//! After a restore to an earlier time, later orders are reinstated exactly as they were recorded.
+//! After a restore to an earlier time, later orders are reinstated exactly as they were recorded. The restore lists
+//! them as the lines of a *gap* file, which operators may edit.
 
 use super::money::{PRICES, pay, start_payment, start_with_provider};
 use super::*;
 
-fn admits(local: &Local, event: u64, order: &Value) -> bool {
+fn admits(local: &LocalCluster, event: u64, order: &Value) -> bool {
     let scan = json!({ "gate": "north", "code": order["tickets"][0]["code"] });
     post(local, &format!("/v1/events/{event}/gate/redeem"), scan)["passes"] == true
 }
 
-fn reinstate(local: &Local, spare: &SpareNode, flags: &[&str]) -> Result<String, String> {
+fn reinstate(local: &LocalCluster, spare: &SpareNode, flags: &[&str]) -> Result<String, String> {
     ctl(
         local,
-        &[&["orders", "reinstate", text(&spare.gap_file())], flags].concat(),
+        &[&["orders", "reinstate", path_str(&spare.gap_file())], flags].concat(),
     )
 }
 
@@ -21,12 +22,17 @@ fn refunds_prices_scans_and_open_payments_are_reinstated_with_providers_enabled(
     let mut config = backup_config(store.path());
     config.cluster.sale_groups = 1;
     let mut old = start_with_provider(&mut config);
-    let (event, key) = (open_event(&old), old.api().partner("Shop").unwrap().key);
+    let (event, key) = (
+        open_event(&old),
+        old.api().create_partner("Shop").unwrap().key,
+    );
     old.api().set_prices(event, PRICES).unwrap();
     let [refunded_later, paid_in_the_outage] =
         [1, 2].map(|seat| start_payment(&old, event, &key, seat));
     let at_ms = restore_point();
 
+    // After the restore point: a payment and its refund, a price cut, two orders, a scan, and a new event with an
+    // order.
     pay(&refunded_later);
     let refunded = until("the payment is an order", || {
         get(&old, "/v1/orders")["orders"].get(0).cloned()
@@ -46,7 +52,7 @@ fn refunds_prices_scans_and_open_payments_are_reinstated_with_providers_enabled(
 
     let spare = SpareNode::replacing(&old);
     assert_ok(
-        spare.restore(text(store.path()), Some(at_ms)),
+        spare.restore(path_str(store.path()), Some(at_ms)),
         "loses these later changes: price list",
     );
     let new = spare.start();
@@ -69,6 +75,7 @@ fn refunds_prices_scans_and_open_payments_are_reinstated_with_providers_enabled(
         [false, true]
     );
     assert_eq!(tickets(&new, later_event, &elsewhere), elsewhere["tickets"]);
+    // A reinstated order keeps the lower price, whereas a new one pays the restored price.
     let totals = [
         get(&new, &order_path(event, &unused, "tickets")),
         sell(&new, event, 9),
@@ -86,7 +93,7 @@ fn refunds_prices_scans_and_open_payments_are_reinstated_with_providers_enabled(
     );
     assert_eq!(found["entries"].as_array().unwrap().len(), 2);
     until_backed_up(&spare.config);
-    onsale(&["verify-backup", "--config", text(&spare.file)]).unwrap();
+    onsale(&["verify-backup", "--config", path_str(&spare.file)]).unwrap();
 }
 
 #[test]
@@ -108,7 +115,7 @@ fn deleted_lines_and_an_early_buyer_change_no_code() {
     old.kill(0);
 
     let spare = SpareNode::replacing(&old);
-    spare.restore(text(store.path()), Some(at_ms)).unwrap();
+    spare.restore(path_str(store.path()), Some(at_ms)).unwrap();
     spare.edit_gap(|gap| {
         let mistakes = [
             &cancelled_by_mistake["order_id"],
@@ -118,10 +125,11 @@ fn deleted_lines_and_an_early_buyer_change_no_code() {
         lines.retain(|line| !mistakes.contains(&&line["what"]["order_id"]));
     });
     let new = spare.start();
+    // A new sale takes the order number of `overtaken`. Ticket codes contain that number, so it needs new codes.
     let early = sell(&new, event, 50);
     let output = reinstate(&new, &spare, &[]).unwrap_err();
-    assert_has(&output, "--allow-new-codes) [seats 0:1-1]; KEPT: 0:1-1");
-    assert_has(&output, "1 reinstated, 0 already applied, 1 in conflict");
+    assert_contains(&output, "--allow-new-codes) [seats 0:1-1]; KEPT: 0:1-1");
+    assert_contains(&output, "1 reinstated, 0 already applied, 1 in conflict");
     assert_ok(
         reinstate(&new, &spare, &["--allow-new-codes"]),
         "send them to the buyer",
@@ -133,14 +141,14 @@ fn deleted_lines_and_an_early_buyer_change_no_code() {
     for order in [&overtaken, &sold_by_mistake] {
         assert!(!admits(&new, event, order));
     }
-    let seats = new.api().event_proved(event).unwrap().seats;
+    let seats = new.api().event_linearizable(event).unwrap().seats;
     assert_eq!((seats.sold, seats.blocked), (4, 0));
 }
 
 #[test]
 fn added_line_keeps_its_number_or_is_refused() {
     let local = crate::admin::start(1, Config::default());
-    let line = conflicts::line(open_event(&local), 2, "confirmed", 0, 1);
+    let line = conflicts::gap_line(open_event(&local), 2, "confirmed", 0, 1);
     assert_err(
         conflicts::reinstate(&local, &[line]),
         "would get number 1 instead of 2",

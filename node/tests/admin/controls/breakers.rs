@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use tools::local::ports;
-use tools::local::provider::{Provider, press};
+use tools::local::provider::{Provider, pay_on_page};
 
 use super::*;
 use crate::support::program::ONSALE;
@@ -40,7 +40,7 @@ impl Shop {
 #[test]
 fn open_breakers_defer_and_lose_nothing() {
     let (dir, provider) = (tempfile::tempdir().unwrap(), Provider::new().unwrap());
-    let [closed_port, ..] = ports::free(|_| false).unwrap();
+    let [closed_port, ..] = ports::reserve(|_| false).unwrap();
     let config = format!(
         "[[post.destinations]]\nname = 'orders'\ncarries = 'orders'\nto = 'file:{}'\n\
          [[access.captchas]]\nservice = 'turnstile'\nsite_key = 'site'\nsecret = 'secret'\nasks = 'everybody'\n\
@@ -60,12 +60,13 @@ fn open_breakers_defer_and_lose_nothing() {
         "{unknown}"
     );
 
+    // An open breaker refuses new payments, but one that has already started can be paid.
     let payment = shop.start_payment().unwrap();
     shop.set_breaker("open post:orders --for 10m", "held-open");
     shop.set_breaker("open payment:sandbox --for 10m", "held-open");
     let refused = shop.start_payment().unwrap_err();
     assert_eq!(metadata(&refused, "breaker").as_deref(), Some("sandbox"));
-    press(&payment.url).unwrap();
+    pay_on_page(&payment.url).unwrap();
     let order = pb::GetOrderRequest {
         event_id: shop.event,
         order_id: payment.order_id,
@@ -79,10 +80,12 @@ fn open_breakers_defer_and_lose_nothing() {
     assert_eq!(messages(), 0);
     shop.set_breaker("close post:orders", "closed");
     until("the message arrives", || (messages() > 0).then_some(()));
+    // A manual override expires by itself.
     shop.set_breaker("open payment:sandbox --for 1s", "closed");
     shop.start_payment().unwrap();
     shop.assert_audited("breaker post:orders open for 600 s");
 
+    // Failures open the CAPTCHA breaker, on the shop's node only. Visitors then get a proof-of-work challenge.
     let lobby = shop.open_lobby();
     until("joins skip the unreachable service", || {
         let join = pb::JoinRequest {

@@ -1,4 +1,5 @@
-//! A single server that starts long after its last confirmed time.
+//! Tests a single server that starts long after its last confirmed time. It distrusts the system clock, and counts
+//! *provisional* time from the last confirmed one until an operator confirms the real time.
 
 use super::*;
 use crate::support::program::ONSALE;
@@ -16,12 +17,13 @@ fn server_sells_in_provisional_time_and_holds_survive_the_confirmation() {
     let now_s = std::time::UNIX_EPOCH.elapsed().unwrap().as_secs();
     let (_directory, program) =
         crate::released::unfinished::with_clock(ONSALE.as_ref(), now_s + 30);
-    let local = Local::resume(program, &[first.folder().join("node-1.toml")]).unwrap();
+    let local = LocalCluster::resume(program, &[first.folder().join("node-1.toml")]).unwrap();
     let shop = Shop::connect(local, 0);
     assert_eq!(shop.get(0, "/readyz")["clock"], "provisional");
     assert!(shop.ctl("clock").unwrap().contains("provisional"));
     let hold = best_hold(shop.event, 2);
     let held = shop.hold(&hold).unwrap();
+    // The deadline is still in January 2020.
     assert!(held.deadline_ms < 1_578_000_000_000);
 
     let refused = shop.ctl("clock confirm 2021-01-01T00:00:00Z").unwrap_err();

@@ -57,6 +57,7 @@ fn hold_time_flag_applies_to_its_buyers_but_not_to_retries() {
     shop.ctl("release set hold-time --value 120").unwrap();
     assert_eq!(shop.get(0, "/v1/releases")["releases"][0]["percent"], 1.0);
     shop.set_flag("off hold-time", None);
+    // A retried hold keeps its deadline, whether the flag was switched on or off in between.
     let [before, during] = [(); 2].map(|()| best_hold(shop.event, 1));
     let long = shop.hold(&before).unwrap();
     shop.set_flag("set hold-time --percent 100 --value 121", Some(121));
@@ -71,6 +72,7 @@ fn hold_time_flag_applies_to_its_buyers_but_not_to_retries() {
     shop.set_flag("off hold-time", None);
     assert_eq!(shop.hold(&during).unwrap().deadline_ms, short.deadline_ms);
 
+    // At 50%, exactly the buyers for whom the flag is reported get the short hold.
     shop.ctl("release set hold-time --percent 50").unwrap();
     let is_on = |i| shop.flag(shop.event, &buyer(i), "hold-time").is_some();
     until("the flag is on", || (0..60).any(is_on).then_some(()));

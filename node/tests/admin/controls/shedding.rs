@@ -73,6 +73,7 @@ fn manual_shedding_follows_class_order_and_existing_holds_can_be_confirmed() {
         assert_eq!(shop.shed_class(label), None, "{label}");
     }
 
+    // Even a retry is shed, so the refusal warns that an earlier attempt may have succeeded.
     let retried = shop.hold(&request).unwrap_err();
     assert_eq!(retried.code(), Code::ResourceExhausted);
     assert_eq!(retried.get_details_error_info().unwrap().reason, "BUSY");
@@ -88,6 +89,7 @@ fn manual_shedding_follows_class_order_and_existing_holds_can_be_confirmed() {
     let found: pb::GetHoldResponse = shop.call("get_hold", &lookup).unwrap();
     assert_eq!(found.seats, held.seats);
 
+    // Sessions shed call by call, in both their packed and their protobuf encoding.
     let results = shop.send(&mut session, 2, |writer, i, head| match i {
         0 => writer.place_best(head, &head.key, &head.key, 1, &[]),
         _ => writer.confirm_hold(head, &packed(&held.hold_id), &head.key, b"cash"),
@@ -141,6 +143,7 @@ fn full_queue_triggers_shedding_and_the_node_recovers() {
         shop.shed_class("get_seats")
     });
     shop.assert_stream_shed(watching);
+    // Only the shop's node is overloaded, so the other sheds nothing.
     assert_eq!(shop.get(0, "/v1/shedding").get("by_pressure"), None);
     until("watching comes back", || {
         std::thread::sleep(Duration::from_millis(200));
@@ -178,6 +181,7 @@ fn admission_pauses_while_polls_are_shed() {
     until("the room opens", || (room().phase == "open").then_some(()));
     // Let the admission task run several times.
     std::thread::sleep(Duration::from_secs(1));
+    // `released` counts the admitted visitors.
     assert_eq!((room().waiting, room().released), (3, 0));
     shop.ctl("shed watching --for 10m").unwrap();
     until("all are let in", || (room().released == 3).then_some(()));

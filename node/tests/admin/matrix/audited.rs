@@ -31,6 +31,7 @@ pub fn assert_all_recorded(node: &TestNode) {
     });
     let succeeded = changes.filter(|change| change.outcome == "done");
     let recorded: BTreeSet<String> = succeeded.map(|change| change.route).collect();
+    // `Recording::Quiet` marks the routes that are exempt from auditing.
     let routes = policies().into_iter();
     let audited = routes
         .filter(|(method, path, policy)| Recording::of(method, path, *policy) != Recording::Quiet);

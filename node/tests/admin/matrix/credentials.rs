@@ -28,7 +28,7 @@ pub struct Credential {
 
 impl Credential {
     /// Looks the permission up in the reviewed list, `rights.txt`, so that it is independent of the code under test.
-    pub fn may(&self, right: &str) -> bool {
+    pub fn has_permission(&self, right: &str) -> bool {
         let lines = include_str!("../../../services/auth/src/rights.txt").lines();
         let mut roles = lines.filter_map(|line| line.split_once(": "));
         roles.any(|(role, rights)| {

@@ -15,7 +15,7 @@ use tonic::transport::{Channel, Endpoint};
 use tonic::{Request, Status};
 use tonic_prost::ProstCodec;
 use tools::load::connect::MachineClock;
-use tools::local::Local;
+use tools::local::LocalCluster;
 
 use super::credentials::start_issuer;
 use crate::admin::client::{ApiCall, Reply, until};
@@ -38,7 +38,7 @@ reminder = { at = 2098-01-01T00:00:00Z, sale_opens = 2099-01-01T00:00:00Z }
 const PROVIDER_SECRET: &str = "the provider's own secret";
 
 pub struct TestNode {
-    pub local: Local,
+    pub local: LocalCluster,
     pub partner_id: u32,
     /// Values that must never appear in a log or an error.
     pub secrets: Vec<String>,
@@ -53,7 +53,7 @@ pub fn now_ms() -> u64 {
 }
 
 pub fn rfc3339(at_ms: u64) -> String {
-    onsale_api::timestamp::show(at_ms as i64)
+    onsale_api::timestamp::format(at_ms as i64)
 }
 
 pub fn unique_number() -> u64 {
@@ -281,7 +281,7 @@ impl TestNode {
         order
     }
 
-    /// Enables a waiting room, and adds `VISITOR` to its lobby.
+    /// Enables a waiting room, and adds `VISITOR` to its lobby, where visitors wait until the sale opens.
     pub fn fill_lobby(&self, event_id: u64, room: &str) {
         self.post(&format!("/v1/events/{event_id}/queue"), room);
         let join = pb::JoinRequest {

@@ -28,10 +28,12 @@ fn streams_are_shared_and_end_with_their_key() {
         Some(request.stream(&node.local.nodes()[0].http_address))
             .filter(|response| response.status() == 200)
     };
+    // One key opens streams until it reaches its limit. Another organiser can still open one.
     let paths = [changes.as_str(), "/v1/live"].into_iter().cycle();
     let streams: Vec<_> = paths.map_while(|path| open(&greedy, path)).collect();
     assert_eq!(streams.len(), 128);
     assert!(open(&other, "/v1/live").is_some());
+    // Revoking the key ends its streams, so reading them to the end returns.
     node.call_ok("DELETE", &format!("/v1/keys/{greedy_id}"), "");
     for mut stream in streams {
         stream.body_mut().read_to_string().unwrap();
@@ -46,6 +48,7 @@ fn streams_are_shared_and_end_with_their_key() {
 #[test]
 fn organiser_finds_and_revokes_what_a_user_created() {
     let mut node = TestNode::start();
+    // `log_in` creates a user with a password. Each organiser can have its own user called "kim".
     let (_, other_password) =
         node.add_key(json!({ "role": "scanner", "organiser": CIRCUS, "log_in": "kim" }));
     let (_, owner) = node.add_key(json!({ "role": "organiser", "organiser": OPERA }));
@@ -62,6 +65,7 @@ fn organiser_finds_and_revokes_what_a_user_created() {
         ["kim", "Opera/kim"].map(|name| sign_in(&node, name, &text(&user["key"])));
     assert_eq!(session(&qualified).json()["organiser"], OPERA);
 
+    // Keys that a user created, directly or not, outlive the user unless `with_created` revokes them too.
     let child = create(&kim, None);
     let grandchild = text(&create(&text(&child["key"]), None)["key"]);
     assert!(child["created_by"] == "kim" && child["created_at"].is_string());
@@ -102,7 +106,7 @@ fn retried_request_adds_one_partner() {
     for _ in 0..2 {
         assert_eq!(add("Kiosk").json()["partner_id"], 2);
     }
-    assert_eq!(add("Foyer").problem(), "KEY_REUSED");
+    assert_eq!(add("Foyer").problem_reason(), "KEY_REUSED");
 }
 
 #[test]

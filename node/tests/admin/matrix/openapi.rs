@@ -47,6 +47,7 @@ fn validate(schema: &Value, value: &Value) -> Result<(), String> {
     if let Some(path) = schema["$ref"].as_str() {
         return validate(DOCUMENT.pointer(&path[1..]).unwrap(), value);
     }
+    // One matching alternative is enough. If none matches, report the first one's error.
     let choices = [as_slice(&schema["anyOf"]), as_slice(&schema["oneOf"])].concat();
     if let Some(outcome) = choices
         .iter()

@@ -72,9 +72,9 @@ fn lists_searches_and_recommendations_hide_other_organisers() {
         format!("/v1/live?topics=seats:{foreign}"),
         format!("/v1/events/{own}/reports/pace?compare={foreign}"),
     ] {
-        assert_eq!(get(&path).problem(), "UNKNOWN_EVENT", "{path}");
+        assert_eq!(get(&path).problem_reason(), "UNKNOWN_EVENT", "{path}");
     }
-    assert_eq!(get("/v1/live?topics=nodes").problem(), "FORBIDDEN");
+    assert_eq!(get("/v1/live?topics=nodes").problem_reason(), "FORBIDDEN");
     let found: Result<pb::SearchEventsResponse, _> =
         node.rpc(Some(&format!("Bearer {clerk}")), "search_events", ());
     let events = found.unwrap().events;
@@ -87,7 +87,7 @@ fn lists_searches_and_recommendations_hide_other_organisers() {
     );
     assert_eq!(page["next_page"], Value::Null);
     assert_eq!(
-        get(&format!("/v1/orders?event={foreign}")).problem(),
+        get(&format!("/v1/orders?event={foreign}")).problem_reason(),
         "UNKNOWN_EVENT"
     );
 
@@ -123,5 +123,5 @@ fn organiser_cannot_create_longer_lived_keys_or_revoke_an_auditor() {
     assert_eq!(create(Some("2085-01-01T00:00:00Z")), 400);
     assert_eq!(create(Some("2098-01-01T00:00:00Z")), 201);
     let revoked = node.call_as(&key, "DELETE", &format!("/v1/keys/{auditor}"), "");
-    assert_eq!(revoked.problem(), "FORBIDDEN");
+    assert_eq!(revoked.problem_reason(), "FORBIDDEN");
 }

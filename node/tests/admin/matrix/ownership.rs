@@ -18,11 +18,13 @@ fn organiser_cannot_raise_the_cost_of_a_funded_rule() {
     let list = format!(
         "{PRICES}zone = '+00:00'\nrule = {{ id = 'monday', kind = 'percent', off = 10, slot.weekdays = [1] }}"
     );
+    // The platform pays for the Monday discount. Only an operator (`node.put`) may decide that.
     let policy = "platform_pays = 'monday'";
     assert_eq!(status("PUT", "/prices", &list), 200);
     assert_eq!(status("PUT", "/policy", policy), 403);
     node.put(&format!("{event}/policy"), policy);
 
+    // The organiser may lower a price, but not raise the discount or a price, or move the event to a Monday.
     assert_eq!(status("PUT", "/prices", &list.replace("10", "90")), 403);
     assert_eq!(status("PUT", "/prices", &list.replace("30", "300")), 403);
     assert_eq!(status("PUT", "/prices", &list.replace("30", "28")), 200);
@@ -34,6 +36,7 @@ fn organiser_cannot_raise_the_cost_of_a_funded_rule() {
     assert_eq!(status("PATCH", "", &tuesday), 200);
     assert_eq!(status("PATCH", "", &monday), 403);
 
+    // The organiser may remove the discount, but only an operator may add it back.
     assert_eq!(status("PUT", "/prices", PRICES), 200);
     assert_eq!(
         status("PUT", "/policy", &format!("{policy}\nhandover = 'none'")),
@@ -84,10 +87,13 @@ fn box_office_handles_only_the_orders_in_its_scope() {
     let event = format!("/v1/events/{id}");
     let sellers = "sellers = [{ partner = 1, kind = 'point of sale' }, { partner = 2, kind = 'point of sale' }]";
     node.put(&format!("{event}/policy"), sellers);
+    // A lease assigns seats to a box office for offline sale. Only its own partner may see it, whatever the scope.
     let lease = r#"{"partner_id": 1, "until": "2099-01-01", "seats": ["0:1-2"]}"#;
     let lease = node.post(&format!("{event}/leases"), lease);
     let lease = lease["lease_id"].as_str().unwrap();
 
+    // All orders belong to partner 1. Unless its key sets `all_orders`, a partner that the policy lists as a seller (1
+    // and 2) sees only its own orders, and any other (3) sees all.
     for (partner, all_orders, in_scope) in [
         (1, None, true),
         (2, None, false),
@@ -149,6 +155,7 @@ fn box_office_handles_only_the_orders_in_its_scope() {
         }
         let get = |tail| node.call_as(&key, "GET", &format!("{event}/{tail}"), "");
         assert_eq!(get("leases").text().contains(lease), partner == 1);
+        // These routes cover the whole event, so they need access to all orders. Partner 1 has access only to its own.
         for tail in ["unusual", "emails", "gate/kit", "gate/updates"] {
             assert_eq!(
                 get(tail).status == 200,

@@ -67,17 +67,20 @@ impl Row for Route {
 
     fn refusal(&self, credential: &Credential) -> Option<&'static str> {
         let names_event = self.path.contains("{event_id}");
+        // Every sample's resources belong to `OPERA`.
         let is_foreign = credential.organiser == Some(CIRCUS);
+        // A route that is not scoped to an event or an organiser is closed to keys that are bound to one organiser.
         let is_for_cluster = !names_event && !self.policy.knows_organisers;
         if credential.role.is_none() {
             return Some("401 UNAUTHENTICATED");
         } else if is_foreign && names_event {
             return Some("404 UNKNOWN_EVENT");
-        } else if !credential.may(self.policy.right.name())
+        } else if !credential.has_permission(self.policy.right.name())
             || (is_for_cluster && credential.organiser.is_some())
         {
             return Some("403 FORBIDDEN");
         }
+        // The role has the permission, but another organiser still may not find or change `OPERA`'s resources.
         match (self.method, self.path) {
             _ if !is_foreign => None,
             ("POST", "/v1/events" | "/v1/keys") => Some("403 FORBIDDEN"),
@@ -103,11 +106,11 @@ impl Row for Route {
     }
 
     fn sample<'a>(&self, node: &'a TestNode) -> Sample<'a> {
-        let (method, path, row) = (self.method, self.filled_path(node), self.requested);
+        let (method, path, pattern) = (self.method, self.filled_path(node), self.requested);
         let body = self.body(node, &path);
         Box::new(move |credential| {
             let mut request = ApiCall::anonymous(method, &path).body(&body);
-            if (method, row) == ("POST", "/v1/uploads") {
+            if (method, pattern) == ("POST", "/v1/uploads") {
                 request = request.bytes(&crate::admin::profile::picture());
             }
             if let Some(auth) = &credential.header {
@@ -135,7 +138,7 @@ impl Row for Route {
                     .map(|text| text.to_str().unwrap().to_owned());
                 let status = response.status().as_u16();
                 let body = || response.body_mut().read_json().unwrap();
-                assert_documented(method, row, status, content_type.as_deref(), body);
+                assert_documented(method, pattern, status, content_type.as_deref(), body);
                 return DONE.into();
             }
             let text = response.body_mut().read_to_string().unwrap();
@@ -148,7 +151,7 @@ impl Row for Route {
 }
 
 /// Sells a ticket to an email address, and returns the email's sequence number.
-fn email(node: &TestNode, event: u64) -> String {
+fn send_order_email(node: &TestNode, event: u64) -> String {
     let path = format!("/v1/events/{event}");
     let hold = node.post(&format!("{path}/counter/holds"), CART);
     let order = json!({ "hold_id": hold["hold_id"], "payment_reference": "cash", "email": "ada@buyer.example" });
@@ -182,6 +185,7 @@ fn empty_recording(node: &TestNode, path: &str) -> String {
 }
 
 impl Route {
+    /// Returns the path pattern without the prefix that all routes of an event share.
     fn tail(&self) -> &'static str {
         self.path
             .strip_prefix("/v1/events/{event_id}")
@@ -190,7 +194,7 @@ impl Route {
 
     /// Creates the resources that the path's parameters refer to, and returns the path with their IDs.
     fn filled_path(&self, node: &TestNode) -> String {
-        let event = std::cell::LazyCell::new(|| self.event(node));
+        let event = std::cell::LazyCell::new(|| self.prepare_event(node));
         let parts = self.requested.split('/').map(|part| match part {
             "{event_id}" => event.to_string(),
             "{destination}" => "mail".into(),
@@ -263,7 +267,7 @@ impl Route {
             }
             "{node_id}" if self.path.ends_with("/standby") => "2".into(),
             "{node_id}" | "{group_id}" | "{place}" => "1".into(),
-            "{sequence}" => email(node, *event),
+            "{sequence}" => send_order_email(node, *event),
             "{index}" => "0".into(),
             "{report}" => "sections".into(),
             "{account}" => {
@@ -292,9 +296,10 @@ impl Route {
     }
 
     /// Creates an event in the state that the request needs.
-    fn event(&self, node: &TestNode) -> u64 {
+    fn prepare_event(&self, node: &TestNode) -> u64 {
         let event = node.add_event(OPERA);
         let post = |verb, body| drop(node.post(&format!("/v1/events/{event}/{verb}"), body));
+        // First leave the event as it is, give it a waiting room with one visitor, or put it on sale.
         match (self.method, self.tail()) {
             (_, "" | "/open") | ("POST", "/queue") => {}
             (_, "/queue" | "/queue/times" | "/queue/options" | "/queue/removals") => {
@@ -306,6 +311,7 @@ impl Route {
             }
             _ => node.put_on_sale(event),
         }
+        // Then add what particular routes need.
         match self.tail() {
             tail if ["/leases", "/{destination}/", "/receipts"]
                 .iter()
@@ -341,17 +347,18 @@ impl Route {
         event
     }
 
+    /// Returns a request body that the route accepts. `path` is the result of `filled_path`.
     fn body(&self, node: &TestNode, path: &str) -> String {
         let body = match (self.method, self.tail()) {
             ("GET" | "DELETE", _) => return String::new(),
             (_, "/v1/events" | "/v1/plans/convert") => return HALL.into(),
-            (_, "/v1/tills") => crate::admin::till::opening(),
+            (_, "/v1/tills") => crate::admin::till::open_request(),
             (_, "/v1/tills/{till_id}/movements") => json!({ "amount": 1, "note": "Change" }),
             (_, "/v1/tills/{till_id}/close") => json!({ "counted": 1 }),
             (_, "/orders/{order_id}/payout") => {
                 json!({ "amount": node.get(path)["amount"], "method": "cash" })
             }
-            (_, "/v1/halls/{hall_id}") => crate::admin::halls::empty(1),
+            (_, "/v1/halls/{hall_id}") => crate::admin::halls::empty_plan_request(1),
             (_, "/block" | "/unblock") => return SEAT.into(),
             (_, "/queue/options") => return r#"{"message": {"en": "Welcome"}}"#.into(),
             ("POST", "/queue") | (_, "/queue/times") => return ROOM.into(),

@@ -45,7 +45,7 @@ impl Row for Rpc {
 
     fn refusal(&self, credential: &Credential) -> Option<&'static str> {
         match (self.policy.scope, credential.organiser) {
-            _ if !credential.may(self.policy.right.name()) => Some("Unauthenticated"),
+            _ if !credential.has_permission(self.policy.right.name()) => Some("Unauthenticated"),
             (Scope::Cluster, Some(_)) => Some("PermissionDenied FORBIDDEN"),
             (Scope::Event, Some(CIRCUS)) => Some("NotFound UNKNOWN_EVENT"),
             _ => None,
@@ -58,6 +58,7 @@ impl Row for Rpc {
 
     #[allow(clippy::needless_update)] // the macro cannot know which messages have further fields
     fn sample<'a>(&self, node: &'a TestNode) -> Sample<'a> {
+        // Each sample gets a new event, in the state that its service needs.
         let (label, event_id) = (self.method.label, node.add_event(OPERA));
         if self.method.path.contains("AdmissionService") && label != "join_waitlist" {
             node.fill_lobby(event_id, ROOM);
@@ -79,6 +80,7 @@ impl Row for Rpc {
             order_id: id(),
             ..Default::default()
         };
+        // Builds a sample from a request for this event, with defaults for the fields that are not given.
         macro_rules! for_event {
             ($message:ident $(, $field:ident: $value:expr)*) => {
                 rpc_sample(node, label, pb::$message { event_id, $($field: $value,)* ..Default::default() })
@@ -275,16 +277,17 @@ impl Row for Rpc {
                 };
                 rpc_sample(node, label, request)
             }
-            _ if self.method.path.contains("SeasonService") => season(node, label, event_id),
+            _ if self.method.path.contains("SeasonService") => season_sample(node, label, event_id),
             other => panic!("{other} needs a sample"),
         }
     }
 }
 
 /// Returns the sample of a season ticket rpc. The season consists of this event and a new one.
-fn season<'a>(node: &'a TestNode, label: &'static str, event_id: u64) -> Sample<'a> {
+fn season_sample<'a>(node: &'a TestNode, label: &'static str, event_id: u64) -> Sample<'a> {
     let other_event_ids = vec![node.add_event(OPERA)];
     node.put_on_sale(other_event_ids[0]);
+    // Follow the purchase through hold and confirmation, and stop at the step that `label` names.
     let hold = best_hold(event_id, 1);
     let (hold_id, order_id, idempotency_key) = (hold.idempotency_key.clone(), id(), id());
     let hold = pb::HoldSeasonRequest {

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use cluster::components::Net;
 use tools::load::connect::{Bearer, Tcp};
 use tools::load::{Answer, Client, Line, venue};
-use tools::local::Local;
+use tools::local::LocalCluster;
 
 use super::{TIMEOUT, until};
 use crate::support::nodes::new_event;
@@ -24,9 +24,9 @@ pub struct Shop {
 }
 
 impl Shop {
-    pub fn open(local: &Local) -> Shop {
+    pub fn open(local: &LocalCluster) -> Shop {
         let api = local.api();
-        let key = Bearer::new(&api.partner("Shop").unwrap().key).unwrap();
+        let key = Bearer::new(&api.create_partner("Shop").unwrap().key).unwrap();
         let plan = venue::plan("Hall", 20, 500);
         let spec = new_event("Night", "Hall", 1800, &plan);
         let event = api.open_event(&spec).unwrap().event_id;
@@ -39,7 +39,7 @@ impl Shop {
             let (client, mut keys) = (Client::unary(&net, &nodes, key).unwrap(), new_keys(1));
             while !stopped.load(Ordering::Relaxed) {
                 keys.tick(tokio::time::Instant::now());
-                let (hold, order) = (keys.make(), keys.make());
+                let (hold, order) = (keys.next_id(), keys.next_id());
                 let place = hold_call(hold, 0, vec![Line::best(1)]);
                 // A node may not know of the key or the event yet, and a takeover may lose a hold.
                 if let Ok(Answer::Done { .. }) = client.call(event, hold, place, TIMEOUT).await {
@@ -81,11 +81,16 @@ impl Shop {
     }
 
     /// Stops buying. Returns the number of acknowledged orders, and the number of tickets that the cluster has sold.
-    pub fn close(self, local: &Local) -> (u64, u64) {
+    pub fn close(self, local: &LocalCluster) -> (u64, u64) {
         self.stop.store(true, Ordering::Relaxed);
         self.buyer.join().unwrap();
         let acked = self.orders.lock().unwrap().len() as u64;
-        let sold = local.api().event_proved(self.event).unwrap().seats.sold;
+        let sold = local
+            .api()
+            .event_linearizable(self.event)
+            .unwrap()
+            .seats
+            .sold;
         (acked, sold)
     }
 }

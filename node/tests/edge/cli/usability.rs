@@ -1,4 +1,5 @@
-//! `onsale ctl` accepts event names for IDs, prints readable lists, and reports commands that changed nothing.
+//! `onsale ctl` accepts event names for IDs, prints readable lists, and reports commands that changed nothing. The test
+//! node starts with one event, which the commands call `edge`.
 
 use std::net::TcpListener;
 use std::process::Command;
@@ -55,7 +56,7 @@ fn create(node: &Node, name: &str, day: u8) -> u64 {
 }
 
 /// Returns the options that connect with a new key.
-fn access(node: &Node, role: &str) -> String {
+fn connection_flags(node: &Node, role: &str) -> String {
     let key = node.ctl(&args(&format!("keys add --role {role}"))).unwrap();
     let key = key["key"].as_str().unwrap();
     format!("--key={key} --url=http://{}", node.http_address())
@@ -102,12 +103,12 @@ fn unique_name_stands_for_an_event_id() {
         .unwrap();
     assert_eq!(settled["events"].as_array().unwrap().len(), 2);
 
-    let operator = access(&node, "operator");
+    let operator = connection_flags(&node, "operator");
     let verify = |event: &str| onsale(&args(&format!("verify-queue --event {event} {operator}")));
     assert_eq!(verify("edge"), verify(&node.event.to_string()));
 
     // A name only has to be unique among the events that the key can see.
-    let scanner = access(&node, "scanner --organiser o3");
+    let scanner = connection_flags(&node, "scanner --organiser o3");
     let output = onsale(&args(&format!("ctl events show hamlet {scanner}")));
     assert!(
         String::from_utf8_lossy(&output.stdout).contains(&hamlets[1]),
@@ -132,7 +133,7 @@ fn gate_restarts_offline_by_event_name() {
             .unwrap()
     };
     ctl(&node, "events change edge --organiser o1");
-    let online = gate("edge", &access(&node, "scanner --organiser o1"));
+    let online = gate("edge", &connection_flags(&node, "scanner --organiser o1"));
     assert!(online.status.success(), "{online:?}");
     let state = format!("gate-{}-north", node.event);
     assert!(directory.path().join(state).is_dir());
@@ -173,11 +174,11 @@ async fn lists_show_dates_states_and_totals() {
 
     let client = Client::unary(&node.net(), &node.partner_addresses(), node.bearer());
     let (client, mut keys) = (client.unwrap(), node.keys(11));
-    let (hold, order) = (keys.make(), keys.make());
+    let (hold, order) = (keys.next_id(), keys.next_id());
     let place = hold_call(hold, 0, vec![Line::best(2)]);
     let confirm = confirm_call(hold, order, "paid".into());
     for call in [place, confirm] {
-        let response = client.call(event, keys.make(), call, TIMEOUT).await;
+        let response = client.call(event, keys.next_id(), call, TIMEOUT).await;
         assert!(matches!(response, Ok(Answer::Done { .. })), "{response:?}");
     }
     ctl_until(&node, "orders list --event a", " EUR A, 2077-06-01 19:30");
@@ -196,6 +197,7 @@ fn commands_without_effect_say_so_and_succeed() {
     ] {
         ctl(&node, line);
     }
+    // Each of these commands changes something the first time, and nothing the second.
     for line in [
         "shed --off",
         "events note a Hello",
@@ -221,6 +223,7 @@ fn commands_without_effect_say_so_and_succeed() {
             "{line}: {second}"
         );
     }
+    // These change nothing even the first time. With `--json`, the notice goes to stderr.
     for line in [
         "upgrade finish",
         "nodes promote 1",

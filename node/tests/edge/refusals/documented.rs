@@ -31,7 +31,7 @@ fn code(status: &Status) -> String {
 fn rejections_are_documented_with_statuses_and_retries() {
     let page = read(PAGE);
     for number in Rejection::NUMBERS {
-        // Some retries depend on the phase, or on how many seats are held.
+        // The retry advice can depend on a rejection's first detail, `a`: the phase, or how many seats are held.
         let cases = [0, 1, 2, 3, 1 << 32].map(|a| Packed {
             reason: *number,
             a,

@@ -7,9 +7,9 @@ use proto::channel::v1::payments_service_client::PaymentsServiceClient;
 use proto::channel::v1::{Payment, PaymentState, StartPaymentRequest};
 use serde_json::{Value, json};
 use tools::load::connect::Bearer;
-use tools::load::keys::Keys;
+use tools::load::keys::IdGenerator;
 use tools::load::{Answer, Client, Line, Payments};
-use tools::local::Local;
+use tools::local::LocalCluster;
 
 use crate::providers::browser;
 use crate::providers::mock_apis::PUBLIC_URL;
@@ -21,11 +21,11 @@ const PRICES: &str =
     "currency = 'CNY'\n[[type]]\nid = 'adult'\n[prices]\nFront = 25\nMiddle = 25\nBack = 25\n";
 
 pub struct Site {
-    pub local: Local,
+    pub local: LocalCluster,
     pub operator: String,
     partner: String,
     sandbox: TestEnv,
-    keys: std::cell::RefCell<Keys>,
+    keys: std::cell::RefCell<IdGenerator>,
 }
 
 pub struct Organiser {
@@ -41,7 +41,7 @@ impl Site {
         let local = crate::support::nodes::start(nodes, base);
         let site = Site {
             operator: local.operator_key().into(),
-            partner: local.api().partner("A shop").unwrap().key,
+            partner: local.api().create_partner("A shop").unwrap().key,
             keys: new_keys(7).into(),
             local,
             sandbox,
@@ -84,6 +84,7 @@ impl Site {
         } else {
             body.to_string()
         };
+        // A `Reply` with status 0 serves only to build the request's headers and body.
         let request =
             Reply::text(0, body).header("authorization", format!("Bearer {key}").as_str());
         let reply = self.visit(method, path, &request.message);
@@ -119,7 +120,11 @@ impl Site {
     pub fn start_payment(&self, event_id: u64, provider: &str) -> Result<Payment, tonic::Status> {
         let mut keys = self.keys.borrow_mut();
         keys.tick(tokio::time::Instant::now());
-        let (hold, key, nodes) = (keys.make(), keys.make(), self.local.partner_addresses());
+        let (hold, key, nodes) = (
+            keys.next_id(),
+            keys.next_id(),
+            self.local.partner_addresses(),
+        );
         self.sandbox.runtime.block_on(async {
             let place = hold_call(hold, 0, vec![Line::best(1)]);
             let client = Client::unary(
@@ -154,7 +159,8 @@ impl Site {
         let nodes = self.local.partner_addresses();
         self.sandbox.runtime.block_on(async {
             let payments = Payments::new(&self.local.net().unwrap(), &nodes, &bearer).unwrap();
-            let payment = payments.stands(event, &order).await.unwrap();
+            // `status` reads the payment's current state.
+            let payment = payments.status(event, &order).await.unwrap();
             payment.unwrap().state()
         })
     }

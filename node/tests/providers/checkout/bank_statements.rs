@@ -8,6 +8,7 @@ fn statement_pays_each_order_once_and_then_reconciles() {
     let (env, event) = (&node.envs["sandbox"], node.event);
     let policy = "[bank_transfer]\naccount_holder = \"Hall\"\niban = \"GB82WEST12345698765432\"\npay_within = \"7 days\"\n";
     node.local.api().set_policy(event, policy).unwrap();
+    // Four orders of 25.00 await a transfer. They are paid exactly, in two halves, in excess, and by a manual entry.
     let payments = [(); 4].map(|()| env.runtime.block_on(node.start_payment("bank_transfer")));
     let [exact, halves, excess, by_hand] = payments
         .each_ref()
@@ -37,6 +38,7 @@ fn statement_pays_each_order_once_and_then_reconciles() {
             json!(["paid", 2500, 0])
         );
     }
+    // The second statement repeats the first, and its last row pays an order twice.
     let both = format!(
         "{first}2026-09-04,12.5,{halves}\n2026-09-05,30,{excess}\n2026-09-05,25,{by_hand}\n2026-09-05,25,{exact}\n"
     );

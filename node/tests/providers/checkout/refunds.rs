@@ -103,8 +103,9 @@ fn second_lost_dispute_is_reported_beside_the_first() {
     env.server.store().quirk = "disputed twice";
     let status = env
         .runtime
-        .block_on(env.provider().real().unwrap().ask(terms))
+        .block_on(env.provider().live_account().unwrap().poll_status(terms))
+        // The mock reports lost disputes of 5.00 and 10.00. Both reduce what is left of the charge.
         .unwrap();
     assert_eq!(status.charges[0].dispute.unwrap().amount, 500);
-    assert_eq!(status.charges[0].left(), 3_500);
+    assert_eq!(status.charges[0].remaining_amount(), 3_500);
 }

@@ -1,4 +1,6 @@
 //! A mock of Alipay's gateway: the payment page, queries, closing, refunds and the daily statement ("bill").
+//!
+//! A *trade* is a payment, and code 10000 means success. Tests set `store.quirk` to select a special behaviour.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -100,6 +102,7 @@ fn page(store: &mut Store, fields: &BTreeMap<String, String>, content: &Value) -
             state: State::Waiting,
         })
     });
+    // The buyer opens the page, which creates the trade, but does not pay.
     if store.quirk == "logs in only" {
         return Reply::text(200, "");
     }
@@ -197,6 +200,8 @@ fn webhook(store: &Store, i: usize, extra: &[(&str, String)]) -> Message {
         .message
 }
 
+/// Builds the zipped statement: charges (交易), refunds (退款), and a total for each. The columns are Alipay's ID, the
+/// order number, the kind, the time, the amount, the amount received and the fee.
 fn bill(store: &Store) -> Vec<u8> {
     let row = |i: usize, kind: &str, amount: i64| {
         let (id, number, time, sum) = (

@@ -1,4 +1,7 @@
 //! A mock of PayPal's API: tokens, orders, captures, refunds, disputes and transaction search.
+//!
+//! A *trade* is a stored payment, and each ID ends in its index in the store. Tests set `store.quirk` to select a
+//! special behaviour, and `store.refusal` to make captures and refunds fail.
 
 use std::path::Path;
 
@@ -162,7 +165,7 @@ fn create(store: &mut Store, key: &str, body: &Value) -> Reply {
     Reply::json(200, order(store, i))
 }
 
-/// Lists transactions, one per page.
+/// Lists transactions, one per page. Event code T0006 is a payment, and T1107 a refund.
 fn transactions(store: &Store, page: usize) -> Reply {
     let row = |code, id: String, trade: usize, note: String, amount| {
         json!({ "transaction_info": {
@@ -252,6 +255,7 @@ pub fn refund(store: &Store, i: usize) -> Value {
     })
 }
 
+/// Builds a signed webhook.
 pub fn event(store: &Store, kind: &str, resource_type: &str, resource: Value) -> Message {
     let body = json!({ "event_type": kind, "resource_type": resource_type, "resource": resource });
     let (time, mut crc) = (jiff::Timestamp::now().to_string(), flate2::Crc::new());

@@ -20,7 +20,7 @@ pub struct Sandbox(String);
 
 impl Sandbox {
     pub fn start(api: &str) -> Sandbox {
-        let [port, ..] = ports::free(|_| false).unwrap();
+        let [port, ..] = ports::reserve(|_| false).unwrap();
         let listen = format!("127.0.0.1:{port}");
         let args = tools::sandbox::Args {
             listen: listen.clone(),
@@ -55,6 +55,7 @@ impl MockApi for Sandbox {
         message
             .headers
             .retain(|(name, _)| !["host", "content-length"].contains(&name.as_str()));
+        // The sandbox posts its webhooks here. They are queued for the test to deliver.
         if request.path() == "/news" {
             if store.uses_wrong_key {
                 let id = request.header("webhook-id");
@@ -67,6 +68,7 @@ impl MockApi for Sandbox {
             store.webhooks.push(message);
             return Reply::text(204, "");
         }
+        // To simulate a pending refund, make the sandbox accept it and fail it later (`refund_returns`).
         if request.path() == "/v1/refunds" {
             let probability = f64::from(store.new_refunds == RefundState::Pending);
             let switches = json!({ "refund_returns": probability });

@@ -1,4 +1,7 @@
 //! A mock of Stripe's API: Checkout Sessions, charges, refunds, disputes and balance transactions.
+//!
+//! A *trade* is a stored payment, and each ID ends in its index in the store. Tests set `store.quirk` to select a
+//! special behaviour, and `store.refusal` to make refunds fail.
 
 use std::path::Path;
 
@@ -111,6 +114,7 @@ impl MockApi for Stripe {
             }
             ["GET", "v1", "disputes"] => {
                 let trade = &store.trades[index(&fields["charge"])];
+                // The whole amount is withdrawn. A settlement for less returns the difference.
                 list(vec![json!({
                     "id": "dp_1", "status": store.quirk.strip_prefix("dispute "), "amount": trade.amount,
                     "currency": trade.currency, "balance_transactions": [
@@ -170,6 +174,7 @@ impl MockApi for Stripe {
     }
 }
 
+/// Creates a Checkout Session. Like Stripe, it replays the stored response to an idempotency key, even a failure.
 fn create(store: &mut Store, request: &Request) -> Reply {
     let key = request.header("idempotency-key").to_owned();
     let fields = request.fields();
@@ -221,6 +226,7 @@ fn create(store: &mut Store, request: &Request) -> Reply {
     Reply::json(200, session(store, i))
 }
 
+/// Builds an error that quotes the secret key, so that tests can check that it is redacted.
 fn error(status: u16, kind: &str) -> Reply {
     let body = json!({ "error": { "type": kind, "message": "it quotes sk_mock" } });
     Reply::json(status, body).header("Request-Id", "req_1")
@@ -294,6 +300,7 @@ fn refund(store: &Store, i: usize) -> Value {
     })
 }
 
+/// Builds a signed webhook about an object.
 pub fn event(store: &Store, object: Value) -> Message {
     let account = Some(store.connected).filter(|it| !it.is_empty());
     let body = json!({ "object": "event", "account": account, "data": { "object": object } });

@@ -1,7 +1,9 @@
 //! A mock of UnionPay's gateway, version 5.1.0. A transaction is identified by its order number and its timestamp, so
 //! the same number with another timestamp is a different transaction.
 //!
-//! `txnType` is 00 for a query, 01 for a purchase, 04 for a refund and 76 for a statement. `respCode` 00 means success.
+//! `txnType` is 00 for a query, 01 for a purchase, 04 for a refund and 76 for a statement. `respCode` is 00 for
+//! success, 01 for failure, 05 for pending, 11 for a bad signature, 12 for a duplicate, 33 for an excessive amount, 34
+//! for not found and 40 for unsupported. Currency 156 is CNY. Tests set `store.quirk` to select a special behaviour.
 
 use std::collections::BTreeMap;
 use std::io::Write as _;
@@ -74,6 +76,7 @@ impl MockApi for Unionpay {
             ("/", "76") => fields(&[("respCode", "00"), ("fileContent", &statement(store))]),
             _ => code("40"),
         };
+        // The braces contain `&` and `=`, which the client must not treat as separators.
         body.insert(
             "reserved".into(),
             "{discountAmt=0&mchtDiscountAmt=0}".into(),
@@ -139,6 +142,7 @@ fn hash_fields(fields: &Fields) -> String {
     hex::encode(digest(&SHA256, join_fields(fields).as_bytes()))
 }
 
+/// Signs a message and attaches the certificate, which a quirk can make untrustworthy. `year` is its two-digit expiry.
 pub fn sign(store: &Store, mut body: Fields) -> Fields {
     let (key, subject, year, issuer) = match store.quirk {
         _ if store.uses_wrong_key => (&MERCHANT, SUBJECT, 49, &MERCHANT),

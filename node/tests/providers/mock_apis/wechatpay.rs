@@ -1,5 +1,8 @@
 //! A mock of WeChat Pay's API, version 3: Native (QR code) and H5 (mobile web) payments, refunds and the daily
 //! statement ("trade bill").
+//!
+//! A *trade* is a stored payment, and each ID ends in its index in the store. Tests set `store.quirk` to select a
+//! special behaviour.
 
 use std::path::Path;
 
@@ -61,6 +64,7 @@ impl MockApi for Wechatpay {
             ["POST", "v3", "pay", "transactions", product] => {
                 create(store, product == "h5", &request.json())
             }
+            // GET queries a payment, and POST closes it.
             [
                 method,
                 "v3",
@@ -181,6 +185,7 @@ fn create(store: &mut Store, is_h5: bool, body: &Value) -> Reply {
     match store.trades[i].state {
         State::Paid => error(400, "ORDERPAID"),
         State::Closed => error(400, "ORDER_CLOSED"),
+        // A payment cannot switch between H5 and Native.
         _ if store.trades[i].request.contains("h5_info") != is_h5 => error(400, "INVALID_REQUEST"),
         _ if is_h5 => Reply::json(
             200,
@@ -255,6 +260,7 @@ fn webhook(store: &Store, kind: &str, body: Value) -> Message {
     sign(store, Reply::json(0, event)).message
 }
 
+/// Builds the CSV statement. As in the real one, each value begins with a backtick, and a summary follows the rows.
 fn bill(store: &Store) -> String {
     let row = |i: usize, state, charged, refund: &str, refunded| {
         let (time, id, number) = (

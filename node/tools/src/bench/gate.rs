@@ -10,8 +10,8 @@ use tickets::kit::{Kit, Passage, Passed};
 use tickets::{Scanner, Verdict};
 
 use super::Args;
-use crate::load::{Counter, venue};
-use crate::local::Local;
+use crate::load::{TicketClient, venue};
+use crate::local::LocalCluster;
 use crate::local::api::{self, Api, NewEvent};
 
 const ORDER_SIZE: u32 = 10;
@@ -51,9 +51,9 @@ impl GateReport {
 pub async fn run(args: &Args) -> anyhow::Result<GateReport> {
     let mut settings = args.settings()?;
     settings.data.clone_from(&args.data);
-    let local = Local::started(settings).await?;
+    let local = LocalCluster::start_async(settings).await?;
     let (api, tickets) = (local.api(), args.tickets);
-    let setup = api::unblock(move || {
+    let setup = api::run_blocking(move || {
         let plan = venue::plan("Stadium", tickets.div_ceil(5_000), 5_000);
         let event = NewEvent {
             name: "Gates",
@@ -63,11 +63,16 @@ pub async fn run(args: &Args) -> anyhow::Result<GateReport> {
             plan: &plan,
             dedupe: false,
         };
-        Ok((api.open_event(&event)?.event_id, api.partner("Shop")?))
+        Ok((
+            api.open_event(&event)?.event_id,
+            api.create_partner("Shop")?,
+        ))
     });
     let (event, partner) = setup.await?;
-    let counter = Counter::new(&local.partner_addresses(), &partner.key, event, args.seed)?;
-    let orders = futures::stream::iter(0..tickets / ORDER_SIZE).map(|_| counter.buy(ORDER_SIZE));
+    let partner_client =
+        TicketClient::new(&local.partner_addresses(), &partner.key, event, args.seed)?;
+    let orders =
+        futures::stream::iter(0..tickets / ORDER_SIZE).map(|_| partner_client.buy(ORDER_SIZE));
     let orders: Vec<_> = orders.buffer_unordered(16).try_collect().await?;
     let codes: Vec<String> = orders
         .into_iter()
@@ -82,7 +87,7 @@ pub async fn run(args: &Args) -> anyhow::Result<GateReport> {
     let gates: Vec<Api> = nodes
         .map(|node| Api::new(vec![node.http_address.clone()], local.operator_key()))
         .collect();
-    let report = api::unblock(move || {
+    let report = api::run_blocking(move || {
         let (first, second) = codes.split_at(codes.len() / 2);
         let mut report = GateReport {
             workload: super::Workload::Gate.name(),
@@ -158,13 +163,15 @@ fn scan_offline(
     let mut scanner = Scanner::new(bundle).context("the offline bundle is corrupt")?;
     let start = Instant::now();
     for (scan_id, code) in (0..).zip(codes) {
+        // A `Passage` is one scan at a gate. `decide` decides whether the ticket may enter, and `record_scan` records that it
+        // did.
         let passage = Passage {
             scan_id,
             at_ms,
             gate: "south".into(),
             exit: false,
         };
-        let verdict = scanner.judge(&scanner.read(code, at_ms)?, &passage);
+        let verdict = scanner.decide(&scanner.read(code, at_ms)?, &passage);
         ensure!(
             verdict.passes,
             "a valid ticket was rejected: {}",
@@ -174,7 +181,7 @@ fn scan_offline(
             ticket: verdict.ticket,
             passage,
         };
-        scanner.note(&scan);
+        scanner.record_scan(&scan);
         scans.push(scan);
     }
     report.offline_check_us = start.elapsed().as_secs_f64() * 1e6 / codes.len() as f64;

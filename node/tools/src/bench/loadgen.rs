@@ -1,4 +1,7 @@
 //! The load generator: opens the connections, warms up, measures, and resets events before they sell out.
+//!
+//! An *operation* is a hold and its confirmation. A *reset* is the `reopen` command, which makes a test event's seats
+//! available again. A [`Stock`] numbers the operations, and limits how many may start before the next reset.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -16,15 +19,16 @@ use super::measure::{Stats, Stopwatch};
 use super::setup::{Connection, Fixture};
 use super::stock::Stock;
 use super::tally::Tally;
-use super::workload::Ask;
+use super::workload::SeatRequest;
 use super::{Args, Mode, Workload, stream, unary};
-use crate::local::Local;
+use crate::local::LocalCluster;
 use crate::local::api::{self, Api};
 
 /// State that all connections of a measurement share.
 pub struct Shared {
     pub workload: Workload,
-    pub pack: usize,
+    /// The maximum number of calls in one stream message.
+    pub calls_per_message: usize,
     pub tally: Tally,
     pub in_flight: InFlight,
     /// The order in which the `uniform` workload takes seats.
@@ -33,6 +37,7 @@ pub struct Shared {
 
 /// The operations in flight on all connections. Each occupies one slot.
 pub struct InFlight {
+    /// The number of the operation in each slot, or `EMPTY_SLOT`.
     numbers: Vec<Cell<u64>>,
     busy: Cell<usize>,
     idle: Notify,
@@ -82,7 +87,7 @@ pub struct Generator {
 pub struct Operation {
     pub number: u64,
     pub event: u64,
-    pub seats: Ask,
+    pub seats: SeatRequest,
 }
 
 impl Generator {
@@ -98,27 +103,27 @@ impl Generator {
 }
 
 /// Runs one measurement.
-pub async fn run(local: &Local, args: &Args, fixture: &Fixture) -> anyhow::Result<Stats> {
+pub async fn run(local: &LocalCluster, args: &Args, fixture: &Fixture) -> anyhow::Result<Stats> {
     LocalSet::new()
         .run_until(measure(local, args, fixture))
         .await
 }
 
-async fn measure(local: &Local, args: &Args, fixture: &Fixture) -> anyhow::Result<Stats> {
+async fn measure(local: &LocalCluster, args: &Args, fixture: &Fixture) -> anyhow::Result<Stats> {
     let mut rng = StdRng::seed_from_u64(args.seed);
     let mut shuffled = args.workload.places();
     shuffled.shuffle(&mut rng);
     let slots = fixture.connections.iter().map(|it| it.calls).sum();
     let shared = Rc::new(Shared {
         workload: args.workload,
-        pack: args.pack as usize,
+        calls_per_message: args.pack as usize,
         tally: Tally::new()?,
         in_flight: InFlight::new(slots),
         shuffled,
     });
     if args.workload != Workload::Soldout {
         // Remove the orders of the previous run.
-        reopen_all(&fixture.api, &fixture.events).await?;
+        reset_all(&fixture.api, &fixture.events).await?;
     }
 
     let mut tasks = JoinSet::new();
@@ -127,6 +132,7 @@ async fn measure(local: &Local, args: &Args, fixture: &Fixture) -> anyhow::Resul
         let stats = match args.workload {
             Workload::Many => run_in_rounds(local, args, fixture, &shared, &stocks).await,
             Workload::Soldout => {
+                // Start measuring only when the event has sold out.
                 while shared.tally.refusals_ever() < u64::from(args.concurrency()) {
                     tokio::time::sleep(Duration::from_millis(10)).await;
                 }
@@ -140,10 +146,10 @@ async fn measure(local: &Local, args: &Args, fixture: &Fixture) -> anyhow::Resul
             | Workload::Shop
             | Workload::Group4
             | Workload::Queue => {
-                let reopening = reopen_when_low(fixture, &shared, &stocks);
+                let resetting = reset_when_low(fixture, &shared, &stocks);
                 tokio::select! {
                     stats = run_steadily(local, args, &shared) => stats,
-                    result = reopening => result,
+                    result = resetting => result,
                 }
             }
         }?;
@@ -167,6 +173,7 @@ async fn connect(
     shared: &Rc<Shared>,
     tasks: &mut JoinSet<anyhow::Result<()>>,
 ) -> anyhow::Result<Vec<Rc<Stock>>> {
+    // Connections that sell the same events share one stock.
     let mut stocks: Vec<(Vec<usize>, Rc<Stock>)> = Vec::new();
     let mut slot = 0;
     for (index, connection) in fixture.connections.iter().enumerate() {
@@ -190,7 +197,7 @@ async fn connect(
         };
         // Each connection and run needs different IDs.
         let seed = args.seed << 32 ^ fixture.wall.now_ms() << 8 ^ index as u64;
-        let keys = crate::load::keys::Keys::new(seed, &fixture.wall);
+        let keys = crate::load::keys::IdGenerator::new(seed, &fixture.wall);
         let channel = crate::load::connect::connect(&fixture.net, &connection.address)
             .await
             .with_context(|| format!("cannot connect to {}", connection.address))?;
@@ -207,7 +214,10 @@ async fn connect(
             Mode::Unary => tasks.spawn_local(unary::run(task, channel, key, None)),
             Mode::UnaryMinimal => {
                 let io = fixture.net.dial(&connection.address).await?;
-                let client = Rc::new(unary::Minimal::new(&connection.address, key.as_bytes()));
+                let client = Rc::new(unary::MinimalClient::new(
+                    &connection.address,
+                    key.as_bytes(),
+                ));
                 tasks.spawn_local(Rc::clone(&client).run(io));
                 tasks.spawn_local(unary::run(task, channel, key, Some(client)))
             }
@@ -220,7 +230,7 @@ async fn connect(
 pub struct TaskState {
     pub shared: Rc<Shared>,
     pub generator: Generator,
-    pub keys: crate::load::keys::Keys,
+    pub keys: crate::load::keys::IdGenerator,
     /// The connection's slots in `InFlight`.
     pub slots: std::ops::Range<usize>,
 }
@@ -255,7 +265,7 @@ async fn drain(shared: &Shared, stocks: &[Rc<Stock>]) {
     let _ = tokio::time::timeout(Duration::from_secs(10), idle).await;
 }
 
-async fn run_steadily(local: &Local, args: &Args, shared: &Shared) -> anyhow::Result<Stats> {
+async fn run_steadily(local: &LocalCluster, args: &Args, shared: &Shared) -> anyhow::Result<Stats> {
     tokio::time::sleep(args.warmup()).await;
     let mut stats = Stats::default();
     let timer = Stopwatch::start(local, &shared.tally).await?;
@@ -267,7 +277,7 @@ async fn run_steadily(local: &Local, args: &Args, shared: &Shared) -> anyhow::Re
 
 /// Sells out all events repeatedly. The resets between the rounds are not timed.
 async fn run_in_rounds(
-    local: &Local,
+    local: &LocalCluster,
     args: &Args,
     fixture: &Fixture,
     shared: &Shared,
@@ -288,14 +298,14 @@ async fn run_in_rounds(
         if warm {
             timer.stop(local, &shared.tally, &mut stats).await?;
         }
-        reopen_all(&fixture.api, &fixture.events).await?;
+        reset_all(&fixture.api, &fixture.events).await?;
     }
     stats.set_counts(&shared.tally);
     Ok(stats)
 }
 
 /// Resets the workload's only event whenever its stock runs low. Returns only on an error.
-async fn reopen_when_low(
+async fn reset_when_low(
     fixture: &Fixture,
     shared: &Shared,
     stocks: &[Rc<Stock>],
@@ -334,12 +344,12 @@ async fn reopen_when_low(
 }
 
 /// Resets all `events`, several in parallel.
-async fn reopen_all(api: &Api, events: &[u64]) -> anyhow::Result<()> {
+async fn reset_all(api: &Api, events: &[u64]) -> anyhow::Result<()> {
     const THREADS: usize = 4;
     let mut calls = JoinSet::new();
     for part in events.chunks(events.len().div_ceil(THREADS)) {
         let (api, part) = (api.clone(), part.to_vec());
-        calls.spawn(api::unblock(move || {
+        calls.spawn(api::run_blocking(move || {
             part.iter().try_for_each(|event| {
                 api.command(*event, "reopen")
                     .context("cannot reset an event")

@@ -5,7 +5,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::tally::Tally;
-use crate::local::{self, Local, Usage, api, metrics};
+use crate::local::{self, LocalCluster, Usage, api, metrics};
 
 /// Measurements, summed over all timed intervals.
 #[derive(Clone, Debug, Default)]
@@ -13,7 +13,9 @@ pub struct Stats {
     pub elapsed: Duration,
     pub ops: u64,
     pub refused: u64,
+    /// Attempts that were definitely not applied.
     pub failed: u64,
+    /// Attempts whose outcome is unknown.
     pub unknown: u64,
     pub p50_ms: f64,
     pub p99_ms: f64,
@@ -65,7 +67,7 @@ pub struct Stopwatch {
 }
 
 impl Stopwatch {
-    pub async fn start(local: &Local, tally: &Tally) -> anyhow::Result<Stopwatch> {
+    pub async fn start(local: &LocalCluster, tally: &Tally) -> anyhow::Result<Stopwatch> {
         let counters = counters(local).await?;
         tally.set_measuring(true);
         Ok(Stopwatch {
@@ -76,7 +78,12 @@ impl Stopwatch {
         })
     }
 
-    pub async fn stop(self, local: &Local, tally: &Tally, stats: &mut Stats) -> anyhow::Result<()> {
+    pub async fn stop(
+        self,
+        local: &LocalCluster,
+        tally: &Tally,
+        stats: &mut Stats,
+    ) -> anyhow::Result<()> {
         tally.set_measuring(false);
         stats.elapsed += self.start.elapsed();
         stats.client_cpu += local::own_cpu()?.saturating_sub(self.own_cpu);
@@ -98,13 +105,13 @@ impl Stopwatch {
     }
 }
 
-async fn counters(local: &Local) -> anyhow::Result<Counters> {
+async fn counters(local: &LocalCluster) -> anyhow::Result<Counters> {
     let addresses: Vec<String> = local
         .nodes()
         .iter()
         .map(|node| node.http_address.clone())
         .collect();
-    api::unblock(move || {
+    api::run_blocking(move || {
         let mut counters = Counters::default();
         for address in addresses {
             let text = api::metrics(&address)?;

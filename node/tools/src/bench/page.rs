@@ -20,11 +20,11 @@ use tokio::time::{Instant, sleep, timeout};
 use super::{Args, Workload};
 use crate::load::connect::{self, Bearer, MachineClock, Tcp};
 use crate::load::http::Connection;
-use crate::load::keys::Keys;
+use crate::load::keys::IdGenerator;
 use crate::load::{Answer, Call, Client, Line, PaymentStream, venue};
 use crate::local::api::{self, NewEvent};
-use crate::local::provider::{Provider, Running};
-use crate::local::{self, Local};
+use crate::local::provider::{Provider, RunningProvider};
+use crate::local::{self, LocalCluster};
 
 const SECTIONS: u32 = 8;
 const SEATS: u32 = 20_000;
@@ -90,15 +90,16 @@ pub async fn run(args: &Args) -> anyhow::Result<PageReport> {
         "starting {} nodes and a payment provider, workload page",
         args.nodes
     );
-    let local = Local::started(settings).await?;
+    let local = LocalCluster::start_async(settings).await?;
     let provider = provider.start(&executable, &local, 0.0)?;
     let shop = Arc::new(open(&local, &provider).await?);
     let wall: Arc<dyn WallClock> = Arc::new(MachineClock);
     let mut buyers = JoinSet::new();
     for buyer in 0..u64::from(args.concurrency()) {
-        let keys = Keys::new(args.seed.wrapping_mul(65_537).wrapping_add(buyer), &wall);
+        let keys = IdGenerator::new(args.seed.wrapping_mul(65_537).wrapping_add(buyer), &wall);
         buyers.spawn(buy(Arc::clone(&shop), keys));
     }
+    // Warm up, then measure. `usage` returns the CPU times of the nodes, the provider and this process, in that order.
     sleep(args.warmup()).await;
     shop.latency_us
         .lock()
@@ -121,6 +122,7 @@ pub async fn run(args: &Args) -> anyhow::Result<PageReport> {
     }
     let orders = shop.paid.load(Ordering::Relaxed) - paid;
     let (after, seconds) = (usage()?, start.elapsed().as_secs_f64());
+    // With --cancel-at, keep selling up to that many orders. Stop if a buyer fails.
     while shop.paid.load(Ordering::Relaxed) < args.cancel_at.unwrap_or(0) {
         buyers.try_join_next().transpose()?.transpose()?;
         sleep(Duration::from_millis(20)).await;
@@ -155,9 +157,13 @@ pub async fn run(args: &Args) -> anyhow::Result<PageReport> {
 }
 
 /// Cancels the event, and waits until the provider has refunded every order.
-async fn cancel(local: &Local, provider: &Running, event: u64) -> anyhow::Result<()> {
+async fn cancel(
+    local: &LocalCluster,
+    provider: &RunningProvider,
+    event: u64,
+) -> anyhow::Result<()> {
     let (api, start) = (local.api(), Instant::now());
-    let orders = api::unblock(move || {
+    let orders = api::run_blocking(move || {
         let mut status: serde_json::Value =
             api.post(event, "cancel", &serde_json::json!({ "name": "Page" }))?;
         while status["orders_to_go"] != 0 || status["refunds_under_way"] != 0 {
@@ -176,14 +182,14 @@ async fn cancel(local: &Local, provider: &Running, event: u64) -> anyhow::Result
     Ok(())
 }
 
-fn cpu(local: &Local) -> Duration {
+fn cpu(local: &LocalCluster) -> Duration {
     local.usage().iter().map(|usage| usage.cpu).sum()
 }
 
-async fn open(local: &Local, provider: &Running) -> anyhow::Result<Shop> {
+async fn open(local: &LocalCluster, provider: &RunningProvider) -> anyhow::Result<Shop> {
     let api = local.api();
-    let (key, event) = api::unblock(move || {
-        let key = api.partner("bench")?.key;
+    let (key, event) = api::run_blocking(move || {
+        let key = api.create_partner("bench")?.key;
         let event = api.create_event(&NewEvent {
             name: "Page",
             venue: "Benchmark",
@@ -211,6 +217,7 @@ async fn open(local: &Local, provider: &Running) -> anyhow::Result<Shop> {
         position: String::new(),
         heartbeats: false,
     };
+    // Wake each buyer when their order appears in the feed.
     let mut feed = sales.watch_orders(request).await?.into_inner();
     let waiters = Arc::clone(&waiting);
     tokio::spawn(async move {
@@ -237,7 +244,7 @@ async fn open(local: &Local, provider: &Running) -> anyhow::Result<Shop> {
 }
 
 /// Buys one ticket at a time until the run ends.
-async fn buy(shop: Arc<Shop>, mut keys: Keys) -> anyhow::Result<()> {
+async fn buy(shop: Arc<Shop>, mut keys: IdGenerator) -> anyhow::Result<()> {
     let mut browser = Connection::open(&shop.provider).await?;
     while !shop.is_over.load(Ordering::Relaxed) {
         let start = Instant::now();
@@ -256,8 +263,12 @@ async fn buy(shop: Arc<Shop>, mut keys: Keys) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn buy_one(shop: &Shop, browser: &mut Connection, keys: &mut Keys) -> anyhow::Result<()> {
-    let (hold, key, order) = (keys.make(), keys.make(), keys.make());
+async fn buy_one(
+    shop: &Shop,
+    browser: &mut Connection,
+    keys: &mut IdGenerator,
+) -> anyhow::Result<()> {
+    let (hold, key, order) = (keys.next_id(), keys.next_id(), keys.next_id());
     let call = Call::PlaceHold {
         pass: String::new(),
         hold,

@@ -1,5 +1,8 @@
 //! The `queue` workload: fills a waiting room, shuffles it, then looks up and watches queue positions. It sells
 //! nothing, so it has its own report.
+//!
+//! Visitors who join before the opening wait in the *lobby*, and get their positions from a shuffle (the *draw*). The
+//! API calls a position a `place`, and enabling a waiting room `enable_waiting_room`.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -26,10 +29,10 @@ use tokio_stream::wrappers::ReceiverStream;
 use super::Args;
 use crate::load::call::Id;
 use crate::load::connect::{self, Bearer, Tcp};
-use crate::load::packed::{Answers, Head, Outcome, Writer};
+use crate::load::packed::{Answers, CallHeader, Outcome, Writer};
 use crate::load::session::Stream;
 use crate::load::venue;
-use crate::local::Local;
+use crate::local::LocalCluster;
 use crate::local::api::{self, NewEvent, time_in};
 
 /// The number of joins in flight on each connection.
@@ -98,7 +101,7 @@ pub async fn run(args: &Args) -> anyhow::Result<QueueReport> {
     // Keep the log cache small, so that it does not count as the waiting room's memory.
     settings.base.log.cache_mib = 8;
     eprintln!("starting {} nodes, workload queue", args.nodes);
-    let local = Local::started(settings).await?;
+    let local = LocalCluster::start_async(settings).await?;
     let room = open(&local, args.visitors).await?;
     let api = local.api();
 
@@ -136,10 +139,10 @@ pub async fn run(args: &Args) -> anyhow::Result<QueueReport> {
 }
 
 /// Creates an event with a paused waiting room, whose lobby is open.
-pub async fn open(local: &Local, visitors: u64) -> anyhow::Result<Room> {
+pub async fn open(local: &LocalCluster, visitors: u64) -> anyhow::Result<Room> {
     let api = local.api();
-    let (key, event) = api::unblock(move || {
-        let key = api.partner("bench")?.key;
+    let (key, event) = api::run_blocking(move || {
+        let key = api.create_partner("bench")?.key;
         let event = api.create_event(&NewEvent {
             name: "Queue",
             venue: "Benchmark",
@@ -160,7 +163,7 @@ pub async fn open(local: &Local, visitors: u64) -> anyhow::Result<Room> {
             lanes: Vec::new(),
             high_demand: false,
         };
-        api.arm_queue(event.event_id, &queue)?;
+        api.enable_waiting_room(event.event_id, &queue)?;
         // Nobody is admitted, because the benchmark measures waiting visitors.
         api.pause_queue(event.event_id)?;
         Ok((key, api.event(event.event_id)?))
@@ -184,7 +187,7 @@ fn visitor(number: u64) -> Id {
     spread.to_be_bytes()
 }
 
-async fn resident_bytes(local: &Local) -> Vec<u64> {
+async fn resident_bytes(local: &LocalCluster) -> Vec<u64> {
     tokio::time::sleep(SETTLE_TIME).await;
     let usage = local.usage();
     usage.iter().map(|node| node.resident_bytes).collect()
@@ -217,7 +220,7 @@ async fn join(room: &Room, visitors: std::ops::Range<u64>) -> anyhow::Result<()>
             let Some(number) = retries.pop_front().or_else(|| unsent.next()) else {
                 break;
             };
-            let head = Head {
+            let head = CallHeader {
                 call_id: (number - first) as u32,
                 event: room.event,
                 key: [0; 16],
@@ -250,6 +253,7 @@ async fn join(room: &Room, visitors: std::ops::Range<u64>) -> anyhow::Result<()>
     Ok(())
 }
 
+/// Brings the opening forward, and returns the milliseconds from then until the first visitor has a position.
 async fn time_shuffle(room: &Room, api: api::Api) -> anyhow::Result<f64> {
     let opens = Instant::now() + OPENS_IN;
     let event = room.event;
@@ -257,7 +261,7 @@ async fn time_shuffle(room: &Room, api: api::Api) -> anyhow::Result<f64> {
         lobby_at: time_in(Duration::ZERO),
         opens_at: time_in(OPENS_IN),
     };
-    api::unblock(move || api.move_queue(event, &times)).await?;
+    api::run_blocking(move || api.move_queue(event, &times)).await?;
     let channel = connect::connect(&room.net, &room.addresses[0]).await?;
     let mut admission = AdmissionServiceClient::with_interceptor(channel, room.key.clone());
     tokio::time::sleep_until(opens).await;
@@ -296,6 +300,7 @@ async fn look_up_positions(room: &Room, session: u64, until: Instant) -> anyhow:
         .session(ReceiverStream::new(queued))
         .await?
         .into_inner();
+    // An arbitrary offset makes each session start at a different visitor.
     let mut next = session * 7919;
     let mut request = |call_id: u32| {
         let numbers = next..next + u64::from(VISITORS_PER_LOOKUP);

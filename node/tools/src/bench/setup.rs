@@ -8,7 +8,7 @@ use cluster::components::{Net, WallClock};
 
 use super::{Args, Workload};
 use crate::load::connect::{Bearer, MachineClock};
-use crate::local::Local;
+use crate::local::LocalCluster;
 use crate::local::api::{self, Api, NewEvent};
 
 /// Everything that the load generator needs to know about the cluster.
@@ -34,12 +34,18 @@ pub struct Connection {
     pub calls: usize,
 }
 
-pub async fn prepare(local: &Local, args: &Args) -> anyhow::Result<Fixture> {
+pub async fn prepare(local: &LocalCluster, args: &Args) -> anyhow::Result<Fixture> {
     let api = local.api();
     let workload = args.workload;
     let (key, events) = {
         let api = api.clone();
-        api::unblock(move || Ok((api.partner("bench")?.key, open_events(&api, workload)?))).await?
+        api::run_blocking(move || {
+            Ok((
+                api.create_partner("bench")?.key,
+                open_events(&api, workload)?,
+            ))
+        })
+        .await?
     };
     let ids: Vec<u64> = events.iter().map(|(id, _)| *id).collect();
     let leaders = events
@@ -183,6 +189,7 @@ mod tests {
         ["a", "b", "c"].map(str::to_owned).to_vec()
     }
 
+    /// Returns each connection's address, number of events and number of calls.
     fn calls(connections: &[Connection]) -> Vec<(&str, usize, usize)> {
         connections
             .iter()

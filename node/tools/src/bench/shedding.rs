@@ -17,7 +17,7 @@ use tonic_types::StatusExt as _;
 
 use super::setup::Fixture;
 use crate::load::connect::connect;
-use crate::load::nodes::Keyed;
+use crate::load::nodes::AuthenticatedChannel;
 
 const PROBE_INTERVAL: Duration = Duration::from_millis(50);
 const CLASSES: [&str; 6] = [
@@ -67,7 +67,7 @@ impl Probes {
 }
 
 /// Returns for each class whether its call was shed.
-async fn probe(node: &Keyed) -> [bool; CLASSES.len()] {
+async fn probe(node: &AuthenticatedChannel) -> [bool; CLASSES.len()] {
     macro_rules! is_shed {
         ($client:ident.$rpc:ident($request:ident)) => {
             async {

@@ -18,7 +18,7 @@ use self::servers::Server;
 use super::Args;
 use crate::load::http::{self, Connection};
 use crate::local::api::{self, NewEvent, time_in};
-use crate::local::{Local, metrics};
+use crate::local::{LocalCluster, metrics};
 
 const PRICES: &str = include_str!("../../assets/config/prices/theatre.toml");
 /// The shop batches the joins that arrive together.
@@ -35,9 +35,9 @@ pub async fn run(args: &Args) -> anyhow::Result<(String, String)> {
     settings.data.clone_from(&args.data);
     let executable = settings.executable.clone();
     eprintln!("starting {} nodes, workload shop", args.nodes);
-    let local = Local::started(settings).await?;
+    let local = LocalCluster::start_async(settings).await?;
     let operator = local.api();
-    let (key, event) = api::unblock(move || {
+    let (key, event) = api::run_blocking(move || {
         let event = operator.open_event(&NewEvent {
             name: "First night",
             venue: "Benchmark",
@@ -47,7 +47,7 @@ pub async fn run(args: &Args) -> anyhow::Result<(String, String)> {
             dedupe: false,
         })?;
         operator.set_prices(event.event_id, PRICES)?;
-        Ok((operator.partner("bench shop")?.key, event.event_id))
+        Ok((operator.create_partner("bench shop")?.key, event.event_id))
     })
     .await?;
     let room = super::queue::open(&local, args.visitors).await?.event;
@@ -62,6 +62,7 @@ pub async fn run(args: &Args) -> anyhow::Result<(String, String)> {
         args.visitors, args.nodes
     );
     stats["joins_per_s"] = json!(joins_per_s);
+    // Measure whether more waiting visitors cause more calls from the shop to the nodes (the engine).
     for (name, pages) in [("few", &pages[..FEW]), ("many", &pages[..])] {
         let (before, start) = (engine_calls(&metrics_address).await?, Instant::now());
         let reloads = reload(args, &shop, pages).await? as f64;
@@ -77,6 +78,7 @@ pub async fn run(args: &Args) -> anyhow::Result<(String, String)> {
         stats[format!("{name}_calls_per_s")] = json!(calls);
     }
 
+    // Compare the cached resources with nginx, then measure page sizes and memory.
     for (name, path) in [
         ("page", format!("/en/e/{event}")),
         ("room", format!("/en/e/{room}/room.json")),
@@ -104,7 +106,7 @@ pub async fn run(args: &Args) -> anyhow::Result<(String, String)> {
 
 /// Adds half of the visitors before the draw and half after it. Returns the latter's queue pages, and the join rate.
 async fn fill_queue(
-    local: &Local,
+    local: &LocalCluster,
     shop: &Server,
     event: u64,
     visitors: usize,
@@ -115,7 +117,7 @@ async fn fill_queue(
         lobby_at: time_in(Duration::ZERO),
         opens_at: time_in(Duration::from_secs(2)),
     };
-    api::unblock(move || operator.move_queue(event, &times)).await?;
+    api::run_blocking(move || operator.move_queue(event, &times)).await?;
     sleep(Duration::from_secs(4)).await;
     let (pages, late) = join(shop, event, visitors / 2..visitors).await?;
     Ok((pages, visitors as f64 / (early + late).as_secs_f64()))
@@ -178,7 +180,7 @@ fn forwarded(visitor: usize) -> String {
 
 async fn engine_calls(address: &str) -> anyhow::Result<f64> {
     let address = address.to_owned();
-    let text = api::unblock(move || api::metrics(&address)).await?;
+    let text = api::run_blocking(move || api::metrics(&address)).await?;
     Ok(metrics::sum(&text, "onsale_shop_engine_calls_total"))
 }
 

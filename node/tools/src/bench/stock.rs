@@ -6,6 +6,7 @@ use std::cell::Cell;
 use tokio::sync::Notify;
 
 /// The remaining capacity of an event, which is reset (reopened) while it sells.
+/// The number of operations that the event has seats for after a reset.
 pub struct Stock {
     per_opening: u64,
     /// Operations started so far.

@@ -1,5 +1,7 @@
 //! Generates load over one packed session stream. A single task keeps a slot for each call in flight, and allocates
 //! nothing per call.
+//!
+//! An *operation* is a hold and its confirmation. The *stock* limits how many may start before the event is reset.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -13,10 +15,10 @@ use tonic::transport::Channel;
 
 use super::Workload;
 use super::loadgen::{Operation, TaskState};
-use super::workload::Ask;
+use super::workload::SeatRequest;
 use crate::load::call::{Id, Line};
 use crate::load::connect::Bearer;
-use crate::load::packed::{Answers, Head, Outcome, Packed, Writer};
+use crate::load::packed::{Answers, CallHeader, Outcome, Packed, Writer};
 use crate::load::session::Stream;
 
 /// One operation: the hold, then its confirmation.
@@ -88,7 +90,7 @@ impl Connection {
         let unused = Operation {
             number: 0,
             event: 0,
-            seats: Ask::Best,
+            seats: SeatRequest::Best,
         };
         let slots: Vec<Slot> = task
             .slots
@@ -129,7 +131,7 @@ impl Connection {
                 .shared
                 .in_flight
                 .begin(global_slot, operation.number);
-            let hold = self.task.keys.make();
+            let hold = self.task.keys.next_id();
             let slot = &mut self.slots[usize::from(index)];
             slot.operation = operation;
             slot.started_at = self.now;
@@ -152,7 +154,8 @@ impl Connection {
     fn call(&mut self, index: u16) {
         let slot = &mut self.slots[usize::from(index)];
         slot.generation = slot.generation.wrapping_add(1);
-        let head = Head {
+        let head = CallHeader {
+            // The response echoes this ID: the generation in the high half, and the slot in the low half.
             call_id: u32::from(slot.generation) << 16 | u32::from(index),
             event: slot.operation.event,
             key: if slot.confirming {
@@ -168,14 +171,16 @@ impl Connection {
             writer.confirm_hold(head, hold, &slot.order, PAYMENT);
         } else {
             match slot.operation.seats {
-                Ask::Best => writer.place_best(head, hold, buyer, 1, &[]),
-                Ask::Four { section } => writer.place_best(head, hold, buyer, 4, &[section]),
-                Ask::Seat { section, seat } => {
+                SeatRequest::Best => writer.place_best(head, hold, buyer, 1, &[]),
+                SeatRequest::Four { section } => {
+                    writer.place_best(head, hold, buyer, 4, &[section])
+                }
+                SeatRequest::Seat { section, seat } => {
                     writer.place_seat(head, hold, buyer, section, seat);
                 }
             }
         }
-        if writer.count() >= self.task.shared.pack {
+        if writer.count() >= self.task.shared.calls_per_message {
             self.full.push(writer.take());
         }
     }
@@ -194,27 +199,28 @@ impl Connection {
         Ok(())
     }
 
-    fn on_answer(&mut self, on_answer: &Packed<'_>) {
-        let index = on_answer.call_id as u16;
+    fn on_answer(&mut self, answer: &Packed<'_>) {
+        let index = answer.call_id as u16;
         let Some(slot) = self.slots.get_mut(usize::from(index)) else {
             return;
         };
-        if u32::from(slot.generation) != on_answer.call_id >> 16 {
+        if u32::from(slot.generation) != answer.call_id >> 16 {
             return;
         }
         let tally = &self.task.shared.tally;
-        match on_answer.outcome {
+        match answer.outcome {
             Outcome::Done { .. } if slot.confirming => {
                 tally.record_op(self.now.duration_since(slot.started_at));
                 self.end(index);
             }
             Outcome::Done { .. } => {
                 slot.confirming = true;
-                slot.order = self.task.keys.make();
+                slot.order = self.task.keys.next_id();
                 self.call(index);
             }
             Outcome::Rejected(rejection) => {
                 tally.record_refusal(rejection.reason);
+                // In the `soldout` workload, a rejected hold is the operation that is measured.
                 if self.task.shared.workload == Workload::Soldout && !slot.confirming {
                     tally.record_op(self.now.duration_since(slot.started_at));
                 }
@@ -244,10 +250,10 @@ impl Connection {
 }
 
 /// Converts a seat request to a hold line for a unary call.
-pub fn line(seats: Ask) -> Line {
+pub fn line(seats: SeatRequest) -> Line {
     match seats {
-        Ask::Best => Line::best(1),
-        Ask::Four { section } => Line::Best {
+        SeatRequest::Best => Line::best(1),
+        SeatRequest::Four { section } => Line::Best {
             quantity: 4,
             category: None,
             or_cheaper: false,
@@ -255,6 +261,6 @@ pub fn line(seats: Ask) -> Line {
             split: false,
             sections: vec![section],
         },
-        Ask::Seat { section, seat } => Line::Seats(vec![(section, seat)]),
+        SeatRequest::Seat { section, seat } => Line::Seats(vec![(section, seat)]),
     }
 }

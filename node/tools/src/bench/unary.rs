@@ -20,10 +20,10 @@ use super::loadgen::{Generator, Shared, TaskState};
 use super::stream::line;
 use crate::load::call::{Answer, Call, Id};
 use crate::load::connect::Bearer;
-use crate::load::keys::Keys;
+use crate::load::keys::IdGenerator;
 use crate::load::unary::{self, Sales, Verdict};
 
-pub use self::minimal::{CALLS_MAX, Minimal};
+pub use self::minimal::{CALLS_MAX, MinimalClient};
 
 const RETRY_DELAY: Duration = Duration::from_millis(2);
 
@@ -31,7 +31,7 @@ pub async fn run(
     task: TaskState,
     channel: Channel,
     key: Bearer,
-    minimal: Option<Rc<Minimal>>,
+    minimal: Option<Rc<MinimalClient>>,
 ) -> anyhow::Result<()> {
     let sales = Sales::new(InterceptedService::new(channel, key));
     let keys = Rc::new(RefCell::new(task.keys));
@@ -58,8 +58,8 @@ struct Worker {
     shared: Rc<Shared>,
     generator: Generator,
     sales: Sales,
-    minimal: Option<Rc<Minimal>>,
-    keys: Rc<RefCell<Keys>>,
+    minimal: Option<Rc<MinimalClient>>,
+    keys: Rc<RefCell<IdGenerator>>,
     slot: usize,
 }
 
@@ -67,6 +67,7 @@ impl Worker {
     /// Returns only on an error.
     async fn run(self) -> anyhow::Result<()> {
         loop {
+            // If the seats have run out, wait for the event's reset. Subscribe first, so that it is not missed.
             let more = self.generator.stock.more.notified();
             let Some(operation) = self.generator.start() else {
                 more.await;
@@ -89,6 +90,7 @@ impl Worker {
             };
             let held = self.call(operation.event, hold, &place).await?;
             let sold = held && self.call(operation.event, order, &confirm).await?;
+            // In the `soldout` workload, a rejected hold is the operation that is measured.
             if sold || (!held && self.shared.workload == Workload::Soldout) {
                 self.shared.tally.record_op(start.elapsed());
             }
@@ -99,7 +101,7 @@ impl Worker {
     fn ids(&self, now: Instant) -> (Id, Id) {
         let mut keys = self.keys.borrow_mut();
         keys.tick(now);
-        (keys.make(), keys.make())
+        (keys.next_id(), keys.next_id())
     }
 
     /// Makes the call with the minimal client, if there is one. Returns the sale's revision if it succeeded.

@@ -26,7 +26,7 @@ pub enum Workload {
 
 /// The seats that one hold requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Ask {
+pub enum SeatRequest {
     Best,
     /// Four adjacent seats of this section.
     Four {
@@ -123,7 +123,7 @@ impl Workload {
     }
 
     /// Returns the seats for an event's `count`-th operation. `Uniform` takes them in the order of `shuffled`.
-    pub fn ask(self, count: u64, shuffled: &[u32]) -> Ask {
+    pub fn ask(self, count: u64, shuffled: &[u32]) -> SeatRequest {
         match self {
             Workload::Hot
             | Workload::Checkout
@@ -132,13 +132,13 @@ impl Workload {
             | Workload::Shop
             | Workload::Soldout
             | Workload::Many
-            | Workload::Queue => Ask::Best,
-            Workload::Group4 => Ask::Four {
+            | Workload::Queue => SeatRequest::Best,
+            Workload::Group4 => SeatRequest::Four {
                 section: (count % 5) as u16,
             },
             Workload::Uniform => {
                 let place = shuffled[(count % shuffled.len() as u64) as usize];
-                Ask::Seat {
+                SeatRequest::Seat {
                     section: (place / 1000) as u16,
                     seat: place % 1000,
                 }

@@ -120,8 +120,8 @@ struct CrowdBuilder {
 }
 
 impl CrowdBuilder {
-    fn percent(&mut self, percent: u32) -> bool {
-        self.rng.random_ratio(percent, 100)
+    fn chance_percent(&mut self, chance_percent: u32) -> bool {
+        self.rng.random_ratio(chance_percent, 100)
     }
 
     /// Returns a bot with a fresh key and an address of its own, which passes every challenge.
@@ -145,20 +145,21 @@ impl CrowdBuilder {
     fn add_fans(&mut self, crowd: &Crowd) {
         for number in 0..crowd.fans {
             let mut fan = self.entrant(Kind::Fan);
-            if self.percent(50) {
+            if self.chance_percent(50) {
                 fan.arrival_ms = LOBBY_MS - 1 - fan.arrival_ms % LAST_MINUTES_MS;
             }
             if number % 4 == 0 {
+                // The high bits keep shared addresses distinct from individual ones, which equal the visitor's key.
                 fan.address = 1 << 64 | u128::from(number / 4 / FANS_PER_ADDRESS);
             }
             fan.tickets = PARTIES[self.rng.random_range(0..PARTIES.len())].min(self.limit);
-            fan.is_regular = self.percent(crowd.regulars_percent);
-            fan.has_account = self.percent(90) || fan.is_regular;
-            fan.solves_pow = self.percent(99);
-            fan.solves_captcha = self.percent(95);
+            fan.is_regular = self.chance_percent(crowd.regulars_percent);
+            fan.has_account = self.chance_percent(90) || fan.is_regular;
+            fan.solves_pow = self.chance_percent(99);
+            fan.solves_captcha = self.chance_percent(95);
             let extra_ms = -FAN_DELAY_EXTRA_MS * (1.0 - self.rng.random::<f64>()).ln();
             let delay_ms = FAN_DELAY_MIN_MS + extra_ms as u64;
-            fan.delay_ms = self.percent(90).then_some(delay_ms);
+            fan.delay_ms = self.chance_percent(90).then_some(delay_ms);
             self.entrants.push(fan);
         }
     }
@@ -181,7 +182,7 @@ impl CrowdBuilder {
     fn add_resellers(&mut self, crowd: &Crowd, setting: &Setting) {
         for _ in 0..crowd.resellers {
             let mut reseller = self.entrant(Kind::Reseller);
-            reseller.is_regular = self.percent(crowd.regulars_percent);
+            reseller.is_regular = self.chance_percent(crowd.regulars_percent);
             reseller.delay_ms = Some(self.rng.random_range(RESELLER_DELAY_MS));
             if setting.registers_names {
                 reseller.tickets = 1;

@@ -29,7 +29,9 @@ minutes: time from the opening to the last purchase
 
 pub struct Row {
     pub setting: &'static str,
+    /// The results if bots buy as soon as they are admitted.
     pub at_once: Tally,
+    /// The results if bots delay using their passes.
     pub lying_low: Tally,
 }
 

@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use domain::ids::{SaleId, VisitorId};
-use onsale_auth::risk::{Arrival, RiskScorer as _, Rules, Verdict};
+use onsale_auth::risk::{JoinAttempt, RiskScorer as _, Rules, Verdict};
 use tokio::time::Instant;
 
 use super::people::Entrant;
@@ -29,14 +29,15 @@ impl Screening {
         }
     }
 
-    /// Returns the class in which the visitor joins, or `None` if the visitor does not get in.
+    /// Returns the visitor's class, which selects a lane of the queue (0 is the default), or `None` if the visitor
+    /// cannot join.
     pub fn class_of(&mut self, entrant: &Entrant, setting: &Setting) -> Option<u8> {
         if setting.needs_account && !entrant.has_account {
             return None;
         }
         self.joins += 1;
         let node = &self.nodes[self.joins % self.nodes.len()];
-        let arrival = Arrival {
+        let arrival = JoinAttempt {
             event: SaleId(1),
             partner: entrant.shop,
             visitor: VisitorId(entrant.key),
@@ -45,6 +46,7 @@ impl Screening {
             device: Some(entrant.key),
             now: self.lobby_opened + Duration::from_millis(entrant.arrival_ms),
         };
+        // Score the join. Any verdict but `Welcome` is suspicious, and leads to a challenge.
         let mut verdict = node.judge(&arrival);
         if setting.needs_captcha || verdict != Verdict::Welcome {
             let is_solved = if setting.needs_captcha {
@@ -57,7 +59,7 @@ impl Screening {
             }
             // The second join, which carries the solution, is counted and scored too.
             let now = arrival.now + Duration::from_millis(100);
-            verdict = node.judge(&Arrival { now, ..arrival });
+            verdict = node.judge(&JoinAttempt { now, ..arrival });
         }
         Some(match verdict {
             Verdict::Slow { .. } => SLOW,

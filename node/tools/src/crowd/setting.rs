@@ -1,4 +1,7 @@
-//! The settings that are compared, each one step stricter than the one before.
+//! The anti-scalping settings that the crowd simulation compares, each one step stricter than the one before.
+//!
+//! A *lane* is a separate queue of the waiting room, which a visitor's *class* selects. A *pass* lets an admitted
+//! visitor buy.
 
 use domain::waiting_room::LaneRules;
 
@@ -16,6 +19,7 @@ pub struct Setting {
     pub needs_captcha: bool,
     /// Shops issue join tokens only to accounts with a verified identity.
     pub needs_account: bool,
+    /// A buyer's ticket limit applies across all shops.
     pub shares_buyers: bool,
     pub pass_tickets: u8,
     /// A party registers an identity document for each ticket before the draw. Each document can be used once.
@@ -59,6 +63,7 @@ pub fn all() -> Vec<Setting> {
 
 impl Setting {
     pub fn lanes(&self) -> Vec<LaneRules> {
+        // Whether the lane exists, its class (`None` for everyone else), and its relative share of admissions.
         let lanes = [
             (self.has_slow_lane, Some(SLOW), 1),
             (self.has_regulars_lane, Some(REGULAR), 4_000),

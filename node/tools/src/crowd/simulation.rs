@@ -1,4 +1,8 @@
 //! Simulates one on-sale in virtual time, using the real sale, waiting room and admission controller.
+//!
+//! Visitors (`Entrant`s) are fans or touts (scalpers). They join a *lobby*, which is shuffled into queues (*lanes*) at
+//! the opening. The controller (`AdmissionPacer`) then admits, or *releases*, them. Each admitted visitor gets a *pass*, which
+//! allows buying for a limited time.
 
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, VecDeque};
@@ -9,9 +13,9 @@ use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId
 use domain::outcome::Outcome;
 use domain::rules::SaleRules;
 use domain::venue::{SectionPlan, Venue};
-use domain::waiting_room::pace::{Ceilings, LoadSample, Pace};
+use domain::waiting_room::pace::{AdmissionLimits, AdmissionPacer, LoadSample};
 use domain::waiting_room::shuffle::Seed;
-use domain::waiting_room::{Plan, Turn};
+use domain::waiting_room::{Plan, QueueState};
 use domain::{Feature, Sale};
 
 use super::people::{Crowd, Entrant, Kind, LOBBY_MS};
@@ -104,6 +108,7 @@ pub fn run(
         ..SaleRules::default()
     };
     let mut sale = Sale::new(&Venue { sections }, rules, seed)?;
+    // Enable the version of the sale's rules in which each shop can have its own buyers.
     sale.raise_level(Feature::BuyersPerPartner.level());
     let entrants = crowd.generate(setting, seed);
     for fan in entrants.iter().filter(|entrant| entrant.kind == Kind::Fan) {
@@ -164,7 +169,7 @@ impl Simulation<'_> {
             waits_for_beacon: false,
             pass_life_ms: PASS_TTL_MS,
             pass_tickets: setting.pass_tickets.into(),
-            ceilings: Ceilings::default(),
+            ceilings: AdmissionLimits::default(),
             lanes: setting.lanes(),
         };
         let mut lanes = vec![VecDeque::new(); plan.lanes.len()];
@@ -192,12 +197,14 @@ impl Simulation<'_> {
             }
         }
         self.now_ms = OPEN_AT_MS;
+        // This command only advances the sale's clock, which triggers the shuffle. `lines` then has one entry for each
+        // visitor, in join order, with their lane and queue position (`place`).
         self.apply(OPERATOR, Command::ExpireHolds);
         let lines = self
             .sale
             .room()
             .context("the waiting room no longer exists")?
-            .lines();
+            .evidence_entries();
         ensure!(
             lines.len() == joined.len(),
             "the waiting room contains unexpected visitors"
@@ -212,7 +219,7 @@ impl Simulation<'_> {
 
     /// Admits visitors as the admission actor would, until the event sells out or the queue is empty.
     fn admit(&mut self, setting: &Setting, mut lanes: Vec<VecDeque<usize>>) -> anyhow::Result<()> {
-        let mut pace = Pace::new(Ceilings::default());
+        let mut pace = AdmissionPacer::new(AdmissionLimits::default());
         while self.sold < self.seats && self.now_ms < OPEN_AT_MS + RUN_MAX_MS {
             self.wake_bots(false);
             let used = self.buy_until(self.now_ms + TICK_MS);
@@ -221,15 +228,17 @@ impl Simulation<'_> {
                 .sale
                 .room()
                 .context("the waiting room no longer exists")?;
-            let census = room.census();
-            if census.waiting == 0 {
+            let counts = room.visitor_counts();
+            if counts.waiting == 0 {
                 break;
             }
+            // The controller returns how many visitors should have been admitted in total. `at_the_desk` counts those
+            // with an unused pass, `used` has the admission times of this tick's buyers, and `busy` is in thousandths.
             let up_to = pace.sample(&LoadSample {
                 at_ms: self.now_ms,
-                waiting: census.waiting,
-                released: census.released,
-                at_the_desk: census.at_the_desk,
+                waiting: counts.waiting,
+                released: counts.released,
+                at_the_desk: counts.at_the_desk,
                 used: &used,
                 uses: self.orders,
                 tickets: self.sold,
@@ -238,9 +247,9 @@ impl Simulation<'_> {
                 hold_p99_ms: 10,
                 pass_life_ms: PASS_TTL_MS,
                 pass_tickets: setting.pass_tickets.into(),
-                let_in_lately: room.let_in_lately(self.now_ms),
+                let_in_lately: room.recently_admitted(self.now_ms),
             });
-            if up_to > census.released {
+            if up_to > counts.released {
                 self.apply(OPERATOR, Command::ReleaseVisitors { up_to });
                 lanes.iter_mut().for_each(|lane| self.find_admitted(lane));
             }
@@ -272,8 +281,10 @@ impl Simulation<'_> {
             let room = self.sale.room();
             let status = room.and_then(|room| room.status(VisitorId(key), shop));
             match status.map(|status| status.turn) {
-                Some(Turn::Admitted { .. }) => self.on_admitted(index),
-                Some(Turn::Waiting {
+                Some(QueueState::Admitted { .. }) => self.on_admitted(index),
+                // This party was passed over for lack of seats. It keeps its position, but later visitors may have
+                // passes.
+                Some(QueueState::Waiting {
                     passed_with: Some(_),
                     ..
                 }) => skipped.push(index),
@@ -325,6 +336,7 @@ impl Simulation<'_> {
         if entrant.kind != Kind::Fan {
             tickets = tickets.min(self.seats - self.sold).max(1);
         }
+        // As in a UUIDv7, the top 48 bits are the time.
         let id = u128::from(self.now_ms) << 80 | u128::from(self.requests);
         let place = PlaceHold {
             token: None,

@@ -11,10 +11,10 @@ use tickets::Verdict;
 use super::audit::{Replica, StoredOrder};
 use super::scenario::DemoCluster;
 use super::statement_faults;
-use crate::load::Counter;
+use crate::load::TicketClient;
 use crate::local::api::{self, Api};
-use crate::local::provider::{self, Running};
-use crate::local::{Local, Node};
+use crate::local::provider::{self, RunningProvider};
+use crate::local::{LocalCluster, Node};
 
 /// The number of orders to sample. In every ten, one returns a ticket and the next exchanges into that seat.
 const SAMPLE: usize = 100;
@@ -34,6 +34,7 @@ pub struct AfterSale {
     pub recon_mismatches: u64,
     /// The number of errors injected into a copy of the statement.
     pub recon_planted: u64,
+    /// Injected errors that reconciliation missed, or mismatches that it reported wrongly.
     pub recon_overlooked: u64,
 }
 
@@ -45,25 +46,29 @@ pub async fn run(
     has_kinds: bool,
 ) -> anyhow::Result<AfterSale> {
     let nodes = cluster.local.partner_addresses();
-    let counters = cluster.partners.iter().map(|partner| {
-        Counter::new(
+    let shops = cluster.partners.iter().map(|partner| {
+        TicketClient::new(
             &nodes,
             &partner.key,
             cluster.event,
             partner.partner_id.into(),
         )
     });
-    let counters: Vec<Counter> = counters.collect::<Result<_, _>>()?;
+    let shops: Vec<TicketClient> = shops.collect::<Result<_, _>>()?;
+    // `free` holds the seats of the last returned ticket. `codes` pairs each ticket's code with whether it is still
+    // valid.
     let (mut results, mut free, mut codes) = (AfterSale::default(), Vec::new(), Vec::new());
     for (index, order) in orders.iter().step_by(orders.len() / SAMPLE + 1).enumerate() {
-        let (counter, tickets) = match counters[0].tickets(&order.order).await {
-            Ok(tickets) => (&counters[0], tickets),
-            Err(_wrong_partner) => (&counters[1], counters[1].tickets(&order.order).await?),
+        let (shop, tickets) = match shops[0].tickets(&order.order).await {
+            Ok(tickets) => (&shops[0], tickets),
+            Err(_wrong_partner) => (&shops[1], shops[1].tickets(&order.order).await?),
         };
+        // Only an order's first ticket (number 1) is returned or exchanged. `also` lists further places that it covers.
         let places = 1 + tickets.first().map_or(0, |first| first.also.len()) as i64;
         let mut is_void = false;
         if index % 10 == 0 {
-            let returned = allow_rejection(counter.give_back(&order.order, &[1]).await, has_kinds);
+            let returned =
+                allow_rejection(shop.return_tickets(&order.order, &[1]).await, has_kinds);
             free = returned
                 .context("a refund was rejected")?
                 .unwrap_or_default();
@@ -73,10 +78,10 @@ pub async fn run(
             let seats = std::mem::take(&mut free);
             let taken: i64 = seats.iter().map(|run| i64::from(run.count)).sum();
             let exchange =
-                allow_rejection(counter.exchange(&order.order, &[1], seats).await, has_kinds);
+                allow_rejection(shop.exchange(&order.order, &[1], seats).await, has_kinds);
             if let Some(exchange) = exchange.context("an exchange was rejected")? {
                 if let Some(payment) = exchange.payment {
-                    api::unblock(move || provider::press(&payment.url)).await?;
+                    api::run_blocking(move || provider::pay_on_page(&payment.url)).await?;
                 }
                 (is_void, results.freed_places) = (true, results.freed_places - taken);
                 results.exchanged += 1;
@@ -94,7 +99,7 @@ pub async fn run(
 
 /// Scans each code concurrently on two nodes. A valid code must be admitted exactly once, and a void one never.
 pub async fn scan_twice(
-    local: &Local,
+    local: &LocalCluster,
     event: u64,
     codes: Vec<(String, bool)>,
     results: &mut AfterSale,
@@ -107,7 +112,7 @@ pub async fn scan_twice(
     for (code, is_valid) in codes {
         let scans = gates.iter().map(|(gate, node)| {
             let (node, body) = (node.clone(), json!({ "gate": gate, "code": code }));
-            api::unblock(move || node.post::<Verdict>(event, "gate/redeem", &body))
+            api::run_blocking(move || node.post::<Verdict>(event, "gate/redeem", &body))
         });
         let verdicts = futures::future::try_join_all(scans).await?;
         let entered = verdicts.iter().filter(|verdict| verdict.passes).count() as u64;
@@ -138,6 +143,7 @@ pub fn audit(
     now: &Replica,
     revenue: i64,
 ) -> anyhow::Result<i64> {
+    // `sold_in_planes` is the number of places that the seat bitmaps mark as sold.
     let freed = before.sold_in_planes as i64 - now.sold_in_planes as i64;
     ensure!(
         freed == results.freed_places,
@@ -149,6 +155,7 @@ pub fn audit(
     let statement = cluster.provider.statement()?;
     let at_provider: i64 = statement.iter().map(|row| row.amount).sum();
     let booked = balances.get("provider:sandbox").copied().unwrap_or(0);
+    // All three terms must be 0: the ledger balances, and both the provider and the ledger show the revenue.
     Ok(balances.values().sum::<i64>().abs()
         + (at_provider - revenue).abs()
         + (booked - revenue).abs())
@@ -156,8 +163,8 @@ pub fn audit(
 
 /// Reconciles the provider's statement with an event's payments: first unchanged, then with injected errors.
 pub fn reconcile(
-    local: &Local,
-    provider: &Running,
+    local: &LocalCluster,
+    provider: &RunningProvider,
     event: u64,
     results: &mut AfterSale,
 ) -> anyhow::Result<()> {

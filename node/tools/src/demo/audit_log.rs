@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use onsale_audit::export::Signed;
+use onsale_audit::export::SignedCheckpoint;
 use onsale_audit::verify::Verdict;
 
 use crate::local::api::Api;
@@ -11,7 +11,7 @@ use crate::local::api::Api;
 pub fn verify(
     api: &Api,
     dir: &Path,
-    saved: Option<&Signed>,
+    saved: Option<&SignedCheckpoint>,
 ) -> anyhow::Result<Result<Verdict, String>> {
     let export = dir.join("night.audit");
     std::fs::write(&export, api.audit_export()?)?;

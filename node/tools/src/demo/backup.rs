@@ -38,7 +38,7 @@ pub async fn catch_up(args: &Args, flags: &str) -> anyhow::Result<()> {
     let (end_ms, deadline) = (MachineClock.now_ms(), Instant::now() + TIMEOUT);
     loop {
         let from = dir.display().to_string();
-        match api::unblock(move || Ok(Backup::open(&from)?.covered_until_ms())).await {
+        match api::run_blocking(move || Ok(Backup::open(&from)?.covered_until_ms())).await {
             Ok(covered_ms) if covered_ms >= Some(end_ms) => break,
             _ if Instant::now() < deadline => sleep(POLL_INTERVAL).await,
             Ok(_) => bail!("timed out waiting for the backup to catch up"),

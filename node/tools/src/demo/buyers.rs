@@ -1,5 +1,7 @@
 //! Simulates the buyers that the waiting room has admitted. Each looks at the seat map, places a hold through its
 //! partner's client, pauses, and then pays or leaves. Near the end, buyers take any single seats that are left over.
+//!
+//! A *party* is a group that wants to sit together. A *pass* is the waiting room's permission to hold tickets.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -12,14 +14,14 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio::time::error::Elapsed;
 
-use super::kinds::Kinds;
+use super::kinds::TicketKinds;
 use super::layout::{Layout, Leftover, View};
-use super::ledger::{ConfirmedOrder, Ledger};
+use super::ledger::{BuyerRecord, ConfirmedOrder};
 use super::party::{End, Offer, Party, Preference};
 use super::queue::PASS_TICKETS;
 use crate::load::call::Id;
-use crate::load::keys::Keys;
-use crate::load::{Answer, Call, Client, GaveUp, Line, Payments, Rejected, Run, Trips};
+use crate::load::keys::IdGenerator;
+use crate::load::{Answer, Call, Client, GaveUp, Line, Payments, Rejected, Run, TripClient};
 use crate::local::{api, provider};
 
 /// How long a buyer waits for a response. It is far longer than any failover.
@@ -37,14 +39,16 @@ pub struct Sale {
     pub layout: Layout,
     pub offer: Offer,
     /// The special ticket kinds of an example event, or `None` if only single places are sold.
-    pub kinds: Option<Arc<Kinds>>,
-    pub ledger: Ledger,
+    pub kinds: Option<Arc<TicketKinds>>,
+    /// The buyers' own record of confirmed orders and statistics.
+    pub record: BuyerRecord,
     /// Seat availability, which is refreshed several times a second.
     pub view: watch::Receiver<Arc<View>>,
     /// Places for sale.
     pub for_sale: u64,
     /// Buyers pause once this many seats are sold, until the next planned node kill has happened.
     pub pause_at: AtomicU64,
+    /// Set when the event has sold out.
     pub over: AtomicBool,
     /// The number of isolated seats at the time when only leftovers remained.
     pub orphans: AtomicU64,
@@ -55,10 +59,10 @@ pub struct Buyer {
     pub sale: Arc<Sale>,
     pub client: Client,
     pub payments: Arc<Payments>,
-    pub trips: Arc<Trips>,
+    pub trips: Arc<TripClient>,
     pub visitor: Id,
     pub pass: String,
-    pub keys: Keys,
+    pub keys: IdGenerator,
     pub rng: StdRng,
     /// Scales the buyer's pauses. At 1, a pause is about a second.
     pub think_time: f64,
@@ -68,7 +72,7 @@ impl Buyer {
     /// Simulates the buyer's visit.
     pub async fn run(mut self) {
         if self.rng.random_range(0..1000) < NO_SHOWS_PER_MILLE {
-            self.sale.ledger.stats().no_shows += 1;
+            self.sale.record.stats().no_shows += 1;
             return;
         }
         self.think(0.0, 1.0).await;
@@ -99,29 +103,31 @@ impl Buyer {
     }
 
     async fn buy_for(&mut self, party: &Party) {
-        self.sale.ledger.stats().parties += 1;
+        self.sale.record.stats().parties += 1;
         let Some((hold, seats)) = self.find_seats(party).await else {
-            self.sale.ledger.stats().went_home += 1;
+            // `went_home` counts the parties that found no seats.
+            self.sale.record.stats().went_home += 1;
             return;
         };
+        // Count the parties that the node's best-available search seated apart.
         let best = matches!(party.preference, Preference::Best | Preference::Category(_));
         if best
             && self.sale.kinds.is_none()
             && party.size > 1
             && !self.sale.layout.are_adjacent(&seats)
         {
-            self.sale.ledger.stats().split_groups += 1;
+            self.sale.record.stats().split_groups += 1;
         }
         self.think(0.4, 1.4).await;
         match party.end {
             End::Pays => {
-                self.pay(hold, seats, party.presses_twice).await;
+                self.pay(hold, seats, party.submits_twice).await;
             }
-            End::Abandons => self.sale.ledger.stats().expired += 1,
+            End::Abandons => self.sale.record.stats().expired += 1,
             End::Releases => {
                 let answer = self.call(Call::ReleaseHold { hold }).await;
                 if let Ok(Answer::Done { .. }) = answer {
-                    let mut stats = self.sale.ledger.stats();
+                    let mut stats = self.sale.record.stats();
                     stats.released += 1;
                     stats.acknowledged(Instant::now());
                 }
@@ -162,7 +168,7 @@ impl Buyer {
     }
 
     /// Tries a few of an example event's ticket kinds, and then falls back to any available place.
-    async fn find_tickets(&mut self, kinds: &Kinds, party: &Party) -> Option<(Id, Vec<Run>)> {
+    async fn find_tickets(&mut self, kinds: &TicketKinds, party: &Party) -> Option<(Id, Vec<Run>)> {
         for _ in 0..4 {
             let (lines, trip) = kinds.request(party.size, party.would_split, &mut self.rng);
             if let Ok(held) = self.hold(lines, trip).await? {
@@ -175,7 +181,9 @@ impl Buyer {
                 section,
                 quantity: free.min(party.size.into()) as u16,
             },
-            Leftover::Seat { section, seat, .. } => Line::Seats(kinds.with_seat(section, seat)),
+            Leftover::Seat { section, seat, .. } => {
+                Line::Seats(kinds.seats_sold_with(section, seat))
+            }
         };
         self.hold(vec![line], None).await?.ok()
     }
@@ -232,14 +240,15 @@ impl Buyer {
                 sections: Vec::new(),
             },
             Leftover::Seat { section, seat, .. } => Line::Seats(match &self.sale.kinds {
-                Some(kinds) => kinds.with_seat(section, seat),
+                Some(kinds) => kinds.seats_sold_with(section, seat),
                 None => vec![(section, seat)],
             }),
         };
         match self.hold(vec![line], None).await {
             Some(Ok((hold, seats))) => {
                 if self.pay(hold, seats, false).await {
-                    self.sale.ledger.stats().latecomers += 1;
+                    // `latecomers` counts the orders for leftover places.
+                    self.sale.record.stats().latecomers += 1;
                 }
                 true
             }
@@ -284,12 +293,12 @@ impl Buyer {
         match answer {
             Ok(Answer::Done { seats, .. }) => {
                 let now = Instant::now();
-                let mut stats = self.sale.ledger.stats();
-                stats.held(now.duration_since(start), now);
+                let mut stats = self.sale.record.stats();
+                stats.record_hold(now.duration_since(start), now);
                 Some(Ok((hold, seats)))
             }
             Ok(Answer::Rejected { why: rejection, .. }) => {
-                self.sale.ledger.stats().refused(rejection.reason);
+                self.sale.record.stats().refused(rejection.reason);
                 Some(Err(rejection))
             }
             Err(_) => None,
@@ -304,21 +313,22 @@ impl Buyer {
             return false;
         };
         if twice && let Some(second) = self.start_payment(&key, &hold, &order).await {
-            let mut stats = self.sale.ledger.stats();
+            let mut stats = self.sale.record.stats();
             stats.pressed_twice += 1;
+            // Count duplicate requests that got a different response.
             stats.told_differently += u64::from(!is_same_page(&first, &second));
         }
         let page = match first {
             Ok(payment) => payment.url,
             Err(rejection) => {
-                let mut stats = self.sale.ledger.stats();
+                let mut stats = self.sale.record.stats();
                 stats.refused(rejection.reason);
                 stats.expired += u64::from(reason(rejection) == Reason::HoldExpired);
                 return false;
             }
         };
-        if let Err(error) = api::unblock(move || provider::press(&page)).await {
-            self.sale.ledger.stats().last_trouble = Some(error.to_string());
+        if let Err(error) = api::run_blocking(move || provider::pay_on_page(&page)).await {
+            self.sale.record.stats().last_trouble = Some(error.to_string());
         }
         self.await_payment(order, seats).await
     }
@@ -337,23 +347,26 @@ impl Buyer {
     async fn await_payment(&self, order: Id, seats: Vec<Run>) -> bool {
         let deadline = Instant::now() + CALL_LIMIT;
         while Instant::now() < deadline {
-            let poll = self.payments.stands(self.sale.event, &order);
+            let poll = self.payments.status(self.sale.event, &order);
             let Some(Ok(payment)) = self.ok_or_record(tokio::time::timeout(CALL_LIMIT, poll).await)
             else {
                 return false;
             };
             if payment.state() == PaymentState::Paid {
                 let confirmed = ConfirmedOrder { order, seats };
-                self.sale.ledger.stats().sold(confirmed, Instant::now());
+                self.sale
+                    .record
+                    .stats()
+                    .record_order(confirmed, Instant::now());
                 return true;
             }
             if payment.refund_due + payment.refunded + payment.unmatched > 0 {
-                self.sale.ledger.stats().expired += 1;
+                self.sale.record.stats().expired += 1;
                 return false;
             }
             tokio::time::sleep(POLL_INTERVAL).await;
         }
-        self.sale.ledger.stats().given_up += 1;
+        self.sale.record.stats().given_up += 1;
         false
     }
 
@@ -364,7 +377,7 @@ impl Buyer {
             Ok(Err(error)) => error.to_string(),
             Err(elapsed) => elapsed.to_string(),
         };
-        let mut stats = self.sale.ledger.stats();
+        let mut stats = self.sale.record.stats();
         stats.given_up += 1;
         stats.last_trouble = Some(message);
         None
@@ -372,7 +385,7 @@ impl Buyer {
 
     fn key(&mut self) -> Id {
         self.keys.tick(Instant::now());
-        self.keys.make()
+        self.keys.next_id()
     }
 
     async fn call(&mut self, call: Call) -> Result<Answer, GaveUp> {
@@ -382,7 +395,7 @@ impl Buyer {
             .call(self.sale.event, key, call, CALL_LIMIT)
             .await;
         if let Err(error) = &answer {
-            let mut stats = self.sale.ledger.stats();
+            let mut stats = self.sale.record.stats();
             stats.given_up += 1;
             stats.last_trouble = Some(error.to_string());
         }
@@ -392,7 +405,7 @@ impl Buyer {
 
 impl Sale {
     pub fn seats_sold(&self) -> u64 {
-        self.ledger.stats().seats_sold
+        self.record.stats().seats_sold
     }
 
     /// Returns whether the sale has ever run low on places. When that first happens, counts the isolated seats.

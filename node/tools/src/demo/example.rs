@@ -65,6 +65,7 @@ impl Files {
     pub fn demo_policy(&self, opens_in: Duration) -> String {
         let mut policy = self.policy.clone();
         policy.remove("returns");
+        // A batch without a `from` time is on sale immediately.
         let batches = rows(&mut policy, "batch").collect::<Vec<_>>();
         for (from_end, batch) in batches.into_iter().rev().enumerate() {
             batch.remove("from");

@@ -3,14 +3,14 @@
 
 use std::time::Duration;
 
-use onsale_audit::export::Signed;
+use onsale_audit::export::SignedCheckpoint;
 use rand::RngExt as _;
 use rand::rngs::StdRng;
 use tokio::time::Instant;
 
-use super::ledger::Ledger;
+use super::ledger::BuyerRecord;
 use super::screen::Screen;
-use crate::local::Local;
+use crate::local::LocalCluster;
 use crate::local::api::{self, Api};
 
 /// Selects the nodes to kill.
@@ -54,7 +54,7 @@ pub struct Kills {
     pauses: Vec<Duration>,
     rng: StdRng,
     /// A checkpoint of the audit logs, taken just before the first kill.
-    pub checkpoint: Option<Signed>,
+    pub checkpoint: Option<SignedCheckpoint>,
 }
 
 enum State {
@@ -107,11 +107,11 @@ impl Kills {
     /// Advances the state machine. It is called several times a second, on the thread that owns the nodes.
     pub async fn step(
         &mut self,
-        local: &mut Local,
+        local: &mut LocalCluster,
         api: &Api,
         event: u64,
         sold: u64,
-        ledger: &Ledger,
+        record: &BuyerRecord,
         screen: &Screen,
     ) -> anyhow::Result<()> {
         let now = Instant::now();
@@ -121,10 +121,10 @@ impl Kills {
                     && sold >= self.plan.due_at(self.done, self.for_sale);
                 if due && self.checkpoint.is_none() {
                     let api = api.clone();
-                    self.checkpoint = Some(api::unblock(move || api.checkpoint()).await?);
+                    self.checkpoint = Some(api::run_blocking(move || api.checkpoint()).await?);
                 }
                 if due {
-                    self.kill(local, api, event, ledger, screen).await?;
+                    self.kill(local, api, event, record, screen).await?;
                 }
             }
             State::Down { node, until } if now >= until => {
@@ -136,7 +136,7 @@ impl Kills {
             }
             State::Down { .. } => {}
             State::Restarting { node, until } => {
-                self.check_recovery(local, node, until, ledger, screen)
+                self.check_recovery(local, node, until, record, screen)
                     .await?
             }
         }
@@ -145,14 +145,16 @@ impl Kills {
 
     async fn kill(
         &mut self,
-        local: &mut Local,
+        local: &mut LocalCluster,
         api: &Api,
         event: u64,
-        ledger: &Ledger,
+        record: &BuyerRecord,
         screen: &Screen,
     ) -> anyhow::Result<()> {
         let api = api.clone();
-        let leader = api::unblock(move || api.event_now(event)).await?.leader;
+        let leader = api::run_blocking(move || api.event_without_retry(event))
+            .await?
+            .leader;
         let leader = leader.and_then(|id| local.index_of(id));
         let node = match self.plan {
             Plan::LeaderHalfway => match leader {
@@ -167,7 +169,7 @@ impl Kills {
             Plan::Random(_) => Duration::from_millis(self.rng.random_range(300..2500)),
         };
         let now = Instant::now();
-        ledger.stats().listen(now);
+        record.stats().start_measuring_pauses(now);
         local.kill(node);
         let id = local.nodes()[node].id;
         let role = if Some(node) == leader {
@@ -186,16 +188,16 @@ impl Kills {
 
     async fn check_recovery(
         &mut self,
-        local: &mut Local,
+        local: &mut LocalCluster,
         node: usize,
         until: Instant,
-        ledger: &Ledger,
+        record: &BuyerRecord,
         screen: &Screen,
     ) -> anyhow::Result<()> {
         let address = local.nodes()[node].http_address.clone();
         let id = local.nodes()[node].id;
         local.check_alive(node)?;
-        let ready = api::unblock(move || Ok(api::is_ready(&address))).await?;
+        let ready = api::run_blocking(move || Ok(api::is_ready(&address))).await?;
         if !ready {
             if Instant::now() > until {
                 anyhow::bail!(
@@ -205,7 +207,7 @@ impl Kills {
             }
             return Ok(());
         }
-        let pause = ledger.stats().silence().unwrap_or_default();
+        let pause = record.stats().longest_pause().unwrap_or_default();
         self.pauses.push(pause);
         screen.log(&format!(
             "Node {id} restarted and caught up; the longest pause in sales was {} ms",

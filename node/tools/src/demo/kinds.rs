@@ -1,6 +1,10 @@
 //! Models an example event's special ticket kinds: multi-day passes, add-ons, tables and train journeys. It generates
 //! buyers' requests, and calculates which tickets an order contains and what they cost. It parses the example's files
 //! itself, so that the audit is independent of the product's code.
+//!
+//! One such ticket may occupy several places: a pass takes one in its own section and one for each day, and a journey
+//! takes a seat on each leg. The place that represents the ticket is its *head*. A `Run` is a range of places in a
+//! section.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,11 +21,11 @@ use super::example::Files;
 use crate::load::{Line, Run};
 
 #[derive(Debug, Default)]
-pub struct Kinds {
+pub struct TicketKinds {
     /// The sections that each pass includes.
     passes: BTreeMap<u16, Vec<u16>>,
     /// The sections with which each add-on can be bought.
-    additions: BTreeMap<u16, Vec<u16>>,
+    add_ons: BTreeMap<u16, Vec<u16>>,
     /// The seats at each table of a section.
     tables: BTreeMap<u16, u16>,
     /// The standing sections that are sold by themselves, with their capacities.
@@ -50,9 +54,11 @@ struct ThroughFare {
 struct Tickets {
     /// One place for each ticket, without a pass's days or a journey's later legs.
     head: Run,
+    /// The multiplier of the section's listed price. It is 1 except for journeys.
     fare: i64,
 }
 
+/// Returns the array at `key`. A single value counts as an array of one.
 fn rows<'a>(table: &'a toml::Table, key: &str) -> &'a [Value] {
     match table.get(key) {
         Some(Value::Array(rows)) => rows,
@@ -60,8 +66,9 @@ fn rows<'a>(table: &'a toml::Table, key: &str) -> &'a [Value] {
     }
 }
 
-impl Kinds {
-    pub fn new(files: &Files, map: &SeatMap) -> anyhow::Result<Kinds> {
+impl TicketKinds {
+    pub fn new(files: &Files, map: &SeatMap) -> anyhow::Result<TicketKinds> {
+        // Resolves the section names at `key` to their indexes.
         let sections = |table: &toml::Table, key| -> Vec<u16> {
             let find = |name: &Value| {
                 map.sections
@@ -74,6 +81,7 @@ impl Kinds {
                 .map(|index| index as u16)
                 .collect()
         };
+        // Maps the section of each `[[key]]` table in the policy to the sections that it lists under `others`.
         let related = |key, others| {
             let tables = rows(&files.policy, key).iter().filter_map(Value::as_table);
             let pairs = tables.filter_map(|row| {
@@ -96,7 +104,7 @@ impl Kinds {
                 100 * fee,
             ))
         };
-        let additions = related("addition", "with");
+        let add_ons = related("addition", "with");
         let table = |section: u16| {
             (
                 section,
@@ -106,16 +114,16 @@ impl Kinds {
         let standing = (0..)
             .zip(&map.sections)
             .map(|(index, section)| (index, section.capacity));
-        Ok(Kinds {
+        Ok(TicketKinds {
             passes: related("pass", "includes"),
             tables: sections(&files.policy, "tables")
                 .into_iter()
                 .map(table)
                 .collect(),
             standing: standing
-                .filter(|(index, capacity)| *capacity > 0 && !additions.contains_key(index))
+                .filter(|(index, capacity)| *capacity > 0 && !add_ons.contains_key(index))
                 .collect(),
-            additions,
+            add_ons,
             route: (files.policy.get("line").cloned().map(Value::try_into))
                 .transpose()?
                 .unwrap_or_default(),
@@ -125,16 +133,17 @@ impl Kinds {
     }
 
     /// Returns the sections of passes and add-ons, which do not count towards a sell-out.
-    pub fn uncounted(&self) -> BTreeSet<u16> {
+    pub fn uncounted_sections(&self) -> BTreeSet<u16> {
         self.passes
             .keys()
-            .chain(self.additions.keys())
+            .chain(self.add_ons.keys())
             .copied()
             .collect()
     }
 
     /// Generates a random request for a party.
     pub fn request(&self, size: u16, split: bool, rng: &mut StdRng) -> (Vec<Line>, Option<Trip>) {
+        // On a railway, travel between two random stops.
         let stops: Vec<&String> = self.route.stops.sample(rng, 2).collect();
         if let [mut from, mut to] = stops[..] {
             let position = |stop: &String| self.route.stops.iter().position(|it| it == stop);
@@ -148,6 +157,7 @@ impl Kinds {
             let (from_stop, to_stop) = (from.clone(), to.clone());
             return (vec![line], Some(Trip { from_stop, to_stop }));
         }
+        // A party that fills a table may ask for seats. Otherwise it asks for standing places, with some add-ons.
         if self.tables.values().any(|seats| *seats == size) && rng.random() {
             return (vec![Line::best(size)], None);
         }
@@ -160,7 +170,7 @@ impl Kinds {
             quantity: size,
         }];
         let offered = self
-            .additions
+            .add_ons
             .iter()
             .filter(|(_, with)| with.contains(&section));
         let taken = offered.filter(|_| rng.random_ratio(1, 3));
@@ -172,7 +182,7 @@ impl Kinds {
     }
 
     /// Returns the seats that must be bought together with this one, such as its whole table.
-    pub fn with_seat(&self, section: u16, seat: u32) -> Vec<(u16, u32)> {
+    pub fn seats_sold_with(&self, section: u16, seat: u32) -> Vec<(u16, u32)> {
         let seats = u32::from(self.tables.get(&section).copied().unwrap_or(1));
         let first = seat / seats * seats;
         (first..first + seats).map(|seat| (section, seat)).collect()
@@ -183,6 +193,7 @@ impl Kinds {
         if !self.route.stops.is_empty() {
             return self.trips(runs);
         }
+        // Subtract the days that passes include. The remaining places are tickets of their own.
         let mut heads = runs.to_vec();
         for pass in runs {
             for section in self.passes.get(&pass.section).into_iter().flatten() {
@@ -190,9 +201,10 @@ impl Kinds {
                 day.count = day.count.checked_sub(pass.count)?;
             }
         }
+        // Each add-on needs a main ticket, and tables are sold only as a whole.
         let is_whole = |run: &Run| {
             let table = self.tables.get(&run.section).copied().unwrap_or(1);
-            let has_main_ticket = self.additions.get(&run.section).is_none_or(|with| {
+            let has_main_ticket = self.add_ons.get(&run.section).is_none_or(|with| {
                 let main = heads.iter().filter(|other| with.contains(&other.section));
                 run.count <= main.map(|other| other.count).sum()
             });
@@ -209,6 +221,8 @@ impl Kinds {
         tickets.collect()
     }
 
+    /// Groups seats into journeys, which must have the same seats on every leg. A through fare replaces the sum of the
+    /// legs' fares.
     fn trips(&self, runs: &[Run]) -> Option<Vec<Tickets>> {
         let Route {
             stops,
@@ -245,14 +259,14 @@ impl Kinds {
     }
 
     /// Returns a copy of the replica with one place for each ticket. Orders with incomplete tickets are unchanged.
-    pub fn by_tickets(&self, replica: &Replica, with_additions: bool) -> Replica {
+    pub fn by_tickets(&self, replica: &Replica, with_add_ons: bool) -> Replica {
         let by_tickets = |order: &StoredOrder| {
             let Some(tickets) = self.tickets(&order.seats) else {
                 return order.clone();
             };
             let heads = tickets.into_iter().map(|tickets| tickets.head);
             let heads =
-                heads.filter(|head| with_additions || !self.additions.contains_key(&head.section));
+                heads.filter(|head| with_add_ons || !self.add_ons.contains_key(&head.section));
             StoredOrder {
                 seats: heads.collect(),
                 ..order.clone()
@@ -281,18 +295,20 @@ mod tests {
             count,
             first,
         });
-        Kinds::new(&files, &map)
+        TicketKinds::new(&files, &map)
             .unwrap()
             .price(&runs.collect::<Vec<_>>())
     }
 
     #[test]
     fn only_complete_tickets_have_a_price() {
+        // Runs are (section, first, count). This order has a three-day pass, an extra day ticket and an add-on.
         let weekend = [(1, 0, 1), (3, 0, 2), (4, 0, 1), (5, 0, 1), (6, 0, 1)];
         assert_eq!(
             price(Example::Festival, &weekend),
             Some(18_200 + 8_200 + 3_700)
         );
+        // A pass without all its days, an add-on without its pass, and parts of two tables.
         for broken in [&weekend[..3], &weekend[1..], &[(2, 3, 6)]] {
             assert_eq!(price(Example::Festival, broken), None, "{broken:?}");
         }
@@ -300,6 +316,7 @@ mod tests {
             price(Example::Railway, &[(7, 4, 2), (8, 4, 2)]),
             Some(2 * 9 * 600)
         );
+        // A change of seats between legs, and a missing leg.
         for broken in [[(7, 4, 2), (8, 5, 2)], [(7, 4, 2), (9, 4, 2)]] {
             assert_eq!(price(Example::Railway, &broken), None, "{broken:?}");
         }

@@ -16,6 +16,9 @@ pub use ConfirmedOrder as Told;
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::Stats as Book;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::BuyerRecord as Ledger;
+
 /// An order that was confirmed to a buyer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConfirmedOrder {
@@ -24,7 +27,7 @@ pub struct ConfirmedOrder {
 }
 
 /// The record that all buyers share. Its lock is held only briefly.
-pub struct Ledger(Mutex<Stats>);
+pub struct BuyerRecord(Mutex<Stats>);
 
 pub struct Stats {
     pub orders: Vec<ConfirmedOrder>,
@@ -68,9 +71,9 @@ struct Gap {
 
 const HOLD_US_MAX: u64 = 120_000_000;
 
-impl Ledger {
-    pub fn new() -> anyhow::Result<Ledger> {
-        Ok(Ledger(Mutex::new(Stats {
+impl BuyerRecord {
+    pub fn new() -> anyhow::Result<BuyerRecord> {
+        Ok(BuyerRecord(Mutex::new(Stats {
             orders: Vec::new(),
             seats_sold: 0,
             uncounted: std::collections::BTreeSet::new(),
@@ -106,14 +109,14 @@ impl Ledger {
 
 impl Stats {
     /// Records a hold. `latency` is measured from the buyer's first attempt.
-    pub fn held(&mut self, latency: Duration, now: Instant) {
+    pub fn record_hold(&mut self, latency: Duration, now: Instant) {
         self.holds += 1;
         let micros = latency.as_micros() as u64;
         self.hold_us.saturating_record(micros.max(1));
         self.acknowledged(now);
     }
 
-    pub fn sold(&mut self, order: ConfirmedOrder, now: Instant) {
+    pub fn record_order(&mut self, order: ConfirmedOrder, now: Instant) {
         self.seats_sold += order
             .seats
             .iter()
@@ -142,15 +145,15 @@ impl Stats {
     }
 
     /// Starts measuring pauses, from the last acknowledged write. Call it when a node is killed.
-    pub fn listen(&mut self, now: Instant) {
+    pub fn start_measuring_pauses(&mut self, now: Instant) {
         self.gap = Some(Gap {
             last: self.last_acknowledged.unwrap_or(now),
             longest: Duration::ZERO,
         });
     }
 
-    /// Returns the longest pause between acknowledged writes since `listen`.
-    pub fn silence(&self) -> Option<Duration> {
+    /// Returns the longest pause between acknowledged writes since `start_measuring_pauses`.
+    pub fn longest_pause(&self) -> Option<Duration> {
         self.gap.as_ref().map(|gap| gap.longest)
     }
 
@@ -161,6 +164,26 @@ impl Stats {
     pub fn hold_max_ms(&self) -> f64 {
         self.hold_us.max() as f64 / 1000.0
     }
+
+    #[deprecated = "renamed to `record_hold`"]
+    pub fn held(&mut self, latency: Duration, now: Instant) {
+        self.record_hold(latency, now)
+    }
+
+    #[deprecated = "renamed to `record_order`"]
+    pub fn sold(&mut self, order: ConfirmedOrder, now: Instant) {
+        self.record_order(order, now)
+    }
+
+    #[deprecated = "renamed to `start_measuring_pauses`"]
+    pub fn listen(&mut self, now: Instant) {
+        self.start_measuring_pauses(now)
+    }
+
+    #[deprecated = "renamed to `longest_pause`"]
+    pub fn silence(&self) -> Option<Duration> {
+        self.longest_pause()
+    }
 }
 
 #[cfg(test)]
@@ -169,19 +192,19 @@ mod tests {
 
     #[test]
     fn longest_pause_around_a_kill_is_measured() {
-        let ledger = Ledger::new().unwrap();
+        let ledger = BuyerRecord::new().unwrap();
         let mut stats = ledger.stats();
         let start = Instant::now();
         let ms = |ms: u64| start + Duration::from_millis(ms);
         stats.acknowledged(ms(0));
-        stats.listen(ms(10));
+        stats.start_measuring_pauses(ms(10));
         // This response was already in flight when the node died.
         stats.acknowledged(ms(12));
         stats.acknowledged(ms(1512));
         stats.acknowledged(ms(1520));
-        assert_eq!(stats.silence(), Some(Duration::from_millis(1500)));
-        stats.listen(ms(3000));
+        assert_eq!(stats.longest_pause(), Some(Duration::from_millis(1500)));
+        stats.start_measuring_pauses(ms(3000));
         stats.acknowledged(ms(3001));
-        assert_eq!(stats.silence(), Some(Duration::from_millis(1481)));
+        assert_eq!(stats.longest_pause(), Some(Duration::from_millis(1481)));
     }
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use proto::channel::v1::SeatMap;
 
 use super::audit::Replica;
-use super::kinds::Kinds;
+use super::kinds::TicketKinds;
 
 /// The fee per ticket, in minor units.
 const FEE: i64 = 250;
@@ -23,7 +23,7 @@ pub struct Prices {
     /// Indexed by section and seat. A standing section has a single entry.
     places: Vec<Vec<i64>>,
     /// An example event's own prices, which take precedence.
-    kinds: Option<Arc<Kinds>>,
+    kinds: Option<Arc<TicketKinds>>,
 }
 
 fn price(category: u32) -> i64 {
@@ -56,7 +56,7 @@ pub fn euros(amount: i64) -> String {
 }
 
 impl Prices {
-    pub fn new(map: &SeatMap, kinds: Option<Arc<Kinds>>) -> Prices {
+    pub fn new(map: &SeatMap, kinds: Option<Arc<TicketKinds>>) -> Prices {
         let sections = map.sections.iter().map(|section| {
             let seats = section.rows.iter().flat_map(|row| &row.seats);
             if section.rows.is_empty() {

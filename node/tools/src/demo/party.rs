@@ -24,7 +24,7 @@ pub struct Party {
     /// Whether the party accepts seats that are not adjacent.
     pub would_split: bool,
     pub end: End,
-    pub presses_twice: bool,
+    pub submits_twice: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -92,7 +92,7 @@ impl Party {
                 (true, true) => End::Releases,
                 (true, false) => End::Abandons,
             },
-            presses_twice: chance(rng, TWICE_PER_MILLE),
+            submits_twice: chance(rng, TWICE_PER_MILLE),
         }
     }
 }

@@ -1,5 +1,9 @@
 //! Drives the demo's waiting room: visitors join through one of the partners, and each admitted visitor claims a pass
 //! and becomes a buyer. Afterwards, the order of admission is audited.
+//!
+//! Visitors wait in the *lobby* until the *draw* shuffles them. The API calls a queue position a `place`. The
+//! *evidence* is the signed list of visitors that the node publishes. In it, `released_as` is a visitor's number in the
+//! order of admission, and `passed_with` is the number of seats that were left when their party was skipped.
 
 use std::collections::{HashSet, VecDeque};
 use std::sync::Arc;
@@ -16,7 +20,7 @@ use tokio::time::Instant;
 use super::report::Admissions;
 use crate::load::call::Id;
 use crate::load::visitors::BATCH;
-use crate::load::{GaveUp, Pass, Visitors};
+use crate::load::{GaveUp, Pass, WaitingRoomClient};
 use crate::local::api::time_in;
 
 /// The number of join calls in flight for each partner.
@@ -33,7 +37,7 @@ const CALL_LIMIT: Duration = Duration::from_secs(90);
 
 /// Visitors of one partner.
 pub struct Crowd {
-    pub visitors: Arc<Visitors>,
+    pub visitors: Arc<WaitingRoomClient>,
     pub ids: Vec<Id>,
 }
 
@@ -60,6 +64,7 @@ pub fn room(visitors: u64, per_s: f64) -> ArmQueue {
         pass_life_s: PASS_TTL_S,
         pass_tickets: PASS_TICKETS,
         per_minute: Some((per_s * 60.0).ceil() as u32),
+        // There is no limit on the number of visitors with an unused pass.
         at_the_desk: None,
         hold_ms: 1_000,
         lanes: Vec::new(),
@@ -106,6 +111,7 @@ pub fn admissions(event: u64, crowds: Vec<Crowd>) -> mpsc::Receiver<anyhow::Resu
     receiver
 }
 
+/// Polls the front of one crowd's queue, and claims a pass for each visitor who has been admitted.
 async fn watch(
     event: u64,
     number: usize,
@@ -117,6 +123,7 @@ async fn watch(
     // Parties that were skipped because too few seats were left. They may still be admitted later.
     let mut skipped: Vec<Id> = Vec::new();
     while !sender.is_closed() && (!queue.is_empty() || !skipped.is_empty()) {
+        // Look up the skipped parties and the next batch. Stop at the first visitor who is simply still waiting.
         let rechecked = skipped.len();
         let window = skipped.drain(..).chain(queue.iter().take(BATCH).copied());
         let window: Vec<Id> = window.collect();
@@ -163,7 +170,7 @@ async fn watch(
 /// Waits for the draw, and returns the visitors in queue order.
 async fn sort_by_position(
     event: u64,
-    visitors: &Visitors,
+    visitors: &WaitingRoomClient,
     ids: Vec<Id>,
 ) -> anyhow::Result<Vec<Id>> {
     let deadline = Instant::now() + CALL_LIMIT;
@@ -218,6 +225,7 @@ pub fn audit(file: &[u8], joined: &[Id]) -> anyhow::Result<Admissions> {
         listed: visitors.len() as u64,
         admitted: admitted.count() as u64,
         out_of_order: count_overtakers(visitors),
+        // This is the larger of the number of missing visitors and the difference between the two lists' sizes.
         join_lost: (lost + listed.len().abs_diff(joined.len()).saturating_sub(lost)) as u64,
         passes_spent_twice: 0,
         is_verified: Evidence::verify(file, None).is_ok(),

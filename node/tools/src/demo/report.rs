@@ -11,7 +11,7 @@ use serde::Serialize;
 use super::after_sale::AfterSale;
 use super::audit::Findings;
 use super::money::euros;
-use super::takings::Takings;
+use super::takings::PaymentAudit;
 
 /// All results. Only `summary` is included in the JSON.
 #[derive(Clone, Debug, Default)]
@@ -49,7 +49,7 @@ pub struct Report {
 /// The results of the financial audit.
 pub struct Revenue {
     pub after_sale: AfterSale,
-    pub takings: Takings,
+    pub takings: PaymentAudit,
     /// The expected revenue, in minor units.
     pub revenue: i64,
     /// The sum of all discrepancies between the expected revenue, the orders, the ledger and the provider.
@@ -216,8 +216,8 @@ impl Report {
             "seats",
             format!(
                 "{} of {} sold in {:.1} s ({:.0} per second)",
-                grouped(summary.seats_sold),
-                grouped(summary.seats_total),
+                format_count(summary.seats_sold),
+                format_count(summary.seats_total),
                 summary.duration_s,
                 summary.sold_per_s
             ),
@@ -226,9 +226,9 @@ impl Report {
             "waiting room",
             format!(
                 "{} joined, {} admitted, of whom {} did not show up",
-                grouped(summary.visitors),
-                grouped(summary.admitted),
-                grouped(self.no_shows)
+                format_count(summary.visitors),
+                format_count(summary.admitted),
+                format_count(self.no_shows)
             ),
         );
         line(
@@ -240,34 +240,34 @@ impl Report {
             "orders",
             format!(
                 "{} in the main sale, {} for the last single seats",
-                grouped(bought),
-                grouped(self.leftover_orders)
+                format_count(bought),
+                format_count(self.leftover_orders)
             ),
         );
         line(
             "buyers",
             format!(
                 "{} served; {} released their seats, {} never paid, {} found no seats",
-                grouped(self.parties),
-                grouped(self.released),
-                grouped(summary.holds_expired),
-                grouped(self.found_no_seats)
+                format_count(self.parties),
+                format_count(self.released),
+                format_count(summary.holds_expired),
+                format_count(self.found_no_seats)
             ),
         );
-        line("holds", format!("{} placed", grouped(self.holds)));
+        line("holds", format!("{} placed", format_count(self.holds)));
         line("requests rejected", refusals(&self.refusals));
         line(
             "groups seated apart",
             match summary.split_groups {
                 0 => "none".to_owned(),
-                groups => format!("{}, all with the buyer's consent", grouped(groups)),
+                groups => format!("{}, all with the buyer's consent", format_count(groups)),
             },
         );
         line(
             "orphan seats",
             format!(
                 "{} single seats were left between groups",
-                grouped(summary.orphan_seats)
+                format_count(summary.orphan_seats)
             ),
         );
         line(
@@ -276,7 +276,7 @@ impl Report {
                 "p50 {:.1} ms, p99 {:.1} ms, max {} ms",
                 summary.hold_p50_ms,
                 summary.hold_p99_ms,
-                grouped(self.hold_max_ms.round() as u64)
+                format_count(self.hold_max_ms.round() as u64)
             ),
         );
         line(
@@ -285,7 +285,7 @@ impl Report {
                 0 => "none".to_owned(),
                 kills => format!(
                     "{kills}; the longest pause in sales was {} ms",
-                    grouped(summary.failover_gap_ms.round() as u64)
+                    format_count(summary.failover_gap_ms.round() as u64)
                 ),
             },
         );
@@ -293,8 +293,8 @@ impl Report {
             "requests retried",
             format!(
                 "{} after an error, {} with an unknown outcome",
-                grouped(self.retries),
-                grouped(self.unknown)
+                format_count(self.retries),
+                format_count(self.unknown)
             ),
         );
         line(
@@ -302,16 +302,16 @@ impl Report {
             match self.inconsistent {
                 0 => format!(
                     "{} sent, each got the original response",
-                    grouped(self.duplicates)
+                    format_count(self.duplicates)
                 ),
                 count => format!(
                     "{} sent, {count} GOT A DIFFERENT RESPONSE",
-                    grouped(self.duplicates)
+                    format_count(self.duplicates)
                 ),
             },
         );
         if self.abandoned > 0 {
-            line("requests abandoned", grouped(self.abandoned));
+            line("requests abandoned", format_count(self.abandoned));
         }
         let (revenue, orders) = (summary.revenue_minor, summary.paid_orders);
         line("", String::new());
@@ -321,7 +321,7 @@ impl Report {
                 "  Revenue: {} {} from {} orders, including fees",
                 money(revenue),
                 summary.currency,
-                grouped(orders)
+                format_count(orders)
             ),
         );
         line("", String::new());
@@ -329,9 +329,9 @@ impl Report {
             "tickets issued",
             format!(
                 "{}; {} payments arrived late, of which {} were refunded",
-                grouped(summary.tickets_issued),
-                grouped(summary.late_payments),
-                grouped(summary.auto_refunds)
+                format_count(summary.tickets_issued),
+                format_count(summary.late_payments),
+                format_count(summary.auto_refunds)
             ),
         );
         for rows in self.earned.chunk_by(|a, b| a.category == b.category) {
@@ -361,14 +361,14 @@ impl Report {
             ),
         );
         line("", String::new());
-        line("seats sold twice", grouped(summary.oversold));
-        line("confirmed orders lost", grouped(summary.lost_orders));
+        line("seats sold twice", format_count(summary.oversold));
+        line("confirmed orders lost", format_count(summary.lost_orders));
         line(
             "replicas",
             if summary.replicas_agree {
                 format!(
                     "agree at log index {}, digest {:016x}",
-                    grouped(self.findings.applied_index),
+                    format_count(self.findings.applied_index),
                     self.findings.digest
                 )
             } else {
@@ -381,13 +381,13 @@ impl Report {
         );
         line(
             "paid without a ticket",
-            grouped(summary.paid_without_ticket),
+            format_count(summary.paid_without_ticket),
         );
         line(
             "tickets without payment",
-            grouped(summary.ticket_without_payment),
+            format_count(summary.ticket_without_payment),
         );
-        line("check-in errors", grouped(after_sale.wrong_entries));
+        line("check-in errors", format_count(after_sale.wrong_entries));
         line(
             "payment reconciliation",
             format!(
@@ -395,17 +395,17 @@ impl Report {
                 after_sale.recon_mismatches, after_sale.recon_planted, after_sale.recon_overlooked
             ),
         );
-        line("queue positions lost", grouped(summary.join_lost));
+        line("queue positions lost", format_count(summary.join_lost));
         line(
             "queue passes overspent",
-            grouped(summary.passes_spent_twice),
+            format_count(summary.passes_spent_twice),
         );
         line(
             "admitted out of order",
             if self.admissions.is_verified {
                 format!(
                     "{}, verified from the draw evidence",
-                    grouped(summary.admitted_in_sequence)
+                    format_count(summary.admitted_in_sequence)
                 )
             } else {
                 "THE DRAW EVIDENCE IS INVALID".to_owned()
@@ -417,8 +417,8 @@ impl Report {
                 match audit_log {
                     Ok(verdict) => format!(
                         "{} records verified, {} of them against a checkpoint saved earlier",
-                        grouped(verdict.records),
-                        grouped(verdict.kept_records)
+                        format_count(verdict.records),
+                        format_count(verdict.kept_records)
                     ),
                     Err(error) => format!("VERIFICATION FAILED: {error}"),
                 },
@@ -444,7 +444,7 @@ impl Report {
 fn money(amount: i64) -> String {
     let text = euros(amount);
     let (whole, part) = text.split_once('.').unwrap_or((&text, ""));
-    format!("{}.{part}", grouped(whole.parse().unwrap_or(0)))
+    format!("{}.{part}", format_count(whole.parse().unwrap_or(0)))
 }
 
 /// Formats each channel's sales in one category, summed over ticket types.
@@ -453,7 +453,7 @@ fn by_channel(earned: &[Earned]) -> String {
     let sold = channels.map(|rows| {
         let tickets: u64 = rows.iter().map(|row| u64::from(row.tickets)).sum();
         let amount = rows.iter().map(|row| row.amount).sum();
-        let (tickets, amount) = (grouped(tickets), money(amount));
+        let (tickets, amount) = (format_count(tickets), money(amount));
         format!("channel {}: {tickets} tickets, {amount}", rows[0].channel)
     });
     sold.collect::<Vec<_>>().join("; ")
@@ -469,12 +469,12 @@ fn refusals(by_reason: &BTreeMap<u16, u64>) -> String {
     let total: u64 = reasons.iter().map(|(count, _)| count).sum();
     let reasons: Vec<String> = reasons
         .into_iter()
-        .map(|(count, words)| format!("{} {words}", grouped(count)))
+        .map(|(count, words)| format!("{} {words}", format_count(count)))
         .collect();
     if reasons.is_empty() {
         "none".to_owned()
     } else {
-        format!("{}: {}", grouped(total), reasons.join(", "))
+        format!("{}: {}", format_count(total), reasons.join(", "))
     }
 }
 
@@ -492,7 +492,7 @@ fn reason_text(reason: u16) -> &'static str {
 }
 
 /// Formats 12345 as `12,345`.
-pub fn grouped(number: u64) -> String {
+pub fn format_count(number: u64) -> String {
     let digits = number.to_string();
     let mut text = String::with_capacity(digits.len() + digits.len() / 3);
     for (index, digit) in digits.chars().enumerate() {

@@ -1,5 +1,8 @@
 //! The demo's main scenario: sets up the cluster and the event, admits the buyers, kills nodes during the sale, and
 //! audits the result.
+//!
+//! There are two partners (shops): the first uses a session stream, and the second unary calls. Pairs of clients are in
+//! that order.
 
 mod checks;
 
@@ -19,24 +22,24 @@ use tokio::time::Instant;
 use super::audit::Findings;
 use super::buyers::{Buyer, Sale};
 use super::kills::Kills;
-use super::kinds::Kinds;
+use super::kinds::TicketKinds;
 use super::layout::{Layout, View};
-use super::ledger::Ledger;
+use super::ledger::BuyerRecord;
 use super::money::{self, Prices};
 use super::observe::Observer;
 use super::party::{self, Offer, Party};
 use super::queue::{self, Admitted, Crowd};
-use super::report::{Admissions, Report, Summary, grouped};
+use super::report::{Admissions, Report, Summary, format_count};
 use super::screen::{Progress, Screen};
 use super::{Args, HOLD_TTL_S, Venue, audit_log, kill_plan, target_duration, watcher};
 use crate::load::call::Id;
 use crate::load::client::RetryStats;
 use crate::load::connect::{Bearer, MachineClock, Tcp};
-use crate::load::keys::Keys;
-use crate::load::{Client, Payments, Trips, Visitors};
+use crate::load::keys::IdGenerator;
+use crate::load::{Client, Payments, TripClient, WaitingRoomClient};
 use crate::local::api::{self, Api, NewEvent, Partner};
 use crate::local::provider::{self, Provider};
-use crate::local::{Local, Settings};
+use crate::local::{LocalCluster, Settings};
 
 /// A prepared on-sale, in which nothing has been sold yet.
 pub struct Scenario {
@@ -53,11 +56,11 @@ pub struct Scenario {
 
 /// The processes and credentials that outlive the sale.
 pub struct DemoCluster {
-    pub local: Local,
+    pub local: LocalCluster,
     pub partners: Vec<Partner>,
     pub event: u64,
     pub observer: Option<Observer>,
-    pub provider: provider::Running,
+    pub provider: provider::RunningProvider,
 }
 
 const THINK_TIME_S: f64 = 1.0;
@@ -82,13 +85,13 @@ impl Scenario {
         eprintln!(
             "\n  Simulating an on-sale: {}, {} seats",
             venue.name,
-            grouped(venue.places)
+            format_count(venue.places)
         );
         eprintln!("  Starting three nodes and a sandbox payment provider ...");
         let provider = Provider::new()?;
         provider.configure(&mut settings.base);
         let executable = settings.executable.clone();
-        let local = Local::started(settings).await?;
+        let local = LocalCluster::start_async(settings).await?;
         let provider = provider.start(&executable, &local, WEBHOOK_FAULTS)?;
         for node in local.nodes() {
             eprintln!("    node {}  gRPC {}", node.id, node.partner_address);
@@ -101,6 +104,7 @@ impl Scenario {
         };
         let api = local.api();
         let visitors = super::visitors(args, venue);
+        // Choose the admission rate at which the venue sells out in about the target duration.
         let parties = venue.places as f64 / (party::mean_size() * party::paying_share());
         let per_s = (parties * OVERBOOKING / target_duration(args).as_secs_f64()).max(PER_S_MIN);
         let (partners, event) = {
@@ -114,8 +118,11 @@ impl Scenario {
                 ),
                 None => (money::list(&venue.categories), money::POLICY.to_owned()),
             };
-            api::unblock(move || {
-                let partners = vec![api.partner("Stadtticket")?, api.partner("Corner shop")?];
+            api::run_blocking(move || {
+                let partners = vec![
+                    api.create_partner("Stadtticket")?,
+                    api.create_partner("Corner shop")?,
+                ];
                 let event = api.create_event(&NewEvent {
                     name: "One night only",
                     venue: &name,
@@ -126,17 +133,22 @@ impl Scenario {
                 })?;
                 api.set_prices(event.event_id, &prices)?;
                 api.set_policy(event.event_id, &policy)?;
-                api.arm_queue(event.event_id, &queue::room(visitors, per_s))?;
+                api.enable_waiting_room(event.event_id, &queue::room(visitors, per_s))?;
                 Ok((partners, event.event_id))
             })
             .await?
         };
+        // Build the buyers' view of the venue. The `uncounted` sections hold an example event's passes and add-ons,
+        // which need not sell out.
         let net: Arc<dyn Net> = Arc::new(Tcp);
         let key = bearer(&partners[0])?;
         let nodes = watcher::connect_all(&net, &local.partner_addresses(), &key)?;
         let map = watcher::seat_map(&nodes, event).await?;
         let kinds = venue.example.as_ref().map(|(_, kinds)| Arc::clone(kinds));
-        let uncounted = kinds.as_deref().map(Kinds::uncounted).unwrap_or_default();
+        let uncounted = kinds
+            .as_deref()
+            .map(TicketKinds::uncounted_sections)
+            .unwrap_or_default();
         let (mut layout, prices) = (Layout::new(&map), Prices::new(&map, kinds.clone()));
         let offer = offer(&layout);
         for section in &uncounted {
@@ -152,14 +164,14 @@ impl Scenario {
         }
         let (views, view) = watch::channel(Arc::new(first));
         tokio::spawn(watcher::watch(nodes, event, uncounted.clone(), views));
-        let ledger = Ledger::new()?;
+        let ledger = BuyerRecord::new()?;
         ledger.stats().uncounted = uncounted;
         let sale = Sale {
             event,
             offer,
             kinds,
             layout,
-            ledger,
+            record: ledger,
             view,
             for_sale,
             pause_at: AtomicU64::new(0),
@@ -197,16 +209,17 @@ impl Scenario {
         let payments = self.payments()?;
         let trips = self.trips()?;
         let mut screen = Screen::new(sale.for_sale);
-        let leader = self.follow_leader();
+        let leader = self.watch_leader();
+        // Fill the waiting room.
         let crowds = self.crowds(&mut rng)?;
         let joined: Vec<Id> = crowds.iter().flat_map(|crowd| crowd.ids.clone()).collect();
         let party = |id: &Id| Party::for_visitor(&sale.offer, id).tickets();
         let took = queue::join_all(sale.event, &crowds, &party).await?;
         screen.log(&format!(
             "{} visitors joined the waiting room in {:.1} s ({} per second)",
-            grouped(self.visitors),
+            format_count(self.visitors),
             took.as_secs_f64(),
-            grouped((self.visitors as f64 / took.as_secs_f64()) as u64)
+            format_count((self.visitors as f64 / took.as_secs_f64()) as u64)
         ));
         screen.log(&format!(
             "On sale: admitting up to {:.0} visitors per second to {} (streaming gRPC) and \
@@ -216,6 +229,8 @@ impl Scenario {
         let mut admitted = queue::admissions(sale.event, crowds);
         let mut buyers = JoinSet::new();
 
+        // Each step starts the newly admitted buyers, advances the kills and updates the display. The sale is timed
+        // from the first admission.
         let mut start = Instant::now();
         let mut is_open = false;
         let mut sold_out_in = None;
@@ -246,7 +261,7 @@ impl Scenario {
                 screen.log("The last seat is sold");
             }
             let local = &mut self.cluster.local;
-            let step = kills.step(local, &self.api, sale.event, sold, &sale.ledger, &screen);
+            let step = kills.step(local, &self.api, sale.event, sold, &sale.record, &screen);
             step.await?;
             sale.pause_at
                 .store(kills.pause_threshold(), Ordering::Relaxed);
@@ -274,7 +289,7 @@ impl Scenario {
         let duration = sold_out_in.unwrap_or_default();
         // Otherwise, each returned ticket would admit more visitors, and the log would keep growing during the audit.
         let (api, event) = (self.api.clone(), self.sale.event);
-        api::unblock(move || api.pause_queue(event)).await?;
+        api::run_blocking(move || api.pause_queue(event)).await?;
         eprintln!("  Waiting for the last payments ...");
         settle(&self.api, self.sale.event).await?;
         eprintln!("  Auditing the three replicas and the payment provider ...");
@@ -283,15 +298,15 @@ impl Scenario {
             passes_spent_twice,
             ..self.audit_room(joined).await?
         };
-        let counters: Vec<&RetryStats> = (clients.iter().map(Client::trouble))
-            .chain(payments.iter().map(|payments| payments.trouble()))
+        let counters: Vec<&RetryStats> = (clients.iter().map(Client::retry_stats))
+            .chain(payments.iter().map(|payments| payments.retry_stats()))
             .collect();
         let (api, checkpoint) = (self.api.clone(), kills.checkpoint.clone());
         let dir = self.cluster.local.folder().to_owned();
-        let trails =
-            api::unblock(move || audit_log::verify(&api, &dir, checkpoint.as_ref())).await?;
+        let log_verdict =
+            api::run_blocking(move || audit_log::verify(&api, &dir, checkpoint.as_ref())).await?;
         let report = Report {
-            audit_log: Some(trails),
+            audit_log: Some(log_verdict),
             ..self.report(args, &kills, &counters, duration, findings, admissions)
         };
         Ok((report.with_revenue(revenue), self.cluster))
@@ -321,11 +336,12 @@ impl Scenario {
         Ok([client(0)?, client(1)?])
     }
 
-    fn trips(&self) -> anyhow::Result<[Arc<Trips>; 2]> {
+    /// Returns a client for train journeys for each partner.
+    fn trips(&self) -> anyhow::Result<[Arc<TripClient>; 2]> {
         let nodes = self.cluster.local.partner_addresses();
         let client = |partner: usize| {
             let key = bearer(&self.cluster.partners[partner])?;
-            anyhow::Ok(Arc::new(Trips::new(&self.net, &nodes, &key)?))
+            anyhow::Ok(Arc::new(TripClient::new(&self.net, &nodes, &key)?))
         };
         Ok([client(0)?, client(1)?])
     }
@@ -337,7 +353,7 @@ impl Scenario {
         let nodes = self.cluster.local.partner_addresses();
         let mut crowds = Vec::new();
         for (partner, count) in self.cluster.partners.iter().zip(counts) {
-            let visitors = Visitors::new(&self.net, &nodes, bearer(partner)?)?;
+            let visitors = WaitingRoomClient::new(&self.net, &nodes, bearer(partner)?)?;
             crowds.push(Crowd {
                 visitors: Arc::new(visitors),
                 ids: (0..count).map(|_| rng.random()).collect(),
@@ -351,7 +367,7 @@ impl Scenario {
         admitted: Admitted,
         clients: &[Client; 2],
         payments: &[Arc<Payments>; 2],
-        trips: &[Arc<Trips>; 2],
+        trips: &[Arc<TripClient>; 2],
         rng: &mut StdRng,
     ) -> Buyer {
         let (partner, seed) = (admitted.crowd.min(1), rng.random::<u64>());
@@ -362,20 +378,20 @@ impl Scenario {
             trips: Arc::clone(&trips[partner]),
             visitor: admitted.visitor,
             pass: admitted.pass.text,
-            keys: Keys::new(seed, &self.wall),
+            keys: IdGenerator::new(seed, &self.wall),
             rng: StdRng::seed_from_u64(seed),
             think_time: THINK_TIME_S,
         }
     }
 
     /// Spawns a task that polls for the sale's current leader.
-    fn follow_leader(&self) -> watch::Receiver<Option<u64>> {
+    fn watch_leader(&self) -> watch::Receiver<Option<u64>> {
         let (sender, receiver) = watch::channel(None);
         let (api, event) = (self.api.clone(), self.sale.event);
         tokio::spawn(async move {
             while !sender.is_closed() {
                 let api = api.clone();
-                let response = api::unblock(move || api.event_now(event)).await;
+                let response = api::run_blocking(move || api.event_without_retry(event)).await;
                 sender.send_replace(response.ok().and_then(|event| event.leader));
                 tokio::time::sleep(Duration::from_millis(300)).await;
             }
@@ -384,7 +400,7 @@ impl Scenario {
     }
 
     fn progress(&self, view: &View, sold: u64, per_s: f64, leader: Option<u64>) -> Progress {
-        let stats = self.sale.ledger.stats();
+        let stats = self.sale.record.stats();
         // The seat map may lag behind the orders that were confirmed to buyers.
         let sold = sold.max(view.sold);
         Progress {
@@ -403,7 +419,7 @@ impl Scenario {
     }
 
     fn check_progress(&self, start: Instant) -> anyhow::Result<()> {
-        let stats = self.sale.ledger.stats();
+        let stats = self.sale.record.stats();
         let since_ack = stats.last_acknowledged().map(|last| last.elapsed());
         check_stall(since_ack, start.elapsed(), stats.last_trouble.as_deref())
     }
@@ -417,7 +433,7 @@ impl Scenario {
         findings: Findings,
         admissions: Admissions,
     ) -> Report {
-        let stats = self.sale.ledger.stats();
+        let stats = self.sale.record.stats();
         let seconds = duration.as_secs_f64();
         let total = |field: fn(&RetryStats) -> &AtomicU64| -> u64 {
             let counts = counters.iter().map(|it| field(it).load(Ordering::Relaxed));
@@ -440,6 +456,7 @@ impl Scenario {
                 duration_s: round(seconds),
                 visitors: admissions.visitors,
                 admitted: admissions.admitted,
+                // Despite its name, this JSON key counts the visitors who were admitted out of order.
                 admitted_in_sequence: admissions.out_of_order,
                 passes_spent_twice: admissions.passes_spent_twice,
                 join_lost: admissions.join_lost,
@@ -476,7 +493,7 @@ pub async fn settle(api: &Api, event: u64) -> anyhow::Result<()> {
     let deadline = Instant::now() + STALL_TIMEOUT;
     loop {
         let api = api.clone();
-        let payments = api::unblock(move || api.payments(event)).await?;
+        let payments = api::run_blocking(move || api.payments(event)).await?;
         if payments.open + payments.owing == 0 {
             return Ok(());
         }
@@ -521,7 +538,7 @@ fn offer(layout: &Layout) -> Offer {
 }
 
 /// Starts Prometheus for the nodes, if it is installed.
-fn start_prometheus(local: &Local) -> anyhow::Result<Option<Observer>> {
+fn start_prometheus(local: &LocalCluster) -> anyhow::Result<Option<Observer>> {
     let nodes: Vec<String> = local
         .nodes()
         .iter()

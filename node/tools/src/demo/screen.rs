@@ -6,7 +6,7 @@ use std::time::Duration;
 use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
 use tokio::time::Instant;
 
-use super::report::grouped;
+use super::report::format_count;
 
 #[derive(Clone, Debug, Default)]
 pub struct Progress {
@@ -96,9 +96,9 @@ impl Screen {
 fn seats(progress: &Progress) -> String {
     format!(
         "{} sold, {} held, {} available",
-        grouped(progress.sold),
-        grouped(progress.held),
-        grouped(progress.free)
+        format_count(progress.sold),
+        format_count(progress.held),
+        format_count(progress.free)
     )
 }
 

@@ -29,11 +29,11 @@ use super::queue::{self, Admitted};
 use super::report::Admissions;
 use super::screen::{Progress, Screen};
 use super::{Args, NODES, VISITORS_PER_SEAT, scenario};
-use crate::load::Visitors;
+use crate::load::WaitingRoomClient;
 use crate::load::connect::Bearer;
 use crate::local::api::{self, Api};
 use crate::local::provider::Provider;
-use crate::local::{Local, Settings};
+use crate::local::{LocalCluster, Settings};
 
 const SEASON: &str = include_str!("../../assets/config/events/season.toml");
 const PRICES: &str = include_str!("../../assets/config/prices/season.toml");
@@ -54,6 +54,7 @@ pub fn run(args: &Args) -> anyhow::Result<()> {
             .with_context(|| format!("--json: cannot write {}", file.display())),
         None => Ok(()),
     };
+    // Fail early if the file is not writable.
     write("")?;
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
@@ -80,16 +81,16 @@ pub fn run(args: &Args) -> anyhow::Result<()> {
 
 /// Returns the findings, and the result of waiting for the backup, if there is one.
 async fn sell_out(args: &Args) -> anyhow::Result<(Findings, anyhow::Result<()>)> {
-    let mut settings = Settings::of_this_program(NODES, args.profile)?;
+    let mut settings = Settings::for_current_exe(NODES, args.profile)?;
     settings.data.clone_from(&args.data);
     super::backup::configure(args, &mut settings)?;
     let program = settings.executable.clone();
     let provider = Provider::new()?;
     provider.configure(&mut settings.base);
-    let mut local = Local::started(settings).await?;
+    let mut local = LocalCluster::start_async(settings).await?;
     let provider = provider.start(&program, &local, scenario::WEBHOOK_FAULTS)?;
     let api = local.api();
-    let partner = api.partner("Season shop")?;
+    let partner = api.create_partner("Season shop")?;
     let events = create_events(&program, &local)?;
     let groups = events.iter().map(|event| Ok(api.event(*event)?.group));
     let groups = groups.collect::<anyhow::Result<Vec<u32>>>()?;
@@ -108,12 +109,16 @@ async fn sell_out(args: &Args) -> anyhow::Result<(Findings, anyhow::Result<()>)>
     let joined: Vec<_> = (0..visitors).map(|_| rng.random()).collect();
     let (net, key) = (local.net()?, Bearer::new(&partner.key)?);
     let lobby = vec![queue::Crowd {
-        visitors: Arc::new(Visitors::new(&net, &local.partner_addresses(), key)?),
+        visitors: Arc::new(WaitingRoomClient::new(
+            &net,
+            &local.partner_addresses(),
+            key,
+        )?),
         ids: joined.clone(),
     }];
     // The waiting room opens the first event. Buyers reach the others only with a hold in the first.
     (events[1..].iter()).try_for_each(|event| api.command(*event, "open"))?;
-    api.arm_queue(events[0], &queue::room(visitors, per_s))?;
+    api.enable_waiting_room(events[0], &queue::room(visitors, per_s))?;
     queue::join_all(events[0], &lobby, &crowd::party_size).await?;
     let admitted = queue::admissions(events[0], lobby);
     let kills = run_buyers(args, &mut local, &crowd, admitted, rng).await?;
@@ -124,7 +129,7 @@ async fn sell_out(args: &Args) -> anyhow::Result<(Findings, anyhow::Result<()>)>
     for event in &events {
         replicas.push(read_replicas(&local, &api, *event).await?);
     }
-    let confirmed = crowd.ledger.stats().orders.clone();
+    let confirmed = crowd.record.stats().orders.clone();
     let mut findings = Findings::new(&confirmed, &crowd.tally(), &events, &replicas, for_sale);
     findings.kills = kills;
     let room = Admissions {
@@ -140,7 +145,7 @@ async fn sell_out(args: &Args) -> anyhow::Result<(Findings, anyhow::Result<()>)>
 /// Simulates admitted visitors until the season is sold out. Returns the number of nodes killed.
 async fn run_buyers(
     args: &Args,
-    local: &mut Local,
+    local: &mut LocalCluster,
     crowd: &Arc<Crowd>,
     mut admitted: mpsc::Receiver<anyhow::Result<Admitted>>,
     mut rng: StdRng,
@@ -151,18 +156,19 @@ async fn run_buyers(
     crowd.stop_at(kills.pause_threshold());
     let mut buyers = JoinSet::new();
     let (mut screen, start) = (Screen::new(for_sale), Instant::now());
+    // The number of seats sold, and the time when it last changed.
     let mut progress = (0, start);
     while crowd.sold() < for_sale || !buyers.is_empty() || !kills.is_over() {
         while let Ok(visitor) = admitted.try_recv() {
             let rng = StdRng::seed_from_u64(rng.random());
-            buyers.spawn(Arc::clone(crowd).serve(visitor?, rng));
+            buyers.spawn(Arc::clone(crowd).run_visitor(visitor?, rng));
         }
         while let Some(result) = buyers.try_join_next() {
             result.context("a simulated buyer failed")??;
         }
         let sold = crowd.sold();
         // The first kill targets the first event's leader, which coordinates all season tickets.
-        let step = kills.step(local, &api, first, sold, &crowd.ledger, &screen);
+        let step = kills.step(local, &api, first, sold, &crowd.record, &screen);
         step.await?;
         crowd.stop_at(kills.pause_threshold());
         if sold != progress.0 {
@@ -171,8 +177,8 @@ async fn run_buyers(
         let is_stuck = (sold < for_sale || !buyers.is_empty()) && progress.1.elapsed() > TIMEOUT;
         ensure!(!is_stuck, "the sale is stuck at {sold} of {for_sale} seats");
         let client = api.clone();
-        if let Ok(event) = api::unblock(move || client.event_now(first)).await {
-            let stats = crowd.ledger.stats();
+        if let Ok(event) = api::run_blocking(move || client.event_without_retry(first)).await {
+            let stats = crowd.record.stats();
             screen.show(&Progress {
                 sold,
                 held: event.seats.held,
@@ -192,7 +198,7 @@ async fn run_buyers(
 }
 
 /// Creates the example's events with `events apply`, as an organiser would. Returns their IDs. They are not open yet.
-fn create_events(program: &Path, local: &Local) -> anyhow::Result<Vec<u64>> {
+fn create_events(program: &Path, local: &LocalCluster) -> anyhow::Result<Vec<u64>> {
     let dir = tempfile::tempdir().context("cannot create a directory for the example")?;
     let season = SEASON.replace("open = true", "open = false");
     for (part, name, text) in [
@@ -234,13 +240,17 @@ fn seats() -> anyhow::Result<Vec<(u16, u32)>> {
 }
 
 /// Reads an event's replicas, and retries until they are at the same log index.
-async fn read_replicas(local: &Local, api: &Api, event: u64) -> anyhow::Result<Vec<Replica>> {
+async fn read_replicas(
+    local: &LocalCluster,
+    api: &Api,
+    event: u64,
+) -> anyhow::Result<Vec<Replica>> {
     let deadline = Instant::now() + TIMEOUT;
     loop {
         let mut replicas = Vec::new();
         for node in local.nodes() {
             let (api, address, id) = (api.clone(), node.http_address.clone(), node.id);
-            let dump = api::unblock(move || api.dump(&address, id, event)).await?;
+            let dump = api::run_blocking(move || api.dump(&address, id, event)).await?;
             replicas.push(audit::read(dump.node, &dump.bytes)?);
         }
         let in_sync = replicas.is_sorted_by(|a, b| a.applied_index == b.applied_index);

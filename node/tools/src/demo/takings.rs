@@ -8,7 +8,7 @@ use crate::local::provider::Row;
 
 /// The result of the comparison. The last two counts must be 0.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Takings {
+pub struct PaymentAudit {
     pub tickets_issued: u64,
     /// Payments that arrived after their hold had expired, whether they still got their seats or were refunded.
     pub late_payments: u64,
@@ -19,7 +19,8 @@ pub struct Takings {
     pub ticket_without_payment: u64,
 }
 
-pub fn compare(replica: &Replica, statement: &[Row], hold_ttl_ms: u64) -> Takings {
+pub fn compare(replica: &Replica, statement: &[Row], hold_ttl_ms: u64) -> PaymentAudit {
+    // A refund's reference is its charge's reference, a slash and a number.
     let refunded: BTreeSet<&str> = (statement.iter())
         .filter(|row| row.is_refund)
         .filter_map(|row| row.reference.split_once('/'))
@@ -30,10 +31,10 @@ pub fn compare(replica: &Replica, statement: &[Row], hold_ttl_ms: u64) -> Taking
         .filter(|row| !row.is_refund && !refunded.contains(row.reference.as_str()));
     let mut charges: BTreeMap<&str, &Row> =
         charges.map(|row| (row.reference.as_str(), row)).collect();
-    let mut takings = Takings {
+    let mut takings = PaymentAudit {
         auto_refunds: refunded.len() as u64,
         late_payments: refunded.len() as u64,
-        ..Takings::default()
+        ..PaymentAudit::default()
     };
     for order in replica.orders.iter().filter(|order| !order.cancelled) {
         let counts = order.seats.iter().map(|run| u64::from(run.count));
@@ -96,11 +97,11 @@ mod tests {
     fn mismatches_are_found_in_both_directions() {
         let statement = [row("ch_1", 500), row("ch_2", 500), row("ch_2/0", -500)];
         let right = compare(&replica("ch_1", 500), &statement, 8_000);
-        let expected = Takings {
+        let expected = PaymentAudit {
             tickets_issued: 2,
             late_payments: 1,
             auto_refunds: 1,
-            ..Takings::default()
+            ..PaymentAudit::default()
         };
         assert_eq!(right, expected);
         // Money without an order, an order without money, and one that was paid too little.

@@ -15,6 +15,9 @@ use super::unary::Unary;
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::RetryStats as Trouble;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::ClientTransport as Seller;
+
 /// The reason why the client stopped retrying a call.
 #[derive(Debug, thiserror::Error)]
 pub enum GaveUp {
@@ -39,22 +42,22 @@ pub struct RetryStats {
 }
 
 impl RetryStats {
-    pub(super) fn retry(&self) {
+    pub(super) fn count_retry(&self) {
         self.retries.fetch_add(1, Ordering::Relaxed);
     }
 
-    pub(super) fn unknown(&self) {
+    pub(super) fn count_unknown(&self) {
         self.unknown.fetch_add(1, Ordering::Relaxed);
     }
 
-    pub(super) fn reconnect(&self) {
+    pub(super) fn count_reconnect(&self) {
         self.reconnects.fetch_add(1, Ordering::Relaxed);
     }
 }
 
 /// The transport that a client uses.
 #[derive(Clone)]
-pub enum Seller {
+pub enum ClientTransport {
     /// All calls share one stream.
     Session(Sessions),
     /// Each call is a separate gRPC request.
@@ -64,7 +67,7 @@ pub enum Seller {
 /// A partner's client. It is cheap to clone, and many buyers can use it at once.
 #[derive(Clone)]
 pub struct Client {
-    transport: Seller,
+    transport: ClientTransport,
     stats: Arc<RetryStats>,
 }
 
@@ -74,7 +77,7 @@ impl Client {
         let stats = Arc::new(RetryStats::default());
         let sessions = Sessions::start(net, nodes, key, Arc::clone(&stats));
         Client {
-            transport: Seller::Session(sessions),
+            transport: ClientTransport::Session(sessions),
             stats,
         }
     }
@@ -88,7 +91,7 @@ impl Client {
         let stats = Arc::new(RetryStats::default());
         let unary = Unary::new(net, nodes, key, Arc::clone(&stats))?;
         Ok(Client {
-            transport: Seller::Unary(Arc::new(unary)),
+            transport: ClientTransport::Unary(Arc::new(unary)),
             stats,
         })
     }
@@ -103,8 +106,8 @@ impl Client {
     ) -> Result<Answer, GaveUp> {
         let answer = async {
             match &self.transport {
-                Seller::Session(sessions) => sessions.call(event, key, call).await,
-                Seller::Unary(unary) => unary.call(event, key, &call).await,
+                ClientTransport::Session(sessions) => sessions.call(event, key, call).await,
+                ClientTransport::Unary(unary) => unary.call(event, key, &call).await,
             }
         };
         tokio::time::timeout(limit, answer)
@@ -112,7 +115,12 @@ impl Client {
             .unwrap_or(Err(GaveUp::TimedOut))
     }
 
-    pub fn trouble(&self) -> &RetryStats {
+    pub fn retry_stats(&self) -> &RetryStats {
         &self.stats
+    }
+
+    #[deprecated = "renamed to `retry_stats`"]
+    pub fn trouble(&self) -> &RetryStats {
+        self.retry_stats()
     }
 }

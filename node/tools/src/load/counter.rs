@@ -13,40 +13,48 @@ use proto::channel::v1::tickets_service_client::TicketsServiceClient;
 use tonic::{Response, Status};
 
 use super::connect::{Bearer, MachineClock, Tcp};
-use super::keys::Keys;
-use super::nodes::{Keyed, Nodes};
+use super::keys::IdGenerator;
+use super::nodes::{AuthenticatedChannel, Nodes};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::TicketClient as Counter;
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-pub struct Counter {
+pub struct TicketClient {
     event_id: u64,
-    nodes: Nodes<Keyed>,
-    keys: Mutex<Keys>,
+    nodes: Nodes<AuthenticatedChannel>,
+    keys: Mutex<IdGenerator>,
 }
 
-impl Counter {
+impl TicketClient {
     /// Counters for the same event need different seeds, or their idempotency keys could collide.
-    pub fn new(nodes: &[String], key: &str, event_id: u64, seed: u64) -> anyhow::Result<Counter> {
+    pub fn new(
+        nodes: &[String],
+        key: &str,
+        event_id: u64,
+        seed: u64,
+    ) -> anyhow::Result<TicketClient> {
         let (net, wall): (Arc<dyn Net>, Arc<dyn WallClock>) =
             (Arc::new(Tcp), Arc::new(MachineClock));
         let nodes = Nodes::new(&net, nodes, &Bearer::new(key)?, |channel| channel)?;
-        Ok(Counter {
+        Ok(TicketClient {
             event_id,
             nodes,
-            keys: Mutex::new(Keys::new(seed, &wall)),
+            keys: Mutex::new(IdGenerator::new(seed, &wall)),
         })
     }
 
-    pub fn key(&self) -> Bytes {
+    pub fn next_key(&self) -> Bytes {
         let mut keys = self.keys.lock().unwrap_or_else(PoisonError::into_inner);
-        Bytes::copy_from_slice(&keys.make())
+        Bytes::copy_from_slice(&keys.next_id())
     }
 
     /// Sends a request, and tries the nodes in turn until the outcome is certain.
     pub async fn call<M: Clone, T, F>(
         &self,
         message: M,
-        send: fn(Keyed, M) -> F,
+        send: fn(AuthenticatedChannel, M) -> F,
     ) -> anyhow::Result<T>
     where
         F: Future<Output = Result<Response<T>, Status>>,
@@ -71,7 +79,7 @@ impl Counter {
         };
         let hold = pb::PlaceHoldRequest {
             event_id: self.event_id,
-            idempotency_key: self.key(),
+            idempotency_key: self.next_key(),
             lines: vec![line],
             ..Default::default()
         };
@@ -99,14 +107,14 @@ impl Counter {
     }
 
     /// Refunds the tickets at positions `places` in the order, or all if it is empty. Returns the released seats.
-    pub async fn give_back(
+    pub async fn return_tickets(
         &self,
         order: &[u8],
         places: &[u32],
     ) -> anyhow::Result<Vec<pb::SeatRun>> {
         let req = pb::ReturnTicketsRequest {
             event_id: self.event_id,
-            idempotency_key: self.key(),
+            idempotency_key: self.next_key(),
             order_id: Bytes::copy_from_slice(order),
             places: places.to_vec(),
             refund_least: 0,
@@ -139,7 +147,7 @@ impl Counter {
     ) -> anyhow::Result<pb::MakeDealResponse> {
         let order = pb::StartPaymentRequest {
             event_id: self.event_id,
-            idempotency_key: self.key(),
+            idempotency_key: self.next_key(),
             ..Default::default()
         };
         let req = pb::MakeDealRequest {
@@ -151,5 +159,19 @@ impl Counter {
             AfterSaleServiceClient::new(node).make_deal(req).await
         })
         .await
+    }
+
+    #[deprecated = "renamed to `next_key`"]
+    pub fn key(&self) -> Bytes {
+        self.next_key()
+    }
+
+    #[deprecated = "renamed to `return_tickets`"]
+    pub async fn give_back(
+        &self,
+        order: &[u8],
+        places: &[u32],
+    ) -> anyhow::Result<Vec<pb::SeatRun>> {
+        self.return_tickets(order, places).await
     }
 }

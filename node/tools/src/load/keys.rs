@@ -10,9 +10,12 @@ use tokio::time::Instant;
 
 use super::call::Id;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::IdGenerator as Keys;
+
 /// Generates increasing IDs. The wall clock is read once and then advanced by monotonic time, so that a clock jump
 /// cannot produce keys that are rejected as expired or as from the future.
-pub struct Keys {
+pub struct IdGenerator {
     rng: StdRng,
     start: Instant,
     start_ms: u64,
@@ -20,10 +23,10 @@ pub struct Keys {
     count: u16,
 }
 
-impl Keys {
-    pub fn new(seed: u64, wall: &Arc<dyn WallClock>) -> Keys {
+impl IdGenerator {
+    pub fn new(seed: u64, wall: &Arc<dyn WallClock>) -> IdGenerator {
         let start_ms = wall.now_ms();
-        Keys {
+        IdGenerator {
             rng: StdRng::seed_from_u64(seed),
             start: Instant::now(),
             start_ms,
@@ -42,19 +45,25 @@ impl Keys {
         }
     }
 
-    pub fn make(&mut self) -> Id {
+    pub fn next_id(&mut self) -> Id {
         // A 12-bit counter orders the IDs within a millisecond. On overflow, advance the timestamp.
         if self.count == 0x0fff {
             self.now_ms += 1;
             self.count = 0;
         }
         self.count += 1;
+        // 0x7000 is the UUID's version, and the top two bits of `low` are its variant.
         let high = self.now_ms << 16 | 0x7000 | u64::from(self.count);
         let low = self.rng.next_u64() >> 2 | 1 << 63;
         let mut id = [0; 16];
         id[..8].copy_from_slice(&high.to_be_bytes());
         id[8..].copy_from_slice(&low.to_be_bytes());
         id
+    }
+
+    #[deprecated = "renamed to `next_id`"]
+    pub fn make(&mut self) -> Id {
+        self.next_id()
     }
 }
 
@@ -73,8 +82,8 @@ mod tests {
     fn keys_are_increasing_deterministic_v7_uuids() {
         let wall: Arc<dyn WallClock> = Arc::new(Fixed);
         let generate = |seed| {
-            let mut keys = Keys::new(seed, &wall);
-            (0..10_000).map(|_| keys.make()).collect::<Vec<_>>()
+            let mut keys = IdGenerator::new(seed, &wall);
+            (0..10_000).map(|_| keys.next_id()).collect::<Vec<_>>()
         };
         let keys = generate(1);
         assert!(keys.is_sorted() && keys.windows(2).all(|pair| pair[0] != pair[1]));

@@ -14,17 +14,21 @@ use super::client::{GaveUp, RetryStats};
 use super::connect::{self, Bearer};
 use super::unary::{Verdict, classify};
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::AuthenticatedChannel as Keyed;
+
 /// The timeout of a single attempt.
 const ATTEMPT_MAX: Duration = Duration::from_secs(3);
 pub const RETRY_DELAY: Duration = Duration::from_millis(20);
 
 /// A channel with the partner's key on each call.
-pub type Keyed = InterceptedService<Channel, Bearer>;
+pub type AuthenticatedChannel = InterceptedService<Channel, Bearer>;
 
 pub struct Nodes<C> {
     nodes: Vec<C>,
     /// The node that answered last.
     node: AtomicUsize,
+    /// Counts retries and failovers.
     pub trouble: Arc<RetryStats>,
 }
 
@@ -34,7 +38,7 @@ impl<C: Clone> Nodes<C> {
         net: &Arc<dyn Net>,
         nodes: &[String],
         key: &Bearer,
-        client: impl Fn(Keyed) -> C,
+        client: impl Fn(AuthenticatedChannel) -> C,
     ) -> Result<Nodes<C>, tonic::transport::Error> {
         let new_client = |address: &String| {
             let channel = connect::connect_lazily(net, address)?;
@@ -73,12 +77,12 @@ impl<C: Clone> Nodes<C> {
                         .compare_exchange(node, next, relaxed, relaxed)
                         .is_ok()
                     {
-                        self.trouble.reconnect();
+                        self.trouble.count_reconnect();
                     }
                     RETRY_DELAY
                 }
             };
-            self.trouble.retry();
+            self.trouble.count_retry();
             tokio::time::sleep(delay).await;
         }
     }

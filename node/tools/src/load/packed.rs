@@ -4,9 +4,12 @@ use bytes::Bytes;
 
 use super::call::{Call, Id, Line, Rejected, Run};
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::CallHeader as Head;
+
 /// The header of a packed call.
 #[derive(Clone, Copy, Debug)]
-pub struct Head {
+pub struct CallHeader {
     pub call_id: u32,
     pub event: u64,
     pub key: Id,
@@ -18,6 +21,19 @@ pub struct Writer {
     buffer: Vec<u8>,
     count: usize,
 }
+
+// The kinds of call.
+const PLACE_HOLD: u8 = 1;
+const EXTEND_HOLD: u8 = 2;
+const RELEASE_HOLD: u8 = 3;
+const CONFIRM_HOLD: u8 = 4;
+const CANCEL_ORDER: u8 = 5;
+const PLACE_HOLD_WITH_PASS: u8 = 6;
+const JOIN_ROOM: u8 = 60;
+
+const LINE_SEATS: u8 = 1;
+const LINE_BEST: u8 = 2;
+const LINE_GENERAL: u8 = 3;
 
 const FLAG_ACCESSIBLE: u8 = 1;
 const FLAG_SPLIT: u8 = 2;
@@ -36,7 +52,7 @@ impl Writer {
         Bytes::from(std::mem::replace(&mut self.buffer, empty))
     }
 
-    pub fn call(&mut self, head: Head, call: &Call) {
+    pub fn call(&mut self, head: CallHeader, call: &Call) {
         match call {
             Call::PlaceHold {
                 pass,
@@ -51,18 +67,18 @@ impl Writer {
                 buyer,
                 ttl_s,
                 lines,
-            } => self.record(head, 6, |out| {
+            } => self.record(head, PLACE_HOLD_WITH_PASS, |out| {
                 out.extend_from_slice(&(pass.len() as u16).to_le_bytes());
                 out.extend_from_slice(pass.as_bytes());
-                place_head(out, hold, buyer, *ttl_s, lines.len() as u8);
+                write_hold_prefix(out, hold, buyer, *ttl_s, lines.len() as u8);
                 lines.iter().for_each(|line| write_line(out, line));
             }),
-            Call::ExtendHold { hold, ttl_s } => self.record(head, 2, |out| {
+            Call::ExtendHold { hold, ttl_s } => self.record(head, EXTEND_HOLD, |out| {
                 out.extend_from_slice(hold);
                 out.extend_from_slice(&ttl_s.to_le_bytes());
             }),
             Call::ReleaseHold { hold } => {
-                self.record(head, 3, |out| out.extend_from_slice(hold));
+                self.record(head, RELEASE_HOLD, |out| out.extend_from_slice(hold));
             }
             Call::ConfirmHold {
                 hold,
@@ -70,14 +86,21 @@ impl Writer {
                 payment,
             } => self.confirm_hold(head, hold, order, payment.as_bytes()),
             Call::CancelOrder { order } => {
-                self.record(head, 5, |out| out.extend_from_slice(order));
+                self.record(head, CANCEL_ORDER, |out| out.extend_from_slice(order));
             }
         }
     }
 
-    pub fn place_hold(&mut self, head: Head, hold: &Id, buyer: &Id, ttl_s: u32, lines: &[Line]) {
-        self.record(head, 1, |out| {
-            place_head(out, hold, buyer, ttl_s, lines.len() as u8);
+    pub fn place_hold(
+        &mut self,
+        head: CallHeader,
+        hold: &Id,
+        buyer: &Id,
+        ttl_s: u32,
+        lines: &[Line],
+    ) {
+        self.record(head, PLACE_HOLD, |out| {
+            write_hold_prefix(out, hold, buyer, ttl_s, lines.len() as u8);
             for line in lines {
                 write_line(out, line);
             }
@@ -87,31 +110,31 @@ impl Writer {
     /// Writes a hold of the best adjacent seats without allocating a `Line`. Empty `sections` allows any section.
     pub fn place_best(
         &mut self,
-        head: Head,
+        head: CallHeader,
         hold: &Id,
         buyer: &Id,
         quantity: u16,
         sections: &[u16],
     ) {
-        self.record(head, 1, |out| {
-            place_head(out, hold, buyer, 0, 1);
+        self.record(head, PLACE_HOLD, |out| {
+            write_hold_prefix(out, hold, buyer, 0, 1);
             write_best(out, quantity, ANY_CATEGORY, 0, sections);
         });
     }
 
     /// Writes a hold of one specific seat without allocating a `Line`.
-    pub fn place_seat(&mut self, head: Head, hold: &Id, buyer: &Id, section: u16, seat: u32) {
-        self.record(head, 1, |out| {
-            place_head(out, hold, buyer, 0, 1);
-            out.push(1);
+    pub fn place_seat(&mut self, head: CallHeader, hold: &Id, buyer: &Id, section: u16, seat: u32) {
+        self.record(head, PLACE_HOLD, |out| {
+            write_hold_prefix(out, hold, buyer, 0, 1);
+            out.push(LINE_SEATS);
             out.extend_from_slice(&1u16.to_le_bytes());
             out.extend_from_slice(&section.to_le_bytes());
             out.extend_from_slice(&seat.to_le_bytes());
         });
     }
 
-    pub fn confirm_hold(&mut self, head: Head, hold: &Id, order: &Id, payment: &[u8]) {
-        self.record(head, 4, |out| {
+    pub fn confirm_hold(&mut self, head: CallHeader, hold: &Id, order: &Id, payment: &[u8]) {
+        self.record(head, CONFIRM_HOLD, |out| {
             out.extend_from_slice(hold);
             out.extend_from_slice(order);
             out.push(payment.len() as u8);
@@ -120,15 +143,15 @@ impl Writer {
     }
 
     /// Writes a join of the waiting room. The node ignores the idempotency key.
-    pub fn join(&mut self, head: Head, visitor: &Id, class: u8) {
-        self.record(head, 60, |out| {
+    pub fn join(&mut self, head: CallHeader, visitor: &Id, class: u8) {
+        self.record(head, JOIN_ROOM, |out| {
             out.extend_from_slice(visitor);
             out.push(class);
         });
     }
 
     /// Writes a header and a body, and then fills in the length.
-    fn record(&mut self, head: Head, kind: u8, body: impl FnOnce(&mut Vec<u8>)) {
+    fn record(&mut self, head: CallHeader, kind: u8, body: impl FnOnce(&mut Vec<u8>)) {
         let start = self.buffer.len();
         let mut header = [0u8; 32];
         header[2] = kind;
@@ -143,7 +166,7 @@ impl Writer {
     }
 }
 
-fn place_head(out: &mut Vec<u8>, hold: &Id, buyer: &Id, ttl_s: u32, lines: u8) {
+fn write_hold_prefix(out: &mut Vec<u8>, hold: &Id, buyer: &Id, ttl_s: u32, lines: u8) {
     out.extend_from_slice(hold);
     out.extend_from_slice(buyer);
     out.extend_from_slice(&ttl_s.to_le_bytes());
@@ -153,7 +176,7 @@ fn place_head(out: &mut Vec<u8>, hold: &Id, buyer: &Id, ttl_s: u32, lines: u8) {
 fn write_line(out: &mut Vec<u8>, line: &Line) {
     match line {
         Line::Seats(seats) => {
-            out.push(1);
+            out.push(LINE_SEATS);
             out.extend_from_slice(&(seats.len() as u16).to_le_bytes());
             for (section, seat) in seats {
                 out.extend_from_slice(&section.to_le_bytes());
@@ -182,7 +205,7 @@ fn write_line(out: &mut Vec<u8>, line: &Line) {
             write_best(out, *quantity, category, flags, sections);
         }
         Line::General { section, quantity } => {
-            out.push(3);
+            out.push(LINE_GENERAL);
             out.extend_from_slice(&section.to_le_bytes());
             out.extend_from_slice(&quantity.to_le_bytes());
         }
@@ -190,7 +213,7 @@ fn write_line(out: &mut Vec<u8>, line: &Line) {
 }
 
 fn write_best(out: &mut Vec<u8>, quantity: u16, category: u16, flags: u8, sections: &[u16]) {
-    out.push(2);
+    out.push(LINE_BEST);
     out.extend_from_slice(&quantity.to_le_bytes());
     out.extend_from_slice(&category.to_le_bytes());
     out.push(flags);
@@ -254,6 +277,8 @@ impl<'a> Answers<'a> {
         Answers { bytes, at: 0 }
     }
 
+    /// Reads one answer. Its 24-byte header has the length u16, status u8, retry hint u8, call ID u32, revision u64 and
+    /// log index u64.
     fn read(&mut self) -> Option<Packed<'a>> {
         let rest = &self.bytes[self.at..];
         let length = usize::from(u16_at(rest.get(..24)?, 0));

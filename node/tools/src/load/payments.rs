@@ -11,9 +11,9 @@ use tonic::Request;
 use super::call::{Id, Rejected};
 use super::client::{GaveUp, RetryStats};
 use super::connect::Bearer;
-use super::nodes::{Keyed, Nodes};
+use super::nodes::{AuthenticatedChannel, Nodes};
 
-pub struct Payments(Nodes<PaymentsServiceClient<Keyed>>);
+pub struct Payments(Nodes<PaymentsServiceClient<AuthenticatedChannel>>);
 
 impl Payments {
     pub fn new(
@@ -24,7 +24,7 @@ impl Payments {
         Nodes::new(net, nodes, key, PaymentsServiceClient::new).map(Payments)
     }
 
-    pub fn trouble(&self) -> &RetryStats {
+    pub fn retry_stats(&self) -> &RetryStats {
         &self.0.trouble
     }
 
@@ -50,7 +50,7 @@ impl Payments {
     }
 
     /// Returns the current state of an order's payment.
-    pub async fn stands(
+    pub async fn status(
         &self,
         event_id: u64,
         order: &Id,
@@ -64,6 +64,20 @@ impl Payments {
             async move { client.get_payment(request).await }
         });
         Ok(reply.await?.map(|it| it.payment.unwrap_or_default()))
+    }
+
+    #[deprecated = "renamed to `retry_stats`"]
+    pub fn trouble(&self) -> &RetryStats {
+        self.retry_stats()
+    }
+
+    #[deprecated = "renamed to `status`"]
+    pub async fn stands(
+        &self,
+        event_id: u64,
+        order: &Id,
+    ) -> Result<Result<pb::Payment, Rejected>, GaveUp> {
+        self.status(event_id, order).await
     }
 }
 

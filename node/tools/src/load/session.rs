@@ -19,7 +19,7 @@ use tonic::transport::Channel;
 use super::call::{Answer, Call, Id};
 use super::client::{GaveUp, RetryStats};
 use super::connect::{self, Bearer};
-use super::packed::{Answers, Head, Outcome, Packed, Writer};
+use super::packed::{Answers, CallHeader, Outcome, Packed, Writer};
 use super::slab::Slab;
 
 /// One open session stream.
@@ -146,7 +146,7 @@ impl SessionTask {
                 if let Err(Shutdown) = self.serve(stream).await {
                     return;
                 }
-                self.stats.reconnect();
+                self.stats.count_reconnect();
                 for pending in self.outstanding.drain() {
                     self.retry_after(pending, Duration::ZERO);
                 }
@@ -162,7 +162,7 @@ impl SessionTask {
         let mut batch = Vec::with_capacity(CALLS_PER_MESSAGE);
         let mut idle_since = Instant::now();
         loop {
-            let room = CALLS_PER_MESSAGE.min(OUTSTANDING_MAX - self.outstanding.len());
+            let capacity = CALLS_PER_MESSAGE.min(OUTSTANDING_MAX - self.outstanding.len());
             let due = self.retries.first_key_value().map(|((at, _), _)| *at);
             tokio::select! {
                 answers = stream.answers() => {
@@ -174,7 +174,7 @@ impl SessionTask {
                         self.on_answer(answer);
                     }
                 }
-                count = self.inbox.recv_many(&mut batch, room), if room > 0 => {
+                count = self.inbox.recv_many(&mut batch, capacity), if capacity > 0 => {
                     if count == 0 {
                         return Err(Shutdown);
                     }
@@ -185,9 +185,9 @@ impl SessionTask {
                         self.write(&mut writer, pending);
                     }
                 }
-                () = sleep_until_due(due), if due.is_some() && room > 0 => {
+                () = sleep_until_due(due), if due.is_some() && capacity > 0 => {
                     let now = Instant::now();
-                    while writer.count() < room
+                    while writer.count() < capacity
                         && let Some(first) = self.retries.first_entry()
                         && first.key().0 <= now
                     {
@@ -212,7 +212,7 @@ impl SessionTask {
         let call = pending.call.clone();
         match self.outstanding.insert(pending) {
             Ok(call_id) => writer.call(
-                Head {
+                CallHeader {
                     call_id,
                     event,
                     key,
@@ -252,7 +252,7 @@ impl SessionTask {
                 reason => Err(GaveUp::Failed(reason)),
             },
             Outcome::Unknown => {
-                self.stats.unknown();
+                self.stats.count_unknown();
                 return self.retry_after(pending, RETRY_DELAY_MIN);
             }
         };
@@ -261,7 +261,7 @@ impl SessionTask {
     }
 
     fn retry_after(&mut self, pending: Pending, delay: Duration) {
-        self.stats.retry();
+        self.stats.count_retry();
         self.retry_count += 1;
         let at = Instant::now() + delay.max(RETRY_DELAY_MIN);
         self.retries.insert((at, self.retry_count), pending);

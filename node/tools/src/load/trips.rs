@@ -10,18 +10,21 @@ use proto::channel::v1::sales_service_client::SalesServiceClient;
 use super::call::{Answer, Id, Line};
 use super::client::GaveUp;
 use super::connect::Bearer;
-use super::nodes::{Keyed, Nodes};
+use super::nodes::{AuthenticatedChannel, Nodes};
 use super::unary;
 
-pub struct Trips(Nodes<SalesServiceClient<Keyed>>);
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::TripClient as Trips;
 
-impl Trips {
+pub struct TripClient(Nodes<SalesServiceClient<AuthenticatedChannel>>);
+
+impl TripClient {
     pub fn new(
         net: &Arc<dyn Net>,
         nodes: &[String],
         key: &Bearer,
-    ) -> Result<Trips, tonic::transport::Error> {
-        Nodes::new(net, nodes, key, SalesServiceClient::new).map(Trips)
+    ) -> Result<TripClient, tonic::transport::Error> {
+        Nodes::new(net, nodes, key, SalesServiceClient::new).map(TripClient)
     }
 
     /// Places a hold for a buyer with a pass. The hold ID is also the idempotency key.
@@ -45,7 +48,9 @@ impl Trips {
             async move { client.place_hold(request).await }
         });
         Ok(match reply.await? {
-            Ok(held) => unary::done(held.revision, held.log_index, held.deadline_ms, &held.seats),
+            Ok(held) => {
+                unary::done_answer(held.revision, held.log_index, held.deadline_ms, &held.seats)
+            }
             Err(rejection) => Answer::Rejected {
                 revision: 0,
                 why: rejection,

@@ -79,13 +79,13 @@ impl Unary {
                 }
                 Verdict::Final => return Err(GaveUp::Status(status.to_string())),
                 Verdict::Unknown => {
-                    self.stats.unknown();
+                    self.stats.count_unknown();
                     (false, RETRY_DELAY)
                 }
                 Verdict::Later(delay) => (false, delay),
                 Verdict::Elsewhere => (true, RETRY_DELAY),
             };
-            self.stats.retry();
+            self.stats.count_retry();
             if fail_over {
                 // If several callers fail at once, only the first advances to the next node.
                 let next = node.wrapping_add(1);
@@ -94,7 +94,7 @@ impl Unary {
                     .compare_exchange(node, next, Ordering::Relaxed, Ordering::Relaxed)
                     .is_ok()
                 {
-                    self.stats.reconnect();
+                    self.stats.count_reconnect();
                 }
             }
             tokio::time::sleep(delay).await;
@@ -192,7 +192,7 @@ pub async fn send(mut sales: Sales, event_id: u64, key: Id, call: &Call) -> Resu
                 ..Default::default()
             };
             let hold = sales.place_hold(request).await?.into_inner();
-            done(hold.revision, hold.log_index, hold.deadline_ms, &hold.seats)
+            done_answer(hold.revision, hold.log_index, hold.deadline_ms, &hold.seats)
         }
         Call::ExtendHold { hold, ttl_s } => {
             let request = pb::ExtendHoldRequest {
@@ -202,7 +202,7 @@ pub async fn send(mut sales: Sales, event_id: u64, key: Id, call: &Call) -> Resu
                 ttl_s: *ttl_s,
             };
             let reply = sales.extend_hold(request).await?.into_inner();
-            done(reply.revision, reply.log_index, reply.deadline_ms, &[])
+            done_answer(reply.revision, reply.log_index, reply.deadline_ms, &[])
         }
         Call::ReleaseHold { hold } => {
             let request = pb::ReleaseHoldRequest {
@@ -211,7 +211,7 @@ pub async fn send(mut sales: Sales, event_id: u64, key: Id, call: &Call) -> Resu
                 hold_id: bytes(hold),
             };
             let reply = sales.release_hold(request).await?.into_inner();
-            done(reply.revision, reply.log_index, 0, &reply.seats)
+            done_answer(reply.revision, reply.log_index, 0, &reply.seats)
         }
         Call::ConfirmHold {
             hold,
@@ -226,7 +226,7 @@ pub async fn send(mut sales: Sales, event_id: u64, key: Id, call: &Call) -> Resu
                 payment_reference: payment.clone(),
             };
             let reply = sales.confirm_hold(request).await?.into_inner();
-            done(reply.revision, reply.log_index, 0, &reply.seats)
+            done_answer(reply.revision, reply.log_index, 0, &reply.seats)
         }
         Call::CancelOrder { order } => {
             let request = pb::CancelOrderRequest {
@@ -235,13 +235,13 @@ pub async fn send(mut sales: Sales, event_id: u64, key: Id, call: &Call) -> Resu
                 order_id: bytes(order),
             };
             let reply = sales.cancel_order(request).await?.into_inner();
-            done(reply.revision, reply.log_index, 0, &reply.seats)
+            done_answer(reply.revision, reply.log_index, 0, &reply.seats)
         }
     };
     Ok(answer)
 }
 
-pub(super) fn done(
+pub(super) fn done_answer(
     revision: u64,
     log_index: u64,
     deadline_ms: u64,

@@ -11,9 +11,12 @@ use tonic::Request;
 use super::call::{Id, Rejected};
 use super::client::{GaveUp, RetryStats};
 use super::connect::Bearer;
-use super::nodes::{Keyed, Nodes, RETRY_DELAY};
+use super::nodes::{AuthenticatedChannel, Nodes, RETRY_DELAY};
 
-type Admission = AdmissionServiceClient<Keyed>;
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::WaitingRoomClient as Visitors;
+
+type Admission = AdmissionServiceClient<AuthenticatedChannel>;
 
 /// The maximum number of visitors per call.
 pub const BATCH: usize = 1000;
@@ -26,18 +29,18 @@ pub struct Pass {
     pub tickets_left: u32,
 }
 
-pub struct Visitors(Nodes<Admission>);
+pub struct WaitingRoomClient(Nodes<Admission>);
 
-impl Visitors {
+impl WaitingRoomClient {
     pub fn new(
         net: &Arc<dyn Net>,
         nodes: &[String],
         key: Bearer,
-    ) -> Result<Visitors, tonic::transport::Error> {
-        Nodes::new(net, nodes, &key, Admission::new).map(Visitors)
+    ) -> Result<WaitingRoomClient, tonic::transport::Error> {
+        Nodes::new(net, nodes, &key, Admission::new).map(WaitingRoomClient)
     }
 
-    pub fn trouble(&self) -> &RetryStats {
+    pub fn retry_stats(&self) -> &RetryStats {
         &self.0.trouble
     }
 
@@ -63,6 +66,7 @@ impl Visitors {
                 async move { client.join_many(request).await }
             });
             let reply = call.await?.map_err(give_up)?;
+            // A refusal's `again` says whether it may be retried, and `at` is the visitor's index in the batch.
             if let Some(refusal) = reply.refused.iter().find(|refusal| !refusal.again) {
                 return Err(GaveUp::Status(refusal.reason.clone()));
             }
@@ -70,7 +74,7 @@ impl Visitors {
             let retries = reply.refused.iter().map(|refusal| refusal.at as usize);
             pending = retries.filter_map(|at| batch.get(at).copied()).collect();
             if !pending.is_empty() {
-                self.0.trouble.retry();
+                self.0.trouble.count_retry();
                 tokio::time::sleep(RETRY_DELAY).await;
             }
             pending.extend(rest);
@@ -115,6 +119,11 @@ impl Visitors {
             ends_ms: reply.ends_ms,
             tickets_left: reply.tickets_left,
         }))
+    }
+
+    #[deprecated = "renamed to `retry_stats`"]
+    pub fn trouble(&self) -> &RetryStats {
+        self.retry_stats()
     }
 }
 

@@ -1,5 +1,5 @@
 //! A client of the cluster's HTTP API for the demo, the benchmark and tests. Its calls block, so async code wraps them
-//! in `unblock`. The response structs declare only the fields that are used.
+//! in `run_blocking`. The response structs declare only the fields that are used.
 
 use std::time::{Duration, Instant};
 
@@ -9,13 +9,13 @@ use onsale_api::requests::{
 };
 use onsale_api::responses::{Applied, Blocked, Earnings, Payments, Queue, Upgrade};
 use onsale_api::timestamp;
-use onsale_audit::export::{self, Signed};
+use onsale_audit::export::{self, SignedCheckpoint};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use ureq::Agent;
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{time_in as moment_in, unblock as off};
+pub use self::{run_blocking as off, time_in as moment_in};
 
 /// The timeout of one request, including its response.
 const CALL_MAX: Duration = Duration::from_secs(10);
@@ -41,6 +41,7 @@ pub struct NewEvent<'a> {
     pub hold_ttl_s: u32,
     /// A seating plan in JSON.
     pub plan: &'a [u8],
+    /// Whether seats with duplicate IDs get new ones, instead of making the plan invalid.
     pub dedupe: bool,
 }
 
@@ -99,6 +100,7 @@ pub struct NodeView {
     pub node_id: u64,
     pub state: String,
     pub groups: u32,
+    /// Whether the node has lost the data directory that the cluster knows it by.
     #[serde(default)]
     pub lost_folder: bool,
 }
@@ -241,7 +243,7 @@ impl Api {
     }
 
     /// Enables the waiting room of an event that is not yet on sale.
-    pub fn arm_queue(&self, event: u64, queue: &ArmQueue) -> anyhow::Result<()> {
+    pub fn enable_waiting_room(&self, event: u64, queue: &ArmQueue) -> anyhow::Result<()> {
         let path = format!("/v1/events/{event}/queue");
         self.call_raw(Method::Post, &path, &serde_json::to_vec(queue)?)
             .context("cannot enable the waiting room")?;
@@ -255,6 +257,7 @@ impl Api {
             paused: true,
             closed: queue.closed,
             per_minute: queue.per_minute,
+            // The limit on the number of admitted visitors with an unused pass.
             at_the_desk: queue.at_the_desk_max,
             hold_ms: queue.hold_ms,
             weights: Vec::new(),
@@ -299,7 +302,8 @@ impl Api {
         self.call(Method::Get, &format!("/v1/events/{event}/queue"), b"")
     }
 
-    pub fn checkpoint(&self) -> anyhow::Result<Signed> {
+    /// Creates a signed checkpoint of the audit log.
+    pub fn checkpoint(&self) -> anyhow::Result<SignedCheckpoint> {
         self.call(Method::Post, export::CHECKPOINTS_PATH, b"")
     }
 
@@ -355,13 +359,13 @@ impl Api {
     }
 
     /// Reads an event linearizably, whereas `event` may read a slightly stale replica.
-    pub fn event_proved(&self, event: u64) -> anyhow::Result<Event> {
+    pub fn event_linearizable(&self, event: u64) -> anyhow::Result<Event> {
         let path = format!("/v1/events/{event}?linearizable=true");
         self.call(Method::Get, &path, b"")
     }
 
     /// Reads an event, trying each node only once.
-    pub fn event_now(&self, event: u64) -> anyhow::Result<Event> {
+    pub fn event_without_retry(&self, event: u64) -> anyhow::Result<Event> {
         let path = format!("/v1/events/{event}");
         let mut last = anyhow!("no node is available");
         for address in &self.addresses {
@@ -374,7 +378,7 @@ impl Api {
     }
 
     /// Creates a partner and an API key for it.
-    pub fn partner(&self, name: &str) -> anyhow::Result<Partner> {
+    pub fn create_partner(&self, name: &str) -> anyhow::Result<Partner> {
         let body = serde_json::to_vec(&serde_json::json!({ "name": name }))?;
         let PartnerId { partner_id } = self
             .call(Method::Post, "/v1/partners", &body)
@@ -558,9 +562,30 @@ impl Api {
             None => request,
         }
     }
+
+    #[deprecated = "renamed to `enable_waiting_room`"]
+    pub fn arm_queue(&self, event: u64, queue: &ArmQueue) -> anyhow::Result<()> {
+        self.enable_waiting_room(event, queue)
+    }
+
+    #[deprecated = "renamed to `event_linearizable`"]
+    pub fn event_proved(&self, event: u64) -> anyhow::Result<Event> {
+        self.event_linearizable(event)
+    }
+
+    #[deprecated = "renamed to `event_without_retry`"]
+    pub fn event_now(&self, event: u64) -> anyhow::Result<Event> {
+        self.event_without_retry(event)
+    }
+
+    #[deprecated = "renamed to `create_partner`"]
+    pub fn partner(&self, name: &str) -> anyhow::Result<Partner> {
+        self.create_partner(name)
+    }
 }
 
-/// Returns whether an error response says that retrying is pointless.
+/// Returns whether an error response says that retrying is pointless. A 404 is exempt, because it may come from a node
+/// with a stale cluster map.
 fn forbids_retry(problem: &[u8]) -> bool {
     serde_json::from_slice::<serde_json::Value>(problem)
         .is_ok_and(|problem| problem["retry"] == "never" && problem["status"].as_u64() != Some(404))
@@ -570,7 +595,7 @@ fn forbids_retry(problem: &[u8]) -> bool {
 pub fn time_in(ahead: Duration) -> String {
     use cluster::components::WallClock as _;
     let now_ms = crate::load::connect::MachineClock.now_ms();
-    timestamp::show((now_ms + ahead.as_millis() as u64) as i64)
+    timestamp::format((now_ms + ahead.as_millis() as u64) as i64)
 }
 
 fn idempotency_key() -> String {
@@ -620,7 +645,7 @@ fn get_public(address: &str, path: &str) -> anyhow::Result<String> {
 }
 
 /// Runs blocking calls on the runtime's blocking pool.
-pub async fn unblock<T: Send + 'static>(
+pub async fn run_blocking<T: Send + 'static>(
     work: impl FnOnce() -> anyhow::Result<T> + Send + 'static,
 ) -> anyhow::Result<T> {
     tokio::task::spawn_blocking(work)

@@ -10,13 +10,16 @@ use std::sync::{Mutex, PoisonError};
 
 use rand::{RngExt as _, rngs::StdRng};
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::reserve as free;
+
 /// Lies below the kernel's ephemeral range, so that outgoing connections cannot take the ports of a restarting node.
 const RANGE: std::ops::Range<u16> = 10_000..32_000;
 /// Each claim is an open file, so only the latest are kept.
 const CLAIMS_MAX: usize = 96;
 
 /// Reserves three unused ports, skipping those for which `is_taken` returns true.
-pub fn free(is_taken: impl Fn(u16) -> bool) -> io::Result<[u16; 3]> {
+pub fn reserve(is_taken: impl Fn(u16) -> bool) -> io::Result<[u16; 3]> {
     let mut rng: StdRng = rand::make_rng();
     let mut found = Vec::with_capacity(3);
     let mut last = io::Error::from(io::ErrorKind::AddrInUse);
@@ -54,14 +57,14 @@ mod tests {
 
     #[test]
     fn ports_are_distinct_and_not_taken() {
-        let [first, second, third] = free(|port| port % 2 == 0).unwrap();
+        let [first, second, third] = reserve(|port| port % 2 == 0).unwrap();
         assert!(first != second && second != third && third != first);
         assert!([first, second, third].iter().all(|port| port % 2 == 1));
     }
 
     #[test]
     fn reserved_port_cannot_be_claimed_again() {
-        for port in free(|_| false).unwrap() {
+        for port in reserve(|_| false).unwrap() {
             assert_eq!(claim(port).unwrap_err().kind(), io::ErrorKind::AddrInUse);
         }
     }

@@ -114,7 +114,7 @@ impl Process {
     }
 
     /// Returns the exit status if the process has exited.
-    pub fn ended(&mut self) -> io::Result<Option<ExitStatus>> {
+    pub fn try_wait(&mut self) -> io::Result<Option<ExitStatus>> {
         self.child.try_wait()
     }
 
@@ -137,6 +137,11 @@ impl Process {
             .skip_while(|word| *word != "VmHWM:");
         let kib: Option<u64> = words.nth(1).and_then(|word| word.parse().ok());
         Ok(kib.ok_or(io::ErrorKind::InvalidData)? * 1024)
+    }
+
+    #[deprecated = "renamed to `try_wait`"]
+    pub fn ended(&mut self) -> io::Result<Option<ExitStatus>> {
+        self.try_wait()
     }
 }
 

@@ -10,7 +10,10 @@ use onsale_engine::providers::ProviderConfig;
 use serde_json::Value;
 
 use super::process::Process;
-use super::{Local, ports, secret};
+use super::{LocalCluster, ports, secret};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{RunningProvider as Running, pay_on_page as press};
 
 const START_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -22,7 +25,7 @@ pub struct Provider {
 }
 
 /// A running provider, which is killed on drop.
-pub struct Running {
+pub struct RunningProvider {
     provider: Provider,
     process: Process,
 }
@@ -41,7 +44,7 @@ pub struct Row {
 
 impl Provider {
     pub fn new() -> anyhow::Result<Provider> {
-        let [port, ..] = ports::free(|_| false)?;
+        let [port, ..] = ports::reserve(|_| false)?;
         Ok(Provider {
             address: format!("127.0.0.1:{port}"),
             secret: secret(),
@@ -62,9 +65,9 @@ impl Provider {
     pub fn start(
         self,
         executable: &Path,
-        local: &Local,
+        local: &LocalCluster,
         fault_rate: f64,
-    ) -> anyhow::Result<Running> {
+    ) -> anyhow::Result<RunningProvider> {
         let nodes = local.nodes().iter().map(|node| node.http_address.clone());
         self.start_for(executable, nodes, local.folder(), fault_rate)
     }
@@ -76,7 +79,8 @@ impl Provider {
         nodes: impl Iterator<Item = String>,
         directory: &Path,
         fault_rate: f64,
-    ) -> anyhow::Result<Running> {
+    ) -> anyhow::Result<RunningProvider> {
+        // `news` is the released name for webhooks.
         let webhooks =
             nodes.map(|address| format!("--news=http://{address}/payments/sandbox/news"));
         let mut arguments = vec![
@@ -99,14 +103,14 @@ impl Provider {
             }
             std::thread::sleep(Duration::from_millis(20));
         }
-        Ok(Running {
+        Ok(RunningProvider {
             provider: self,
             process,
         })
     }
 }
 
-impl Running {
+impl RunningProvider {
     pub fn address(&self) -> &str {
         &self.provider.address
     }
@@ -181,7 +185,7 @@ fn parse_row(line: &str) -> anyhow::Result<Row> {
 }
 
 /// Presses the pay button on a payment page. Check the order to see whether the payment succeeded.
-pub fn press(page: &str) -> anyhow::Result<()> {
+pub fn pay_on_page(page: &str) -> anyhow::Result<()> {
     submit(page, "do=pay")
 }
 

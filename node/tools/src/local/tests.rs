@@ -36,7 +36,7 @@ fn early_exit_is_reported_with_the_log_tail() {
     // Only node 2 exits. The other founders would wait for it forever.
     let text = "case $3 in *node-2.toml) echo disk on fire >&2; exit 3;; esac; exec sleep 600";
     let program = script(dir.path(), text);
-    let Err(error) = Local::start(settings(program)) else {
+    let Err(error) = LocalCluster::start(settings(program)) else {
         panic!("it started");
     };
     let text = format!("{error:#}");
@@ -50,7 +50,7 @@ fn configurations_name_all_founders_and_read_back() {
     let data = dir.path().join("data");
     let mut settings = settings(script(dir.path(), "exit 3"));
     settings.data = Some(data.clone());
-    assert!(Local::start(settings.clone()).is_err());
+    assert!(LocalCluster::start(settings.clone()).is_err());
     let config = Config::read(&data.join("node-2.toml")).unwrap();
     assert_eq!(config.node.id, 2);
     assert_eq!(config.raft.election_max_ms, 250);
@@ -61,7 +61,7 @@ fn configurations_name_all_founders_and_read_back() {
     );
     assert_eq!(config.http.operator_key.len(), 32);
     // A directory that is already in use is rejected.
-    let Err(error) = Local::start(settings) else {
+    let Err(error) = LocalCluster::start(settings) else {
         panic!("it started");
     };
     assert!(error.to_string().contains("is not empty"), "{error}");
@@ -86,7 +86,7 @@ fn process_can_be_measured_killed_and_terminated() {
     };
     let mut process = start();
     assert!(process.usage().unwrap().resident_bytes > 0);
-    assert!(process.ended().unwrap().is_none());
+    assert!(process.try_wait().unwrap().is_none());
     process.kill();
     let process = start();
     let status = process.terminate(Duration::from_secs(10)).unwrap();
@@ -103,6 +103,6 @@ fn process_outlives_the_thread_that_started_it() {
     let mut process = thread.join().unwrap();
     // A parent-death signal would be sent when the thread exits, so give it time to arrive.
     std::thread::sleep(Duration::from_millis(100));
-    assert!(process.ended().unwrap().is_none());
+    assert!(process.try_wait().unwrap().is_none());
     process.kill();
 }

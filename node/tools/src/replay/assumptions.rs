@@ -1,6 +1,9 @@
 //! Lists the assumptions behind the simulated scenarios, and how many people each one affects in each scenario.
+//!
+//! A *scenario* replays a real sale with other settings, and its [`Guesses`] count where it went beyond the log. The
+//! first entry of `Study::scenarios` is the real sale itself.
 
-use super::formatting::{count, duration, grouped};
+use super::formatting::{count, duration, format_count};
 use super::intentions::Intentions;
 use super::study::{Scenario, Study};
 use super::what_if::Guesses;
@@ -62,7 +65,7 @@ impl List<'_> {
         self.add_with(sentence, |scenario| {
             Some(detail(&scenario.guesses))
                 .filter(|n| *n > 0)
-                .map(grouped)
+                .map(format_count)
         });
     }
 
@@ -82,8 +85,8 @@ impl List<'_> {
                      the deadline loses those holds, although in reality it would not."
                 ));
             }
-            if intent.own_hold_times > 0 {
-                let own = count(intent.own_hold_times, "hold");
+            if intent.custom_ttl_holds > 0 {
+                let own = count(intent.custom_ttl_holds, "hold");
                 self.add(format!(
                     "Shops set their own hold time for {own}. The new hold time overrides \
                      it."
@@ -136,7 +139,7 @@ impl List<'_> {
             "Without a waiting room, a buyer who got seats in the real sale but finds \
              none in the scenario keeps trying",
             |scenario| {
-                let served = grouped(scenario.guesses.holds_after_waiting);
+                let served = format_count(scenario.guesses.holds_after_waiting);
                 let patience = duration(scenario.settings.patience_ms());
                 Some(format!("for {patience}, which serves {served}"))
             },

@@ -2,7 +2,7 @@
 
 use prices::Currency;
 
-pub(super) use crate::demo::grouped;
+pub(super) use crate::demo::format_count;
 
 /// Longer lists are truncated.
 const LISTED_MAX: usize = 20;
@@ -25,18 +25,18 @@ pub fn duration(ms: u64) -> String {
 
 /// Writes minor units as `1,234.50 EUR`.
 pub fn money(amount: u64, currency: &str) -> String {
-    let digits = Currency::of(currency).map_or(0, |it| it.exponent);
+    let digits = Currency::from_code(currency).map_or(0, |it| it.exponent);
     let (whole, part) = (amount / 10_u64.pow(digits), amount % 10_u64.pow(digits));
     match digits as usize {
-        0 => format!("{} {currency}", grouped(whole)),
-        digits => format!("{}.{part:0digits$} {currency}", grouped(whole)),
+        0 => format!("{} {currency}", format_count(whole)),
+        digits => format!("{}.{part:0digits$} {currency}", format_count(whole)),
     }
 }
 
 /// Writes a count and a noun with a regular plural.
 pub fn count(number: u64, noun: &str) -> String {
     let plural = if number == 1 { "" } else { "s" };
-    format!("{} {noun}{plural}", grouped(number))
+    format!("{} {noun}{plural}", format_count(number))
 }
 
 pub fn percent(part: u64, whole: u64) -> String {

@@ -1,4 +1,6 @@
 //! Extracts hold and order IDs from commands, and builds internal requests.
+//!
+//! `Command::Service` wraps further commands, such as refunds, exchanges and season tickets.
 
 use domain::command::{Command, Request, Service};
 use domain::ids::{ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
@@ -61,7 +63,7 @@ pub fn order_of(command: &Command<'_>) -> Option<OrderId> {
 }
 
 /// Builds a request that has no partner and no idempotency key.
-pub fn internal(command: Command<'_>) -> Request<'_> {
+pub fn internal_request(command: Command<'_>) -> Request<'_> {
     Request {
         partner: PartnerId(0),
         channel: ChannelId(0),
@@ -73,5 +75,5 @@ pub fn internal(command: Command<'_>) -> Request<'_> {
 
 /// Builds the request that only advances a sale's clock.
 pub fn expire_holds() -> Request<'static> {
-    internal(Command::ExpireHolds)
+    internal_request(Command::ExpireHolds)
 }

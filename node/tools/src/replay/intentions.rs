@@ -15,11 +15,11 @@ pub struct Intentions {
     /// The periods in which the leader could reject holds without a log entry, in time order.
     pub shortages: Vec<Shortage>,
     /// The median time from starting a payment to its charge.
-    pub paying_ms: u64,
+    pub median_payment_ms: u64,
     /// The highest rate of admission.
     pub peak_per_minute: Option<u32>,
     /// The number of holds for which the shop chose the TTL.
-    pub own_hold_times: u64,
+    pub custom_ttl_holds: u64,
     /// Extensions of holds.
     pub extensions: u64,
     /// The event sold out at some point and had no waiting room, so the log omits some people who wanted seats.
@@ -54,7 +54,7 @@ pub enum Action {
         person: usize,
     },
     /// The leader admitted visitors.
-    Release,
+    Admit,
     /// The operator closed or paused a nearly sold-out sale, after `sold` tickets.
     StopSoldOut {
         sold: u32,
@@ -91,6 +91,7 @@ pub struct Purchase {
     pub retry_of: Option<usize>,
 }
 
+/// A hold that was granted in the real sale.
 pub struct Grant {
     pub hold: HoldId,
     pub at_ms: u64,

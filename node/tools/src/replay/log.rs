@@ -1,4 +1,9 @@
 //! Extracts one sale from the logs of its Raft groups: its initial state, and its commands in log order.
+//!
+//! A sale can *move* between groups, and each move has a number. The source *fences* the sale, so that commands have no
+//! effect. The target receives its state in *pieces*, of which the last has a digest, and *opens* it. The source then
+//! *discards* its copy. An aborted move *lifts* the fence instead. A log's *level* is the version of its commands and
+//! rules.
 
 use actors::codec::command::Scratch;
 use actors::codec::record::{self, Records};
@@ -20,13 +25,16 @@ pub struct SaleLog {
     pub lines: Vec<Line>,
 }
 
+/// One command or level change in the sale's log.
 pub struct Line {
     pub at_ms: u64,
     pub body: Body,
 }
 
 pub enum Body {
+    /// A command in the compact binary encoding.
     Record(Bytes),
+    /// A command that is encoded as a protobuf message.
     Document(Box<pb::Document>),
     /// The group's log was raised to this level.
     Level(Level),
@@ -42,6 +50,7 @@ impl Line {
         }
     }
 
+    /// Returns the encoded identity of the command's author for the audit log, which may be empty.
     pub fn principal(&self) -> &[u8] {
         match &self.body {
             Body::Record(bytes) => record::principal(bytes),
@@ -99,7 +108,7 @@ impl Extractor {
     /// Loads the snapshot that precedes the entries.
     pub fn restore(&mut self, state: Bytes) -> anyhow::Result<()> {
         let group = pb::GroupSnapshot::decode(state).context("cannot decode the snapshot")?;
-        self.level = level::read(group.log_level.as_ref())?;
+        self.level = level::from_proto(group.log_level.as_ref())?;
         let arriving = group.arrivals.iter().find(|it| it.sale_id == self.sale);
         let complete = arriving.filter(|it| it.pieces.iter().any(|piece| piece.digest.is_some()));
         self.arrived = complete.map(|it| it.number);
@@ -111,7 +120,7 @@ impl Extractor {
         let mut start = snapshot::read(part.contents.as_ref(), &part.chapters)?;
         start.raise_level(self.level);
         let (counts, room) = (start.counts(), start.room());
-        let visitors = room.map_or(0, |room| room.census().joined);
+        let visitors = room.map_or(0, |room| room.visitor_counts().joined);
         let origin = if start.phase() == Phase::Announced && counts.orders == 0 && visitors == 0 {
             Origin::Unsold(Box::new(start), part.layout)
         } else {
@@ -131,7 +140,7 @@ impl Extractor {
             let at_ms = part.at_ms;
             match part.body {
                 Some(Part::RaiseLevel(raise)) => {
-                    self.level = self.level.max(level::read(Some(&raise))?);
+                    self.level = self.level.max(level::from_proto(Some(&raise))?);
                     self.push(0, Body::Level(self.level));
                 }
                 _ if part.sale_id != self.sale => {}
@@ -175,6 +184,8 @@ impl Extractor {
     fn apply_move_step(&mut self, number: u32, step: pb::move_step::Step) {
         use pb::move_step::Step;
         let has_arrived = self.arrived == Some(number);
+        // Arms with `None` are the target's side of a move, and those with a segment the source's. Other steps are
+        // stale or repeated. When the sale resumes, it catches up with the group's level.
         match (step, self.current()) {
             _ if number == 0 => {}
             (Step::Piece(piece), None) if piece.digest.is_some() => self.arrived = Some(number),

@@ -7,7 +7,7 @@ mod seat_map;
 use domain::venue::Venue;
 
 use super::study::Study;
-use super::table::{self, letter};
+use super::table::{self, column_label};
 
 const STYLE: &str = include_str!("page/style.css");
 
@@ -58,7 +58,7 @@ fn cards(study: &Study) -> String {
 
 /// Returns a scenario's badge, in its colour.
 fn badge(number: usize) -> String {
-    format!("<b class=\"badge n{number}\">{}</b>", letter(number))
+    format!("<b class=\"badge n{number}\">{}</b>", column_label(number))
 }
 
 fn label_html(study: &Study, number: usize) -> String {
@@ -75,7 +75,7 @@ fn side_by_side(study: &Study) -> String {
         format!("<th>{}<br>{}</th>", badge(number), escape(&scenario.set))
     });
     let rows = table::rows(study).into_iter().map(|row| {
-        let class = match (row.is_part, row.cells.is_empty()) {
+        let class = match (row.is_indented, row.cells.is_empty()) {
             (true, _) => "part",
             (_, true) => "channel",
             _ => "whole",

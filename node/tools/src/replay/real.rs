@@ -1,4 +1,8 @@
 //! Replays the real sale: applies its log exactly as the replicas did, and extracts the buyers' intentions from it.
+//!
+//! An *action* happens at a fixed time. A *purchase* is one person's requests for seats, its *grant* is the hold that
+//! they got, and its *steps* are the later commands for that hold. The waiting room (`room`) *releases* visitors when
+//! it admits them. A hold is *lost* if it expired without becoming an order.
 
 use std::collections::HashMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -76,14 +80,16 @@ struct Reader {
 
 impl Reader {
     fn apply(&mut self, number: usize, line: &Line, request: &Request<'_>) -> anyhow::Result<()> {
+        // A command is a retry if its kind is deduplicated, and the sale already knows its idempotency key.
         let is_retry = request.command.kind().about().retry == Retry::Remembered
-            && self.sale.remembers(request.partner, request.key);
+            && self.sale.has_cached_outcome(request.partner, request.key);
         let (sale, changes) = (&mut self.sale, &mut self.changes);
         changes.clear();
         let applied = catch_unwind(AssertUnwindSafe(|| match line.principal() {
             [] => sale.apply(line.at_ms, request, changes),
-            principal => sale.apply_by(line.at_ms, request, principal, changes),
+            principal => sale.apply_audited(line.at_ms, request, principal, changes),
         }));
+        // A panic in the middle of a change froze the real sale. A panic before any change left it intact.
         ensure!(applied.is_ok() || !self.sale.is_changing(), FROZEN);
         self.tally.observe(&self.sale, &self.changes);
         self.note_shortage();
@@ -96,6 +102,7 @@ impl Reader {
         Ok(())
     }
 
+    /// Records a command as a request for seats, as a step of a known purchase, or as an independent action.
     fn classify(&mut self, line: usize, request: &Request<'_>, outcome: &Outcome) {
         if let Command::PlaceHold(place) = &request.command {
             return self.note_hold_request(line, request, place, outcome);
@@ -122,7 +129,11 @@ impl Reader {
     fn note_other(&mut self, line: usize, request: &Request<'_>, moved_seats: bool) {
         let plain = Action::Command { moved_seats };
         if let Some((visitor, party)) = request.command.arrival() {
-            let joined = self.sale.room().map_or(0, |room| room.census().joined);
+            let joined = self
+                .sale
+                .room()
+                .map_or(0, |room| room.visitor_counts().joined);
+            // A repeated join adds no visitor.
             if joined > self.visitors.len() as u64 {
                 let person = self.add_person(request, BuyerId(visitor.0), party);
                 self.visitors.push(person);
@@ -146,8 +157,9 @@ impl Reader {
             }
             Command::ReleaseVisitors { .. } => {
                 self.note_admissions();
-                self.add_action(line, Action::Release);
+                self.add_action(line, Action::Admit);
             }
+            // An operator who stops a sale at 95% or more is assumed to react to the sell-out.
             Command::CloseSale
             | Command::PauseSale
             | Command::SetRoom(SetRoom {
@@ -173,8 +185,12 @@ impl Reader {
 
     fn note_admissions(&mut self) {
         let (now_ms, counts) = (self.sale.now_ms(), self.sale.counts());
-        let had_choice = self.sale.free_to_admit() >= (counts.held + counts.sold) / 9;
-        let released = self.sale.room().map_or(&[][..], |room| room.released());
+        // A ninth of the taken seats is a tenth of all seats.
+        let had_choice = self.sale.available_admissions() >= (counts.held + counts.sold) / 9;
+        let released = self
+            .sale
+            .room()
+            .map_or(&[][..], |room| room.admitted_visitors());
         for number in &released[self.admissions.len()..] {
             let person = self.visitors[*number as usize];
             let entry = &mut self.intent.people[person];
@@ -197,6 +213,7 @@ impl Reader {
             return;
         }
         let existing = self.people.get(&(request.partner, place.buyer));
+        // Without a waiting room, buyer 0 is anonymous, so each such request counts as a new person.
         let existing = existing.filter(|_| place.buyer.0 != 0 || self.sale.room().is_some());
         let person = match existing {
             Some(person) => *person,
@@ -208,7 +225,7 @@ impl Reader {
         let (sale, tally) = (&self.sale, &mut self.tally);
         tally.on_request(sale, person, request.channel, false, place.hold, outcome);
         if let Outcome::Done(done) = outcome {
-            self.intent.own_hold_times += u64::from(place.ttl_ms != 0);
+            self.intent.custom_ttl_holds += u64::from(place.ttl_ms != 0);
             self.holds.insert(place.hold, purchase);
             self.intent.purchases[purchase].grant = Some(Grant {
                 hold: place.hold,
@@ -237,6 +254,7 @@ impl Reader {
         });
         self.last_purchase.insert(person, purchase);
         let entry = &mut self.intent.people[person];
+        // A purchase with a pass of this waiting room is timed from the admission. Any other has a fixed time.
         if is_on_pass && entry.admitted_ms.is_some() {
             entry.purchases.push(purchase);
         } else {
@@ -259,6 +277,7 @@ impl Reader {
             },
             Command::RecordCharge { money, .. } => match payment {
                 Some(payment) if payment.money == *money => {
+                    // A duplicate webhook changes nothing, and must not count towards the payment times.
                     if !self.changes.is_empty() {
                         self.paying_ms.push(time.at_ms - payment.asked_at_ms);
                     }
@@ -287,7 +306,7 @@ impl Reader {
     /// Records when few seats are left. Sales with channel allocations are exempt, because their quota rejections are
     /// logged.
     fn note_shortage(&mut self) {
-        let (from_ms, free) = (self.sale.now_ms(), self.sale.free_to_admit());
+        let (from_ms, free) = (self.sale.now_ms(), self.sale.available_admissions());
         self.intent.lacks_demand |= free == 0 && self.visitors.is_empty() && !self.holds.is_empty();
         if let Some(last) = self.intent.shortages.last_mut() {
             last.until_ms = last.until_ms.min(from_ms);
@@ -343,7 +362,7 @@ impl Reader {
         }
         self.paying_ms.sort_unstable();
         let median = self.paying_ms.get(self.paying_ms.len() / 2);
-        self.intent.paying_ms = median.copied().unwrap_or(0);
+        self.intent.median_payment_ms = median.copied().unwrap_or(0);
         self.intent.peak_per_minute = peak_per_minute(&self.admissions);
         let result = self.tally.finish(&self.sale);
         let sold_out = result.opened_ms.zip(result.metrics.sold_99_percent_ms);
@@ -363,6 +382,7 @@ fn is_season(service: &Service) -> bool {
     matches!(service, BuySeason { .. } | PaySeason { .. })
 }
 
+/// Returns the highest admission rate in any window of `PEAK_MS`. `admissions` are sorted times.
 fn peak_per_minute(admissions: &[u64]) -> Option<u32> {
     let mut first = 0;
     let counts = admissions.iter().enumerate().map(|(last, at_ms)| {

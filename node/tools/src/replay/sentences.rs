@@ -3,7 +3,7 @@
 //! A metric is mentioned only if it lies outside the range between the real value and the model's value for unchanged
 //! settings, because that range is the model's own error.
 
-use super::formatting::{count, duration, grouped, money, percent};
+use super::formatting::{count, duration, format_count, money, percent};
 use super::study::{Scenario, Study};
 use super::tally::Metrics;
 
@@ -20,10 +20,12 @@ pub fn summary(study: &Study, number: usize) -> Vec<String> {
     let pair = Comparison {
         study,
         real,
-        other: &scenario.result.metrics,
+        scenario: &scenario.result.metrics,
+        // `steered_from_ms` is set if the scenario simulated admission instead of following the log.
         model: baseline.filter(|_| scenario.guesses.steered_from_ms.is_some()),
     };
-    let mut lines = if study.lacks_demand && pair.other.all.seats_sold < real.all.seats_sold {
+    // `lacks_demand` means that the log omits some people who wanted seats.
+    let mut lines = if study.lacks_demand && pair.scenario.all.seats_sold < real.all.seats_sold {
         pair.lower_bound()
     } else {
         [
@@ -33,7 +35,10 @@ pub fn summary(study: &Study, number: usize) -> Vec<String> {
         ]
         .concat()
     };
-    let both_sold_out = pair.other.sold_99_percent_ms.and(real.sold_99_percent_ms);
+    let both_sold_out = pair
+        .scenario
+        .sold_99_percent_ms
+        .and(real.sold_99_percent_ms);
     if lines.is_empty() && scenario.settings.per_minute.is_some() && both_sold_out.is_some() {
         lines.push("It would have sold out about as fast, within the model's accuracy.".to_owned());
     }
@@ -45,12 +50,12 @@ pub fn summary(study: &Study, number: usize) -> Vec<String> {
         };
         lines.push(nothing.to_owned());
     }
-    let all = &pair.other.all;
+    let all = &pair.scenario.all;
     if all.seats_sold_assumed > 0 {
         lines.push(format!(
             "{} of the seats sold ({}) are assumed purchases.",
             percent(all.seats_sold_assumed, all.seats_sold),
-            grouped(all.seats_sold_assumed)
+            format_count(all.seats_sold_assumed)
         ));
     }
     lines
@@ -66,18 +71,18 @@ fn real_summary(study: &Study, real: &Metrics) -> Vec<String> {
         .extend((real.sold_99_percent_ms).map(|ms| format!("It sold out after {}.", duration(ms))));
     lines.push(format!(
         "{} of {} were sold{revenue}.",
-        grouped(sold),
+        format_count(sold),
         count(all, "seat")
     ));
     lines.push(format!(
         "{} of {} expired.",
-        grouped(real.holds_lapsed),
+        format_count(real.holds_lapsed),
         count(real.holds, "hold")
     ));
     if let Some(ms) = real.all.wait_median_ms.filter(|_| real.visitors > 0) {
         lines.push(format!(
             "{} of {} were admitted, half of them within {}.",
-            grouped(real.let_in),
+            format_count(real.let_in),
             count(real.visitors, "visitor"),
             duration(ms)
         ));
@@ -103,7 +108,7 @@ pub fn model_accuracy(study: &Study) -> Vec<String> {
              sells out after {} (real: {}). This is the model's error. The summaries omit \
              smaller differences, and mention the error where it matters.",
             count(model.all.seats_sold, "seat"),
-            grouped(real.all.seats_sold),
+            format_count(real.all.seats_sold),
             after(model),
             after(real)
         ));
@@ -114,8 +119,8 @@ pub fn model_accuracy(study: &Study) -> Vec<String> {
 struct Comparison<'a> {
     study: &'a Study,
     real: &'a Metrics,
-    other: &'a Metrics,
-    /// The model's baseline: unchanged settings with simulated admission. Set if `other` simulates admission too.
+    scenario: &'a Metrics,
+    /// The model's baseline: unchanged settings with simulated admission. Set if `scenario` simulates admission too.
     model: Option<&'a Metrics>,
 }
 
@@ -123,7 +128,8 @@ struct Comparison<'a> {
 #[derive(Clone, Copy)]
 struct Difference {
     real: u64,
-    other: u64,
+    /// The value in the scenario.
+    simulated: u64,
     /// The model's baseline value, if its error is at least a tenth of the difference.
     model: Option<u64>,
     /// The part of the difference that the model's error cannot explain.
@@ -145,31 +151,32 @@ impl Difference {
 
 impl Comparison<'_> {
     fn difference(&self, metric: impl Fn(&Metrics) -> u64) -> Option<Difference> {
-        let (real, other) = (metric(self.real), metric(self.other));
+        let (real, other) = (metric(self.real), metric(self.scenario));
         let model = self.model.map_or(real, &metric);
         let net = other.abs_diff(other.clamp(real.min(model), real.max(model)));
         // Simulated admission changes who gets which seats, which adds a little noise to every metric.
         let min = self.model.map_or(0, |_| (real / 200).max(2));
         (net > min).then(|| Difference {
             real,
-            other,
+            simulated: other,
             model: (model.abs_diff(real) * 10 >= other.abs_diff(real)).then_some(model),
             net,
         })
     }
 
+    /// Compares a duration that exists in every run. The difference must survive rounding and exceed the tolerance.
     fn time_difference(&self, metric: impl Fn(&Metrics) -> Option<u64>) -> Option<Difference> {
-        metric(self.other)
+        metric(self.scenario)
             .and(metric(self.real))
             .and(metric(self.model.unwrap_or(self.real)))?;
         let diff = self.difference(|metrics| metric(metrics).unwrap_or(0))?;
-        let is_visible = duration(diff.real) != duration(diff.other);
+        let is_visible = duration(diff.real) != duration(diff.simulated);
         (is_visible && diff.net * TOLERANCE_ONE_IN > diff.real).then_some(diff)
     }
 
     /// Describes a scenario that sells fewer seats, possibly only because some demand is missing from the log.
     fn lower_bound(&self) -> Vec<String> {
-        let all = &self.other.all;
+        let all = &self.scenario.all;
         let code = self.study.currency.as_deref();
         let revenue =
             code.map(|code| format!(", for at least {}", money(all.money.unsigned_abs(), code)));
@@ -187,18 +194,19 @@ impl Comparison<'_> {
 
     fn selling_out(&self) -> Vec<String> {
         let after = |metrics: &Metrics| metrics.sold_99_percent_ms;
+        // Say nothing if the model is wrong about whether the real sale sold out.
         if after(self.model.unwrap_or(self.real)).is_some() != after(self.real).is_some() {
             return Vec::new();
         }
-        let sentence = match (after(self.real), after(self.other)) {
+        let sentence = match (after(self.real), after(self.scenario)) {
             (Some(_), None) => Some("It would not have sold out.".to_owned()),
             (None, Some(ms)) => Some(format!("It would have sold out, after {}.", duration(ms))),
             _ => self.time_difference(after).map(|diff| {
-                let is_bound = self.study.lacks_demand && diff.other > diff.real;
+                let is_bound = self.study.lacks_demand && diff.simulated > diff.real;
                 let bound = if is_bound { " at the latest," } else { "" };
                 format!(
                     "It would have sold out after {}{bound} {}.",
-                    duration(diff.other),
+                    duration(diff.simulated),
                     diff.instead(duration)
                 )
             }),
@@ -210,13 +218,13 @@ impl Comparison<'_> {
         let Some(diff) = self.difference(|metrics| metrics.all.seats_sold) else {
             return Vec::new();
         };
-        let sold = count(diff.other, "seat");
+        let sold = count(diff.simulated, "seat");
         let mut lines = vec![format!(
             "{sold} would have been sold {}.",
-            diff.instead(grouped)
+            diff.instead(format_count)
         )];
         let free = u64::from(scenario.guesses.free_when_stopped);
-        if diff.other < diff.real && free > 0 {
+        if diff.simulated < diff.real && free > 0 {
             lines.push(format!(
                 "The operator stops the sale at the original time, with {} still available.",
                 count(free, "seat")
@@ -231,7 +239,10 @@ impl Comparison<'_> {
             return Vec::new();
         };
         let Difference {
-            real, other, net, ..
+            real,
+            simulated: other,
+            net,
+            ..
         } = diff;
         if real == 0 {
             return vec![format!(
@@ -269,8 +280,8 @@ impl Comparison<'_> {
             lines.extend(self.difference(metric).map(|diff| {
                 format!(
                     "{} would have {outcome}, {}.",
-                    count(diff.other, subject),
-                    diff.instead(grouped)
+                    count(diff.simulated, subject),
+                    diff.instead(format_count)
                 )
             }));
         };
@@ -300,7 +311,7 @@ impl Comparison<'_> {
         lines
     }
 
-    /// Names the channel that loses most and the one that gains most.
+    /// Names the channel that loses most and the one that gains most, if their sales change by more than 5%.
     fn channels(&self) -> Vec<String> {
         let channels = self.study.active_channels();
         let moved = channels.iter().filter_map(|channel| {
@@ -312,14 +323,17 @@ impl Comparison<'_> {
         let largest = |gains: bool| {
             let moved = moved
                 .iter()
-                .filter(|(_, diff)| (diff.other > diff.real) == gains);
+                .filter(|(_, diff)| (diff.simulated > diff.real) == gains);
             moved.max_by_key(|(_, diff)| diff.net)
         };
         let extremes = largest(false).into_iter().chain(largest(true));
         let extremes = extremes.map(|(channel, diff)| {
             let name = self.study.channel_name(*channel);
-            let sold = count(diff.other, "seat");
-            format!("{name} would have sold {sold} {}.", diff.instead(grouped))
+            let sold = count(diff.simulated, "seat");
+            format!(
+                "{name} would have sold {sold} {}.",
+                diff.instead(format_count)
+            )
         });
         extremes.collect()
     }
@@ -328,7 +342,7 @@ impl Comparison<'_> {
         let mut lines = Vec::new();
         let mut add = |metric: fn(&Metrics) -> Option<u64>, subject: &str| {
             lines.extend(self.time_difference(metric).map(|diff| {
-                let (other, instead) = (duration(diff.other), diff.instead(duration));
+                let (other, instead) = (duration(diff.simulated), diff.instead(duration));
                 format!("{subject} who were admitted would have waited up to {other}, {instead}.")
             }));
         };

@@ -10,7 +10,7 @@ use domain::ids::ChannelId;
 use domain::rules::{ChannelRules, SaleRules};
 use onsale_api::price_list;
 
-use super::formatting::{count, duration, grouped, printable, short_list};
+use super::formatting::{count, duration, format_count, printable, short_list};
 use super::real::RealSale;
 use super::source::Source;
 
@@ -139,7 +139,7 @@ impl Change {
                     has_room,
                     "pace does not apply, because no visitors came through a waiting room"
                 );
-                let rate = grouped((*per_minute).into());
+                let rate = format_count((*per_minute).into());
                 let phrase = format!("up to {rate} admitted per minute");
                 (settings.per_minute.replace(*per_minute).is_some(), phrase)
             }
@@ -187,6 +187,7 @@ impl Settings {
         if let Some(ttl_ms) = self.hold_ttl_ms {
             rules.hold_ttl_ms = ttl_ms;
             rules.hold_life_max_ms = rules.hold_life_max_ms.max(ttl_ms);
+            // A TTL of 0 makes each channel use the event's.
             rules.channels.iter_mut().for_each(|it| it.hold_ttl_ms = 0);
         }
         for (channel, cap) in &self.caps {
@@ -245,7 +246,7 @@ fn read_prices(file: &Path) -> anyhow::Result<String> {
         "the price list must be a file of at most 1 MiB"
     );
     let bytes = std::fs::read(file).with_context(context)?;
-    let text = price_list::text(&bytes).map_err(|problem| anyhow!(problem.detail))?;
+    let text = price_list::decode_text(&bytes).map_err(|problem| anyhow!(problem.detail))?;
     price_list::read(&text).map_err(|problem| anyhow!(problem.detail))?;
     Ok(text)
 }

@@ -50,6 +50,7 @@ impl ShadowReplica {
     }
 
     pub fn sale_digest(&self, sale: u64) -> anyhow::Result<u64> {
+        // Wait until all delivered entries have been applied.
         self.digest()?;
         let sale = self.sales.get(SaleId(sale)).context("it was deleted")?;
         let digest = self.runtime.block_on(sale.read(Sale::digest));

@@ -1,5 +1,8 @@
 //! Finds an event in a backup and reads its log, while a shadow replica verifies the recorded digests. If the event was
 //! moved, its log is traced back through the earlier groups.
+//!
+//! A *segment* is the part of the log that is in one Raft group. A move ends one segment and begins the next: the first
+//! has the move's number in `fenced_by`, and the second in `arrived_by`. The number 0 means no move.
 
 use std::collections::BTreeMap;
 
@@ -109,6 +112,7 @@ pub fn assemble<Items: Iterator<Item = anyhow::Result<Item>>>(
     let mut unread = groups
         .into_iter()
         .filter(|it| ![ROOT_GROUP, event.group].contains(it));
+    // Prepend segments until one begins with the unsold event. Read further groups only when a segment is missing.
     let mut lines = Vec::new();
     loop {
         proof.commands += segment.commands;

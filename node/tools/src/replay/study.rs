@@ -1,12 +1,15 @@
 //! Runs a whole replay: plays the real sale, checks the model against it, simulates each scenario and collects the
 //! report.
+//!
+//! The *model* (`what_if`) simulates the real buyers, and a *scenario* is one run of it with other settings. Its
+//! [`Guesses`] count the assumptions that it needed, such as copying a similar buyer (a *stand-in*).
 
 use std::collections::BTreeMap;
 
 use anyhow::{Context as _, bail, ensure};
 use serde::Serialize;
 
-use super::formatting::{count, grouped, printable};
+use super::formatting::{count, format_count, printable};
 use super::real::{self, RealSale};
 use super::settings::{ScenarioSpec, Settings};
 use super::source::{Proof, Source};
@@ -70,7 +73,7 @@ impl Study {
             event_id: source.event.sale_id,
             event: printable(&source.event.name),
             venue: printable(&source.event.venue),
-            opened_at: opened_at.map(onsale_api::timestamp::show),
+            opened_at: opened_at.map(onsale_api::timestamp::format),
             currency: real.result.currency.clone(),
             channels: channels
                 .map(|(id, names)| (*id, names.join(", ")))
@@ -114,6 +117,7 @@ impl Study {
             intent: &real.intentions,
             stand_ins: StandIns::new(&real.intentions),
         };
+        // The control run changes nothing, so it must reproduce the log exactly.
         let unchanged = Settings::default();
         let control = what_if::play(&inputs, &unchanged, Admission::Recorded)?;
         let (modelled, logged) = (control.result.metrics.logged(), &real.result.metrics);
@@ -130,6 +134,7 @@ impl Study {
             self.currency = self.currency.take().or(scenario.result.currency.clone());
             self.scenarios.push(scenario);
         }
+        // If any scenario simulated admission instead of following the log, measure the error that this alone causes.
         if (self.scenarios.iter()).any(|scenario| scenario.guesses.steered_from_ms.is_some()) {
             let baseline = what_if::play(&inputs, &unchanged, Admission::Simulated)?;
             self.baseline = Some(baseline.result.metrics);
@@ -164,7 +169,7 @@ fn simulate(
     let (settings, title) = spec.resolve(source, real)?;
     let admission = match settings.per_minute {
         Some(_) => Admission::Simulated,
-        None => Admission::WhileSimilar(&control.free),
+        None => Admission::WhileSimilar(&control.availability),
     };
     let SimOutput {
         result, guesses, ..
@@ -184,9 +189,9 @@ fn digests_sentence(proof: &Proof) -> String {
         "Digests equal: {} replayed, matching every digest that the cluster recorded ({} in \
          total; the last is {}, after entry {}).",
         count(proof.commands as u64, "command"),
-        grouped(proof.digests_equal),
+        format_count(proof.digests_equal),
         proof.last_digest,
-        grouped(proof.last_digest_index)
+        format_count(proof.last_digest_index)
     );
     match proof.commands_unchecked as u64 {
         0 => equal,

@@ -1,19 +1,19 @@
 //! Builds the table that compares the real sale with the scenarios, for both the text and the HTML report.
 
-use super::formatting::{duration, grouped, money};
+use super::formatting::{duration, format_count, money};
 use super::study::Study;
 use super::tally::{ChannelMetrics, Metrics};
 
 pub struct Row {
     pub label: String,
     /// Whether the row is indented, because it details the row or the channel above it.
-    pub is_part: bool,
+    pub is_indented: bool,
     /// One cell for each scenario, or none in a channel's heading.
     pub cells: Vec<String>,
 }
 
 /// Returns a column's short name: "Real", and then A, B, C for the scenarios.
-pub fn letter(column: usize) -> String {
+pub fn column_label(column: usize) -> String {
     match column {
         0 => "Real".to_owned(),
         _ => char::from(b'A' + column as u8 - 1).to_string(),
@@ -26,7 +26,7 @@ pub fn rows(study: &Study) -> Vec<Row> {
         rows: Vec::new(),
     };
     table.count("Seats sold", |it| it.all.seats_sold);
-    table.part("assumed purchases", |it| it.all.seats_sold_assumed);
+    table.detail("assumed purchases", |it| it.all.seats_sold_assumed);
     table.money("Revenue with fees and taxes", false, |it| it.all.money);
     if table.any(|it| it.all.money_assumed != 0) {
         table.money("assumed purchases", true, |it| it.all.money_assumed);
@@ -36,12 +36,12 @@ pub fn rows(study: &Study) -> Vec<Row> {
     table.time("Last seat sold after", false, |it| it.sold_out_ms);
     table.count("Holds", |it| it.holds);
     table.count("Holds expired", |it| it.holds_lapsed);
-    table.part("payment was too late", |it| it.too_late_to_pay);
+    table.detail("payment was too late", |it| it.too_late_to_pay);
     table.count("Buyers turned away", |it| it.all.turned_away);
-    table.part("assumed", |it| it.all.turned_away_assumed);
-    table.part("by a channel allocation", |it| it.turned_away_by_allotment);
-    table.part("by the price list", |it| it.turned_away_by_price_list);
-    table.part("by a pause or a limit", |it| it.turned_away_otherwise);
+    table.detail("assumed", |it| it.all.turned_away_assumed);
+    table.detail("by a channel allocation", |it| it.turned_away_by_allotment);
+    table.detail("by the price list", |it| it.turned_away_by_price_list);
+    table.detail("by a pause or a limit", |it| it.turned_away_otherwise);
     if table.any(|it| it.visitors > 0) {
         table.count("Visitors admitted", |it| it.let_in);
         table.count("Visitors never admitted", |it| it.visitors - it.let_in);
@@ -62,19 +62,27 @@ struct Table<'a> {
 
 impl Table<'_> {
     fn channel(&mut self, channel: u16) {
-        let share = |it: &Metrics| -> ChannelMetrics {
+        let channel_metrics = |it: &Metrics| -> ChannelMetrics {
             it.channels.get(&channel).cloned().unwrap_or_default()
         };
         self.rows.push(Row {
             label: self.study.channel_name(channel),
-            is_part: false,
+            is_indented: false,
             cells: Vec::new(),
         });
-        self.add("seats sold", true, |it| grouped(share(it).seats_sold));
-        self.money("revenue", true, |it| share(it).money);
-        self.add("turned away", true, |it| grouped(share(it).turned_away));
-        self.time("wait, median", true, |it| share(it).wait_median_ms);
-        self.time("wait, 90th percentile", true, |it| share(it).wait_p90_ms);
+        self.add("seats sold", true, |it| {
+            format_count(channel_metrics(it).seats_sold)
+        });
+        self.money("revenue", true, |it| channel_metrics(it).money);
+        self.add("turned away", true, |it| {
+            format_count(channel_metrics(it).turned_away)
+        });
+        self.time("wait, median", true, |it| {
+            channel_metrics(it).wait_median_ms
+        });
+        self.time("wait, 90th percentile", true, |it| {
+            channel_metrics(it).wait_p90_ms
+        });
     }
 
     fn any(&self, metric: impl Fn(&Metrics) -> bool) -> bool {
@@ -84,27 +92,27 @@ impl Table<'_> {
             .any(|it| metric(&it.result.metrics))
     }
 
-    fn add(&mut self, label: &str, is_part: bool, metric: impl Fn(&Metrics) -> String) {
+    fn add(&mut self, label: &str, is_indented: bool, metric: impl Fn(&Metrics) -> String) {
         let scenarios = self.study.scenarios.iter();
         self.rows.push(Row {
             label: label.to_owned(),
-            is_part,
+            is_indented,
             cells: scenarios.map(|it| metric(&it.result.metrics)).collect(),
         });
     }
 
     fn count(&mut self, label: &str, metric: impl Fn(&Metrics) -> u64) {
-        self.add(label, false, |it| grouped(metric(it)));
+        self.add(label, false, |it| format_count(metric(it)));
     }
 
     /// Adds an indented row, unless it is zero in every column.
-    fn part(&mut self, label: &str, metric: impl Fn(&Metrics) -> u64) {
+    fn detail(&mut self, label: &str, metric: impl Fn(&Metrics) -> u64) {
         if self.any(|it| metric(it) > 0) {
-            self.add(label, true, |it| grouped(metric(it)));
+            self.add(label, true, |it| format_count(metric(it)));
         }
     }
 
-    fn money(&mut self, label: &str, is_part: bool, metric: impl Fn(&Metrics) -> i64) {
+    fn money(&mut self, label: &str, is_indented: bool, metric: impl Fn(&Metrics) -> i64) {
         if self.study.currency.is_none() {
             return;
         }
@@ -114,13 +122,13 @@ impl Table<'_> {
         });
         self.rows.push(Row {
             label: label.to_owned(),
-            is_part,
+            is_indented,
             cells: cells.collect(),
         });
     }
 
-    fn time(&mut self, label: &str, is_part: bool, metric: impl Fn(&Metrics) -> Option<u64>) {
-        self.add(label, is_part, |it| {
+    fn time(&mut self, label: &str, is_indented: bool, metric: impl Fn(&Metrics) -> Option<u64>) {
+        self.add(label, is_indented, |it| {
             metric(it).map_or("–".to_owned(), duration)
         });
     }

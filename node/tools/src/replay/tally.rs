@@ -1,4 +1,7 @@
 //! Collects the metrics of a replayed sale. The real sale and the simulated scenarios are measured by the same code.
+//!
+//! A request or purchase is *assumed* if a scenario made it up because the log does not show it. An *allotment* is a
+//! sales channel's quota of seats.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -32,6 +35,7 @@ pub struct Metrics {
     pub sold_99_percent_ms: Option<u64>,
     pub sold_out_ms: Option<u64>,
     pub holds: u64,
+    /// Holds that expired.
     pub holds_lapsed: u64,
     /// Holds that expired although their buyers tried to pay.
     pub too_late_to_pay: u64,
@@ -69,8 +73,8 @@ impl Metrics {
     pub fn logged(&self) -> Metrics {
         let mut logged = self.clone();
         logged.turned_away_otherwise = 0;
-        for share in logged.channels.values_mut().chain([&mut logged.all]) {
-            share.turned_away -= std::mem::take(&mut share.turned_away_assumed);
+        for metrics in logged.channels.values_mut().chain([&mut logged.all]) {
+            metrics.turned_away -= std::mem::take(&mut metrics.turned_away_assumed);
         }
         logged
     }
@@ -98,7 +102,7 @@ impl Cause {
         use Rejection::*;
         match rejection {
             // Quotas are checked before seats, so a quota rejection may really mean that the event is sold out.
-            ChannelQuota { left } if left < sale.free_to_admit() => Cause::Allotment,
+            ChannelQuota { left } if left < sale.available_admissions() => Cause::Allotment,
             ChannelQuota { .. }
             | SeatTaken { .. }
             | SeatBlocked { .. }
@@ -169,6 +173,7 @@ impl Tally {
                 Fact::OrderPlaced { hold, .. } => {
                     let state = self.holds.entry(hold).or_default();
                     state.is_ordered = true;
+                    // A late payment that still got its seats no longer counts as too late.
                     self.metrics.too_late_to_pay -=
                         u64::from(std::mem::take(&mut state.is_too_late));
                 }
@@ -179,7 +184,7 @@ impl Tally {
             at_ms: sale.now_ms(),
             sold: sale.tickets_sold(),
             held: sale.counts().held,
-            admitted: sale.room().map_or(0, |room| room.census().released),
+            admitted: sale.room().map_or(0, |room| room.visitor_counts().released),
         };
         let last = self.timeline.last().copied().unwrap_or_default();
         if (last.sold, last.held, last.admitted) != (point.sold, point.held, point.admitted) {
@@ -274,15 +279,16 @@ impl Tally {
     pub fn finish(mut self, sale: &Sale) -> SaleResult {
         let mut sold = Vec::new();
         for order in sale.orders().filter(|it| it.state == OrderState::Paid) {
-            let seats = u64::from(sale.heads(&order.seats).seats());
+            // `primary_places` counts a ticket once, even if it occupies several places.
+            let seats = u64::from(sale.primary_places(&order.seats).seats());
             let money = sale.price_of_order(order.id).map_or(0, |it| it.price.total);
             let is_assumed = self.assumed.contains(&order.hold);
-            for share in self.metrics.shares(order.channel) {
-                share.seats_sold += seats;
-                share.money = share.money.saturating_add(money);
+            for metrics in self.metrics.total_and_channel(order.channel) {
+                metrics.seats_sold += seats;
+                metrics.money = metrics.money.saturating_add(money);
                 if is_assumed {
-                    share.seats_sold_assumed += seats;
-                    share.money_assumed = share.money_assumed.saturating_add(money);
+                    metrics.seats_sold_assumed += seats;
+                    metrics.money_assumed = metrics.money_assumed.saturating_add(money);
                 }
             }
             let runs = order.seats.as_slice().iter();
@@ -311,22 +317,22 @@ impl Tally {
             self.metrics.turned_away_by_allotment += u64::from(cause == Cause::Allotment);
             self.metrics.turned_away_by_price_list += u64::from(cause == Cause::PriceList);
             self.metrics.turned_away_otherwise += u64::from(cause == Cause::Other);
-            for share in self.metrics.shares(state.channel) {
-                share.turned_away += 1;
-                share.turned_away_assumed += u64::from(state.is_assumed);
+            for metrics in self.metrics.total_and_channel(state.channel) {
+                metrics.turned_away += 1;
+                metrics.turned_away_assumed += u64::from(state.is_assumed);
             }
         }
     }
 
     fn count_waits(&mut self) {
-        let set_waits = |share: &mut ChannelMetrics, sorted: &[(ChannelId, u64)]| {
+        let set_waits = |metrics: &mut ChannelMetrics, sorted: &[(ChannelId, u64)]| {
             let at = |percent: usize| sorted.get(sorted.len() * percent / 100).map(|wait| wait.1);
-            (share.wait_median_ms, share.wait_p90_ms) = (at(50), at(90));
+            (metrics.wait_median_ms, metrics.wait_p90_ms) = (at(50), at(90));
         };
         self.waits.sort_unstable();
         for waits in self.waits.chunk_by(|wait, next| wait.0 == next.0) {
-            let [_, share] = self.metrics.shares(waits[0].0);
-            set_waits(share, waits);
+            let [_, metrics] = self.metrics.total_and_channel(waits[0].0);
+            set_waits(metrics, waits);
         }
         self.waits.sort_unstable_by_key(|(_, wait_ms)| *wait_ms);
         set_waits(&mut self.metrics.all, &self.waits);
@@ -335,7 +341,7 @@ impl Tally {
 
 impl Metrics {
     /// Returns the totals and the given channel's metrics.
-    fn shares(&mut self, channel: ChannelId) -> [&mut ChannelMetrics; 2] {
+    fn total_and_channel(&mut self, channel: ChannelId) -> [&mut ChannelMetrics; 2] {
         [&mut self.all, self.channels.entry(channel.0).or_default()]
     }
 }

@@ -36,6 +36,7 @@ fn study(params: Params, specs: &[&str]) -> Study {
     try_study(&Fixture::run(params).source(), specs).unwrap()
 }
 
+/// Index 0 is the real sale, and the scenarios follow in the order of their specs.
 fn metrics(study: &Study, index: usize) -> &Metrics {
     &study.scenarios[index].result.metrics
 }
@@ -69,10 +70,15 @@ fn unchanged_model_reproduces_the_real_sale() {
         };
         let unchanged = Settings::default();
         let control = what_if::play(&inputs, &unchanged, Admission::Recorded).unwrap();
-        let hybrid = what_if::play(&inputs, &unchanged, Admission::WhileSimilar(&control.free));
+        let hybrid = what_if::play(
+            &inputs,
+            &unchanged,
+            Admission::WhileSimilar(&control.availability),
+        );
         for run in [&control, &hybrid.unwrap()] {
             assert_eq!(run.result.metrics.logged(), *logged, "seed {seed}");
             assert_eq!(run.result.sold, real.result.sold, "seed {seed}");
+            // Admission never switched from the log to the simulated controller.
             assert_eq!(run.guesses.steered_from_ms, None, "seed {seed}");
         }
         unlogged += fixture.unlogged;
@@ -165,6 +171,8 @@ fn an_allotment_moves_seats_between_channels() {
     let by_name = format!("cap.{}=50", SHOP.to_uppercase());
     for params in [ROOM, NO_ROOM] {
         let study = study(params, &[&by_name, "floor.2=300"]);
+        // Channel 1 is the web shop, and 2 is `SHOP`. Scenario 1 caps the latter, and scenario 2 reserves most seats
+        // for it.
         let sold = |index, channel| metrics(&study, index).channels[&channel].seats_sold;
         assert!(sold(0, 2) > 60 && (30..=50).contains(&sold(1, 2)));
         assert!(sold(0, 1) > 200 && sold(2, 1) <= 100);

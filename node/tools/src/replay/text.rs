@@ -1,7 +1,7 @@
 //! Renders the replay's report as plain text.
 
 use super::study::Study;
-use super::table::{self, Row, letter};
+use super::table::{self, Row, column_label};
 
 const WIDTH: usize = 110;
 
@@ -10,7 +10,7 @@ pub fn write(study: &Study) -> String {
     for (number, scenario) in study.scenarios.iter().enumerate() {
         text += &match number {
             0 => format!("\n{}\n", scenario.title),
-            _ => format!("\n{}: {}\n", letter(number), scenario.title),
+            _ => format!("\n{}: {}\n", column_label(number), scenario.title),
         };
         text += &wrap("  ", &scenario.summary.join(" "));
     }
@@ -29,14 +29,14 @@ pub fn write(study: &Study) -> String {
 fn side_by_side(study: &Study) -> String {
     let mut rows = vec![Row {
         label: String::new(),
-        is_part: false,
-        cells: (0..study.scenarios.len()).map(letter).collect(),
+        is_indented: false,
+        cells: (0..study.scenarios.len()).map(column_label).collect(),
     }];
     rows.extend(table::rows(study));
     let cells = rows.iter().flat_map(|row| &row.cells);
     let width = cells.map(|cell| cell.chars().count()).max().unwrap_or(0) + 2;
     let lines = rows.iter().map(|row| {
-        let label = format!("{}{}", if row.is_part { "  " } else { "" }, row.label);
+        let label = format!("{}{}", if row.is_indented { "  " } else { "" }, row.label);
         let cells = row.cells.iter().map(|cell| format!("{cell:>width$}"));
         let line = format!("{label:<28}{}", cells.collect::<String>());
         line.trim_end().to_owned() + "\n"

@@ -26,7 +26,7 @@ use self::admission::Admitter;
 use self::holds::Task;
 use self::schedule::{Due, Schedule};
 pub use self::stand_ins::StandIns;
-use super::ids::{expire_holds, internal};
+use super::ids::{expire_holds, internal_request};
 use super::intentions::{Action, Intentions, LogTime};
 use super::log::{Body, SaleLog};
 use super::settings::Settings;
@@ -57,7 +57,7 @@ pub struct SimOutput {
     pub result: SaleResult,
     pub guesses: Guesses,
     /// The timeline of available seats, as pairs of a time and a count.
-    pub free: Vec<(u64, u32)>,
+    pub availability: Vec<(u64, u32)>,
 }
 
 /// Counts how often a scenario relies on an assumption instead of the log.
@@ -98,6 +98,7 @@ struct Simulation<'a> {
     requests: u64,
     changes: Vec<Change>,
     schedule: Schedule,
+    /// The purchases that people attempt in this scenario.
     tasks: Vec<Task>,
     /// The people who have used their one assumed retry.
     retried: BTreeSet<usize>,
@@ -128,16 +129,16 @@ pub fn play(
     };
     if settings.changes_rules() {
         let rules = Box::new(sim.sale.rules().clone());
-        sim.command(internal(Command::SetRules(rules)))?;
+        sim.command(internal_request(Command::SetRules(rules)))?;
     }
     if let Some(list) = &settings.prices {
-        sim.command(internal(Command::SetPrices(list.clone())))?;
+        sim.command(internal_request(Command::SetPrices(list.clone())))?;
     }
     sim.run()?;
     sim.now_ms = sim.now_ms.max(inputs.intent.ended_ms);
     sim.apply(expire_holds());
     if sim.sale.phase() != Phase::Open || sim.sale.room().is_some_and(WaitingRoom::is_paused) {
-        sim.guesses.free_when_stopped = sim.sale.free_to_admit();
+        sim.guesses.free_when_stopped = sim.sale.available_admissions();
     }
     let violation = domain::invariants::check_cheap(&sim.sale);
     ensure!(
@@ -147,7 +148,7 @@ pub fn play(
     Ok(SimOutput {
         result: sim.tally.finish(&sim.sale),
         guesses: sim.guesses,
-        free: sim.admitter.free,
+        availability: sim.admitter.availability,
     })
 }
 
@@ -157,6 +158,8 @@ impl Simulation<'_> {
         let mut scratch = Scratch::default();
         let mut actions = self.inputs.intent.actions.iter().peekable();
         loop {
+            // `fixed` is the next action with a recorded time, and `planned` the next that follows an admission or a
+            // hold.
             let fixed = actions.peek().map(|(time, _)| time.at_ms);
             let planned = self.schedule.peek().map(|time| time.at_ms);
             let (deadline, tick) = (self.sale.next_deadline_ms(), self.next_tick_ms());
@@ -201,8 +204,10 @@ impl Simulation<'_> {
         match action {
             Action::Purchase { purchase } => self.plan_tries(purchase, time.at_ms),
             Action::Join { person } => self.join(person, request),
-            Action::Release => self.release_as_recorded(request),
+            Action::Admit => self.admit_as_recorded(request),
+            // A visitor who gave up waiting in the real sale stays if the scenario has already admitted them.
             Action::Leave { person } if self.admitter.is_admitted(person) => {}
+            // The operator stopped because of the sell-out, and would not have if sales were more than 1% lower.
             Action::StopSoldOut { sold } if self.sale.tickets_sold() < sold - sold / 100 => {
                 self.guesses.stayed_open = true;
             }

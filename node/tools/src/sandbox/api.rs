@@ -5,7 +5,7 @@ use std::time::Duration;
 use actix_web::http::header::AUTHORIZATION;
 use actix_web::web::{Data, Json, Path, Query};
 use actix_web::{HttpRequest, HttpResponse};
-use payments::sandbox::{AskRefund, DisputeState, PaymentStatus, RefundState};
+use payments::sandbox::{CreateRefund, DisputeState, PaymentStatus, RefundState};
 use serde_json::json;
 
 use super::ledger::{Delivery, Ledger};
@@ -25,7 +25,10 @@ fn authenticate(request: &HttpRequest, sandbox: &Sandbox) -> Result<(), HttpResp
 }
 
 /// Authenticates a request, and then applies the injected outage or rate limit.
-fn admit(request: &HttpRequest, sandbox: &Sandbox) -> Result<(), HttpResponse> {
+fn authenticate_and_inject_faults(
+    request: &HttpRequest,
+    sandbox: &Sandbox,
+) -> Result<(), HttpResponse> {
     authenticate(request, sandbox)?;
     let switches = &mut sandbox.ledger().switches;
     if switches.is_down {
@@ -43,7 +46,7 @@ pub async fn get_payment(
     sandbox: Data<Sandbox>,
     payment: Path<String>,
 ) -> HttpResponse {
-    match admit(&request, &sandbox) {
+    match authenticate_and_inject_faults(&request, &sandbox) {
         Ok(()) => HttpResponse::Ok().json(sandbox.ledger().status(&payment)),
         Err(error) => error,
     }
@@ -54,7 +57,7 @@ pub async fn close(
     sandbox: Data<Sandbox>,
     payment: Path<String>,
 ) -> HttpResponse {
-    match admit(&request, &sandbox) {
+    match authenticate_and_inject_faults(&request, &sandbox) {
         Ok(()) => HttpResponse::Ok().json(sandbox.ledger().close(&payment)),
         Err(error) => error,
     }
@@ -63,9 +66,9 @@ pub async fn close(
 pub async fn refund(
     request: HttpRequest,
     sandbox: Data<Sandbox>,
-    body: Json<AskRefund>,
+    body: Json<CreateRefund>,
 ) -> HttpResponse {
-    if let Err(error) = admit(&request, &sandbox) {
+    if let Err(error) = authenticate_and_inject_faults(&request, &sandbox) {
         return error;
     }
     let Some(status) = sandbox.ledger().refund(&body) else {
@@ -165,6 +168,7 @@ pub async fn set_switches(
     if let Err(error) = authenticate(&request, &sandbox) {
         return error;
     }
+    // `fault` returns the name of a probability that is out of range.
     if let Some(name) = switches.fault() {
         let detail = format!("{name} must be between 0 and 1");
         return HttpResponse::BadRequest().json(json!({ "detail": detail }));

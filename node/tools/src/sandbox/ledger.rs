@@ -4,8 +4,8 @@ use std::collections::HashMap;
 use std::fmt::Write as _;
 
 use payments::sandbox::{
-    AskRefund, Charge, Dispute, DisputeState, OutsideRefund, PaymentRequest, PaymentStatus, Refund,
-    RefundState,
+    Charge, CreateRefund, Dispute, DisputeState, OutsideRefund, PaymentRequest, PaymentStatus,
+    Refund, RefundState,
 };
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
@@ -13,6 +13,7 @@ use rand::{RngExt as _, SeedableRng as _};
 use super::Switches;
 
 pub struct Ledger {
+    /// The faults to inject.
     pub switches: Switches,
     payments: HashMap<String, PaymentStatus>,
     /// The pending debits.
@@ -87,6 +88,7 @@ impl Ledger {
 
     pub fn pay(&mut self, link: &PaymentRequest, now_s: u64) -> Result<PaymentStatus, PayError> {
         self.check(link, now_s)?;
+        // Injected faults may make the charge one cent short, or duplicate it.
         let Switches { short, twice, .. } = self.switches;
         let missing = i64::from(self.happens(short));
         let times = 1 + usize::from(self.happens(twice));
@@ -133,7 +135,7 @@ impl Ledger {
     /// Refunds an amount of a payment's first charge, as staff would in a provider's dashboard.
     pub fn refund_outside(&mut self, payment: &str, amount: i64) -> Option<PaymentStatus> {
         let charge = self.payments.get_mut(payment)?.charges.first_mut();
-        let charge = charge.filter(|charge| (1..=charge.left()).contains(&amount))?;
+        let charge = charge.filter(|charge| (1..=charge.remaining_amount()).contains(&amount))?;
         self.number += 1;
         let id = format!("re_{:08}", self.number);
         let row = Charge {
@@ -166,16 +168,16 @@ impl Ledger {
 
     /// Refunds all or part of a charge. A repeated refund number, or an amount above what is left, changes nothing.
     /// Returns `None` if the charge does not exist.
-    pub fn refund(&mut self, request: &AskRefund) -> Option<PaymentStatus> {
+    pub fn refund(&mut self, request: &CreateRefund) -> Option<PaymentStatus> {
         let fails = self.happens(self.switches.refund_fails);
-        let returns = self.happens(self.switches.refund_returns);
+        let fails_later = self.happens(self.switches.refund_returns);
         let status = self.payments.get_mut(&request.payment)?;
         let mut charges = status.charges.iter_mut();
         let charge = charges.find(|charge| charge.id == request.charge)?;
         let amount = request.amount.unwrap_or(charge.amount);
         let is_duplicate = charge.refunds.iter().any(|it| it.number == request.number);
-        if !is_duplicate && (0..=charge.left()).contains(&amount) {
-            if !fails && !returns {
+        if !is_duplicate && (0..=charge.remaining_amount()).contains(&amount) {
+            if !fails && !fails_later {
                 let mut row = charge.clone();
                 row.id = format!("{}/{}", charge.id, request.number);
                 self.rows.add("refund", &request.payment, &row, -amount, 0);
@@ -183,7 +185,7 @@ impl Ledger {
             charge.refunds.push(Refund {
                 amount,
                 number: request.number,
-                state: match (fails, returns) {
+                state: match (fails, fails_later) {
                     (true, _) => RefundState::Failed,
                     (false, true) => RefundState::Pending,
                     (false, false) => RefundState::Done,
@@ -234,7 +236,7 @@ impl Ledger {
         let charge = status.charges.first_mut()?;
         let opened = Dispute {
             state: DisputeState::Open,
-            amount: charge.left().min(max),
+            amount: charge.remaining_amount().min(max),
             fee: DISPUTE_FEE,
         };
         if charge.dispute.is_none() {
@@ -243,6 +245,8 @@ impl Ledger {
         }
         let existing = charge.dispute.unwrap_or(opened);
         if existing.state == DisputeState::Open {
+            // Opening the dispute withheld its amount. The merchant gets back all of it after a win, and the part above
+            // `max` after a loss.
             let (amount, released) = match state {
                 DisputeState::Open => (existing.amount, 0),
                 DisputeState::Won => (existing.amount, existing.amount),
@@ -300,7 +304,7 @@ mod tests {
         let paid = ledger.pay(&link(), 99).expect("in time");
         assert_eq!((paid.is_open, paid.charges.len()), (false, 1));
         assert_eq!(ledger.pay(&link(), 99), Err(PayError::Paid));
-        let refund = |number| AskRefund {
+        let refund = |number| CreateRefund {
             payment: "7-01".into(),
             charge: paid.charges[0].id.clone(),
             number,

@@ -96,6 +96,7 @@ pub async fn pay(request: HttpRequest, sandbox: Data<Sandbox>, form: String) -> 
     };
     let delivery: Delivery = sandbox.ledger().next_delivery();
     sandbox.webhooks.notify(&status, delivery);
+    // `back` is the shop's return URL.
     if !link.back.is_empty() {
         return HttpResponse::SeeOther()
             .insert_header((LOCATION, encode_location(&link.back)))
@@ -123,8 +124,8 @@ fn encode_location(back: &str) -> String {
 }
 
 fn price(link: &PaymentRequest) -> String {
-    match Currency::of(&link.currency) {
-        Some(currency) => format!("{} {}", currency.show(link.amount), link.currency),
+    match Currency::from_code(&link.currency) {
+        Some(currency) => format!("{} {}", currency.format_amount(link.amount), link.currency),
         None => format!("{} {}", link.amount, link.currency),
     }
 }

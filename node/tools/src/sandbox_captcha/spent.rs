@@ -6,13 +6,13 @@ use std::hash::BuildHasher as _;
 const TOKENS_MAX: usize = 1 << 18;
 
 #[derive(Default)]
-pub struct Spent {
+pub struct UsedTokens {
     /// Maps each token's hash to the hash of the idempotency key with which it was first verified.
     keys: HashMap<u64, Option<u64>>,
     oldest_first: VecDeque<u64>,
 }
 
-impl Spent {
+impl UsedTokens {
     /// Marks a token as used. Returns `false` if it was used before, unless with the same idempotency key.
     pub fn spend(&mut self, token: &str, key: Option<&str>) -> bool {
         let hash = |text: &str| self.keys.hasher().hash_one(text);

@@ -5,7 +5,7 @@ use onsale_auth::captcha::Service;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::{Site, Spent};
+use super::{Site, UsedTokens};
 
 /// The form of a `siteverify` call.
 #[derive(Default, Deserialize)]
@@ -24,7 +24,12 @@ pub enum Verdict {
 }
 
 impl Verdict {
-    pub fn decide(service: Service, form: &VerifyForm, site: &Site, spent: &mut Spent) -> Verdict {
+    pub fn decide(
+        service: Service,
+        form: &VerifyForm,
+        site: &Site,
+        spent: &mut UsedTokens,
+    ) -> Verdict {
         let (is_turnstile, is_hcaptcha) =
             (service == Service::Turnstile, service == Service::Hcaptcha);
         if form.secret != site.secret {

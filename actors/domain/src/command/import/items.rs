@@ -1,19 +1,24 @@
 //! Stages, commits and undoes the items of an import.
+//!
+//! An order's *case* is its after-sale record. An *envelope* is an encrypted record of personal data in the sale's
+//! vault. The flag that accompanies the partner ID says whether staff entered the data. *Staging* validates a row and
+//! takes its seats, so that the commit cannot be refused later. An order's seats are taken by a *pinned* hold, which
+//! never expires.
 
-use crate::after_sale::{Mark, OutboxTopic, ROWS_MAX};
+use crate::after_sale::{OutboxTopic, ROWS_MAX, TicketIndexKey};
 use crate::bounds::PINNED_MS;
 use crate::change::{Change, SeatState};
-use crate::command::service::{at_most, check_texts};
+use crate::command::service::{check_len, check_texts};
 use crate::command::{CategoryChoice, HoldLine, PlaceHold, Request};
 use crate::hold::Hold;
 use crate::ids::{BuyerId, OrderId, SaleId, SeatRef};
 use crate::import::{ImportedOrder, Item, Places};
 use crate::ledger::{Account, Cause};
 use crate::outcome::{SeatRun, SeatRuns};
-use crate::price::{AMOUNT_MAX, Paid, Price, TICKETS_MAX};
+use crate::price::{AMOUNT_MAX, Price, PricedTicket, TICKETS_MAX};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
-use crate::season::{Season, Standing, Terms, first_and_others};
+use crate::season::{Season, SeasonStatus, Terms, first_and_others};
 use crate::seating::ClosedCategories;
 use crate::ticket::TicketNumber;
 use crate::vault::Origin;
@@ -21,8 +26,11 @@ use crate::vault::Origin;
 impl Sale {
     /// Returns the ticket that was imported with this barcode, even if it is no longer valid.
     pub fn imported_ticket(&self, barcode_key: u64) -> Option<TicketNumber> {
-        self.marked(Mark::Barcode(barcode_key), TicketNumber::default())
-            .next()
+        self.tickets_indexed_under(
+            TicketIndexKey::Barcode(barcode_key),
+            TicketNumber::default(),
+        )
+        .next()
     }
 
     pub fn is_seat_available(&self, seat: SeatRef) -> bool {
@@ -44,7 +52,7 @@ impl Sale {
             Item::Holder { holder, .. } => self.check_holder(holder),
             Item::Voucher { key, amount } => {
                 self.orders.prices().ok_or(Rejection::NoPrices)?;
-                at_most(self.after_sale.vouchers.len(), ROWS_MAX)?;
+                check_len(self.after_sale.vouchers.len(), ROWS_MAX)?;
                 self.check_imported_amount(*amount)?;
                 self.voucher(*key)
                     .map_or(Ok(()), |_| Err(Rejection::ReferenceInUse))
@@ -52,7 +60,7 @@ impl Sale {
             Item::Block { purpose, seats } => {
                 check_texts([purpose])?;
                 let count = seats.iter().map(|run| usize::from(run.count)).sum();
-                at_most(count, TICKETS_MAX)?;
+                check_len(count, TICKETS_MAX)?;
                 let seats = Vec::from_iter(self.places_of(&SeatRuns::from_slice(seats)));
                 let found = self.seating.check_free(&seats)?;
                 let runs = self.seating.block(found, Some(purpose));
@@ -63,7 +71,7 @@ impl Sale {
     }
 
     fn check_imported_amount(&self, amount: i64) -> Result<(), Rejection> {
-        if (0..=AMOUNT_MAX).contains(&amount) && self.is_on_step(None, amount) {
+        if (0..=AMOUNT_MAX).contains(&amount) && self.is_multiple_of_step(None, amount) {
             return Ok(());
         }
         Err(Rejection::AmountNotAllowed {
@@ -77,14 +85,15 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> Result<(), Rejection> {
         let _unused = self.orders.check_new(order.id)?;
+        // A season ticket that is being bought or cancelled also claims its order ID.
         let season = self.season(order.id);
-        if self.hold(order.hold()).is_some() || season.is_some_and(|it| !it.is_at_rest()) {
+        if self.hold(order.hold()).is_some() || season.is_some_and(|it| !it.is_idle()) {
             return Err(Rejection::OrderIdInUse);
         }
         if order.tickets.is_empty() {
             return Err(Rejection::EmptyHold);
         }
-        at_most(order.tickets.len(), TICKETS_MAX)?;
+        check_len(order.tickets.len(), TICKETS_MAX)?;
         if !order.season.is_empty() {
             first_and_others(&order.season)?;
             self.check_season_capacity()?;
@@ -103,8 +112,9 @@ impl Sale {
             }
         };
         let places = self.check_exact_seats(&hold, &seats)?;
+        // Each place must be a ticket by itself, and together they must form a valid order.
         self.seating.check_single(&places)?;
-        self.seating.check_whole(&places)?;
+        self.seating.check_valid_combination(&places)?;
         if places.seats() as usize != order.tickets.len() {
             return Err(Rejection::UnknownTicket);
         }
@@ -127,9 +137,9 @@ impl Sale {
                 .get(usize::from(ticket.kind))
                 .ok_or(Rejection::UnknownTicketType { at: 0 })?;
             self.check_imported_amount(ticket.price)?;
-            tickets.push(Paid::new(ticket.kind, ticket.price));
+            tickets.push(PricedTicket::new(ticket.kind, ticket.price));
         }
-        Ok(Some(list.price_plainly(version, self.now_ms, tickets)))
+        Ok(Some(list.price_without_fees(version, self.now_ms, tickets)))
     }
 
     /// Finds the best available seats without taking them.
@@ -182,7 +192,7 @@ impl Sale {
             }
             Item::Voucher { key, amount } => {
                 // The organiser has the money already, and earns it back when the voucher is spent.
-                self.load_voucher(*key, *amount);
+                self.credit_voucher(*key, *amount);
                 self.draft(Account::Organiser, *amount);
                 self.post(Cause::Transfer, OrderId(0));
                 self.after_sale
@@ -205,7 +215,8 @@ impl Sale {
         let new = self.orders.check_new(id)?;
 
         self.place_order(held, (id, new), &order.reference, changes);
-        let shares = self.earned(id);
+        // The money is in another system's ledger. Record how it is divided, but post nothing.
+        let shares = self.earned_shares(id);
         self.change_case(id, |case| {
             (case.imported, case.at_partner) = (Some(Box::new(shares)), Vec::new())
         });
@@ -226,10 +237,11 @@ impl Sale {
                 hold: order.hold(),
                 payment: order.reference.clone(),
             };
+            // Only a season ticket's first event lists the others.
             let others = if *first == event { others } else { &[] };
             let season = Season {
                 others: others.to_vec(),
-                standing: Standing::Sold,
+                standing: SeasonStatus::Sold,
                 ..Season::unsold(terms)
             };
             self.put_season(id, season);

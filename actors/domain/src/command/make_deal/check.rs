@@ -1,18 +1,22 @@
 //! Validates a deal (an exchange, a voucher payment or a resale) and computes the amount due, without changing the
 //! sale.
+//!
+//! A `Removal` is a validated plan to take tickets out of an order, with their refund. `owner` is a hold, possibly a
+//! placeholder, that names the new order's buyer, partner and channel. `limit_usage` counts the tickets that limits apply to,
+//! and the places that they occupy.
 
 use super::exchange::Exchange;
 use super::funding_orders;
 use crate::after_sale::{EventStatus, Lineage};
-use crate::command::service::at_most;
+use crate::command::service::check_len;
 use crate::hold::Hold;
 use crate::ids::{OrderId, PartnerId};
 use crate::orders::Deal;
 use crate::outcome::{SeatRun, SeatRuns};
-use crate::price::{Paid, Price};
+use crate::price::{Price, PricedTicket};
 use crate::rejection::Rejection;
 use crate::sale::{Removal, Repricing, Sale, SaleAction};
-use crate::seating::{CheckedHold, SaleContext, Weight};
+use crate::seating::{CheckedHold, LimitUsage, SaleContext};
 use crate::ticket::{Ticket, TicketNumber};
 
 /// The most payments that may fund one order.
@@ -25,7 +29,7 @@ pub(in crate::command) struct CheckedDeal {
     /// The money that is left to pay.
     pub(super) due: i64,
     pub(super) owner: Hold,
-    pub(super) trade: Trade,
+    pub(super) trade: Redemption,
     pub(super) target: Target,
     /// The new order's price, or `None` to keep the price of its hold.
     pub(super) price: Option<Price>,
@@ -33,7 +37,7 @@ pub(in crate::command) struct CheckedDeal {
 }
 
 /// The tickets or the voucher that a deal consumes.
-pub(super) enum Trade {
+pub(super) enum Redemption {
     Tickets {
         old: Removal,
         credit: i64,
@@ -75,6 +79,7 @@ impl Sale {
             return Err(Rejection::HoldIdInUse);
         }
         let total = self.orders.owed_for(owner.id).map_or(0, |it| it.amount);
+        // Moves and resales have no hold, so an error here is raised only by the deals that need one.
         let held = self.seating.check_hold(owner.id, owner.partner);
         let now_ms = at_ms.max(self.now_ms);
         let held = held.and_then(|held| self.check_checkout_at(held.hold(), now_ms).map(|()| held));
@@ -103,10 +108,10 @@ impl Sale {
                 let left = self
                     .voucher(*key)
                     .zip(self.price_list())
-                    .map(|(left, (_, prices))| prices.list.chargeable(left));
+                    .map(|(left, (_, prices))| prices.list.round_down_to_step(left));
                 let left = left.filter(|left| *left > 0);
                 let credit = left.ok_or(Rejection::UnknownVoucher)?.min(total);
-                (credit, Trade::Voucher { key: *key, credit })
+                (credit, Redemption::Voucher { key: *key, credit })
             }
             Deal::Exchange { old, places } => {
                 let old = self.check_old_tickets(*old, places, owner.partner, at_ms)?;
@@ -120,10 +125,14 @@ impl Sale {
                     return Err(Rejection::GroupOpen);
                 }
                 // Taking fewer tickets than were handed in would be a return that bypasses the refund tiers.
-                let before = self.seating.weigh(&self.places_of_tickets(&old.tickets));
+                let before = self
+                    .seating
+                    .limit_usage(&self.places_of_tickets(&old.tickets));
                 let counts = (old.tickets.len() as u32, self.seating.tickets_in(places));
-                for (given, taken) in [counts, (before.tickets, self.seating.weigh(places).tickets)]
-                {
+                for (given, taken) in [
+                    counts,
+                    (before.tickets, self.seating.limit_usage(places).tickets),
+                ] {
                     if taken < given {
                         return Err(Rejection::ExchangeUneven { given, taken });
                     }
@@ -133,6 +142,7 @@ impl Sale {
                     self.price_exchange(old, &places, quoted.clone(), owner.channel, at_ms)?;
                 let mut checked =
                     self.exchange_deal(exchange, &places, owner, Target::Hold(held?), at_ms);
+                // If the price is unchanged, the hold keeps the one that it has.
                 checked
                     .price
                     .take_if(|price| quoted.as_ref() == Some(price));
@@ -158,18 +168,18 @@ impl Sale {
         at_ms: u64,
     ) -> Result<Removal, Rejection> {
         let plan = self.check_exchange(old, places, partner, at_ms, Repricing::Recalculate)?;
-        self.check_divisible(old)?;
+        self.check_can_derive_order(old)?;
         Ok(plan)
     }
 
     /// Checks that one more order may be derived from a purchase.
-    pub(super) fn check_divisible(&self, old: OrderId) -> Result<(), Rejection> {
+    pub(super) fn check_can_derive_order(&self, old: OrderId) -> Result<(), Rejection> {
         self.check_not_awaiting_group(old)?;
         self.check_relatives(old)?;
         let funds = self.funds(old);
-        at_most(funds.len(), FUNDS_MAX)?;
+        check_len(funds.len(), FUNDS_MAX)?;
         for case in funding_orders(&funds).filter_map(|order| self.case(order)) {
-            at_most(case.heirs.len(), HEIRS_MAX)?;
+            check_len(case.heirs.len(), HEIRS_MAX)?;
         }
         Ok(())
     }
@@ -201,7 +211,10 @@ impl Sale {
             vacated.as_slice(),
             SaleContext { channel, now_ms },
         )?;
-        let (before, after) = (self.seating.weigh(&vacated), self.seating.weigh(&places));
+        let (before, after) = (
+            self.seating.limit_usage(&vacated),
+            self.seating.limit_usage(&places),
+        );
         let counts = (old.tickets.len() as u32, self.seating.tickets_in(&places));
         for (given, taken) in [counts, (before.tickets, after.tickets)] {
             if taken != given {
@@ -213,6 +226,7 @@ impl Sale {
         if !self.rules().channels.is_empty() && added > left {
             return Err(Rejection::ChannelQuota { left });
         }
+        // Only the places that are neither vacated by this move nor house seats need to be available.
         let mut needed = self.extra_places(&places, &vacated);
         if house_seats.seats() > 0 {
             needed = self
@@ -222,17 +236,21 @@ impl Sale {
         let exact = self.exact_seats(&needed);
         self.seating.check_available(&exact.to_request(&owner))?;
         // Tickets and places are paired in the order of the request.
-        let requested = self.heads_in_request_order(&SeatRuns::from_slice(seats), &places);
+        let requested = self.primary_places_in_request_order(&SeatRuns::from_slice(seats), &places);
         let mut pairs: Vec<_> = requested.into_iter().zip(old.tickets).collect();
         pairs.sort_by_key(|(place, _)| *place);
         old.tickets = pairs.into_iter().map(|(_, ticket)| ticket).collect();
-        let kinds = old.tickets.iter().map(|ticket| self.bearer(ticket).kind);
+        let kinds = old
+            .tickets
+            .iter()
+            .map(|ticket| self.ticket_class(ticket).kind);
         let price = self.list_price(&places, kinds, channel)?;
         let price = price.map(|price| Price {
             at_ms: now_ms,
             ..price
         });
         self.check_places_at(mode, &places, price.as_ref(), now_ms)?;
+        // At a counter, complimentary tickets stay free.
         let free = price
             .as_ref()
             .filter(|_| mode == SaleAction::Checkout)
@@ -253,12 +271,12 @@ impl Sale {
         asking: i64,
     ) -> Result<(Price, i64), Rejection> {
         let (priced, face) = self.face_value(ticket)?;
-        let paid = Paid {
+        let paid = PricedTicket {
             price: asking.min(face.price),
             ..face
         };
         let list = &priced.by.list;
-        let price = list.price_plainly(priced.price.version, self.now_ms, vec![paid]);
+        let price = list.price_without_fees(priced.price.version, self.now_ms, vec![paid]);
         Ok((price, asking.saturating_sub(paid.price)))
     }
 
@@ -274,7 +292,7 @@ impl Sale {
         let offer = offer
             .filter(|offer| offer.price == asking)
             .ok_or(Rejection::NotOnOffer)?;
-        if offer.taker != Some(order) && self.is_taken(number, now_ms) {
+        if offer.taker != Some(order) && self.has_pending_resale(number, now_ms) {
             return Err(Rejection::OfferTaken);
         }
         // The place is sold already, so only the buyer's limit counts, and no quota.
@@ -282,7 +300,7 @@ impl Sale {
             owner.partner,
             owner.buyer,
             owner.channel,
-            Weight::from_seats(1),
+            LimitUsage::from_seats(1),
         ) {
             return Err(limit);
         }
@@ -291,14 +309,15 @@ impl Sale {
         self.check_relatives(ticket.order)?;
         let (mut price, profit) = self.price_resale(&ticket, asking)?;
         let mut old = self.check_removal(ticket.order, &[number.place], Repricing::Keep)?;
+        // The seller's refund is capped at the resale price, and excludes fees.
         (old.ticket_refund, old.fee_refund) = (old.refund().min(price.total), 0);
         let places = self.places_of_tickets(&[ticket]);
-        self.seating.check_whole(&places)?;
+        self.seating.check_valid_combination(&places)?;
         let lineage = self.inherit_in_resale(&old, &owner, &mut price);
         Ok(CheckedDeal {
             due: price.total.saturating_add(profit),
             owner,
-            trade: Trade::Resold { old, profit },
+            trade: Redemption::Resold { old, profit },
             target: Target::Places(places),
             price: Some(price),
             lineage,

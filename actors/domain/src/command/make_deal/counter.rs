@@ -1,11 +1,15 @@
 //! Validates the exchanges that staff make at a counter, without changing the sale.
+//!
+//! A `Removal` is a validated plan to take tickets out of an order, with their refund. *House seats* are blocked for
+//! the venue's own use. `fate` is the event's status: as planned, postponed or cancelled. `priced.by` is the price list
+//! that priced an order. `is_overridden` means that a manager waives the policy's deadline and fee.
 
-use super::check::{CheckedDeal, Trade, sort_as_requested};
+use super::check::{CheckedDeal, Redemption, sort_as_requested};
 use crate::after_sale::EventStatus;
 use crate::command::CounterExchange;
 use crate::ids::{HoldId, OrderId};
 use crate::outcome::SeatRuns;
-use crate::price::{Paid, Price};
+use crate::price::{Price, PricedTicket};
 use crate::rejection::Rejection;
 use crate::sale::{CounterQuote, Removal, Sale, SaleAction};
 
@@ -23,7 +27,7 @@ impl Sale {
             return Err(Rejection::EventCancelled);
         }
         if is_overridden {
-            self.check_divisible(order)?;
+            self.check_can_derive_order(order)?;
             return self.check_overridden(order, places);
         }
         self.check_standalone(order, partner)?;
@@ -63,7 +67,7 @@ impl Sale {
             now_ms,
         )?;
         let mut quote = CounterQuote::default();
-        if let Trade::Tickets { old, credit, .. } = &mut checked.trade {
+        if let Redemption::Tickets { old, credit, .. } = &mut checked.trade {
             quote = self.counter_quote(old, credit.saturating_add(checked.due));
             (*credit, checked.due) = (quote.credit, quote.due);
         }
@@ -99,13 +103,17 @@ impl Sale {
         let has_price = old.tickets.iter().any(|ticket| {
             let listed = ticket
                 .kind
-                .and_then(|kind| priced.by.list.listed(self.category(ticket.place), kind));
+                .and_then(|kind| priced.by.list.list_price(self.category(ticket.place), kind));
             listed.is_some_and(|listed| listed > 0)
         });
+        // A ticket that discounts (`off`) made free is not complimentary.
         let is_free = priced.price.total == 0 && priced.price.off.is_empty();
         let prices = self.price_list_of(new.version);
         let list = &prices.filter(|_| has_price && is_free)?.list;
-        let tickets = new.tickets.iter().map(|paid| Paid::new(paid.kind, 0));
-        Some(list.price_plainly(new.version, new.at_ms, tickets.collect()))
+        let tickets = new
+            .tickets
+            .iter()
+            .map(|paid| PricedTicket::new(paid.kind, 0));
+        Some(list.price_without_fees(new.version, new.at_ms, tickets.collect()))
     }
 }

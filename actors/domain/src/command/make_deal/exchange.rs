@@ -1,14 +1,20 @@
 //! Prices an exchange. From log level 3 on, the new tickets keep the old ones' discounts, so an equivalent seat costs
 //! only the exchange fee.
+//!
+//! A `Removal` is a validated plan to take tickets out of an order, with their refund. `Price::off` lists the
+//! discounts, by rule and ticket. `Price::origin` links the orders that share one purchase's discounts, and is 0 in all
+//! others. A *premium* is the amount paid above face value for a resold ticket. A removal's `worth` is the money that
+//! still pays for those tickets. *Goodwill* is money that was refunded while the tickets stayed valid. A `PriceWithSections` is a
+//! price with each ticket's section.
 
-use super::check::{CheckedDeal, Target, Trade};
+use super::check::{CheckedDeal, Redemption, Target};
 use crate::after_sale::{Fund, OutboxTopic, Premium};
-use crate::command::service::at_most;
+use crate::command::service::check_len;
 use crate::features::Feature;
 use crate::hold::Hold;
 use crate::ids::{ChannelId, OrderId};
 use crate::outcome::SeatRuns;
-use crate::price::{Located, Price, TICKETS_MAX, part_of, sum};
+use crate::price::{Price, PriceWithSections, TICKETS_MAX, prorate, sum};
 use crate::rejection::Rejection;
 use crate::sale::{Removal, Repricing, Sale};
 
@@ -32,6 +38,7 @@ impl Exchange {
         }
     }
 
+    /// Returns the buyer's net cost, which is negative if they get money back.
     fn cost(&self) -> i64 {
         self.payable.saturating_sub(self.old.refund())
     }
@@ -57,7 +64,7 @@ impl Sale {
             due: payable.saturating_sub(credit),
             lineage: self.lineage_after(&old, &self.sections_in(places), price.as_ref(), at_ms),
             owner,
-            trade: Trade::Tickets {
+            trade: Redemption::Tickets {
                 old,
                 credit,
                 goodwill,
@@ -68,7 +75,7 @@ impl Sale {
     }
 
     fn sections_in(&self, places: &SeatRuns) -> Vec<u16> {
-        let heads = self.seating.heads(places);
+        let heads = self.seating.primary_places(places);
         self.places_of(&heads).map(|place| place.section).collect()
     }
 
@@ -85,7 +92,7 @@ impl Sale {
             return price;
         };
         let sections = self.sections_in(places);
-        let located = Located { price, sections };
+        let located = PriceWithSections { price, sections };
         let mut price = prices
             .list
             .price_by_place(located, channel, &self.add_ons());
@@ -120,10 +127,12 @@ impl Sale {
                 });
             }
         };
-        let mut fresh = Located {
+        let mut fresh = PriceWithSections {
             price,
             sections: self.sections_in(places),
         };
+        // Option 1 (`carried`): the new tickets inherit the old discounts, and the order's other tickets keep their
+        // prices.
         let indexes = Vec::from_iter(old.tickets.iter().map(|ticket| ticket.number.place));
         let mut intact = if old.is_overridden {
             self.check_overridden(old.order.id, &indexes)?
@@ -138,6 +147,7 @@ impl Sale {
         };
         intact.tickets.clone_from(&old.tickets);
         let carried = self.carry_discounts(intact, &prior, &fresh, channel);
+        // Option 2 (`fresh`): the new tickets are priced as a separate purchase.
         if let Some(prices) = self.price_list_of(fresh.price.version) {
             prices
                 .list
@@ -149,7 +159,9 @@ impl Sale {
             if prior.price.origin == 0 {
                 return carried.cost() < fresh.cost();
             }
-            // The tickets that stay are repriced only if the exchange gains or loses a discount.
+            // Prefer the carried discounts if they cost no more. Also prefer them if they are unchanged and a fresh
+            // price has none, because an exchange that neither gains nor loses a discount must not reprice the other
+            // tickets.
             let discounts = [carried, &fresh].map(|it| it.price.as_ref().map_or(0, discount));
             discounts == [discount(&prior.price), 0] && carried.old.withheld == 0
                 || carried.cost() <= fresh.cost()
@@ -158,7 +170,7 @@ impl Sale {
         if let Some(price) = &best.price
             && let Some(prices) = self.price_list_of(price.version)
         {
-            let for_tickets = prices.list.gross(&prices.list.taxed(price));
+            let for_tickets = prices.list.gross(&prices.list.prices_with_tax_rates(price));
             let fees = price.total.saturating_sub(for_tickets);
             self.limit_to_tiers(&mut best.old, fees, best.payable, at_ms);
         }
@@ -169,9 +181,10 @@ impl Sale {
     fn with_goodwill(&self, old: Removal, prior: &Price, price: Price) -> Exchange {
         let order = old.order.id;
         let (all, funds) = (self.goodwill(order), Fund::total(&self.funds(order)));
-        let share = all.saturating_sub(part_of(all, funds.saturating_sub(old.worth), funds));
+        // The share is proportional to the old tickets' part of the funds, and at most what they lack of their price.
+        let share = all.saturating_sub(prorate(all, funds.saturating_sub(old.worth), funds));
         let share = share.min(prior.total.saturating_sub(old.worth)).max(0);
-        let goodwill = self.chargeable(order, share).min(price.total);
+        let goodwill = self.round_down_to_step(order, share).min(price.total);
         Exchange {
             old,
             payable: price.total.saturating_sub(goodwill),
@@ -180,29 +193,32 @@ impl Sale {
         }
     }
 
+    /// Prices the new tickets with the old ones' discounts, or returns `None` if those cannot be carried over.
     fn carry_discounts(
         &self,
         mut old: Removal,
-        prior: &Located,
-        new: &Located,
+        prior: &PriceWithSections,
+        new: &PriceWithSections,
         channel: ChannelId,
     ) -> Option<Exchange> {
         let order = old.order.id;
         let priced = self.listed_price_of_order(order)?;
         let newer = self.price_list_of(new.price.version)?;
         let list = &priced.by.list;
-        let mut price = list.carry(prior, new, &newer.list)?;
+        let mut price = list.carry_over_discounts(prior, new, &newer.list)?;
         list.inherit_marks(&prior.price, &mut price, channel);
         if price.origin > 0 {
             let mut after = self.remaining_tickets(&old);
             after.join(&price, &new.sections);
-            at_most(after.sections.len(), TICKETS_MAX).ok()?;
+            check_len(after.sections.len(), TICKETS_MAX).ok()?;
             // Tickets of another type or section may break up a bundle or a group.
-            let mut lost = self.unearned(order, after).minus(self.unearned_now(order));
+            let mut lost = self
+                .unearned_discounts(order, after)
+                .minus(self.unearned_now(order));
             if !self.is_second_hand(order) {
                 lost.take_from(&mut price, list, channel);
             }
-            self.withhold(&mut old, lost.gross(), self.uncovered(order));
+            self.withhold(&mut old, lost.gross(), self.uncovered_discount(order));
         }
         let worth = old.worth;
         let mut exchange = self.with_goodwill(old, &prior.price, price);
@@ -230,16 +246,19 @@ impl Sale {
         else {
             return;
         };
+        // The old fees are credited towards the new fees, or towards the cost that the old ticket prices do not cover.
         let beyond_tickets = payable.saturating_sub(old.worth.saturating_sub(old.fee_refund));
         let fees_max = new_fees.max(beyond_tickets).min(payable);
         let credited_fees = old.fee_refund.min(fees_max).max(0);
+        // The old ticket prices pay for the rest. Only what is then left over is subject to the tiers (`ladder`).
         let credit = old.ticket_refund.min(payable.saturating_sub(credited_fees));
         let unused = old.ticket_refund.saturating_sub(credit);
         let refund = self.refund_by_tiers(old, unused, &returns.ladder, at_ms);
         if !returns.with_fees || refund.is_err() {
             old.fee_refund = credited_fees;
         }
-        old.ticket_refund = credit.saturating_add(self.chargeable(order, refund.unwrap_or(0)));
+        old.ticket_refund =
+            credit.saturating_add(self.round_down_to_step(order, refund.unwrap_or(0)));
     }
 
     /// Adds the new order's shares to the draft posting, and records its inherited goodwill refunds and resale premium.

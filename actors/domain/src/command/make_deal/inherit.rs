@@ -2,17 +2,22 @@
 //!
 //! A ticket's *notice* is the time that was left before its old time slot when it moved to a later one. It caps the
 //! refund tier, so that moving a ticket cannot revive a tier that has expired.
+//!
+//! A `Removal` is a validated plan to take tickets out of an order, with their refund. `Price::off` lists the
+//! discounts, by rule and ticket. `Price::origin` links the orders that share one purchase's discounts, and is 0 in all
+//! others. A `Lineage` links an order to the purchase from which it descends, and orders that share its discounts are
+//! *relatives*. A *markdown* is the amount by which a ticket was resold below face value.
 
 use core::cmp::Reverse;
 
 use crate::after_sale::Lineage;
-use crate::command::service::at_most;
+use crate::command::service::check_len;
 use crate::features::Feature;
 use crate::hold::Hold;
 use crate::ids::OrderId;
-use crate::price::{Located, Price, apply_fare, sum};
+use crate::price::{Price, PriceWithSections, apply_fare, sum};
 use crate::rejection::Rejection;
-use crate::sale::{Priced, Removal, Sale};
+use crate::sale::{PriceWithList, Removal, Sale};
 
 /// The most orders that share the discounts of one purchase.
 const RELATIVES_MAX: usize = 1_000;
@@ -20,17 +25,19 @@ const RELATIVES_MAX: usize = 1_000;
 impl Sale {
     /// Prices the returned tickets as a separate order, before any resale below face value. `Price::origin` is set if
     /// the order has discounts to share.
-    pub(super) fn price_of_returned(&self, old: &Removal) -> Option<Located> {
+    pub(super) fn price_of_returned(&self, old: &Removal) -> Option<PriceWithSections> {
         let priced = self.listed_price_of_order(old.order.id)?;
         let (list, channel) = (&priced.by.list, old.order.channel);
         let leaving = self.leaving_sections(old);
         let mut price = list.price_subset(&priced.price, &leaving, channel);
+        // A discounted order that has no origin yet gets its own number, counted from 1.
         price.origin = match priced.price.origin {
             0 if !priced.price.off.is_empty() => {
                 old.tickets.first()?.number.order.saturating_add(1)
             }
             origin => origin,
         };
+        // The returned tickets owe no per-order fee if the remaining ones already pay it.
         let rest = old.remaining_price.iter();
         let mut remaining_fees = rest.flat_map(|rest| list.fee_lines(&rest.tickets, channel));
         let has_order_fee = remaining_fees.any(|line| line.ticket.is_none());
@@ -42,22 +49,23 @@ impl Sale {
             paid.marks.waives_fees |= has_no_fees;
             paid.marks.waives_order_fee |= has_order_fee;
         }
-        list.add_up(&mut price, channel);
+        list.recompute_totals(&mut price, channel);
         let sections = leaving.into_iter().flatten().collect();
-        Some(Located { price, sections })
+        Some(PriceWithSections { price, sections })
     }
 
     /// Returns `Lineage::markdown`. A resale at log level 2 recorded neither that nor its discounts.
-    fn markdown(&self, old: &Removal, priced: &Priced) -> Option<i64> {
+    fn markdown(&self, old: &Removal, priced: &PriceWithList) -> Option<i64> {
         if let Some(lineage) = self.lineage(old.order.id).filter(|it| it.first.is_some()) {
             return Some(lineage.markdown);
         }
+        // Such a resale is an order of one ticket without discounts, so compare its price with the list price.
         let ([ticket], [paid], []) = (&*old.tickets, &*priced.price.tickets, &*priced.price.off)
         else {
             return None;
         };
         let category = self.category(ticket.place);
-        let listed = priced.by.list.listed(category, paid.kind)?;
+        let listed = priced.by.list.list_price(category, paid.kind)?;
         let trip = self.seating.trip_of(&old.order.seats);
         let fare = self.seating.fare(ticket.place.section, trip);
         Some(apply_fare(listed, fare).saturating_sub(paid.price).max(0))
@@ -76,10 +84,11 @@ impl Sale {
 
     pub(super) fn check_relatives(&self, old: OrderId) -> Result<(), Rejection> {
         let first = self.lineage(self.first_order(old));
-        at_most(first.map_or(0, |it| it.relatives.len()), RELATIVES_MAX)
+        check_len(first.map_or(0, |it| it.relatives.len()), RELATIVES_MAX)
     }
 
-    /// Returns the lineage of the order that takes over from `old` in these sections. `place_notices` completes it.
+    /// Returns the lineage of the order that takes over from `old` in these sections. `resolve_notice_places` completes
+    /// it.
     pub(super) fn lineage_after(
         &self,
         old: &Removal,
@@ -115,6 +124,7 @@ impl Sale {
             let price = paid.map_or(0, |paid| paid.price);
             (price, self.section_starts_ms(*section), index)
         }));
+        // Pair the tickets from the most expensive down. Additional new tickets are paired with a free placeholder.
         before.sort_by_key(|(price, starts_ms, _)| (Reverse(*price), *starts_ms));
         after.sort_by_key(|(price, starts_ms, _)| (Reverse(*price), *starts_ms));
         before.resize(after.len(), (0, u64::MAX, None));
@@ -124,6 +134,8 @@ impl Sale {
         let shortest_ms = cheaper.filter_map(|((.., notice_ms), _)| notice_ms).min();
         let mut notices = Vec::new();
         for ((old_price, from_ms, notice_ms), (new_price, to_ms, index)) in pairs {
+            // A ticket gets the shortest notice among those that it inherits and those of the earlier slots that it
+            // left.
             let costs_more = new_price > old_price;
             let starts = [Some(from_ms), earliest_ms.filter(|_| costs_more)];
             let delayed = starts.into_iter().flatten().filter(|start| *start < to_ms);
@@ -138,7 +150,7 @@ impl Sale {
     }
 
     /// Replaces the indices of notices by places, which tickets have only once their order exists.
-    pub(super) fn place_notices(&self, order: OrderId, lineage: &mut Lineage) {
+    pub(super) fn resolve_notice_places(&self, order: OrderId, lineage: &mut Lineage) {
         let tickets = self.tickets(order).unwrap_or_default();
         for (at, _) in &mut lineage.notices_ms {
             *at = tickets
@@ -154,13 +166,14 @@ impl Sale {
         buyer: &Hold,
         price: &mut Price,
     ) -> Option<Lineage> {
-        let Located {
+        let PriceWithSections {
             price: prior,
             sections,
         } = self.price_of_returned(old)?;
         let mut lineage = self.lineage_after(old, &sections, None, self.now_ms)?;
         let value = |price: &Price| sum(price.tickets.iter().map(|paid| paid.price));
         lineage.markdown = value(&prior).saturating_sub(value(price));
+        // The ticket is second-hand unless the original buyer is buying it back.
         let person = self.seating.buyer(buyer.partner, buyer.buyer).person();
         let number = prior.origin.checked_sub(1);
         let origin = number.and_then(|number| self.order(self.nth_order(number)?));

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use super::check::{CheckedDeal, Trade};
+use super::check::{CheckedDeal, Redemption};
 use crate::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
 use crate::orders::Deal;
 use crate::price::AMOUNT_MAX;
 use crate::rejection::Rejection;
-use crate::sale::{Priced, Repricing, Sale};
+use crate::sale::{PriceWithList, Repricing, Sale};
 use crate::ticket::Ticket;
 
 /// The amounts of a deal, in minor units.
@@ -23,7 +23,7 @@ pub struct DealQuote {
     /// The cost of a resold ticket above `price`.
     pub premium: i64,
     /// The new order's price, with the fees of `channel`.
-    pub price: Option<Priced>,
+    pub price: Option<PriceWithList>,
     pub channel: ChannelId,
 }
 
@@ -44,8 +44,8 @@ impl CheckedDeal {
     /// Returns the refund to the buyer who makes the deal.
     pub(super) fn refund(&self) -> i64 {
         match &self.trade {
-            Trade::Tickets { old, credit, .. } => old.refund().saturating_sub(*credit),
-            Trade::Voucher { .. } | Trade::Resold { .. } => 0,
+            Redemption::Tickets { old, credit, .. } => old.refund().saturating_sub(*credit),
+            Redemption::Voucher { .. } | Redemption::Resold { .. } => 0,
         }
     }
 }
@@ -65,9 +65,9 @@ impl Sale {
         let owner = self.transient_hold(hold, buyer, partner, channel);
         let checked = self.check_deal(deal, OrderId(0), owner, now_ms.max(self.now_ms))?;
         let (credit, kept, premium) = match &checked.trade {
-            Trade::Tickets { old, credit, .. } => (*credit, old.retained(), 0),
-            Trade::Voucher { credit, .. } => (*credit, 0, 0),
-            Trade::Resold { profit, .. } => (0, 0, *profit),
+            Redemption::Tickets { old, credit, .. } => (*credit, old.retained(), 0),
+            Redemption::Voucher { credit, .. } => (*credit, 0, 0),
+            Redemption::Resold { profit, .. } => (0, 0, *profit),
         };
         Ok(DealQuote {
             due: checked.due,
@@ -79,7 +79,7 @@ impl Sale {
             price: match checked.price.map(Arc::new) {
                 Some(price) => self
                     .price_list_of(price.version)
-                    .map(|by| Priced { price, by }),
+                    .map(|by| PriceWithList { price, by }),
                 None => self.price_of_hold(hold),
             },
         })

@@ -35,7 +35,7 @@ impl Service {
 
     /// Returns a canonical encoding that is the same for every retry, or `None` if the command's own bytes are. Retries
     /// can differ, because each one is encrypted with a new key and names the clerk's current cash session.
-    pub fn as_asked(&self) -> Option<Vec<u8>> {
+    pub fn canonical_bytes(&self) -> Option<Vec<u8>> {
         use CommandKind::*;
         let has_tender = matches!(
             self.kind(),
@@ -74,5 +74,10 @@ impl Service {
             *envelope = Arc::new(envelope.for_request_hash());
         }
         Some(crate::stored::Stored::to_bytes(&canonical))
+    }
+
+    #[deprecated = "renamed to `canonical_bytes`"]
+    pub fn as_asked(&self) -> Option<Vec<u8>> {
+        self.canonical_bytes()
     }
 }

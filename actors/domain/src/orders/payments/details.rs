@@ -21,13 +21,13 @@ pub struct PaymentDetails {
     pub is_pending: bool,
     /// A pending payment keeps the seats until this time. 0 if the organiser does not wait for slow payments.
     pub keep_until_ms: u64,
-    pub wait: Wait,
+    pub wait: WaitStage,
     pub transfer: Option<BankTransfer>,
 }
 
 /// The progress of the wait for a slow payment.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Wait {
+pub enum WaitStage {
     #[default]
     NotStarted,
     /// Lasts until the buyer has been notified of the outcome.
@@ -52,7 +52,7 @@ pub struct BankTransfer {
 }
 
 stored!(PaymentDetails: refusal is_pending keep_until_ms wait transfer);
-stored!(Wait: 1 NotStarted, 2 Running { remind_at_ms }, 3 Ended { at_ms });
+stored!(WaitStage: 1 NotStarted, 2 Running { remind_at_ms }, 3 Ended { at_ms });
 stored!(BankTransfer: account reference due_ms bookings);
 
 /// Returns the ISO 7064 remainder of an IBAN or a creditor reference, which is 1 if its check digits are right.
@@ -102,7 +102,7 @@ impl Payment {
     }
 
     pub fn was_processing(&self) -> bool {
-        self.wait() != Wait::NotStarted
+        self.wait() != WaitStage::NotStarted
     }
 
     /// Returns the provider's reason for refusing the payment, or an empty text.
@@ -133,19 +133,26 @@ impl Payment {
         self.details.as_ref().map_or(0, |it| it.keep_until_ms)
     }
 
-    pub(crate) fn wait(&self) -> Wait {
-        self.details.as_ref().map_or(Wait::NotStarted, |it| it.wait)
+    pub(crate) fn wait(&self) -> WaitStage {
+        self.details
+            .as_ref()
+            .map_or(WaitStage::NotStarted, |it| it.wait)
     }
 
     /// Returns when a running wait needs `SweepOrders` next.
     pub(super) fn sweep_at_ms(&self) -> Option<u64> {
+        // While money is awaited, only the reminder is due. Once there is an outcome, the buyer is notified at once.
         match (self.wait(), self.stage) {
-            (Wait::Running { remind_at_ms }, Stage::Awaiting) => remind_at_ms.or(Some(u64::MAX)),
-            (Wait::Running { .. }, _) => Some(0),
+            (WaitStage::Running { remind_at_ms }, Stage::Awaiting) => {
+                remind_at_ms.or(Some(u64::MAX))
+            }
+            (WaitStage::Running { .. }, _) => Some(0),
             _ => None,
         }
     }
 
+    /// Checks that only a payment that may be slow has a wait, and that a bank transfer has one and is open only while
+    /// it is awaited.
     pub(super) fn has_valid_details(&self) -> bool {
         let is_left_open = self.is_open && self.stage != Stage::Awaiting;
         (self.allows_slow() || !self.was_processing())

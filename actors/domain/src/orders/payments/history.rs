@@ -2,11 +2,15 @@
 //!
 //! Three fields of `Charge` keep their released names: `later` is this history, `lot` is the disposition, and `failed`
 //! is the next refund number.
+//!
+//! A charge is *lost* if its dispute was lost. An *advance* is money that was refunded outside the sale and has not yet
+//! been offset against a refund that is owed. A *stopped* refund is no longer retried, and a *withdrawn* one is no
+//! longer requested. `planted(..)` enables a deliberate bug for mutation tests, and is always false in production.
 
 mod outside;
 mod stops;
 
-pub use outside::{Outside, OutsideKind, OutsideRefund};
+pub use outside::{OutsideKind, OutsideRefund, OutsideRefunds};
 pub use stops::RefundStop;
 
 use super::{Charge, ChargeDisposition, ChargeName, Payment, Payments, Stage};
@@ -23,7 +27,7 @@ pub struct ChargeHistory {
     pub dispute: Option<Dispute>,
     /// A lost dispute has superseded the pending refunds below this number. A later confirmation of one still counts.
     pub replaced: u16,
-    pub outside: Option<Box<Outside>>,
+    pub outside: Option<Box<OutsideRefunds>>,
     pub stops: Vec<RefundStop>,
     /// The refunds that the provider has reported as failed since log level 3.
     pub failures: u16,
@@ -61,13 +65,14 @@ stored!(Dispute: stage amount fee);
 stored!(DisputeStage: 1 Open, 2 Won, 3 Lost);
 
 impl Charge {
-    pub fn parts(&self) -> &[Refund] {
+    pub fn partial_refunds(&self) -> &[Refund] {
         self.later.as_ref().map_or(&[], |history| &history.parts)
     }
 
     /// Returns the refunds that are done or owed.
     pub fn refunds(&self) -> impl Iterator<Item = Refund> {
         use ChargeDisposition::{Owed, Refunded};
+        // A full refund is not stored in `parts`. The disposition implies it.
         let whole = matches!(self.lot, Owed | Refunded).then_some(Refund {
             number: self.failed,
             amount: self.money.amount,
@@ -75,13 +80,13 @@ impl Charge {
             numbered_ms: 0,
         });
         let whole = whole.filter(|_| !self.is_itemised());
-        let all = self.parts().iter().copied().chain(whole);
+        let all = self.partial_refunds().iter().copied().chain(whole);
         all.filter(|refund| !self.is_replaced(refund))
     }
 
     /// Returns whether `parts` lists all refunds, even if the whole charge is refunded.
     fn is_itemised(&self) -> bool {
-        self.is_lost() || !self.outside().withdrawn.is_empty()
+        self.is_lost() || !self.outside_refunds().withdrawn.is_empty()
     }
 
     fn is_replaced(&self, refund: &Refund) -> bool {
@@ -94,7 +99,7 @@ impl Charge {
         let undisputed = self.money.amount.saturating_sub(self.disputed());
         let left = undisputed.saturating_sub(self.settled());
         self.later.get_or_insert_default().replaced = self.failed;
-        self.owe_part(amount.min(left), at_ms);
+        self.schedule_partial_refund(amount.min(left), at_ms);
     }
 
     /// Returns the amount that the buyer has received back in any way except a dispute.
@@ -114,7 +119,7 @@ impl Charge {
     }
 
     /// Returns the refunds to make now. They wait for the end of a dispute, or the buyer could get the money twice.
-    pub(crate) fn due(&self) -> impl Iterator<Item = Refund> {
+    pub(crate) fn due_refunds(&self) -> impl Iterator<Item = Refund> {
         self.refunds()
             .filter(|refund| !refund.is_done && !self.is_disputed() && !self.is_stopped(refund))
     }
@@ -133,7 +138,7 @@ impl Charge {
             .is_some_and(|dispute| dispute.stage == DisputeStage::Lost)
     }
 
-    fn owe_part(&mut self, amount: i64, at_ms: u64) {
+    fn schedule_partial_refund(&mut self, amount: i64, at_ms: u64) {
         let history = self.later.get_or_insert_default();
         if amount > 0 {
             history.parts.push(Refund {
@@ -145,35 +150,58 @@ impl Charge {
             self.failed = self.failed.saturating_add(1);
         }
     }
+
+    #[deprecated = "renamed to `partial_refunds`"]
+    pub fn parts(&self) -> &[Refund] {
+        self.partial_refunds()
+    }
 }
 
 impl Payment {
     /// Returns whether a refund waits for staff.
     pub fn has_stopped_refund(&self) -> bool {
-        self.charges.iter().any(|it| it.stopped().next().is_some())
+        self.charges
+            .iter()
+            .any(|it| it.stopped_refunds().next().is_some())
     }
 
     /// Returns the charge that paid for the order.
-    pub fn paying(&self) -> Option<&Charge> {
+    pub fn paying_charge(&self) -> Option<&Charge> {
         self.charges
             .iter()
             .find(|charge| charge.lot == ChargeDisposition::Pays)
     }
 
     /// Returns the part of the paying charge that is neither refunded nor owed.
-    pub fn left(&self) -> i64 {
-        let paying = self.paying().filter(|charge| !charge.is_lost());
+    pub fn refundable(&self) -> i64 {
+        let paying = self.paying_charge().filter(|charge| !charge.is_lost());
         paying.map_or(0, |charge| {
-            let refunds = sum(charge.parts().iter().map(|part| part.amount));
+            let refunds = sum(charge.partial_refunds().iter().map(|part| part.amount));
             let left = charge.money.amount.wrapping_sub(refunds);
             left.wrapping_sub(charge.settled_otherwise())
         })
+    }
+
+    #[deprecated = "renamed to `paying_charge`"]
+    pub fn paying(&self) -> Option<&Charge> {
+        self.paying_charge()
+    }
+
+    #[deprecated = "renamed to `refundable`"]
+    pub fn left(&self) -> i64 {
+        self.refundable()
     }
 }
 
 impl Payments {
     /// Schedules a refund from the charge that paid for an order. `is_over` means that the order has no tickets left.
-    pub(crate) fn owe(&mut self, order: OrderId, amount: i64, is_over: bool, at_ms: u64) {
+    pub(crate) fn schedule_refund(
+        &mut self,
+        order: OrderId,
+        amount: i64,
+        is_over: bool,
+        at_ms: u64,
+    ) {
         self.update(order, |payment| {
             let mut charges = payment.charges.iter_mut();
             let Some(charge) =
@@ -182,7 +210,7 @@ impl Payments {
                 return;
             };
             let amount = charge.offset(amount);
-            if is_over && amount == charge.money.amount && charge.parts().is_empty() {
+            if is_over && amount == charge.money.amount && charge.partial_refunds().is_empty() {
                 payment.stage = Stage::Over;
                 charge.lot = if planted(Bug::RefundForgotten) {
                     ChargeDisposition::Refunded
@@ -190,18 +218,20 @@ impl Payments {
                     ChargeDisposition::Owed
                 };
             } else {
-                charge.owe_part(amount, at_ms);
+                charge.schedule_partial_refund(amount, at_ms);
             }
         });
     }
 
     /// Schedules a refund of the remainder of every payment.
     pub(in crate::orders) fn cancel_all(&mut self, at_ms: u64) {
-        let left = self.all().map(|payment| (payment.order, payment.left()));
+        let left = self
+            .all()
+            .map(|payment| (payment.order, payment.refundable()));
         let mut paid: Vec<(OrderId, i64)> = left.filter(|(_, left)| *left > 0).collect();
         paid.sort_unstable();
         for (order, left) in paid {
-            self.owe(order, left, true, at_ms);
+            self.schedule_refund(order, left, true, at_ms);
         }
     }
 
@@ -214,11 +244,12 @@ impl Payments {
         self.update(order, |payment| {
             if let Some(charge) = payment.charges.get_mut(index) {
                 update(charge);
+                // After a full refund was withdrawn, `parts` tracks the rest, so derive the disposition from that.
                 let is_full_refund = matches!(
                     charge.lot,
                     ChargeDisposition::Owed | ChargeDisposition::Refunded
                 );
-                if is_full_refund && !charge.outside().withdrawn.is_empty() {
+                if is_full_refund && !charge.outside_refunds().withdrawn.is_empty() {
                     charge.lot = if charge.owed() > 0 {
                         ChargeDisposition::Owed
                     } else {
@@ -251,11 +282,12 @@ impl Payments {
         at_ms: u64,
     ) -> Result<bool, Rejection> {
         let (index, charge) = self.charge(order, name)?;
-        let withdrawn = &charge.outside().withdrawn;
+        // The provider may have executed a refund although its request was withdrawn.
+        let withdrawn = &charge.outside_refunds().withdrawn;
         if let Some(refund) = withdrawn.iter().find(|it| it.number == number) {
             let is_new = refund.amount > 0 && refund.is_done != is_done;
             self.update_charge(order, index, |charge| {
-                let mut all = charge.outside_mut().withdrawn.iter_mut();
+                let mut all = charge.outside_refunds_mut().withdrawn.iter_mut();
                 if let Some(refund) = all.find(|it| it.number == number && it.amount > 0) {
                     // A failure is final: the zero amount makes later updates miss this refund.
                     (refund.is_done, refund.amount) =
@@ -264,7 +296,11 @@ impl Payments {
             });
             return Ok(is_new);
         }
-        let part = charge.parts().iter().find(|part| part.number == number);
+        // Find the partial or full refund with this number. Ignore stale numbers and repeated confirmations.
+        let part = charge
+            .partial_refunds()
+            .iter()
+            .find(|part| part.number == number);
         let was_done = match (charge.lot, part) {
             (_, Some(part)) if charge.is_replaced(part) && !is_done => return Ok(false),
             (_, Some(part)) => part.is_done,
@@ -278,6 +314,7 @@ impl Payments {
         if was_done && (is_done || planted(Bug::RefundFailureIgnored)) {
             return Ok(false);
         }
+        // Mark the refund as done, or owe it again under the next number.
         self.update_charge(order, index, |charge| {
             let mut parts = charge
                 .later
@@ -300,6 +337,7 @@ impl Payments {
             if is_done {
                 charge.take_stop(number);
             }
+            // A lost dispute and the refunds together must not return more than was charged.
             if charge.is_lost()
                 && sum([charge.disputed(), charge.settled(), charge.owed()]) > charge.money.amount
                 && charge.owed() > 0
@@ -324,6 +362,7 @@ impl Payments {
             let (parts, owed) = (charge.refunds().collect(), charge.owed());
             charge.set_dispute(dispute);
             if dispute.stage == DisputeStage::Lost {
+                // Replace the pending refunds with one for what the buyer is entitled to beyond the disputed amount.
                 charge.later.get_or_insert_default().parts = parts;
                 charge.failed = charge.failed.saturating_add(1);
                 let claim = if charge.lot == ChargeDisposition::Unmatched {

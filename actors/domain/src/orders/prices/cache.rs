@@ -1,11 +1,14 @@
 //! Prices each distinct basket of a batch once. Under load, most buyers ask for one of a few baskets.
+//!
+//! A rule's *stock* is what remains of its budget, its uses and its early-bird tier. All commands of a batch have the
+//! same timestamp.
 
 use std::sync::Arc;
 
 use super::{PriceQuery, Prices, Version};
 use crate::ids::ChannelId;
-use crate::price::{Kind, List, Price, PurchaseOptions, Spot, Stock};
-use crate::recent::Recent;
+use crate::price::{Kind, List, Price, PriceLocation, PurchaseOptions, RuleStock};
+use crate::recent::RecentCache;
 use crate::rejection::Rejection;
 
 /// Larger baskets rarely repeat, and would hold too much memory.
@@ -14,7 +17,7 @@ const TICKETS_MAX: usize = 32;
 /// Not part of the state: an entry is used only if every input of its calculation is equal.
 #[derive(Clone, Debug, Default)]
 pub(super) struct PriceCache {
-    entries: Recent<Entry>,
+    entries: RecentCache<Entry>,
     last_ms: u64,
 }
 
@@ -25,26 +28,26 @@ struct Entry {
     channel: ChannelId,
     /// `None` stands for the default, which most buyers have.
     options: Option<PurchaseOptions>,
-    spots: Vec<Spot>,
+    spots: Vec<PriceLocation>,
     fares: Vec<u16>,
-    add_ons: Vec<Spot>,
-    /// See `Prices::scarce_stock`.
-    stock: Vec<Stock>,
+    add_ons: Vec<PriceLocation>,
+    /// See `Prices::normalized_stock`.
+    stock: Vec<RuleStock>,
     price: Arc<Price>,
 }
 
 /// A rule that can run out. The stock of any other rule has no effect on a price.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Scarce {
+pub(super) struct LimitedRule {
     rule: usize,
     /// The end of its tier, or 0.
     until_sold: u32,
 }
 
-impl Scarce {
-    pub(super) fn all_of(list: &List) -> Vec<Scarce> {
+impl LimitedRule {
+    pub(super) fn from_list(list: &List) -> Vec<LimitedRule> {
         let rules = list.terms.rules().iter().zip(&list.limits).enumerate();
-        let scarce = rules.filter_map(|(rule, (terms, limits))| {
+        let limited = rules.filter_map(|(rule, (terms, limits))| {
             let until_sold = match terms.kind {
                 Kind::First { until_sold, .. } => until_sold,
                 _ if (limits.budget, limits.uses, limits.uses_per_buyer) == (None, None, None) => {
@@ -52,9 +55,9 @@ impl Scarce {
                 }
                 _ => 0,
             };
-            Some(Scarce { rule, until_sold })
+            Some(LimitedRule { rule, until_sold })
         });
-        scarce.collect()
+        limited.collect()
     }
 }
 
@@ -88,15 +91,15 @@ impl Prices {
                 && entry.options.as_ref() == options
                 && entry.fares.iter().eq(fares)
                 && entry.add_ons == add_ons
-                && (entry.stock.iter().zip(&current.scarce))
-                    .all(|(stock, rule)| *stock == self.scarce_stock(current, *rule, query))
+                && (entry.stock.iter().zip(&current.limited_rules))
+                    .all(|(stock, rule)| *stock == self.normalized_stock(current, *rule, query))
         });
         if let Some(hit) = hit {
             debug_assert_eq!(self.quote(query, |_| {}).ok().as_ref(), Some(&*hit.price));
             return Ok(Arc::clone(&hit.price));
         }
-        let stock = (current.scarce.iter())
-            .map(|rule| self.scarce_stock(current, *rule, query))
+        let stock = (current.limited_rules.iter())
+            .map(|rule| self.normalized_stock(current, *rule, query))
             .collect();
         let price = self.calculate(query)?;
         // Reuse the allocation of the batch's first hold. With a separate copy, `reserve` would search for every hold.
@@ -119,12 +122,17 @@ impl Prices {
     /// Returns a rule's stock without the sales that cannot affect an order of this size, so that successive orders
     /// compare equal.
     #[inline]
-    fn scarce_stock(&self, version: &Version, scarce: Scarce, query: &PriceQuery<'_>) -> Stock {
-        let stock = self.stock_of(version, scarce.rule, Some(query.buyer), &[]);
+    fn normalized_stock(
+        &self,
+        version: &Version,
+        limited: LimitedRule,
+        query: &PriceQuery<'_>,
+    ) -> RuleStock {
+        let stock = self.stock_of(version, limited.rule, Some(query.buyer), &[]);
         let stock = stock.unwrap_or_default();
-        let unaffected = scarce.until_sold.saturating_sub(query.spots.len() as u32);
-        Stock {
-            sold: stock.sold.clamp(unaffected, scarce.until_sold),
+        let unaffected = limited.until_sold.saturating_sub(query.spots.len() as u32);
+        RuleStock {
+            sold: stock.sold.clamp(unaffected, limited.until_sold),
             ..stock
         }
     }

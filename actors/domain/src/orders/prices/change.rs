@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::{NewPrice, PriceQuery, Prices};
 use crate::ids::{ChannelId, HoldId};
-use crate::price::{Basket, Price, PurchaseOptions, Scratch, Unpriced};
+use crate::price::{Basket, Price, PricingError, PurchaseOptions, Scratch};
 use crate::rejection::Rejection;
 use crate::seating::Buyer;
 
@@ -40,7 +40,7 @@ impl Prices {
         };
         Ok(NewPrice::new(match (locked, self.quote(query, |_| {})) {
             (Ok(locked), Ok(now)) if locked.total <= now.total => Price { version, ..locked },
-            (Ok(locked), Err(Unpriced::NotNow { .. })) if adds_only_types_on_sale(&locked) => {
+            (Ok(locked), Err(PricingError::NotNow { .. })) if adds_only_types_on_sale(&locked) => {
                 Price { version, ..locked }
             }
             (_, now) => now?,
@@ -48,13 +48,13 @@ impl Prices {
     }
 
     /// Undoes `release`.
-    pub(crate) fn put_back(&mut self, hold: HoldId, price: Arc<Price>, buyer: Buyer) {
+    pub(crate) fn undo_release(&mut self, hold: HoldId, price: Arc<Price>, buyer: Buyer) {
         self.count(&price, Some(buyer), true);
-        self.of_holds.insert(hold.0, price);
+        self.hold_prices.insert(hold.0, price);
     }
 
-    pub(crate) fn copy_of_hold(&self, hold: HoldId) -> Option<NewPrice> {
-        Some(NewPrice(Arc::clone(self.of_hold(hold)?)))
+    pub(crate) fn clone_hold_price(&self, hold: HoldId) -> Option<NewPrice> {
+        Some(NewPrice(Arc::clone(self.hold_price(hold)?)))
     }
 
     /// Adds or removes the fees for delivery by post, and checks the buyer's maximum.
@@ -68,7 +68,7 @@ impl Prices {
         let stored = self.list(price.version).ok_or(Rejection::NoPrices)?;
         let mut price = Arc::unwrap_or_clone(price);
         price.set_by_post(by_post);
-        stored.list.add_up(&mut price, channel);
+        stored.list.recompute_totals(&mut price, channel);
         let total_max = options.and_then(|it| it.total_max);
         if total_max.is_some_and(|max| price.total > max) {
             let total = price.total.unsigned_abs();
@@ -79,7 +79,7 @@ impl Prices {
 
     /// Replaces a hold's price with one that has the same discounts and promo codes.
     pub(crate) fn set_delivery(&mut self, hold: HoldId, NewPrice(price): NewPrice) {
-        if let Some(stored) = self.of_holds.get_mut(hold.0) {
+        if let Some(stored) = self.hold_prices.get_mut(hold.0) {
             *stored = price;
         }
     }

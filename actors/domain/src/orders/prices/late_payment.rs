@@ -1,4 +1,8 @@
 //! Restores the price of an expired hold when its payment arrives late.
+//!
+//! A rule's *stock* is what remains of its budget, its uses and its early-bird tier. `Price::off` lists the discounts,
+//! by rule and ticket. `is_had` means that the buyer has reached the rule's per-buyer limit. `planted(..)` enables a
+//! deliberate bug for mutation tests, and is always false in production.
 
 use super::usage::amount;
 use super::{NewPrice, Prices};
@@ -41,7 +45,7 @@ impl Prices {
     /// Works like `reserve` for a hold that had expired.
     pub(crate) fn reserve_late(&mut self, price: NewPrice, hold: HoldId, buyer: Buyer) {
         if planted(Bug::LateOrderUncounted) {
-            self.of_holds.insert(hold.0, price.0)
+            self.hold_prices.insert(hold.0, price.0)
         } else {
             self.reserve(price, hold, buyer)
         }

@@ -1,11 +1,15 @@
 //! Reprices an order after some of its tickets are returned or exchanged, and updates the usage of its discounts.
+//!
+//! `Price::off` lists the discounts, by rule and ticket. `Price::origin` links the orders that share one purchase's
+//! discounts, and is 0 in all others. A rule *reopens* if the discounts of returned tickets become available to other
+//! buyers.
 
 use std::sync::Arc;
 
 use super::usage::amount;
 use super::{NewPrice, Prices};
 use crate::ids::{ChannelId, HoldId};
-use crate::price::{Off, Price, Spot};
+use crate::price::{AppliedDiscount, Price, PriceLocation};
 use crate::seating::{Buyer, SoldNumber};
 
 /// Discount usage of returned tickets that stays counted, because the rule does not reopen after a return.
@@ -25,19 +29,19 @@ impl Prices {
         &self,
         price: &Price,
         (channel, buyer): (ChannelId, Buyer),
-        stays: &[Option<u16>],
-        add_ons: &[Spot],
+        remaining: &[Option<u16>],
+        add_ons: &[PriceLocation],
     ) -> Option<Price> {
         let mut stock = Vec::new();
         self.count_stock(price.version, Some(buyer), &price.off, &mut stock);
         let list = &self.list(price.version)?.list;
-        Some(list.price_remaining(price, stays, channel, &stock, add_ons))
+        Some(list.price_remaining(price, remaining, channel, &stock, add_ons))
     }
 
     /// Replaces an order's price with that of its remaining tickets.
     pub(crate) fn shrink(&mut self, sold: SoldNumber, mut rest: Price, buyer: Buyer) {
-        self.settle_codes(&mut rest, self.of_order(sold).map(Arc::as_ref));
-        let Some(slot) = self.of_orders.get_mut(sold) else {
+        self.settle_codes(&mut rest, self.order_price(sold).map(Arc::as_ref));
+        let Some(slot) = self.order_prices.get_mut(sold) else {
             return;
         };
         let rest = Arc::new(Price {
@@ -50,12 +54,14 @@ impl Prices {
         let Some(stored) = self.list(rest.version).cloned() else {
             return;
         };
+        // The recount has released the returned tickets' discounts. Count them again for the rules that do not reopen.
         for (rule, limits) in (0_u8..).zip(&stored.list.limits) {
-            let discounts = |price: &Price| -> Vec<Off> {
+            let discounts = |price: &Price| -> Vec<AppliedDiscount> {
                 Vec::from_iter(price.off.iter().filter(|off| off.rule == rule).copied())
             };
             let (old, new) = (discounts(&before), discounts(&rest));
             if !limits.reopens && !old.is_empty() {
+                // The order's use is forfeited only if neither it nor a related order still has the discount.
                 let mut usage = self.usage.iter().filter(|usage| usage.is_for(&limits.id));
                 let is_counted =
                     !new.is_empty() || usage.any(|usage| usage.is_shared_by(rest.origin));
@@ -78,7 +84,7 @@ impl Prices {
         heir: &Price,
         buyer: Buyer,
     ) {
-        let Some((before, stored)) = self.of_order(sold).cloned().zip(self.list(heir.version))
+        let Some((before, stored)) = self.order_price(sold).cloned().zip(self.list(heir.version))
         else {
             return;
         };
@@ -86,6 +92,7 @@ impl Prices {
             origin: heir.origin,
             ..Price::clone(&before)
         };
+        // Keep a discount if its ticket is not leaving, its rule reopens, or the new order does not inherit it.
         after.off.retain(|off| {
             let section = leaving.get(usize::from(off.ticket));
             let limits = stored.list.limits.get(usize::from(off.rule));
@@ -96,7 +103,7 @@ impl Prices {
         });
         self.count(&before, Some(buyer), false);
         self.count(&after, Some(buyer), true);
-        if let Some(price) = self.of_orders.get_mut(sold) {
+        if let Some(price) = self.order_prices.get_mut(sold) {
             *price = Arc::new(after);
         }
     }

@@ -1,5 +1,10 @@
 //! Counts the usage of each discount rule, in total and per buyer, to enforce its budget and limits. The counts are
 //! derived from holds and orders, so snapshots omit them.
+//!
+//! A rule's *stock* is what remains of its budget, its uses and its early-bird tier. `Price::origin` links the orders
+//! that share one purchase's discounts, and is 0 in all others. An `AppliedDiscount` is one rule's discount on one ticket. A
+//! *forfeit* is usage that stays counted after its tickets were returned. `planted(..)` enables a deliberate bug for
+//! mutation tests, and is always false in production.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +15,7 @@ use crate::ids::{HoldId, OrderId};
 use crate::order::OrderState;
 use crate::orders::OrderRecord;
 use crate::orders::shared_uses::SharedUses;
-use crate::price::{Off, Price, Stock};
+use crate::price::{AppliedDiscount, Price, RuleStock};
 use crate::seating::{Buyer, Seating};
 
 /// The tickets, money and orders that one rule has discounted.
@@ -28,12 +33,12 @@ pub(crate) struct RuleUsage {
 
 /// Finds the buyers of holds and orders.
 #[derive(Clone, Copy)]
-pub(crate) struct Owners<'a> {
+pub(crate) struct BuyerLookup<'a> {
     pub(crate) seating: &'a Seating,
     pub(crate) records: &'a IdTable<OrderRecord>,
 }
 
-impl Owners<'_> {
+impl BuyerLookup<'_> {
     fn of_hold(&self, id: HoldId) -> Option<Buyer> {
         self.seating.buyer_of_hold(id)
     }
@@ -108,9 +113,10 @@ impl RuleUsage {
         self.shared.has(origin)
     }
 
+    /// Adds or removes discounts like `reserve` and `release`, but counts all orders of one origin as a single use.
     fn count_shared(
         &mut self,
-        discounts: &[Off],
+        discounts: &[AppliedDiscount],
         origin: u32,
         buyer: Option<Buyer>,
         is_added: bool,
@@ -129,7 +135,7 @@ impl RuleUsage {
         }
     }
 
-    fn reserve(&mut self, discounts: &[Off], buyer: Option<Buyer>) {
+    fn reserve(&mut self, discounts: &[AppliedDiscount], buyer: Option<Buyer>) {
         self.tickets = self.tickets.saturating_add(discounts.len() as u32);
         self.amount = self.amount.saturating_add(amount(discounts));
         self.orders = self.orders.saturating_add(1);
@@ -141,7 +147,7 @@ impl RuleUsage {
         }
     }
 
-    fn release(&mut self, discounts: &[Off], buyer: Option<Buyer>) {
+    fn release(&mut self, discounts: &[AppliedDiscount], buyer: Option<Buyer>) {
         self.tickets = self.tickets.saturating_sub(discounts.len() as u32);
         self.amount = self.amount.saturating_sub(amount(discounts));
         self.orders = self.orders.saturating_sub(1);
@@ -158,7 +164,7 @@ impl RuleUsage {
 }
 
 /// Returns the sum of discounts.
-pub(super) fn amount(discounts: &[Off]) -> i64 {
+pub(super) fn amount(discounts: &[AppliedDiscount]) -> i64 {
     let amounts = discounts.iter().map(|off| off.amount);
     amounts.fold(0, i64::saturating_add)
 }
@@ -170,8 +176,8 @@ impl Prices {
         &self,
         version: u32,
         buyer: Option<Buyer>,
-        held: &[Off],
-        stock: &mut Vec<Stock>,
+        held: &[AppliedDiscount],
+        stock: &mut Vec<RuleStock>,
     ) {
         stock.clear();
         let at = (version as usize).wrapping_sub(1);
@@ -194,10 +200,11 @@ impl Prices {
         version: &Version,
         rule: usize,
         buyer: Option<Buyer>,
-        held: &[Off],
-    ) -> Option<Stock> {
+        held: &[AppliedDiscount],
+    ) -> Option<RuleStock> {
         let limits = version.stored.list.limits.get(rule)?;
         let usage = self.usage.get(usize::from(*version.usage.get(rule)?))?;
+        // Leave out the caller's own usage, and never offer less budget than it already holds.
         let held_amount = amount(held);
         let orders = usage.orders.saturating_sub(u32::from(!held.is_empty()));
         let is_used_up = limits.uses.is_some_and(|uses| orders >= uses);
@@ -206,14 +213,15 @@ impl Prices {
         let budget = if is_used_up { Some(0) } else { left };
         let budget = budget.map(|left| left.max(held_amount));
         let at_limit = |max| held.is_empty() && usage.is_used_up_by(buyer, max);
-        Some(Stock {
+        Some(RuleStock {
             sold: usage.tickets.saturating_sub(held.len() as u32),
             budget: budget.filter(|_| !planted(Bug::BudgetOverspent)),
+            // Whether the buyer has reached the per-buyer limit.
             is_had: limits.uses_per_buyer.is_some_and(at_limit),
         })
     }
 
-    /// See `CodeBook::settle`.
+    /// Updates which of a price's promo codes count as used. See `CodeBook::settle`.
     #[inline]
     pub(super) fn settle_codes(&self, price: &mut Price, paid: Option<&Price>) {
         if !price.codes.is_empty()
@@ -251,7 +259,7 @@ impl Prices {
     }
 
     /// Returns the discounts and codes that become available again when an order with this price is cancelled.
-    pub(super) fn reopened(&self, price: &Price) -> Price {
+    pub(super) fn released_on_cancel(&self, price: &Price) -> Price {
         let limits = self.list(price.version).map(|stored| &stored.list.limits);
         let reopens = |rule: u8| {
             let limits = limits.and_then(|limits| limits.get(usize::from(rule)));
@@ -271,14 +279,14 @@ impl Prices {
     }
 
     /// Recounts the use of rules and codes. The result has those counts, but no prices.
-    pub(crate) fn recounted(&self, owners: &Owners<'_>) -> Prices {
+    pub(crate) fn recounted(&self, owners: &BuyerLookup<'_>) -> Prices {
         self.recounted_by(owners, |buyer| buyer)
     }
 
     /// Works like `recounted`, but passes each buyer through `identify` first.
     pub(crate) fn recounted_by(
         &self,
-        owners: &Owners<'_>,
+        owners: &BuyerLookup<'_>,
         identify: impl Fn(Buyer) -> Buyer,
     ) -> Prices {
         let zeroed = self.usage.iter().map(|usage| RuleUsage {
@@ -291,23 +299,23 @@ impl Prices {
             versions: self.versions.clone(),
             usage: zeroed.collect(),
             codes: self.codes.uncounted(),
-            of_holds: IdTable::new(0),
-            of_orders: Default::default(),
+            hold_prices: IdTable::new(0),
+            order_prices: Default::default(),
             forfeits: Vec::new(),
             scratch: Default::default(),
             stock: Vec::new(),
         };
         let counts_buyers = self.usage.iter().any(|usage| usage.by_buyer.is_some());
-        for (id, price) in self.of_holds() {
+        for (id, price) in self.hold_prices() {
             let buyer = counts_buyers.then(|| owners.of_hold(id)).flatten();
             fresh.count(price, buyer.map(&identify), true);
         }
-        for (id, price) in self.of_orders() {
+        for (id, price) in self.order_prices() {
             let (buyer, is_cancelled) = owners.of_order(id);
             let buyer = buyer.map(&identify);
             fresh.count(price, buyer, true);
             if is_cancelled {
-                let reopened = fresh.reopened(price);
+                let reopened = fresh.released_on_cancel(price);
                 fresh.count(&reopened, buyer, false);
             }
         }
@@ -317,7 +325,7 @@ impl Prices {
         fresh
     }
 
-    pub(crate) fn recount(&mut self, owners: &Owners<'_>) {
+    pub(crate) fn recount(&mut self, owners: &BuyerLookup<'_>) {
         Prices {
             usage: self.usage,
             codes: self.codes,

@@ -2,16 +2,16 @@
 
 use super::Prices;
 use crate::ids::HoldId;
-use crate::warm::CacheLines;
+use crate::prefetch::CacheLines;
 
 impl Prices {
     #[inline]
-    pub(crate) fn warm_hold<'a>(&'a self, hold: HoldId, lines: &mut CacheLines<'a>) {
-        self.of_holds.warm_id(hold.0, lines);
+    pub(crate) fn prefetch_hold<'a>(&'a self, hold: HoldId, lines: &mut CacheLines<'a>) {
+        self.hold_prices.prefetch_id(hold.0, lines);
     }
 
     #[inline]
-    pub(crate) fn warm_new_holds(&self, count: usize) {
-        self.of_holds.warm_vacant(count);
+    pub(crate) fn prefetch_new_holds(&self, count: usize) {
+        self.hold_prices.prefetch_vacant(count);
     }
 }

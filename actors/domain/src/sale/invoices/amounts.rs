@@ -1,12 +1,15 @@
 //! Breaks down the amount currently paid for an order into invoice lines, with the tax at each rate. The tax matches
 //! the ledger, minus the tax on discounts that the platform funds.
+//!
+//! An order's *funds* are the amounts that pay for its current tickets, each with its source. *Retained* money (`kept`)
+//! was not refunded when tickets were returned, such as a cancellation fee.
 
 use std::collections::BTreeMap;
 
 use crate::after_sale::{Fund, InvoiceAmounts, InvoiceItem, InvoiceLine, OrderMoney, TaxSubtotal};
 use crate::ids::OrderId;
-use crate::ledger::{Account, Posted, Shares};
-use crate::price::{WHOLE_PPM, part_of, sum};
+use crate::ledger::{Account, PostedShares, Shares};
+use crate::price::{WHOLE_PPM, prorate, sum};
 use crate::sale::Sale;
 use crate::ticket::Ticket;
 
@@ -52,6 +55,7 @@ impl Sale {
         let taxes = taxes_in(&self.net_shares(order, &listed, funds, &[])?.posted());
         let price = list.reduced_to(&listed, funds, channel);
 
+        // Build one line for each ticket and each fee.
         let tickets = self.tickets(order).unwrap_or_default();
         let items = tickets
             .iter()
@@ -59,7 +63,7 @@ impl Sale {
             .chain(core::iter::repeat(InvoiceItem::Unitemised));
         let mut lines = Vec::from_iter(
             items
-                .zip(list.taxed(&price))
+                .zip(list.prices_with_tax_rates(&price))
                 .map(|(item, taxed)| line(item, taxed)),
         );
         if !list.waives_fees(&price, channel) {
@@ -71,6 +75,7 @@ impl Sale {
                 ));
             }
         }
+        // Divide the funds among the tax rates, and then among each rate's lines, so that the total is exact.
         lines.sort_by_key(|line| line.rate_ppm);
         let rates = lines
             .chunk_by(|a, b| a.rate_ppm == b.rate_ppm)
@@ -110,6 +115,7 @@ impl Sale {
         retained: &Shares,
     ) -> Vec<(u32, i64)> {
         let removed = before.minus(&self.itemise(order, funds).unwrap_or_default());
+        // Retained ticket money and retained fees are each split in proportion to the gross amounts removed.
         let weights = |are_fees: bool| {
             let lines = removed.lines.iter().filter(move |line| {
                 line.item != InvoiceItem::Tax
@@ -119,7 +125,7 @@ impl Sale {
                 let added_ppm = if before.is_net { line.rate_ppm } else { 0 };
                 (
                     line.rate_ppm,
-                    part_of(line.amount, with_tax(added_ppm), with_tax(0)),
+                    prorate(line.amount, with_tax(added_ppm), with_tax(0)),
                 )
             })
         };
@@ -140,7 +146,7 @@ impl OrderMoney {
         let taxes = taxes_in(&self.posted_for_kept);
         if weights.is_empty() {
             // Log level 2 recorded only the tax. A remainder that is too large to be a rounding error was untaxed.
-            let gross = |rate: u32, tax: i64| part_of(tax, with_tax(rate), rate.into());
+            let gross = |rate: u32, tax: i64| prorate(tax, with_tax(rate), rate.into());
             weights.extend(taxes.iter().map(|(rate, tax)| (*rate, gross(*rate, *tax))));
             let untaxed = retained.wrapping_sub(sum(weights.values().copied()));
             if untaxed > sum(taxes.keys().map(|rate| gross(*rate, 2))) {
@@ -175,7 +181,7 @@ fn line(item: InvoiceItem, (amount, rate_ppm): (i64, u32)) -> InvoiceLine {
     }
 }
 
-fn taxes_in(posted: &Posted) -> BTreeMap<u32, i64> {
+fn taxes_in(posted: &PostedShares) -> BTreeMap<u32, i64> {
     sum_by_rate(posted.credits().filter_map(|(account, tax)| match account {
         Account::Tax { rate_ppm } => Some((rate_ppm, tax)),
         _ => None,
@@ -206,7 +212,7 @@ pub(crate) fn apportion<K>(
     let (mut running_weight, mut allocated) = (0_i64, 0_i64);
     for (_, part) in &mut parts {
         running_weight = running_weight.wrapping_add(*part);
-        let due = part_of(amount, running_weight, total_weight);
+        let due = prorate(amount, running_weight, total_weight);
         (*part, allocated) = (due.wrapping_sub(allocated), due);
     }
     if let Some((_, last)) = parts.last_mut() {

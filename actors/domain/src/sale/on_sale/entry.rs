@@ -1,8 +1,11 @@
 //! Finds tickets that no entry rule would admit at a gate, so that they are not sold.
+//!
+//! `entry.ways` lists the policy's entry rules. If there are none, every ticket is admitted. In a rule, an `until_ms`
+//! or `weekdays` of 0 means no restriction. A `TicketClass` is a ticket's type and section, which entry rules match on.
 
 use std::collections::BTreeSet;
 
-use crate::check_in::{Bearer, EntryRule};
+use crate::check_in::{EntryRule, TicketClass};
 use crate::features::Feature;
 use crate::hold::Hold;
 use crate::sale::Sale;
@@ -11,11 +14,11 @@ use crate::venue::SectionPlan;
 
 impl Sale {
     /// Returns whether a gate would admit a new ticket at or after `now_ms`.
-    pub(crate) fn has_entry(&self, ticket: Bearer<'_>, now_ms: u64) -> bool {
+    pub(crate) fn has_entry(&self, ticket: TicketClass<'_>, now_ms: u64) -> bool {
         self.has_rule(ticket, |rule| self.policy().entry.admits_from(rule, now_ms))
     }
 
-    fn has_rule(&self, ticket: Bearer<'_>, filter: impl Fn(&EntryRule) -> bool) -> bool {
+    fn has_rule(&self, ticket: TicketClass<'_>, filter: impl Fn(&EntryRule) -> bool) -> bool {
         let (policy, timetable) = (self.policy(), &self.after_sale.timetable);
         let applies = |rule: &EntryRule| rule.is_for_type(ticket.kind) && filter(rule);
         policy.entry.ways.is_empty()
@@ -101,6 +104,7 @@ impl Sale {
         self.tickets_without_rule(is_in_time) != self.tickets_without_entry()
     }
 
+    /// Works like `tickets_without_entry`, counting only the rules that `filter` accepts.
     fn tickets_without_rule(&self, filter: impl Fn(&EntryRule) -> bool) -> Vec<(String, Vec<u16>)> {
         let current = self.price_list();
         let list = current.as_ref().map(|(_, current)| &current.list);
@@ -116,7 +120,7 @@ impl Sale {
         for (section, plan) in (0..=u16::MAX).zip(&self.venue.sections) {
             let mut categories = None;
             for (at, (kind, sections)) in types.iter_mut().enumerate() {
-                let ticket = Bearer {
+                let ticket = TicketClass {
                     kind,
                     section: Some(section),
                 };
@@ -148,7 +152,7 @@ impl Sale {
         self.after_sale.timetable.is_selective
             && self.orders.prices().is_some_and(|prices| {
                 prices
-                    .of_hold(hold.id)
+                    .hold_price(hold.id)
                     .is_none_or(|price| price.version != prices.version())
             })
     }

@@ -1,8 +1,10 @@
 //! Keeps a hold request away from sections that no gate would admit its tickets to. This runs before seats are picked,
 //! and only if an entry rule has ended or is missing.
+//!
+//! A `TicketClass` is a ticket's type and section, which entry rules match on.
 
 use super::SaleAction;
-use crate::check_in::Bearer;
+use crate::check_in::TicketClass;
 use crate::hold_request::{HoldLine, PlaceHold};
 use crate::price::{PurchaseOptions, TICKETS_MAX};
 use crate::rejection::Rejection;
@@ -43,12 +45,13 @@ impl Sale {
         };
         let check = |kind: &str, section: u16| {
             let section = Some(section);
-            match self.check_on_sale(action, [Bearer { kind, section }], now_ms) {
+            match self.check_on_sale(action, [TicketClass { kind, section }], now_ms) {
                 // The picker skips or refuses past slots itself.
                 Err(Rejection::SectionNotOnSale { .. }) => Ok(()),
                 checked => checked,
             }
         };
+        // The request has flat lists of types, seats and sections, from which each line takes its part in turn.
         let (mut lines, mut sections) = (params.lines.to_vec(), Vec::new());
         let (mut kinds, mut seats, mut remaining_sections) =
             (kinds.into_iter(), params.seats.iter(), params.sections);

@@ -1,12 +1,15 @@
 //! Quotes refunds and exchanges at a box-office counter, and lets a manager override the exchange terms.
+//!
+//! An order's *funds* are the amounts that pay for its current tickets, each with its source. A `Removal` is the
+//! planned return of the old tickets.
 
 use super::{Removal, Repricing};
-use crate::after_sale::{Fund, ReversalReason, Source};
+use crate::after_sale::{Fund, FundSource, ReversalReason};
 use crate::ids::OrderId;
 use crate::price::sum;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
-use crate::sale::postings::draw;
+use crate::sale::postings::withdraw_funds;
 
 /// The amounts of a refund or exchange, in minor units.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -47,19 +50,20 @@ impl Sale {
         // could refund it a second time.
         let is_share = funds
             .iter()
-            .any(|fund| matches!(fund.source, Source::Season { .. }));
+            .any(|fund| matches!(fund.source, FundSource::Season { .. }));
         let credit = if is_share {
             0
         } else {
             old.price_refund().min(payable)
         };
-        let mut repaid = draw(&mut funds, old.price_refund().saturating_sub(credit));
-        repaid.extend(draw(&mut money.kept, old.released_refund));
+        // Simulate the refund on copies of the funds. The clerk pays out only the part that a partner collected.
+        let mut repaid = withdraw_funds(&mut funds, old.price_refund().saturating_sub(credit));
+        repaid.extend(withdraw_funds(&mut money.kept, old.released_refund));
         repaid.extend(money.premium.map(|premium| Fund {
             amount: old.premium,
             ..premium.fund
         }));
-        repaid.retain(|fund| fund.source == Source::Partner);
+        repaid.retain(|fund| fund.source == FundSource::Partner);
         CounterQuote {
             due: payable.saturating_sub(credit),
             credit,

@@ -1,12 +1,16 @@
 //! Describes the refund, exchange and transfer terms of an event, a hold or an order, for display to buyers.
+//!
+//! A refund *tier* is the share that is refunded until a deadline, and the policy's `ladder` lists the tiers. Tickets
+//! of a *final* type (`never` in the policy) cannot be returned. A `place` is a ticket's index in its hold or order,
+//! and a *bearer* is its type and section.
 
 use crate::after_sale::EventStatus;
 use crate::features::Feature;
 use crate::ids::{HoldId, OrderId, PartnerId};
 use crate::policy::{Policy, RefundTier, TransferPolicy};
-use crate::price::{List, Price, WHOLE_PPM, part_of};
+use crate::price::{List, Price, WHOLE_PPM, prorate};
 use crate::rejection::Rejection;
-use crate::sale::{Priced, Sale};
+use crate::sale::{PriceWithList, Sale};
 use crate::ticket::TicketNumber;
 
 /// The maximum number of tiers whose refund is calculated, because each needs a full quote.
@@ -65,9 +69,9 @@ impl Sale {
     ) -> Result<BuyerTerms, Rejection> {
         let held = self.seating.check_hold(id, partner)?;
         let (policy, priced) = (self.policy(), self.price_of_hold(id));
-        let heads = self.seating.heads(&held.hold().seats);
+        let heads = self.seating.primary_places(&held.hold().seats);
         let sections = self.places_of(&heads).map(|place| Some(place.section));
-        let bearers = self.bearers(sections, priced.as_ref().map(|priced| &*priced.price));
+        let bearers = self.ticket_classes(sections, priced.as_ref().map(|priced| &*priced.price));
         let mut terms = self.terms_under(policy);
         for (place, bearer) in (0..=u16::MAX).zip(bearers) {
             terms.add(policy, Some((place, bearer.kind)), now_ms, |tier| {
@@ -77,7 +81,7 @@ impl Sale {
         }
         let with_fees = terms.refunds_fees;
         terms.set_amounts(|dated| {
-            let Priced { price, by } = priced.as_ref()?;
+            let PriceWithList { price, by } = priced.as_ref()?;
             Some(dated.tier.refund_of(&by.list, price, with_fees))
         });
         Ok(terms)
@@ -102,9 +106,10 @@ impl Sale {
                 .has_full_refund(order, now_ms)
                 .then_some(answer_until_ms);
         }
+        // The ordinary tiers matter only after the right to a full refund has ended.
         let from_ms = terms.full_refund_until_ms.unwrap_or(now_ms);
         for ticket in self.tickets(order)? {
-            let place_and_type = (ticket.number.place, self.bearer(&ticket).kind);
+            let place_and_type = (ticket.number.place, self.ticket_class(&ticket).kind);
             terms.add(policy, Some(place_and_type), from_ms, |tier| {
                 match policy.returns {
                     None if !self.has(Feature::TicketRefundDeadlines) => u64::MAX,
@@ -112,6 +117,7 @@ impl Sale {
                 }
             });
         }
+        // A part of a season ticket can be given away at most, and not resold or exchanged.
         if self.check_standalone(order, partner).is_err() {
             terms.season_refund = self
                 .season(order)
@@ -143,7 +149,7 @@ impl Sale {
         terms.transfer = self.transfer_under(self.policy());
         terms.add(
             policy,
-            Some((0, self.bearer(&ticket).kind)),
+            Some((0, self.ticket_class(&ticket).kind)),
             now_ms,
             |tier| self.tier_ends_ms(tier, &ticket),
         );
@@ -222,6 +228,7 @@ impl BuyerTerms {
         }
     }
 
+    /// Fills in each tier's refund. The amounts cover all tickets, so this does nothing if their terms differ.
     fn set_amounts(&mut self, refund: impl Fn(&DatedTier) -> Option<i64>) {
         if let [all] = &mut self.tickets[..] {
             for dated in all.refunds.iter_mut().take(AMOUNTS_MAX) {
@@ -236,19 +243,19 @@ impl RefundTier {
     pub fn refund_of(&self, list: &List, price: &Price, with_fees: bool) -> i64 {
         let rounded = |part: i64, whole: i64| {
             if part < whole && !list.has_off_step_amount() {
-                list.chargeable(part)
+                list.round_down_to_step(part)
             } else {
                 whole
             }
         };
-        let tickets = list.gross(&list.taxed(price));
+        let tickets = list.gross(&list.prices_with_tax_rates(price));
         let fees = if with_fees {
             price.total.saturating_sub(tickets)
         } else {
             0
         };
         let refund_fees = self.fee.saturating_mul(price.tickets.len() as i64);
-        let share = part_of(tickets, self.share_ppm.into(), WHOLE_PPM.into());
+        let share = prorate(tickets, self.share_ppm.into(), WHOLE_PPM.into());
         let for_tickets = rounded(share.saturating_sub(refund_fees).max(0), tickets);
         rounded(for_tickets.saturating_add(fees), price.total)
     }

@@ -1,5 +1,8 @@
 //! Tracks the *premium* of a resold ticket: the amount that its buyer paid above face value. The premium follows the
 //! ticket through exchanges, and leaves an order with the order's last ticket.
+//!
+//! A `Removal` is a planned return. `markdown` is how much less a resold ticket cost than in its first order.
+//! `round_down_to_step` rounds an amount down to the price list's step.
 
 use super::Removal;
 use crate::after_sale::{Fund, Premium};
@@ -33,7 +36,7 @@ impl Sale {
         let paid = Fund::total(&self.funds(order)).saturating_add(self.goodwill(order));
         let original = priced.price.total.saturating_add(lineage.markdown);
         let shortfall = original.saturating_sub(paid);
-        self.chargeable(order, self.premium(order).min(shortfall).max(0))
+        self.round_down_to_step(order, self.premium(order).min(shortfall).max(0))
     }
 
     /// Takes the premium out of an order whose last tickets have just been exchanged. It counts as credit.

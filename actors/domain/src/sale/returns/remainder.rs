@@ -1,5 +1,10 @@
 //! Prices the tickets that remain after a partial return, and splits the order's funds between them and the removed
 //! ones.
+//!
+//! An order's *funds* are the amounts that pay for its current tickets, each with its source. If the remaining tickets
+//! lose a discount, they may cost more than those funds, and the tickets that bear the difference are marked
+//! *underpaid*. `Price::off` lists the discounts, and `part_of(a, b, c)` is `a * b / c`. `round_down_to_step` rounds an amount
+//! down to the price list's step.
 
 use super::Repricing;
 use crate::after_sale::Fund;
@@ -7,8 +12,8 @@ use crate::features::Feature;
 use crate::ids::OrderId;
 use crate::ledger::Shares;
 use crate::order::Order;
-use crate::price::{Price, part_of};
-use crate::sale::{Priced, Sale};
+use crate::price::{Price, prorate};
+use crate::sale::{PriceWithList, Sale};
 
 pub(super) struct Remainder {
     pub(super) price: Price,
@@ -26,7 +31,7 @@ impl Sale {
     pub(super) fn remainder(
         &self,
         order: &Order,
-        priced: &Priced,
+        priced: &PriceWithList,
         remaining_sections: &[Option<u16>],
         repricing: Repricing,
     ) -> Option<Remainder> {
@@ -37,10 +42,11 @@ impl Sale {
         let share = if original.count_underpaid() > 0 {
             let net = list.reduced_to(original, funds, order.channel);
             let remaining = list.price_subset(&net, remaining_sections, order.channel);
-            part_of(remaining.total, funds, net.total)
+            prorate(remaining.total, funds, net.total)
         } else {
-            part_of(unchanged.total, funds, original.total)
+            prorate(unchanged.total, funds, original.total)
         };
+        // The buyer of a resold ticket is never charged for a lost discount.
         if repricing == Repricing::Keep || self.is_second_hand(order.id) {
             return Some(Remainder {
                 price: unchanged,
@@ -62,11 +68,13 @@ impl Sale {
             paid.marks = old.marks;
         }
         if !original.off.is_empty() {
-            list.add_up(&mut price, order.channel);
+            list.recompute_totals(&mut price, order.channel);
         }
+        // Goodwill refunds have lowered the funds, so the remaining tickets need proportionally less.
         let paid = funds.saturating_add(self.goodwill(order.id));
-        let mut needed = part_of(price.total, funds, paid);
-        // A ticket that had no part in a lost discount does not pay for it.
+        let mut needed = prorate(price.total, funds, paid);
+        // If no remaining price changed and no underpaid ticket was removed, the removed tickets had no part in the
+        // discount that was lost earlier, and must not pay for it. Otherwise, mark the tickets that are underpaid now.
         if price.tickets == unchanged.tickets
             && (1..=price.count_underpaid()).contains(&original.count_underpaid())
         {
@@ -83,16 +91,19 @@ impl Sale {
         })
     }
 
+    /// Re-evaluates the discounts of the remaining tickets.
     fn reprice(
         &self,
         order: &Order,
         original: &Price,
         remaining_sections: &[Option<u16>],
     ) -> Option<Price> {
+        // Consider the whole purchase if other orders share its discounts (`origin`), or if part of a lost discount was
+        // already paid or waived (`covered_discount`).
         if original.origin > 0
             || self.has(Feature::ExchangesKeepTerms)
                 && self.has_money_history(order.id)
-                && self.covered(order.id) > 0
+                && self.covered_discount(order.id) > 0
         {
             return self.price_shared_remainder(order.id, remaining_sections, order.channel);
         }
@@ -119,8 +130,9 @@ impl Sale {
             let shares = self.shares_beyond_at_level_2(order, rest, sections);
             return (funds.saturating_sub(needed), shares);
         }
-        if self.chargeable(order, funds) == funds {
-            needed = self.chargeable(order, needed);
+        // Round only if the funds are a multiple of the price step, so that the refund is one too.
+        if self.round_down_to_step(order, funds) == funds {
+            needed = self.round_down_to_step(order, needed);
         }
         // The platform does not fund the discount of a removed ticket, even if part of its price is retained.
         let shares = |price: Option<&Price>, funds, sections: &[u16]| {

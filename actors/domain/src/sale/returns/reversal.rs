@@ -2,15 +2,21 @@
 //!
 //! Each order records what has been posted to the ledger for it. A reversal debits all of that except the shares of the
 //! money that remains, so a fully refunded order leaves no balance on any account.
+//!
+//! An order holds three kinds of money: its *funds* pay for its current tickets, *retained* money (`kept`) was not
+//! refunded when tickets were returned, and a *premium* was paid above face value in a resale. An order's *case* is its
+//! after-sale record. Ledger legs are first *drafted*, and then *posted* as one entry.
 
-use crate::after_sale::{Fund, OrderMoney, OutboxTopic, Premium, Reversal, ReversalReason, Source};
+use crate::after_sale::{
+    Fund, FundSource, OrderMoney, OutboxTopic, Premium, Reversal, ReversalReason,
+};
 use crate::features::Feature;
 use crate::ids::{OrderId, PartnerId};
-use crate::ledger::{Account, Cause, Posted, Shares};
+use crate::ledger::{Account, Cause, PostedShares, Shares};
 use crate::orders::{Charge, Payment};
-use crate::price::{Price, part_of};
+use crate::price::{Price, prorate};
 use crate::sale::Sale;
-use crate::sale::postings::draw;
+use crate::sale::postings::withdraw_funds;
 
 /// A reversal in progress. Call `Sale::begin_reversal` before the order changes, and `Sale::reverse` to finish.
 #[must_use]
@@ -19,7 +25,7 @@ pub(crate) struct PendingReversal {
     pub(super) money: OrderMoney,
     pub(super) funds: Vec<Fund>,
     pub(super) record: Reversal,
-    posted_before: Posted,
+    posted_before: PostedShares,
     repaid: Vec<Fund>,
     repaid_premium: i64,
 }
@@ -27,7 +33,7 @@ pub(crate) struct PendingReversal {
 /// Each `repay_` method refunds up to `max`, and returns the part of `max` that it could not cover.
 impl PendingReversal {
     pub(super) fn repay_funds(&mut self, max: i64) -> i64 {
-        let drawn = draw(&mut self.funds, max);
+        let drawn = withdraw_funds(&mut self.funds, max);
         self.repay(drawn, max)
     }
 
@@ -40,10 +46,11 @@ impl PendingReversal {
     }
 
     /// Works like `repay_as_goodwill` with the money of one source.
-    pub(crate) fn repay_source_as_goodwill(&mut self, max: i64, source: Source) -> i64 {
+    pub(crate) fn repay_source_as_goodwill(&mut self, max: i64, source: FundSource) -> i64 {
         let Some(at) = self.funds.iter().rposition(|fund| fund.source == source) else {
             return max;
         };
+        // Refunds draw on the last fund first, so set the later ones aside meanwhile.
         let later = self.funds.split_off(at.saturating_add(1));
         let part = max.min(self.funds.last().map_or(0, |fund| fund.amount));
         self.repay_as_goodwill(part);
@@ -51,13 +58,13 @@ impl PendingReversal {
         max.saturating_sub(part)
     }
 
-    pub(crate) fn repay_retained(&mut self, max: i64, filter: impl Fn(Source) -> bool) -> i64 {
+    pub(crate) fn repay_retained(&mut self, max: i64, filter: impl Fn(FundSource) -> bool) -> i64 {
         let money = &mut self.money;
         let mut matching = money
             .kept
             .extract_if(.., |fund| filter(fund.source))
             .collect();
-        let drawn = draw(&mut matching, max);
+        let drawn = withdraw_funds(&mut matching, max);
         money.kept.extend(matching);
         money.posted_for_kept = money.posted_for_kept.portion(Fund::total(&money.kept));
         self.repay(drawn, max)
@@ -67,7 +74,7 @@ impl PendingReversal {
         let Some(Premium { fund, .. }) = self.money.premium.as_mut().filter(|_| max > 0) else {
             return max;
         };
-        let drawn = draw(&mut vec![*fund], max);
+        let drawn = withdraw_funds(&mut vec![*fund], max);
         self.repaid_premium = Fund::total(&drawn);
         fund.amount = fund.amount.saturating_sub(self.repaid_premium);
         self.repay(drawn, max)
@@ -81,7 +88,10 @@ impl PendingReversal {
 
     /// Sets aside funds that no longer pay for a ticket but are not refunded, such as a cancellation fee.
     pub(super) fn retain(&mut self, shares: &Shares) {
-        merge(&mut self.money.kept, draw(&mut self.funds, shares.total()));
+        merge(
+            &mut self.money.kept,
+            withdraw_funds(&mut self.funds, shares.total()),
+        );
         self.money.posted_for_kept = self.money.posted_for_kept.plus(&shares.posted());
     }
 }
@@ -112,7 +122,7 @@ impl Sale {
     }
 
     /// Returns the money that was retained when tickets were removed from an order.
-    pub fn kept(&self, order: OrderId) -> i64 {
+    pub fn retained_amount(&self, order: OrderId) -> i64 {
         if !self.has_money_history(order) {
             return 0;
         }
@@ -131,7 +141,7 @@ impl Sale {
 
     /// Returns the source of the premium for an order's valid tickets. After a goodwill refund, it may be their only
     /// funding.
-    pub(crate) fn premium_source(&self, order: OrderId) -> Option<Source> {
+    pub(crate) fn premium_source(&self, order: OrderId) -> Option<FundSource> {
         let Fund { source, amount } = self.recorded_money(order)?.premium?.fund;
         (amount > 0 && self.is_paid(order)).then_some(source)
     }
@@ -164,7 +174,7 @@ impl Sale {
     /// Computes the money of an order that has no `OrderMoney` yet.
     fn unrecorded_money(&self, order: OrderId) -> OrderMoney {
         let mut money = OrderMoney {
-            posted: self.earned(order),
+            posted: self.earned_shares(order),
             premium: self.unrecorded_premium(order),
             first_discount: self.discount(order),
             ..OrderMoney::default()
@@ -178,7 +188,7 @@ impl Sale {
         if self.has(Feature::ResalePremiums) && amount > 0 {
             let source = self
                 .payment(order)
-                .map_or(Source::Partner, |_| Source::Payment { order });
+                .map_or(FundSource::Partner, |_| FundSource::Payment { order });
             let mut money = self.money_of(order);
             money.premium = Some(Premium {
                 seller,
@@ -189,17 +199,17 @@ impl Sale {
     }
 
     /// Returns the charge behind a fund, if this event has it.
-    pub(crate) fn charge_of(&self, source: Source) -> Option<&Charge> {
+    pub(crate) fn charge_of(&self, source: FundSource) -> Option<&Charge> {
         match source {
-            Source::Payment { order } | Source::Season { order } => {
-                self.payment(order).and_then(Payment::paying)
+            FundSource::Payment { order } | FundSource::Season { order } => {
+                self.payment(order).and_then(Payment::paying_charge)
             }
-            Source::Partner | Source::Voucher { .. } => None,
+            FundSource::Partner | FundSource::Voucher { .. } => None,
         }
     }
 
     /// Returns whether a lost dispute prevents refunds to a source.
-    pub(crate) fn has_lost_dispute(&self, source: Source) -> bool {
+    pub(crate) fn has_lost_dispute(&self, source: FundSource) -> bool {
         self.charge_of(source).is_some_and(Charge::is_lost)
     }
 
@@ -217,12 +227,12 @@ impl Sale {
         if shares.total() == funds {
             return Some(shares);
         }
-        let fees = part_of(shares.fees.whole, funds, shares.total());
+        let fees = prorate(shares.fees.whole, funds, shares.total());
         Some(shares.portion(funds.saturating_sub(fees), fees))
     }
 
     /// Returns the shares of the funds that an order has now.
-    pub(crate) fn earned(&self, order: OrderId) -> Posted {
+    pub(crate) fn earned_shares(&self, order: OrderId) -> PostedShares {
         let price = self.orders.price_of(order);
         let shares = price.filter(|_| self.is_paid(order)).and_then(|price| {
             let funds = Fund::total(&self.funds(order));
@@ -231,7 +241,7 @@ impl Sale {
         shares.unwrap_or_default().posted()
     }
 
-    pub(crate) fn draft_debits(&mut self, posted: &Posted) {
+    pub(crate) fn draft_debits(&mut self, posted: &PostedShares) {
         for (account, amount) in posted.credits() {
             self.draft(account, amount);
         }
@@ -278,11 +288,12 @@ impl Sale {
         }
         self.changing = true;
         self.change_case(order, |case| case.funds = funds);
-        money.posted = self.earned(order);
+        money.posted = self.earned_shares(order);
         let reversed = posted_before
             .minus(&money.posted)
             .minus(&money.posted_for_kept);
         self.draft_debits(&reversed);
+        // A refunded premium comes out of the reseller's profit.
         if let Some(Premium { seller, .. }) = money.premium.filter(|_| repaid_premium > 0) {
             self.draft(Account::ResaleProfit, repaid_premium);
             self.change_case(seller, |case| {
@@ -293,16 +304,16 @@ impl Sale {
         let partner = self
             .orders
             .get(order)
-            .map_or(PartnerId(0), |bill| bill.partner);
+            .map_or(PartnerId(0), |stored| stored.partner);
         for fund in repaid {
             self.record_repayment(order, fund, &mut record);
             self.repay(partner, fund);
         }
         // A shop that requests a refund pays the buyer as part of that call. In other cases the refund is still owed:
-        // at the in-house counter, and for money that another system or counter collected.
+        // at the in-house counter (partner 0), and for money that another system or counter collected.
         if partner == PartnerId(0)
             || self.is_imported(order)
-            || record.by_partner <= self.taken_elsewhere(order)
+            || record.by_partner <= self.collected_by_other_counters(order)
             || record.reason != ReversalReason::Requested
         {
             money.unpaid = money.unpaid.saturating_add(record.by_partner);
@@ -325,7 +336,7 @@ impl Sale {
         record: &mut Reversal,
     ) {
         let total = match source {
-            Source::Partner if record.reason == ReversalReason::Unsold => {
+            FundSource::Partner if record.reason == ReversalReason::Unsold => {
                 // The box office never collected this money.
                 record.uncollected = record.uncollected.saturating_add(amount);
                 return self.change_case(order, |case| {
@@ -334,24 +345,25 @@ impl Sale {
                     }
                 });
             }
-            Source::Partner => {
+            FundSource::Partner => {
                 self.change_case(order, |case| {
                     case.at_partner
                         .push((record.at_ms, amount.saturating_neg()))
                 });
                 &mut record.by_partner
             }
-            Source::Voucher { key } => {
+            FundSource::Voucher { key } => {
                 self.after_sale
                     .voucher_labels
                     .update(key, |label| label.order = Some(order));
                 &mut record.to_voucher
             }
-            Source::Season { .. } if record.reason == ReversalReason::Dispute => {
+            FundSource::Season { .. } if record.reason == ReversalReason::Dispute => {
                 &mut record.disputed
             }
             _ if self.has_lost_dispute(source) => &mut record.disputed,
-            Source::Payment { .. } | Source::Season { .. } => {
+            FundSource::Payment { .. } | FundSource::Season { .. } => {
+                // The refund waits for the dispute to end, except for what was already refunded outside Onsale.
                 if self.has_open_dispute(source) {
                     let paid = self.charge_of(source).map_or(0, Charge::advance);
                     record.on_hold = record
@@ -372,5 +384,10 @@ impl Sale {
         });
         self.reverse(pending);
         self.post(Cause::Return, order);
+    }
+
+    #[deprecated = "renamed to `retained_amount`"]
+    pub fn kept(&self, order: OrderId) -> i64 {
+        self.retained_amount(order)
     }
 }

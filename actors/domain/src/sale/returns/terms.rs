@@ -1,4 +1,8 @@
 //! Decides whether a buyer may return or exchange tickets, and for how much. Quotes and commands share these checks.
+//!
+//! A refund *tier* is the share that is refunded until a deadline. The policy's `ladder` lists the tiers, and `never`
+//! lists the ticket types that cannot be returned. `places` are tickets' indexes in their order. A *premium* is what
+//! the buyer of a resold ticket paid above face value. `planted` switches on a deliberate bug for mutation tests.
 
 use std::collections::BTreeMap;
 
@@ -7,8 +11,8 @@ use crate::after_sale::{EventStatus, ReversalReason};
 use crate::bugs::{Bug, planted};
 use crate::features::Feature;
 use crate::ids::{OrderId, PartnerId};
-use crate::policy::{RefundTier, Returns};
-use crate::price::{WHOLE_PPM, part_of, sum};
+use crate::policy::{RefundTier, ReturnPolicy};
+use crate::price::{WHOLE_PPM, prorate, sum};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::ticket::Ticket;
@@ -32,9 +36,9 @@ impl Sale {
     /// refunded.
     pub fn refund_terms(&self, ticket: &Ticket) -> (Vec<(u64, RefundTier)>, bool) {
         let policy = self.after_sale.policy_at(self.terms_number(ticket.order));
-        let kind = self.bearer(ticket).kind;
+        let kind = self.ticket_class(ticket).kind;
         let is_final =
-            |returns: &Returns| returns.never.iter().any(|it| it.eq_ignore_ascii_case(kind));
+            |returns: &ReturnPolicy| returns.never.iter().any(|it| it.eq_ignore_ascii_case(kind));
         let with_end = |tier: &RefundTier| (self.tier_ends_ms(tier, ticket), *tier);
         match &policy.returns {
             None if !self.has(Feature::TicketRefundDeadlines) => {
@@ -77,6 +81,8 @@ impl Sale {
             |returns| (&returns.ladder, returns.with_fees),
         )?;
         removal = self.with_premium(removal);
+        // Without a right to a full refund, only the premium up to the ticket's original price is refundable, and the
+        // tiers reduce it as they do the price.
         if removal.premium > 0 && !self.has_full_refund(order, now_ms) {
             removal.premium = self.premium_within_price(order);
             if let Some(returns) = &self.after_sale.policy_at(self.terms_number(order)).returns {
@@ -84,7 +90,7 @@ impl Sale {
                     |amount| self.refund_by_tiers(&removal, amount, &returns.ladder, now_ms);
                 let more = by_tiers(removal.worth.saturating_add(removal.premium))?
                     .saturating_sub(by_tiers(removal.worth)?);
-                removal.premium = self.chargeable(order, more.min(removal.premium));
+                removal.premium = self.round_down_to_step(order, more.min(removal.premium));
             }
         }
         Ok(self.with_released(removal))
@@ -109,7 +115,10 @@ impl Sale {
     pub(crate) fn chosen_at_ms(&self, order: OrderId) -> u64 {
         let inherited = self.case(order).and_then(|case| case.chosen_at_ms);
         let held = || Some(self.orders.price_of(order)?.at_ms);
-        let placed = self.orders.get(order).map_or(0, |bill| bill.placed_at_ms);
+        let placed = self
+            .orders
+            .get(order)
+            .map_or(0, |record| record.placed_at_ms);
         inherited.or_else(held).unwrap_or(placed)
     }
 
@@ -123,10 +132,11 @@ impl Sale {
                 at_ms,
                 ..
             } => {
+                // The buyer must have ordered or held the tickets before the postponement, and respond in time.
                 let was_placed = self
                     .orders
                     .get(order)
-                    .is_some_and(|bill| bill.sold.index() < orders);
+                    .is_some_and(|record| record.sold.index() < orders);
                 (was_placed || self.chosen_at_ms(order) < at_ms) && now_ms < answer_until_ms
             }
             EventStatus::Cancelled => true,
@@ -141,7 +151,7 @@ impl Sale {
         partner: PartnerId,
         now_ms: u64,
         repricing: Repricing,
-        terms: fn(&Returns) -> (&[RefundTier], bool),
+        terms: fn(&ReturnPolicy) -> (&[RefundTier], bool),
     ) -> Result<Removal, Rejection> {
         self.orders.check_paid(order, partner)?;
         let number = self.terms_number(order);
@@ -158,6 +168,7 @@ impl Sale {
             self.ticket_record(ticket.number)
                 .is_some_and(|record| record.is_given)
         };
+        // A gift is returned only if the request names it explicitly.
         if places.is_empty() && removal.tickets.iter().any(is_gift) {
             return Err(Rejection::TicketGivenAway);
         }
@@ -173,16 +184,17 @@ impl Sale {
             Some(returns) => terms(returns),
         };
         let is_final = |ticket: &Ticket| {
-            let kind = self.bearer(ticket).kind;
+            let kind = self.ticket_class(ticket).kind;
             let mut final_types = policy.returns.iter().flat_map(|returns| &returns.never);
             final_types.any(|it| it.eq_ignore_ascii_case(kind))
         };
         if removal.tickets.iter().any(is_final) {
             return Err(Rejection::NotReturnable { until_ms: 0 });
         }
+        // Reduce the refund by the tiers, by discounts that related orders lose, and by non-refundable fees.
         let refund = self.refund_by_tiers(&removal, removal.ticket_refund, tiers, now_ms)?;
         if refund < removal.ticket_refund {
-            removal.ticket_refund = self.chargeable(order, refund);
+            removal.ticket_refund = self.round_down_to_step(order, refund);
         }
         if repricing == Repricing::Recalculate {
             self.withhold_unearned(&mut removal);
@@ -191,7 +203,7 @@ impl Sale {
             removal.fee_refund = 0;
         }
         if self.has(Feature::ChargeableAmounts) && removal.retained() > 0 {
-            let refund = self.chargeable(order, removal.refund());
+            let refund = self.round_down_to_step(order, removal.refund());
             removal.fee_refund = removal.fee_refund.min(refund);
             removal.ticket_refund = refund.saturating_sub(removal.fee_refund);
         }
@@ -206,6 +218,7 @@ impl Sale {
         tiers: &[RefundTier],
         now_ms: u64,
     ) -> Result<i64, Rejection> {
+        // Group the tickets' prices by the share and fee of their current tier.
         let mut by_terms: BTreeMap<(u32, i64), Vec<i64>> = BTreeMap::new();
         for ticket in &removal.tickets {
             let end_ms = |tier: &RefundTier| self.tier_ends_ms(tier, ticket);
@@ -219,6 +232,7 @@ impl Sale {
                 .or_default()
                 .push(price.unwrap_or(0));
         }
+        // Each group takes its part of what is left, so that the last one absorbs the rounding.
         let (mut amount, mut total_weight) = (amount, sum(removal.prices.values().copied()));
         Ok(sum(by_terms.into_iter().map(
             |((share_ppm, fee), prices)| {
@@ -226,13 +240,13 @@ impl Sale {
                 let part = if weight == total_weight {
                     amount
                 } else {
-                    part_of(amount, weight, total_weight)
+                    prorate(amount, weight, total_weight)
                 };
                 (amount, total_weight) = (
                     amount.saturating_sub(part),
                     total_weight.saturating_sub(weight),
                 );
-                part_of(part, share_ppm.into(), WHOLE_PPM.into())
+                prorate(part, share_ppm.into(), WHOLE_PPM.into())
                     .saturating_sub(fees)
                     .max(0)
             },
@@ -246,6 +260,7 @@ impl Sale {
         } else if *tier == RefundTier::UNTIL_END {
             self.ticket_ends_ms(ticket).unwrap_or(u64::MAX)
         } else if notice_ms.is_some_and(|notice_ms| notice_ms <= tier.before_ms) {
+            // The tier had already ended when the ticket moved to a later time slot, and the move must not revive it.
             0
         } else {
             self.ticket_starts_ms(ticket).saturating_sub(tier.before_ms)
@@ -254,12 +269,12 @@ impl Sale {
 
     /// Rounds an amount down to a multiple of the price list's step, unless the list itself has amounts that are not
     /// multiples.
-    pub(crate) fn chargeable(&self, order: OrderId, amount: i64) -> i64 {
+    pub(crate) fn round_down_to_step(&self, order: OrderId, amount: i64) -> i64 {
         self.listed_price_of_order(order)
             .filter(|priced| {
                 !(self.has(Feature::OffStepAmounts) && priced.by.list.has_off_step_amount())
             })
-            .map_or(amount, |priced| priced.by.list.chargeable(amount))
+            .map_or(amount, |priced| priced.by.list.round_down_to_step(amount))
     }
 
     #[deprecated = "renamed to `has_full_refund`"]

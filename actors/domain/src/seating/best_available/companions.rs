@@ -3,6 +3,9 @@
 //! The party gets adjacent seats around a wheelchair place, including ordinary ones. Candidates are ranked by the
 //! fewest wheelchair places, then the fewest companion seats taken from other available wheelchair places, then the
 //! fewest ordinary seats, and finally the lowest weight (distance to the stage).
+//!
+//! A *stretch* is a row segment, and a *pool* is a section's stretches with the same price category and accessibility.
+//! `prefixes` holds prefix sums of the seats' *weights*, which are their distances to the stage.
 
 use super::SeatFilter;
 use crate::ids::SeatRef;
@@ -39,6 +42,7 @@ impl Seats {
                 let section = stretch.section;
                 let companions = u32::from(count.saturating_sub(1));
                 let end = stretch.first_seat.saturating_add(stretch.len.into());
+                // The party may start in the ordinary seats just before the accessible stretch.
                 for first in stretch.first_seat.saturating_sub(companions)..end {
                     let run = SeatRun {
                         section,
@@ -89,6 +93,7 @@ impl Seats {
                     (word.wrapping_shr(offset) & 1) as u32
                 };
                 wheelchairs = wheelchairs.saturating_add(wheelchair_at(offset));
+                // Count the available wheelchair places next to the party, which would lose their companion seat.
                 for beside in [offset.wrapping_sub(1), offset.saturating_add(1)] {
                     let other = SeatRef {
                         seat: stretch.first_seat.saturating_add(beside),

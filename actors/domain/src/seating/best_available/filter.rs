@@ -28,6 +28,7 @@ impl SeatFilter<'_> {
             && match self.category {
                 CategoryChoice::Any => true,
                 CategoryChoice::Exactly(wanted) => category == wanted,
+                // `AtMost` limits the price, and cheaper categories have higher numbers.
                 CategoryChoice::AtMost(wanted) => category >= wanted,
             }
     }

@@ -2,6 +2,8 @@
 //! This is slower than `window`, but rare.
 //!
 //! Also computes each stretch's longest available run, which rejections report.
+//!
+//! `prefixes` holds prefix sums of the seats' *weights*, which are their distances to the stage.
 
 use super::tree::{NO_FIT, STRETCH_BITS};
 use crate::seating::seats::{Layout, Stretch, Word};

@@ -14,8 +14,11 @@
 //!
 //! The original plan always succeeds: whichever run a piece takes, the remaining pieces still have runs at least as
 //! long as those they were planned for.
+//!
+//! A *stretch* is a row segment, and a *pool* is a section's stretches with the same price category and accessibility.
+//! `prefixes` holds prefix sums of the seats' *weights*, which are their distances to the stage.
 
-use super::{LONGEST, SeatFilter, SplitPlan, long, run_at};
+use super::{LONGEST_RUN_TREE, SeatFilter, SplitPlan, long, run_at};
 use crate::outcome::SeatRun;
 use crate::seating::seats::{Layout, Seats, Stretch, distance};
 
@@ -112,6 +115,7 @@ impl Seats {
         })
     }
 
+    /// Returns the cheapest arrangement of the plan's pieces around any of the best anchors.
     fn arrange(&mut self, filter: &SeatFilter<'_>, plan: &SplitPlan) -> Option<Arrangement> {
         let (largest, others) = plan.sizes.split_first()?;
         let runs = self.runs_of_at_least(filter, *plan.sizes.last()?);
@@ -260,9 +264,10 @@ impl Seats {
 
     /// Returns the matching available runs of at least `size` seats.
     fn runs_of_at_least(&mut self, filter: &SeatFilter<'_>, size: u16) -> Vec<Run> {
-        self.finder.refresh(&self.layout, &self.words, LONGEST);
+        self.finder
+            .refresh(&self.layout, &self.words, LONGEST_RUN_TREE);
         let mut found = Vec::new();
-        let Some(Some(tree)) = self.finder.trees.get(usize::from(LONGEST)) else {
+        let Some(Some(tree)) = self.finder.trees.get(usize::from(LONGEST_RUN_TREE)) else {
             return found;
         };
         filter.each_pool(&self.layout, |_, pool| {
@@ -293,6 +298,7 @@ fn with_extra_piece(people: u16, pieces: usize) -> Option<SplitPlan> {
     let (least, larger) = (people.checked_div(pieces)?, people.checked_rem(pieces)?);
     let size = |piece: u16| least.saturating_add(u16::from(piece < larger));
     (least > 1).then(|| SplitPlan {
+        // `arrange` only checks whether a section is set, so its number does not matter.
         section: Some(0),
         sizes: (0..pieces).map(size).collect(),
     })

@@ -12,7 +12,7 @@
 //! hold two pieces, or there would be a plan with fewer, and a piece that takes a longer run than planned still leaves
 //! long enough runs for the rest.
 
-use super::{LONGEST, SeatFilter, long};
+use super::{LONGEST_RUN_TREE, SeatFilter, long};
 use crate::seating::seats::Seats;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,6 +30,7 @@ impl Seats {
         let mut lengths: Vec<u16> = runs.iter().map(|(_, len)| *len).collect();
         lengths.sort_unstable_by(|a, b| b.cmp(a));
         let fewest = min_pieces(&lengths, size)?;
+        // Look for a single section that needs no more pieces. Sort by section, longest run first.
         runs.sort_unstable_by(|a, b| a.0.cmp(&b.0).then(b.1.cmp(&a.1)));
         let mut best: Option<SplitPlan> = None;
         for section_runs in runs.chunk_by(|a, b| a.0 == b.0) {
@@ -39,6 +40,7 @@ impl Seats {
                 continue;
             }
             let sizes = even_sizes(&lengths, size);
+            // Compare from the smallest piece up, so that the most even plan wins.
             let is_better = best
                 .as_ref()
                 .is_none_or(|best| sizes.iter().rev().gt(best.sizes.iter().rev()));
@@ -60,9 +62,10 @@ impl Seats {
 
     /// Returns the (section, length) of each matching available run.
     fn free_runs(&mut self, filter: &SeatFilter<'_>) -> Vec<(u16, u16)> {
-        self.finder.refresh(&self.layout, &self.words, LONGEST);
+        self.finder
+            .refresh(&self.layout, &self.words, LONGEST_RUN_TREE);
         let mut found = Vec::new();
-        let Some(Some(tree)) = self.finder.trees.get(usize::from(LONGEST)) else {
+        let Some(Some(tree)) = self.finder.trees.get(usize::from(LONGEST_RUN_TREE)) else {
             return found;
         };
         filter.each_pool(&self.layout, |_, pool| {

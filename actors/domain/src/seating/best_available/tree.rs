@@ -3,7 +3,7 @@
 //! A key is a packed score with the stretch's index in its low bits, so keys are unique and ties go to the lowest
 //! stretch.
 
-use crate::warm::warm_first;
+use crate::prefetch::prefetch_first;
 
 /// The key of a stretch in which the party does not fit.
 pub(super) const NO_FIT: u64 = u64::MAX;
@@ -36,11 +36,11 @@ impl Tree {
         tree
     }
 
-    /// See `Sale::warm`.
+    /// See `Sale::prefetch`.
     #[inline]
-    pub(super) fn warm(&self) {
-        warm_first(&self.nodes);
-        warm_first(&self.starts);
+    pub(super) fn prefetch(&self) {
+        prefetch_first(&self.nodes);
+        prefetch_first(&self.starts);
     }
 
     fn width(&self) -> usize {

@@ -3,6 +3,9 @@
 //! All windows in a 64-seat word are tested at once, with each bit representing the window that starts there. Only
 //! those that leave the fewest *orphans* (stranded single seats) are scored. If seat weights fall to a single minimum
 //! (the *valley*) and rise again, only the windows nearest to it are scored. `long` handles larger windows.
+//!
+//! `prefixes` holds prefix sums of the seats' *weights*, which are their distances to the stage. `lightest` is the
+//! offset of the valley.
 
 use super::tree::{NO_FIT, STRETCH_BITS};
 use crate::seating::seats::{Layout, Stretch, Word};
@@ -38,7 +41,7 @@ pub(super) fn best(
         prefixes,
         size,
         lightest: i32::from(stretch.lightest),
-        one_valley: stretch.one_valley,
+        one_valley: stretch.is_unimodal,
     };
     let free = |at: usize| {
         words
@@ -172,6 +175,7 @@ impl Scorer<'_> {
     /// Scores the windows that cover the valley. Cost only rises away from it, so on each side only the nearest
     /// candidate and those of equal cost need scoring.
     fn least_around_valley(&self, windows: &Windows, candidates: u64, base: u32) -> (u64, u32) {
+        // The windows that start in `first..=last` cover the valley. `score >> 2` is a window's cost.
         let last = self.lightest.wrapping_sub(base as i32);
         let first = last.wrapping_sub(i32::from(self.size)).wrapping_add(1);
         let below = bits_below(first);

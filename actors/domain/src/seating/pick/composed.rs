@@ -1,6 +1,9 @@
 //! Picks places for events whose tickets can be *composed* of several: multi-day passes, trips over several legs, and
 //! whole tables. A request names only each ticket's first place, its *head* (see `seating/tickets.rs`). This module
 //! adds the others, and checks time slots and sales batches.
+//!
+//! `SectionRoles` says which sections are multi-day passes, add-ons, tables or legs of a trip. A coach has one section for
+//! each leg.
 
 use std::sync::Arc;
 
@@ -12,28 +15,28 @@ use crate::inventory::Trip;
 use crate::outcome::SeatRun;
 use crate::rejection::Rejection;
 use crate::seating::best_available::SeatFilter;
-use crate::seating::on_sale::{OnSale, SaleContext};
-use crate::seating::roles::{Role, Roles};
+use crate::seating::on_sale::{BatchAvailability, SaleContext};
+use crate::seating::roles::{Role, SectionRoles};
 use crate::seating::runs::{check_distinct, push_seats, seats_of};
-use crate::seating::{Seating, Weight};
+use crate::seating::{LimitUsage, Seating};
 
 /// The maximum number of seat runs in one hold, chosen so that they fit in a response.
 const RUNS_MAX: usize = 8_000;
 
 /// The tickets that were picked for a hold.
-pub(crate) struct Composed {
+pub(crate) struct PickedTickets {
     pub(crate) picked: Picked,
     /// In request order. Standing places have seat 0.
     pub(crate) heads: Vec<SeatRef>,
     pub(crate) trip: Option<Trip>,
-    pub(crate) weight: Weight,
+    pub(crate) weight: LimitUsage,
 }
 
 /// The state that all lines of one request share.
 struct PickContext<'a> {
-    roles: &'a Roles,
+    roles: &'a SectionRoles,
     trip: Option<Trip>,
-    on_sale: OnSale<'a>,
+    on_sale: BatchAvailability<'a>,
 }
 
 impl PickContext<'_> {
@@ -93,11 +96,11 @@ impl Seating {
         params: &PlaceHold<'_>,
         closed: &ClosedCategories,
         at: SaleContext,
-    ) -> Result<Composed, Rejection> {
+    ) -> Result<PickedTickets, Rejection> {
         let roles = Arc::clone(self.roles.as_ref().ok_or(Rejection::TripInvalid)?);
         let trip = trip_of(&roles, params)?;
         let roles = &*roles;
-        let on_sale = self.on_sale(roles, at);
+        let on_sale = self.batch_availability(roles, at);
         let mut context = PickContext {
             roles,
             trip,
@@ -115,7 +118,7 @@ impl Seating {
         params: &PlaceHold<'_>,
         closed: &ClosedCategories,
         context: &mut PickContext<'_>,
-    ) -> Result<Composed, Rejection> {
+    ) -> Result<PickedTickets, Rejection> {
         self.scratch.picked.clear();
         self.scratch.reserved = 0;
         let (mut seats, mut sections) = (params.seats, params.sections);
@@ -158,7 +161,7 @@ impl Seating {
                 .count(self.scratch.picked.split_at(before).1, 1);
         }
         let places = self.normalize(&self.scratch.picked)?;
-        self.check_whole(&places)?;
+        self.check_valid_combination(&places)?;
         // A line may have taken from several sections of one batch.
         context.on_sale.check_counted(places.as_slice())?;
         if places.as_slice().len() > RUNS_MAX {
@@ -170,11 +173,11 @@ impl Seating {
         if trip != context.trip {
             return Err(Rejection::TripInvalid);
         }
-        Ok(Composed {
+        Ok(PickedTickets {
             picked: Picked(()),
             heads,
             trip,
-            weight: self.weigh(&places),
+            weight: self.limit_usage(&places),
         })
     }
 
@@ -308,6 +311,7 @@ impl Seating {
         let heads = requested.into_iter().map(|section| context.head(section));
         let mut sections = Vec::new();
         set_sections(&mut sections, &heads.collect::<Result<Vec<_>, _>>()?);
+        // Keep the sections that have matching seats and are on sale. Record why other matching ones are not.
         let mut refusals = Vec::new();
         sections.retain(|section| {
             let sections = &[*section];
@@ -322,6 +326,7 @@ impl Seating {
                 .map_err(|rejection| refusals.push(rejection))
                 .is_ok()
         });
+        // Prefer the soonest upcoming batch, then a sold-out batch, and last a section with no batch to come.
         let rank = |rejection: &Rejection| match rejection {
             Rejection::SectionNotOnSale { from_ms: 0, .. } => (2, 0),
             Rejection::SectionNotOnSale { from_ms, .. } => (0, *from_ms),
@@ -333,7 +338,7 @@ impl Seating {
     /// Returns the first free table that has as many seats as the party.
     fn best_table(
         &self,
-        roles: &Roles,
+        roles: &SectionRoles,
         filter: &SeatFilter<'_>,
         quantity: u16,
     ) -> Result<Vec<SeatRun>, Rejection> {
@@ -341,6 +346,7 @@ impl Seating {
             Role::Tables(tables) => tables.as_slice(),
             _ => &[],
         });
+        // One seat of the requested kind (ordinary or accessible) is enough, but all must be in allowed categories.
         let is_wanted = |table: &&SeatRun| {
             let mut seats = seats_of(core::slice::from_ref(*table));
             seats.any(|seat| self.seats.matches(filter, seat))
@@ -370,7 +376,7 @@ impl Seating {
 }
 
 /// Returns the request's trip. If it names no stops, the trip is the single leg that all its sections belong to.
-fn trip_of(roles: &Roles, params: &PlaceHold<'_>) -> Result<Option<Trip>, Rejection> {
+fn trip_of(roles: &SectionRoles, params: &PlaceHold<'_>) -> Result<Option<Trip>, Rejection> {
     if let Some(stops) = params.wishes.and_then(|options| options.trip.as_ref()) {
         let trip = (roles.inventory.line.as_ref()).and_then(|line| line.trip(stops));
         return trip.map(Some).ok_or(Rejection::TripInvalid);

@@ -3,6 +3,9 @@
 //! Booking a seat may leave a *fragment* of available legs before and after the trip. Best fit chooses the seats that
 //! leave the fewest fragments, and then the shortest. Short trips therefore fill partly booked seats, and empty seats
 //! remain for long trips.
+//!
+//! A coach has one section for each leg, and `head` is that of the trip's first leg. A *plane* is a bitmap of a
+//! section's available seats.
 
 use crate::bits::set_bits;
 use crate::change::SeatState;
@@ -13,7 +16,7 @@ use crate::outcome::SeatRun;
 use crate::rejection::Rejection;
 use crate::seating::Seating;
 use crate::seating::best_available::SeatFilter;
-use crate::seating::roles::{Role, Roles};
+use crate::seating::roles::{Role, SectionRoles};
 use crate::seating::runs::push_seats;
 
 /// The cost of leaving a fragment, which exceeds any fragment's length.
@@ -23,7 +26,9 @@ const FRAGMENT_COST: u32 = STOPS_MAX as u32;
 #[derive(Clone, Copy)]
 struct Candidate {
     seat: SeatRef,
+    /// Identifies the seat's row segment.
     stretch: u32,
+    /// The cost of the fragments that booking it would leave.
     waste: u32,
     /// Also true for ordinary seats, so that ordinary requests pass the wheelchair check.
     is_wheelchair: bool,
@@ -33,7 +38,7 @@ impl Seating {
     /// Returns the party's seats on the trip's first leg. The filter must list each coach's section for that leg.
     pub(super) fn best_for_trip(
         &self,
-        roles: &Roles,
+        roles: &SectionRoles,
         filter: &SeatFilter<'_>,
         quantity: u16,
         split: bool,
@@ -44,11 +49,13 @@ impl Seating {
         let coaches: Vec<Vec<Candidate>> = coaches.collect();
         let party = usize::from(quantity).max(1);
         let free = coaches.iter().map(Vec::len).sum::<usize>();
+        // First choice: adjacent seats with the least waste.
         let windows = coaches.iter().flat_map(|coach| coach.windows(party));
         let windows = windows.filter(|window| window.iter().any(|it| it.is_wheelchair));
         let waste = |window: &&[Candidate]| window.iter().map(|it| it.waste).sum::<u32>();
         let together = windows.clone().filter(|window| is_together(window));
         let together = together.min_by_key(waste);
+        // A wheelchair user's companions may also take ordinary seats.
         if filter.accessible && Feature::CompanionSeats.is_active_at(self.level) {
             let marked = together.and_then(<[Candidate]>::first).map(|it| SeatRun {
                 section: it.seat.section,
@@ -71,6 +78,7 @@ impl Seating {
         if free < party {
             return Err(self.no_seats_error(roles, filter, quantity, free as u32, trip));
         }
+        // If the party may split, take the closest seats in one coach, or else seats in any coaches.
         let near = || windows.min_by_key(|window| (span(window), waste(window)));
         let found = together.or_else(|| split.then(near).flatten());
         let chosen = match found {
@@ -97,7 +105,7 @@ impl Seating {
     /// Returns one coach's matching seats that are available for the whole trip, in seat order.
     fn candidates(
         &self,
-        roles: &Roles,
+        roles: &SectionRoles,
         filter: &SeatFilter<'_>,
         head: u16,
         trip: Trip,
@@ -137,7 +145,7 @@ impl Seating {
     /// Returns `SoldOut` if some leg is full, or `NoSeatThroughout` if the party would have to change seats.
     fn no_seats_error(
         &self,
-        roles: &Roles,
+        roles: &SectionRoles,
         filter: &SeatFilter<'_>,
         quantity: u16,
         free: u32,
@@ -161,6 +169,7 @@ impl Seating {
         if is_full {
             return self.sold_out(free, held);
         }
+        // Find the farthest stop that the party can reach without changing seats.
         let reaches = |to: &u16| {
             let part = Some(Trip { to: *to, ..trip });
             let seats = filter.sections.iter().map(|head| {

@@ -12,8 +12,8 @@ use core::ops::Range;
 
 use super::stretch_map::StretchMap;
 use crate::ids::SeatRef;
+use crate::prefetch::prefetch_first;
 use crate::venue::{Attributes, RowPlan, SEATS_MAX, SeatPlan, SectionPlan, Venue, VenueError};
-use crate::warm::warm_first;
 
 /// The cap on distances, in tenths of the plan's unit, which keeps them below `RESTRICTED_VIEW_PENALTY`.
 pub(crate) const DISTANCE_MAX: u64 = (1 << 22) - 1;
@@ -49,7 +49,7 @@ pub(crate) struct Stretch {
     /// The offset of the seat with the lowest weight.
     pub(crate) lightest: u16,
     /// Whether weights only fall before `lightest` and only rise after it, so that the best seats are nearest to it.
-    pub(crate) one_valley: bool,
+    pub(crate) is_unimodal: bool,
     /// Whether it is physically adjacent to the previous seat, differing only in category or class.
     pub(crate) adjoins_previous: bool,
 }
@@ -101,16 +101,16 @@ struct Draft<'a> {
 }
 
 impl Layout {
-    /// See `Sale::warm`.
+    /// See `Sale::prefetch`.
     #[inline]
-    pub(crate) fn warm(&self) {
-        warm_first(&self.sections);
-        self.seat_stretches.warm();
-        warm_first(&self.stretches);
+    pub(crate) fn prefetch(&self) {
+        prefetch_first(&self.sections);
+        self.seat_stretches.prefetch();
+        prefetch_first(&self.stretches);
         black_box(self.pools.first().map(|pool| pool.category));
         black_box(self.groups.first().map(|group| group.category));
-        warm_first(&self.prefixes);
-        warm_first(&self.wheelchairs);
+        prefetch_first(&self.prefixes);
+        prefetch_first(&self.wheelchairs);
     }
 
     pub(crate) fn new(venue: &Venue) -> Result<Layout, VenueError> {
@@ -218,7 +218,7 @@ impl Layout {
             section: draft.section,
             len: draft.seats.len() as u16,
             lightest,
-            one_valley,
+            is_unimodal: one_valley,
             adjoins_previous: draft.adjoins_previous,
         });
     }

@@ -1,7 +1,7 @@
 //! Maps a seat to its row segment (*stretch*) with a rank bitmap. At about three bits per seat, a whole stadium fits in
 //! the CPU cache.
 
-use crate::warm::warm_first;
+use crate::prefetch::prefetch_first;
 
 /// Covers 32 consecutive seats.
 #[derive(Clone, Copy, Debug, Default)]
@@ -38,17 +38,18 @@ impl StretchMap {
         StretchMap { blocks, stretches }
     }
 
-    /// See `Sale::warm`.
+    /// See `Sale::prefetch`.
     #[inline]
-    pub(super) fn warm(&self) {
-        warm_first(&self.blocks);
-        warm_first(&self.stretches);
+    pub(super) fn prefetch(&self) {
+        prefetch_first(&self.blocks);
+        prefetch_first(&self.stretches);
     }
 
     /// Returns the stretch of a seat, which must exist.
     #[inline]
     pub(super) fn get(&self, seat: u32) -> Option<u32> {
         let block = self.blocks.get((seat >> 5) as usize)?;
+        // The shift is `31 - seat % 32`, which drops the bits of later seats.
         let begun = block.begins.wrapping_shl(!seat).count_ones();
         let rank = block.before.wrapping_add(begun).wrapping_sub(1);
         self.stretches.get(rank as usize).copied()

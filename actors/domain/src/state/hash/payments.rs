@@ -1,11 +1,11 @@
 //! Adds payments and their charges to the state hash.
 
 use super::prices::hash_price;
-use super::{Words, hash_all, hash_text};
-use crate::orders::{Charge, Lapsed, Money, Payment};
+use super::{WordHasher, hash_all, hash_text};
+use crate::orders::{Charge, ExpiredHold, Money, Payment};
 use crate::stored::Stored as _;
 
-pub(super) fn hash_payment(payment: &Payment, words: &mut Words) {
+pub(super) fn hash_payment(payment: &Payment, words: &mut WordHasher) {
     let Payment {
         order,
         hold,
@@ -37,7 +37,7 @@ pub(super) fn hash_payment(payment: &Payment, words: &mut Words) {
     words.add(*asked_at_ms);
     words.add((*stage as u64) << 2 | u64::from(*is_open) << 1 | u64::from(lapsed.is_some()));
     if let Some(lapsed) = lapsed {
-        let Lapsed { seats, price } = lapsed.as_ref();
+        let ExpiredHold { seats, price } = lapsed.as_ref();
         hash_all(seats.as_slice(), words, |run, words| words.add(run.word()));
         hash_price(price, words);
     }
@@ -64,7 +64,7 @@ pub(super) fn hash_payment(payment: &Payment, words: &mut Words) {
     });
 }
 
-fn hash_money(Money { currency, amount }: &Money, words: &mut Words) {
+fn hash_money(Money { currency, amount }: &Money, words: &mut WordHasher) {
     let [a, b, c] = currency.map(u64::from);
     words.add(a << 16 | b << 8 | c);
     words.add(*amount as u64);

@@ -1,14 +1,14 @@
 //! Adds price lists, and the prices of holds and orders, to the state hash.
 
-use super::{Words, hash_all, hash_text};
+use super::{WordHasher, hash_all, hash_text};
 use crate::orders::{PriceList, PricesState};
 use crate::price::{
-    Audience, Fee, FeePer, Kind, Limits, List, Off, Paid, Per, Price, Round, Rule, Taxes,
-    TicketType,
+    AppliedDiscount, Audience, Fee, FeePer, Kind, Limits, List, Price, PricedTicket, Rule,
+    TaxRounding, TaxRoundingLevel, Taxes, TicketType,
 };
 use crate::stored::{Stored, is_default};
 
-pub(super) fn hash_prices(prices: &PricesState, words: &mut Words) {
+pub(super) fn hash_prices(prices: &PricesState, words: &mut WordHasher) {
     let PricesState {
         lists,
         of_holds,
@@ -31,7 +31,7 @@ pub(super) fn hash_prices(prices: &PricesState, words: &mut Words) {
     });
 }
 
-pub(super) fn hash_price(price: &Price, words: &mut Words) {
+pub(super) fn hash_price(price: &Price, words: &mut WordHasher) {
     let Price {
         version,
         origin,
@@ -53,14 +53,14 @@ pub(super) fn hash_price(price: &Price, words: &mut Words) {
     ] {
         words.add(word);
     }
-    hash_all(tickets, words, |paid: &Paid, words| {
+    hash_all(tickets, words, |paid: &PricedTicket, words| {
         words.add(u64::from(paid.packed_kind()));
         words.add(paid.price as u64);
     });
     hash_all(
         off,
         words,
-        |Off {
+        |AppliedDiscount {
              rule,
              ticket,
              amount,
@@ -72,7 +72,7 @@ pub(super) fn hash_price(price: &Price, words: &mut Words) {
     );
 }
 
-fn hash_list(list: &List, words: &mut Words) {
+fn hash_list(list: &List, words: &mut WordHasher) {
     let List {
         currency,
         decimals,
@@ -90,7 +90,10 @@ fn hash_list(list: &List, words: &mut Words) {
         per,
         round,
     } = taxes;
-    let (per, round) = (*per == Per::Ticket, *round == Round::Down);
+    let (per, round) = (
+        *per == TaxRoundingLevel::Ticket,
+        *round == TaxRounding::Down,
+    );
     for flag in [*included, per, round] {
         words.add(u64::from(flag));
     }
@@ -168,7 +171,7 @@ fn hash_list(list: &List, words: &mut Words) {
     }
 }
 
-fn hash_rule(rule: &Rule, words: &mut Words) {
+fn hash_rule(rule: &Rule, words: &mut WordHasher) {
     let Rule {
         kind,
         types,
@@ -218,7 +221,7 @@ fn hash_rule(rule: &Rule, words: &mut Words) {
     }
 }
 
-fn hash_audience(audience: &Audience, words: &mut Words) {
+fn hash_audience(audience: &Audience, words: &mut WordHasher) {
     let Audience {
         channels,
         members,
@@ -232,19 +235,19 @@ fn hash_audience(audience: &Audience, words: &mut Words) {
     }
 }
 
-fn hash_numbers(numbers: &[u16], words: &mut Words) {
+fn hash_numbers(numbers: &[u16], words: &mut WordHasher) {
     hash_all(numbers, words, |number, words| {
         words.add(u64::from(*number))
     });
 }
 
-fn hash_option(amount: Option<i64>, words: &mut Words) {
+fn hash_option(amount: Option<i64>, words: &mut WordHasher) {
     words.add(u64::from(amount.is_some()));
     words.add(amount.unwrap_or(0) as u64);
 }
 
 /// Hashes a field of log level 3, unless it has the value that earlier levels imply.
-fn hash_added<T: Stored + Default + PartialEq>(value: &T, words: &mut Words) {
+fn hash_added<T: Stored + Default + PartialEq>(value: &T, words: &mut WordHasher) {
     if !is_default(value) {
         words.add_id(xxhash_rust::xxh3::xxh3_128(&value.to_bytes()));
     }

@@ -1,11 +1,14 @@
 //! Adds the waiting room to the state hash.
+//!
+//! `waiting_room/state.rs` describes the fields. Small ones are packed into one word, and an optional value sets an
+//! extra bit so that `None` differs from 0.
 
-use super::{Words, hash_all};
-use crate::waiting_room::pace::Ceilings;
-use crate::waiting_room::state::{OutsideState, PassState, RoomState, VisitorState};
+use super::{WordHasher, hash_all};
+use crate::waiting_room::pace::AdmissionLimits;
+use crate::waiting_room::state::{PassState, RoomState, TokenUsageState, VisitorState};
 use crate::waiting_room::{LaneRules, Plan, Reason, Removal};
 
-pub(super) fn hash_room(room: &RoomState, words: &mut Words) {
+pub(super) fn hash_room(room: &RoomState, words: &mut WordHasher) {
     let RoomState {
         plan,
         phase,
@@ -73,7 +76,7 @@ pub(super) fn hash_room(room: &RoomState, words: &mut Words) {
         words.add(*ends_ms);
     });
     hash_all(outside, words, |taken, words| {
-        let OutsideState {
+        let TokenUsageState {
             partner,
             visitor,
             ends_ms,
@@ -85,7 +88,7 @@ pub(super) fn hash_room(room: &RoomState, words: &mut Words) {
     });
 }
 
-fn hash_plan(plan: &Plan, words: &mut Words) {
+fn hash_plan(plan: &Plan, words: &mut WordHasher) {
     let Plan {
         lobby_at_ms,
         open_at_ms,
@@ -101,7 +104,7 @@ fn hash_plan(plan: &Plan, words: &mut Words) {
     hash_bytes(&seed.0, words);
     words.add(u64::from(*waits_for_beacon));
     words.add(u64::from(*pass_life_ms) << 16 | u64::from(*pass_tickets));
-    let Ceilings {
+    let AdmissionLimits {
         per_minute,
         at_the_desk: checking_out,
         hold_ms,
@@ -121,6 +124,6 @@ fn hash_plan(plan: &Plan, words: &mut Words) {
     });
 }
 
-fn hash_bytes(bytes: &[u8], words: &mut Words) {
+fn hash_bytes(bytes: &[u8], words: &mut WordHasher) {
     hash_all(bytes, words, |byte, words| words.add(u64::from(*byte)));
 }

@@ -3,6 +3,8 @@
 //! This is the Kaplan-Meier estimator (*Nonparametric Estimation from Incomplete Observations*, 1958), which also
 //! learns from visitors whose outcome is still open. For each second since admission, it takes the fraction of unused
 //! passes that stayed unused. The product is the no-show rate, however fast the admission rate grows.
+//!
+//! To *release* a visitor is to admit them, and a *pass* is their permission to hold tickets.
 
 use std::collections::VecDeque;
 
@@ -59,7 +61,7 @@ impl Cohort {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Presence {
+pub(super) struct ShowUpEstimator {
     now_second: u64,
     cohorts: VecDeque<Cohort>,
     /// For each second since admission, the number of passes that were still unused at its start.
@@ -73,7 +75,7 @@ pub(super) struct Presence {
     choosing_s: u64,
 }
 
-impl Presence {
+impl ShowUpEstimator {
     pub(super) fn set_choosing_time(&mut self, choosing_ms: u64) {
         self.choosing_s = second(choosing_ms);
     }
@@ -140,7 +142,7 @@ impl Presence {
         }
     }
 
-    pub(super) fn release(&mut self, visitors: u64) {
+    pub(super) fn record_admitted(&mut self, visitors: u64) {
         match self.cohorts.back_mut() {
             Some(cohort) if cohort.second == self.now_second => {
                 cohort.released = cohort.released.saturating_add(visitors);
@@ -242,6 +244,7 @@ impl Presence {
                     .unwrap_or(no_shows)
                     .max(1);
                 if self.uses >= USES_MIN {
+                    // A pass that is still unused at this age is a no-show with probability `no_shows / remaining`.
                     unused.saturating_mul(ONE.saturating_sub(ratio(no_shows, ONE, remaining)))
                 } else {
                     unused.saturating_mul(ONE)
@@ -285,7 +288,7 @@ mod tests {
     /// visitors have not had that long yet.
     #[test]
     fn estimate_is_accurate_while_admissions_grow() {
-        let mut presence = Presence::default();
+        let mut presence = ShowUpEstimator::default();
         let mut flow = 10_u64;
         let mut released: Vec<(u64, u64)> = Vec::new();
         for second in 0..20_u64 {
@@ -295,7 +298,7 @@ mod tests {
                     (0..visitors / 10).for_each(|_| presence.use_pass(start * 1000));
                 }
             }
-            presence.release(flow);
+            presence.record_admitted(flow);
             released.push((second, flow));
             flow = flow * 3 / 2 / 10 * 10;
         }
@@ -320,8 +323,8 @@ mod tests {
 
     #[test]
     fn everyone_is_expected_until_there_is_data() {
-        let mut presence = Presence::default();
-        presence.release(10);
+        let mut presence = ShowUpEstimator::default();
+        presence.record_admitted(10);
         presence.advance(60_000);
         assert_eq!((presence.share(), presence.expected()), (None, 10));
     }

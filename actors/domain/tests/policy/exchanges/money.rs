@@ -1,6 +1,11 @@
 //! Tests how fees, lost discounts, goodwill and premiums carry through exchanges and resales.
 //!
 //! *Goodwill* is a refund that leaves the ticket valid. A *premium* is the part of a resale price above face value.
+//!
+//! `exchange_by_seats` and `exchange_by_hold` are the two ways to exchange a ticket, and take its order, its index in that order and the
+//! new section. `spent` is what buyers have paid, net of refunds. `open` creates a sale whose sections cost 100.00,
+//! 200.00 and 40.00. Amounts are in cents. A `level` is the version of the log's rules; older levels keep their old
+//! results so that old logs replay. An order's `case` is its after-sale record.
 
 use domain::promo_codes::CodeState;
 use domain::{Dispute, DisputeStage};
@@ -21,7 +26,7 @@ fn an_order_fee_is_paid_once() {
     for (level, fee) in [(2, 300), (3, 0)] {
         let shop = &mut Shop::at_level(level, &prices, "");
         let old = shop.buy(2, "");
-        let new = by_seats(shop, old, 0, 1).unwrap();
+        let new = exchange_by_seats(shop, old, 0, 1).unwrap();
         let price = shop.sale.price_of_order(new).unwrap().price;
         assert_eq!(
             (spent(shop), price.tickets[0].price, price.total),
@@ -32,14 +37,14 @@ fn an_order_fee_is_paid_once() {
 
 #[test]
 fn goodwill_survives_exchanges_and_resale() {
-    let shop = &mut open(NEWEST, HALF_OFF, "transfer = 'face value'");
+    let shop = &mut open(NEWEST_LEVEL, HALF_OFF, "transfer = 'face value'");
     let mut order = shop.buy(1, "");
     shop.run(Service::RefundAmount {
         order,
         amount: 2_000,
     });
     for (section, total) in [(0, 8_000), (1, 18_000), (2, 2_000), (0, 8_000)] {
-        order = by_seats(shop, order, 0, section).unwrap();
+        order = exchange_by_seats(shop, order, 0, section).unwrap();
         assert_eq!(spent(shop), total);
     }
     for _ in 0..2 {
@@ -59,17 +64,19 @@ fn goodwill_survives_exchanges_and_resale() {
 
 #[test]
 fn exchange_neither_charges_nor_refunds_a_resale_markdown() {
-    for (resold_at, moved_at, costs) in [
+    for (resale_level, exchange_level, costs) in [
         (2, 2, [9_000, 19_000, 3_000]),
         (2, 3, [0, 10_000, 0]),
         (3, 3, [0, 10_000, 0]),
     ] {
-        let shop = &mut open(resold_at, HALF_OFF, "transfer = 'free'");
+        let shop = &mut open(resale_level, HALF_OFF, "transfer = 'free'");
         let seller = shop.buy(1, "");
         let order = resell(shop, seller, 0, 1_000);
-        shop.sale.raise_level(moved_at);
+        shop.sale.raise_level(exchange_level);
         assert_eq!(
-            [0, 1, 2].map(|to| cost(&mut shop.clone(), |shop| by_seats(shop, order, 0, to))),
+            [0, 1, 2].map(|to| cost(&mut shop.clone(), |shop| exchange_by_seats(
+                shop, order, 0, to
+            ))),
             costs
         );
     }
@@ -77,10 +84,10 @@ fn exchange_neither_charges_nor_refunds_a_resale_markdown() {
 
 #[test]
 fn a_premium_follows_its_ticket() {
-    let shop = &mut open(NEWEST, HALF_OFF, "transfer = 'free'");
+    let shop = &mut open(NEWEST_LEVEL, HALF_OFF, "transfer = 'free'");
     let seller = shop.buy(1, "");
     let bought = resell(shop, seller, 0, 14_000);
-    let order = by_seats(shop, bought, 0, 0).unwrap();
+    let order = exchange_by_seats(shop, bought, 0, 0).unwrap();
     assert_eq!(
         shop.apply(Command::CancelOrder { order }),
         Err(Rejection::RefundTooSmall { refund: 10_000 })
@@ -97,6 +104,7 @@ fn a_premium_follows_its_ticket() {
         dispute,
     });
     assert_eq!(take_back(shop, order, 0), 14_000);
+    // Both the refund and the lost dispute take the premium back from the seller.
     assert_eq!(
         [shop, disputed].map(|it| it.sale.case(seller).unwrap().profit),
         [0, 0]
@@ -116,9 +124,9 @@ fn discount_spared_by_a_staff_refund_is_not_charged_later() {
 #[test]
 fn a_discount_that_one_refund_cannot_cover_is_charged_later() {
     let rule = "kind = 'bundle', of = { adult = 4 }, price = 120";
-    let shop = &mut open(NEWEST, rule, "");
+    let shop = &mut open(NEWEST_LEVEL, rule, "");
     let old = shop.buy(4, "");
-    for order in [0, 1, 2].map(|place| by_seats(shop, old, place, 0).unwrap()) {
+    for order in [0, 1, 2].map(|place| exchange_by_seats(shop, old, place, 0).unwrap()) {
         shop.refund(order, &[]).unwrap();
     }
     assert_eq!(spent(shop), 10_000);
@@ -143,9 +151,9 @@ fn the_new_slot_sets_the_price_and_a_code_still_counts() {
     let prices = format!(
         "{FLAT}rule = [{{ id = 'tue', kind = 'set', price = 12 }}, {{ id = 'wed', kind = 'set', price = 10 }}, {{ id = 'code', {HALF_OFF} }}]"
     );
-    for exchange in [by_seats, by_hold] {
+    for exchange in [exchange_by_seats, exchange_by_hold] {
         for (code, divisor) in [("", 1), ("X", 2)] {
-            let shop = &mut Shop::at_level(NEWEST, &prices, "");
+            let shop = &mut Shop::at_level(NEWEST_LEVEL, &prices, "");
             limit_rules(shop, &[&[0], &[1]]);
             let mut order = shop.buy(1, code);
             for (section, price) in [(1, 1_000), (2, 2_000), (0, 1_200)] {
@@ -159,7 +167,7 @@ fn the_new_slot_sets_the_price_and_a_code_still_counts() {
 #[test]
 fn a_second_code_stays_unused_if_the_old_discount_is_kept() {
     let rule = "kind = 'amount', off = 20, codes = ['A', 'X'], uses_per_code = 1";
-    let shop = &mut open(NEWEST, rule, "");
+    let shop = &mut open(NEWEST_LEVEL, rule, "");
     let (old, hold) = (shop.buy(1, "A"), shop.hold(0, 1, "X"));
     let places = vec![];
     let new = make_deal(shop, Deal::Exchange { old, places }, Some(hold)).unwrap();
@@ -181,11 +189,13 @@ fn only_the_ticket_moved_after_its_deadline_stays_nonrefundable() {
         starts_ms,
         sold_until_ms: starts_ms,
     });
-    let shop = &mut Shop::at_level(NEWEST, FLAT, "");
+    let shop = &mut Shop::at_level(NEWEST_LEVEL, FLAT, "");
     shop.run(Service::SetPolicy {
         policy: Arc::new(policy),
     });
     let mut old = shop.buy(2, "");
+    // The first exchange moves one ticket to the later slot in time. The second moves the other after its refund
+    // deadline. Each run is a section and a count.
     for runs in [&[(0, 1), (1, 1)][..], &[(1, 2)]] {
         let seats = runs
             .iter()
@@ -207,14 +217,14 @@ fn only_the_ticket_moved_after_its_deadline_stays_nonrefundable() {
 
 #[test]
 fn goodwill_of_the_whole_price_survives_a_return() {
-    let shop = &mut open(NEWEST, HALF_OFF, "");
+    let shop = &mut open(NEWEST_LEVEL, HALF_OFF, "");
     let order = shop.buy(2, "");
     shop.run(Service::RefundAmount {
         order,
         amount: 20_000,
     });
     assert_eq!(shop.refund(order, &[1]), Ok(0));
-    let new = by_seats(shop, order, 0, 1).unwrap();
+    let new = exchange_by_seats(shop, order, 0, 1).unwrap();
     let case = shop.sale.case(new).unwrap();
     assert_eq!(case.money.as_ref().unwrap().goodwill, 10_000);
     assert_eq!(spent(shop), 10_000);

@@ -1,4 +1,9 @@
 //! Tests that exchanges, resales and returns charge or refund exactly the amounts that were quoted.
+//!
+//! A `Deal` creates an order by exchange (`Move` names the seats, `Exchange` uses a hold) or resale. Section 1 costs
+//! more than section 0, and section 2 less. `spent` is what buyers have paid, net of refunds. `owed` is the refund that
+//! is due to an order's card. Amounts are in cents. `Shop` is the fixture: `buy` takes a quantity and a promo code,
+//! `hold` takes a section before those, and `run` applies a command that must succeed.
 
 use domain::command::DealQuote;
 use domain::ids::ChannelId;
@@ -77,12 +82,12 @@ fn deal_that_is_worse_than_its_quote_is_refused() {
         let mut shop = Shop::new(TIERS);
         let deal = move_to(shop.buy(1, ""), section);
         let DealQuote { due, refund, .. } = quote(&shop, &deal, None).unwrap();
-        let mut make = |most, refund_least| {
+        let mut try_deal = |max_due, min_refund| {
             let (id, provider) = (shop.next_id(), charge().provider);
             let payer = Payer::Quoted {
                 provider,
-                most,
-                refund_least,
+                most: max_due,
+                refund_least: min_refund,
             };
             let ask = MakeDeal {
                 order: OrderId(id),
@@ -96,16 +101,16 @@ fn deal_that_is_worse_than_its_quote_is_refused() {
             shop.apply(command)
         };
         assert_eq!(
-            make(due - 1, refund),
+            try_deal(due - 1, refund),
             Err(Rejection::PriceAboveMaximum { total: due as u64 })
         );
         assert_eq!(
-            make(due, refund + 1),
+            try_deal(due, refund + 1),
             Err(Rejection::RefundTooSmall {
                 refund: refund as u64
             })
         );
-        assert_eq!(make(due, refund), Ok(()));
+        assert_eq!(try_deal(due, refund), Ok(()));
     }
 }
 
@@ -116,7 +121,7 @@ fn resale_moves_the_quoted_amounts() {
         (PRICES, Some(20_000)),
         (NET_PRICES, Some(5_000)),
     ] {
-        let mut shop = Shop::at_level(NEWEST, prices, "transfer = 'free'");
+        let mut shop = Shop::at_level(NEWEST_LEVEL, prices, "transfer = 'free'");
         let order = shop.buy(2, "TEN");
         let quoted = shop
             .sale
@@ -141,7 +146,7 @@ fn order_is_refunded_on_the_terms_shown_for_its_hold() {
         (NET_PRICES, true),
     ] {
         let policy = format!("{TIERS}booking_fees_too = {with_fees}");
-        let mut shop = Shop::at_level(NEWEST, prices, &policy);
+        let mut shop = Shop::at_level(NEWEST_LEVEL, prices, &policy);
         let order = shop.check_out(3, "TEN");
         let hold = shop.sale.payment(order).unwrap().hold;
         let terms = shop.sale.terms_of_hold(hold, PARTNER, shop.now_ms).unwrap();
@@ -153,6 +158,7 @@ fn order_is_refunded_on_the_terms_shown_for_its_hold() {
         );
         let order_terms = shop.sale.terms_of_order(order, PARTNER, shop.now_ms);
         assert_eq!(order_terms.as_ref(), Ok(&terms));
+        // Each refund tier pays what was shown until its deadline, and is no longer listed afterwards.
         for (at, days) in [30, 2].into_iter().enumerate() {
             let mut shop = shop.clone();
             let tier = terms.tickets[0].refunds[at];
@@ -177,6 +183,8 @@ fn offer_from_before_high_demand_can_be_withdrawn_but_not_bought() {
         price,
     };
     shop.run(offer(Some(price)));
+    // Turn on high-demand mode, which forbids transfers. The flag is set directly because its command needs a waiting
+    // room.
     let mut state = shop.sale.export();
     let desk = &mut state.office.as_mut().unwrap().desk;
     desk.room_options.is_high_demand = true;

@@ -1,5 +1,9 @@
 //! Property tests over random sequences of exchanges, resales and returns. `Shop` checks the invariants after every
 //! step.
+//!
+//! `exchange_by_seats` and `exchange_by_hold` are the two ways to exchange a ticket, and take its order, its index in that order and the
+//! new section. `spent` is what buyers have paid, net of refunds. `TakeBack` is a refund by staff, regardless of the
+//! policy. A *premium* is the part of a resale price above face value. Amounts are in cents.
 
 use domain::Ticket;
 
@@ -59,7 +63,7 @@ fn walk(terms: &str, has_resales: bool, check: impl Fn(Shop, &mut Rng)) {
             limit_rules(shop, &[&[0, 1]]);
         }
         shop.buy(5, if rule.contains("codes") { "X" } else { "" });
-        shop.sale.raise_level(NEWEST);
+        shop.sale.raise_level(NEWEST_LEVEL);
         for _ in 0..8 {
             let Some((order, place, _)) = pick(shop, rng) else {
                 break;
@@ -68,8 +72,8 @@ fn walk(terms: &str, has_resales: bool, check: impl Fn(Shop, &mut Rng)) {
             let section = rng.below(3) as u16;
             println!("step {step} with {order:?}, place {place}, section {section}");
             match step {
-                0 | 1 => _ = by_seats(shop, order, place, section).unwrap(),
-                2 => _ = by_hold(shop, order, place, section).unwrap(),
+                0 | 1 => _ = exchange_by_seats(shop, order, place, section).unwrap(),
+                2 => _ = exchange_by_hold(shop, order, place, section).unwrap(),
                 3 => _ = shop.refund(order, &[place]).unwrap(),
                 4 => shop.run(Service::TakeBack {
                     order,
@@ -81,7 +85,7 @@ fn walk(terms: &str, has_resales: bool, check: impl Fn(Shop, &mut Rng)) {
                         amount: 1_500,
                     })
                 }
-                6 => _ = by_resale(shop, order, place, 0).unwrap(),
+                6 => _ = resell_to_self(shop, order, place, 0).unwrap(),
                 _ => _ = resell(shop, order, place, [1_000, 7_000, 25_000][rng.below(3)]),
             }
             assert!(spent(shop) >= 0);
@@ -99,7 +103,7 @@ fn an_equal_seat_costs_only_the_exchange_fee() {
             if let Some((order, place, section)) = pick(&shop, rng) {
                 let is_cheap = shop.sale.quote_take_back(order, &[place]).unwrap() < 1_000
                     || shop.sale.premium(order) > 0;
-                let exchange = [by_seats, by_hold][rng.below(2)];
+                let exchange = [exchange_by_seats, exchange_by_hold][rng.below(2)];
                 let paid = cost(&mut shop, |shop| exchange(shop, order, place, section));
                 // The fee is deducted from the ticket's value, and rounding may favour the buyer.
                 let min = if is_cheap { 0 } else { fee } - 10;
@@ -116,12 +120,15 @@ fn an_equal_seat_costs_only_the_exchange_fee() {
 fn a_resale_buyer_never_pays_for_the_sellers_discount() {
     walk("", true, |mut shop, rng| {
         if let Some((order, place, section)) = pick(&shop, rng) {
+            // Resell at face value or half of it, rounded to 5 cents. The buyer may exchange the ticket before
+            // returning it.
             let price = face_value(&shop, order, place) / [5, 10][rng.below(2)] * 5;
             let bought = resell(&mut shop, order, place, price);
-            let order = [Some(by_seats), None][rng.below(2)]
+            let order = [Some(exchange_by_seats), None][rng.below(2)]
                 .map_or(bought, |it| it(&mut shop, bought, 0, section).unwrap());
             shop.refund(order, &[]).unwrap();
-            assert_eq!(shop.sale.payment(bought).map_or(0, |it| it.left()), 0);
+            // Nothing of the buyer's payment is left unrefunded.
+            assert_eq!(shop.sale.payment(bought).map_or(0, |it| it.refundable()), 0);
         }
     });
 }

@@ -1,4 +1,12 @@
 //! Tests the money that is owed after leases to offline box offices, payouts and open disputes.
+//!
+//! A *lease* is an order that assigns seats to a box office, which sells them offline and reports its sales later.
+//! *Goodwill* is a refund that leaves the tickets valid. A *premium* is the part of a resale price above face value,
+//! and a price list's `step` is its rounding increment. `shares` lists the nonzero ledger balances, except those of
+//! providers, the bank and vouchers. A `level` is the version of the log's rules; older levels keep their old results
+//! so that old logs replay. `TakeBack` is a refund by staff, regardless of the policy.
+//!
+//! Amounts are in cents. A ticket's face value is 10,700, so a resale at 20,000 makes a profit of 9,300.
 
 use super::*;
 
@@ -84,7 +92,7 @@ fn a_members_ticket_is_not_resold() {
         is_last: true,
     });
     resell(&mut shop, LEASE, 100).unwrap();
-    shop.sale.raise_level(NEWEST);
+    shop.sale.raise_level(NEWEST_LEVEL);
     assert_eq!(
         resell(&mut shop, LEASE, 100),
         Err(TicketTypeForOthers { ticket_type: 0 })
@@ -115,9 +123,10 @@ fn a_profit_that_a_transfer_paid_is_not_posted_again() {
 fn vouchers_and_partial_payouts_follow_the_step() {
     let mut shop = Shop::at_level(2, &format!("step = 0.5\n{PRICES}"), "");
     sell_voucher(&mut shop, 7, 1_023).unwrap();
-    shop.sale.raise_level(NEWEST);
+    shop.sale.raise_level(NEWEST_LEVEL);
     assert!(sell_voucher(&mut shop, 8, 1_023).is_err());
     cancel_event(&mut shop);
+    // A partial payout must be a multiple of 50 cents, but the final one may be any remainder.
     for (amount, is_paid) in [(123, false), (150, true), (873, true)] {
         assert_eq!(
             settle(&mut shop, Creditor::Voucher { key: 7 }, amount).is_ok(),
@@ -128,7 +137,7 @@ fn vouchers_and_partial_payouts_follow_the_step() {
 
 #[test]
 fn dispute_blocks_and_ends_a_ticket_of_which_only_the_premium_is_left() {
-    let mut shop = Shop::at_level(NEWEST, PRICES, "transfer = 'free'");
+    let mut shop = Shop::at_level(NEWEST_LEVEL, PRICES, "transfer = 'free'");
     let seller = shop.buy(1, "");
     let order = resell(&mut shop, seller, 20_000).unwrap();
     let max = shop.sale.refundable(order).unwrap();

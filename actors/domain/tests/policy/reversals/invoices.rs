@@ -1,4 +1,9 @@
 //! Tests the invoices and credit notes in a sale's outbox. Tickets have 7% tax, and the fee has 19%.
+//!
+//! `Shop` is the fixture: `buy` takes a quantity and a promo code, `hold` takes a section before those, and `run`
+//! applies a command that must succeed. Amounts are in cents. A ticket's `place` is its index within its order, and an
+//! empty list of places means all tickets. *Goodwill* is a refund that leaves the tickets valid. A *lease* is an order
+//! that assigns seats to a box office, which sells them offline and reports its sales later.
 
 use std::collections::BTreeMap;
 
@@ -10,6 +15,7 @@ use super::*;
 use crate::policy::shop::Rng;
 use crate::policy::vault::{envelope, named};
 
+/// Sets an order's billing address, which issues an invoice or corrects the existing one.
 fn invoice_to(shop: &mut Shop, order: OrderId, address: &str) -> Result<(), Rejection> {
     let contact = Some(envelope(address, |tags, tag| tags.invoice_to = tag));
     shop.apply(Service::DescribeOrder {
@@ -20,7 +26,7 @@ fn invoice_to(shop: &mut Shop, order: OrderId, address: &str) -> Result<(), Reje
 }
 
 fn erase_contacts(shop: &mut Shop) {
-    let numbers = (0..shop.sale.vault().taken()).collect();
+    let numbers = (0..shop.sale.vault().total_stored()).collect();
     shop.run(Service::EraseEnvelopes { numbers });
 }
 
@@ -62,6 +68,8 @@ fn a_credit_note_has_the_tax_of_the_refund_and_a_correction_cancels_the_rest() {
     for address in ["Acme", "ACME"] {
         invoice_to(shop, order, address).unwrap();
     }
+    // The invoice, the credit note, the cancellation of the rest, and the corrected invoice. A change of case issues
+    // nothing.
     assert_eq!(totals(shop), [22_000, -8_560, -13_440, 13_440]);
     let all = documents(shop);
     assert_eq!(taxes(&all[0]), [(7, 20_000, 1_400), (19, 504, 96)]);
@@ -165,7 +173,7 @@ fn an_invoice_from_before_the_upgrade_keeps_its_total_and_gets_credit_notes() {
         if is_erased {
             erase_contacts(shop);
         }
-        shop.sale.raise_level(NEWEST);
+        shop.sale.raise_level(NEWEST_LEVEL);
         shop.refund(order, &[1]).unwrap();
         invoice_to(shop, order, "Acme Ltd").unwrap();
         assert_eq!(totals(shop), [33_000, -8_560, 0, -8_560, -15_880, 15_880]);
@@ -189,10 +197,11 @@ fn documents_never_change_and_add_up_to_the_money_in_any_history() {
             .replace(fee[0], fee[rng.below(2)]);
         let parties = PARTIES.replace("platform_pays = \"coupon\"", "");
         let policy = format!("{parties}{}", ["", TIERS][rng.below(2)]);
-        let shop = &mut Shop::at_level(NEWEST, &prices, &policy);
+        let shop = &mut Shop::at_level(NEWEST_LEVEL, &prices, &policy);
         walk::buy_by_each_method(shop, rng);
         let mut sent = Vec::new();
         for round in 0..18 {
+            // Invoice every new order, and occasionally correct an address. A cancelled order may refuse.
             let orders = Vec::from_iter(shop.sale.orders().map(|order| order.id));
             for order in &orders {
                 if shop.sale.invoices(*order).is_empty() || rng.below(12) == 0 {
@@ -220,25 +229,27 @@ fn check_against_money(shop: &Shop, orders: &[OrderId]) {
     let by_card: i64 = orders
         .iter()
         .filter_map(|it| sale.payment(*it))
-        .map(|it| it.left())
+        .map(|it| it.refundable())
         .sum();
     let in_cash: i64 = orders
         .iter()
-        .flat_map(|it| sale.at_partner(*it))
+        .flat_map(|it| sale.partner_cash_flows(*it))
         .map(|(_, amount)| amount)
         .sum();
+    // `buy_by_each_method` sold voucher 7 for 50.00.
     let by_voucher = 5_000 - sale.voucher(7).unwrap();
     assert_eq!(
         totals(shop).iter().sum::<i64>(),
         by_card + in_cash + by_voucher
     );
 
-    let mut open = BTreeMap::from_iter(shares(shop));
+    // The ledger has tax as a credit, so adding the invoiced tax must bring each rate to zero.
+    let mut differences = BTreeMap::from_iter(shares(shop));
     for issued in documents(shop) {
         for (rate_ppm, it) in issued.document.amounts.by_rate() {
-            *open.entry(Account::Tax { rate_ppm }).or_default() += sign(&issued) * it.tax;
+            *differences.entry(Account::Tax { rate_ppm }).or_default() += sign(&issued) * it.tax;
         }
     }
-    open.retain(|account, amount| matches!(account, Account::Tax { .. }) && *amount != 0);
-    assert_eq!(open, BTreeMap::new());
+    differences.retain(|account, amount| matches!(account, Account::Tax { .. }) && *amount != 0);
+    assert_eq!(differences, BTreeMap::new());
 }

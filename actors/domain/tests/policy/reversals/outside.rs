@@ -1,5 +1,9 @@
 //! Tests *outside* refunds, which the sale did not request, and refunds that the provider refuses. Two tickets cost
 //! 220.00.
+//!
+//! An outside refund is made at the provider, for example in its dashboard. The sale numbers its own refund attempts,
+//! and *stops* a refund that cannot succeed until staff act. *Goodwill* is a refund that leaves the tickets valid.
+//! `shares` lists the nonzero ledger balances, except those of providers, the bank and vouchers. Amounts are in cents.
 
 use domain::OutsideKind::{self, *};
 use domain::OutsideRefund;
@@ -18,7 +22,7 @@ fn paid_order() -> (Shop, OrderId) {
 }
 
 /// Records the provider's webhook about an outside refund. It does so twice, to check idempotency.
-fn report(
+fn report_outside_refund(
     shop: &mut Shop,
     order: OrderId,
     reference: &str,
@@ -43,13 +47,14 @@ fn report(
 
 fn refund_outside(shop: &mut Shop, order: OrderId, amount: i64) {
     let reference = shop.next_id().to_string();
-    report(shop, order, &reference, amount, Refund, false);
+    report_outside_refund(shop, order, &reference, amount, Refund, false);
 }
 
 fn dispute(shop: &mut Shop, order: OrderId, stage: DisputeStage) {
     record_dispute(shop, order, stage, TOTAL);
 }
 
+/// Records that refund attempt `number` has succeeded or failed.
 fn record_result(shop: &mut Shop, order: OrderId, number: u16, is_done: bool) {
     shop.run(Command::RecordRefund {
         order,
@@ -71,6 +76,7 @@ fn refuse(shop: &mut Shop, order: OrderId) {
     });
 }
 
+/// Records a refund that staff have made themselves, at the provider or else by bank transfer.
 fn record_manual(
     shop: &mut Shop,
     order: OrderId,
@@ -134,7 +140,7 @@ fn outside_refunds_end_the_tickets_when_nothing_is_left() {
     );
     refund_outside(&mut shop, order, 21_000);
     assert_eq!(
-        (state(&shop, order), returned(&shop, order)),
+        (state(&shop, order), total_refunded(&shop, order)),
         ((0, 0, 0), TOTAL)
     );
     assert_eq!(shop.sale.ledger().balances().count(), 0);
@@ -142,6 +148,7 @@ fn outside_refunds_end_the_tickets_when_nothing_is_left() {
 
 #[test]
 fn cancellation_refunds_only_the_remainder_whenever_the_webhook_arrives() {
+    // The webhook arrives before the cancellation (0), after it (1), or after the provider has refused its refund (2).
     for timing in 0..3 {
         let (mut shop, order) = paid_order();
         if timing > 0 {
@@ -159,7 +166,7 @@ fn cancellation_refunds_only_the_remainder_whenever_the_webhook_arrives() {
         };
         record_result(&mut shop, order, number, true);
         assert_eq!(shop.sale.ledger().balances().count(), 0);
-        assert!(shop.sale.payment(order).unwrap().is_at_rest());
+        assert!(shop.sale.payment(order).unwrap().is_closed_and_repaid());
     }
 }
 
@@ -182,7 +189,7 @@ fn refund_in_flight_is_counted_once_beside_an_outside_refund() {
 fn failed_outside_refund_waits_for_staff_despite_a_stale_webhook() {
     let (mut shop, order) = paid_order();
     for has_failed in [false, true, false] {
-        report(&mut shop, order, "re_1", TOTAL, Refund, has_failed);
+        report_outside_refund(&mut shop, order, "re_1", TOTAL, Refund, has_failed);
     }
     assert_eq!(
         (state(&shop, order), due(&shop)),
@@ -205,7 +212,7 @@ fn claim_reported_as_dispute_and_refund_counts_once_in_any_order() {
             let (mut shop, order) = paid_order();
             for webhook in webhooks.chars() {
                 match webhook {
-                    'r' => report(&mut shop, order, "re_1", amount, kind, false),
+                    'r' => report_outside_refund(&mut shop, order, "re_1", amount, kind, false),
                     'o' => dispute(&mut shop, order, DisputeStage::Open),
                     _ => lose_dispute(&mut shop, order, amount),
                 }
@@ -223,9 +230,9 @@ fn claim_reported_as_dispute_and_refund_counts_once_in_any_order() {
 fn won_dispute_undoes_its_reversal() {
     let (mut shop, order) = paid_order();
     dispute(&mut shop, order, DisputeStage::Open);
-    report(&mut shop, order, "re_1", TOTAL, Reversal, false);
+    report_outside_refund(&mut shop, order, "re_1", TOTAL, Reversal, false);
     dispute(&mut shop, order, DisputeStage::Won);
-    report(&mut shop, order, "re_1", TOTAL, Reversal, false);
+    report_outside_refund(&mut shop, order, "re_1", TOTAL, Reversal, false);
     assert_eq!(state(&shop, order), (2, TOTAL, 0));
 }
 
@@ -312,7 +319,7 @@ fn temporary_refusal_stops_a_refund_after_a_week() {
 fn refunds_that_together_settle_a_dispute_count_once() {
     let (mut shop, order) = paid_order();
     for reference in ["re_1", "re_2"] {
-        report(&mut shop, order, reference, 1_000, Unspecified, false);
+        report_outside_refund(&mut shop, order, reference, 1_000, Unspecified, false);
     }
     lose_dispute(&mut shop, order, 2_000);
     assert_eq!(state(&shop, order), (0, 20_000, 20_000));
@@ -328,6 +335,7 @@ fn any_history_ends_at_zero_when_the_provider_has_refunded_everything() {
         let by_voucher = shop.deal(Deal::Voucher { key: 7 }, 0).unwrap();
         shop.pay(by_voucher);
         shop.buy(4, ["", "TEN", "TRIO"][rng.below(3)]);
+        // Makes an outside refund of `1 / divisor` of what remains of the nth order's charge.
         let refund = |shop: &mut Shop, number: usize, divisor: i64| {
             let order = shop.sale.nth_order(number as u32).unwrap();
             let charge = shop.sale.payment(order).map(|it| &it.charges[0]);
@@ -369,5 +377,8 @@ fn refund_that_fails_after_completing_keeps_the_reason() {
         record_result(&mut shop, order, number, false);
     }
     let charge = &shop.sale.payment(order).unwrap().charges[0];
-    assert_eq!(charge.stopped().next().unwrap().1.reason, "expired card");
+    assert_eq!(
+        charge.stopped_refunds().next().unwrap().1.reason,
+        "expired card"
+    );
 }

@@ -1,4 +1,9 @@
 //! Tests the money that the venue's own counter collects or pays out for a partner's order.
+//!
+//! A `Tender` says how money changes hands at the counter, and a *till entry* records the amount. A *reversal* is the
+//! record of a refund; its `by_partner` is the part that is paid back directly, not through a payment provider.
+//! `shares` lists the nonzero ledger balances, except those of providers, the bank and vouchers. A ticket costs 11,000
+//! cents.
 
 use domain::ids::PartnerId;
 use domain::till::Tender;
@@ -31,6 +36,7 @@ fn payout_happens_once_and_is_charged_to_the_partner_that_has_the_money() {
         pay_out(&mut shop, order, 11_000),
         Err(AmountNotAllowed { most: 0 })
     );
+    // Partner 0 is the venue itself. It paid the buyer, so the selling partner now owes that amount.
     let account = |partner| Account::Partner { partner };
     assert_eq!(
         shares(&shop),

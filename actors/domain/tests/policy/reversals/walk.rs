@@ -1,4 +1,8 @@
 //! Applies random after-sale operations, then refunds everything and checks that no balance remains.
+//!
+//! *Goodwill* is a refund that leaves the tickets valid. `TakeBack` is a refund by staff, regardless of the policy.
+//! `shares` lists the nonzero ledger balances, except those of providers, the bank and vouchers. A ticket's `place` is
+//! its index within its order, and an empty list of places means all tickets.
 
 use super::*;
 use crate::policy::shop::Rng;
@@ -18,7 +22,7 @@ fn any_history_ends_at_zero_and_quotes_equal_their_commands() {
             .replace("tax = 7", tax[rng.below(3)])
             .replace(fee[0], fee[rng.below(2)]);
         let policy = format!("{PARTIES}{}", ["", TIERS][rng.below(2)]);
-        let shop = &mut Shop::at_level(NEWEST, &prices, &policy);
+        let shop = &mut Shop::at_level(NEWEST_LEVEL, &prices, &policy);
         buy_by_each_method(shop, rng);
         for _ in 0..16 {
             let _refused = step(shop, rng);
@@ -28,11 +32,12 @@ fn any_history_ends_at_zero_and_quotes_equal_their_commands() {
             let max = shop.sale.refundable(order).unwrap();
             assert_eq!(goodwill(shop, order, max).is_ok(), max > 0);
         }
+        // Every card payment is fully refunded, and the voucher has its whole value again.
         let payments = shop
             .sale
             .orders()
             .filter_map(|order| shop.sale.payment(order.id));
-        assert_eq!(payments.map(|it| it.left().abs()).sum::<i64>(), 0);
+        assert_eq!(payments.map(|it| it.refundable().abs()).sum::<i64>(), 0);
         assert_eq!((shares(shop), shop.sale.voucher(7)), (vec![], Some(5_000)));
     }
 }
@@ -53,7 +58,7 @@ pub(super) fn step(shop: &mut Shop, rng: &mut Rng) -> Result<(), Rejection> {
     let number = rng.below(shop.sale.orders_placed() as usize);
     let order = shop.sale.nth_order(number as u32).unwrap();
     let places = Vec::from_iter((0..rng.below(3)).map(|_| rng.below(4) as u16));
-    let before = returned(shop, order);
+    let before = total_refunded(shop, order);
     let (quote, command) = match rng.below(12) {
         0..4 => {
             let quote = shop.sale.quote_return(order, &places, PARTNER, shop.now_ms);
@@ -89,7 +94,8 @@ pub(super) fn step(shop: &mut Shop, rng: &mut Rng) -> Result<(), Rejection> {
         }
     };
     assert_eq!(
-        shop.apply(command).map(|()| returned(shop, order) - before),
+        shop.apply(command)
+            .map(|()| total_refunded(shop, order) - before),
         quote
     );
     Ok(())

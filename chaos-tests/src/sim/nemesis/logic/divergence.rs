@@ -76,7 +76,7 @@ impl Nemesis {
         if !self.is_quiet(sim) {
             return None;
         }
-        let mut nodes = sim.up();
+        let mut nodes = sim.running_nodes();
         nodes.retain(|node| !self.logic.diverged.contains(node));
         let node = self.choose(&nodes)?;
         let sales = sim.handle(node)?.sales.all();
@@ -96,6 +96,7 @@ impl Nemesis {
         Some(format!("n{node} in sale {sale}"))
     }
 
+    /// Advances the fault through its phases. An early return ends the fault, because it is not put back.
     pub(super) fn advance_divergence(&mut self, sim: &mut Simulator) {
         let Some(mut fault) = self.logic.divergence.take() else {
             return;
@@ -116,8 +117,9 @@ impl Nemesis {
             };
         }
         let handle = sim.handle(fault.node);
+        // The result of comparing this replica's state digest with those of its peers.
         let health = handle.as_ref().and_then(|handle| {
-            let by_group = handle.cluster.standings();
+            let by_group = handle.cluster.digest_statuses();
             by_group.get(&fault.group).copied()
         });
         let is_stopped = health.is_some_and(DigestStatus::is_stopped);
@@ -144,6 +146,7 @@ impl Nemesis {
                 call: Some(call), ..
             } => match call.poll(sim) {
                 None => {}
+                // The call has returned in time, and with a decision, so the command is committed.
                 Some(Some(Some(_))) => {
                     let deadline = now + self.plan.election_limit() + DETECTION_TIMEOUT;
                     fault.phase = Phase::Undetected { deadline };
@@ -198,6 +201,7 @@ impl Nemesis {
                     };
                 }
             }
+            // The rebuild is complete when the replica serves again or, if its group has moved away, is gone.
             Phase::Rebuilding { .. }
                 if !is_stopped
                     && (if has_moved { is_unloaded } else { is_serving })
@@ -230,7 +234,10 @@ impl Nemesis {
 
 /// Returns whether load balancing has moved the group away from the divergent node.
 fn has_moved(sim: &Simulator, fault: &Divergence) -> bool {
-    let handles = sim.up().into_iter().filter_map(|id| sim.handle(id));
+    let handles = sim
+        .running_nodes()
+        .into_iter()
+        .filter_map(|id| sim.handle(id));
     let newest = handles
         .map(|handle| handle.cluster.map())
         .max_by_key(|map| map.version);

@@ -1,11 +1,12 @@
 //! Sends a sale a *poison pill*, a command that panics. Checks that all replicas freeze identically and that other
-//! sales still respond. Then releases the sale, and waits until no copy of the command can still be in flight.
+//! sales still respond. Then *releases* the sale, which unfreezes it, and waits until no copy of the command can still
+//! be in flight.
 
 use std::fmt;
 use std::time::Duration;
 
 use actors::sale::FreezeState;
-use cluster::group::Proposed;
+use cluster::group::ProposalOutcome;
 use cluster::types::NodeId;
 use domain::ids::{IdempotencyKey, SaleId};
 use rand::RngExt as _;
@@ -29,16 +30,18 @@ pub struct Pill {
     probe: Option<(u64, Pending<Option<Decision>>)>,
 }
 
+/// How far the fault has progressed.
 enum Phase {
     Sending,
     Frozen { until: Duration },
     Released,
 }
 
+/// The call or pause that is in progress within a phase.
 enum Step {
     Wait(Duration),
     Submit(Pending<Option<Decision>>),
-    Release(Pending<Option<Proposed>>),
+    Release(Pending<Option<ProposalOutcome>>),
     Survey(Survey),
 }
 
@@ -119,7 +122,8 @@ impl Nemesis {
             Step::Release(call) => {
                 if let Some(reply) = call.poll(sim) {
                     // After a definite reply, even "no such sale", the release cannot take effect later.
-                    let is_certain = reply.is_some_and(|reply| reply != Some(Proposed::Unknown));
+                    let is_certain =
+                        reply.is_some_and(|reply| reply != Some(ProposalOutcome::Unknown));
                     self.logic.is_uncertain |= !is_certain;
                     pill.step = Step::Wait(now + RETRY_DELAY);
                 }
@@ -160,8 +164,8 @@ impl Nemesis {
         let is_healing = self.logic.is_healing;
         let frozen = views.iter().any(|(_, view)| view.freeze.is_some());
         let freezes = views.iter().filter_map(|(_, view)| view.freeze.as_ref());
-        let last = freezes.map(|freeze| freeze.log_index).max().unwrap_or(0);
-        let released = self.logic.released.get(&sale).copied().unwrap_or(0);
+        let latest_freeze = freezes.map(|freeze| freeze.log_index).max().unwrap_or(0);
+        let released_freeze = self.logic.released.get(&sale).copied().unwrap_or(0);
         pill.step = Step::Wait(now + POLL_INTERVAL);
         match pill.phase {
             Phase::Sending if frozen => {
@@ -176,7 +180,9 @@ impl Nemesis {
             Phase::Sending if is_healing => pill.phase = Phase::Released,
             Phase::Sending => pill.step = Step::Wait(now + RETRY_DELAY),
             Phase::Frozen { until } => {
-                let must_agree = !self.logic.is_uncertain && last > released;
+                // Once a release may have taken effect, replicas can legitimately differ in whether they have applied
+                // it.
+                let must_agree = !self.logic.is_uncertain && latest_freeze > released_freeze;
                 if let Some(mismatch) = find_mismatch(views).filter(|_| must_agree) {
                     self.violations
                         .push(format!("sale {sale} has differing freezes: {mismatch}"));
@@ -184,12 +190,17 @@ impl Nemesis {
                 if is_healing || until <= now && pill.probe.is_none() {
                     pill.is_only_fault = false;
                     pill.phase = Phase::Released;
-                    self.logic.released.insert(sale, last.max(released));
+                    self.logic
+                        .released
+                        .insert(sale, latest_freeze.max(released_freeze));
                     pill.step = self.release(sim, sale);
                 }
             }
+            // The release was lost, or another copy of the pill has frozen the sale again.
             Phase::Released if frozen => {
-                self.logic.released.insert(sale, last.max(released));
+                self.logic
+                    .released
+                    .insert(sale, latest_freeze.max(released_freeze));
                 pill.step = self.release(sim, sale);
             }
             // A node that returns or becomes leader may still commit a pill that no other node has seen.
@@ -216,7 +227,7 @@ impl Nemesis {
         sim.trace.event("fault", "released", event);
         let call = sim.spawn_on(leader, move |handle| async move {
             let actor = handle.sales.get(SaleId(sale))?;
-            Some(handle.sales.release(&actor).await)
+            Some(handle.sales.unfreeze(&actor).await)
         });
         Step::Release(Pending::new(call, sim))
     }
@@ -270,7 +281,7 @@ impl Survey {
 }
 
 fn start_survey(sim: &Simulator, sale: u64) -> Step {
-    let calls = sim.up().into_iter().map(|node| {
+    let calls = sim.running_nodes().into_iter().map(|node| {
         let reply = sim.spawn_on(node, move |handle| read_replica(handle, SaleId(sale)));
         (node, Pending::new(reply, sim))
     });

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use cluster::types::NodeId;
-use onsale_engine::forward::{Forward, Hop};
+use onsale_engine::forward::{ForwardedRequest, HttpForwarder};
 use proto::channel::v1 as pb;
 use proto::channel::v1::after_sale_service_client::AfterSaleServiceClient;
 use proto::channel::v1::payments_service_client::PaymentsServiceClient;
@@ -70,7 +70,8 @@ impl Patron<'_> {
         reply.await.is_some()
     }
 
-    pub(super) async fn make_deal(
+    /// Exchanges the ticket at index `place` of the order `old` for the held seat, which becomes the order `new`.
+    pub(super) async fn request_exchange(
         &mut self,
         old: u128,
         place: u16,
@@ -109,7 +110,7 @@ impl Patron<'_> {
             let node = self.next_node();
             let request = connections.request(message.clone(), shop.inner.plan.call_timeout);
             let reply = shop
-                .timed(label, node, send(connections.get(node), request))
+                .call_with_timeout(label, node, send(connections.get(node), request))
                 .await;
             let status = reply.as_ref().map_or_else(Status::message, |_| "done");
             trace.event(SHOP, "patron", format_args!("n{node} {label}: {status}"));
@@ -136,12 +137,12 @@ impl Patron<'_> {
     pub(super) async fn call_gate<T: DeserializeOwned>(&mut self, call: GateCall) -> Option<T> {
         let node = self.next_node();
         let (plan, trace) = (&self.shop.inner.plan, &self.shop.inner.trace);
-        let forward = Forward::new(Arc::new(SimNet {
+        let forward = HttpForwarder::new(Arc::new(SimNet {
             trace: trace.clone(),
             host: SHOP.to_owned(),
             computer: None,
         }));
-        let hop = Hop {
+        let hop = ForwardedRequest {
             method: "POST".into(),
             path_and_query: "/".into(),
             headers: Vec::new(),

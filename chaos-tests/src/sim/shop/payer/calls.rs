@@ -51,7 +51,7 @@ impl Shop {
             let request = connections.request(body, self.inner.plan.call_timeout);
             let mut payments = PaymentsServiceClient::new(connections.get(node));
             let call = payments.start_payment(request);
-            let attempt = match self.timed("start_payment", node, call).await {
+            let attempt = match self.call_with_timeout("start_payment", node, call).await {
                 Ok(reply) => Ok(reply.into_inner().payment.unwrap_or_default()),
                 Err(status) => {
                     self.check_refusal(node, event_id, min_revision, &status);
@@ -70,7 +70,7 @@ impl Shop {
                     if let Some(first) = &first
                         && (first.amount, &first.currency) != (payment.amount, &payment.currency)
                     {
-                        self.violation(format!(
+                        self.report_violation(format!(
                             "sale {event_id}: n{node} says {payment:?} of a payment that was {first:?}"
                         ));
                     }
@@ -105,7 +105,10 @@ impl Shop {
         let request = connections.request(body, self.inner.plan.call_timeout);
         let mut payments = PaymentsServiceClient::new(connections.get(node));
         let call = payments.get_payment(request);
-        let reply = self.timed("get_payment", node, call).await?.into_inner();
+        let reply = self
+            .call_with_timeout("get_payment", node, call)
+            .await?
+            .into_inner();
         let state = reply.payment.unwrap_or_default().state();
         let mut history = self.history();
         let record = history.payments.entry(key).or_default();

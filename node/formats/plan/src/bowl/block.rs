@@ -149,7 +149,8 @@ impl RowSeats {
     }
 }
 
-/// Returns the index of a block's price category. The middle of the long sides and the lower tiers cost more.
+/// Returns the index of a block's price category, where 0 is the most expensive. The middle of the long sides and the
+/// lower tiers cost more. Level 0 is the lower tier, 1 the club tier and 2 the balcony.
 fn category(level: usize, sector: &Sector) -> usize {
     let middle = !sector.is_end && sector.off_centre < 0.5;
     match (level, sector.is_end, middle) {

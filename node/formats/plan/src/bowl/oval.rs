@@ -55,6 +55,7 @@ impl Oval {
     pub fn sectors(&self) -> Vec<Sector> {
         let end = self.a - self.end_radius;
         let side = self.side_radius - self.b;
+        // The east, south, west and north arcs: each one's centre, its middle angle, and whether it is behind a goal.
         let arcs = [
             (Point { x: end, y: 0.0 }, 0.0, true),
             (Point { x: 0.0, y: -side }, PI / 2.0, false),
@@ -112,7 +113,8 @@ impl Sector {
 
 impl Point {
     /// Rounds to tenths of a unit, which are centimetres in a stadium.
-    pub(super) fn tenths(self) -> Point {
+    pub(super) fn round_to_tenths(self) -> Point {
+        // Adding zero turns -0.0 into 0.0.
         let round = |value: f64| (value * 10.0).round() / 10.0 + 0.0;
         Point::new(round(self.x), round(self.y))
     }

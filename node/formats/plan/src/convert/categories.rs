@@ -93,7 +93,7 @@ impl<'p> Categories<'p> {
             // Brackets carry attributes, so they must not be folded away.
             let respelled = similar.find(name).filter(|_| !name.ends_with(']'));
             let respelled = respelled.and_then(|at| self.class(&plan.categories[at].name));
-            let encodings = units::text::encodings(name);
+            let encodings = units::text::normal_forms(name);
             let respelled =
                 respelled.or_else(|| encodings.iter().find_map(|other| self.class(other)));
             if let Some(class) = declared.get(&fold(name)).copied().or(respelled) {

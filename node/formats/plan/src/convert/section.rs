@@ -100,6 +100,7 @@ impl SectionBuilder<'_, '_> {
                 let reason = format!("the seat's position {}, {} is out of range", at.x, at.y);
                 return Err(invalid(path() + ".position", reason));
             }
+            // The `Option` lets each seat be moved out later, in physical order.
             placed.push(Some(PlacedSeat {
                 position: at,
                 source: seat,
@@ -203,7 +204,7 @@ impl SectionBuilder<'_, '_> {
         path: String,
         zone: &Zone,
         area: &Area,
-        standing: convention::Standing<'_>,
+        standing: convention::StandingLabel<'_>,
     ) -> Result<(), PlanError> {
         self.next_section(&path)?;
         let Some(capacity) = standing.capacity.filter(|c| (1..=PLACES_MAX).contains(c)) else {

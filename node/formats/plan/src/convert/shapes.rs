@@ -31,7 +31,8 @@ pub(super) fn shapes(
         y: centre.y as f32,
         ..Shape::default()
     });
-    let mut undrawn = stage.as_mut();
+    // The first area that matches the stage gives it its outline, and is not listed among the other shapes.
+    let mut stage_without_outline = stage.as_mut();
     let (mut shapes, mut bytes) = (Vec::new(), 0);
     for (zone, area) in stage::areas(plan) {
         let Some(shape) = shape(zone, area) else {
@@ -41,11 +42,12 @@ pub(super) fn shapes(
             stage::centre_of(zone, area) == centre
                 && (stage.label == shape.label || stage.label == stage::shorten(&zone.name))
         };
-        if let Some(stage) = undrawn.take_if(is_stage) {
+        if let Some(stage) = stage_without_outline.take_if(is_stage) {
             stage.x = middle(&shape.outline, 0).unwrap_or(stage.x);
             stage.y = middle(&shape.outline, 1).unwrap_or(stage.y);
             (stage.outline, stage.color) = (shape.outline, shape.color);
         } else if bytes + shape.encoded_len() <= BYTES_MAX {
+            // Protobuf adds up to three bytes for each shape's tag and length.
             bytes += shape.encoded_len() + 3;
             shapes.push(shape);
         } else {
@@ -87,7 +89,8 @@ fn is_in_range(point: &Point) -> bool {
     point.x.abs() <= COORDINATE_MAX && point.y.abs() <= COORDINATE_MAX
 }
 
-/// Uses the rounded outline, so that an exported plan reads back with the same centre.
+/// Returns the middle of an outline `[x, y, x, y, …]` along x (`axis` 0) or y (1). It uses the rounded outline, so that
+/// an exported plan reads back with the same centre.
 fn middle(outline: &[f32], axis: usize) -> Option<f32> {
     let values = outline.iter().copied().skip(axis).step_by(2);
     Some((values.clone().reduce(f32::min)? + values.reduce(f32::max)?) / 2.0)

@@ -11,14 +11,14 @@ use super::super::report::{Topic, Warnings};
 
 /// A segment of a JSON path.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Step {
+pub(super) enum PathSegment {
     Field(&'static str),
     Index(usize),
 }
 
 /// A kind of element whose total number in a plan is limited.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Counted {
+pub(super) enum ElementKind {
     Seats,
     Rows,
     Zones,
@@ -29,37 +29,37 @@ pub(super) enum Counted {
     Points,
 }
 
-impl Counted {
+impl ElementKind {
     const KINDS: usize = 7;
 
     fn noun(self) -> &'static str {
         match self {
-            Counted::Seats => "seats",
-            Counted::Rows => "rows",
-            Counted::Zones => "zones",
-            Counted::Areas => "areas",
-            Counted::Categories | Counted::UsedCategories => "categories",
-            Counted::Points => "polygon points",
+            ElementKind::Seats => "seats",
+            ElementKind::Rows => "rows",
+            ElementKind::Zones => "zones",
+            ElementKind::Areas => "areas",
+            ElementKind::Categories | ElementKind::UsedCategories => "categories",
+            ElementKind::Points => "polygon points",
         }
     }
 
     fn max(self, seats_max: u32) -> u32 {
         match self {
-            Counted::Seats | Counted::Rows => seats_max,
-            Counted::Zones | Counted::Areas => 20_000,
-            Counted::Categories | Counted::UsedCategories => 1_000,
-            Counted::Points => 200_000,
+            ElementKind::Seats | ElementKind::Rows => seats_max,
+            ElementKind::Zones | ElementKind::Areas => 20_000,
+            ElementKind::Categories | ElementKind::UsedCategories => 1_000,
+            ElementKind::Points => 200_000,
         }
     }
 }
 
 #[derive(Default)]
 pub(super) struct Context {
-    steps: RefCell<Vec<Step>>,
+    steps: RefCell<Vec<PathSegment>>,
     warnings: RefCell<Warnings>,
     /// An exceeded limit, which serde's error type cannot carry.
     error: RefCell<Option<PlanError>>,
-    counts: [Cell<u32>; Counted::KINDS],
+    counts: [Cell<u32>; ElementKind::KINDS],
     seats_max: u32,
     /// Interned category names.
     names: RefCell<BTreeSet<Arc<str>>>,
@@ -73,7 +73,7 @@ impl Context {
         }
     }
 
-    pub fn enter(&self, step: Step) {
+    pub fn enter(&self, step: PathSegment) {
         self.steps.borrow_mut().push(step);
     }
 
@@ -82,7 +82,7 @@ impl Context {
     }
 
     /// Counts an element, and fails if that exceeds its limit.
-    pub fn count<E: serde::de::Error>(&self, counted: Counted) -> Result<(), E> {
+    pub fn count<E: serde::de::Error>(&self, counted: ElementKind) -> Result<(), E> {
         let count = &self.counts[counted as usize];
         let max = counted.max(self.seats_max);
         count.set(count.get().saturating_add(1));
@@ -103,7 +103,7 @@ impl Context {
         if let Some(interned) = names.get(name) {
             return Ok(interned.clone());
         }
-        self.count::<E>(Counted::UsedCategories)?;
+        self.count::<E>(ElementKind::UsedCategories)?;
         let name: Arc<str> = name.into();
         names.insert(name.clone());
         Ok(name)
@@ -128,9 +128,9 @@ impl Context {
         for step in self.steps.borrow().iter() {
             // Writing into a string does not fail.
             let _ = match step {
-                Step::Field(name) if text.is_empty() => write!(text, "{name}"),
-                Step::Field(name) => write!(text, ".{name}"),
-                Step::Index(index) => write!(text, "[{index}]"),
+                PathSegment::Field(name) if text.is_empty() => write!(text, "{name}"),
+                PathSegment::Field(name) => write!(text, ".{name}"),
+                PathSegment::Index(index) => write!(text, "[{index}]"),
             };
         }
         if text.is_empty() {

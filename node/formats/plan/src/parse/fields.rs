@@ -2,9 +2,9 @@
 
 use serde::de::{Error as _, MapAccess};
 
-use super::context::{Context, Counted, Step};
+use super::context::{Context, ElementKind, PathSegment};
 use super::object::Presence::{Optional, Required};
-use super::object::{List, Maybe, Number, Object, ObjectSeed, Presence, Text};
+use super::object::{List, Nullable, Number, Object, ObjectSeed, Presence, Text};
 use crate::model::{
     self, Area, Category, Circle, Ellipse, Plan, Point, Polygon, Row, Seat, Shape, Size, Zone,
 };
@@ -15,7 +15,7 @@ fn text<'de, A: MapAccess<'de>>(map: &mut A) -> Result<String, A::Error> {
 }
 
 fn maybe_text<'de, A: MapAccess<'de>>(map: &mut A) -> Result<Option<String>, A::Error> {
-    map.next_value_seed(Maybe(Text(str::to_owned)))
+    map.next_value_seed(Nullable(Text(str::to_owned)))
 }
 
 /// Ignores other values, because another tool may use the same field name.
@@ -45,13 +45,13 @@ fn maybe_object<'de, A: MapAccess<'de>, T: Object>(
     map: &mut A,
     cx: &Context,
 ) -> Result<Option<T>, A::Error> {
-    map.next_value_seed(Maybe(ObjectSeed::new(cx)))
+    map.next_value_seed(Nullable(ObjectSeed::new(cx)))
 }
 
 fn list<'de, A: MapAccess<'de>, T: Object>(
     map: &mut A,
     cx: &Context,
-    counted: Counted,
+    counted: ElementKind,
 ) -> Result<Vec<T>, A::Error> {
     map.next_value_seed(List::new(cx, counted))
 }
@@ -84,7 +84,7 @@ macro_rules! fields {
 
 fields!(Plan, "a seating plan", |plan, map, cx| {
     Required "name" => plan.name = text(map)?,
-    Required "categories" => plan.categories = list(map, cx, Counted::Categories)?,
+    Required "categories" => plan.categories = list(map, cx, ElementKind::Categories)?,
     Required "zones" => plan.zones = zones(map, cx)?,
     Optional "size" => plan.size = object(map, cx)?,
 });
@@ -115,13 +115,13 @@ fields!(ZoneFields, "a zone", |fields, map, cx| {
     Optional "zone_id" => fields.zone.zone_id = maybe_text(map)?,
     Optional "uuid" => fields.zone.uuid = maybe_text(map)?,
     Required "position" => fields.zone.position = object(map, cx)?,
-    Required "rows" => fields.zone.rows = list(map, cx, Counted::Rows)?,
+    Required "rows" => fields.zone.rows = list(map, cx, ElementKind::Rows)?,
     Optional "areas" => fields.zone.areas = areas(map, cx)?,
 });
 
 /// Numbers the zones that have no name, because tickets and commands need one.
 fn zones<'de, A: MapAccess<'de>>(map: &mut A, cx: &Context) -> Result<Vec<Zone>, A::Error> {
-    let listed: Vec<ZoneFields> = list(map, cx, Counted::Zones)?;
+    let listed: Vec<ZoneFields> = list(map, cx, ElementKind::Zones)?;
     let zones = listed.into_iter().zip(1..).map(|(fields, number)| Zone {
         name: fields.name.unwrap_or_else(|| format!("Zone {number}")),
         ..fields.zone
@@ -131,7 +131,7 @@ fn zones<'de, A: MapAccess<'de>>(map: &mut A, cx: &Context) -> Result<Vec<Zone>,
 
 fn areas<'de, A: MapAccess<'de>>(map: &mut A, cx: &Context) -> Result<Vec<Area>, A::Error> {
     let listed: Option<Vec<AreaFields>> =
-        map.next_value_seed(Maybe(List::new(cx, Counted::Areas)))?;
+        map.next_value_seed(Nullable(List::new(cx, ElementKind::Areas)))?;
     let areas = listed.unwrap_or_default().into_iter().enumerate();
     Ok(areas.map(|(n, area)| area.into_area(n, cx)).collect())
 }
@@ -143,7 +143,7 @@ fields!(Row, "a row", |row, map, cx| {
     Optional "uuid" => row.uuid = maybe_text(map)?,
     Optional "row_number_position" => row.row_number_position = maybe_text(map)?,
     Optional "position" => row.position = maybe_object(map, cx)?.unwrap_or_default(),
-    Required "seats" => row.seats = list(map, cx, Counted::Seats)?,
+    Required "seats" => row.seats = list(map, cx, ElementKind::Seats)?,
 });
 
 fields!(Seat, "a seat", |seat, map, cx| {
@@ -154,7 +154,7 @@ fields!(Seat, "a seat", |seat, map, cx| {
         seat.category = map.next_value_seed(Text(|name: &str| cx.name(name)))??;
     },
     Optional "uuid" => seat.uuid = maybe_text(map)?,
-    Optional "radius" => seat.radius = map.next_value_seed(Maybe(Number))?,
+    Optional "radius" => seat.radius = map.next_value_seed(Nullable(Number))?,
     Optional "start_direction" => seat.start_direction = maybe_text(map)?,
     Optional "aisle_after" => seat.aisle_after = flag(map)?,
 });
@@ -168,7 +168,7 @@ fields!(Ellipse, "an ellipse", |ellipse, map, cx| {
 });
 
 fields!(Polygon, "a polygon", |polygon, map, cx| {
-    Optional "points" => polygon.points = list(map, cx, Counted::Points)?,
+    Optional "points" => polygon.points = list(map, cx, ElementKind::Points)?,
 });
 
 fields!(model::Text, "an area's text", |text, map, cx| {
@@ -193,7 +193,7 @@ fields!(AreaFields, "an area", |fields, map, cx| {
     Optional "color" => fields.area.color = maybe_text(map)?,
     Optional "border_color" => fields.area.border_color = maybe_text(map)?,
     Optional "rotation" => {
-        fields.area.rotation = map.next_value_seed(Maybe(Number))?.unwrap_or(0.0);
+        fields.area.rotation = map.next_value_seed(Nullable(Number))?.unwrap_or(0.0);
     },
     Optional "uuid" => fields.area.uuid = maybe_text(map)?,
     Optional "position" => fields.area.position = maybe_object(map, cx)?.unwrap_or_default(),
@@ -228,7 +228,7 @@ impl AreaFields {
             _ => None,
         };
         if shape.is_none() {
-            cx.enter(Step::Index(index));
+            cx.enter(PathSegment::Index(index));
             cx.warn(Topic::Shape, || {
                 format!(
                     "an area of shape {:?} is not drawn, because its shape is unknown or \

@@ -6,7 +6,7 @@ use std::marker::PhantomData;
 
 use serde::de::{DeserializeSeed, Deserializer, Error as _, MapAccess, SeqAccess, Visitor};
 
-use super::context::{Context, Counted, Step};
+use super::context::{Context, ElementKind, PathSegment};
 use crate::convention::{WHEELCHAIR_ADVICE, mentions_wheelchair};
 use crate::report::Topic;
 
@@ -61,6 +61,7 @@ impl<'de, T: Object> Visitor<'de> for ObjectSeed<'_, T> {
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<T, A::Error> {
         let cx = self.0;
         let mut object = T::default();
+        // A bit set of the fields read so far, by index in `T::FIELDS`.
         let mut present = 0_u32;
         while let Some(key) = map.next_key_seed(KeySeed(T::FIELDS))? {
             let index = match key {
@@ -81,7 +82,7 @@ impl<'de, T: Object> Visitor<'de> for ObjectSeed<'_, T> {
                 }
             };
             let name = T::FIELDS[index].0;
-            cx.enter(Step::Field(name));
+            cx.enter(PathSegment::Field(name));
             if present & (1 << index) != 0 {
                 return Err(A::Error::custom("the field appears twice"));
             }
@@ -130,10 +131,10 @@ impl Visitor<'_> for KeySeed {
 }
 
 /// A list of objects. Each element is counted against a limit before it is parsed.
-pub(super) struct List<'p, T>(&'p Context, Counted, PhantomData<T>);
+pub(super) struct List<'p, T>(&'p Context, ElementKind, PhantomData<T>);
 
 impl<'p, T> List<'p, T> {
-    pub fn new(cx: &'p Context, counted: Counted) -> Self {
+    pub fn new(cx: &'p Context, counted: ElementKind) -> Self {
         List(cx, counted, PhantomData)
     }
 }
@@ -155,7 +156,7 @@ impl<'de, T: Object> Visitor<'de> for List<'_, T> {
     fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Vec<T>, A::Error> {
         let mut items = Vec::new();
         loop {
-            self.0.enter(Step::Index(items.len()));
+            self.0.enter(PathSegment::Index(items.len()));
             let seed = Counting(self.0, self.1, PhantomData);
             let Some(item) = list.next_element_seed(seed)? else {
                 self.0.leave();
@@ -168,7 +169,7 @@ impl<'de, T: Object> Visitor<'de> for List<'_, T> {
 }
 
 /// Counts and parses one element. Counting happens here because serde only calls the seed if there is an element.
-struct Counting<'p, T>(&'p Context, Counted, PhantomData<T>);
+struct Counting<'p, T>(&'p Context, ElementKind, PhantomData<T>);
 
 impl<'de, T: Object> DeserializeSeed<'de> for Counting<'_, T> {
     type Value = T;
@@ -258,16 +259,16 @@ impl Visitor<'_> for Number {
 }
 
 /// Makes a seed accept `null`.
-pub(super) struct Maybe<S>(pub S);
+pub(super) struct Nullable<S>(pub S);
 
-impl<'de, S: DeserializeSeed<'de>> DeserializeSeed<'de> for Maybe<S> {
+impl<'de, S: DeserializeSeed<'de>> DeserializeSeed<'de> for Nullable<S> {
     type Value = Option<S::Value>;
     fn deserialize<D: Deserializer<'de>>(self, d: D) -> Result<Self::Value, D::Error> {
         d.deserialize_option(self)
     }
 }
 
-impl<'de, S: DeserializeSeed<'de>> Visitor<'de> for Maybe<S> {
+impl<'de, S: DeserializeSeed<'de>> Visitor<'de> for Nullable<S> {
     type Value = Option<S::Value>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -3,7 +3,7 @@
 use units::message;
 
 use super::Line;
-use crate::convention::{Marks, mentions_wheelchair};
+use crate::convention::{SeatFlags, mentions_wheelchair};
 use crate::model::Point;
 
 /// Positions in `COLUMNS`.
@@ -29,7 +29,7 @@ pub struct Entry {
     pub row: String,
     pub seats: Vec<String>,
     pub category: String,
-    pub marks: Marks,
+    pub marks: SeatFlags,
     /// The capacity, if this is a standing area.
     pub places: Option<u32>,
     pub position: Option<Point>,
@@ -43,6 +43,7 @@ pub struct Previous {
     row: String,
 }
 
+/// Parses one line. `message!` looks up an error's text by its key.
 pub fn read(line: &Line, previous: &mut Previous) -> Result<Entry, CellError> {
     let is_invalid = |cell: &String| {
         let is_forbidden = |it: char| !it.is_whitespace() && units::text::is_forbidden(it);
@@ -69,6 +70,7 @@ pub fn read(line: &Line, previous: &mut Previous) -> Result<Entry, CellError> {
         id,
         ..Entry::default()
     };
+    // A line without a seat is a standing area, which needs a capacity and has no row.
     if seat.is_empty() {
         if places.is_empty() || !row.is_empty() {
             return Err((SEAT, message!("plan.seat").into()));
@@ -85,6 +87,7 @@ pub fn read(line: &Line, previous: &mut Previous) -> Result<Entry, CellError> {
     if is_date(&seat) {
         return Err((SEAT, message!("plan.date", seat)));
     }
+    // Reject a range of rows, such as `A-C` with the seats `1-4`. Each line describes one row.
     if matches!(row.as_bytes(), [b'A'..=b'Z', b'-', b'A'..=b'Z']) && seat.contains(['-', '–']) {
         return Err((ROW, message!("plan.rows").into()));
     }
@@ -98,6 +101,7 @@ pub fn read(line: &Line, previous: &mut Previous) -> Result<Entry, CellError> {
         seat = seat.replace(&seat[..at], "");
     }
     let (seats, position) = (numbers(&seat, &row)?, position(&x, &y)?);
+    // Several seats cannot share one position or ID.
     if seats.len() > 1 && (position.is_some() || !entry.id.is_empty()) {
         return Err((SEAT, message!("plan.shared").into()));
     }
@@ -159,6 +163,7 @@ fn numbers(text: &str, row: &str) -> Result<Vec<String>, CellError> {
     let parts = text.split([',', ';', '，', '、']).map(str::trim);
     for part in parts.filter(|part| !part.is_empty()) {
         let lower = part.to_lowercase().replace(['(', ')'], "");
+        // The suffix "odd" skips the numbers with remainder 0, and "even" those with remainder 1.
         let (range, skipped) = [("odd", 0), ("even", 1)]
             .into_iter()
             .find_map(|(word, skipped)| Some((lower.strip_suffix(word)?, Some(skipped))))
@@ -200,9 +205,9 @@ fn position(x: &str, y: &str) -> Result<Option<Point>, CellError> {
 }
 
 /// Parses the `kind` cell. "Yes" means a wheelchair place, because a yes/no column usually has that heading.
-fn marks(text: &str) -> Result<Marks, CellError> {
+fn marks(text: &str) -> Result<SeatFlags, CellError> {
     text.split([',', ';', '，', '、'])
-        .try_fold(Marks::default(), |all, part| {
+        .try_fold(SeatFlags::default(), |all, part| {
             let folded = units::text::fold(part);
             let is = |words: &str| words.split(' ').any(|word| folded == word);
             let has = |words: &str| words.split(' ').any(|word| folded.contains(word));
@@ -210,15 +215,15 @@ fn marks(text: &str) -> Result<Marks, CellError> {
                 "no n false 0 none nein seat standard normal regular aisle notaccessible 否 普通",
             );
             let mark = if folded.is_empty() || is_plain {
-                Marks::default()
+                SeatFlags::default()
             } else if has("companion carer begleit 陪同") {
-                Marks::COMPANION
+                SeatFlags::COMPANION
             } else if mentions_wheelchair(part.trim()) || is("yes y true 1 x ja 是") {
-                Marks::WHEELCHAIR
+                SeatFlags::WHEELCHAIR
             } else if has("restricted obstructed limited sicht 视线 视野") {
-                Marks::RESTRICTED_VIEW
+                SeatFlags::RESTRICTED_VIEW
             } else if has("blocked notforsale gesperrt 锁定 不可售") {
-                Marks::BLOCKED
+                SeatFlags::BLOCKED
             } else {
                 return Err((KIND, message!("plan.kind", part)));
             };

@@ -30,6 +30,7 @@ fn line_up(seats: &mut [Seat]) -> f64 {
         let digits = seat.seat_number.trim_end_matches(char::is_alphabetic);
         digits.parse::<u32>().ok()
     };
+    // Keep the listed order if it is a numbering scheme: rising, falling, or odd and even sides as in `5 3 1 2 4`.
     if let Some(numbers) = seats.iter().map(number).collect::<Option<Vec<u32>>>() {
         let is_monotonic = |part: &[u32]| part.is_sorted() || part.iter().rev().is_sorted();
         let sides = Vec::from_iter(numbers.chunk_by(|a, b| a % 2 == b % 2));
@@ -60,6 +61,7 @@ pub fn scale(plan: &mut Plan) {
         adjacency::spacings(&Vec::from_iter(order.into_iter().map(|at| points[at])))
     });
     let factor = adjacency::pitch(spacings).map_or(1.0, |pitch| SEAT_PITCH / pitch.max(0.001));
+    // The position of the next standing area: at the left edge, behind the last row.
     let mut next = Point::new(f64::MAX, f64::MIN);
     let rows = plan.zones.iter_mut().flat_map(|zone| &mut zone.rows);
     for seat in rows.flat_map(|row| &mut row.seats) {

@@ -1,4 +1,5 @@
-//! The rows of a sketch's section: their labels, seat numbers, aisles, price bands and marks.
+//! The rows of a sketch's section: their labels, seat numbers, aisles, price bands and marks. A *band* gives some seats
+//! another price category. A *mark* is an attribute such as wheelchair or blocked.
 
 use std::ops::RangeInclusive;
 
@@ -6,8 +7,8 @@ use serde::Deserialize;
 
 use super::Section;
 use crate::auditorium::ROW_PITCH;
-use crate::bands::Bands;
-use crate::convention::Marks;
+use crate::bands::PriceBands;
+use crate::convention::SeatFlags;
 use crate::model::{Point, Row, Seat};
 
 /// Bounds the work of drawing, because each list entry may cover every seat of its section.
@@ -74,12 +75,12 @@ impl Section {
         Ok(())
     }
 
-    fn marks(&self) -> [(&List<String>, Marks); 4] {
+    fn marks(&self) -> [(&List<String>, SeatFlags); 4] {
         [
-            (&self.wheelchair, Marks::WHEELCHAIR),
-            (&self.companion, Marks::COMPANION),
-            (&self.restricted_view, Marks::RESTRICTED_VIEW),
-            (&self.blocked, Marks::BLOCKED),
+            (&self.wheelchair, SeatFlags::WHEELCHAIR),
+            (&self.companion, SeatFlags::COMPANION),
+            (&self.restricted_view, SeatFlags::RESTRICTED_VIEW),
+            (&self.blocked, SeatFlags::BLOCKED),
         ]
     }
 
@@ -88,15 +89,19 @@ impl Section {
         &self,
         zone: usize,
         category: &str,
-        bands: &mut Bands,
+        bands: &mut PriceBands,
     ) -> Result<Vec<Row>, String> {
         let (labels, count) = (self.row_labels()?, self.seats.unwrap_or(0));
         // The category and marks of each seat, indexed by row and seat number.
-        let mut kinds = vec![vec![(category, Marks::default()); count.into()]; labels.len()];
-        let band_lists = self
-            .bands
-            .iter()
-            .map(|band| (&band.seats, Some(band.category.as_str()), Marks::default()));
+        let mut kinds = vec![vec![(category, SeatFlags::default()); count.into()]; labels.len()];
+        // Apply the bands and then the marks. A later band replaces an earlier one, whereas marks add up.
+        let band_lists = self.bands.iter().map(|band| {
+            (
+                &band.seats,
+                Some(band.category.as_str()),
+                SeatFlags::default(),
+            )
+        });
         for (names, band, marks) in
             band_lists.chain(self.marks().map(|(names, marks)| (names, None, marks)))
         {

@@ -3,7 +3,7 @@
 use super::*;
 
 fn parse(code: &str, text: &str) -> Result<i64, String> {
-    amount(text, &Currency::of(code).unwrap())
+    amount(text, &Currency::from_code(code).unwrap())
 }
 
 #[test]
@@ -86,7 +86,7 @@ fn misread_amount_is_refused_but_keeps_its_value_when_stored() {
     ] {
         let error = parse(code, text).expect_err(text);
         assert!(error.contains(reason), "{error}");
-        let stored = stored_amount(text, &Currency::of(code).unwrap());
+        let stored = stored_amount(text, &Currency::from_code(code).unwrap());
         assert_eq!(stored, Ok(released), "{text}");
     }
     for text in ["5 USD", "A$5", "5k", "1e3", "5-", "12.50,-", "1,500 €"] {
@@ -108,7 +108,8 @@ fn percentage_has_no_other_unit() {
 
 #[test]
 fn accepted_numbers_have_their_released_value() {
-    let currencies = ["JPY", "USD", "KWD"].map(|code| Currency::of(code).unwrap());
+    let currencies = ["JPY", "USD", "KWD"].map(|code| Currency::from_code(code).unwrap());
+    // Try every six-character string over these five characters. If accepted, it must mean what it did before.
     for number in 0..5_usize.pow(6) {
         let character = |at| ['0', '1', '.', ',', ' '][number / 5_usize.pow(at) % 5];
         let text: String = (0..6).map(character).collect();
@@ -123,7 +124,7 @@ fn accepted_numbers_have_their_released_value() {
 
 #[test]
 fn signed_amount_takes_any_minus_sign() {
-    let read = |text| signed_amount(text, &Currency::of("EUR").unwrap()).ok();
+    let read = |text| signed_amount(text, &Currency::from_code("EUR").unwrap()).ok();
     for text in ["-5", "−5", "－５", "€ -5", "-€5", "(5,00 €)"] {
         assert_eq!(read(text), Some(-500), "{text}");
     }

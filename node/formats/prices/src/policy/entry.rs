@@ -1,5 +1,7 @@
 //! Parses a policy's entry rules. The time zone is converted to a table of UTC offsets here, so that sales and scanners
 //! need no time zone database.
+//!
+//! `CheckInPolicy::ways` is the list of entry rules. A time or limit of 0 means that it is not set.
 
 use domain::check_in::{CheckInPolicy, EntryRule};
 use domain::policy::{Policy, ROWS_MAX};
@@ -48,6 +50,7 @@ impl Parser<'_> {
             .iter()
             .filter_map(|value| Some((value.span(), value.get_ref().as_table()?)));
         for ((span, table), rule) in tables.zip(&rules) {
+            // An empty rule has no conditions, so it would undermine the other rules.
             if table.is_empty() && rules.len() > 1 {
                 self.reader.warn(span, units::message!("terms.empty"));
             } else if misses_its_weekdays(rule, &offsets) {
@@ -63,6 +66,7 @@ impl Parser<'_> {
     /// Warns of a batch or reminder whose sale starts after the last entry rule has ended.
     pub(super) fn check_sale_starts(&mut self, fields: &mut Fields<'_, '_>, policy: &Policy) {
         let ends = policy.entry.ways.iter().map(|rule| rule.until_ms);
+        // If the smallest `until_ms` is 0, some rule never ends, and no sale can start too late.
         let Some((1.., ends_ms)) = ends.clone().min().zip(ends.max()) else {
             return;
         };
@@ -105,12 +109,13 @@ impl Parser<'_> {
             .into_iter()
             .flat_map(|day| [day, &day[..3]])
             .collect();
-        let selected = self.filter(fields.get("weekdays"), "day");
+        let selected = self.restriction(fields.get("weekdays"), "day");
         let selected = Names::new(&days).find_all(selected, &mut self.reader);
+        // Build a bit mask with Monday as bit 0. `days` has two names for each weekday, hence `at / 2`.
         let weekdays = selected.into_iter().fold(0, |all, at| all | 1 << (at / 2));
         let (from_ms, until_ms) = self.reader.period(fields);
-        let types = self.filter(fields.get("types"), "ticket type");
-        let sections = self.filter(fields.get("sections"), "section");
+        let types = self.restriction(fields.get("types"), "ticket type");
+        let sections = self.restriction(fields.get("sections"), "section");
         let per_day_max = self.count(fields.get("times_a_day"));
         let needs_exit = self.flag(fields.get("in_and_out"));
         let pause_ms = self.duration(fields.get("pause"));
@@ -122,7 +127,7 @@ impl Parser<'_> {
             types: self.names(types, &self.cx.types),
             sections: self.section_indices(sections),
             doors: self
-                .filter(fields.get("doors"), "door")
+                .restriction(fields.get("doors"), "door")
                 .map(|doors| self.reader.ids(doors))
                 .unwrap_or_default(),
             from_ms,

@@ -1,10 +1,14 @@
 //! Parses the parts of a policy that shape the inventory: passes, add-ons, tables, time slots, batches and group sales.
 //! See `docs/organiser/ticket-types.md`. Time slots become timestamps here, so that a sale needs no time zone database.
+//!
+//! A *pass* is one ticket for several sections, such as all days of a festival. An add-on (`AddOn`) is sold with
+//! another ticket. A *batch* puts sections on sale for a period or up to a quantity. A *line* is a transport route,
+//! with a section for each *leg* of each coach. `CheckInPolicy::ways` is the list of entry rules.
 
 use domain::check_in::{CheckInPolicy, EntryRule};
 use domain::ids::ChannelId;
-use domain::inventory::{Addition, Batch, Corporate, Inventory, Pass, SLOTS_MAX, Slot};
-use domain::policy::{GROUP_MAX, Groups, ROWS_MAX};
+use domain::inventory::{AddOn, Batch, CorporateChannel, Inventory, Pass, SLOTS_MAX, Slot};
+use domain::policy::{GROUP_MAX, GroupBuyingPolicy, ROWS_MAX};
 use jiff::tz::TimeZoneDatabase;
 
 use super::Parser;
@@ -68,14 +72,14 @@ impl Parser<'_> {
         }
     }
 
-    /// Reads a sorted set of sections. `standing` can require them to be standing (`true`) or seated (`false`).
-    fn sections(&mut self, value: Option<&Value<'_>>, standing: Option<bool>) -> Vec<u16> {
+    /// Reads a sorted set of sections. `must_be_standing` can require them to be standing (`true`) or seated (`false`).
+    fn sections(&mut self, value: Option<&Value<'_>>, must_be_standing: Option<bool>) -> Vec<u16> {
         let mut sections = self.section_indices(value);
         sections.sort_unstable();
         sections.dedup();
         for section in sections.iter().map(|section| usize::from(*section)) {
             let is_standing = self.cx.seats.get(section).is_some_and(Option::is_none);
-            if let Some(value) = value.filter(|_| standing == Some(!is_standing)) {
+            if let Some(value) = value.filter(|_| must_be_standing == Some(!is_standing)) {
                 let (name, has) = (&self.cx.sections[section], ["seats", "no seats"]);
                 let message = format!(
                     "{name:?} has {}: tables need seated sections, and passes and add-ons \
@@ -93,13 +97,13 @@ impl Parser<'_> {
         &mut self,
         fields: &mut Fields<'_, '_>,
         key: &'static str,
-        standing: Option<bool>,
+        must_be_standing: Option<bool>,
     ) -> Option<Vec<u16>> {
         let value = fields.require(key, &mut self.reader)?;
         if self.list(Some(value)).is_empty() {
             self.error(value.span(), "must name a section");
         }
-        Some(self.sections(Some(value), standing)).filter(|sections| !sections.is_empty())
+        Some(self.sections(Some(value), must_be_standing)).filter(|sections| !sections.is_empty())
     }
 
     fn single_section(&mut self, fields: &mut Fields<'_, '_>) -> Option<u16> {
@@ -123,16 +127,16 @@ impl Parser<'_> {
         })
     }
 
-    fn add_on(&mut self, fields: &mut Fields<'_, '_>) -> Option<Addition> {
-        let with = self.filter(fields.get("with"), "section");
+    fn add_on(&mut self, fields: &mut Fields<'_, '_>) -> Option<AddOn> {
+        let with = self.restriction(fields.get("with"), "section");
         let with = self.sections(with, None);
         let section = self.single_section(fields)?;
-        Some(Addition { section, with })
+        Some(AddOn { section, with })
     }
 
     fn batch(&mut self, fields: &mut Fields<'_, '_>) -> Option<Batch> {
         let (from_ms, until_ms) = self.reader.period(fields);
-        let channels = self.filter(fields.get("channels"), "channel");
+        let channels = self.restriction(fields.get("channels"), "channel");
         let channels = self.list(channels).into_iter();
         let channels = channels.filter_map(|value| self.channel(value)).collect();
         let up_to = (fields.get("up_to")).and_then(|value| self.reader.count(value, 1..u32::MAX));
@@ -150,20 +154,20 @@ impl Parser<'_> {
         Some(ChannelId(number as u16))
     }
 
-    fn corporate(&mut self, fields: &mut Fields<'_, '_>) -> Option<Corporate> {
+    fn corporate(&mut self, fields: &mut Fields<'_, '_>) -> Option<CorporateChannel> {
         let channel =
             (fields.require("channel", &mut self.reader)).and_then(|value| self.channel(value));
         let hold_ms = self.duration_up_to(fields, "hold", HOLD_MAX_MS, "45 days");
         let tickets = fields.require("tickets", &mut self.reader);
         let tickets_max = self.count(tickets);
-        Some(Corporate {
+        Some(CorporateChannel {
             channel: channel?,
             hold_ms: hold_ms? as u32,
             tickets_max,
         })
     }
 
-    pub(super) fn groups(&mut self, fields: &mut Fields<'_, '_>) -> Option<Groups> {
+    pub(super) fn groups(&mut self, fields: &mut Fields<'_, '_>) -> Option<GroupBuyingPolicy> {
         let types = fields.require("types", &mut self.reader);
         if let Some(types) = types.filter(|types| self.list(Some(types)).is_empty()) {
             self.error(types.span(), "must name a ticket type");
@@ -172,7 +176,7 @@ impl Parser<'_> {
         let buyers = fields.require("buyers", &mut self.reader);
         let buyers = buyers.and_then(|value| self.reader.count(value, 2..u32::from(GROUP_MAX) + 1));
         let within_ms = self.duration_up_to(fields, "within", YEAR_MS, "a year")?;
-        Some(Groups {
+        Some(GroupBuyingPolicy {
             types,
             buyers: buyers? as u16,
             within_ms,
@@ -214,6 +218,8 @@ impl Parser<'_> {
         })
     }
 
+    /// Creates a time slot for each section whose name ends in a start time, and an entry rule that admits its tickets
+    /// once, around that time.
     fn slots(&mut self, fields: &mut Fields<'_, '_>, entry: &mut CheckInPolicy) -> Vec<Slot> {
         let (value, zone) = (fields.get("slots"), fields.get("time_zone"));
         let Some((value, window)) = value.zip(self.rows(value, 1, Self::window).pop()) else {
@@ -229,12 +235,12 @@ impl Parser<'_> {
             self.error(value.span(), message);
             return Vec::new();
         };
-        let (mut slots, mut others) = (Vec::new(), Vec::new());
+        let (mut slots, mut untimed_sections) = (Vec::new(), Vec::new());
         for (name, section) in self.cx.sections.iter().zip(0..=u16::MAX) {
             let start = crate::slot::start_of_section(name);
             match start.and_then(|start| zone.to_timestamp(start).ok()) {
                 Some(start) => slots.push((section, start.as_millisecond().max(0) as u64)),
-                None => others.push(section),
+                None => untimed_sections.push(section),
             }
         }
         if !(1..=SLOTS_MAX).contains(&slots.len()) {
@@ -245,6 +251,7 @@ impl Parser<'_> {
             );
             self.error(value.span(), message);
         }
+        // Without rules, every ticket is admitted once. Spell that default out, so that the untimed sections keep it.
         if entry.ways.is_empty() {
             entry.ways.push(EntryRule {
                 entries_max: 1,
@@ -254,7 +261,7 @@ impl Parser<'_> {
         // A rule for all sections would admit a slot's tickets at any time, so limit it to the other sections.
         entry.ways.retain_mut(|rule| {
             if rule.sections.is_empty() {
-                rule.sections.clone_from(&others);
+                rule.sections.clone_from(&untimed_sections);
             }
             !rule.sections.is_empty()
         });

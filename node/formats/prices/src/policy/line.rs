@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use domain::check_in::folded;
+use domain::check_in::normalize_name;
 use domain::inventory::{Line, SEAT_LEGS_MAX, STOPS_MAX};
 use domain::price::ID_MAX;
 
@@ -70,7 +70,7 @@ impl Parser<'_> {
         let names = self.list(Some(value)).into_iter();
         let names = names.map(|name| Some(self.reader.text(name)?.trim().to_owned()));
         let stops: Vec<String> = names.collect::<Option<_>>()?;
-        let mut sorted: Vec<String> = stops.iter().map(|stop| folded(stop)).collect();
+        let mut sorted: Vec<String> = stops.iter().map(|stop| normalize_name(stop)).collect();
         sorted.sort_unstable();
         let error = if !(2..=STOPS_MAX).contains(&stops.len()) {
             format!("a line needs 2 to {STOPS_MAX} stops")
@@ -88,7 +88,8 @@ impl Parser<'_> {
         None
     }
 
-    /// Returns `Line::fares`, where a trip costs the sum of its legs.
+    /// Returns the fare of every trip, indexed as `[from][to - from - 1]`. A trip costs the sum of its legs, each 1 by
+    /// default.
     fn fares(&mut self, value: Option<&Value<'_>>, legs: usize) -> Option<Vec<Vec<u16>>> {
         let mut leg_fares = vec![1; legs];
         if let Some(value) = value {
@@ -131,7 +132,7 @@ impl Parser<'_> {
 
     /// Finds the coaches: sections like `Coach 1 (Hamburg – Berlin)`, in any case and with any dash.
     fn coaches(&mut self, value: &Value<'_>, stops: &[String]) -> Option<Vec<Vec<u16>>> {
-        let exact = |name: &str| folded(&name.replace(['–', '—', '→'], "-"));
+        let exact = |name: &str| normalize_name(&name.replace(['–', '—', '→'], "-"));
         let loose = |name: &str| exact(&units::text::simplify(name));
         // Ignore accents, unless they distinguish two sections.
         let mut by_loose = BTreeMap::new();
@@ -147,20 +148,22 @@ impl Parser<'_> {
         for (number, name) in names.iter().enumerate() {
             indices.entry(name).or_insert(number);
         }
-        let leg = |at: usize| fold(&[stops[at].as_str(), &stops[at + 1]].concat());
-        let (first, mut coaches, mut seat_legs) = (leg(0), Vec::new(), 0);
-        for (head, coach) in (0..)
-            .zip(&names)
-            .filter_map(|(head, name)| Some((head, name.strip_suffix(&first)?)))
-        {
+        let leg_suffix = |at: usize| fold(&[stops[at].as_str(), &stops[at + 1]].concat());
+        let (first_leg, mut coaches, mut seat_legs) = (leg_suffix(0), Vec::new(), 0);
+        // Each section whose name ends in the first leg starts a coach. Every leg needs a section with the same prefix
+        // and the same number of seats.
+        for (first_section, coach) in (0..).zip(&names).filter_map(|(first_section, name)| {
+            Some((first_section, name.strip_suffix(&first_leg)?))
+        }) {
             let mut sections = Vec::new();
             for at in 0..stops.len() - 1 {
-                let name = format!("{coach}{}", leg(at));
+                let name = format!("{coach}{}", leg_suffix(at));
                 let index = indices.get(&name).copied();
-                let Some(index) =
-                    index.filter(|index| self.cx.seats.get(*index) == self.cx.seats.get(head))
+                let Some(index) = index
+                    .filter(|index| self.cx.seats.get(*index) == self.cx.seats.get(first_section))
                 else {
-                    let (coach, from, to) = (&self.cx.sections[head], &stops[at], &stops[at + 1]);
+                    let (coach, from, to) =
+                        (&self.cx.sections[first_section], &stops[at], &stops[at + 1]);
                     let message =
                         format!("{coach:?} has no section with the same seats from {from} to {to}");
                     self.error(value.span(), message);

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 
 use domain::ids::PartnerId;
-use domain::policy::{ROWS_MAX, Referral, RefundTier, Returns, Seller, SellerKind, Supplier};
+use domain::policy::{ROWS_MAX, Referral, RefundTier, ReturnPolicy, Seller, SellerKind, Supplier};
 use domain::price::WHOLE_PPM;
 
 use super::Parser;
@@ -19,7 +19,7 @@ pub(super) fn keeps_default_terms(fields: &mut Fields<'_, '_>) -> bool {
 }
 
 impl Parser<'_> {
-    pub(super) fn returns(&mut self, fields: &mut Fields<'_, '_>) -> Option<Returns> {
+    pub(super) fn returns(&mut self, fields: &mut Fields<'_, '_>) -> Option<ReturnPolicy> {
         let value = fields.get_aliased("refund_tiers", "ladder", &mut self.reader);
         let mut tiers = self.rows(value, ROWS_MAX, Self::tier);
         tiers.sort_by_key(|tier| Reverse(tier.before_ms));
@@ -32,7 +32,7 @@ impl Parser<'_> {
         let with_fees = fields
             .get("booking_fees_too")
             .and_then(|value| self.reader.flag(value));
-        Some(Returns {
+        Some(ReturnPolicy {
             ladder: tiers,
             with_fees: with_fees.unwrap_or(default.is_some()),
             never: self.names(fields.get("never"), &self.cx.types),
@@ -81,7 +81,7 @@ impl Parser<'_> {
         let advice = "give each code its own table";
         Some(Referral {
             partner: self.partner(fields)?,
-            code: crate::lower(&self.reader.single_id(code?, advice)?),
+            code: crate::lowercase_non_ascii(&self.reader.single_id(code?, advice)?),
             share_ppm: self.percent(percent)?,
         })
     }
@@ -104,6 +104,7 @@ impl Parser<'_> {
         let value = fields.require("partner", &mut self.reader)?;
         let text = self.reader.text(value)?;
         match self.partners.all(&text) {
+            // The name is unambiguous if all matching entries belong to one partner.
             all @ [first, ..] if all.iter().all(|at| at / 2 == first / 2) => {
                 return Some(self.cx.partners[first / 2].0);
             }

@@ -45,7 +45,7 @@ fn entry_times(source: &str, parse_time: TimeParser) -> Vec<EntryTime> {
 }
 
 /// Returns whether entry begins at most `late_ms` after a start, and no rule has ended by that start.
-fn fit(times: &[EntryTime], starts_ms: i64, late_ms: i64) -> bool {
+fn times_suit_start(times: &[EntryTime], starts_ms: i64, late_ms: i64) -> bool {
     let starts = times.iter().filter(|time| !time.is_end);
     let mut ends = times.iter().filter(|time| time.is_end);
     starts.map(|time| time.at_ms).min() <= Some(starts_ms + late_ms)
@@ -54,7 +54,7 @@ fn fit(times: &[EntryTime], starts_ms: i64, late_ms: i64) -> bool {
 
 /// Returns whether the entry times in a policy's text could be meant for an event with this start.
 pub fn suits_start(source: &str, parse_time: TimeParser, starts_ms: i64) -> bool {
-    fit(&entry_times(source, parse_time), starts_ms, DAY_MS)
+    times_suit_start(&entry_times(source, parse_time), starts_ms, DAY_MS)
 }
 
 /// Replaces each `from` and `until` of the entry rules with an RFC 3339 timestamp, and keeps all other text.
@@ -82,8 +82,9 @@ pub fn reschedule(
     // Keep rules that already suit the new date: the organiser may have updated them first, or set only a last day that
     // is still ahead. After a move of less than a week, such a last day is more likely the old end of a festival.
     let has_last_day = new_ms - old_ms >= 7 * DAY_MS && times.iter().all(|time| time.is_end);
-    let is_prepared = fit(&times, new_ms, 0) && (!fit(&times, old_ms, 0) || has_last_day);
-    if old_ms == 0 || old_ms == new_ms || is_prepared || !policy.inventory.slots.is_empty() {
+    let suits_new_date = times_suit_start(&times, new_ms, 0)
+        && (!times_suit_start(&times, old_ms, 0) || has_last_day);
+    if old_ms == 0 || old_ms == new_ms || suits_new_date || !policy.inventory.slots.is_empty() {
         return moved;
     }
     moved.source = shift(&policy.source, parse_time, &shifted);
@@ -99,6 +100,7 @@ pub fn reschedule(
 pub fn missed_rules(policy: &Policy, ends_ms: u64) -> usize {
     let starts_ms = policy.starts_at_ms;
     let is_missed = |rule: &&EntryRule| {
+        // Look only at the part of the rule after the start. An open-ended rule lasts until the event ends.
         let from_ms = rule.from_ms.max(starts_ms);
         let until_ms = if rule.until_ms > 0 {
             rule.until_ms

@@ -64,6 +64,8 @@ impl Logo {
             .max(height.div_ceil(PRINTED_MAX.1));
         let mut rgb = Vec::new();
         for band in pixels.chunks(step * width * channels) {
+            // For each output pixel: the summed ink (distance from white) of each channel, and the number of source
+            // pixels.
             let mut squares = vec![([0_u32; 3], 0_u32); width.div_ceil(step)];
             for (index, pixel) in band.chunks(channels).enumerate() {
                 let (colour, alpha) = match *pixel {
@@ -106,6 +108,7 @@ fn without_metadata(file: &[u8]) -> Option<Vec<u8>> {
     let mut output = PNG_SIGNATURE.to_vec();
     loop {
         let length = u32::from_be_bytes(*rest.first_chunk::<4>()?) as usize;
+        // Besides its data, a chunk has a length, a type and a CRC of four bytes each.
         let (chunk, after) = rest.split_at_checked(length.checked_add(12)?)?;
         match &chunk[4..8] {
             b"IEND" => return Some([output.as_slice(), chunk].concat()),

@@ -84,10 +84,10 @@ pub fn draw(
     };
     page.content.set_line_join(LineJoinStyle::RoundJoin);
     page.header(document.organiser, logo, &ticket.caption);
-    let fold = page.event(ticket) + 18.0;
-    let details_end = page.details(ticket, fold + PADDING);
-    let bottom = details_end.max(page.code(ticket, fold + 12.0)) + 18.0;
-    page.outline(fold, bottom);
+    let perforation = page.event(ticket) + 18.0;
+    let details_end = page.details(ticket, perforation + PADDING);
+    let bottom = details_end.max(page.code(ticket, perforation + 12.0)) + 18.0;
+    page.outline(perforation, bottom);
     let mut notes: Vec<_> = document.notes.iter().map(|note| note.trim()).collect();
     notes.retain(|note| !note.is_empty());
     let top = bottom + PADDING;
@@ -174,13 +174,13 @@ impl Page<'_, '_> {
     }
 
     /// Draws the ticket's edge, with a coloured top and a notch at each end of the perforation.
-    fn outline(&mut self, fold: f32, bottom: f32) {
+    fn outline(&mut self, perforation: f32, bottom: f32) {
         const NOTCH: f32 = 9.0;
         // A cubic curve with handles of this length is close to a half circle.
         const HANDLE: f32 = NOTCH * 4.0 / 3.0;
         let (left, right) = (MARGIN, WIDTH - MARGIN);
-        let [top, fold, bottom] = [CARD_TOP, fold, bottom].map(|y| HEIGHT - y);
-        let (above, below) = (fold + NOTCH, fold - NOTCH);
+        let [top, perforation, bottom] = [CARD_TOP, perforation, bottom].map(|y| HEIGHT - y);
+        let (above, below) = (perforation + NOTCH, perforation - NOTCH);
         let path = self
             .content
             .save_state()
@@ -194,8 +194,8 @@ impl Page<'_, '_> {
         path.cubic_to(right - HANDLE, below, right - HANDLE, above, right, above);
         path.line_to(right, top).stroke();
         path.set_dash_pattern([3.0, 4.0], 0.0);
-        path.move_to(LEFT - 8.0, fold)
-            .line_to(RIGHT + 8.0, fold)
+        path.move_to(LEFT - 8.0, perforation)
+            .line_to(RIGHT + 8.0, perforation)
             .stroke();
         path.set_fill_rgb(ACCENT[0], ACCENT[1], ACCENT[2]);
         path.rect(left - 0.5, top - 6.0, right - left + 1.0, 6.0);

@@ -95,6 +95,7 @@ fn wrap(
     for (end, _) in unicode_linebreak::linebreaks(paragraph) {
         let word = &paragraph[start..end];
         start = end;
+        // The whole word must fit at its first character. After that, each character only needs room for itself.
         let mut needed: f32 = word.trim_end().chars().map(&mut *measure).sum();
         for character in word.chars() {
             let advance = measure(character);
@@ -162,6 +163,7 @@ mod tests {
         assert!(fitted(40).size < 20.0);
         assert_eq!(fitted(40).lines.concat().len(), 40);
         let lines = fitted(500).lines;
+        // 0x85 is the ellipsis in Windows-1252.
         assert_eq!((lines.len(), lines[2].last().unwrap().code), (3, 0x85));
     }
 

@@ -9,7 +9,7 @@ use sha1::{Digest as _, Sha1};
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipWriter};
 
-use super::{Face, icon, json_object};
+use super::{PassContent, icon, json_object};
 
 /// The object identifier of CMS signed data, with its tag and length.
 const SIGNED_DATA: [u8; 11] = [6, 9, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 1, 7, 2];
@@ -29,6 +29,7 @@ pub fn is_signature(bytes: &[u8]) -> bool {
     let [0x30, length, rest @ ..] = bytes else {
         return false;
     };
+    // 0x30 starts a sequence. A length byte above 0x80 says how many more length bytes to skip.
     let content = rest.get(usize::from(length.saturating_sub(0x80))..);
     content.is_some_and(|content| content.starts_with(&SIGNED_DATA))
 }
@@ -41,7 +42,7 @@ pub struct Pass {
 }
 
 impl Pass {
-    pub fn new(face: &Face, pass_type_id: &str, team_id: &str, images: &Images) -> Pass {
+    pub fn new(face: &PassContent, pass_type_id: &str, team_id: &str, images: &Images) -> Pass {
         let mut pass = contents(face);
         pass["passTypeIdentifier"] = pass_type_id.into();
         pass["teamIdentifier"] = team_id.into();
@@ -79,7 +80,7 @@ impl Pass {
     }
 }
 
-fn contents(face: &Face) -> Value {
+fn contents(face: &PassContent) -> Value {
     let (places, location) = (face.places(), face.location());
     let secondary = match &face.seats[..] {
         [seat] => fields(&[

@@ -69,7 +69,7 @@ impl Identity {
     }
 
     /// Checks whether the certificate's subject contains an ID.
-    pub fn names(&self, id: &str) -> bool {
+    pub fn subject_contains(&self, id: &str) -> bool {
         String::from_utf8_lossy(&self.certificate.subject).contains(id)
     }
 
@@ -111,6 +111,11 @@ impl Identity {
             set(&[signer]),
         ]);
         Ok(sequence(&[oid(SIGNED_DATA), tagged(&[signed_data])]))
+    }
+
+    #[deprecated = "renamed to `subject_contains`"]
+    pub fn names(&self, id: &str) -> bool {
+        self.subject_contains(id)
     }
 }
 

@@ -7,7 +7,7 @@ use ring::signature::RsaKeyPair;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
-use super::{Face, json_object};
+use super::{PassContent, json_object};
 use crate::rotating::{DIGITS, PERIOD_S};
 
 /// The two resources, as the Wallet API takes them.
@@ -26,7 +26,7 @@ pub fn save_url(jwt: &str) -> String {
 }
 
 impl Pass {
-    pub fn new(face: &Face, issuer_id: &str) -> Pass {
+    pub fn new(face: &PassContent, issuer_id: &str) -> Pass {
         let class = class(face, issuer_id);
         // The pass omits the static code, because a screenshot of that would stay valid.
         let mut object = json!({
@@ -69,7 +69,7 @@ impl Pass {
     }
 }
 
-fn class(face: &Face, issuer_id: &str) -> Value {
+fn class(face: &PassContent, issuer_id: &str) -> Value {
     let mut class = json!({
         "issuerName": face.issuer(),
         "eventName": localized(&face.event),

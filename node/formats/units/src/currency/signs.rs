@@ -102,13 +102,16 @@ const SIGNS: &[(&str, &str)] = &[
 ];
 
 /// Returns whether a text is the currency's code or one of its signs, in any case.
-pub fn is_of(code: &str, text: &str) -> bool {
+pub fn matches_currency(code: &str, text: &str) -> bool {
     let text = text.to_lowercase().replace(' ', "");
     let rows = SIGNS.iter().filter(|(codes, _)| codes.contains(code));
     let mut signs = rows.flat_map(|(_, signs)| signs.split(' '));
     text.eq_ignore_ascii_case(code)
         || signs.any(|sign| sign == text || sign.trim_end_matches('.') == text)
 }
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::matches_currency as is_of;
 
 /// Returns the thousands separator of a currency whose users all agree on one.
 pub fn thousands_separator(code: &str) -> Option<char> {

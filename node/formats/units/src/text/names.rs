@@ -18,7 +18,7 @@ pub struct Names {
 struct Entry {
     positions: Vec<usize>,
     /// The first position of the name, or `None` if different names share the entry.
-    only: Option<usize>,
+    unique_name: Option<usize>,
 }
 
 /// The ways in which two spellings may differ, from strict to loose. Each level includes the earlier ones.
@@ -43,13 +43,16 @@ impl Names {
     fn index(names: impl IntoIterator<Item = impl AsRef<str>>, are_codes: bool) -> Names {
         let mut entries = BTreeMap::<_, Entry>::new();
         for (position, name) in names.into_iter().enumerate() {
+            // A name is identified by the first position that has its strictest form, so repeats in another case count
+            // as one name. An entry becomes ambiguous once a different name joins it.
             let mut first = None;
             for form in forms(name.as_ref(), are_codes) {
                 let entry = entries.entry(form).or_default();
                 entry.positions.push(position);
                 let first = *first.get_or_insert(entry.positions[0]);
-                entry.only =
-                    (entry.positions.len() == 1 || entry.only == Some(first)).then_some(first);
+                entry.unique_name = (entry.positions.len() == 1
+                    || entry.unique_name == Some(first))
+                .then_some(first);
             }
         }
         Names { are_codes, entries }
@@ -64,7 +67,7 @@ impl Names {
     pub fn all(&self, typed: &str) -> &[usize] {
         let forms = forms(typed, self.are_codes);
         let closest = forms.iter().find_map(|form| self.entries.get(form));
-        let closest = closest.filter(|entry| entry.only.is_some());
+        let closest = closest.filter(|entry| entry.unique_name.is_some());
         closest.map_or(&[], |entry| &entry.positions)
     }
 }

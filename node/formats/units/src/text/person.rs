@@ -15,7 +15,7 @@ fn has_same_words(a: &str, b: &str) -> bool {
     let [a, b] = [a, b].map(|name| name.replace('\'', ""));
     let [mut words, mut others] = [&a, &b].map(|name| Vec::from_iter(split(name)));
     let whole = others.concat();
-    // The other name may lack the spaces that sorting needs.
+    // `b` may be written without spaces, so its words cannot be sorted. Try each rotation of `a`'s words first.
     for _ in 0..words.len().min(WORDS_MAX) {
         if words.concat() == whole {
             return true;

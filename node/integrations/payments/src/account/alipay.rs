@@ -1,5 +1,7 @@
 //! Alipay payments for desktop and mobile websites, in public key mode. The payment page is a signed URL, and the trade
 //! (Alipay's term for a payment) exists only once the buyer has logged in there.
+//!
+//! An *outside refund* is one that Onsale did not request, such as one made in the dashboard of the provider.
 
 use std::collections::BTreeMap;
 
@@ -7,12 +9,13 @@ use serde_json::value::RawValue;
 use serde_json::{Map, Value, json};
 
 use super::text::{
-    beijing, decimal, hundredths, id, missing, query, reason, refund_number, safe_id, string,
+    format_beijing_time, format_hundredths, id, missing, parse_hundredths, query, reason,
+    refund_number, safe_id, string,
 };
 use super::wire::{Message, Request};
 use super::{
-    Account, Date, Failure, NO_ORDER, NextAction, Purchase, RefundRequest, Shop, Terms,
-    WebhookEvent, charge, outside_refund, paid, unpaid,
+    Account, AccountContext, Date, Failure, NextAction, PROBE_ORDER_ID, PaymentTerms, Purchase,
+    RefundRequest, WebhookEvent, charge, outside_refund, paid, unpaid,
 };
 use crate::PaymentId;
 use crate::sandbox::{PaymentStatus, Refund, RefundState};
@@ -27,7 +30,8 @@ const NO_TRADE: &str = "ACQ.TRADE_NOT_EXIST";
 const TTL_MIN_S: u64 = 70;
 
 pub struct Alipay {
-    pub shop: Shop,
+    /// The HTTP transport and clock (`wire`), the webhook URL (`news`) and the return URL for buyers (`back`).
+    pub context: AccountContext,
     pub api: String,
     pub app_id: String,
     pub signer: Signer,
@@ -39,29 +43,29 @@ pub struct Alipay {
 impl Account for Alipay {
     fn begin_for(
         &self,
-        terms: &Terms,
+        terms: &PaymentTerms,
         until_s: u64,
         purchase: &Purchase,
     ) -> Result<NextAction, Failure> {
-        let until_s = until_s.max(self.shop.wire.now_s() + TTL_MIN_S);
+        let until_s = until_s.max(self.context.wire.now_s() + TTL_MIN_S);
         let mut content = json!({
             "out_trade_no": terms.short_id()?,
-            "total_amount": decimal(terms.amount),
+            "total_amount": format_hundredths(terms.amount),
             // Alipay forbids these characters in a subject.
-            "subject": purchase.summary(&self.shop.title, SUBJECT_BYTES_MAX).replace(['/', '=', '&'], " "),
+            "subject": purchase.summary(&self.context.title, SUBJECT_BYTES_MAX).replace(['/', '=', '&'], " "),
             "product_code": "FAST_INSTANT_TRADE_PAY",
-            "time_expire": beijing(until_s, TIME_FORMAT),
+            "time_expire": format_beijing_time(until_s, TIME_FORMAT),
         });
         let method = if self.mobile_web && purchase.phone.is_some() {
             content["product_code"] = "QUICK_WAP_WAY".into();
-            content["quit_url"] = (self.shop.back)(terms).into();
+            content["quit_url"] = (self.context.back)(terms).into();
             "alipay.trade.wap.pay"
         } else {
             "alipay.trade.page.pay"
         };
         let addresses = [
-            ("notify_url", self.shop.news.clone()),
-            ("return_url", (self.shop.back)(terms)),
+            ("notify_url", self.context.news.clone()),
+            ("return_url", (self.context.back)(terms)),
         ];
         let fields = self.sign(method, &content, addresses.into())?;
         Ok(NextAction::Address(format!(
@@ -72,14 +76,18 @@ impl Account for Alipay {
     }
 
     fn test(&self) -> Result<(), Failure> {
-        let trade = self.call("alipay.trade.query", &json!({ "out_trade_no": NO_ORDER }))?;
+        let trade = self.call(
+            "alipay.trade.query",
+            &json!({ "out_trade_no": PROBE_ORDER_ID }),
+        )?;
         if trade["sub_code"] != NO_TRADE {
             check_result(trade)?;
         }
         Ok(())
     }
 
-    fn ask(&self, terms: &Terms) -> Result<PaymentStatus, Failure> {
+    /// Polls the status of a payment.
+    fn ask(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure> {
         let number = terms.short_id()?;
         let trade = self.call("alipay.trade.query", &json!({ "out_trade_no": number }))?;
         if trade["sub_code"] == NO_TRADE {
@@ -91,7 +99,7 @@ impl Account for Alipay {
         }
         match string(&trade["trade_status"]) {
             "TRADE_SUCCESS" | "TRADE_FINISHED" => {
-                let amount = hundredths(string(&trade["total_amount"]))?;
+                let amount = parse_hundredths(string(&trade["total_amount"]))?;
                 Ok(paid(
                     terms.id,
                     vec![charge(id(&trade["trade_no"])?, amount, "CNY")],
@@ -101,11 +109,12 @@ impl Account for Alipay {
         }
     }
 
-    fn close(&self, terms: &Terms) -> Result<PaymentStatus, Failure> {
+    fn close(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure> {
         let Some(number) = terms.id.short() else {
             return Ok(unpaid(terms.id, false));
         };
         let closed = self.call("alipay.trade.close", &json!({ "out_trade_no": number }))?;
+        // 10000 is Alipay's code for success.
         if closed["code"] == "10000" || closed["sub_code"] == NO_TRADE {
             return Ok(unpaid(terms.id, false));
         }
@@ -121,7 +130,7 @@ impl Account for Alipay {
         let request = format!("{}R{}", refund.terms.short_id()?, refund.number);
         let mut content = json!({ "trade_no": refund.charge, "out_request_no": request });
         let lookup = content.clone();
-        content["refund_amount"] = decimal(refund.amount).into();
+        content["refund_amount"] = format_hundredths(refund.amount).into();
         let created = check_result(self.call("alipay.trade.refund", &content)?);
         if created
             .as_ref()
@@ -136,12 +145,13 @@ impl Account for Alipay {
         if result["refund_status"] == "REFUND_SUCCESS" {
             return refund.existing_status(
                 RefundState::Done,
-                hundredths(string(&result["refund_amount"])),
+                parse_hundredths(string(&result["refund_amount"])),
             );
         }
         created.map(|_| refund.status(RefundState::Pending))
     }
 
+    /// Verifies and interprets a webhook. `WebhookEvent::Stands` carries the current status of a payment.
     fn hear(&self, webhook: &Message) -> Result<WebhookEvent, Failure> {
         let form: Vec<(String, String)> =
             serde_urlencoded::from_bytes(&webhook.body).map_err(|_| VerifyError::Unreadable)?;
@@ -169,7 +179,7 @@ impl Account for Alipay {
         }
         let mut charge = charge(
             safe_id(field("trade_no"))?,
-            hundredths(field("total_amount"))?,
+            parse_hundredths(field("total_amount"))?,
             "CNY",
         );
         // The callback has only the sum of all refunds, so this one's amount is unknown until it is queried.
@@ -192,7 +202,7 @@ impl Account for Alipay {
                     Some(amount) => charge.outside.push(outside_refund(
                         name,
                         RefundState::Done,
-                        hundredths(amount)?,
+                        parse_hundredths(amount)?,
                     )),
                     // A later change of the trade repeats the time of an earlier refund.
                     None if field("out_biz_no").is_empty() => {}
@@ -203,6 +213,7 @@ impl Account for Alipay {
         Ok(WebhookEvent::Stands(paid(payment, vec![charge])))
     }
 
+    /// Returns the HTTP status and body that acknowledge a webhook.
     fn receipt(&self) -> (u16, &'static str) {
         (200, "success")
     }
@@ -215,7 +226,7 @@ impl Account for Alipay {
             .as_str()
             .ok_or_else(|| missing("bill_download_url"))?;
         let response = self
-            .shop
+            .context
             .wire
             .send(&Request::get(url.to_owned()).for_file())?;
         if !response.is_success() {
@@ -236,7 +247,10 @@ impl Alipay {
             ("format", "JSON".to_owned()),
             ("charset", "utf-8".to_owned()),
             ("sign_type", "RSA2".to_owned()),
-            ("timestamp", beijing(self.shop.wire.now_s(), TIME_FORMAT)),
+            (
+                "timestamp",
+                format_beijing_time(self.context.wire.now_s(), TIME_FORMAT),
+            ),
             ("version", "1.0".to_owned()),
             ("biz_content", content.to_string()),
         ]);
@@ -254,7 +268,7 @@ impl Alipay {
         // The gateway reads the charset from the URL.
         let body = query(fields.remove_entry("biz_content"));
         let request = Request::form(format!("{}?{}", self.api, query(fields)), body);
-        let response = self.shop.wire.send(&request)?;
+        let response = self.context.wire.send(&request)?;
         if !response.is_success() {
             return Err(response.failure("").inconclusive());
         }

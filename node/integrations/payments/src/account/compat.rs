@@ -2,7 +2,7 @@
 
 use std::cell::Cell;
 
-use super::{Account, Failure, NextAction, Terms};
+use super::{Account, Failure, NextAction, PaymentTerms};
 
 /// An account's address and type. A wrapper can have the same address as the account inside it.
 type Caller = Option<(usize, &'static str)>;
@@ -21,7 +21,7 @@ impl Drop for Restore {
 /// Calls `begin`, but fails where the two defaults would call each other until the stack overflows.
 pub(super) fn begin_once<A: Account + ?Sized>(
     account: &A,
-    terms: &Terms,
+    terms: &PaymentTerms,
     until_s: u64,
 ) -> Result<NextAction, Failure> {
     let caller = Some((
@@ -47,8 +47,8 @@ mod tests {
             struct $name;
             impl Account for $name {
                 $($methods)*
-                fn ask(&self, _: &Terms) -> Result<PaymentStatus, Failure> { unreachable!() }
-                fn close(&self, _: &Terms) -> Result<PaymentStatus, Failure> { unreachable!() }
+                fn ask(&self, _: &PaymentTerms) -> Result<PaymentStatus, Failure> { unreachable!() }
+                fn close(&self, _: &PaymentTerms) -> Result<PaymentStatus, Failure> { unreachable!() }
                 fn refund(&self, _: &RefundRequest) -> Result<PaymentStatus, Failure> { unreachable!() }
                 fn hear(&self, _: &Message) -> Result<WebhookEvent, Failure> { unreachable!() }
                 fn receipt(&self) -> (u16, &'static str) { unreachable!() }
@@ -58,23 +58,23 @@ mod tests {
     }
 
     account!(Release2 {
-        fn begin(&self, terms: &Terms, until_s: u64) -> Result<NextAction, Failure> {
+        fn begin(&self, terms: &PaymentTerms, until_s: u64) -> Result<NextAction, Failure> {
             Ok(NextAction::Code(format!("{} until {until_s}", terms.amount)))
         }
     });
     account!(Release3 {
-        fn begin_for(&self, terms: &Terms, until_s: u64, purchase: &Purchase) -> Result<NextAction, Failure> {
+        fn begin_for(&self, terms: &PaymentTerms, until_s: u64, purchase: &Purchase) -> Result<NextAction, Failure> {
             Release2.begin_for(terms, until_s, purchase)
         }
         fn test(&self) -> Result<(), Failure> { Ok(()) }
     });
     account!(Wrapper {
-        fn begin(&self, terms: &Terms, until_s: u64) -> Result<NextAction, Failure> { Release3.begin(terms, until_s) }
+        fn begin(&self, terms: &PaymentTerms, until_s: u64) -> Result<NextAction, Failure> { Release3.begin(terms, until_s) }
     });
     account!(Neither {});
 
     fn begin_both_ways(account: &dyn Account) -> Result<NextAction, Failure> {
-        let terms = Terms {
+        let terms = PaymentTerms {
             id: PaymentId { event: 1, order: 1 },
             amount: 500,
             currency: "EUR".into(),

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::wire::Transport;
-use super::{Account, Connect, Terms, alipay, paypal, stripe, unionpay, wechatpay};
+use super::{Account, Connect, PaymentTerms, alipay, paypal, stripe, unionpay, wechatpay};
 use crate::signature::{Signer, is_rsa_key};
 
 /// `api` is the address of the provider's live or test system. docs/operator/payment-providers.md explains the other keys.
@@ -76,14 +76,14 @@ impl std::fmt::Debug for Secret {
 }
 
 /// The transport, title and URLs that the node supplies to an account.
-pub struct Shop {
+pub struct AccountContext {
     pub wire: Box<dyn Transport>,
     /// The name of the goods on the provider's page.
     pub title: String,
     /// The URL to which the provider sends webhooks.
     pub news: String,
     /// Builds the URL to which the provider redirects the buyer afterwards.
-    pub back: Box<dyn Fn(&Terms) -> String + Send + Sync>,
+    pub back: Box<dyn Fn(&PaymentTerms) -> String + Send + Sync>,
 }
 
 impl AccountConfig {
@@ -198,7 +198,7 @@ impl AccountConfig {
         }
     }
 
-    pub fn takes_currency(&self, currency: &str) -> bool {
+    pub fn supports_currency(&self, currency: &str) -> bool {
         // This is a whole number of major units in every currency.
         let amount = 10_000;
         match self {
@@ -211,7 +211,7 @@ impl AccountConfig {
     }
 
     /// Returns whether the provider supports the currency and can represent the amount and the order number.
-    pub fn takes(&self, terms: &Terms) -> bool {
+    pub fn supports(&self, terms: &PaymentTerms) -> bool {
         let (amount, currency) = (terms.amount, terms.currency.as_str());
         let in_yuan = |max| currency == "CNY" && amount <= max && terms.id.short().is_some();
         amount > 0
@@ -225,14 +225,14 @@ impl AccountConfig {
     }
 
     /// Loads the key files and builds the account. The error names the file that cannot be used.
-    pub fn open(&self, shop: Shop) -> Result<Arc<dyn Account>, String> {
+    pub fn open(&self, shop: AccountContext) -> Result<Arc<dyn Account>, String> {
         self.open_with(shop, &read)
     }
 
     /// Works like `open`, but gets the text of each key from `read`.
     pub fn open_with(
         &self,
-        shop: Shop,
+        shop: AccountContext,
         read: &dyn Fn(&Path) -> Result<String, String>,
     ) -> Result<Arc<dyn Account>, String> {
         let signer = |file: &Path| signer(file, &read(file)?);
@@ -247,7 +247,7 @@ impl AccountConfig {
             } => Arc::new(stripe::Stripe {
                 connect,
                 sessions: Default::default(),
-                shop,
+                context: shop,
                 api: base(api),
                 secret_key,
                 webhook_secret,
@@ -259,7 +259,7 @@ impl AccountConfig {
                 client_secret,
                 webhook_id,
             } => Arc::new(paypal::Paypal {
-                shop,
+                context: shop,
                 api: base(api),
                 merchant_id,
                 client_id,
@@ -277,7 +277,7 @@ impl AccountConfig {
                 mobile_web,
             } => Arc::new(alipay::Alipay {
                 mobile_web,
-                shop,
+                context: shop,
                 api: base(api),
                 app_id,
                 signer: signer(&private_key)?,
@@ -294,7 +294,7 @@ impl AccountConfig {
                 h5,
             } => Arc::new(wechatpay::Wechatpay {
                 h5,
-                shop,
+                context: shop,
                 api: base(api),
                 merchant_id,
                 app_id,
@@ -314,7 +314,7 @@ impl AccountConfig {
                 issuer,
                 is_test,
             } => Arc::new(unionpay::Unionpay {
-                shop,
+                context: shop,
                 api: base(api),
                 file_api: base(file_api),
                 merchant_id,
@@ -326,6 +326,16 @@ impl AccountConfig {
                 },
             }),
         })
+    }
+
+    #[deprecated = "renamed to `supports_currency`"]
+    pub fn takes_currency(&self, currency: &str) -> bool {
+        self.supports_currency(currency)
+    }
+
+    #[deprecated = "renamed to `supports`"]
+    pub fn takes(&self, terms: &PaymentTerms) -> bool {
+        self.supports(terms)
     }
 }
 

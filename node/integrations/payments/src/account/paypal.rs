@@ -1,5 +1,7 @@
 //! PayPal's Orders API, version 2. The buyer only approves, and no money moves until we capture. PayPal cannot look up
 //! an order by our reference, so we find it by repeating its creation with the same request ID.
+//!
+//! An *outside refund* is one that Onsale did not request, such as one made in the dashboard of the provider.
 
 mod orders;
 mod refunds;
@@ -14,11 +16,13 @@ use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 
 use super::cache::lock;
-use super::text::{decimal, hundredths, id, items, missing, reason, safe_id, string};
+use super::text::{
+    format_hundredths, id, items, missing, parse_hundredths, reason, safe_id, string,
+};
 use super::wire::{Message, Request, Response};
 use super::{
-    Account, Date, Failure, NextAction, Purchase, RefundRequest, Secret, Shop, Terms, WebhookEvent,
-    charge, closed, paid, processing, refused, unpaid,
+    Account, AccountContext, Date, Failure, NextAction, PaymentTerms, Purchase, RefundRequest,
+    Secret, WebhookEvent, charge, closed, paid, processing, refused, unpaid,
 };
 use crate::PaymentId;
 use crate::sandbox::{PaymentStatus, RefundState};
@@ -30,7 +34,8 @@ const TOKEN_MARGIN_S: u64 = 60;
 const CURRENCIES: &str = "AUD BRL CAD CHF CNY CZK DKK EUR GBP HKD HUF ILS JPY MXN MYR NOK NZD PHP PLN SEK SGD THB TWD USD";
 
 pub struct Paypal {
-    pub shop: Shop,
+    /// The HTTP transport and clock (`wire`), the webhook URL (`news`) and the return URL for buyers (`back`).
+    pub context: AccountContext,
     pub api: String,
     pub merchant_id: String,
     pub client_id: String,
@@ -46,7 +51,7 @@ pub struct Paypal {
 impl Account for Paypal {
     fn begin_for(
         &self,
-        terms: &Terms,
+        terms: &PaymentTerms,
         _until_s: u64,
         purchase: &Purchase,
     ) -> Result<NextAction, Failure> {
@@ -68,6 +73,7 @@ impl Account for Paypal {
     }
 
     fn test(&self) -> Result<(), Failure> {
+        // Expire the cached token, so that the credentials are really used.
         lock(&self.token).1 = 0;
         self.token()?;
         match self.find(&format!("{}?page_size=1", refunds::DISPUTES)) {
@@ -78,11 +84,13 @@ impl Account for Paypal {
         }
     }
 
-    fn ask(&self, terms: &Terms) -> Result<PaymentStatus, Failure> {
+    /// Polls the status of a payment, and captures it if the buyer has approved it.
+    fn ask(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure> {
         // A capture may still be pending. Its webhook reports the result.
         if self.is_untraceable(terms) {
             return Ok(unpaid(terms.id, true));
         }
+        // Forget the previous redirect. The capture below stores it again if it is still needed.
         if self.page_to_revisit(terms.id).is_some() {
             self.orders.pages.put(terms.id, "");
         }
@@ -100,7 +108,7 @@ impl Account for Paypal {
             .filter(|page| !page.is_empty())
     }
 
-    fn close(&self, terms: &Terms) -> Result<PaymentStatus, Failure> {
+    fn close(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure> {
         // An order cannot be voided. It is enough not to capture it.
         if self.is_untraceable(terms) {
             return Ok(unpaid(terms.id, false));
@@ -121,14 +129,15 @@ impl Account for Paypal {
         let path = format!("/v2/payments/captures/{}/refund", capture.id);
         let response = self.post(&path, &format!("refund-{}-{number}", capture.id), &body)?;
         if matches!(
-            issue(&response).as_str(),
+            error_code(&response).as_str(),
             "REFUND_AMOUNT_EXCEEDED" | "CAPTURE_FULLY_REFUNDED"
         ) {
             // The webhook of an outside refund may be lost, or our own request ID forgotten.
             self.list_refunds(&mut capture)?;
-            let is_displaced = refund.is_displaced(&capture);
+            let is_preempted = refund.is_preempted_by_outside_refunds(&capture);
             capture.refunds.retain(|it| it.number == *number);
-            if is_displaced || !capture.refunds.is_empty() {
+            // Report the status instead of an error if outside refunds took the money, or this refund already exists.
+            if is_preempted || !capture.refunds.is_empty() {
                 return Ok(paid(terms.id, vec![capture]));
             }
         }
@@ -141,10 +150,12 @@ impl Account for Paypal {
         Ok(paid(terms.id, vec![capture]))
     }
 
+    /// Verifies and interprets a webhook.
     fn hear(&self, webhook: &Message) -> Result<WebhookEvent, Failure> {
         webhook::handle(self, webhook)
     }
 
+    /// Returns the HTTP status and body that acknowledge a webhook.
     fn receipt(&self) -> (u16, &'static str) {
         (200, "")
     }
@@ -156,8 +167,8 @@ impl Account for Paypal {
 
 impl Paypal {
     /// Returns whether the order's request ID may have expired and its order ID is not cached.
-    fn is_untraceable(&self, terms: &Terms) -> bool {
-        self.shop.wire.now_s() > terms.started_s + KEY_TTL_S
+    fn is_untraceable(&self, terms: &PaymentTerms) -> bool {
+        self.context.wire.now_s() > terms.started_s + KEY_TTL_S
             && self.orders.ids.get(terms.id).is_none()
     }
 
@@ -185,7 +196,7 @@ impl Paypal {
     fn send(&self, request: impl Fn() -> Request) -> Result<Response, Failure> {
         let send = || {
             let bearer = format!("Bearer {}", self.token()?);
-            self.shop
+            self.context
                 .wire
                 .send(&request().header("authorization", bearer))
         };
@@ -193,12 +204,13 @@ impl Paypal {
         if response.status != 401 {
             return Ok(response);
         }
+        // Expire the cached token.
         lock(&self.token).1 = 0;
         send()
     }
 
     fn token(&self) -> Result<String, Failure> {
-        let now_s = self.shop.wire.now_s();
+        let now_s = self.context.wire.now_s();
         let (cached, until_s) = lock(&self.token).clone();
         if now_s < until_s {
             return Ok(cached);
@@ -207,7 +219,7 @@ impl Paypal {
         let url = format!("{}/v1/oauth2/token", self.api);
         let request = Request::form(url, "grant_type=client_credentials".into())
             .header("authorization", format!("Basic {basic}"));
-        let grant = parse(self.shop.wire.send(&request)?).map_err(Failure::inconclusive)?;
+        let grant = parse(self.context.wire.send(&request)?).map_err(Failure::inconclusive)?;
         let token = grant["access_token"]
             .as_str()
             .ok_or_else(|| missing("the token"))?;
@@ -221,7 +233,7 @@ impl Paypal {
 }
 
 /// Returns the most specific error code in a response.
-fn issue(response: &Response) -> String {
+fn error_code(response: &Response) -> String {
     let body = response.message.json();
     let names = [&body["details"][0]["issue"], &body["name"], &body["error"]];
     names
@@ -239,7 +251,7 @@ fn error_reason(response: &Response) -> String {
         &body["error_description"],
     ];
     response.reason(
-        &issue(response),
+        &error_code(response),
         texts.into_iter().find_map(Value::as_str).unwrap_or(""),
     )
 }
@@ -247,7 +259,7 @@ fn error_reason(response: &Response) -> String {
 fn parse(response: Response) -> Result<Value, Failure> {
     if !response.is_success() {
         let reason = error_reason(&response);
-        return Err(match issue(&response).as_str() {
+        return Err(match error_code(&response).as_str() {
             "REFUND_FAILED_INSUFFICIENT_FUNDS"
             | "PENDING_CAPTURE"
             | "PAYEE_ACCOUNT_RESTRICTED"
@@ -299,14 +311,14 @@ pub fn to_paypal(amount: i64, currency: &str) -> Result<Value, Failure> {
         "JPY" => amount.to_string(),
         "HUF" | "TWD" if amount % 100 == 0 => (amount / 100).to_string(),
         "HUF" | "TWD" => return refused("must be a whole amount at PayPal"),
-        _ if CURRENCIES.split(' ').any(|code| code == currency) => decimal(amount),
+        _ if CURRENCIES.split(' ').any(|code| code == currency) => format_hundredths(amount),
         _ => return refused("is not supported by PayPal"),
     };
     Ok(json!({ "currency_code": currency, "value": value }))
 }
 
 fn from_paypal(money: &Value) -> Result<(i64, &str), Failure> {
-    let amount = hundredths(string(&money["value"]))?;
+    let amount = parse_hundredths(string(&money["value"]))?;
     match string(&money["currency_code"]) {
         "JPY" => Ok((amount / 100, "JPY")),
         currency => Ok((amount, currency)),

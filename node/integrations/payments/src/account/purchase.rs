@@ -56,7 +56,7 @@ impl Purchase {
     }
 
     /// Derives the descriptor from another name of the event if the localized name yields none.
-    pub fn fall_back_on(&mut self, name: &str) {
+    pub fn set_fallback_descriptor(&mut self, name: &str) {
         if self.statement_text().is_none() {
             let named = Purchase {
                 event: name.to_owned(),
@@ -117,6 +117,11 @@ impl Purchase {
             (locales.split(' ')).find(|it| it.split('-').next() == tag.split('-').next())
         })
     }
+
+    #[deprecated = "renamed to `set_fallback_descriptor`"]
+    pub fn fall_back_on(&mut self, name: &str) {
+        self.set_fallback_descriptor(name)
+    }
 }
 
 #[cfg(test)]
@@ -129,7 +134,7 @@ mod tests {
             event: "魔笛".into(),
             ..Purchase::default()
         };
-        purchase.fall_back_on("Œuvre");
+        purchase.set_fallback_descriptor("Œuvre");
         assert_eq!(purchase.statement_text().as_deref(), Some("OEUVRE"));
     }
 

@@ -1,5 +1,7 @@
 //! Stripe Checkout, on a merchant's own account or a connected one. A webhook is used only to decide which object to
 //! fetch, so its API version and its age do not matter.
+//!
+//! An *outside refund* is one that Onsale did not request, such as one made in the dashboard of the provider.
 
 mod amounts;
 mod charges;
@@ -15,8 +17,8 @@ use self::charges::{add_refund, is_captured, refund_number, refund_state};
 use super::text::{id, missing, query, string};
 use super::wire::{Message, Request, Response};
 use super::{
-    Account, Date, Failure, NextAction, Purchase, RefundRequest, Secret, Shop, Terms, WebhookEvent,
-    charge, closed, paid, refused, unpaid,
+    Account, AccountContext, Date, Failure, NextAction, PaymentTerms, Purchase, RefundRequest,
+    Secret, WebhookEvent, charge, closed, paid, refused, unpaid,
 };
 use crate::PaymentId;
 use crate::sandbox::{PaymentStatus, RefundState};
@@ -30,7 +32,8 @@ const KEYS_MAX: u32 = 4;
 const KEYS_EXHAUSTED: &str = "Stripe has stored a failure for every idempotency key tried";
 
 pub struct Stripe {
-    pub shop: Shop,
+    /// The HTTP transport and clock (`wire`), the webhook URL (`news`) and the return URL for buyers (`back`).
+    pub context: AccountContext,
     pub api: String,
     pub secret_key: Secret,
     pub webhook_secret: Secret,
@@ -41,7 +44,7 @@ pub struct Stripe {
 impl Account for Stripe {
     fn begin_for(
         &self,
-        terms: &Terms,
+        terms: &PaymentTerms,
         _until_s: u64,
         purchase: &Purchase,
     ) -> Result<NextAction, Failure> {
@@ -70,11 +73,13 @@ impl Account for Stripe {
         }
     }
 
-    fn ask(&self, terms: &Terms) -> Result<PaymentStatus, Failure> {
+    /// Polls the status of a payment.
+    fn ask(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure> {
         if self.is_key_expired(terms) {
             return self.search(terms.id);
         }
         let session = match self.find_session(terms) {
+            // The buyer has not opened the page yet. An unchargeable amount falls through, to be reported as refused.
             Ok(None) if chargeable(terms.amount, &terms.currency).is_ok() => {
                 return Ok(unpaid(terms.id, true));
             }
@@ -86,7 +91,7 @@ impl Account for Stripe {
         }
     }
 
-    fn close(&self, terms: &Terms) -> Result<PaymentStatus, Failure> {
+    fn close(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure> {
         if self.is_key_expired(terms) {
             return self.search(terms.id);
         }
@@ -126,9 +131,10 @@ impl Account for Stripe {
             let mut current = charge(&refund.charge, terms.amount, &terms.currency);
             self.list_refunds(&mut current)
                 .map_err(Failure::inconclusive)?;
-            let is_displaced = refund.is_displaced(&current);
+            let is_preempted = refund.is_preempted_by_outside_refunds(&current);
             current.refunds.retain(|it| it.number == *number);
-            if is_displaced || !current.refunds.is_empty() {
+            // Send nothing if outside refunds took the money, or this refund already exists.
+            if is_preempted || !current.refunds.is_empty() {
                 return Ok(paid(terms.id, vec![current]));
             }
             let response = self.post("/v1/refunds", &key, query(fields.clone()))?;
@@ -138,17 +144,22 @@ impl Account for Stripe {
                     .contains("no application fee");
             if has_no_fee {
                 fields.retain(|(name, _)| *name != "refund_application_fee");
-            } else if !is_mismatch(&response) {
+            } else if !is_key_conflict(&response) {
                 add_refund(&mut current, &parse(response)?)?;
                 return Ok(paid(terms.id, vec![current]));
             }
+            // The key is now tied to other parameters, so the next attempt needs a new one.
             key.push('+');
         }
         Err(Failure::Unknown(KEYS_EXHAUSTED.into()))
     }
 
+    /// Verifies and interprets a webhook. `WebhookEvent::Stands` carries the current status of a payment.
     fn hear(&self, webhook: &Message) -> Result<WebhookEvent, Failure> {
-        let (header, now_s) = (webhook.header("stripe-signature"), self.shop.wire.now_s());
+        let (header, now_s) = (
+            webhook.header("stripe-signature"),
+            self.context.wire.now_s(),
+        );
         signature::stripe::check(&self.webhook_secret.0, header, &webhook.body, now_s)?;
         let event = webhook.json();
         // A platform's endpoint gets the events of all its connected accounts under one secret.
@@ -188,6 +199,7 @@ impl Account for Stripe {
         }
     }
 
+    /// Returns the HTTP status and body that acknowledge a webhook.
     fn receipt(&self) -> (u16, &'static str) {
         (200, "")
     }
@@ -205,7 +217,7 @@ impl Stripe {
         let request = request
             .header("authorization", format!("Bearer {}", self.secret_key.0))
             .header("stripe-version", VERSION);
-        self.shop.wire.send(&request)
+        self.context.wire.send(&request)
     }
 
     fn get(&self, path: &str) -> Result<Value, Failure> {
@@ -216,14 +228,14 @@ impl Stripe {
         self.send(Request::form(format!("{}{path}", self.api), body).header("idempotency-key", key))
     }
 
-    fn is_key_expired(&self, terms: &Terms) -> bool {
-        self.shop.wire.now_s() > terms.started_s + KEY_TTL_S
+    fn is_key_expired(&self, terms: &PaymentTerms) -> bool {
+        self.context.wire.now_s() > terms.started_s + KEY_TTL_S
     }
 
     /// Falls back on idempotent creation if the lookup found no session or was refused.
     fn or_create(
         &self,
-        terms: &Terms,
+        terms: &PaymentTerms,
         lookup: Result<Option<Value>, Failure>,
     ) -> Result<Result<Value, String>, Failure> {
         match lookup {
@@ -279,7 +291,7 @@ fn is_replay(response: &Response) -> bool {
 }
 
 /// Returns whether a finished request has used the idempotency key with other parameters.
-fn is_mismatch(response: &Response) -> bool {
+fn is_key_conflict(response: &Response) -> bool {
     response.status == 400 && response.message.json()["error"]["type"] == "idempotency_error"
 }
 

@@ -76,12 +76,12 @@ pub fn integer(value: &Value) -> Result<i64, Failure> {
 }
 
 /// Writes hundredths as `12.50`.
-pub fn decimal(hundredths: i64) -> String {
+pub fn format_hundredths(hundredths: i64) -> String {
     format!("{}.{:02}", hundredths / 100, hundredths % 100)
 }
 
 /// Reads `-12.5` as hundredths.
-pub fn hundredths(text: &str) -> Result<i64, Failure> {
+pub fn parse_hundredths(text: &str) -> Result<i64, Failure> {
     let (units, part) = text.split_once('.').unwrap_or((text, ""));
     let is_exact = part.len() <= 2 && units.ends_with(|last: char| last.is_ascii_digit());
     let value = format!("{units}{part:0<2}").parse().ok();
@@ -99,7 +99,7 @@ pub fn query<N: AsRef<str>, V: AsRef<str>>(fields: impl IntoIterator<Item = (N, 
 }
 
 /// Formats a Unix time in Beijing's time zone.
-pub fn beijing(at_s: u64, format: &str) -> String {
+pub fn format_beijing_time(at_s: u64, format: &str) -> String {
     let local = Offset::constant(8).to_datetime(timestamp(at_s));
     local.strftime(format).to_string()
 }

@@ -9,11 +9,11 @@ use std::ops::RangeInclusive;
 
 use ring::digest::{SHA256, digest};
 
-use super::text::{beijing, missing, query, reason, safe_id};
+use super::text::{format_beijing_time, missing, query, reason, safe_id};
 use super::wire::{Message, Request};
 use super::{
-    Account, Date, Failure, NO_ORDER, NextAction, Purchase, RefundRequest, Shop, Terms,
-    WebhookEvent, charge, paid, unpaid,
+    Account, AccountContext, Date, Failure, NextAction, PROBE_ORDER_ID, PaymentTerms, Purchase,
+    RefundRequest, WebhookEvent, charge, paid, unpaid,
 };
 use crate::PaymentId;
 use crate::sandbox::{PaymentStatus, RefundState};
@@ -30,7 +30,8 @@ const HOURS_BACK: u64 = 24;
 const FILE_BYTES_MAX: u64 = 256 << 20;
 
 pub struct Unionpay {
-    pub shop: Shop,
+    /// The HTTP transport and clock (`wire`), the webhook URL (`news`) and the return URL for buyers (`back`).
+    pub context: AccountContext,
     pub api: String,
     pub file_api: String,
     pub merchant_id: String,
@@ -41,31 +42,43 @@ pub struct Unionpay {
 }
 
 impl Account for Unionpay {
-    fn begin_for(&self, terms: &Terms, until_s: u64, _: &Purchase) -> Result<NextAction, Failure> {
+    fn begin_for(
+        &self,
+        terms: &PaymentTerms,
+        until_s: u64,
+        _: &Purchase,
+    ) -> Result<NextAction, Failure> {
         let fields = self.sign(&[
             ("txnType", PURCHASE),
             ("txnSubType", "01"),
             ("bizType", "000201"),
             ("channelType", "07"),
             ("orderId", &terms.short_id()?),
-            ("txnTime", &beijing(terms.started_s, TIME_FORMAT)),
+            (
+                "txnTime",
+                &format_beijing_time(terms.started_s, TIME_FORMAT),
+            ),
             ("txnAmt", &terms.amount.to_string()),
             ("currencyCode", YUAN),
-            ("payTimeout", &beijing(until_s, TIME_FORMAT)),
-            ("frontUrl", &(self.shop.back)(terms)),
-            ("backUrl", &self.shop.news),
+            ("payTimeout", &format_beijing_time(until_s, TIME_FORMAT)),
+            ("frontUrl", &(self.context.back)(terms)),
+            ("backUrl", &self.context.news),
         ])?;
         let url = format!("{}/gateway/api/frontTransReq.do", self.api);
         Ok(NextAction::Form(url, fields.into_iter().collect()))
     }
 
     fn test(&self) -> Result<(), Failure> {
-        self.find(NO_ORDER, self.shop.wire.now_s()).map(drop)
+        self.find(PROBE_ORDER_ID, self.context.wire.now_s())
+            .map(drop)
     }
 
-    fn ask(&self, terms: &Terms) -> Result<PaymentStatus, Failure> {
+    /// Polls the status of a payment.
+    fn ask(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure> {
         match self.find(&terms.short_id()?, terms.started_s)? {
-            Some(reply) if state(field(&reply, "origRespCode")) == RefundState::Done => {
+            Some(reply)
+                if transaction_state(field(&reply, "origRespCode")) == RefundState::Done =>
+            {
                 purchase_status(terms.id, &reply)
             }
             // After a refused card the buyer may try another on the same page.
@@ -73,7 +86,7 @@ impl Account for Unionpay {
         }
     }
 
-    fn close(&self, terms: &Terms) -> Result<PaymentStatus, Failure> {
+    fn close(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure> {
         // UnionPay has no close call. The page expires at `payTimeout`; a payment before then is treated as late.
         if terms.id.short().is_none() {
             return Ok(unpaid(terms.id, false));
@@ -91,7 +104,9 @@ impl Account for Unionpay {
                 None => self.send_refund(refund, refund.numbered_s),
             };
         }
-        let hour_s = self.shop.wire.now_s() / HOUR_S * HOUR_S;
+        let hour_s = self.context.wire.now_s() / HOUR_S * HOUR_S;
+        // Maps "hours ago" to the times that an earlier attempt could have used, back to an hour before the payment's
+        // own.
         let hours = |range: RangeInclusive<u64>| {
             let times = range.map(move |ago| hour_s.saturating_sub(ago * HOUR_S));
             times.take_while(|at_s| at_s + 2 * HOUR_S > refund.terms.started_s)
@@ -100,6 +115,7 @@ impl Account for Unionpay {
             return Ok(status);
         }
         match self.send_refund(refund, hour_s) {
+            // The refusal may mean that an older attempt has already refunded the payment.
             Err(error @ (Failure::Refused(_) | Failure::Blocked(_))) => self
                 .find_refund(refund, hours(2..=HOURS_BACK))?
                 .ok_or(error),
@@ -107,15 +123,16 @@ impl Account for Unionpay {
         }
     }
 
+    /// Verifies and interprets a webhook. `WebhookEvent::Stands` carries the current status of a payment.
     fn hear(&self, webhook: &Message) -> Result<WebhookEvent, Failure> {
         let reply: Fields =
             serde_urlencoded::from_bytes(&webhook.body).map_err(|_| VerifyError::Unreadable)?;
-        unionpay::check(&self.issuer, &reply, self.shop.wire.now_s())?;
+        unionpay::check(&self.issuer, &reply, self.context.wire.now_s())?;
         // UnionPay signs for all merchants with one key, and any of them could use our webhook URL.
         if field(&reply, "merId") != self.merchant_id {
             return Err(VerifyError::Wrong.into());
         }
-        let state = state(field(&reply, "respCode"));
+        let state = transaction_state(field(&reply, "respCode"));
         let status = match (
             field(&reply, "txnType"),
             PaymentId::from_short(field(&reply, "orderId")),
@@ -132,6 +149,7 @@ impl Account for Unionpay {
         Ok(status.map_or(WebhookEvent::Nothing, WebhookEvent::Stands))
     }
 
+    /// Returns the HTTP status and body that acknowledge a webhook.
     fn receipt(&self) -> (u16, &'static str) {
         (200, "ok")
     }
@@ -144,7 +162,10 @@ impl Account for Unionpay {
                 ("txnSubType", "01"),
                 ("bizType", "000000"),
                 ("settleDate", &day.strftime("%m%d").to_string()),
-                ("txnTime", &beijing(self.shop.wire.now_s(), TIME_FORMAT)),
+                (
+                    "txnTime",
+                    &format_beijing_time(self.context.wire.now_s(), TIME_FORMAT),
+                ),
                 ("fileType", "00"),
             ],
         )?;
@@ -192,12 +213,12 @@ impl Unionpay {
     }
 
     fn call(&self, request: &Request) -> Result<Fields, Failure> {
-        let response = self.shop.wire.send(request)?;
+        let response = self.context.wire.send(request)?;
         if !response.is_success() {
             return Err(response.failure("").inconclusive());
         }
         let reply = parse_fields(&String::from_utf8_lossy(&response.message.body));
-        unionpay::check(&self.issuer, &reply, self.shop.wire.now_s())?;
+        unionpay::check(&self.issuer, &reply, self.context.wire.now_s())?;
         Ok(reply)
     }
 
@@ -212,7 +233,7 @@ impl Unionpay {
             if let Some(reply) = self.find(&number, at_s)? {
                 let amount = field(&reply, "txnAmt").parse();
                 let amount = amount.map_err(|_| missing("txnAmt"));
-                let state = state(field(&reply, "origRespCode"));
+                let state = transaction_state(field(&reply, "origRespCode"));
                 return refund.existing_status(state, amount).map(Some);
             }
         }
@@ -229,10 +250,10 @@ impl Unionpay {
                 ("bizType", "000201"),
                 ("channelType", "07"),
                 ("orderId", &order_number(refund)),
-                ("txnTime", &beijing(at_s, TIME_FORMAT)),
+                ("txnTime", &format_beijing_time(at_s, TIME_FORMAT)),
                 ("origQryId", &refund.charge),
                 ("txnAmt", &refund.amount.to_string()),
-                ("backUrl", &self.shop.news),
+                ("backUrl", &self.context.news),
                 // The webhook echoes this field.
                 (
                     "reqReserved",
@@ -257,7 +278,7 @@ impl Unionpay {
                 ("txnSubType", "00"),
                 ("bizType", "000000"),
                 ("orderId", number),
-                ("txnTime", &beijing(at_s, TIME_FORMAT)),
+                ("txnTime", &format_beijing_time(at_s, TIME_FORMAT)),
             ],
         )?;
         let reply = self.call(&request)?;
@@ -317,7 +338,7 @@ fn parse_fields(text: &str) -> Fields {
 }
 
 /// Reads the result of a purchase or a refund. `A6` is a success with a flaw on UnionPay's side.
-fn state(code: &str) -> RefundState {
+fn transaction_state(code: &str) -> RefundState {
     match code {
         "00" | "A6" => RefundState::Done,
         "" | "03" | "04" | "05" => RefundState::Pending,
@@ -343,7 +364,7 @@ fn parse_refund(reply: &Fields) -> Option<RefundRequest> {
     let mut parts = field(reply, "reqReserved").split('.');
     let (id, number) = (parts.next()?.parse().ok()?, parts.next()?.parse().ok()?);
     Some(RefundRequest {
-        terms: Terms {
+        terms: PaymentTerms {
             id,
             amount: parts.next()?.parse().ok()?,
             currency: "CNY".into(),

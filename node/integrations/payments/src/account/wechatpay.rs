@@ -1,5 +1,7 @@
 //! WeChat Pay's API version 3. A Native payment shows a QR code, and an H5 payment opens the app from a mobile browser.
 //! Requests, responses and webhooks are all signed.
+//!
+//! An *outside refund* is one that Onsale did not request, such as one made in the dashboard of the provider.
 
 use std::collections::BTreeMap;
 
@@ -7,15 +9,15 @@ use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use ring::rand::{SystemRandom, generate};
 use serde_json::{Value, json};
 
-use super::text::{beijing, id, integer, missing, query, refund_number, string};
+use super::text::{format_beijing_time, id, integer, missing, query, refund_number, string};
 use super::wire::{Message, Request, Response};
 use super::{
-    Account, Date, Failure, NO_ORDER, NextAction, Purchase, RefundRequest, Secret, Shop, Terms,
-    WebhookEvent, charge, outside_refund, paid, unpaid,
+    Account, AccountContext, Date, Failure, NextAction, PROBE_ORDER_ID, PaymentTerms, Purchase,
+    RefundRequest, Secret, WebhookEvent, charge, outside_refund, paid, unpaid,
 };
 use crate::PaymentId;
 use crate::sandbox::{PaymentStatus, Refund, RefundState};
-use crate::signature::wechatpay::{self, Headers, Sealed};
+use crate::signature::wechatpay::{self, EncryptedResource, Headers};
 use crate::signature::{Signer, VerifyError};
 
 const DESCRIPTION_BYTES_MAX: usize = 127;
@@ -23,7 +25,8 @@ const TRADES: &str = "/v3/pay/transactions/out-trade-no";
 const REFUNDS: &str = "/v3/refund/domestic/refunds";
 
 pub struct Wechatpay {
-    pub shop: Shop,
+    /// The HTTP transport and clock (`wire`), the webhook URL (`news`) and the return URL for buyers (`back`).
+    pub context: AccountContext,
     pub api: String,
     pub merchant_id: String,
     pub app_id: String,
@@ -40,17 +43,17 @@ pub struct Wechatpay {
 impl Account for Wechatpay {
     fn begin_for(
         &self,
-        terms: &Terms,
+        terms: &PaymentTerms,
         until_s: u64,
         purchase: &Purchase,
     ) -> Result<NextAction, Failure> {
         let body = json!({
             "appid": self.app_id,
             "mchid": self.merchant_id,
-            "description": purchase.summary(&self.shop.title, DESCRIPTION_BYTES_MAX),
+            "description": purchase.summary(&self.context.title, DESCRIPTION_BYTES_MAX),
             "out_trade_no": terms.short_id()?,
-            "time_expire": beijing(until_s, "%Y-%m-%dT%H:%M:%S+08:00"),
-            "notify_url": self.shop.news,
+            "time_expire": format_beijing_time(until_s, "%Y-%m-%dT%H:%M:%S+08:00"),
+            "notify_url": self.context.news,
             "amount": { "total": terms.amount, "currency": terms.currency },
         });
         if let Some(address) = purchase.phone.filter(|_| self.h5) {
@@ -60,7 +63,7 @@ impl Account for Wechatpay {
                 Ok(order) => {
                     let page = order["h5_url"].as_str().ok_or_else(|| missing("h5_url"))?;
                     let separator = if page.contains('?') { '&' } else { '?' };
-                    let return_url = query([("redirect_url", (self.shop.back)(terms))]);
+                    let return_url = query([("redirect_url", (self.context.back)(terms))]);
                     return Ok(NextAction::Address(format!(
                         "{page}{separator}{return_url}"
                     )));
@@ -95,7 +98,10 @@ impl Account for Wechatpay {
     }
 
     fn test(&self) -> Result<(), Failure> {
-        let response = self.get(&format!("{TRADES}/{NO_ORDER}?mchid={}", self.merchant_id))?;
+        let response = self.get(&format!(
+            "{TRADES}/{PROBE_ORDER_ID}?mchid={}",
+            self.merchant_id
+        ))?;
         if code(&response) != "ORDERNOTEXIST" {
             self.parse(response)?;
         } else if !response.message.header("wechatpay-signature").is_empty() {
@@ -104,7 +110,8 @@ impl Account for Wechatpay {
         Ok(())
     }
 
-    fn ask(&self, terms: &Terms) -> Result<PaymentStatus, Failure> {
+    /// Polls the status of a payment.
+    fn ask(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure> {
         let number = terms.short_id()?;
         let response = self.get(&format!("{TRADES}/{number}?mchid={}", self.merchant_id))?;
         if code(&response) == "ORDERNOTEXIST" {
@@ -117,7 +124,7 @@ impl Account for Wechatpay {
         trade_status(terms.id, &trade)
     }
 
-    fn close(&self, terms: &Terms) -> Result<PaymentStatus, Failure> {
+    fn close(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure> {
         let Some(number) = terms.id.short() else {
             return Ok(unpaid(terms.id, false));
         };
@@ -146,7 +153,7 @@ impl Account for Wechatpay {
             let body = json!({
                 "transaction_id": refund.charge,
                 "out_refund_no": number,
-                "notify_url": self.shop.news,
+                "notify_url": self.context.news,
                 "amount": { "refund": refund.amount, "total": terms.amount, "currency": terms.currency },
             });
             response = self.post(REFUNDS, &body)?;
@@ -164,16 +171,17 @@ impl Account for Wechatpay {
         }
     }
 
+    /// Verifies and interprets a webhook. `WebhookEvent::Stands` carries the current status of a payment.
     fn hear(&self, webhook: &Message) -> Result<WebhookEvent, Failure> {
         self.verify(webhook)?;
         let event = webhook.json();
         let resource = &event["resource"];
-        let encrypted = Sealed {
+        let encrypted = EncryptedResource {
             nonce: string(&resource["nonce"]),
             associated_data: string(&resource["associated_data"]),
             ciphertext: string(&resource["ciphertext"]),
         };
-        let plaintext = wechatpay::open(&self.api_v3_key.0, encrypted)?;
+        let plaintext = wechatpay::decrypt(&self.api_v3_key.0, encrypted)?;
         let data: Value = serde_json::from_slice(&plaintext).unwrap_or_default();
         let payment = PaymentId::from_short(string(&data["out_trade_no"]));
         let Some(payment) = payment.filter(|_| data["mchid"] == self.merchant_id) else {
@@ -207,6 +215,7 @@ impl Account for Wechatpay {
         Ok(WebhookEvent::Stands(paid(payment, vec![charge])))
     }
 
+    /// Returns the HTTP status and body that acknowledge a webhook.
     fn receipt(&self) -> (u16, &'static str) {
         (204, "")
     }
@@ -241,7 +250,7 @@ impl Wechatpay {
     fn send(&self, request: Request) -> Result<Response, Failure> {
         let random =
             generate::<[u8; 16]>(&SystemRandom::new()).map_err(|_| missing("randomness"))?;
-        let (nonce, now_s) = (hex::encode(random.expose()), self.shop.wire.now_s());
+        let (nonce, now_s) = (hex::encode(random.expose()), self.context.wire.now_s());
         let (method, path) = (request.method, &request.url[self.api.len()..]);
         let head = format!("{method}\n{path}\n{now_s}\n{nonce}\n");
         let signature = self
@@ -259,7 +268,7 @@ impl Wechatpay {
         if let Some(key) = self.keys.keys().find(|key| key.starts_with("PUB_KEY_ID_")) {
             request = request.header("wechatpay-serial", key);
         }
-        self.shop.wire.send(&request)
+        self.context.wire.send(&request)
     }
 
     fn parse(&self, response: Response) -> Result<Value, Failure> {
@@ -280,7 +289,7 @@ impl Wechatpay {
             nonce: message.header("wechatpay-nonce"),
             signature: message.header("wechatpay-signature"),
         };
-        wechatpay::check(key, headers, &message.body, self.shop.wire.now_s())
+        wechatpay::check(key, headers, &message.body, self.context.wire.now_s())
     }
 }
 

@@ -4,6 +4,9 @@ use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 
 use super::{VerifyError, base64, check_age, check_rsa};
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{EncryptedResource as Sealed, decrypt as open};
+
 #[derive(Clone, Copy, Debug)]
 pub struct Headers<'a> {
     /// `Wechatpay-Timestamp`
@@ -24,14 +27,14 @@ pub fn check(pem: &str, headers: Headers<'_>, body: &[u8], now_s: u64) -> Result
 
 /// A webhook's encrypted payload, from its `resource` field.
 #[derive(Clone, Copy, Debug)]
-pub struct Sealed<'a> {
+pub struct EncryptedResource<'a> {
     pub nonce: &'a str,
     pub associated_data: &'a str,
     pub ciphertext: &'a str,
 }
 
 /// Decrypts a payload with the merchant's 32-byte APIv3 key.
-pub fn open(key: &str, sealed: Sealed<'_>) -> Result<Vec<u8>, VerifyError> {
+pub fn decrypt(key: &str, sealed: EncryptedResource<'_>) -> Result<Vec<u8>, VerifyError> {
     let key = UnboundKey::new(&AES_256_GCM, key.as_bytes()).map_err(|_| VerifyError::Key)?;
     let nonce: [u8; NONCE_LEN] =
         (sealed.nonce.as_bytes().try_into()).map_err(|_| VerifyError::Unreadable)?;

@@ -2,8 +2,8 @@
 
 use jiff::Timestamp;
 
-use super::{About, Notice};
-use crate::text::line;
+use super::{Notice, NoticeKind};
+use crate::text::single_line;
 
 pub(super) const CONTENT_TYPE: &str = "text/calendar; charset=utf-8";
 const LINE_BYTES_MAX: usize = 75;
@@ -31,7 +31,7 @@ pub(super) fn file(notice: &Notice) -> String {
         return file;
     }
     let location = notice.phrases().list(&[&details.venue, &details.address]);
-    let status = if notice.about == About::Cancelled {
+    let status = if notice.about == NoticeKind::Cancelled {
         "CANCELLED"
     } else {
         "CONFIRMED"
@@ -66,7 +66,7 @@ fn property(file: &mut String, name: &str, value: &str) {
     if value.is_empty() {
         return;
     }
-    let value = line(value)
+    let value = single_line(value)
         .replace('\\', "\\\\")
         .replace(';', "\\;")
         .replace(',', "\\,");

@@ -7,7 +7,7 @@ use base64::engine::general_purpose::STANDARD;
 
 use super::wording::Wording;
 use super::{Notice, calendar, html, plain};
-use crate::text::line;
+use crate::text::single_line;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Email {
@@ -53,8 +53,8 @@ impl Notice {
             text: plain::body(self, &wording),
             html: html::page(self, &wording),
             subject: wording.subject,
-            from_name: line(&organiser.name),
-            reply_to: line(&organiser.email),
+            from_name: single_line(&organiser.name),
+            reply_to: single_line(&organiser.email),
             inline: logo.chain(codes).collect(),
             attachments: attachments.into_iter().flatten().collect(),
         }

@@ -3,7 +3,7 @@
 
 use super::wording::{Wording, is_web_address};
 use super::{Notice, NoticeTicket, Organiser};
-use crate::text::line;
+use crate::text::single_line;
 
 const TABLE: &str =
     r#"table role="presentation" width="100%" cellpadding="0" cellspacing="0" border="0""#;
@@ -262,5 +262,5 @@ fn lines(text: &str) -> String {
 }
 
 fn escape(text: &str) -> String {
-    maud::Render::render(&*line(text)).into_string()
+    maud::Render::render(&*single_line(text)).into_string()
 }

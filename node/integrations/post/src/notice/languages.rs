@@ -203,6 +203,7 @@ impl Language {
         let name = |key: &str, label: &str| {
             let label = label.trim();
             let letters = label.chars().filter(|c| c.is_alphabetic()).count();
+            // Capitals alone, as in `VIII` or `AAA`, are a number and not a word.
             let has_word = letters >= 3 && label.contains(|c: char| c.is_lowercase() || c == ' ')
                 || label.contains(['排', '座', '号', '號', '桌']);
             if label.is_empty() || has_word {

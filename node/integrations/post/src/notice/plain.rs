@@ -1,8 +1,8 @@
 //! Renders a message to a buyer as plain text and as an SMS.
 
 use super::wording::Wording;
-use super::{About, EventChange, IssueReason, Notice};
-use crate::text::line;
+use super::{EventChange, IssueReason, Notice, NoticeKind};
+use crate::text::single_line;
 
 /// A longer link would cost more than one further SMS segment.
 const SMS_LINK_BYTES_MAX: usize = 150;
@@ -79,19 +79,20 @@ fn bank_details(notice: &Notice) -> Vec<String> {
 
 /// Puts each text that is not empty on one line.
 fn block(texts: impl IntoIterator<Item = impl AsRef<str>>) -> String {
-    let lines = texts.into_iter().map(|text| line(text.as_ref()));
+    let lines = texts.into_iter().map(|text| single_line(text.as_ref()));
     Vec::from_iter(lines.filter(|line| !line.is_empty())).join("\n")
 }
 
 fn paragraphs(text: &str) -> String {
-    Vec::from_iter(text.trim().lines().map(line)).join("\n")
+    Vec::from_iter(text.trim().lines().map(single_line)).join("\n")
 }
 
 fn sms(notice: &Notice, wording: &Wording) -> String {
     let (language, details) = (notice.phrases(), &notice.details);
     let event = match (&notice.about, details.change) {
-        (About::Moved { .. }, EventChange::Date | EventChange::DateAndVenue) => String::new(),
-        (About::Order { .. } | About::Tickets { .. } | About::Issued { .. }, _) => {
+        // The main sentence already states the new date.
+        (NoticeKind::Moved { .. }, EventChange::Date | EventChange::DateAndVenue) => String::new(),
+        (NoticeKind::Order { .. } | NoticeKind::Tickets { .. } | NoticeKind::Issued { .. }, _) => {
             language.list(&[&details.short_date, &details.venue])
         }
         _ => details.short_date.clone(),
@@ -100,9 +101,10 @@ fn sms(notice: &Notice, wording: &Wording) -> String {
     if !event.is_empty() {
         sentences.push(language.fill("layout.sms_event", &[("details", &event)]));
     }
+    // The recipient of a gift has no order, so the ticket's number serves as the reference.
     let (label, reference) = match (&notice.about, notice.tickets()) {
         (
-            About::Issued {
+            NoticeKind::Issued {
                 reason: IssueReason::Gift,
                 ..
             },
@@ -116,7 +118,7 @@ fn sms(notice: &Notice, wording: &Wording) -> String {
     } else if !reference.is_empty() {
         sentences.push(language.labelled(language.text(label), reference));
     }
-    let text = line(&language.paragraph(&sentences));
+    let text = single_line(&language.paragraph(&sentences));
     match &wording.link {
         Some((_, link)) if link.len() <= SMS_LINK_BYTES_MAX => format!("{text} {link}"),
         _ => text,

@@ -1,7 +1,10 @@
 //! Chooses the sentences of a notice, which the plain text, the HTML and the SMS share.
+//!
+//! An *occasion* is the kind of message, such as `order` or `refund`. Each has a table of phrases in the language
+//! files.
 
-use super::{About, EventChange, IssueReason, Notice, RefundMethod, TicketOutcome};
-use crate::text::line;
+use super::{EventChange, IssueReason, Notice, NoticeKind, RefundMethod, TicketOutcome};
+use crate::text::single_line;
 
 pub struct Wording {
     pub title: String,
@@ -9,6 +12,7 @@ pub struct Wording {
     pub greeting: String,
     /// The main statement. It is the only paragraph that an SMS includes.
     pub text: String,
+    /// A further paragraph, for emails only.
     pub more: String,
     /// The label and the address of the shop's link.
     pub link: Option<(String, String)>,
@@ -38,7 +42,7 @@ impl Wording {
         let own_button = format!("{occasion}.button");
         let button = if language.has(&own_button) {
             own_button.as_str()
-        } else if matches!(notice.about, About::SignIn { .. }) {
+        } else if matches!(notice.about, NoticeKind::SignIn { .. }) {
             "button.sign_in"
         } else if !notice.order.is_empty() {
             "button.order"
@@ -49,10 +53,10 @@ impl Wording {
         };
         Wording {
             title,
-            subject: line(&subject),
-            greeting: line(&greeting),
-            text: line(&text(notice, occasion)),
-            more: line(&language.paragraph(&more)),
+            subject: single_line(&subject),
+            greeting: single_line(&greeting),
+            text: single_line(&text(notice, occasion)),
+            more: single_line(&language.paragraph(&more)),
             link: is_web_address(&details.link)
                 .then(|| (language.text(button).to_owned(), details.link.clone())),
             instructions: instructions(notice),
@@ -72,9 +76,9 @@ pub fn is_web_address(text: &str) -> bool {
 /// Returns the occasion's table in the language files.
 fn occasion(notice: &Notice) -> &'static str {
     match &notice.about {
-        About::Order { .. } => "order",
-        About::Tickets { .. } => "tickets",
-        About::Issued { reason, .. } => match reason {
+        NoticeKind::Order { .. } => "order",
+        NoticeKind::Tickets { .. } => "tickets",
+        NoticeKind::Issued { reason, .. } => match reason {
             IssueReason::Season => "season",
             IssueReason::Exchange => "exchange",
             IssueReason::Resale => "resale_bought",
@@ -83,10 +87,10 @@ fn occasion(notice: &Notice) -> &'static str {
             IssueReason::Withdrawn => "resale_withdrawn",
             IssueReason::Gift => "gift_received",
         },
-        About::Given { .. } => "gift_given",
-        About::Offered { .. } => "resale_offered",
-        About::Refund { .. } => "refund",
-        About::Reversal { tickets, .. } => match tickets {
+        NoticeKind::Given { .. } => "gift_given",
+        NoticeKind::Offered { .. } => "resale_offered",
+        NoticeKind::Refund { .. } => "refund",
+        NoticeKind::Reversal { tickets, .. } => match tickets {
             TicketOutcome::Returned | TicketOutcome::Unchanged | TicketOutcome::Exchanged => {
                 "refund"
             }
@@ -95,26 +99,26 @@ fn occasion(notice: &Notice) -> &'static str {
             TicketOutcome::ChargedBack => "chargeback",
             TicketOutcome::Resold { .. } => "resale_sold",
         },
-        About::Moved { .. } => match notice.details.change {
+        NoticeKind::Moved { .. } => match notice.details.change {
             EventChange::Date => "new_date",
             EventChange::Venue => "new_venue",
             EventChange::DateAndVenue => "new_date_and_venue",
             EventChange::DateRemoved => "date_removed",
             EventChange::Other => "update",
         },
-        About::OpeningSoon { .. } => "reminder",
-        About::YourTurn { .. } => "your_turn",
-        About::WaitingList { .. } => "waiting_list",
-        About::Cancelled => "cancelled",
-        About::SignIn { .. } => "sign_in",
-        About::Staff { occasion, .. } | About::SlowPayment { occasion, .. } => occasion,
-        About::Test => "test",
+        NoticeKind::OpeningSoon { .. } => "reminder",
+        NoticeKind::YourTurn { .. } => "your_turn",
+        NoticeKind::WaitingList { .. } => "waiting_list",
+        NoticeKind::Cancelled => "cancelled",
+        NoticeKind::SignIn { .. } => "sign_in",
+        NoticeKind::Staff { occasion, .. } | NoticeKind::SlowPayment { occasion, .. } => occasion,
+        NoticeKind::Test => "test",
     }
 }
 
 /// Returns a phrase, which in an email to staff may use that email's values.
 fn phrase(notice: &Notice, key: &str) -> String {
-    let About::Staff { values, .. } = &notice.about else {
+    let NoticeKind::Staff { values, .. } = &notice.about else {
         return notice.phrases().text(key).to_owned();
     };
     let values = values.iter().map(|(name, value)| (*name, value.as_str()));
@@ -124,50 +128,53 @@ fn phrase(notice: &Notice, key: &str) -> String {
 fn text(notice: &Notice, occasion: &str) -> String {
     let (language, key) = (notice.phrases(), format!("{occasion}.text"));
     let event = ("event", notice.event.as_str());
-    let with = |key: &str, name: &str, value: &str| language.fill(key, &[event, (name, value)]);
-    let plain = |key: &str| language.fill(key, &[event]);
+    let fill_with =
+        |key: &str, name: &str, value: &str| language.fill(key, &[event, (name, value)]);
+    let fill = |key: &str| language.fill(key, &[event]);
     match &notice.about {
-        About::Order { total: amount, .. }
-        | About::Issued { total: amount, .. }
-        | About::Refund { amount } => with(&key, "amount", amount),
-        About::Tickets { .. } | About::Cancelled | About::Test => plain(&key),
-        About::SignIn { code } if code.is_empty() => plain(&key),
-        About::SignIn { code } => with("sign_in.with_code", "code", code),
-        About::Staff { .. } => phrase(notice, &key),
-        About::SlowPayment { amount, until, .. } => {
+        NoticeKind::Order { total: amount, .. }
+        | NoticeKind::Issued { total: amount, .. }
+        | NoticeKind::Refund { amount } => fill_with(&key, "amount", amount),
+        NoticeKind::Tickets { .. } | NoticeKind::Cancelled | NoticeKind::Test => fill(&key),
+        NoticeKind::SignIn { code } if code.is_empty() => fill(&key),
+        NoticeKind::SignIn { code } => fill_with("sign_in.with_code", "code", code),
+        NoticeKind::Staff { .. } => phrase(notice, &key),
+        NoticeKind::SlowPayment { amount, until, .. } => {
             language.fill(&key, &[event, ("amount", amount), ("time", until)])
         }
-        About::Given { ticket } => with(&key, "ticket", ticket),
-        About::Offered { ticket, price } => {
+        NoticeKind::Given { ticket } => fill_with(&key, "ticket", ticket),
+        NoticeKind::Offered { ticket, price } => {
             language.fill(&key, &[event, ("ticket", ticket), ("amount", price)])
         }
-        About::OpeningSoon { at: time }
-        | About::YourTurn { until: time }
-        | About::WaitingList { until: time } => with(&key, "time", time),
-        About::Moved { to, answer_until } if answer_until.is_empty() => with(&key, "to", to),
-        About::Moved { to, answer_until } => language.paragraph(&[
-            with(&key, "to", to),
-            with("update.refund", "time", answer_until),
+        NoticeKind::OpeningSoon { at: time }
+        | NoticeKind::YourTurn { until: time }
+        | NoticeKind::WaitingList { until: time } => fill_with(&key, "time", time),
+        NoticeKind::Moved { to, answer_until } if answer_until.is_empty() => {
+            fill_with(&key, "to", to)
+        }
+        NoticeKind::Moved { to, answer_until } => language.paragraph(&[
+            fill_with(&key, "to", to),
+            fill_with("update.refund", "time", answer_until),
         ]),
-        About::Reversal {
+        NoticeKind::Reversal {
             refunds, tickets, ..
         } => {
             let refunds = refunds
                 .iter()
-                .map(|(method, amount)| with(refund_phrase(*method), "amount", amount));
+                .map(|(method, amount)| fill_with(refund_phrase(*method), "amount", amount));
             let mut sentences = Vec::from_iter(refunds);
             match tickets {
                 TicketOutcome::Returned => {}
-                TicketOutcome::Unchanged => sentences.push(plain("refund.goodwill")),
-                TicketOutcome::Exchanged => sentences.push(plain("refund.exchange")),
+                TicketOutcome::Unchanged => sentences.push(fill("refund.goodwill")),
+                TicketOutcome::Exchanged => sentences.push(fill("refund.exchange")),
                 TicketOutcome::Voided(count) => {
-                    sentences.insert(0, with(&key, "count", &count.to_string()))
+                    sentences.insert(0, fill_with(&key, "count", &count.to_string()))
                 }
-                TicketOutcome::ChargedBack => sentences.insert(0, plain(&key)),
+                TicketOutcome::ChargedBack => sentences.insert(0, fill(&key)),
                 TicketOutcome::Resold { profit } => {
-                    sentences.insert(0, plain(&key));
+                    sentences.insert(0, fill(&key));
                     if let Some(profit) = profit {
-                        sentences.push(with("resale_sold.profit", "amount", profit));
+                        sentences.push(fill_with("resale_sold.profit", "amount", profit));
                     }
                 }
             }

@@ -11,7 +11,7 @@ use ureq::http::Uri;
 use super::{Call, Message, encode, failure, receipt};
 use crate::http::Reply;
 use crate::{
-    About, DestinationConfig, EventChange, IssueReason, Notice, Receipt, Undelivered, text,
+    DeliveryError, DestinationConfig, EventChange, IssueReason, Notice, NoticeKind, Receipt, text,
 };
 
 const ALGORITHM: &str = "ACS3-HMAC-SHA256";
@@ -32,7 +32,7 @@ const ACCOUNT_ERRORS: [&str; 9] = [
 /// The kind of notice that a template is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Occasion {
+pub enum TemplateKind {
     Order,
     Tickets,
     OpeningSoon,
@@ -78,57 +78,62 @@ pub enum Variable {
     Venue,
 }
 
-impl Occasion {
-    fn from_notice(notice: &Notice) -> Occasion {
+impl TemplateKind {
+    fn from_notice(notice: &Notice) -> TemplateKind {
         match &notice.about {
-            About::Issued {
+            NoticeKind::Issued {
                 reason: IssueReason::Gift,
                 ..
-            } => Occasion::GiftReceived,
-            About::Issued { total, .. } if total.is_empty() => Occasion::Tickets,
-            About::Issued { .. } => Occasion::Order,
-            About::Given { .. } => Occasion::GiftGiven,
-            About::Offered { .. } => Occasion::ResaleOffered,
-            About::YourTurn { .. } => Occasion::YourTurn,
-            About::WaitingList { .. } => Occasion::WaitingList,
-            About::Test | About::SignIn { .. } | About::Staff { .. } => Occasion::Test,
-            About::Moved { .. } if notice.details.change == EventChange::Venue => {
-                Occasion::NewVenue
+            } => TemplateKind::GiftReceived,
+            NoticeKind::Issued { total, .. } if total.is_empty() => TemplateKind::Tickets,
+            NoticeKind::Issued { .. } => TemplateKind::Order,
+            NoticeKind::Given { .. } => TemplateKind::GiftGiven,
+            NoticeKind::Offered { .. } => TemplateKind::ResaleOffered,
+            NoticeKind::YourTurn { .. } => TemplateKind::YourTurn,
+            NoticeKind::WaitingList { .. } => TemplateKind::WaitingList,
+            NoticeKind::Test | NoticeKind::SignIn { .. } | NoticeKind::Staff { .. } => {
+                TemplateKind::Test
             }
-            About::Order { .. } => Occasion::Order,
-            About::Tickets { .. } => Occasion::Tickets,
-            About::OpeningSoon { .. } => Occasion::OpeningSoon,
-            About::Reversal {
+            NoticeKind::Moved { .. } if notice.details.change == EventChange::Venue => {
+                TemplateKind::NewVenue
+            }
+            NoticeKind::Order { .. } => TemplateKind::Order,
+            NoticeKind::Tickets { .. } => TemplateKind::Tickets,
+            NoticeKind::OpeningSoon { .. } => TemplateKind::OpeningSoon,
+            NoticeKind::Reversal {
                 tickets: crate::TicketOutcome::Resold { .. },
                 ..
-            } => Occasion::Refund,
-            About::Reversal { refunds, .. } if refunds.is_empty() => Occasion::Voided,
-            About::Refund { .. } | About::Reversal { .. } => Occasion::Refund,
-            About::Moved { .. } => Occasion::Moved,
-            About::Cancelled => Occasion::Cancelled,
-            About::SlowPayment { .. } => Occasion::SlowPayment,
+            } => TemplateKind::Refund,
+            NoticeKind::Reversal { refunds, .. } if refunds.is_empty() => TemplateKind::Voided,
+            NoticeKind::Refund { .. } | NoticeKind::Reversal { .. } => TemplateKind::Refund,
+            NoticeKind::Moved { .. } => TemplateKind::Moved,
+            NoticeKind::Cancelled => TemplateKind::Cancelled,
+            NoticeKind::SlowPayment { .. } => TemplateKind::SlowPayment,
         }
     }
 
-    fn has(self, variable: Variable) -> bool {
+    fn provides(self, variable: Variable) -> bool {
         match variable {
             Variable::Event | Variable::Name | Variable::Date | Variable::Venue => true,
             Variable::Order => !matches!(
                 self,
-                Occasion::OpeningSoon
-                    | Occasion::GiftReceived
-                    | Occasion::YourTurn
-                    | Occasion::WaitingList
-                    | Occasion::Test
+                TemplateKind::OpeningSoon
+                    | TemplateKind::GiftReceived
+                    | TemplateKind::YourTurn
+                    | TemplateKind::WaitingList
+                    | TemplateKind::Test
             ),
             Variable::Amount => matches!(
                 self,
-                Occasion::Order | Occasion::Refund | Occasion::ResaleOffered
+                TemplateKind::Order | TemplateKind::Refund | TemplateKind::ResaleOffered
             ),
-            Variable::Time => matches!(self, Occasion::OpeningSoon | Occasion::Moved),
+            Variable::Time => matches!(self, TemplateKind::OpeningSoon | TemplateKind::Moved),
             Variable::Until => matches!(
                 self,
-                Occasion::Moved | Occasion::NewVenue | Occasion::YourTurn | Occasion::WaitingList
+                TemplateKind::Moved
+                    | TemplateKind::NewVenue
+                    | TemplateKind::YourTurn
+                    | TemplateKind::WaitingList
             ),
         }
     }
@@ -137,21 +142,23 @@ impl Occasion {
 impl Variable {
     fn name_and_value(self, notice: &Notice) -> (&'static str, String) {
         let (amount, time, until) = match &notice.about {
-            About::Order { total: amount, .. }
-            | About::Issued { total: amount, .. }
-            | About::Offered { price: amount, .. }
-            | About::Refund { amount }
-            | About::Reversal { amount, .. } => (&**amount, "", ""),
-            About::OpeningSoon { at } => ("", &**at, ""),
-            About::Moved { to, answer_until } => ("", &**to, &**answer_until),
-            About::YourTurn { until } | About::WaitingList { until } => ("", "", &**until),
-            About::Tickets { .. }
-            | About::Given { .. }
-            | About::Cancelled
-            | About::SlowPayment { .. }
-            | About::SignIn { .. }
-            | About::Staff { .. }
-            | About::Test => ("", "", ""),
+            NoticeKind::Order { total: amount, .. }
+            | NoticeKind::Issued { total: amount, .. }
+            | NoticeKind::Offered { price: amount, .. }
+            | NoticeKind::Refund { amount }
+            | NoticeKind::Reversal { amount, .. } => (&**amount, "", ""),
+            NoticeKind::OpeningSoon { at } => ("", &**at, ""),
+            NoticeKind::Moved { to, answer_until } => ("", &**to, &**answer_until),
+            NoticeKind::YourTurn { until } | NoticeKind::WaitingList { until } => {
+                ("", "", &**until)
+            }
+            NoticeKind::Tickets { .. }
+            | NoticeKind::Given { .. }
+            | NoticeKind::Cancelled
+            | NoticeKind::SlowPayment { .. }
+            | NoticeKind::SignIn { .. }
+            | NoticeKind::Staff { .. }
+            | NoticeKind::Test => ("", "", ""),
         };
         // An order's id fits only without its hyphens.
         let order = notice.order.replace('-', "");
@@ -165,7 +172,10 @@ impl Variable {
             Variable::Date => ("date", &*notice.details.short_date),
             Variable::Venue => ("venue", &*notice.details.venue),
         };
-        let value = text::line(value).chars().take(VALUE_CHARS_MAX).collect();
+        let value = text::single_line(value)
+            .chars()
+            .take(VALUE_CHARS_MAX)
+            .collect();
         (name, value)
     }
 }
@@ -185,7 +195,11 @@ pub(super) fn check(config: &DestinationConfig) -> Result<(), String> {
         if template.code.is_empty() {
             return Err(format!("templates: {name} has no code"));
         }
-        if let Some(variable) = template.variables.iter().find(|it| !occasion.has(**it)) {
+        if let Some(variable) = template
+            .variables
+            .iter()
+            .find(|it| !occasion.provides(**it))
+        {
             return Err(format!(
                 "templates: {name} has no variable {}",
                 json!(variable)
@@ -196,12 +210,15 @@ pub(super) fn check(config: &DestinationConfig) -> Result<(), String> {
 }
 
 /// Returns `None` for an occasion without a template.
-pub(super) fn call(
+pub(super) fn build_request(
     config: &DestinationConfig,
     uri: &Uri,
     message: &Message<'_>,
-) -> Result<Option<Call>, Undelivered> {
-    let Some(template) = config.templates.get(&Occasion::from_notice(message.notice)) else {
+) -> Result<Option<Call>, DeliveryError> {
+    let Some(template) = config
+        .templates
+        .get(&TemplateKind::from_notice(message.notice))
+    else {
         return Ok(None);
     };
     let values: Value = template
@@ -218,7 +235,7 @@ pub(super) fn call(
         ("TemplateParam", &values.to_string()),
     ]);
     let nonce: [u8; 16] = generate(&SystemRandom::new())
-        .map_err(Undelivered::later)?
+        .map_err(DeliveryError::retryable)?
         .expose();
     let host = uri.authority().map_or("", |authority| authority.as_str());
     let mut headers = headers(host, Timestamp::now(), hex::encode(nonce));
@@ -262,7 +279,7 @@ fn hash(text: &str) -> String {
     hex::encode(digest(&SHA256, text.as_bytes()).as_ref())
 }
 
-pub(super) fn interpret(reply: &Reply, body: &Value) -> Result<Receipt, Undelivered> {
+pub(super) fn interpret(reply: &Reply, body: &Value) -> Result<Receipt, DeliveryError> {
     let code = body["Code"].as_str();
     if code == Some("OK") && reply.status.is_success() {
         return Ok(receipt(&body["BizId"]));
@@ -271,6 +288,7 @@ pub(super) fn interpret(reply: &Reply, body: &Value) -> Result<Receipt, Undelive
     if code == Some("isv.BUSINESS_LIMIT_CONTROL") {
         return Err(failure(reply, code, false).into_deferred());
     }
+    // `isv.` errors are the caller's fault. They are permanent, unless fixing the account would let a retry succeed.
     let client_error = code.and_then(|code| code.strip_prefix("isv."));
     let is_final = client_error
         .is_some_and(|code| !ACCOUNT_ERRORS.iter().any(|start| code.starts_with(start)));

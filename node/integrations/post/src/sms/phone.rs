@@ -22,6 +22,7 @@ pub fn international(typed: &str, country: &str) -> Result<String, &'static str>
         Number::Local(bare) if country == "1" => {
             format!("1{}", bare.strip_prefix('1').unwrap_or(&bare))
         }
+        // The buyer typed the country code without `+`.
         Number::Local(bare)
             if bare.starts_with(country) && bare.len() > national_digits_max(country) =>
         {

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::{Call, Message, failure, receipt};
 use crate::http::Reply;
-use crate::{DestinationConfig, Receipt, Undelivered};
+use crate::{DeliveryError, DestinationConfig, Receipt};
 
 const BODY_CHARS_MAX: usize = 1600;
 /// Errors that affect all recipients: a missing or unowned sender or messaging service, a full queue, or maintenance.
@@ -12,9 +12,9 @@ const ACCOUNT_ERRORS: [u64; 7] = [21601, 21603, 21611, 21660, 21701, 21705, 2173
 /// Errors about the sender that may apply to all recipients or only to those in one country.
 const UNUSABLE_SENDER: [u64; 3] = [21212, 21606, 21659];
 
-pub(super) fn call(config: &DestinationConfig, message: &Message<'_>) -> Call {
-    let is_pool = config.from.len() == 34 && config.from.starts_with("MG");
-    let sender = if is_pool {
+pub(super) fn build_request(config: &DestinationConfig, message: &Message<'_>) -> Call {
+    let is_messaging_service = config.from.len() == 34 && config.from.starts_with("MG");
+    let sender = if is_messaging_service {
         "MessagingServiceSid"
     } else {
         "From"
@@ -27,7 +27,7 @@ pub(super) fn call(config: &DestinationConfig, message: &Message<'_>) -> Call {
     )
 }
 
-pub(super) fn interpret(reply: &Reply, body: &Value) -> Result<Receipt, Undelivered> {
+pub(super) fn interpret(reply: &Reply, body: &Value) -> Result<Receipt, DeliveryError> {
     // The message exists even if the rest of the response was lost. A retry would send it twice.
     if reply.status == 201 {
         return Ok(receipt(&body["sid"]));

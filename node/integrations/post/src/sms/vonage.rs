@@ -4,12 +4,12 @@ use serde_json::Value;
 
 use super::{Call, Message, failure, receipt};
 use crate::http::Reply;
-use crate::{DestinationConfig, Receipt, Undelivered};
+use crate::{DeliveryError, DestinationConfig, Receipt};
 
 /// Statuses that depend on the recipient or the text. 15 is a sender that the recipient's country forbids.
 const MESSAGE_ERRORS: [&str; 8] = ["3", "6", "7", "12", "15", "29", "33", "34"];
 
-pub(super) fn call(config: &DestinationConfig, message: &Message<'_>) -> Call {
+pub(super) fn build_request(config: &DestinationConfig, message: &Message<'_>) -> Call {
     let text = message.notice.plain_text().sms;
     // Unicode halves the capacity of a segment. The GSM alphabet has all printable ASCII except the backtick.
     let is_gsm = text
@@ -27,7 +27,7 @@ pub(super) fn call(config: &DestinationConfig, message: &Message<'_>) -> Call {
     )
 }
 
-pub(super) fn interpret(reply: &Reply, body: &Value) -> Result<Receipt, Undelivered> {
+pub(super) fn interpret(reply: &Reply, body: &Value) -> Result<Receipt, DeliveryError> {
     let parts = body["messages"]
         .as_array()
         .filter(|parts| !parts.is_empty());

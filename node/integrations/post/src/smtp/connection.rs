@@ -22,7 +22,7 @@ use super::oauth::Tokens;
 use super::reply::{Failure, Step};
 use super::{Mailbox, Server};
 use crate::guard::Guard;
-use crate::{DestinationConfig, Undelivered, trust};
+use crate::{DeliveryError, DestinationConfig, trust};
 
 const QUIT_TIMEOUT: Duration = Duration::from_millis(500);
 
@@ -80,7 +80,7 @@ impl Connector {
     }
 
     /// Opens a connection and logs in.
-    pub fn connect(&self, deadline: Instant) -> Result<Connection, Undelivered> {
+    pub fn connect(&self, deadline: Instant) -> Result<Connection, DeliveryError> {
         let mut client = self.greet(deadline)?;
         if let Some(tokens) = &self.tokens {
             require_auth(&client, &[Mechanism::Xoauth2], "XOAUTH2")?;
@@ -88,7 +88,8 @@ impl Connector {
             let credentials = Credentials::new(self.user.clone(), token.clone());
             let login = present_token(&mut client, credentials);
             // A token can be revoked before it expires.
-            expect(Step::Login, &[235], deadline, login).inspect_err(|_| tokens.forget(&token))?;
+            expect(Step::Login, &[235], deadline, login)
+                .inspect_err(|_| tokens.invalidate(&token))?;
         } else if !self.user.is_empty() {
             require_auth(&client, DEFAULT_MECHANISMS, "PLAIN or LOGIN")?;
             let credentials = Credentials::new(self.user.clone(), self.password.clone());
@@ -101,9 +102,12 @@ impl Connector {
         })
     }
 
-    fn greet(&self, deadline: Instant) -> Result<AsyncSmtpConnection, Undelivered> {
+    fn greet(&self, deadline: Instant) -> Result<AsyncSmtpConnection, DeliveryError> {
         let left = || deadline.saturating_duration_since(Instant::now());
-        let addresses = self.guard.addresses(left()).map_err(Undelivered::later)?;
+        let addresses = self
+            .guard
+            .addresses(left())
+            .map_err(DeliveryError::retryable)?;
         // An unresponsive address must leave time for the others.
         let share = left() / addresses.len() as u32;
         let tls = (self.security == Security::Tls).then(|| self.tls.clone());
@@ -167,10 +171,10 @@ fn require_auth(
     client: &AsyncSmtpConnection,
     mechanisms: &[Mechanism],
     names: &str,
-) -> Result<(), Undelivered> {
+) -> Result<(), DeliveryError> {
     let mechanism = client.server_info().get_auth_mechanism(mechanisms);
     mechanism.map(drop).ok_or_else(|| {
-        Undelivered::later(format!(
+        DeliveryError::retryable(format!(
             "SMTP login: the server does not offer AUTH {names}. Check the port, and whether it needs a password or OAuth"
         ))
     })

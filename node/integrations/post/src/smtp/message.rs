@@ -6,7 +6,7 @@ use mail_builder::headers::content_type::ContentType;
 use mail_builder::headers::raw::Raw;
 use mail_builder::mime::MimePart;
 
-use crate::{Attachment, Email, Notification, Undelivered, text};
+use crate::{Attachment, DeliveryError, Email, Notification, text};
 
 /// A name and an address that are safe in headers and commands.
 #[derive(Clone)]
@@ -53,13 +53,12 @@ impl Mailbox {
 pub fn compose(
     from: &Mailbox,
     notification: &Notification,
-) -> Result<(Mailbox, Vec<u8>), Undelivered> {
-    let notice = notification
-        .notice
-        .as_ref()
-        .ok_or_else(|| Undelivered::refused("the notification has no text to send as an email"))?;
+) -> Result<(Mailbox, Vec<u8>), DeliveryError> {
+    let notice = notification.notice.as_ref().ok_or_else(|| {
+        DeliveryError::refused("the notification has no text to send as an email")
+    })?;
     let to = Mailbox::new(&notice.name, &notice.to)
-        .ok_or_else(|| Undelivered::refused("the recipient is not a valid email address"))?;
+        .ok_or_else(|| DeliveryError::refused("the recipient is not a valid email address"))?;
     let email = notice.email();
     let mut from = from.clone();
     if from.name.is_empty() {
@@ -69,7 +68,7 @@ pub fn compose(
         Mailbox::new(&email.from_name, &email.reply_to).filter(|mailbox| !mailbox.needs_utf8());
     let id = format!(
         "{}@{}",
-        text::token(&notification.id),
+        text::safe_id(&notification.id),
         from.address.domain()
     );
     let mut builder = MessageBuilder::new()
@@ -84,7 +83,7 @@ pub fn compose(
     }
     let content = builder
         .write_to_vec()
-        .map_err(|error| Undelivered::refused(&error.to_string()))?;
+        .map_err(|error| DeliveryError::refused(&error.to_string()))?;
     Ok((to, content))
 }
 

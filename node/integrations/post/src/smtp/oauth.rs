@@ -9,7 +9,7 @@ use ureq::Agent;
 
 use crate::guard::Guard;
 use crate::http::{self, Reply};
-use crate::{DestinationConfig, Undelivered};
+use crate::{DeliveryError, DestinationConfig};
 
 /// A token is replaced this long before it expires.
 const MARGIN_S: u64 = 60;
@@ -84,20 +84,20 @@ impl Tokens {
         }))
     }
 
-    pub fn get(&self, deadline: Instant) -> Result<String, Undelivered> {
+    pub fn get(&self, deadline: Instant) -> Result<String, DeliveryError> {
         let (key, token) = match &self.agent {
             Some(agent) => ("token_url", self.fetch(agent, deadline)),
             None => ("token_file", self.read()),
         };
         token.map_err(|reason| {
-            Undelivered::later(format!(
+            DeliveryError::retryable(format!(
                 "cannot get an access token from oauth.{key}: {reason}"
             ))
         })
     }
 
     /// Makes the next login fetch another token.
-    pub fn forget(&self, rejected: &str) {
+    pub fn invalidate(&self, rejected: &str) {
         self.grant().access.take_if(|(token, _)| token == rejected);
     }
 

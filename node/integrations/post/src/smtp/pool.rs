@@ -3,7 +3,7 @@
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use crate::Undelivered;
+use crate::DeliveryError;
 
 /// A firewall may silently forget a connection that is idle for longer.
 const IDLE_MAX: Duration = Duration::from_secs(15);
@@ -45,8 +45,8 @@ impl<C> Pool<C> {
     pub fn take(
         &self,
         deadline: Instant,
-        connect: impl Fn() -> Result<C, Undelivered>,
-    ) -> Result<(Slot<'_, C>, C), Undelivered> {
+        connect: impl Fn() -> Result<C, DeliveryError>,
+    ) -> Result<(Slot<'_, C>, C), DeliveryError> {
         let mut failure = None;
         let mut state = self.state();
         loop {
@@ -55,6 +55,8 @@ impl<C> Pool<C> {
                 state.busy += 1;
                 return Ok((Slot(self), connection));
             }
+            // After a recent refusal, the number of connections that were open then is the limit. Each call connects at
+            // most once, and then waits for another thread's connection.
             let refused = state.refused.filter(|(at, _)| at.elapsed() < GROWTH_PAUSE);
             if failure.is_none() && state.busy < refused.map_or(self.size, |(_, open)| open) {
                 state.busy += 1;
@@ -71,9 +73,10 @@ impl<C> Pool<C> {
                 continue;
             }
             let left = deadline.saturating_duration_since(Instant::now());
+            // With no connection in use, there is none to wait for.
             if state.busy == 0 || left.is_zero() {
                 return Err(failure.unwrap_or_else(|| {
-                    Undelivered::later(
+                    DeliveryError::retryable(
                         "SMTP connection: timed out because all connections are busy",
                     )
                 }));
@@ -89,7 +92,7 @@ impl<C> Pool<C> {
 }
 
 impl<C> Slot<'_, C> {
-    pub fn keep(self, connection: C) {
+    pub fn put_back(self, connection: C) {
         self.0.state().idle.push((Instant::now(), connection));
     }
 }
@@ -117,7 +120,7 @@ mod tests {
         let (slot, first) = pool.take(deadline(), || Ok(1)).unwrap();
         let _second = pool.take(deadline(), || Ok(2)).unwrap();
         assert!(pool.take(Instant::now(), || Ok(3)).is_err());
-        slot.keep(first);
+        slot.put_back(first);
         assert_eq!(pool.take(deadline(), || Ok(4)).unwrap().1, 1);
         assert_eq!(pool.take(deadline(), || Ok(5)).unwrap().1, 5);
     }
@@ -125,13 +128,13 @@ mod tests {
     #[test]
     fn refused_connection_fails_only_if_no_other_is_open() {
         let (pool, refusing) = (Pool::new(2), Barrier::new(2));
-        let refusal = || Err(Undelivered::later("421"));
+        let refusal = || Err(DeliveryError::retryable("421"));
         assert_eq!(pool.take(deadline(), refusal).err(), refusal().err());
         let (slot, open) = pool.take(deadline(), || Ok(1)).unwrap();
         std::thread::scope(|scope| {
             scope.spawn(|| {
                 refusing.wait();
-                slot.keep(open);
+                slot.put_back(open);
             });
             let taken = pool.take(deadline(), || {
                 refusing.wait();

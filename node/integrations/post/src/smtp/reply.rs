@@ -2,12 +2,15 @@
 //!
 //! The reply code alone does not say so. Servers report the sender's quota with 5xx, and many delay their objections to
 //! a sender until a recipient is named. The enhanced status code (RFC 3463) and the text decide those cases.
+//!
+//! The outcomes are `retryable` (displayed as "postponed": pause the whole destination), `deferred` (retry only this
+//! message) and `refused` (give up on this message).
 
 use std::error::Error as _;
 
 use lettre::transport::smtp::Error;
 
-use crate::Undelivered;
+use crate::DeliveryError;
 
 /// Enhanced status codes, without their class, about the recipient's address or mailbox, or the message's size.
 const MESSAGE_STATUSES: &[&str] = &[
@@ -88,7 +91,7 @@ impl Failure {
     }
 }
 
-impl From<Failure> for Undelivered {
+impl From<Failure> for DeliveryError {
     fn from(Failure { step, code, text }: Failure) -> Self {
         let name = match step {
             Step::Connection => "connection",
@@ -100,28 +103,33 @@ impl From<Failure> for Undelivered {
             Step::Message => "message",
         };
         let Some(code) = code else {
-            return Self::later(format!("SMTP {name}: {text}"));
+            return Self::retryable(format!("SMTP {name}: {text}"));
         };
         let reason = format!("SMTP {name}: {code} {text}");
         let knows_recipient = matches!(step, Step::Recipient | Step::Data | Step::Message);
+        // Errors before a recipient is named affect all messages, as do these codes for shutdown, TLS and
+        // authentication.
         if !knows_recipient || matches!(code, 421 | 432 | 454 | 530..=539) {
-            return Self::later(reason);
+            return Self::retryable(reason);
         }
         // Replies quote the address or its domain, and a buyer's choice of those must not affect the result.
         let is_prose = |word: &&str| !word.trim_end_matches('.').contains(['@', '.']);
         let words = text.split([' ', '\n', ':']).filter(is_prose);
         let prose = Vec::from_iter(words).join(" ").to_lowercase();
-        let says = |phrases: &[&str]| phrases.iter().any(|phrase| prose.contains(phrase));
+        let mentions = |phrases: &[&str]| phrases.iter().any(|phrase| prose.contains(phrase));
         let status = text
             .split_whitespace()
             .next()
             .and_then(|word| word.split_once('.'));
         let status = status.map_or("", |(_class, rest)| rest);
         let is_about_message = MESSAGE_STATUSES.contains(&status);
-        if !is_about_message && (SENDER_STATUSES.contains(&status) || says(SENDER_PHRASES)) {
-            return Self::later(reason);
+        if !is_about_message && (SENDER_STATUSES.contains(&status) || mentions(SENDER_PHRASES)) {
+            return Self::retryable(reason);
         }
-        let may_be_quota = !is_about_message && says(LIMIT_PHRASES) && !says(MESSAGE_LIMIT_PHRASES);
+        let may_be_quota =
+            !is_about_message && mentions(LIMIT_PHRASES) && !mentions(MESSAGE_LIMIT_PHRASES);
+        // 4xx is temporary. At DATA, the server has accepted the recipient and not seen the content, so a retry may
+        // work.
         if code < 500 || may_be_quota || (step == Step::Data && !is_about_message) {
             Self::deferred(&reason)
         } else {
@@ -159,7 +167,7 @@ mod tests {
             let (kind, reply) = row.trim().split_once(' ').unwrap();
             for step in [Step::Recipient, Step::Message] {
                 let (code, text) = (reply[..3].parse().ok(), reply[4..].into());
-                let outcome = Undelivered::from(Failure { step, code, text }).to_string();
+                let outcome = DeliveryError::from(Failure { step, code, text }).to_string();
                 assert!(outcome.starts_with(kind), "{outcome}");
             }
         }

@@ -3,7 +3,9 @@
 use post::Config;
 use serde_json::{Value, json};
 
-fn with(key: &str, value: Value) -> serde_json::Result<Config> {
+/// Returns a valid configuration with one key of its destination replaced. "hush" stands for a secret, and `inside` is
+/// the allowlist of private hosts.
+fn config_with(key: &str, value: Value) -> serde_json::Result<Config> {
     let mut destination = json!({ "name": "a", "to": "https://a.example/hush", "secret": "hush" });
     destination[key] = value;
     serde_json::from_value(json!({ "inside": ["Printer"], "destinations": [destination] }))
@@ -28,7 +30,7 @@ fn error_names_its_key_and_no_secret() {
         ("to", json!("https://a.example:99999")),
         ("to", json!("https://a:hush@a.example")),
     ] {
-        let config = with(key, value).unwrap();
+        let config = config_with(key, value).unwrap();
         let error = config.check().unwrap_err();
         assert!(error.contains(&format!("].{key}: ")), "{error}");
         assert!(!format!("{error} {config:?}").contains("hush"));
@@ -37,8 +39,8 @@ fn error_names_its_key_and_no_secret() {
 
 #[test]
 fn table_is_validated_as_a_whole() {
-    assert!(with("unknown", json!(1)).is_err());
-    let mut config = with("to", json!("http://printer")).unwrap();
+    assert!(config_with("unknown", json!(1)).is_err());
+    let mut config = config_with("to", json!("http://printer")).unwrap();
     config.check().unwrap();
     config.destinations.push(config.destinations[0].clone());
     assert!(config.check().unwrap_err().contains("twice"));

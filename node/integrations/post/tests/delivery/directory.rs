@@ -1,6 +1,6 @@
 //! Tests delivery to a directory, and the CloudEvents envelope that files share with webhooks.
 
-use post::{Carries, DestinationConfig, Notification};
+use post::{DestinationConfig, Notification, PayloadKind};
 use serde_json::{Value, json};
 
 use crate::{message, open};
@@ -11,7 +11,7 @@ fn each_id_creates_one_file_inside_the_directory() {
     let dir = root.path().join("out");
     let adapter = open(DestinationConfig {
         to: format!("file:{}", dir.display()),
-        carries: Carries::Sms,
+        carries: PayloadKind::Sms,
         ..Default::default()
     });
     let ids = ["order-7", "ORDER-7", "../up", "..", "a\0", &"x".repeat(999)];

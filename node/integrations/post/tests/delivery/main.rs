@@ -10,8 +10,8 @@ mod webhook;
 use std::sync::Arc;
 
 use post::{
-    About, Adapter, Config, DestinationConfig, Notice, NoticeTicket, Notification, Receipt,
-    Undelivered,
+    Adapter, Config, DeliveryError, DestinationConfig, Notice, NoticeKind, NoticeTicket,
+    Notification, Receipt,
 };
 
 fn open(destination: DestinationConfig) -> Arc<dyn Adapter> {
@@ -51,7 +51,7 @@ fn message() -> Notification {
             event: "Aida".into(),
             order: "7".into(),
             details: post::Details::default(),
-            about: About::Tickets {
+            about: NoticeKind::Tickets {
                 tickets: vec![ticket],
             },
         }),
@@ -59,7 +59,7 @@ fn message() -> Notification {
 }
 
 #[track_caller]
-fn assert_fails(outcome: Result<Receipt, Undelivered>, kind: &str, cause: &str) {
+fn assert_fails(outcome: Result<Receipt, DeliveryError>, kind: &str, cause: &str) {
     let failure = outcome.unwrap_err().to_string();
     assert!(
         failure.starts_with(kind) && failure.contains(cause),

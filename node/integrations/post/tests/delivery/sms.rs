@@ -1,11 +1,14 @@
 //! Tests SMS delivery against mock servers that respond as the services' documentation describes.
+//!
+//! A failed message is *refused* (never retried), *deferred* (retried on its own) or *postponed* (its whole destination
+//! pauses).
 
 use std::collections::BTreeMap;
 use std::sync::mpsc;
 use std::time::Duration;
 
 use mocks::http::{Request, respond_with};
-use post::{About, Config, DestinationConfig, Notification, Receipt, Undelivered};
+use post::{Config, DeliveryError, DestinationConfig, NoticeKind, Notification, Receipt};
 use serde_json::{Value, json};
 
 use crate::server::{endless, serve};
@@ -27,7 +30,7 @@ fn settings(service: &str, port: u16) -> Value {
     settings
 }
 
-fn deliver(settings: Value, message: &Notification) -> Result<Receipt, Undelivered> {
+fn deliver(settings: Value, message: &Notification) -> Result<Receipt, DeliveryError> {
     open(serde_json::from_value(settings).unwrap()).deliver(message)
 }
 
@@ -93,7 +96,7 @@ fn vonage_gets_unicode_only_where_the_text_needs_it() {
 fn aliyun_gets_the_template_of_the_occasion_or_nothing() {
     let (port, requests) = service("200 OK", &json!({ "Code": "OK", "BizId": "9^0" }));
     let mut cancelled = notice("Aida");
-    cancelled.notice.as_mut().unwrap().about = About::Cancelled;
+    cancelled.notice.as_mut().unwrap().about = NoticeKind::Cancelled;
     let receipt = deliver(settings("aliyun", port), &cancelled);
     assert_eq!(receipt, Ok(Receipt::default()));
     let receipt = deliver(settings("aliyun", port), &notice(&"\"女".repeat(30)));
@@ -164,7 +167,8 @@ fn only_recipient_errors_are_final() {
 #[test]
 fn retry_after_is_returned_and_endless_response_times_out() {
     let (port, _) = service("429 -\r\nretry-after: 7", &json!({ "code": 20429 }));
-    let Err(Undelivered::Later { after, .. }) = deliver(settings("twilio", port), &notice("Aida"))
+    let Err(DeliveryError::Later { after, .. }) =
+        deliver(settings("twilio", port), &notice("Aida"))
     else {
         panic!("the message was not postponed");
     };

@@ -1,4 +1,7 @@
 //! Tests email delivery against scripted SMTP servers.
+//!
+//! A failed message is *refused* (never retried), *deferred* (retried on its own) or *postponed* (its whole destination
+//! pauses).
 
 use std::io::{self, Read, Write};
 use std::net::TcpListener;
@@ -7,7 +10,7 @@ use std::sync::mpsc;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use mocks::http::{Request, respond_with};
-use post::{About, Carries, Config, DestinationConfig, OAuthConfig};
+use post::{Config, DestinationConfig, NoticeKind, OAuthConfig, PayloadKind};
 
 use crate::server::{Identity, endless, read_until, serve};
 use crate::{assert_fails, message, open};
@@ -25,7 +28,7 @@ const SCRIPT: [&str; 7] = [
 
 pub fn relay(port: u16) -> DestinationConfig {
     DestinationConfig {
-        carries: Carries::Mail,
+        carries: PayloadKind::Mail,
         to: format!("smtp://127.0.0.1:{port}"),
         from: "Shop <shop@shop.example>".into(),
         user: "shop".into(),
@@ -76,6 +79,7 @@ fn scripted_connections(
 
 #[test]
 fn attempts_share_a_session_and_a_message_id() {
+    // The second message skips the greeting and the login, and starts at the sender.
     let (config, transcript) = scripted([&SCRIPT[..], &SCRIPT[3..]].concat());
     let adapter = open(config);
     adapter.deliver(&message()).unwrap();
@@ -98,7 +102,7 @@ fn user_input_cannot_inject_headers_or_commands() {
     let notice = message.notice.as_mut().unwrap();
     notice.name = "Ada\r\nBcc: eve@buyer.example".into();
     notice.event = ".\r\nBcc: =?utf-8?q?x?=".into();
-    notice.about = About::Moved {
+    notice.about = NoticeKind::Moved {
         to: "May".into(),
         answer_until: String::new(),
     };
@@ -116,6 +120,7 @@ fn user_input_cannot_inject_headers_or_commands() {
 
 #[test]
 fn only_permanent_recipient_or_message_errors_are_final() {
+    // `step` is the index of the reply in `SCRIPT` that the error replaces.
     for (step, reply, kind) in [
         (0, "554 no", "postponed"),
         (2, "535 no", "postponed"),
@@ -203,7 +208,7 @@ fn international_email_is_ascii_with_nested_parts() {
         png: b"\x89PNG".to_vec(),
         ..Default::default()
     };
-    notice.about = About::Tickets {
+    notice.about = NoticeKind::Tickets {
         tickets: vec![ticket],
     };
     open(config).deliver(&message).unwrap();
@@ -291,6 +296,8 @@ fn access_token_is_reused_until_it_expires_or_is_rejected() {
         r#"{"access_token": "c"}"#,
     ]);
     oauth.refresh_token = "first".into();
+    // Token `a` expires at once. `b` works on the second connection and is revoked on the third, so the fourth uses
+    // `c`.
     let mut scripts = vec![oauth_script(&SCRIPT[2..]); 4];
     scripts[2] = oauth_script(&["334 e30=", "535 revoked"]);
     let (config, transcript) = scripted_connections(scripts);

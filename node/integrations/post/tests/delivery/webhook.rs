@@ -1,4 +1,7 @@
 //! Webhooks against receivers that work, refuse or misbehave.
+//!
+//! A failed message is *refused* (never retried), *deferred* (retried on its own) or *postponed* (its whole destination
+//! pauses).
 
 use std::io::{self, Read, Write};
 use std::net::TcpListener;
@@ -6,7 +9,7 @@ use std::time::Duration;
 
 use mocks::http::{Request, respond_with};
 use payments::signature::standard::{Headers, Key, check};
-use post::{DestinationConfig, Undelivered};
+use post::{DeliveryError, DestinationConfig};
 
 use crate::server::{Identity, endless, serve};
 use crate::{assert_fails, message, open, open_with};
@@ -66,7 +69,7 @@ fn retry_after_is_parsed_and_capped() {
         ("soon", None),
     ] {
         let port = serve(move |stream| receive(stream, &format!("429 No\r\nretry-after: {value}")));
-        let Err(Undelivered::Later { after, .. }) = open(hook(port)).deliver(&message()) else {
+        let Err(DeliveryError::Later { after, .. }) = open(hook(port)).deliver(&message()) else {
             panic!("{value}")
         };
         assert_eq!(after, pause_s.map(Duration::from_secs));

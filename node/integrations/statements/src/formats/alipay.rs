@@ -21,6 +21,7 @@ struct Sum {
 impl Format for Alipay {
     fn columns(&self) -> &'static [&'static str] {
         &[
+            // Alipay's transaction ID, our order number, type, completion time, order amount, amount received, and fee.
             "支付宝交易号",
             "商户订单号",
             "业务类型",
@@ -44,11 +45,15 @@ impl Format for Alipay {
                 .and_then(|(_, rest)| rest.split_once(after))
                 .map_or("", |(value, _)| value.trim())
         };
+        // "Start date: [...] End date: [...]"
         if text.starts_with("起始日期") {
-            let (from_ms, _) = context.time_in(between("起始日期：[", ']'), &time::BEIJING)?;
-            let (until_ms, _) = context.time_in(between("终止日期：[", ']'), &time::BEIJING)?;
+            let (from_ms, _) =
+                context.parse_time_in(between("起始日期：[", ']'), &time::BEIJING)?;
+            let (until_ms, _) =
+                context.parse_time_in(between("终止日期：[", ']'), &time::BEIJING)?;
             (context.emit)(Item::Period { from_ms, until_ms });
         }
+        // "Total of payments" and "Total of refunds", each with a count (笔) and a sum (共 … 元).
         for (title, sum) in [
             ("交易合计：", &mut self.charges),
             ("退款合计：", &mut self.refunds),
@@ -74,10 +79,11 @@ impl Format for Alipay {
         self.is_complete = false;
         sum.rows += 1;
         sum.received += i128::from(cells.number("商家实收(元)", Unit::Major("CNY", 2))?);
-        let (at_ms, offset_s) = context.time_in(cells.get("完成时间"), &time::BEIJING)?;
+        let (at_ms, offset_s) = context.parse_time_in(cells.get("完成时间"), &time::BEIJING)?;
         Ok(Row {
             kind,
-            reference: super::reference(cells.id("商户订单号")?),
+            reference: super::expand_reference(cells.id("商户订单号")?),
+            // The refund's request number, then Alipay's own ID of the transaction.
             refund: cells.optional_id("退款批次号/请求号")?,
             theirs: cells.optional_id("支付宝交易号")?,
             at_ms,

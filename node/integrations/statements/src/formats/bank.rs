@@ -66,7 +66,7 @@ impl Bank {
     }
 
     /// Returns the cells besides the payer's text.
-    fn others<'a>(&self, cells: Cells<'a>) -> impl Iterator<Item = &'a str> {
+    fn non_text_cells<'a>(&self, cells: Cells<'a>) -> impl Iterator<Item = &'a str> {
         let indexes = (0..cells.values.len()).filter(|index| !self.texts.contains(index));
         indexes.map(move |index| cells.at(index))
     }
@@ -75,6 +75,7 @@ impl Bank {
         let read = |text: &str| {
             let unit = Unit::Major(currency, money::decimals(currency));
             match text.rsplit_once(' ') {
+                // German banks mark a debit with S (Soll) and a credit with H (Haben).
                 Some((number, "S" | "DR")) => unit.parse(number).map(|amount| -amount.abs()),
                 Some((number, "H" | "CR")) => unit.parse(number),
                 _ if self.debit.is_some() && matches!(text, "" | "-") => Ok(0),
@@ -83,11 +84,12 @@ impl Bank {
         };
         let debit = self.debit.map_or(Ok(0), |index| read(cells.at(index)))?;
         let amount = read(cells.at(self.amount))? - debit.abs();
+        // A single letter counts only in the direction column. A whole word counts anywhere outside the payer's text.
         let is_outgoing = self
             .direction
             .is_some_and(|index| is_among(cells.at(index), "s d dr out"))
             || self
-                .others(cells)
+                .non_text_cells(cells)
                 .any(|cell| cell == "DR" || is_among(cell, OUTGOING));
         Ok(if is_outgoing { -amount.abs() } else { amount })
     }
@@ -104,7 +106,7 @@ impl Format for Bank {
 
     fn read_metadata(&mut self, cells: Cells<'_>, _: &mut Context<'_>) -> Result<bool, String> {
         Ok(self
-            .others(cells)
+            .non_text_cells(cells)
             .any(|cell| is_among(cell, NOT_BOOKED) || is_among(cell, BALANCES)))
     }
 
@@ -117,11 +119,12 @@ impl Format for Bank {
             .or(self.heading_currency.as_deref())
             .or(context.options.currency.as_deref())
             .ok_or("the row names no currency. Add a Currency column, or set the currency")?;
-        let currency = currency_code(currency).map_or_else(|| money::currency(currency), Ok)?;
-        let (at_ms, offset_s) = context.time(cells.at(self.date))?;
+        let currency =
+            currency_code(currency).map_or_else(|| money::parse_currency(currency), Ok)?;
+        let (at_ms, offset_s) = context.parse_time(cells.at(self.date))?;
         // The other cells have the payer's name, and may have the reference under an unusual heading.
         let others = self
-            .others(cells)
+            .non_text_cells(cells)
             .filter(|cell| cell.len() > 3 && cell.contains(char::is_alphabetic));
         let texts = self
             .texts
@@ -148,6 +151,7 @@ fn heading(name: &str) -> (String, Option<String>) {
         .unwrap_or((name, ""));
     match currency_code(last) {
         Some(code) => {
+            // Drop the "in" of "Amount in EUR", but not that of "Paid in" or "Money in".
             let stem = start.strip_suffix("_in");
             let stem = stem.filter(|rest| !is_among(rest, "paid money"));
             (fold(stem.unwrap_or(start)), Some(code))

@@ -1,5 +1,8 @@
 //! Reads a bank statement in ISO 20022 camt.053, or the similar camt.052 and camt.054.
 //! Each transaction of a batch becomes a row.
+//!
+//! A statement has balances (`Bal`) and entries (`Ntry`). An entry is one booking on the account, and is a *batch* if
+//! it has several transactions (`TxDtls`).
 
 use std::collections::BTreeMap;
 use std::io::{self, BufRead};
@@ -33,10 +36,11 @@ struct Statement {
     opening: Option<i64>,
     closing: Option<i64>,
     decimals: usize,
+    /// The sum of all booked entries, which must lead from the opening to the closing balance.
     booked: i128,
     entry: Entry,
     /// The balance or the transaction that is being read.
-    open: Fields,
+    current: Fields,
 }
 
 #[derive(Default)]
@@ -45,7 +49,7 @@ struct Entry {
     /// The latest transaction. It waits because a lone transaction takes the entry's amount.
     last: Option<Fields>,
     /// The sum of the transactions that became rows.
-    batch: Option<i128>,
+    batch_sum: Option<i128>,
 }
 
 impl Statement {
@@ -54,14 +58,14 @@ impl Statement {
             "" => take(self).check(context),
             "/Bal" => {
                 if let Err(cause) = self.balance() {
-                    context.broken(cause, String::new());
+                    context.emit_broken_row(cause, String::new());
                 }
             }
             "/Ntry" => self.booked += take(&mut self.entry).finish(context),
             "/Ntry/NtryDtls/TxDtls" => {
-                self.open.line = context.line;
-                if let Some(earlier) = self.entry.last.replace(take(&mut self.open)) {
-                    self.entry.book_part(&earlier, context);
+                self.current.line = context.line;
+                if let Some(earlier) = self.entry.last.replace(take(&mut self.current)) {
+                    self.entry.emit_batch_row(&earlier, context);
                 }
             }
             _ => {
@@ -69,7 +73,7 @@ impl Statement {
                     .strip_prefix("/Ntry/NtryDtls/TxDtls/")
                     .or(path.strip_prefix("/Bal/"))
                 {
-                    self.open.add(name, text);
+                    self.current.add(name, text);
                 } else if let Some(name) = path.strip_prefix("/Ntry/") {
                     self.entry.fields.add(name, text);
                 }
@@ -78,7 +82,7 @@ impl Statement {
     }
 
     fn balance(&mut self) -> Result<(), String> {
-        let balance = take(&mut self.open);
+        let balance = take(&mut self.current);
         let (amount, currency) = balance.amount(&balance)?;
         self.decimals = money::decimals(&currency);
         match balance.get("Tp/CdOrPrtry/Cd") {
@@ -99,8 +103,9 @@ impl Statement {
 
 fn check_total(name: &str, stated: i64, sum: i128, decimals: usize, context: &mut Context<'_>) {
     if i128::from(stated) != sum && !context.has_broken_rows {
-        let [stated, sum] = [stated.into(), sum].map(|value| money::number(value, decimals));
-        context.wrong_total(format!(
+        let [stated, sum] =
+            [stated.into(), sum].map(|value| money::format_decimal(value, decimals));
+        context.emit_wrong_total(format!(
             "the file gives {stated} as {name}, and its rows give {sum}"
         ));
     }
@@ -114,36 +119,41 @@ impl Entry {
     /// Emits the last row and returns the booked amount.
     fn finish(mut self, context: &mut Context<'_>) -> i128 {
         let (last, line) = (self.last.take().unwrap_or_default(), context.line);
-        if self.batch.is_none() {
-            return self.book(&last, &self.fields, context);
+        if self.batch_sum.is_none() {
+            return self.emit_row(&last, &self.fields, context);
         }
-        self.book_part(&last, context);
+        self.emit_batch_row(&last, context);
         context.line = line;
         match self.fields.amount(&self.fields) {
             Ok((amount, currency)) => {
-                let (sum, decimals) = (self.batch.unwrap_or(0), money::decimals(&currency));
+                let (sum, decimals) = (self.batch_sum.unwrap_or(0), money::decimals(&currency));
                 check_total("the sum of a batch", amount, sum, decimals, context);
                 amount.into()
             }
             Err(cause) => {
-                context.broken(cause, String::new());
+                context.emit_broken_row(cause, String::new());
                 0
             }
         }
     }
 
-    fn book_part(&mut self, transaction: &Fields, context: &mut Context<'_>) {
+    fn emit_batch_row(&mut self, transaction: &Fields, context: &mut Context<'_>) {
         if self.is_booked() {
             context.line = transaction.line;
             // The text of a batch may quote any of its transactions.
             self.fields.texts.remove("AddtlNtryInf");
-            let amount = self.book(transaction, transaction, context);
-            *self.batch.get_or_insert(0) += amount;
+            let amount = self.emit_row(transaction, transaction, context);
+            *self.batch_sum.get_or_insert(0) += amount;
         }
     }
 
-    /// Emits a transaction with the amount in `priced`, and returns that amount.
-    fn book(&self, transaction: &Fields, priced: &Fields, context: &mut Context<'_>) -> i128 {
+    /// Emits a transaction with the amount in `amount_source`, and returns that amount.
+    fn emit_row(
+        &self,
+        transaction: &Fields,
+        amount_source: &Fields,
+        context: &mut Context<'_>,
+    ) -> i128 {
         if !self.is_booked() {
             return 0;
         }
@@ -162,9 +172,9 @@ impl Entry {
         let is_returned = matches!(self.fields.get("RvslInd"), "true" | "1")
             || !transaction.get("RtrInf/Rsn/Cd|RtrInf/Rsn/Prtry").is_empty();
         let date = self.fields.get("BookgDt/Dt|BookgDt/DtTm|ValDt/Dt");
-        match (priced.amount(&self.fields), context.time(date)) {
+        match (amount_source.amount(&self.fields), context.parse_time(date)) {
             (Ok((amount, currency)), Ok((at_ms, offset_s))) => {
-                context.row(Row {
+                context.emit_row(Row {
                     kind: if is_returned {
                         RowKind::Returned
                     } else {
@@ -182,7 +192,7 @@ impl Entry {
                 amount.into()
             }
             (Err(cause), _) | (_, Err(cause)) => {
-                context.broken(cause, format!("{reference} {hints}"));
+                context.emit_broken_row(cause, format!("{reference} {hints}"));
                 0
             }
         }
@@ -216,7 +226,7 @@ impl Fields {
 
     /// Returns the signed amount and its currency. Version 02 gives the direction only in the entry.
     fn amount(&self, entry: &Fields) -> Result<(i64, String), String> {
-        let currency = money::currency(self.get("Amt/Ccy|AmtDtls/TxAmt/Amt/Ccy"))?;
+        let currency = money::parse_currency(self.get("Amt/Ccy|AmtDtls/TxAmt/Amt/Ccy"))?;
         let decimals = money::decimals(&currency);
         let amount = money::parse(self.get("Amt|AmtDtls/TxAmt/Amt"), decimals)?;
         match (self.get("CdtDbtInd"), entry.get("CdtDbtInd")) {

@@ -38,14 +38,16 @@ impl Format for Paypal {
         cells: Cells<'_>,
         context: &mut Context<'_>,
     ) -> Result<bool, String> {
+        // R, F and S stand for report, file and section. The second letter is H for header, F for footer or C for
+        // count.
         match cells.at(0).to_ascii_uppercase().as_str() {
             "SH" => {
                 *self = Self {
                     has_section_start: true,
                     ..Self::default()
                 };
-                let (from_ms, _) = context.time(cells.at(1))?;
-                let (last_ms, _) = context.time(cells.at(2))?;
+                let (from_ms, _) = context.parse_time(cells.at(1))?;
+                let (last_ms, _) = context.parse_time(cells.at(2))?;
                 (context.emit)(Item::Period {
                     from_ms,
                     until_ms: last_ms + 1000,
@@ -69,7 +71,7 @@ impl Format for Paypal {
     }
 
     fn row(&mut self, cells: Cells<'_>, context: &Context<'_>) -> Result<Row, String> {
-        let currency = money::currency(cells.get("gross_transaction_currency"))?;
+        let currency = money::parse_currency(cells.get("gross_transaction_currency"))?;
         let amount = signed(
             cells.number("gross_transaction_amount", Unit::Minor)?,
             cells.get("transaction_debit_or_credit"),
@@ -89,6 +91,8 @@ impl Format for Paypal {
         sums[usize::from(amount < 0)] += i128::from(amount.abs());
         sums[2 + usize::from(fee < 0)] += i128::from(fee.abs());
         let code = cells.get("transaction_event_code").to_ascii_uppercase();
+        // T00xx is a payment, T04xx a withdrawal, T1107 a refund, T1106 a reversal, and T1201/T1202 a chargeback and
+        // its reversal.
         let kind = match code.as_str() {
             "T1107" if amount > 0 => RowKind::RefundFailed,
             "T1107" => RowKind::Refund,
@@ -99,7 +103,7 @@ impl Format for Paypal {
             code if code.starts_with('T') => RowKind::Other,
             code => return Err(format!("{code:?} is not an event code like T0006")),
         };
-        let (at_ms, offset_s) = context.time(cells.get("transaction_completion_date"))?;
+        let (at_ms, offset_s) = context.parse_time(cells.get("transaction_completion_date"))?;
         Ok(Row {
             kind,
             reference: cells.id("invoice_id")?,
@@ -120,7 +124,7 @@ impl Format for Paypal {
 }
 
 fn minor_units(hundredths: i64, currency: &str) -> Result<i64, String> {
-    let major = money::number(hundredths.into(), 2);
+    let major = money::format_decimal(hundredths.into(), 2);
     money::parse(&major, money::decimals(currency))
         .map_err(|_| format!("{hundredths} hundredths are not a valid amount in {currency}"))
 }

@@ -22,15 +22,17 @@ impl Format for Sandbox {
             "dispute_won" => RowKind::DisputeWon,
             other => return Err(format!("unknown transaction type {other:?}")),
         };
+        // The time is in Unix milliseconds or a date. If a spreadsheet has rounded it, use the `time_utc` column.
         let (at_ms, offset_s) = match cells.get("time").parse() {
             Ok(at_ms @ ..100_000_000_000_000) => (at_ms, 0),
-            _ if is_rounded(cells.get("time")) => context.time(cells.get("time_utc|time"))?,
-            _ => context.time(cells.get("time"))?,
+            _ if is_rounded(cells.get("time")) => context.parse_time(cells.get("time_utc|time"))?,
+            _ => context.parse_time(cells.get("time"))?,
         };
         let provider_id = cells.id("id")?;
         Ok(Row {
             kind,
             reference: cells.id("payment")?,
+            // A refund's ID is `CHARGE/NUMBER`. The charge's ID helps to find the order.
             hints: provider_id
                 .rsplit_once('/')
                 .map_or("", |(charge, _)| charge)
@@ -40,7 +42,7 @@ impl Format for Sandbox {
             offset_s,
             amount: cells.number("amount", Unit::Minor)?,
             fee_milli: cells.number_or_zero("fee", Unit::Minor)? * 1000,
-            currency: money::currency(cells.get("currency"))?,
+            currency: money::parse_currency(cells.get("currency"))?,
             is_pending: name == "charge_pending",
             ..Row::default()
         })

@@ -22,7 +22,7 @@ impl Stripe {
 
     fn reference(&self, cells: Cells<'_>, context: &Context<'_>) -> Result<String, String> {
         if let Some(name) = &context.options.reference_column {
-            let name = table::column(name);
+            let name = table::normalize_column(name);
             return if cells.header.contains(&name) {
                 cells.id(&name)
             } else {
@@ -49,7 +49,7 @@ impl Format for Stripe {
     }
 
     fn row(&mut self, cells: Cells<'_>, context: &Context<'_>) -> Result<Row, String> {
-        let currency = money::currency(cells.get("currency"))?;
+        let currency = money::parse_currency(cells.get("currency"))?;
         let decimals = money::decimals(&currency);
         let mut amount = cells.number("gross|amount", Unit::Major(&currency, decimals))?;
         let mut fee = cells.number_or_zero("fee", Unit::Major(&currency, decimals))?;
@@ -58,7 +58,7 @@ impl Format for Stripe {
         {
             return Err(format!(
                 "gross less fee is {}, but net is {}",
-                money::show(amount - fee, &currency),
+                money::format_amount(amount - fee, &currency),
                 cells.get("net")
             ));
         }
@@ -82,6 +82,7 @@ impl Format for Stripe {
             "dispute_reversal" => RowKind::DisputeWon,
             "payout" | "payout_reversal" => RowKind::Payout,
             "fee" | "stripe_fee" => {
+                // Stripe lists a standalone fee as a negative amount.
                 (amount, fee) = (0, fee - amount);
                 RowKind::Other
             }
@@ -89,8 +90,8 @@ impl Format for Stripe {
             _ => RowKind::Other,
         };
         let (at_ms, offset_s) = match cells.get("created_utc|created(utc)") {
-            "" => context.time(cells.get("created"))?,
-            utc => context.time_in(utc, &jiff::tz::TimeZone::UTC)?,
+            "" => context.parse_time(cells.get("created"))?,
+            utc => context.parse_time_in(utc, &jiff::tz::TimeZone::UTC)?,
         };
         Ok(Row {
             kind,

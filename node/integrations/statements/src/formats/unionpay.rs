@@ -28,12 +28,12 @@ pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> i
         return Ok(false);
     }
     let mut table = Table::new(text, b'\t', 1);
-    while let Some(record) = table.record()? {
+    while let Some(record) = table.next_record()? {
         context.line = record.line;
         match row(&record.text) {
-            Ok(row) => context.row(row),
+            Ok(row) => context.emit_row(row),
             Err(_) if record.text.trim().is_empty() => {}
-            Err(cause) => context.broken(cause, record.text),
+            Err(cause) => context.emit_broken_row(cause, record.text),
         }
     }
     Ok(true)
@@ -82,7 +82,7 @@ fn row(line: &str) -> Result<Row, String> {
     match fields[KIND] {
         "01" => Ok(Row {
             kind: RowKind::Charge,
-            reference: super::reference(fields[ORDER].into()),
+            reference: super::expand_reference(fields[ORDER].into()),
             amount,
             ..row
         }),

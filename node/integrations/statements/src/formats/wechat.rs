@@ -2,10 +2,11 @@
 
 use super::{Context, Format};
 use crate::money::Unit;
-use crate::table::{Cells, column};
+use crate::table::{Cells, normalize_column};
 use crate::{Row, RowKind, money, time};
 
-/// The columns of the totals, each with the column that it sums. Older accounts use the second names.
+/// The columns of the totals, each with the column that it sums: settled amount, refunds, fees, order amount and
+/// requested refunds. Older accounts use the second names.
 const TOTALS: [(&str, &str); 5] = [
     ("应结订单总金额|总交易额", "应结订单金额|总金额"),
     ("退款总金额|总退款金额", "退款金额"),
@@ -27,6 +28,7 @@ pub struct Wechat {
 impl Format for Wechat {
     fn columns(&self) -> &'static [&'static str] {
         &[
+            // Time, WeChat Pay's order ID, our order number, status, currency and fee.
             "交易时间",
             "微信订单号",
             "商户订单号",
@@ -42,8 +44,15 @@ impl Format for Wechat {
         cells: Cells<'_>,
         context: &mut Context<'_>,
     ) -> Result<bool, String> {
+        // "Total number of transactions" starts the header of the totals. Their values are on the next line.
         if cells.at(0) == "总交易单数" {
-            self.totals_header = Some(cells.values.iter().map(|name| column(name)).collect());
+            self.totals_header = Some(
+                cells
+                    .values
+                    .iter()
+                    .map(|name| normalize_column(name))
+                    .collect(),
+            );
             return Ok(true);
         }
         let Some(header) = self.totals_header.take() else {
@@ -69,16 +78,16 @@ impl Format for Wechat {
     }
 
     fn row(&mut self, cells: Cells<'_>, context: &Context<'_>) -> Result<Row, String> {
-        let (at_ms, offset_s) = context.time_in(cells.get("交易时间"), &time::BEIJING)?;
+        let (at_ms, offset_s) = context.parse_time_in(cells.get("交易时间"), &time::BEIJING)?;
         self.is_complete = false;
         self.rows += 1;
         for ((_, name), sum) in TOTALS.into_iter().zip(&mut self.sums_milli) {
             *sum += i128::from(cells.number_or_zero(name, Unit::Major(cells.get("货币种类"), 5))?);
         }
-        let currency = money::currency(cells.get("货币种类"))?;
+        let currency = money::parse_currency(cells.get("货币种类"))?;
         let decimals = money::decimals(&currency);
         let row = Row {
-            reference: super::reference(cells.id("商户订单号")?),
+            reference: super::expand_reference(cells.id("商户订单号")?),
             at_ms,
             offset_s,
             fee_milli: cells.number_or_zero("手续费", Unit::Major(&currency, decimals + 3))?,
@@ -93,6 +102,7 @@ impl Format for Wechat {
                 ..row
             }),
             "REFUND" | "REVOKED" => {
+                // The requested (or else actual) refund amount, and the refund's status.
                 let amount =
                     cells.number("申请退款金额|退款金额", Unit::Major(&currency, decimals))?;
                 let state = cells.get("退款状态").to_ascii_uppercase();
@@ -102,6 +112,7 @@ impl Format for Wechat {
                 };
                 Ok(Row {
                     kind,
+                    // Our refund number, WeChat Pay's refund ID, and its ID of the original payment.
                     refund: cells.optional_id("商户退款单号")?,
                     theirs: cells.optional_id("微信退款单号")?,
                     hints: cells.optional_id("微信订单号")?,

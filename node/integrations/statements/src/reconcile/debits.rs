@@ -1,5 +1,7 @@
 //! Recognises the statement rows of pending and failed bank debits. Stripe lists a debit as a charge when it is
 //! submitted, and reverses it with a second row if it fails.
+//!
+//! `theirs` is the provider's ID of a transaction, and an order's *movements* are its transactions in our records.
 
 use std::collections::HashSet;
 
@@ -15,7 +17,7 @@ impl Debits {
     pub fn record_failure(&mut self, row: &Row) {
         if row.is_failed_charge()
             && let Some(name) = row
-                .names()
+                .identifiers()
                 .find(|name| row.theirs.is_empty() || *name == row.theirs)
         {
             self.failed.insert((name.into(), -row.amount));
@@ -29,12 +31,17 @@ impl Debits {
             movements.filter(|ours| ours.kind == Kind::Charge)
         };
         let has_failed = |name: &str| self.failed.contains(&(name.into(), row.amount));
-        row.kind == RowKind::Charge
-            && !charges()
+        let is_recorded_as_paid = || {
+            charges()
                 .any(|ours| ours.is_done && (ours.theirs == row.theirs || ours.theirs.is_empty()))
+        };
+        let is_recorded_as_pending =
+            || charges().any(|ours| !ours.is_done && ours.amount == row.amount);
+        row.kind == RowKind::Charge
+            && !is_recorded_as_paid()
             && (row.is_pending
                 || row.is_failed_charge()
-                || row.names().any(has_failed)
-                || charges().any(|ours| !ours.is_done && ours.amount == row.amount))
+                || row.identifiers().any(has_failed)
+                || is_recorded_as_pending())
     }
 }

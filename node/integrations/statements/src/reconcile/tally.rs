@@ -1,4 +1,7 @@
 //! Turns joined rows and their verdicts into differences, counts and sums.
+//!
+//! A *row* is a transaction in a provider's statement, and a `Verdict` is the result of comparing it with our records.
+//! `theirs` is the provider's ID of a transaction. Amounts named `milli` are in thousandths of a minor unit.
 
 use std::collections::BTreeMap;
 use std::mem::take;
@@ -46,15 +49,19 @@ impl<'a> Tally<'a> {
     pub fn add(&mut self, joined: Joined, coverage: &Coverage) {
         match joined {
             Joined::Repeated => self.summary.repeated += 1,
+            // An unreadable row was already reported when its file was read.
             Joined::Unmatched(entry) if entry.is_broken => {}
             Joined::Unmatched(entry) => self.add_unmatched(&entry, coverage),
             Joined::Order(order, mut entries) => {
-                entries.iter().for_each(|entry| self.sum(&entry.row));
+                entries
+                    .iter()
+                    .for_each(|entry| self.add_fee_and_payout(&entry.row));
+                // Pending and failed debits have paid for nothing, so they are not compared.
                 let unpaid =
                     entries.extract_if(.., |entry| self.debits.is_unpaid(&entry.row, Some(&order)));
                 self.summary.unrelated += unpaid.count() as u64;
                 for verdict in compare(&order, &entries, coverage) {
-                    self.verdict(&order, verdict, coverage);
+                    self.add_verdict(&order, verdict, coverage);
                 }
             }
         }
@@ -70,7 +77,7 @@ impl<'a> Tally<'a> {
             .finish()
             .for_each(|difference| self.report(difference));
         for (day, (count, example)) in take(&mut self.missing_days) {
-            let midnight = time::show(day * time::DAY_MS);
+            let midnight = time::format_time(day * time::DAY_MS);
             let date = midnight.trim_end_matches("T00:00:00Z");
             let detail = format!(
                 "no statement covers {date} (our transactions: {count}, for example for \
@@ -93,17 +100,17 @@ impl<'a> Tally<'a> {
         }
     }
 
-    fn verdict(&mut self, order: &Order, verdict: Verdict<'_>, coverage: &Coverage) {
+    fn add_verdict(&mut self, order: &Order, add_verdict: Verdict<'_>, coverage: &Coverage) {
         let reference = &order.reference;
-        match verdict {
+        match add_verdict {
             Verdict::Matched => self.summary.matched += 1,
             Verdict::Awaited => self.summary.awaited += 1,
-            Verdict::Extra(entry, _) if self.is_outside(&entry.row) => self.skip(&entry.row),
+            Verdict::Extra(entry, _) if self.is_outside_period(&entry.row) => self.skip(&entry.row),
             Verdict::Differs(entry, finding) | Verdict::Extra(entry, finding) => {
                 self.report(self.row_difference(reference, entry, finding))
             }
             Verdict::Tickets((kind, detail)) => {
-                self.report(Difference::new(kind, detail).about(reference, ""))
+                self.report(Difference::new(kind, detail).with_ids(reference, ""))
             }
             Verdict::Absent(_, Scope::Outside) => self.summary.outside += 1,
             Verdict::Absent(_, Scope::MissingDay(day)) => {
@@ -117,19 +124,22 @@ impl<'a> Tally<'a> {
                     order.tickets
                 );
                 let difference = Difference::new(DifferenceKind::WithUsOnly, detail)
-                    .about(reference, &ours.theirs);
-                let day = time::day(ours.at_ms, coverage.offset_s);
-                self.hold((day, ours.amount, ours.currency.clone()), difference);
+                    .with_ids(reference, &ours.theirs);
+                let day = time::local_day(ours.at_ms, coverage.offset_s);
+                self.defer((day, ours.amount, ours.currency.clone()), difference);
             }
         }
     }
 
+    /// Handles a row without an order. It is skipped if it belongs to another period or, by its prefix, to another
+    /// shop. Payouts, other bank bookings and unpaid debits need no order. Anything else is a difference.
     fn add_unmatched(&mut self, entry: &Entry, coverage: &Coverage) {
         let (row, prefixes) = (&entry.row, &self.options.prefixes);
-        self.sum(row);
+        self.add_fee_and_payout(row);
         let is_ours = |name: &str| prefixes.iter().any(|prefix| name.starts_with(prefix));
-        let has_prefix = is_ours(&row.reference) || (row.is_bank() && row.names().any(is_ours));
-        if self.is_outside(row) || !(has_prefix || prefixes.is_empty()) {
+        let has_prefix =
+            is_ours(&row.reference) || (row.is_bank() && row.identifiers().any(is_ours));
+        if self.is_outside_period(row) || !(has_prefix || prefixes.is_empty()) {
             self.skip(row);
         } else if matches!(row.kind, RowKind::Payout | RowKind::Other)
             || (row.is_bank() && !has_prefix)
@@ -143,12 +153,12 @@ impl<'a> Tally<'a> {
             );
             let finding = (DifferenceKind::AtProviderOnly, detail);
             let difference = self.row_difference(&row.reference, entry, finding);
-            let day = time::day(row.at_ms, coverage.offset_s);
-            self.hold((day, row.amount, row.currency.clone()), difference);
+            let day = time::local_day(row.at_ms, coverage.offset_s);
+            self.defer((day, row.amount, row.currency.clone()), difference);
         }
     }
 
-    fn is_outside(&self, row: &Row) -> bool {
+    fn is_outside_period(&self, row: &Row) -> bool {
         !(self.options.from_ms.unwrap_or(0)..self.options.until_ms.unwrap_or(u64::MAX))
             .contains(&row.at_ms)
     }
@@ -160,17 +170,18 @@ impl<'a> Tally<'a> {
         (kind, detail): Finding,
     ) -> Difference {
         Difference::new(kind, detail)
-            .about(reference, &entry.row.theirs)
-            .at(&self.files[entry.file], entry.row.line)
+            .with_ids(reference, &entry.row.theirs)
+            .with_location(&self.files[entry.file], entry.row.line)
     }
 
-    fn hold(&mut self, key: MatchKey, difference: Difference) {
+    /// Delays a difference until the end, when a counterpart with the same day and amount may be suggested for it.
+    fn defer(&mut self, key: MatchKey, difference: Difference) {
         if let Some(difference) = self.proposals.hold(key, difference) {
             self.report(difference);
         }
     }
 
-    fn sum(&mut self, row: &Row) {
+    fn add_fee_and_payout(&mut self, row: &Row) {
         *self.fees_milli.entry(row.currency.clone()).or_default() += i128::from(row.fee_milli);
         let paid_milli = match row.kind {
             RowKind::Payout => -row.amount * 1000,

@@ -6,11 +6,12 @@ use std::collections::{BTreeSet, HashMap};
 use crate::Row;
 
 /// A reference is `RF`, two check digits and a random body.
-const HEAD: usize = 4;
-const BODY: usize = 12;
-/// One typing error leaves this many characters intact at one end of the body, and this many of its pairs.
-const END: usize = 5;
-const PAIRS: usize = 8;
+const PREFIX_LEN: usize = 4;
+const BODY_LEN: usize = 12;
+/// One typing error leaves at least this many characters intact at one end of the body.
+const END_LEN: usize = 5;
+/// One typing error leaves at least this many of the body's 11 pairs of adjacent characters intact.
+const INTACT_PAIRS_MIN: usize = 8;
 
 /// The letters and digits of a row's text, in upper case.
 pub struct Text(String);
@@ -31,15 +32,17 @@ impl Text {
     pub fn references(&self) -> impl Iterator<Item = &str> {
         let starts = self.0.match_indices("RF");
         starts
-            .filter_map(|(at, _)| self.0.get(at..at + HEAD + BODY))
+            .filter_map(|(at, _)| self.0.get(at..at + PREFIX_LEN + BODY_LEN))
             .filter(|candidate| {
+                // As for an IBAN: move the prefix to the end, and write A to Z as 10 to 35. The resulting number modulo
+                // 97 must be 1.
                 let values = candidate
                     .chars()
                     .cycle()
-                    .skip(HEAD)
+                    .skip(PREFIX_LEN)
                     .take(candidate.len())
                     .filter_map(|it| it.to_digit(36));
-                candidate[2..HEAD].parse::<u8>().is_ok()
+                candidate[2..PREFIX_LEN].parse::<u8>().is_ok()
                     && values.fold(0, |rest, value| {
                         (rest * if value < 10 { 10 } else { 100 } + value) % 97
                     }) == 1
@@ -51,8 +54,11 @@ impl<'a> Index<'a> {
     pub fn new(references: impl Iterator<Item = &'a str>) -> Self {
         let mut ends = HashMap::<_, Vec<_>>::new();
         for (at, reference) in references.enumerate() {
-            if let Some(body) = reference.get(HEAD..HEAD + BODY) {
-                for end in [&body.as_bytes()[..END], &body.as_bytes()[BODY - END..]] {
+            if let Some(body) = reference.get(PREFIX_LEN..PREFIX_LEN + BODY_LEN) {
+                for end in [
+                    &body.as_bytes()[..END_LEN],
+                    &body.as_bytes()[BODY_LEN - END_LEN..],
+                ] {
                     ends.entry(end).or_default().push((at, body));
                 }
             }
@@ -65,13 +71,13 @@ impl<'a> Index<'a> {
         let (mut exact, mut similar) = (Vec::new(), Vec::new());
         let hits = text
             .as_bytes()
-            .windows(END)
+            .windows(END_LEN)
             .filter_map(|end| self.0.get(end));
         for &(at, body) in BTreeSet::from_iter(hits.flatten()) {
             let is_in_text = |pair: &&[u8]| text.as_bytes().windows(2).any(|other| other == *pair);
             if text.contains(body) {
                 exact.push(at);
-            } else if body.as_bytes().windows(2).filter(is_in_text).count() >= PAIRS {
+            } else if body.as_bytes().windows(2).filter(is_in_text).count() >= INTACT_PAIRS_MIN {
                 similar.push(at);
             }
         }

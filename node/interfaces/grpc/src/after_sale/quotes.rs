@@ -1,4 +1,7 @@
 //! `QuoteDeal` and `QuoteResale`: previews of what `MakeDeal` and `OfferTicket` would do.
+//!
+//! A *deal* is an order that involves an exchange, a voucher or a resold ticket. In a quote, `kept` is the part of the
+//! old tickets' price that is neither credited nor refunded.
 
 use domain::Sale;
 use domain::after_sale::Deal;
@@ -7,7 +10,7 @@ use domain::rejection::Rejection;
 use onsale_api::prices::price_message;
 use onsale_api::voucher;
 use onsale_engine::input::Violations;
-use onsale_engine::routing::peer::Reader;
+use onsale_engine::routing::peer::ReaderIdentity;
 use proto::channel::v1 as pb;
 use proto::channel::v1::make_deal_request::Deal as Made;
 use proto::channel::v1::quote_deal_request::Deal as Quoted;
@@ -19,19 +22,20 @@ use crate::status;
 pub(super) fn deal(
     sale: &Sale,
     message: pb::QuoteDealRequest,
-    Reader {
+    ReaderIdentity {
         partner, channel, ..
-    }: Reader,
+    }: ReaderIdentity,
     now_ms: u64,
 ) -> Result<pb::QuoteDealResponse, Status> {
     let to_status = |reason| status::rejected(reason, now_ms);
+    // Convert to the form of `MakeDeal`, so that both calls share their validation.
     let requested = message.deal.map(|deal| match deal {
         Quoted::Exchange(exchange) => Made::Exchange(exchange),
         Quoted::Voucher(code) => Made::Voucher(code),
         Quoted::Resale(resale) => Made::Resale(resale),
     });
-    let mut check = Violations::default();
-    let (mut deal, hold, buyer) = check.deal(
+    let mut violations = Violations::default();
+    let (mut deal, hold, buyer) = violations.deal(
         requested.as_ref(),
         message.event_id,
         ("hold_id", &message.hold_id),
@@ -41,6 +45,7 @@ pub(super) fn deal(
         let key = voucher::key_in(sale, code, sale.level());
         let balance = sale.voucher(key).filter(|balance| *balance > 0);
         voucher_balance = balance.ok_or_else(|| to_status(Rejection::UnknownVoucher))?;
+        // Without a hold, the caller only wants to know the voucher's balance.
         if message.hold_id.is_empty() {
             return Ok(pb::QuoteDealResponse {
                 voucher_balance,
@@ -49,7 +54,7 @@ pub(super) fn deal(
         }
         deal = Deal::Voucher { key };
     }
-    check.finish(()).map_err(status::bad_request)?;
+    violations.finish(()).map_err(status::bad_request)?;
     let ids = (HoldId(hold.unwrap_or(0)), BuyerId(buyer));
     let quote = sale
         .quote_deal(&deal, ids, (partner, channel), now_ms)
@@ -70,15 +75,15 @@ pub(super) fn deal(
 pub(super) fn resale(
     sale: &Sale,
     message: pb::QuoteResaleRequest,
-    Reader { partner, .. }: Reader,
+    ReaderIdentity { partner, .. }: ReaderIdentity,
     now_ms: u64,
 ) -> Result<pb::QuoteResaleResponse, Status> {
-    let mut check = Violations::default();
+    let mut violations = Violations::default();
     let ticket = (
-        OrderId(check.uuid("order_id", &message.order_id)),
-        check.place("place", message.place),
+        OrderId(violations.uuid("order_id", &message.order_id)),
+        violations.ticket_index("place", message.place),
     );
-    check.finish(()).map_err(status::bad_request)?;
+    violations.finish(()).map_err(status::bad_request)?;
     let quote = sale.quote_resale(ticket, message.price, partner, now_ms);
     let quote = quote.map_err(|reason| status::rejected(reason, now_ms))?;
     Ok(pb::QuoteResaleResponse {

@@ -6,7 +6,7 @@ use domain::ids::{HoldId, OrderId};
 use domain::policy::{RefundTier, TransferPolicy};
 use domain::sale::DatedTier;
 use onsale_engine::input::Violations;
-use onsale_engine::routing::peer::Reader;
+use onsale_engine::routing::peer::ReaderIdentity;
 use proto::channel::v1 as pb;
 use tonic::Status;
 
@@ -15,28 +15,31 @@ use crate::status;
 pub(super) fn get(
     sale: &Sale,
     message: pb::GetTermsRequest,
-    Reader { partner, .. }: Reader,
+    ReaderIdentity { partner, .. }: ReaderIdentity,
     now_ms: u64,
 ) -> Result<pb::GetTermsResponse, Status> {
-    let mut check = Violations::default();
+    let mut violations = Violations::default();
+    // The ID that is set selects whose terms are returned. `offer` is a ticket that is listed for resale.
     let terms = match (
         &message.order_id[..],
         &message.hold_id[..],
         message.offer.as_str(),
     ) {
         ([], [], "") => Ok(sale.terms_of_event(now_ms)),
-        (id, [], "") => sale.terms_of_order(OrderId(check.uuid("order_id", id)), partner, now_ms),
-        ([], id, "") => sale.terms_of_hold(HoldId(check.uuid("hold_id", id)), partner, now_ms),
-        ([], [], number) => sale.terms_of_offer(check.ticket("offer", number), now_ms),
+        (id, [], "") => {
+            sale.terms_of_order(OrderId(violations.uuid("order_id", id)), partner, now_ms)
+        }
+        ([], id, "") => sale.terms_of_hold(HoldId(violations.uuid("hold_id", id)), partner, now_ms),
+        ([], [], number) => sale.terms_of_offer(violations.ticket("offer", number), now_ms),
         _ => {
-            check.add(
+            violations.add(
                 "order_id",
                 "only one of order_id, hold_id and offer may be set",
             );
             Ok(Default::default())
         }
     };
-    check.finish(()).map_err(status::bad_request)?;
+    violations.finish(()).map_err(status::bad_request)?;
     let terms = terms.map_err(|reason| status::rejected(reason, now_ms))?;
     let money = sale
         .price_list()

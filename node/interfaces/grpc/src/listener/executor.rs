@@ -35,7 +35,7 @@ struct Arrivals {
 
 impl Executor {
     /// Records whether the next call is short. hyper executes each call right after it has invoked the service.
-    pub fn announce(&self, is_short: bool) {
+    pub fn set_next_is_short(&self, is_short: bool) {
         self.0.is_next_short.store(is_short, Relaxed);
     }
 
@@ -52,7 +52,7 @@ impl Executor {
         let mut turns = 0;
         loop {
             if task.take(CALLS) {
-                // The task's budget is left to the socket.
+                // The calls do not use up tokio's cooperative budget, which is left for the socket.
                 let cx = &mut Context::from_waker(&calls_waker);
                 while let Poll::Ready(Some(_)) = unconstrained(calls.next()).poll_unpin(cx) {}
             }
@@ -70,6 +70,7 @@ impl Executor {
                 }
             }
             turns += 1;
+            // Sleep only if neither part was woken during this turn.
             if task
                 .state
                 .compare_exchange(RUNNING, 0, AcqRel, Acquire)
@@ -127,11 +128,13 @@ impl Task {
         .await
     }
 
+    /// Clears a part's wake-up bit, and returns whether it was set.
     fn take(&self, part: u8) -> bool {
         self.state.fetch_and(!part, AcqRel) & part != 0
     }
 }
 
+/// Wakes one part of the task: `CALLS` or `CONNECTION`.
 struct PartWaker(Arc<Task>, u8);
 
 impl Wake for PartWaker {
@@ -158,7 +161,7 @@ mod tests {
         let connection = async {
             for call in 0..300 {
                 let respond = respond.clone();
-                executor.announce(true);
+                executor.set_next_is_short(true);
                 executor.execute(async move {
                     assert_ne!(call, 7, "this panic is expected");
                     respond.send(call).await.unwrap();
@@ -176,7 +179,7 @@ mod tests {
         let (commit, committed) = tokio::sync::watch::channel(());
         for _ in 0..BUSY_CALLS {
             let (record, mut committed) = (record.clone(), committed.clone());
-            executor.announce(true);
+            executor.set_next_is_short(true);
             executor.execute(async move {
                 committed.changed().await.unwrap();
                 record.try_send("response").unwrap();

@@ -5,7 +5,7 @@ use std::time::Duration;
 use actors::codec::record;
 use domain::command::{Command, Service};
 use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId};
-use domain::price::Word;
+use domain::price::ShortString;
 use domain::{Feature, PaymentNote};
 use proto::channel::v1::{AbandonPaymentRequest, GetPaymentRequest, Payment, PaymentState};
 use tokio::time::Instant;
@@ -14,7 +14,7 @@ use tonic::{Request, Status};
 use super::Payments;
 use crate::payment_page::Page;
 use crate::sales::parse_id;
-use crate::{Lane, Partners, reads, status, unary};
+use crate::{CallCategory, Partners, reads, status, unary};
 
 const REFUSAL_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -24,7 +24,7 @@ impl Payments {
         request: Request<AbandonPaymentRequest>,
     ) -> Result<Payment, Status> {
         let partners = self.port.partners()?;
-        let (reader, deadline) = reads::admit(&self.port, Lane::Selling, &request)?;
+        let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let AbandonPaymentRequest { event_id, order_id } = request.into_inner();
         let query = GetPaymentRequest { event_id, order_id };
         let payment = self.read(query.clone(), reader, deadline).await?;
@@ -71,9 +71,12 @@ impl Page {
     }
 }
 
-fn order_and_provider(payment: &Payment) -> Result<(OrderId, Word), Status> {
+fn order_and_provider(payment: &Payment) -> Result<(OrderId, ShortString), Status> {
     let order = OrderId(parse_id("order_id", &payment.order_id)?);
-    Ok((order, Word::new(&payment.provider).unwrap_or_default()))
+    Ok((
+        order,
+        ShortString::new(&payment.provider).unwrap_or_default(),
+    ))
 }
 
 /// Submits a command on a provider's behalf. Such commands need no idempotency key.
@@ -84,6 +87,7 @@ pub(super) async fn submit_as_provider(
     deadline: Instant,
 ) -> Result<(), Status> {
     let request = domain::command::Request {
+        // Zero means that the command comes from the node itself, not from a partner.
         partner: PartnerId(0),
         channel: ChannelId(0),
         key: IdempotencyKey(0),

@@ -9,7 +9,7 @@ use tonic::{Request, Status};
 use super::Payments;
 use super::abandon::submit_as_provider;
 use crate::sales::parse_id;
-use crate::{Lane, reads, status};
+use crate::{CallCategory, reads, status};
 
 impl Payments {
     pub(super) async fn finish_in_sandbox(
@@ -17,7 +17,7 @@ impl Payments {
         request: Request<FinishTestPaymentRequest>,
     ) -> Result<Payment, Status> {
         let partners = self.port.partners()?;
-        let (reader, deadline) = reads::admit(&self.port, Lane::Selling, &request)?;
+        let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let FinishTestPaymentRequest {
             event_id,
             order_id,
@@ -38,9 +38,9 @@ impl Payments {
             return Err(status::bad_field("order_id", reason));
         }
         let command = if abandon {
-            built_in::close(order)
+            built_in::close_command(order)
         } else {
-            built_in::pay(order, Money::new(&payment.currency, payment.amount))
+            built_in::pay_command(order, Money::new(&payment.currency, payment.amount))
         };
         submit_as_provider(partners, sale, command, deadline).await?;
         self.read(query, reader, deadline).await

@@ -7,7 +7,7 @@ use domain::outcome::{SeatRun, SeatRuns};
 use domain::rejection::Rejection;
 use domain::sale::HeldTicket;
 use onsale_api::prices::price_message;
-use onsale_engine::seat_names::through;
+use onsale_engine::seat_names::trip_section_name;
 use proto::channel::v1 as pb;
 
 use crate::output;
@@ -15,7 +15,7 @@ use crate::output;
 /// A response that still lacks the labels of its seats, which the sale does not know.
 pub(super) struct Unlabelled {
     pub response: pb::GetHoldResponse,
-    /// Two places for each ticket: where it begins, and where its trip ends.
+    /// Two seats for each ticket: in the sections of its trip's first and last leg. Without a trip, they are the same.
     pub places: SeatRuns,
 }
 
@@ -90,7 +90,7 @@ impl Unlabelled {
         for (ticket, [first, last]) in tickets.zip(places.as_chunks::<2>().0) {
             let name = ticket.name.insert(first.clone());
             if first.section != last.section {
-                name.section = through(&first.section, &last.section);
+                name.section = trip_section_name(&first.section, &last.section);
             }
         }
         self.response.names = seats;

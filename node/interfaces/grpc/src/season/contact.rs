@@ -1,18 +1,18 @@
 //! Gives all events of a season ticket the same contact. Personal data is encrypted per event, so each gets a copy.
 
 use futures::future::{join_all, try_join_all};
-use onsale_engine::input::{Checkout, Sealed, second_key};
+use onsale_engine::input::{Checkout, WithEnvelope, second_key};
 use proto::channel::v1 as pb;
 use tonic::{Code, Status};
 use tonic_types::StatusExt as _;
 
 use super::Seasons;
-use super::view::{in_event, is_rejection};
+use super::view::{is_rejection, with_event_id};
 use crate::call::Call;
 use crate::sales::Executed;
 use crate::{contacts, privacy, status};
 
-type ContactUpdate = Executed<Sealed<pb::DescribeOrderRequest>>;
+type ContactUpdate = Executed<WithEnvelope<pb::DescribeOrderRequest>>;
 
 impl Seasons {
     pub(super) async fn store_checkout(
@@ -24,7 +24,7 @@ impl Seasons {
     ) -> Result<(), Status> {
         let store = |event_id: u64| async move {
             let result = contacts::store(&self.port, call, event_id, checkout).await;
-            result.map_err(|error| in_event(event_id, error))
+            result.map_err(|error| with_event_id(event_id, error))
         };
         store(first).await?;
         let others: Vec<_> = others.iter().copied().map(store).collect();
@@ -47,11 +47,11 @@ impl Seasons {
         let mut events = match self.event_ids(update).await {
             Ok(events) => events,
             Err(failure) if is_final(&failure) => return Ok(()),
-            Err(_) => return Err(status::unknown()),
+            Err(_) => return Err(status::unknown_outcome()),
         };
         events.retain(|event_id| *event_id != message.event_id);
         let describe = |event_id: u64| async move {
-            let request = call.with(pb::DescribeOrderRequest {
+            let request = call.new_request(pb::DescribeOrderRequest {
                 event_id,
                 idempotency_key: second_key(&message.idempotency_key).into(),
                 referral: String::new(),
@@ -63,7 +63,7 @@ impl Seasons {
         let copies: Vec<_> = events.into_iter().map(describe).collect();
         for result in join_all(copies).await {
             if result.is_err_and(|failure: Status| !is_final(&failure)) {
-                return Err(status::unknown());
+                return Err(status::unknown_outcome());
             }
         }
         Ok(())
@@ -85,7 +85,7 @@ impl Seasons {
         };
         match season.state() {
             // Some events do not have the order yet.
-            pb::SeasonState::Sold if !season.settled => Err(status::unknown()),
+            pb::SeasonState::Sold if !season.settled => Err(status::unknown_outcome()),
             // The ID was used again for a plain order.
             pb::SeasonState::Refused => Ok(Vec::new()),
             _ => Ok(season.parts.iter().map(|part| part.event_id).collect()),

@@ -19,6 +19,7 @@ pub(crate) fn add_to(offer: &mut SaleOffer, event_id: u64, partners: &Partners) 
         return;
     };
     let now_ms = partners.clock.confirmed_ms() as i64;
+    // Count the upcoming events of the same season, except those that are still being created (`Reserved`).
     let is_in_season = |other: &&SaleEntry| {
         (&other.details.season, &other.organiser, other.test_mode)
             == (&event.details.season, &event.organiser, event.test_mode)

@@ -13,7 +13,7 @@ use proto::channel::v1::sales_service_server::SalesService as _;
 use tokio::time::timeout_at;
 use tonic::{Request, Status};
 
-use super::view::{in_event, is_rejection};
+use super::view::{is_rejection, with_event_id};
 use super::{Call, Seasons};
 use crate::sales::id_or_key;
 use crate::status;
@@ -29,9 +29,11 @@ impl Seasons {
         let call = Call::new(&request);
         let hold = self.hold_or_release(&call, hold, &message.other_event_ids);
         let result = timeout_at(deadline, hold).await;
-        result.unwrap_or_else(|_| Err(status::unknown()))
+        result.unwrap_or_else(|_| Err(status::unknown_outcome()))
     }
 
+    /// Holds seats in the first event, and then the same seats in the others. If any event rejects them, releases them
+    /// all.
     async fn hold_or_release(
         &self,
         call: &Call,
@@ -39,13 +41,13 @@ impl Seasons {
         others: &[u64],
     ) -> Result<pb::HoldSeasonResponse, Status> {
         let first = hold.event_id;
-        let result = self.sales.execute(call.with(hold.clone())).await;
-        let done = result.map_err(|error| in_event(first, error))?.done;
+        let result = self.sales.execute(call.new_request(hold.clone())).await;
+        let done = result.map_err(|error| with_event_id(first, error))?.done;
         let hold_id = id_or_key(hold.hold_id.clone(), hold.idempotency_key.clone());
         let lines = same_seats(&hold.lines, &done.seats);
 
         let results = others.iter().map(|event_id| {
-            self.sales.execute(call.with(pb::PlaceHoldRequest {
+            self.sales.execute(call.new_request(pb::PlaceHoldRequest {
                 event_id: *event_id,
                 lines: lines.clone(),
                 pass_token: String::new(),
@@ -57,7 +59,7 @@ impl Seasons {
         for (event, result) in others.iter().zip(results) {
             match result {
                 Ok(_) => held_in.push(*event),
-                Err(error) => errors.push(in_event(*event, error)),
+                Err(error) => errors.push(with_event_id(*event, error)),
             }
         }
         let response = match most_severe(errors) {
@@ -75,7 +77,7 @@ impl Seasons {
                 Err(error)
             }
             // Some events have their hold, so "nothing happened" would not be true.
-            Err(_) => Err(status::unknown()),
+            Err(_) => Err(status::unknown_outcome()),
             Ok(response) => Ok(response),
         }
     }
@@ -90,7 +92,7 @@ impl Seasons {
         total_max: Option<i64>,
     ) -> Result<pb::HoldSeasonResponse, Status> {
         let read = events.iter().map(|event_id| {
-            self.sales.get_hold(call.with(pb::GetHoldRequest {
+            self.sales.get_hold(call.new_request(pb::GetHoldRequest {
                 event_id: *event_id,
                 hold_id: hold_id.clone(),
                 name_seats: true,
@@ -104,9 +106,9 @@ impl Seasons {
         };
         for (at, (event_id, read)) in events.iter().copied().zip(read).enumerate() {
             let hold = read
-                .map_err(|error| in_event(event_id, error))?
+                .map_err(|error| with_event_id(event_id, error))?
                 .into_inner();
-            let refuse = |reason| Err(in_event(event_id, status::rejected(reason, 0)));
+            let refuse = |reason| Err(with_event_id(event_id, status::rejected(reason, 0)));
             if hold.is_event_cancelled {
                 return refuse(Rejection::EventCancelled);
             }
@@ -164,8 +166,10 @@ impl Seasons {
             .all(|pair| pair[0].code() == pair[1].code());
         match most_severe(errors) {
             None => Ok(()),
+            // A rejection is final, and so is a failure that all events share. After any other failure, some holds may
+            // have been released, so the outcome is unknown.
             Some(error) if is_rejection(&error) || have_all_failed && is_uniform => Err(error),
-            Some(_) => Err(status::unknown()),
+            Some(_) => Err(status::unknown_outcome()),
         }
     }
 
@@ -178,30 +182,32 @@ impl Seasons {
         key: &Bytes,
     ) -> Vec<Status> {
         let results = events.iter().map(|event_id| {
-            self.sales.release_hold(call.with(pb::ReleaseHoldRequest {
-                event_id: *event_id,
-                idempotency_key: key.clone(),
-                hold_id: hold_id.clone(),
-            }))
+            self.sales
+                .release_hold(call.new_request(pb::ReleaseHoldRequest {
+                    event_id: *event_id,
+                    idempotency_key: key.clone(),
+                    hold_id: hold_id.clone(),
+                }))
         });
         let results = join_all(results.collect::<Vec<_>>()).await;
         let answers = events.iter().zip(results);
-        let errors = answers.filter_map(|(event, result)| Some(in_event(*event, result.err()?)));
+        let errors =
+            answers.filter_map(|(event, result)| Some(with_event_id(*event, result.err()?)));
         errors.collect()
     }
 }
 
 /// Refuses a hold that cannot be repeated in the other events.
 fn validate(hold: Option<pb::PlaceHoldRequest>) -> Result<pb::PlaceHoldRequest, Status> {
-    let mut check = Violations::default();
+    let mut violations = Violations::default();
     match &hold {
-        None => check.add("hold", "is missing"),
+        None => violations.add("hold", "is missing"),
         Some(hold) if hold.lines.len() > 1 && hold.lines.iter().any(is_best_available) => {
-            check.add("hold.lines", "best available must be the only line");
+            violations.add("hold.lines", "best available must be the only line");
         }
         Some(_) => {}
     }
-    (check.finish(hold.unwrap_or_default())).map_err(status::bad_request)
+    (violations.finish(hold.unwrap_or_default())).map_err(status::bad_request)
 }
 
 fn is_best_available(line: &pb::HoldLine) -> bool {
@@ -233,5 +239,6 @@ fn most_severe(errors: Vec<Status>) -> Option<Status> {
 /// Derives another UUIDv7 with the same timestamp. Every retry gets the same one.
 fn release_key(key: &[u8]) -> Bytes {
     let tail = xxhash_rust::xxh3::xxh3_64(key).to_be_bytes();
+    // The first nine bytes contain the timestamp, the version and the variant.
     key.iter().take(9).chain(&tail[1..]).copied().collect()
 }

@@ -13,7 +13,7 @@ use proto::channel::v1::payments_service_server::PaymentsService as _;
 use tokio::time::timeout_at;
 use tonic::{Request, Status};
 
-use super::view::{in_event, is_rejection};
+use super::view::{is_rejection, with_event_id};
 use super::{Call, Seasons};
 use crate::payment_page::Page;
 use crate::payments::Payments;
@@ -26,9 +26,10 @@ impl Seasons {
         mut request: Request<pb::StartSeasonPaymentRequest>,
     ) -> Result<pb::Payment, Status> {
         let partners = self.port.partners()?;
-        let mut check = Violations::default();
-        let parts = check.parts(request.get_ref());
-        let parts = check.finish(parts).map_err(status::bad_request)?;
+        let mut violations = Violations::default();
+        // A *part* is one event of the season ticket, with the price that the caller expects for it.
+        let parts = violations.parts(request.get_ref());
+        let parts = violations.finish(parts).map_err(status::bad_request)?;
         let payment = request.get_mut().payment.get_or_insert_default();
         let page = Page::new(payment, partners).map_err(status::bad_request)?;
         page.check_available()?;
@@ -36,9 +37,9 @@ impl Seasons {
         let deadline = self.admit(&request, first, &request.get_ref().other_event_ids)?;
         // Resetting a test event would refund the payment and cancel the parts in live events.
         let is_test = |event: SaleId| partners.router.event(event).map(|it| it.test_mode);
-        let mut check = Violations::default();
+        let mut violations = Violations::default();
         if (parts.iter()).any(|(event, _)| is_test(*event) != is_test(SaleId(first))) {
-            check.add(
+            violations.add(
                 "other_event_ids",
                 "must all have the same test mode setting as the first event",
             );
@@ -49,12 +50,12 @@ impl Seasons {
             providers.iter().any(|it| it.name.is(&payment.provider))
         };
         if offers(SaleId(first)) && !parts.iter().all(|(event, _)| offers(*event)) {
-            check.add(
+            violations.add(
                 "other_event_ids",
                 "must all offer the payment account that the request names",
             );
         }
-        check.finish(()).map_err(status::bad_request)?;
+        violations.finish(()).map_err(status::bad_request)?;
         let message = request.get_ref();
         let contact = payment.contact.as_deref();
         let checkout = Checkout::read(message, "payment.", contact, &payment.holders);
@@ -68,7 +69,7 @@ impl Seasons {
                 .await?;
         }
         let result = self.sales.execute(request).await;
-        match result.map_err(|error| in_event(first, error))?.detail {
+        match result.map_err(|error| with_event_id(first, error))?.detail {
             Some(AnswerDetail::Payment(payment)) => page.open(partners, *payment).await,
             // The payment ended so long ago that the sale no longer stores it.
             _ => Err(status::rejected(Rejection::UnknownPayment, 0)),
@@ -89,7 +90,8 @@ impl Seasons {
             Err(refusal) if is_rejection(&refusal) => refusal,
             other => return other,
         };
-        let request = call.with(pb::GetPaymentRequest {
+        // The holds were rejected. If the payment already exists, this is a retry, which must succeed.
+        let request = call.new_request(pb::GetPaymentRequest {
             event_id: payment.event_id,
             order_id: id_or_key(payment.order_id, payment.idempotency_key),
         });
@@ -111,7 +113,7 @@ fn check_prices(prices: &[pb::SeasonPrice], parts: &[(SaleId, i64)]) -> Result<(
         .iter()
         .find(|(event, total)| price_of(*event) != *total)
     {
-        Some((event, _)) => Err(in_event(
+        Some((event, _)) => Err(with_event_id(
             event.0,
             status::rejected(Rejection::SeasonPriceDiffers, 0),
         )),

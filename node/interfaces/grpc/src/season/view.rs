@@ -1,7 +1,10 @@
 //! Converts a season ticket and its refusals to the messages and statuses of the partner API.
+//!
+//! A season ticket is bought or cancelled in all its events by a *round* of two-phase commit. `SeasonStatus` is the last
+//! decided state, and `Stage::AtRest` means that no round is in progress.
 
 use domain::rejection::{Packed, Rejection};
-use domain::season::{Refusal, Season, Stage, Standing, Terms};
+use domain::season::{Refusal, Season, SeasonStatus, Stage, Terms};
 use proto::channel::v1 as pb;
 use proto::channel::v1::SeasonState;
 use tonic::Status;
@@ -29,11 +32,11 @@ pub fn season(season: Season) -> pb::GetSeasonResponse {
         dispute: _,
     } = season;
     let state = match standing {
-        Standing::Unsold if is_undecided => SeasonState::Confirming,
-        Standing::Unsold => SeasonState::Refused,
-        Standing::Sold if is_undecided => SeasonState::Cancelling,
-        Standing::Sold => SeasonState::Sold,
-        Standing::Cancelled => SeasonState::Cancelled,
+        SeasonStatus::Unsold if is_undecided => SeasonState::Confirming,
+        SeasonStatus::Unsold => SeasonState::Refused,
+        SeasonStatus::Sold if is_undecided => SeasonState::Cancelling,
+        SeasonStatus::Sold => SeasonState::Sold,
+        SeasonStatus::Cancelled => SeasonState::Cancelled,
     };
     let parts = [first]
         .into_iter()
@@ -63,6 +66,7 @@ fn refusal_message(Refusal { event, why: reason }: Refusal) -> pb::SeasonRefusal
     pb::SeasonRefusal {
         event_id: event.0,
         reason: reason.into(),
+        // The meaning of `a` and `b` depends on the reason. `refusal_status` unpacks them.
         facts: vec![section.into(), seat.into(), a, b],
     }
 }
@@ -81,7 +85,7 @@ pub fn refusal_status(season: &pb::GetSeasonResponse) -> Status {
             a,
             b,
         })?;
-        Some(in_event(refusal.event_id, status::rejected(reason, 0)))
+        Some(with_event_id(refusal.event_id, status::rejected(reason, 0)))
     };
     read().unwrap_or_else(|| {
         status::internal("cannot decode the reason why the season ticket was rejected")
@@ -89,7 +93,7 @@ pub fn refusal_status(season: &pb::GetSeasonResponse) -> Status {
 }
 
 /// Adds the ID of the event that raised an error to its details and message.
-pub fn in_event(event_id: u64, error: Status) -> Status {
+pub fn with_event_id(event_id: u64, error: Status) -> Status {
     let mut details = error.get_error_details();
     let Some(mut info) = details.error_info().cloned() else {
         return error;
@@ -103,6 +107,7 @@ pub fn in_event(event_id: u64, error: Status) -> Status {
 
 /// Returns whether an event has decided against a request, so that sending it again would not help.
 pub fn is_rejection(error: &Status) -> bool {
+    // Only a sale's rejections carry the `retry` key, which advises what to change in a new request.
     let info = error.get_details_error_info();
     info.is_some_and(|info| info.metadata.contains_key("retry"))
 }

@@ -1,4 +1,5 @@
 //! The outgoing answers of one session. Sale actors queue them, and the stream merges them into messages.
+//! An answer has the form of its call: a *nested* protobuf message, or *packed* bytes.
 //!
 //! The queue has room for every outstanding call, and a call stays outstanding until its answer is dequeued. A partner
 //! that stops reading therefore gets BUSY for further calls, and memory use stays bounded.
@@ -8,11 +9,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::task::{Context, Poll, ready};
 
-use actors::calls::Answers;
-use actors::codec::answer::{self, Answer, AnswerDetail, At};
+use actors::calls::AnswerReceiver;
+use actors::codec::answer::{self, Answer, AnswerDetail, DecidedAt};
 use bytes::{Bytes, BytesMut};
 use onsale_api::rejection;
-use onsale_engine::answers::{BUSY, Ending, heads};
+use onsale_engine::answers::{BUSY, CallOutcome, iter_packed};
 use onsale_engine::trace::CallSpan;
 use proto::channel::v1::session_result::Result as Outcome;
 use proto::channel::v1::{
@@ -32,6 +33,7 @@ const CHUNKS_AT_ONCE: usize = 128;
 /// The payment pages that one message requested, by call ID.
 pub type Pages = HashMap<u32, Page>;
 
+/// The answers to `count` calls, queued together.
 struct Chunk {
     packed: Bytes,
     count: u32,
@@ -54,11 +56,11 @@ struct Sink {
     span: Option<Arc<CallSpan>>,
 }
 
-impl Answers for Sink {
+impl AnswerReceiver for Sink {
     fn answer(&self, packed: Bytes, count: u32) {
-        if heads(&packed)
+        if iter_packed(&packed)
             .next()
-            .is_some_and(|head| head.ending == Ending::Failed(BUSY))
+            .is_some_and(|head| head.ending == CallOutcome::Failed(BUSY))
         {
             self.busy_count.fetch_add(count as usize, Ordering::Relaxed);
         }
@@ -108,8 +110,8 @@ pub struct Replies {
     outstanding: Arc<AtomicUsize>,
     busy_count: Arc<AtomicUsize>,
     calls_max: usize,
-    packed_sink: Arc<dyn Answers>,
-    nested_sink: Arc<dyn Answers>,
+    packed_sink: Arc<dyn AnswerReceiver>,
+    nested_sink: Arc<dyn AnswerReceiver>,
 }
 
 impl Replies {
@@ -163,7 +165,7 @@ impl Replies {
         nested: bool,
         pages: &Option<Arc<Pages>>,
         span: &Option<Arc<CallSpan>>,
-    ) -> Arc<dyn Answers> {
+    ) -> Arc<dyn AnswerReceiver> {
         self.outstanding.fetch_add(calls, Ordering::Relaxed);
         if span.is_some() || pages.is_some() {
             Arc::new(Sink {
@@ -230,6 +232,7 @@ impl Replies {
                 let pages = chunk.pages.take();
                 response.results.extend(results(&bytes, pages.as_deref()));
             } else if bytes.len() == packed_bytes {
+                // This chunk has all the packed bytes, so no copy is needed.
                 response.packed = bytes;
             } else {
                 packed.reserve(packed_bytes - packed.len());
@@ -287,7 +290,7 @@ pub fn result(answer: Answer, detail: Option<AnswerDetail>, page: Option<&Page>)
             })
         }
         Answer::Rejected {
-            at: At {
+            at: DecidedAt {
                 revision,
                 log_index,
             },

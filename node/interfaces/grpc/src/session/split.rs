@@ -9,7 +9,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use actors::calls::CallIds;
-use actors::codec::answer::{At, put_failed, put_rejected};
+use actors::codec::answer::{DecidedAt, put_failed, put_rejected};
 use actors::codec::command::{OPTIONS_LEVEL, Scratch, decode_body, may_be_packed};
 use actors::codec::record;
 use bytes::{Bytes, BytesMut};
@@ -20,7 +20,7 @@ use domain::ids::SaleId;
 use domain::rejection::{PassFault, Rejection};
 use onsale_auth::enqueue::JoinPolicy;
 use onsale_auth::pass::PassKeys;
-use onsale_engine::input::{self, Stamp};
+use onsale_engine::input::{self, CallerIdentity};
 use onsale_engine::shedding::Shedder;
 use proto::channel::v1::FailureReason;
 
@@ -35,7 +35,7 @@ const GATHERED_BYTES: usize = 256 << 10;
 
 /// Records for one sale and the ids of their calls.
 #[derive(Debug)]
-pub struct ForSale {
+pub struct SaleBatch {
     pub sale: SaleId,
     pub records: Bytes,
     pub call_ids: CallIds,
@@ -60,11 +60,11 @@ const ID_LEN: usize = 4;
 /// The error for a call that is truncated before its ID, and so cannot be answered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the packed calls end in the middle of a call's header")]
-pub struct CutOff;
+pub struct TruncatedCall;
 
 /// Splits the messages of one stream, and reuses its buffers between them.
 pub struct Splitter {
-    stamp: Stamp,
+    stamp: CallerIdentity,
     keys: Arc<dyn PassKeys>,
     /// The cluster's log level, which determines the features that calls may use.
     level: Level,
@@ -84,7 +84,7 @@ pub struct Splitter {
 }
 
 impl Splitter {
-    pub fn new(stamp: Stamp, keys: Arc<dyn PassKeys>) -> Splitter {
+    pub fn new(stamp: CallerIdentity, keys: Arc<dyn PassKeys>) -> Splitter {
         Splitter {
             stamp,
             keys,
@@ -102,31 +102,33 @@ impl Splitter {
     }
 
     /// Allows later calls to use the features of this log level.
-    pub fn follow_level(&mut self, level: Level) {
+    pub fn set_log_level(&mut self, level: Level) {
         self.level = level;
     }
 
     /// Applies load shedding to the next message, if the node is shedding.
-    pub fn follow_shedder(&mut self, shedder: &Arc<Shedder>) {
+    pub fn apply_shedding(&mut self, shedder: &Arc<Shedder>) {
         self.shedder = shedder.is_shedding().then(|| Arc::clone(shedder));
     }
 
     /// Collects the packed calls of a message, and returns how many were accepted. Calls beyond `capacity` get BUSY.
     ///
     /// A call with an invalid length gets BAD_REQUEST and ends its message, because the start of the next is unknown.
-    pub fn packed(
+    pub fn collect_packed(
         &mut self,
         packed: &[u8],
         capacity: usize,
         busy_ms: u32,
-    ) -> Result<usize, CutOff> {
+    ) -> Result<usize, TruncatedCall> {
         let mut rest = packed;
         let mut accepted = 0;
         self.last_join = None;
         // A record is no longer than its call.
         self.records.reserve(packed.len());
         while !rest.is_empty() {
-            let head: &[u8; 8] = rest.first_chunk().ok_or(CutOff)?;
+            // The header: length (bytes 0..2), kind (2), reserved (3), call ID (4..8), event ID (8..16) and idempotency
+            // key (16..32).
+            let head: &[u8; 8] = rest.first_chunk().ok_or(TruncatedCall)?;
             let call_id = u32::from_le_bytes([head[4], head[5], head[6], head[7]]);
             let len = usize::from(u16::from_le_bytes([head[0], head[1]]));
             let parts = (len >= CALL_HEADER_LEN)
@@ -196,15 +198,15 @@ impl Splitter {
     }
 
     /// Removes and returns the collected calls, grouped by sale.
-    pub fn take_sales(&mut self) -> Vec<ForSale> {
+    pub fn take_sales(&mut self) -> Vec<SaleBatch> {
         self.slot_by_sale.clear();
         let sales = match self.slots.as_slice() {
-            [slot] => vec![ForSale {
+            [slot] => vec![SaleBatch {
                 sale: SaleId(slot.sale),
                 records: std::mem::take(&mut self.records).into(),
                 call_ids: self.items.iter().map(|item| item.call_id).collect(),
             }],
-            _ => self.sort(),
+            _ => self.group_by_sale(),
         };
         self.slots.clear();
         self.items.clear();
@@ -213,7 +215,7 @@ impl Splitter {
     }
 
     /// Puts the records and ids of each sale side by side into one buffer that they share.
-    fn sort(&self) -> Vec<ForSale> {
+    fn group_by_sale(&self) -> Vec<SaleBatch> {
         let mut sorted = BytesMut::zeroed(self.records.len() + self.items.len() * ID_LEN);
         let mut offsets = Vec::with_capacity(self.slots.len());
         let mut end = 0;
@@ -233,7 +235,7 @@ impl Splitter {
             *ids_at += ID_LEN;
         }
         let mut sorted = sorted.freeze();
-        let for_sale = |slot: &Slot| ForSale {
+        let for_sale = |slot: &Slot| SaleBatch {
             sale: SaleId(slot.sale),
             records: sorted.split_to(slot.records_len),
             call_ids: CallIds::packed(sorted.split_to(slot.calls * ID_LEN)).unwrap_or_default(),
@@ -249,7 +251,7 @@ impl Splitter {
 
     /// Answers a call with a rejection, without sending it to a sale.
     pub fn reject(&mut self, call_id: u32, rejection: Rejection) {
-        put_rejected(call_id, At::default(), rejection, &mut self.refusals);
+        put_rejected(call_id, DecidedAt::default(), rejection, &mut self.refusals);
         self.refusal_count += 1;
     }
 
@@ -259,15 +261,15 @@ impl Splitter {
             Some((last, needs_token)) if last == sale => needs_token,
             _ => {
                 let policy = JoinPolicy::of(self.keys.as_ref(), sale, self.stamp.partner);
-                self.last_join = Some((sale, policy.asks()));
-                policy.asks()
+                self.last_join = Some((sale, policy.requires_token()));
+                policy.requires_token()
             }
         }
     }
 
     /// Adds a call. Refuses it and returns `false` if it is malformed, has an invalid pass or lacks a required token.
     fn add_call(&mut self, call_id: u32, kind: CommandKind, call: &[u8]) -> bool {
-        let Stamp { partner, channel } = self.stamp;
+        let CallerIdentity { partner, channel } = self.stamp;
         let mut event_id = [0; 8];
         event_id.copy_from_slice(&call[8..16]);
         let sale = SaleId(u64::from_le_bytes(event_id));
@@ -277,6 +279,7 @@ impl Splitter {
             return false;
         }
         let mut header = [0; record::HEADER_LEN];
+        // A hold with a waiting-room pass is first written as a plain hold. The pass is verified and attached below.
         let (pass, body) = match kind {
             CommandKind::PlaceHoldWithPass => split_pass(&call[CALL_HEADER_LEN..]),
             _ => (None, &call[CALL_HEADER_LEN..]),
@@ -294,10 +297,11 @@ impl Splitter {
             self.refuse(call_id, FailureReason::BadRequest, 0);
             return false;
         };
+        // The record's header: length, kind, required log level, partner, channel and idempotency key.
         let len = (body.len() + record::HEADER_LEN) as u16;
         header[0..2].copy_from_slice(&len.to_le_bytes());
         header[2] = kind as u8;
-        header[3] = record::says_from(&command);
+        header[3] = record::min_level_of(&command);
         header[4..8].copy_from_slice(&partner.0.to_le_bytes());
         header[8..10].copy_from_slice(&channel.0.to_le_bytes());
         header[10..26].copy_from_slice(&call[16..32]);
@@ -306,7 +310,7 @@ impl Splitter {
         self.records.extend_from_slice(body);
         if let Some(pass) = pass {
             let keys = self.keys.as_ref();
-            let result = input::show_pass(&mut self.records, start, sale, pass, keys);
+            let result = input::verify_pass(&mut self.records, start, sale, pass, keys);
             if let Err(fault) = result {
                 self.records.truncate(start);
                 self.reject(call_id, Rejection::PassInvalid { fault });
@@ -347,12 +351,33 @@ impl Splitter {
                 records_len: 0,
                 calls: 0,
             });
+            // The slots have just outgrown the linear search, so index them all.
             if index == LINEAR_MAX {
                 self.slot_by_sale
                     .extend(self.slots.iter().map(|slot| slot.sale).zip(0..));
             }
         }
         index
+    }
+
+    #[deprecated = "renamed to `set_log_level`"]
+    pub fn follow_level(&mut self, level: Level) {
+        self.set_log_level(level)
+    }
+
+    #[deprecated = "renamed to `apply_shedding`"]
+    pub fn follow_shedder(&mut self, shedder: &Arc<Shedder>) {
+        self.apply_shedding(shedder)
+    }
+
+    #[deprecated = "renamed to `collect_packed`"]
+    pub fn packed(
+        &mut self,
+        packed: &[u8],
+        capacity: usize,
+        busy_ms: u32,
+    ) -> Result<usize, TruncatedCall> {
+        self.collect_packed(packed, capacity, busy_ms)
     }
 }
 

@@ -110,7 +110,7 @@ fn every_failure_has_its_code() {
             reason.as_str_name()
         );
     }
-    let unknown = unknown();
+    let unknown = unknown_outcome();
     assert_eq!(unknown.code(), Code::Unknown);
     assert_eq!(
         unknown.get_details_error_info().unwrap().reason,

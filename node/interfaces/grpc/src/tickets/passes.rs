@@ -9,14 +9,14 @@ use domain::rejection::Rejection;
 use onsale_engine::performance::Performance;
 use onsale_engine::profile::Profile;
 use onsale_engine::routing::EventEntry;
-use onsale_engine::seat_names::through;
-use onsale_engine::wallets::Unsigned;
+use onsale_engine::seat_names::trip_section_name;
+use onsale_engine::wallets::SignError;
 use proto::channel::v1::tickets_service_server::TicketsService as _;
 use proto::channel::v1::{
     FailureReason, GetApplePassRequest, GetApplePassResponse, GetGooglePassRequest,
     GetGooglePassResponse, GetTicketsRequest, Ticket,
 };
-use tickets::wallet::{Face, Seat, apple, google};
+use tickets::wallet::{PassContent, Seat, apple, google};
 use tonic::{Request, Status};
 
 use super::{Tickets, run_blocking};
@@ -43,6 +43,7 @@ impl Tickets {
             request.map(|_| ticket_request(message.event_id, &message.order_id, message.place));
         let face = self.face(request).await?;
         let pass = google::Pass::new(&face, issuer_id);
+        // Only a pass under the operator's own issuer ID can be signed here.
         let (is_operator, now_s) = (issuer_id == operator_id, partners.clock.now_ms() / 1000);
         run_blocking(move || {
             let account = wallets.account.as_ref().filter(|_| is_operator);
@@ -107,13 +108,13 @@ impl Tickets {
             Some(signer) => {
                 match tokio::time::timeout_at(deadline, signer.sign(pass.manifest())).await {
                     Ok(Ok(signature)) => Some(signature),
-                    Ok(Err(Unsigned::Busy)) => {
+                    Ok(Err(SignError::Busy)) => {
                         return Err(status::failed(
                             FailureReason::Busy,
                             partners.config.busy_retry_ms,
                         ));
                     }
-                    Ok(Err(Unsigned::Failed)) => return Err(status::signer_failed()),
+                    Ok(Err(SignError::Failed)) => return Err(status::signer_failed()),
                     Err(_) => return Err(status::failed(FailureReason::DeadlinePassed, 0)),
                 }
             }
@@ -132,7 +133,7 @@ impl Tickets {
     }
 
     /// Reads the data that a pass displays.
-    async fn face(&self, request: Request<GetTicketsRequest>) -> Result<Face, Status> {
+    async fn face(&self, request: Request<GetTicketsRequest>) -> Result<PassContent, Status> {
         let sale = SaleId(request.get_ref().event_id);
         let ticket = self.get_tickets(request).await?.into_inner().tickets.pop();
         let ticket = ticket.ok_or_else(|| status::rejected(Rejection::UnknownTicket, 0))?;
@@ -147,7 +148,8 @@ impl Tickets {
     }
 }
 
-fn face(event: EventEntry, ticket: Ticket) -> Result<Face, Status> {
+/// Builds the `PassContent`: the data that a pass displays. A ticket without a rotating code is listed for resale.
+fn face(event: EventEntry, ticket: Ticket) -> Result<PassContent, Status> {
     let rotating = ticket.rotating.ok_or_else(status::ticket_on_offer)?;
     let Performance {
         zone,
@@ -161,7 +163,7 @@ fn face(event: EventEntry, ticket: Ticket) -> Result<Face, Status> {
     if ticket.trip.is_some()
         && let Some((first, last)) = first.as_mut().zip(others.last())
     {
-        first.section = through(&first.section, &last.section);
+        first.section = trip_section_name(&first.section, &last.section);
         others.clear();
     }
     let seats = first.into_iter().chain(others).map(|seat| Seat {
@@ -169,13 +171,15 @@ fn face(event: EventEntry, ticket: Ticket) -> Result<Face, Status> {
         row: seat.row,
         number: seat.first,
     });
+    // A time slot or a departure gives the start. Otherwise it is the event's start, or the ticket's first entry if
+    // later.
     let starts_ms = match ticket.slot_starts_ms.max(ticket.departs_ms) {
         0 => event
             .starts_at_ms
             .max(ticket.entry.map_or(0, |entry| entry.from_ms as i64)),
         slot_ms => slot_ms as i64,
     };
-    Ok(Face {
+    Ok(PassContent {
         event_id: event.sale.0,
         event: event.name,
         organiser: event.organiser,

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use onsale_auth::captcha::{Captcha, Finding, Submission, WhenDown};
+use onsale_auth::captcha::{Captcha, Finding, OutagePolicy, Submission};
 use onsale_engine::feature_flags::FeatureFlag;
 use proto::channel::v1::{FailureReason, SessionChallenge};
 use tokio::time::{Instant, timeout_at};
@@ -20,7 +20,7 @@ pub struct CaptchaCheck {
     pub(super) captcha: Arc<Captcha>,
     pub(super) token: Submission,
     /// The proof of work to require if the service is down, or `None` if the join already has it.
-    pub(super) work: Option<SessionChallenge>,
+    pub(super) fallback_work: Option<SessionChallenge>,
     /// The feature flag that enabled this visitor's challenge. It counts the outcome.
     pub(super) flag: Option<Arc<FeatureFlag>>,
 }
@@ -59,7 +59,7 @@ impl CaptchaCheck {
         let CaptchaCheck {
             captcha,
             token,
-            work,
+            fallback_work: work,
             flag: _,
         } = self;
         let verdict = timeout_at(deadline, Arc::clone(&captcha).check(token)).await;
@@ -68,7 +68,7 @@ impl CaptchaCheck {
             Some(Finding::Refused(reason)) => {
                 Err(CaptchaError::Challenge(widget(&captcha, reason)))
             }
-            Some(Finding::Down(_)) if captcha.config.when_down == WhenDown::Work => {
+            Some(Finding::Down(_)) if captcha.config.when_down == OutagePolicy::Work => {
                 work.map_or(Ok(()), |work| Err(CaptchaError::Challenge(work)))
             }
             // Flooding the node with tokens must not unlock the easier challenge.

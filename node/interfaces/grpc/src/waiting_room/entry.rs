@@ -1,5 +1,7 @@
 //! Screens a visitor who joins a waiting room: rate limits, the partner's enqueue token, and bot detection. Unary calls
 //! and sessions share these checks.
+//!
+//! `hardness` is the difficulty of a proof of work. `planted` enables a deliberate bug for mutation tests.
 
 use std::sync::Arc;
 
@@ -9,11 +11,11 @@ use domain::waiting_room::options::SLOW_CLASS;
 use onsale_api::feature_flags::Behaviour;
 use onsale_auth::OverLimit;
 use onsale_auth::bugs::{Bug, planted};
-use onsale_auth::captcha::{Asks, Submission};
+use onsale_auth::captcha::{ChallengeScope, Submission};
 use onsale_auth::challenge::Solution;
-use onsale_auth::risk::{Arrival, HARDNESS_FIRST, Verdict};
+use onsale_auth::risk::{HARDNESS_MIN, JoinAttempt, Verdict};
 use onsale_engine::feature_flags::Buyer;
-use onsale_engine::input::{self, Stamp, Violations};
+use onsale_engine::input::{self, CallerIdentity, Violations};
 use proto::channel::v1::{JoinRequest, SessionChallenge};
 use tokio::time::Instant;
 use tonic_types::FieldViolation;
@@ -46,9 +48,9 @@ fn limit_key(hash: &[u8]) -> Option<u128> {
 
 impl Partners {
     /// Screens a join and sets its priority class. If a check is returned, it must pass before the join is submitted.
-    pub fn let_join(
+    pub fn screen_join(
         &self,
-        Stamp { partner, channel }: Stamp,
+        CallerIdentity { partner, channel }: CallerIdentity,
         message: &mut JoinRequest,
     ) -> Result<Option<CaptchaCheck>, Refusal> {
         let visitor = parse_visitor(&message.visitor).map_err(Refusal::Malformed)?;
@@ -62,8 +64,9 @@ impl Partners {
             .check(event, partner, visitor, address)
             .map_err(Refusal::OverLimit)?;
         let (keys, now_ms) = (self.pass_keys.as_ref(), self.clock.now_ms());
-        input::enter(message, partner, keys, now_ms).map_err(Refusal::PassInvalid)?;
-        let arrival = Arrival {
+        // Verify the enqueue token.
+        input::authorise_join(message, partner, keys, now_ms).map_err(Refusal::PassInvalid)?;
+        let arrival = JoinAttempt {
             event,
             partner,
             visitor,
@@ -77,7 +80,8 @@ impl Partners {
             channel,
             key: visitor.0,
         };
-        let flags = self.gateway.releases();
+        // A feature flag can extend challenges to a share of all visitors. It counts the outcomes with and without it.
+        let flags = self.gateway.feature_flags();
         let Some((flag, is_on)) = flags.find(Behaviour::JoinChallenge, &buyer) else {
             return self.require_challenge(&arrival, None, message);
         };
@@ -94,15 +98,18 @@ impl Partners {
     /// Determines the visitor's challenge. `flag_hardness` is set if a feature flag also challenges low-risk visitors.
     fn require_challenge(
         &self,
-        arrival: &Arrival,
+        arrival: &JoinAttempt,
         flag_hardness: Option<u8>,
         message: &mut JoinRequest,
     ) -> Result<Option<CaptchaCheck>, Refusal> {
         let (event, partner, visitor) = (arrival.event, arrival.partner, arrival.visitor);
         let captcha = self.config.captchas.find(event, partner);
-        let is_for_everyone = captcha.is_some_and(|captcha| captcha.config.asks == Asks::Everybody);
+        let is_for_everyone =
+            captcha.is_some_and(|captcha| captcha.config.asks == ChallengeScope::Everybody);
+        // A low-risk visitor (`Welcome`) normally gets no challenge. A suspicious one (`Prove`) does, and a very
+        // suspicious one (`Slow`) also gets the lowest priority.
         let hardness = match self.risk.judge(arrival) {
-            Verdict::Welcome if is_for_everyone => HARDNESS_FIRST,
+            Verdict::Welcome if is_for_everyone => HARDNESS_MIN,
             Verdict::Welcome => match flag_hardness {
                 Some(hardness) => hardness,
                 None => return Ok(None),
@@ -115,6 +122,7 @@ impl Partners {
                 hardness
             }
         };
+        // A configured CAPTCHA replaces the proof of work, which remains as its fallback.
         let work = self.required_work(arrival, hardness, message);
         let Some(captcha) = captcha else {
             return work.map_or(Ok(None), |work| Err(Refusal::Challenge(work)));
@@ -130,7 +138,7 @@ impl Partners {
                 visitor,
                 token: message.captcha_token.clone(),
             },
-            work,
+            fallback_work: work,
             flag: None,
         }))
     }
@@ -143,7 +151,7 @@ impl Partners {
     /// Returns a proof-of-work challenge, unless the join already has a valid solution.
     fn required_work(
         &self,
-        arrival: &Arrival,
+        arrival: &JoinAttempt,
         hardness: u8,
         message: &JoinRequest,
     ) -> Option<SessionChallenge> {
@@ -173,5 +181,14 @@ impl Partners {
             hardness: hardness.into(),
             ..SessionChallenge::default()
         })
+    }
+
+    #[deprecated = "renamed to `screen_join`"]
+    pub fn let_join(
+        &self,
+        CallerIdentity { partner, channel }: CallerIdentity,
+        message: &mut JoinRequest,
+    ) -> Result<Option<CaptchaCheck>, Refusal> {
+        self.screen_join(CallerIdentity { partner, channel }, message)
     }
 }

@@ -1,11 +1,14 @@
 //! The state of a waiting room that is the same for all visitors, so that shops can cache it.
+//!
+//! Visitors who join before the opening form the *lobby*. The *draw* shuffles them with a seed and a *beacon*, a public
+//! random value. `reach` is the number of waiting visitors for whom the tickets should last.
 
 use actors::sale::RoomView;
 use bytes::Bytes;
 use domain::Sale;
 use domain::rejection::Phase;
 use domain::waiting_room::RoomPhase;
-use onsale_engine::wait_times::forecast::Flow;
+use onsale_engine::wait_times::forecast::AdmissionRate;
 use proto::channel::v1 as pb;
 
 use super::position;
@@ -36,8 +39,9 @@ pub fn read(sale: &Sale, now_ms: u64) -> Option<pb::Room> {
     })
 }
 
-/// Adds the phase, the pace and the stock. The view must not be newer than the room, whose seed it implies.
-pub fn with_view(room: pb::Room, view: &RoomView, flow: Option<Flow>) -> pb::Room {
+/// Adds the phase, the pace and the stock. `view` must be read before `room`, or it could report an open room whose
+/// seed is still missing.
+pub fn with_view(room: pb::Room, view: &RoomView, flow: Option<AdmissionRate>) -> pb::Room {
     let phase = match view.phase {
         _ if view.sale_phase == Phase::Closed => pb::RoomPhase::Ended,
         RoomPhase::Gathering => pb::RoomPhase::Lobby,
@@ -45,8 +49,10 @@ pub fn with_view(room: pb::Room, view: &RoomView, flow: Option<Flow>) -> pb::Roo
         RoomPhase::Open if view.is_sold_out() => pb::RoomPhase::SoldOut,
         RoomPhase::Open => pb::RoomPhase::Admitting,
     };
+    // `later` counts the tickets of batches that are not on sale yet.
     let left = u64::from(view.free) + u64::from(view.held) + u64::from(view.later);
     let paused = position::is_paused(view);
+    // The wait for 1,000 visitors in milliseconds equals the wait for one in microseconds.
     let wait = flow
         .filter(|_| !paused)
         .and_then(|flow| flow.wait_ms(1_000));
@@ -60,7 +66,7 @@ pub fn with_view(room: pb::Room, view: &RoomView, flow: Option<Flow>) -> pb::Roo
         pass_tickets: view.pass_tickets.into(),
         wait_per_visitor_us: wait.map(|(mean, _)| mean),
         wait_per_visitor_p90_us: wait.map(|(_, slow)| slow),
-        reach: position::reach(view).or(Some(left * VISITORS_PER_TICKET)),
+        reach: position::servable_visitors(view).or(Some(left * VISITORS_PER_TICKET)),
         ..room
     }
 }

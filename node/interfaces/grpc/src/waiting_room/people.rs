@@ -1,7 +1,7 @@
 //! Encrypts the ticket holders of a join and the contacts of the waiting list, and builds their commands.
 
 use domain::command::{CommandKind, Service};
-use onsale_engine::input::{Prepared, Violations};
+use onsale_engine::input::{EncryptedCommand, Violations};
 use proto::channel::v1 as pb;
 use tonic::Status;
 
@@ -16,19 +16,19 @@ pub async fn named_join(
     port: &Port,
     call: &Call,
     join: &pb::JoinRequest,
-) -> Result<Prepared, Status> {
-    let mut check = Violations::default();
-    let visitor = check.visitor("visitor", &join.visitor);
-    let class = check.byte("priority_class", join.priority_class);
-    let people = check.holders("holders", &join.holders, u32::MAX);
+) -> Result<EncryptedCommand, Status> {
+    let mut violations = Violations::default();
+    let visitor = violations.visitor("visitor", &join.visitor);
+    let class = violations.byte("priority_class", join.priority_class);
+    let people = violations.holders("holders", &join.holders, u32::MAX);
     if ![0, join.holders.len()].contains(&(join.party_size as usize)) {
-        check.add("party_size", "must be the number of holders, or 0");
+        violations.add("party_size", "must be the number of holders, or 0");
     }
     let mut holders = Vec::new();
-    for (_, person) in check.finish(people).map_err(status::bad_request)? {
+    for (_, person) in violations.finish(people).map_err(status::bad_request)? {
         holders.push(seal_person(port, call, join.event_id, &person, LEVEL).await?);
     }
-    Ok(Prepared {
+    Ok(EncryptedCommand {
         event_id: join.event_id,
         key: None,
         service: Service::JoinWithNames {
@@ -43,13 +43,13 @@ pub async fn waitlist_entry(
     port: &Port,
     call: &Call,
     join: pb::JoinWaitlistRequest,
-) -> Result<Prepared, Status> {
-    let mut check = Violations::default();
-    let party = check.byte("party_size", join.party_size.max(1));
-    let person = check.reachable("contact", &join.contact.unwrap_or_default());
-    let person = check.finish(person).map_err(status::bad_request)?;
+) -> Result<EncryptedCommand, Status> {
+    let mut violations = Violations::default();
+    let party = violations.byte("party_size", join.party_size.max(1));
+    let person = violations.notification_contact("contact", &join.contact.unwrap_or_default());
+    let person = violations.finish(person).map_err(status::bad_request)?;
     let contact = seal_person(port, call, join.event_id, &person, LEVEL).await?;
-    Ok(Prepared {
+    Ok(EncryptedCommand {
         event_id: join.event_id,
         key: None,
         service: Service::JoinWaitlist { contact, party },

@@ -1,20 +1,23 @@
 //! Builds the queue position (`Place`) that a visitor sees: their phase, the estimated wait, and whether the remaining
 //! tickets are likely to last.
+//!
+//! In a room's `census`, `released` counts all visitors admitted so far, and `at_the_desk` those who are still checking
+//! out. `QueueState` is a visitor's state, and `AdmissionRate` is the rate of admissions.
 
 use actors::sale::RoomView;
 use domain::ids::PartnerId;
 use domain::rejection::Phase;
-use domain::waiting_room::{Status, Turn};
-use onsale_engine::wait_times::forecast::Flow;
+use domain::waiting_room::{QueueState, Status};
+use onsale_engine::wait_times::forecast::AdmissionRate;
 use proto::channel::v1::{Place, VisitorPhase};
 
 /// Demand is not estimated until this many admitted visitors have bought or left.
 const SAMPLE_MIN: u64 = 50;
 
-/// Another partner's visitor is reported as unknown.
+/// Builds a visitor's position. Another partner's visitor is reported as unknown.
 pub fn place(
     room: &RoomView,
-    flow: Option<Flow>,
+    flow: Option<AdmissionRate>,
     reader: PartnerId,
     status: Option<Status>,
 ) -> Place {
@@ -32,17 +35,18 @@ pub fn place(
         ..Place::default()
     };
     let phase = match status.turn {
-        Turn::Lobby if room.sale_phase == Phase::Closed => VisitorPhase::Closed,
-        Turn::Lobby => {
+        QueueState::Lobby if room.sale_phase == Phase::Closed => VisitorPhase::Closed,
+        QueueState::Lobby => {
             message.opens_at_ms = room.open_at_ms;
             VisitorPhase::Lobby
         }
-        Turn::Waiting {
+        QueueState::Waiting {
             place,
             ahead,
             before,
             passed_with,
         } => {
+            // `ahead` counts the visitors in front in the same lane, and `before` those in all lanes.
             message.place = Some(place);
             message.ahead = Some(ahead);
             message.passed_over_with = passed_with.map(u32::from);
@@ -52,10 +56,11 @@ pub fn place(
                 .and_then(|flow| flow.wait_ms(before));
             message.wait_ms = wait.map(|(mean, _)| mean);
             message.wait_p90_ms = wait.map(|(_, p90)| p90);
-            message.out_of_reach = reach(room).is_some_and(|reach| u64::from(before) >= reach);
+            message.out_of_reach =
+                servable_visitors(room).is_some_and(|reach| u64::from(before) >= reach);
             waiting_phase(room)
         }
-        Turn::Admitted {
+        QueueState::Admitted {
             ends_ms,
             tickets_left,
         } => {
@@ -65,10 +70,10 @@ pub fn place(
             message.pass_from_ms = ends_ms.saturating_sub(room.pass_life_ms.into());
             VisitorPhase::Admitted
         }
-        Turn::Served => VisitorPhase::Served,
-        Turn::Expired => VisitorPhase::Expired,
-        Turn::Left => VisitorPhase::Left,
-        Turn::Removed { reason } => {
+        QueueState::Served => VisitorPhase::Served,
+        QueueState::Expired => VisitorPhase::Expired,
+        QueueState::Left => VisitorPhase::Left,
+        QueueState::Removed { reason } => {
             message.removal_reason = reason;
             VisitorPhase::Removed
         }
@@ -94,13 +99,14 @@ pub fn is_paused(room: &RoomView) -> bool {
 }
 
 /// Returns for how many waiting visitors the tickets will last, if they buy as those before them did.
-pub fn reach(room: &RoomView) -> Option<u64> {
+pub fn servable_visitors(room: &RoomView) -> Option<u64> {
     let census = room.census;
     let finished = census.released.saturating_sub(census.at_the_desk);
     let taken = u64::from(room.sold) + u64::from(room.held);
     if finished < SAMPLE_MIN || taken == 0 {
         return None;
     }
+    // Held tickets may come back, and `later` counts batches that are not on sale yet.
     let left = u64::from(room.free) + u64::from(room.held) + u64::from(room.later);
     let visitors = (left + 1).saturating_mul(finished).div_ceil(taken);
     // Admitted visitors who are still checking out come first.
@@ -121,19 +127,19 @@ pub fn is_final(place: &Place) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use domain::waiting_room::Census;
+    use domain::waiting_room::VisitorCounts;
     use onsale_engine::example::open_room;
 
     use super::*;
 
     fn room() -> RoomView {
         RoomView {
-            census: Census {
+            census: VisitorCounts {
                 joined: 1_000,
                 waiting: 800,
                 released: 200,
                 at_the_desk: 100,
-                ..Census::default()
+                ..VisitorCounts::default()
             },
             ..open_room()
         }
@@ -147,14 +153,14 @@ mod tests {
             lane: 0,
             rank: 5,
             party: 4,
-            turn: Turn::Waiting {
+            turn: QueueState::Waiting {
                 place: 300,
                 ahead: before / 3,
                 before,
                 passed_with: Some(3),
             },
         };
-        let flow = Flow {
+        let flow = AdmissionRate {
             mean: 10.0,
             slow: 5.0,
         };
@@ -176,7 +182,7 @@ mod tests {
         };
         assert_eq!(queued(&sold_out, 1).phase(), VisitorPhase::SoldOut);
         let early = RoomView {
-            census: Census {
+            census: VisitorCounts {
                 at_the_desk: 180,
                 ..room().census
             },
@@ -239,7 +245,7 @@ mod tests {
             lane: 0,
             rank: 5,
             party: 1,
-            turn: Turn::Served,
+            turn: QueueState::Served,
         };
         let message = place(&room(), None, PartnerId(2), Some(status));
         assert_eq!(message.phase(), VisitorPhase::Unknown);

@@ -1,4 +1,7 @@
 //! Reads the state of waiting rooms and the queue positions of visitors, from the local replica or from a peer.
+//!
+//! A `Place` is a queue position, and `flow` is the rate of admissions. `planted` enables a deliberate bug for mutation
+//! tests.
 
 use std::sync::Arc;
 
@@ -6,8 +9,8 @@ use domain::ids::{SaleId, VisitorId};
 use domain::rejection::Rejection;
 use onsale_auth::bugs::{Bug, planted};
 use onsale_engine::gateway::PeerChannel;
-use onsale_engine::routing::Owner;
-use onsale_engine::routing::peer::{Reader, peer_request};
+use onsale_engine::routing::LeaderLocation;
+use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
 use onsale_engine::wait_times::WaitTimes;
 use proto::channel::v1 as pb;
 use proto::channel::v1::StatusManyRequest;
@@ -37,25 +40,32 @@ impl Rooms {
     /// Returns the state that is the same for all visitors, from any replica.
     pub async fn overview(
         &self,
-        reader: Reader,
+        reader: ReaderIdentity,
         sale: SaleId,
         deadline: Instant,
     ) -> Result<pb::GetRoomResponse, Status> {
-        let replica =
-            match reads::find(&self.port, reader, sale, Consistency::Any, deadline).await? {
-                Location::Local(replica) => replica,
-                Location::Remote(channel) => {
-                    let request = peer_request(
-                        pb::GetRoomRequest { event_id: sale.0 },
-                        reader,
-                        Some(deadline),
-                    );
-                    let mut client = AdmissionServiceClient::new(channel);
-                    return Ok(reads::await_peer(deadline, client.get_room(request))
-                        .await?
-                        .into_inner());
-                }
-            };
+        let replica = match reads::find_replica(
+            &self.port,
+            reader,
+            sale,
+            Consistency::Any,
+            deadline,
+        )
+        .await?
+        {
+            Location::Local(replica) => replica,
+            Location::Remote(channel) => {
+                let request = peer_request(
+                    pb::GetRoomRequest { event_id: sale.0 },
+                    reader,
+                    Some(deadline),
+                );
+                let mut client = AdmissionServiceClient::new(channel);
+                return Ok(reads::await_peer(deadline, client.get_room(request))
+                    .await?
+                    .into_inner());
+            }
+        };
         let report = reads::await_local(deadline, replica.room()).await?;
         let view = report
             .ok_or_else(|| status::rejected(Rejection::NoRoom, 0))?
@@ -70,7 +80,7 @@ impl Rooms {
     /// Returns the visitors' queue positions from any replica.
     pub async fn places(
         &self,
-        reader: Reader,
+        reader: ReaderIdentity,
         sale: SaleId,
         visitors: Vec<VisitorId>,
         deadline: Instant,
@@ -83,7 +93,7 @@ impl Rooms {
     /// is repeated with a proof of leadership, because a leader can apply later than its followers or be deposed.
     pub async fn place_for_claim(
         &self,
-        reader: Reader,
+        reader: ReaderIdentity,
         sale: SaleId,
         visitor: VisitorId,
         deadline: Instant,
@@ -103,7 +113,7 @@ impl Rooms {
 
     async fn read_one(
         &self,
-        reader: Reader,
+        reader: ReaderIdentity,
         sale: SaleId,
         visitor: VisitorId,
         consistency: Consistency,
@@ -119,7 +129,7 @@ impl Rooms {
     /// unknown unless it responds quickly.
     async fn resolve_unknown(
         &self,
-        reader: Reader,
+        reader: ReaderIdentity,
         sale: SaleId,
         visitors: &[VisitorId],
         places: &mut [pb::Place],
@@ -131,7 +141,7 @@ impl Rooms {
             .unzip();
         if !unknown.is_empty()
             && let Port::Partners(partners) = &self.port
-            && let Owner::There(channel) = partners.router.keeper(sale)
+            && let LeaderLocation::There(channel) = partners.router.keeper(sale)
         {
             let deadline = deadline.min(Instant::now() + LEADER_WAIT);
             let resolved =
@@ -145,23 +155,24 @@ impl Rooms {
     /// Returns the visitors' queue positions with the given consistency.
     pub async fn read(
         &self,
-        reader: Reader,
+        reader: ReaderIdentity,
         sale: SaleId,
         visitors: Vec<VisitorId>,
         consistency: Consistency,
         deadline: Instant,
     ) -> Result<Vec<pb::Place>, Status> {
-        match reads::find(&self.port, reader, sale, consistency, deadline).await? {
+        match reads::find_replica(&self.port, reader, sale, consistency, deadline).await? {
             Location::Local(replica) => {
                 if consistency == Consistency::Linearizable && !planted(Bug::PlaceUnproved) {
-                    reads::await_local(deadline, replica.prove()).await?;
+                    reads::await_local(deadline, replica.read_barrier()).await?;
                 }
                 let keys: Vec<_> = visitors
                     .iter()
                     .map(|visitor| (*visitor, reader.partner))
                     .collect();
-                let sample = self.waits.draw(sale, Instant::now(), &keys);
-                let places = reads::await_local(deadline, replica.places(keys)).await?;
+                // Some visitors are sampled and tracked, to compare their estimated wait with the real one.
+                let sample = self.waits.sample_visitor(sale, Instant::now(), &keys);
+                let places = reads::await_local(deadline, replica.queue_positions(keys)).await?;
                 let places = places.ok_or_else(|| status::rejected(Rejection::NoRoom, 0))?;
                 let (now, released) = (Instant::now(), places.room.census.released);
                 let flow = self.waits.flow(sale, now, released);
@@ -188,7 +199,7 @@ impl Rooms {
 /// Reads places from another node.
 async fn read_remote(
     channel: PeerChannel,
-    reader: Reader,
+    reader: ReaderIdentity,
     sale: SaleId,
     visitors: Vec<VisitorId>,
     consistency: Consistency,

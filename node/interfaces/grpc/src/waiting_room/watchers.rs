@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use domain::ids::{SaleId, VisitorId};
-use onsale_engine::routing::peer::Reader;
+use onsale_engine::routing::peer::ReaderIdentity;
 use proto::channel::v1::Place;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -45,7 +45,7 @@ impl Watchers {
     pub fn watch(
         &self,
         rooms: &Rooms,
-        reader: Reader,
+        reader: ReaderIdentity,
         sale: SaleId,
         visitor: VisitorId,
         current: Place,
@@ -93,7 +93,13 @@ impl WatchList {
 }
 
 /// Polls the list's visitors until it stays empty.
-async fn poll(lists: Watchers, list: Arc<WatchList>, rooms: Rooms, reader: Reader, sale: SaleId) {
+async fn poll(
+    lists: Watchers,
+    list: Arc<WatchList>,
+    rooms: Rooms,
+    reader: ReaderIdentity,
+    sale: SaleId,
+) {
     let mut idle_polls = 0;
     let mut answered_at = Instant::now();
     loop {

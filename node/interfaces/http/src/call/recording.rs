@@ -33,7 +33,7 @@ use crate::state::AppState;
 const LOG_TARGET: &str = "onsale::http::recording";
 
 /// POST routes that need no entry of their own, because they only read or make every change through the log.
-const QUIET: [&str; 18] = [
+const UNRECORDED_POSTS: [&str; 18] = [
     "/v1/audit/checkpoints",
     "/v1/audit/groups/{group_id}/seals",
     "/v1/events/{event_id}/gate/redeem",
@@ -58,7 +58,7 @@ const QUIET: [&str; 18] = [
 const WITHOUT_ROOT: [&str; 1] = ["/v1/events/{event_id}/price-decisions"];
 
 /// Permissions whose GET requests are not recorded. All others are, so a new permission is audited by default.
-const QUIET_READS: [Right; 10] = [
+const UNRECORDED_READS: [Right; 10] = [
     ReadEvents,
     SellAtCounter,
     ReadOrders,
@@ -110,8 +110,8 @@ pub enum Recording {
 impl Recording {
     pub fn of(method: &str, path: &str, policy: Policy) -> Recording {
         let is_quiet = match method {
-            "GET" => QUIET_READS.contains(&policy.right),
-            _ => QUIET.contains(&path),
+            "GET" => UNRECORDED_READS.contains(&policy.right),
+            _ => UNRECORDED_POSTS.contains(&path),
         };
         match policy.right {
             _ if policy.is_recorded => Recording::Always,
@@ -135,6 +135,7 @@ pub(super) fn attach_author(call: &Call) -> Result<(), Problem> {
     let route = format!("{} {path}", request.method());
     let is_hashed = HASHED.contains(&&*route);
     let body_sha256 = is_hashed.then(|| Sha256::digest(&call.body).to_vec());
+    // A `Byline` is the audit record's account of who made which request.
     let author = Author::new(&Byline {
         actor: caller.key_id.chars().take(TEXT_MAX).collect(),
         role: caller.role.to_string(),
@@ -258,7 +259,7 @@ impl Recorder {
         self.author.set_recorded();
         let admin = Arc::clone(&self.admin);
         let call = format!("{} {}", self.method, self.path);
-        Some(self.runtime.spawn(author::within(Some(author), async move {
+        Some(self.runtime.spawn(author::scope(Some(author), async move {
             let recorded = admin.record_call().await;
             let warn =
                 |error: &MapFailure| tracing::warn!(target: LOG_TARGET, call, why = %error, "the audit record of a request may be missing");
@@ -276,7 +277,7 @@ mod tests {
     #[test]
     fn listed_routes_exist() {
         let routes = policies();
-        for quiet in QUIET.into_iter().chain(WITHOUT_ROOT) {
+        for quiet in UNRECORDED_POSTS.into_iter().chain(WITHOUT_ROOT) {
             let mut posts = routes.iter().filter(|(method, ..)| method == "POST");
             assert!(posts.any(|(_, path, _)| *path == quiet), "{quiet}");
         }

@@ -15,7 +15,7 @@ struct Comparison<'d> {
 }
 
 /// Returns each change that is more than an addition.
-pub fn breaks(old: &Value, new: &Value) -> Vec<String> {
+pub fn breaking_changes(old: &Value, new: &Value) -> Vec<String> {
     let mut comparison = Comparison {
         old,
         new,
@@ -100,6 +100,7 @@ impl Comparison<'_> {
             .iter()
             .all(|role| items(&new["x-roles"]).contains(role));
         self.check(keeps_roles, at, "is for fewer roles");
+        // Treat each version's parameters as the fields of one object, so that they can be compared as schemas.
         let [old_params, new_params] =
             [(self.old, old), (self.new, new)].map(|(document, operation)| {
                 let mut object = json!({ "required": [] });
@@ -169,6 +170,7 @@ impl Comparison<'_> {
         };
         for key in ["type", "enum"] {
             let (sent, accepted) = (items(&sent[key]), items(&accepted[key]));
+            // An empty list means that anything is allowed.
             let fits = accepted.is_empty()
                 || !sent.is_empty() && sent.iter().all(|item| accepted.contains(item));
             self.check(fits, at, &format!("has another {key}"));
@@ -224,6 +226,7 @@ fn only_additions_pass() {
     let states = |names: &[&str]| json!({ "enum": names });
     let dry = &old["paths"]["things"]["put"]["parameters"][0];
     let page = |required| json!([dry, { "name": "page", "required": required, "schema": {} }]);
+    // Each case is: whether the change is compatible, a JSON pointer, and the new value there.
     for (passes, at, value) in [
         (true, "/paths/things/get", json!({})),
         (true, "/paths/things/put/parameters", page(false)),
@@ -272,7 +275,7 @@ fn only_additions_pass() {
         let mut new = old.clone();
         let (parent, key) = at.rsplit_once('/').unwrap();
         new.pointer_mut(parent).unwrap()[key] = value.clone();
-        let breaks = breaks(&old, &new);
+        let breaks = breaking_changes(&old, &new);
         assert_eq!(breaks.is_empty(), passes, "{at} = {value}: {breaks:?}");
     }
 }

@@ -3,7 +3,7 @@
 
 use crate::prelude::*;
 
-/// The buyer's request, and the seats that can satisfy it.
+/// The buyer's request, and the seats that can satisfy it. A `seat` has the attributes, and a `place` is its address.
 pub struct Search<'a> {
     pub map: &'a api::SeatMap,
     pub wanted: &'a api::BestAvailable,
@@ -35,6 +35,7 @@ impl Search<'_> {
         let Search { map, wanted, .. } = *self;
         let stage = map.stage.as_ref();
         let (x, y) = stage.map_or((map.width / 2.0, 0.0), |it| (it.x.into(), it.y.into()));
+        // If the party splits, only its first group needs a wheelchair seat.
         let needs_wheelchair = wanted.accessible && found.is_empty();
         let mut best = None;
         for (section, details) in (0..).zip(&map.sections) {
@@ -47,6 +48,8 @@ impl Search<'_> {
                 if self.tables.contains(&section) && seats.len() != size {
                     continue;
                 }
+                // A block is a series of usable seats that no aisle interrupts. Companion seats are usable only by a
+                // party that asked for accessible seating.
                 let blocks = seats.split(|(seat, place)| {
                     found.contains(place)
                         || !(self.is_available)(*place, seat)
@@ -54,9 +57,11 @@ impl Search<'_> {
                 });
                 for block in blocks.flat_map(|it| it.split_inclusive(|(seat, _)| seat.aisle_after))
                 {
-                    for (before, run) in block.windows(size).enumerate() {
+                    for (seats_before, run) in block.windows(size).enumerate() {
                         let seats = || run.iter().map(|(seat, _)| *seat);
                         let wheelchairs = seats().filter(|seat| seat.accessible).count();
+                        // The run must have a wheelchair seat exactly if one is needed. In that case the requested
+                        // price category applies only to the wheelchair seats, and otherwise to all.
                         let mut priced = seats().filter(|seat| seat.accessible == needs_wheelchair);
                         if (wheelchairs > 0) != needs_wheelchair
                             || priced
@@ -64,13 +69,15 @@ impl Search<'_> {
                         {
                             continue;
                         }
+                        // The lowest rank wins. Its members are compared in order.
                         let rank = (
                             run.iter()
                                 .filter(|(_, place)| !(self.is_own)(*place))
                                 .count(),
                             wheelchairs,
                             seats().any(|seat| seat.restricted_view),
-                            before == 1 || block.len() - before - size == 1,
+                            // Whether a single seat would be left at either end of the block.
+                            seats_before == 1 || block.len() - seats_before - size == 1,
                             seats()
                                 .map(|seat| (seat.x - x).hypot(seat.y - y))
                                 .sum::<f64>(),

@@ -3,7 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{quoted, reservation};
+use super::{quoted_amount, reservation};
 use crate::offer::{self, Sale};
 use crate::order_link::OrderLink;
 use crate::prelude::*;
@@ -41,7 +41,11 @@ impl Purchase {
         mut contact: api::Contact,
         holders: Vec<api::Holder>,
     ) -> Reply {
-        let (due, refund_least, link) = (quoted(cx, "due")?, quoted(cx, "refund")?, self.link);
+        let (due, refund_least, link) = (
+            quoted_amount(cx, "due")?,
+            quoted_amount(cx, "refund")?,
+            self.link,
+        );
         if due > 0
             && !providers(sale)
                 .iter()
@@ -120,7 +124,7 @@ impl Purchase {
 
 impl OpenPayment {
     fn read(cx: &Context) -> Option<OpenPayment> {
-        cx.open("open deal", cx.cookie(COOKIE)?).ok()
+        cx.unseal("open deal", cx.cookie(COOKIE)?).ok()
     }
 }
 
@@ -176,7 +180,7 @@ pub fn fields(cx: &Context, sale: &Sale, due: i64, refund: i64) -> Markup {
 
 /// The page to which the provider sends the buyer.
 pub async fn outcome(cx: Context) -> Reply {
-    let purchase: Purchase = cx.open("deal", cx.param("token"))?;
+    let purchase: Purchase = cx.unseal("deal", cx.param("token"))?;
     let (link, event_id) = (purchase.link, purchase.link.event_id);
     // Read the payment first, so that the next call finds any order that the payment has placed.
     let payment = match link.payment(&cx).await {

@@ -1,8 +1,11 @@
 //! Exchanges tickets in three steps: selecting the old tickets, choosing new seats, and confirming the quote.
+//!
+//! `places` are the positions of the old tickets in their order. The choice reaches the confirmation page as an
+//! encrypted [`Proposal`] in the URL. The engine's API calls an exchange a *deal*.
 
 use super::deal::{self, Purchase};
 use super::new_places::{NewPlaces, Proposal};
-use super::{Change, quoted, reservation, totals};
+use super::{OrderChange, quoted_amount, reservation, totals};
 use crate::order_link::coach;
 use crate::picker::Choice;
 use crate::plan::plan;
@@ -12,8 +15,9 @@ use crate::sign_in;
 /// Each exchange sends emails to an address that may not be the buyer's, and may cost nothing.
 const EXCHANGES: Limit = Limit::new("exchanges", 12, Duration::from_secs(3_600));
 
+/// Handles the first two steps: selecting the old tickets and choosing new seats.
 pub async fn choose(cx: Context) -> Reply {
-    let mut change = Change::open(&cx).await?;
+    let mut change = OrderChange::open(&cx).await?;
     if let Some(sign_in) = change.order.require_owner(&cx) {
         return Ok(sign_in);
     }
@@ -23,7 +27,7 @@ pub async fn choose(cx: Context) -> Reply {
     let mut new = None;
     if cx.has("selected") || !places.is_empty() {
         let result = NewPlaces::load(&change, &places).await;
-        new = change.attempt(result)?;
+        new = change.ok_or_show_error(result)?;
     }
     let Some(new) = new else {
         let form = change
@@ -42,7 +46,7 @@ pub async fn choose(cx: Context) -> Reply {
             return Ok(Response::redirect(&choice.url(&url)));
         }
         let result = propose(&change, &new).await;
-        if let Some(token) = change.attempt(result)? {
+        if let Some(token) = change.ok_or_show_error(result)? {
             return cx.redirect(change.path(&format!("/exchange/{token}")));
         }
     }
@@ -61,7 +65,7 @@ pub async fn choose(cx: Context) -> Reply {
     change.show_in(page, title, body).await
 }
 
-fn choice_url(change: &Change<'_>, places: &[u32]) -> String {
+fn choice_url(change: &OrderChange<'_>, places: &[u32]) -> String {
     let fields: Vec<_> = places
         .iter()
         .map(|place| format!("ticket={place}"))
@@ -72,7 +76,7 @@ fn choice_url(change: &Change<'_>, places: &[u32]) -> String {
 }
 
 /// Lists the other dates of the series. The engine exchanges only within an event.
-async fn other_dates(change: &Change<'_>) -> Markup {
+async fn other_dates(change: &OrderChange<'_>) -> Markup {
     let (cx, series_id) = (change.cx, change.sale.event.series_id);
     if series_id == 0 {
         return html! {};
@@ -94,21 +98,21 @@ async fn other_dates(change: &Change<'_>) -> Markup {
             details.card {
                 summary { (cx.t("after.exchange.other_date")) }
                 p { (cx.t("after.exchange.other_date_hint")) " " a href=(cx.url(change.path("/return"))) { (cx.t("after.return.quote")) } }
-                div.chips { @for event in others { a.chip href=(cx.url(format!("/e/{}", event.event_id))) { (cx.when(event)) } } }
+                div.chips { @for event in others { a.chip href=(cx.url(format!("/e/{}", event.event_id))) { (cx.event_dates(event)) } } }
             }
         }
     }
 }
 
 /// Returns the token of the posted choice, if the engine would accept it.
-async fn propose(change: &Change<'_>, new: &NewPlaces) -> Result<String, Error> {
+async fn propose(change: &OrderChange<'_>, new: &NewPlaces) -> Result<String, Error> {
     let proposal = new.propose(change).await?;
     quote(change, &proposal).await?;
     let value = (change.order.link.order_id, proposal);
     Ok(change.cx.seal("exchange", &value, u64::MAX))
 }
 
-fn exchange(change: &Change<'_>, proposal: &Proposal) -> Result<api::Exchange, Error> {
+fn to_api_exchange(change: &OrderChange<'_>, proposal: &Proposal) -> Result<api::Exchange, Error> {
     change.check_own(&proposal.places)?;
     let seats = proposal.seats.iter().map(|&(section, first)| api::SeatRun {
         section,
@@ -122,8 +126,11 @@ fn exchange(change: &Change<'_>, proposal: &Proposal) -> Result<api::Exchange, E
     })
 }
 
-async fn quote(change: &Change<'_>, proposal: &Proposal) -> Result<api::QuoteDealResponse, Error> {
-    let deal = Some(api::quote_deal_request::Deal::Exchange(exchange(
+async fn quote(
+    change: &OrderChange<'_>,
+    proposal: &Proposal,
+) -> Result<api::QuoteDealResponse, Error> {
+    let deal = Some(api::quote_deal_request::Deal::Exchange(to_api_exchange(
         change, proposal,
     )?));
     let request = api::QuoteDealRequest {
@@ -134,12 +141,13 @@ async fn quote(change: &Change<'_>, proposal: &Proposal) -> Result<api::QuoteDea
     Ok(change.cx.call(request).await?)
 }
 
+/// Handles the last step: a GET shows the quote, and a POST makes the exchange.
 pub async fn confirm(cx: Context) -> Reply {
-    let mut change = Change::open(&cx).await?;
+    let mut change = OrderChange::open(&cx).await?;
     if let Some(sign_in) = change.order.require_owner(&cx) {
         return Ok(sign_in);
     }
-    let (order_id, proposal): ([u8; 16], Proposal) = cx.open("exchange", cx.param("proposal"))?;
+    let (order_id, proposal): ([u8; 16], Proposal) = cx.unseal("exchange", cx.param("proposal"))?;
     if order_id != change.order.link.order_id {
         return Err(Error::BadLink);
     }
@@ -149,12 +157,12 @@ pub async fn confirm(cx: Context) -> Reply {
     }
     if cx.is_post() {
         let result = submit(&change, &proposal).await;
-        if let Some(response) = change.attempt(result)? {
+        if let Some(response) = change.ok_or_show_error(result)? {
             return Ok(response);
         }
     }
     let result = confirmation(&change, &proposal).await;
-    let form = change.attempt(result)?.unwrap_or_default();
+    let form = change.ok_or_show_error(result)?.unwrap_or_default();
     let body = html! {
         (form)
         @if proposal.places.iter().all(|place| change.order.actions(*place).can_exchange) {
@@ -164,7 +172,7 @@ pub async fn confirm(cx: Context) -> Reply {
     change.show(title, body).await
 }
 
-async fn confirmation(change: &Change<'_>, proposal: &Proposal) -> Result<Markup, Error> {
+async fn confirmation(change: &OrderChange<'_>, proposal: &Proposal) -> Result<Markup, Error> {
     let (cx, sale, event) = (change.cx, &change.sale, &change.sale.event);
     let quote = quote(change, proposal).await?;
     let plan = plan(cx, change.event_id).await?;
@@ -174,13 +182,15 @@ async fn confirmation(change: &Change<'_>, proposal: &Proposal) -> Result<Markup
         let (Some((from, to)), Some(leg)) = (&proposal.trip, leg) else {
             return name;
         };
+        // On a trip, a section is one coach on one leg. Show the coach and the whole trip instead.
         let coach_name = cx.name(event, coach(&leg.name, from));
         let name = name.replace(&cx.section(event, &leg.name), coach_name);
         format!("{} → {} · {name}", cx.name(event, from), cx.name(event, to))
     };
-    // The rows add up to the total, whichever way the money goes.
-    let new = quote.due + quote.credit;
-    let old = quote.credit + quote.refund + quote.kept;
+    // The old tickets' value splits into credit towards the new ones, a refund, and a part that the seller keeps. The
+    // rows add up to the total, whichever way the money goes.
+    let new_price = quote.due + quote.credit;
+    let old_value = quote.credit + quote.refund + quote.kept;
     let [new_name, old_name, kept_name] = [
         cx.t("after.exchange.new"),
         cx.t("after.exchange.credit"),
@@ -188,12 +198,20 @@ async fn confirmation(change: &Change<'_>, proposal: &Proposal) -> Result<Markup
     ];
     let (rows, total) = if quote.refund > 0 {
         (
-            [(old_name, old), (new_name, -new), (kept_name, -quote.kept)],
+            [
+                (old_name, old_value),
+                (new_name, -new_price),
+                (kept_name, -quote.kept),
+            ],
             (cx.t("after.refund"), quote.refund),
         )
     } else {
         (
-            [(new_name, new), (old_name, -old), (kept_name, quote.kept)],
+            [
+                (new_name, new_price),
+                (old_name, -old_value),
+                (kept_name, quote.kept),
+            ],
             (cx.t("after.exchange.due"), quote.due),
         )
     };
@@ -222,13 +240,15 @@ async fn confirmation(change: &Change<'_>, proposal: &Proposal) -> Result<Markup
     })
 }
 
-async fn submit(change: &Change<'_>, proposal: &Proposal) -> Reply {
+async fn submit(change: &OrderChange<'_>, proposal: &Proposal) -> Reply {
     let (cx, order) = (change.cx, &change.order);
-    let unreserved = exchange(change, proposal)?;
-    let mailbox = sign_in::mailbox(&order.contact.mail);
-    cx.limit(&EXCHANGES, mailbox.as_bytes(), 1)?;
-    let link = order.link.related(change.event_id, &cx.key("exchange"));
-    let reserved = reservation::reserve(change, proposal, link, quoted(cx, "due")?).await?;
+    let unreserved = to_api_exchange(change, proposal)?;
+    let mailbox = sign_in::mailbox_key(&order.contact.mail);
+    cx.check_rate_limit(&EXCHANGES, mailbox.as_bytes(), 1)?;
+    let link = order
+        .link
+        .related(change.event_id, &cx.idempotency_key("exchange"));
+    let reserved = reservation::reserve(change, proposal, link, quoted_amount(cx, "due")?).await?;
     let purchase = Purchase {
         link,
         old: Some(order.link),
@@ -238,6 +258,7 @@ async fn submit(change: &Change<'_>, proposal: &Proposal) -> Reply {
     let result = purchase
         .submit(cx, &change.sale, deal, order.contact.clone(), Vec::new())
         .await;
+    // Release the seats only after a definite failure. If the engine was unavailable, the payment may have started.
     if purchase.is_reserved && result.as_ref().is_err_and(|error| !error.is_unavailable()) {
         reservation::release(cx, link).await;
     }

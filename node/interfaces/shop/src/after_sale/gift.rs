@@ -1,11 +1,12 @@
-//! Gives a ticket away. Its new link goes only into the recipient's email.
+//! Gives a ticket away: the giver enters the recipient, reviews the details, and confirms. The ticket's new link goes
+//! only into the recipient's email. A ticket's `place` is its position in the order.
 
-use super::{Change, Person};
+use super::{OrderChange, Person};
 use crate::prelude::*;
 use crate::sign_in;
 
 pub async fn page(cx: Context) -> Reply {
-    let mut change = Change::open(&cx).await?;
+    let mut change = OrderChange::open(&cx).await?;
     if let Some(sign_in) = change.order.require_owner(&cx) {
         return Ok(sign_in);
     }
@@ -20,7 +21,9 @@ pub async fn page(cx: Context) -> Reply {
     {
         return cx.redirect(change.path("?done=given"));
     }
-    if change.attempt(change.check_own(&[place]))?.is_none()
+    if change
+        .ok_or_show_error(change.check_own(&[place]))?
+        .is_none()
         || !change.order.actions(place).can_give
     {
         change
@@ -46,11 +49,11 @@ pub async fn page(cx: Context) -> Reply {
     };
     if cx.is_post()
         && cx.value("step") != "edit"
-        && let Some(recipient) = change.attempt(person.contact())?
+        && let Some(recipient) = change.ok_or_show_error(person.contact())?
     {
         if cx.value("step") == "give" {
             let result = give(&change, place, recipient).await;
-            if change.attempt(result)?.is_some() {
+            if change.ok_or_show_error(result)?.is_some() {
                 return cx.redirect(change.path("?done=given"));
             }
         } else {
@@ -81,14 +84,18 @@ fn review(cx: &Context, recipient: &api::Contact) -> Markup {
     }
 }
 
-async fn give(change: &Change<'_>, place: u32, mut recipient: api::Contact) -> Result<(), Error> {
+async fn give(
+    change: &OrderChange<'_>,
+    place: u32,
+    mut recipient: api::Contact,
+) -> Result<(), Error> {
     let (cx, order) = (change.cx, &change.order);
     sign_in::limit_emails(cx, &recipient.mail)?;
     recipient.order_url =
         cx.absolute_url(order.gift_path(cx, order.ticket(place).ok_or(Error::NotFound)?));
     let request = api::GiveTicketRequest {
         event_id: change.event_id,
-        idempotency_key: cx.key("give"),
+        idempotency_key: cx.idempotency_key("give"),
         order_id: order.link.id(),
         place,
         holder: recipient.name.clone(),

@@ -2,11 +2,14 @@
 //!
 //! Nothing is held yet. The exchange lists its new seats explicitly, so it keeps the ticket types, bypasses the waiting
 //! room, and works for a buyer who has reached the ticket limit.
+//!
+//! A `place` of type `u32` is the API's name for an old ticket's position in its order. The API calls an add-on an
+//! *addition*.
 
 use api::hold_line::Line;
 use serde::{Deserialize, Serialize};
 
-use super::Change;
+use super::OrderChange;
 use super::best_seats::Search;
 use crate::order_link::coach;
 use crate::picker::{Choice, Picker, picker};
@@ -21,6 +24,7 @@ pub struct Proposal {
     pub places: Vec<u32>,
     /// The new section and seat for each of `places`, followed by the further seats that those tickets include.
     pub seats: Vec<(u32, u32)>,
+    /// The first and last stop of the new trip.
     pub trip: Option<(String, String)>,
 }
 
@@ -30,7 +34,7 @@ pub struct NewPlaces {
     /// The position and section of each add-on that moves with `tickets`.
     add_ons: Vec<(u32, u32)>,
     /// The first old ticket, and its section.
-    first: api::Ticket,
+    first_ticket: api::Ticket,
     section: Option<u32>,
     trip: Option<api::Trip>,
     inventory: Arc<api::GetInventoryResponse>,
@@ -38,7 +42,7 @@ pub struct NewPlaces {
 }
 
 impl NewPlaces {
-    pub async fn load(change: &Change<'_>, places: &[u32]) -> Result<NewPlaces, Error> {
+    pub async fn load(change: &OrderChange<'_>, places: &[u32]) -> Result<NewPlaces, Error> {
         let (cx, event_id) = (change.cx, change.event_id);
         change.check_own(places)?;
         if !places
@@ -55,7 +59,7 @@ impl NewPlaces {
         };
         let (mut tickets, mut add_ons) = (Vec::new(), Vec::new());
         for place in places {
-            match section_of(*place).and_then(|section| find(&inventory, section)) {
+            match section_of(*place).and_then(|section| find_section(&inventory, section)) {
                 Some(offer) if offer.kind() == api::SectionKind::Addition => {
                     add_ons.push((*place, offer.section))
                 }
@@ -76,6 +80,7 @@ impl NewPlaces {
                 trip: Some(trip.clone()),
             };
             inventory = match cx.cached(request, 1).await {
+                // The engine rejected the stops. The form reports an empty inventory as an invalid trip.
                 Err(refusal) if !refusal.is_unavailable() => Arc::default(),
                 result => result?,
             };
@@ -83,7 +88,7 @@ impl NewPlaces {
         Ok(NewPlaces {
             tickets,
             add_ons,
-            first,
+            first_ticket: first,
             section: section_of(place),
             trip,
             inventory,
@@ -91,16 +96,18 @@ impl NewPlaces {
         })
     }
 
-    pub fn has_seat_picker(&self, change: &Change<'_>) -> bool {
+    /// Returns whether the buyer picks from the seat map. For trips, time slots and passes, they choose from a list of
+    /// sections.
+    pub fn has_seat_picker(&self, change: &OrderChange<'_>) -> bool {
         let is_plain = self.inventory.sections.is_empty()
             || self.section.is_some_and(|section| self.is_seated(section));
         change.sale.offer.has_seats
             && is_plain
             && self.trip.is_none()
-            && self.first.slot_starts_ms == 0
+            && self.first_ticket.slot_starts_ms == 0
     }
 
-    fn has_wheelchair_place(&self, change: &Change<'_>) -> bool {
+    fn has_wheelchair_place(&self, change: &OrderChange<'_>) -> bool {
         let mut seats = self
             .tickets
             .iter()
@@ -125,10 +132,10 @@ impl NewPlaces {
     }
 
     /// Renders the form, which posts to `url`.
-    pub async fn form(&self, change: &Change<'_>, url: &str) -> Result<Markup, Error> {
+    pub async fn form(&self, change: &OrderChange<'_>, url: &str) -> Result<Markup, Error> {
         let (cx, event_id) = (change.cx, change.event_id);
         if !self.has_seat_picker(change) {
-            return Ok(self.sections(change, url));
+            return Ok(self.section_form(change, url));
         }
         let options = Picker {
             event_id,
@@ -141,7 +148,7 @@ impl NewPlaces {
     }
 
     /// Returns the sections that have room, with the start of their time slot.
-    fn available(&self, change: &Change<'_>) -> Vec<(u32, u64)> {
+    fn available_sections(&self, change: &OrderChange<'_>) -> Vec<(u32, u64)> {
         let mut sections = Vec::new();
         if change.sale.offer.has_inventory {
             let has_room = |offer: &&api::SectionOffer| {
@@ -159,9 +166,10 @@ impl NewPlaces {
         } else {
             sections.extend((0..self.plan.map.sections.len() as u32).map(|section| (section, 0)));
         }
+        // Exchanging into the same unseated section would change nothing.
         let is_own = |section| {
             Some(section) == self.section
-                && self.trip == self.first.trip
+                && self.trip == self.first_ticket.trip
                 && !self.is_seated(section)
         };
         sections.retain(|(section, _)| !is_own(*section));
@@ -169,7 +177,8 @@ impl NewPlaces {
         sections
     }
 
-    fn sections(&self, change: &Change<'_>, url: &str) -> Markup {
+    /// Renders the available sections as radio buttons, below a selector for the day or the stops.
+    fn section_form(&self, change: &OrderChange<'_>, url: &str) -> Markup {
         let (cx, event) = (change.cx, &change.sale.event);
         let zone = &event.time_zone;
         let day_of = |starts_ms: u64| {
@@ -177,7 +186,7 @@ impl NewPlaces {
                 .date()
                 .to_string()
         };
-        let mut sections = self.available(change);
+        let mut sections = self.available_sections(change);
         let slots = sections.iter().filter(|(_, starts_ms)| *starts_ms > 0);
         let mut days: Vec<_> = slots
             .map(|(_, starts_ms)| (day_of(*starts_ms), cx.date(*starts_ms, zone)))
@@ -186,7 +195,7 @@ impl NewPlaces {
         let wanted = if cx.has("day") {
             cx.value("day").into()
         } else {
-            day_of(self.first.slot_starts_ms)
+            day_of(self.first_ticket.slot_starts_ms)
         };
         let day = days
             .iter()
@@ -234,7 +243,7 @@ impl NewPlaces {
         }
     }
 
-    fn label(&self, change: &Change<'_>, section: u32, starts_ms: u64) -> Markup {
+    fn label(&self, change: &OrderChange<'_>, section: u32, starts_ms: u64) -> Markup {
         let (cx, sale) = (change.cx, &change.sale);
         let name = self
             .plan
@@ -267,10 +276,10 @@ impl NewPlaces {
     }
 
     /// Turns the posted choice into places.
-    pub async fn propose(&self, change: &Change<'_>) -> Result<Proposal, Error> {
-        let chosen = match self.line(change)? {
+    pub async fn propose(&self, change: &OrderChange<'_>) -> Result<Proposal, Error> {
+        let chosen = match self.posted_line(change)? {
             Line::Seats(chosen) => chosen.seats,
-            Line::BestAvailable(wanted) => self.best(change, &wanted).await?,
+            Line::BestAvailable(wanted) => self.best_seats(change, &wanted).await?,
             Line::GeneralAdmission(area) => vec![
                 api::SeatRef {
                     section: area.section,
@@ -285,7 +294,9 @@ impl NewPlaces {
             places.push(*place);
             seats.push((*section, 0));
         }
-        let included = chosen.iter().flat_map(|seat| self.places_of(*seat).skip(1));
+        let included = chosen
+            .iter()
+            .flat_map(|seat| self.included_seats(*seat).skip(1));
         seats.extend(included.map(|it| (it.section, it.seat)));
         Ok(Proposal {
             places,
@@ -294,7 +305,7 @@ impl NewPlaces {
         })
     }
 
-    fn line(&self, change: &Change<'_>) -> Result<Line, Error> {
+    fn posted_line(&self, change: &OrderChange<'_>) -> Result<Line, Error> {
         let (cx, quantity) = (change.cx, self.tickets.len() as u32);
         if self.has_seat_picker(change) {
             let choice = Choice::read(cx);
@@ -322,8 +333,8 @@ impl NewPlaces {
     }
 
     /// Returns a ticket's place, then those that a pass includes or the same seat in the later legs of a trip.
-    fn places_of(&self, first: api::SeatRef) -> impl Iterator<Item = api::SeatRef> {
-        let others: &[u32] = match find(&self.inventory, first.section) {
+    fn included_seats(&self, first: api::SeatRef) -> impl Iterator<Item = api::SeatRef> {
+        let others: &[u32] = match find_section(&self.inventory, first.section) {
             Some(offer) if offer.kind() == api::SectionKind::Pass => &offer.related,
             Some(offer) => offer.leg_sections.get(1..).unwrap_or_default(),
             None => &[],
@@ -335,8 +346,8 @@ impl NewPlaces {
     }
 
     /// Returns the old seats in each leg if the trip changes, since travellers may then keep them.
-    fn own_seats(&self, change: &Change<'_>) -> Vec<api::SeatRef> {
-        if self.trip == self.first.trip {
+    fn own_seats(&self, change: &OrderChange<'_>) -> Vec<api::SeatRef> {
+        if self.trip == self.first_ticket.trip {
             return Vec::new();
         }
         let is_exchanged = |(row, seat): (&api::Row, &api::Seat)| {
@@ -357,9 +368,9 @@ impl NewPlaces {
             .collect()
     }
 
-    async fn best(
+    async fn best_seats(
         &self,
-        change: &Change<'_>,
+        change: &OrderChange<'_>,
         wanted: &api::BestAvailable,
     ) -> Result<Vec<api::SeatRef>, Error> {
         let (cx, sale) = (change.cx, &change.sale);
@@ -370,14 +381,16 @@ impl NewPlaces {
             map: &self.plan.map,
             wanted,
             tables: &Vec::from_iter(tables.map(|offer| offer.section)),
+            // A seat must be in the requested category or in one with a price, and be free or the buyer's own in every
+            // leg.
             is_available: &|place, seat| {
                 (wanted.category == Some(seat.category)
                     || sale.price(seat.category, None).is_some())
                     && self
-                        .places_of(place)
+                        .included_seats(place)
                         .all(|it| available.contains(it) || own.contains(&it))
             },
-            is_own: &|place| self.places_of(place).any(|it| own.contains(&it)),
+            is_own: &|place| self.included_seats(place).any(|it| own.contains(&it)),
         };
         search
             .find()
@@ -385,7 +398,7 @@ impl NewPlaces {
     }
 }
 
-fn find(inventory: &api::GetInventoryResponse, section: u32) -> Option<&api::SectionOffer> {
+fn find_section(inventory: &api::GetInventoryResponse, section: u32) -> Option<&api::SectionOffer> {
     inventory
         .sections
         .iter()

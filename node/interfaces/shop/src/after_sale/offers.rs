@@ -1,7 +1,7 @@
-//! Lists an event's resale offers, and sells one.
+//! Lists an event's resale offers, and sells one. An offer is *taken* while another buyer is paying for it.
 
 use super::deal::{self, Purchase};
-use super::{Person, quoted, totals};
+use super::{Person, quoted_amount, totals};
 use crate::offer::{self, Sale};
 use crate::order_link::OrderLink;
 use crate::plan::{Plan, plan};
@@ -18,11 +18,14 @@ const READS_MAX: usize = 10;
 pub async fn list(cx: Context) -> Reply {
     let event_id = cx.id("event")?;
     let (sale, plan) = (offer::from_path(&cx).await?, plan(&cx, event_id).await?);
-    let (mut pages, mut from) = (Vec::new(), String::new());
-    while pages.is_empty() || !from.is_empty() && pages.len() < READS_MAX {
-        let request = api::ListOffersRequest { event_id, from };
+    let (mut pages, mut cursor) = (Vec::new(), String::new());
+    while pages.is_empty() || !cursor.is_empty() && pages.len() < READS_MAX {
+        let request = api::ListOffersRequest {
+            event_id,
+            from: cursor,
+        };
         let page = cx.cached(request, 1).await?;
-        from = page.next.clone();
+        cursor = page.next.clone();
         pages.push(page);
     }
     let mut offers: Vec<&api::Offer> = pages.iter().flat_map(|page| &page.offers).collect();
@@ -35,7 +38,7 @@ pub async fn list(cx: Context) -> Reply {
         h1 { (title) }
         (ui::event_header(&cx, &sale.event))
         @if offers.is_empty() {
-            (ui::empty("tag", cx.t("after.offers.none"), html! {
+            (ui::empty_state("tag", cx.t("after.offers.none"), html! {
                 a.button href=(cx.url(format!("/e/{event_id}"))) { (cx.t("after.offers.event")) }
             }))
         } @else {
@@ -110,7 +113,7 @@ pub async fn page(cx: Context) -> Reply {
     if cx.is_post() && resumption.is_none() {
         match buy(&cx, &sale, &person).await {
             Ok(response) => return Ok(response),
-            Err(failure) => error = Some(cx.recover(failure)?),
+            Err(failure) => error = Some(cx.form_error_message(failure)?),
         }
     }
     let main = if let Some(resumption) = resumption {
@@ -136,6 +139,7 @@ pub async fn page(cx: Context) -> Reply {
 
 async fn form(cx: &Context, sale: &Sale, person: &Person<'_>) -> Result<Markup, Error> {
     let (event, event_id, ticket) = (&sale.event, sale.event.event_id, cx.param("ticket"));
+    // Offers can only be listed, so start the list at this ticket and check the first entry.
     let request = api::ListOffersRequest {
         event_id,
         from: ticket.into(),
@@ -184,12 +188,13 @@ async fn form(cx: &Context, sale: &Sale, person: &Person<'_>) -> Result<Markup, 
 }
 
 async fn buy(cx: &Context, sale: &Sale, person: &Person<'_>) -> Reply {
-    let (contact, price) = (person.contact()?, quoted(cx, "asking")?);
+    let (contact, price) = (person.contact()?, quoted_amount(cx, "asking")?);
+    // A purchase that costs no real money could be used to flood a mailbox.
     if price == 0 || sale.event.test_mode {
         sign_in::limit_emails(cx, &contact.mail)?;
     }
-    let client = [&cx.client()[..], &sale.event.event_id.to_be_bytes()[..]].concat();
-    cx.limit(&PURCHASES, &client, 1)?;
+    let client = [&cx.client_key()[..], &sale.event.event_id.to_be_bytes()[..]].concat();
+    cx.check_rate_limit(&PURCHASES, &client, 1)?;
     let holder = sale.offer.real_names.then(|| api::Holder {
         place: 1,
         name: contact.name.clone(),
@@ -207,7 +212,11 @@ async fn buy(cx: &Context, sale: &Sale, person: &Person<'_>) -> Reply {
         buyer: Bytes::copy_from_slice(&buyer),
     };
     let purchase = Purchase {
-        link: OrderLink::new(sale.event.event_id, &cx.key("resale"), cx.buyer()),
+        link: OrderLink::new(
+            sale.event.event_id,
+            &cx.idempotency_key("resale"),
+            cx.buyer(),
+        ),
         old: None,
         is_reserved: false,
     };

@@ -1,27 +1,31 @@
 //! Refunds tickets, or a whole season ticket. No sign-in is needed, because the money goes to the original payer.
+//!
+//! `places` are the positions of tickets in their order. In a quote, `kept` is the part of the price that is not
+//! refunded.
 
-use super::{Change, quoted, totals};
+use super::{OrderChange, quoted_amount, totals};
 use crate::prelude::*;
 
 pub async fn page(cx: Context) -> Reply {
-    let mut change = Change::open(&cx).await?;
+    let mut change = OrderChange::open(&cx).await?;
     let details = &change.order.details;
+    // If a season ticket's date cannot be returned on its own, offer to cancel the whole season.
     if details.season_event_id != 0
         && !cx.has("ticket")
         && !details.tickets.iter().any(|ticket| ticket.can_return)
     {
-        return season(change).await;
+        return season_page(change).await;
     }
     let (title, places) = (cx.t("orders.return"), change.selected());
     if cx.is_post() {
         let result = submit(&change, &places).await;
-        if change.attempt(result)?.is_some() {
+        if change.ok_or_show_error(result)?.is_some() {
             return cx.redirect(change.path("?done=returned"));
         }
     }
     if cx.has("selected") || !places.is_empty() {
         let result = quote(&change, &places).await;
-        if let Some(quote) = change.attempt(result)? {
+        if let Some(quote) = change.ok_or_show_error(result)? {
             let tickets = html! {
                 (change.list(&places))
                 @for place in &places { input type="hidden" name="ticket" value=(place); }
@@ -41,7 +45,10 @@ pub async fn page(cx: Context) -> Reply {
     change.show(title, body).await
 }
 
-async fn quote(change: &Change<'_>, places: &[u32]) -> Result<api::QuoteReturnResponse, Error> {
+async fn quote(
+    change: &OrderChange<'_>,
+    places: &[u32],
+) -> Result<api::QuoteReturnResponse, Error> {
     change.check_own(places)?;
     let request = api::QuoteReturnRequest {
         event_id: change.event_id,
@@ -51,13 +58,13 @@ async fn quote(change: &Change<'_>, places: &[u32]) -> Result<api::QuoteReturnRe
     Ok(change.cx.call(request).await?)
 }
 
-async fn submit(change: &Change<'_>, places: &[u32]) -> Result<(), Error> {
+async fn submit(change: &OrderChange<'_>, places: &[u32]) -> Result<(), Error> {
     let cx = change.cx;
     change.check_own(places)?;
-    let refund_least = quoted(cx, "refund")?;
+    let refund_least = quoted_amount(cx, "refund")?;
     let request = api::ReturnTicketsRequest {
         event_id: change.event_id,
-        idempotency_key: cx.key("return"),
+        idempotency_key: cx.idempotency_key("return"),
         order_id: change.order.link.id(),
         places: places.to_vec(),
         refund_least,
@@ -68,7 +75,11 @@ async fn submit(change: &Change<'_>, places: &[u32]) -> Result<(), Error> {
     }
 }
 
-fn confirmation(change: &Change<'_>, tickets: &Markup, quote: api::QuoteReturnResponse) -> Markup {
+fn confirmation(
+    change: &OrderChange<'_>,
+    tickets: &Markup,
+    quote: api::QuoteReturnResponse,
+) -> Markup {
     let (cx, refund) = (change.cx, quote.refund + quote.related_refund);
     let rows = [
         (cx.t("after.return.value"), quote.refund + quote.kept),
@@ -92,7 +103,7 @@ fn confirmation(change: &Change<'_>, tickets: &Markup, quote: api::QuoteReturnRe
 }
 
 /// The engine cancels a season ticket only if every date refunds its part in full.
-async fn season(mut change: Change<'_>) -> Reply {
+async fn season_page(mut change: OrderChange<'_>) -> Reply {
     let (cx, title) = (change.cx, change.cx.t("after.return.season"));
     let notice = |text: &str| ui::notice(Tone::Info, text);
     let Some(refunds) = season_refunds(&change).await? else {
@@ -102,7 +113,7 @@ async fn season(mut change: Change<'_>) -> Reply {
     };
     if cx.is_post() {
         let result = cancel_season(&change, &refunds).await;
-        if change.attempt(result)?.is_some() {
+        if change.ok_or_show_error(result)?.is_some() {
             return cx.redirect(change.path("?done=returned"));
         }
     }
@@ -120,7 +131,7 @@ async fn season(mut change: Change<'_>) -> Reply {
 }
 
 /// Returns the refund for each remaining date, or `None` if one would refuse. It is empty once a cancellation has begun.
-async fn season_refunds(change: &Change<'_>) -> Result<Option<Vec<i64>>, Error> {
+async fn season_refunds(change: &OrderChange<'_>) -> Result<Option<Vec<i64>>, Error> {
     let request = api::GetSeasonRequest {
         event_id: change.order.details.season_event_id,
         order_id: change.order.link.id(),
@@ -144,14 +155,14 @@ async fn season_refunds(change: &Change<'_>) -> Result<Option<Vec<i64>>, Error> 
     Ok(refunds.into_iter().collect())
 }
 
-async fn cancel_season(change: &Change<'_>, refunds: &[i64]) -> Result<(), Error> {
-    let (cx, accepted) = (change.cx, quoted(change.cx, "refund")?);
+async fn cancel_season(change: &OrderChange<'_>, refunds: &[i64]) -> Result<(), Error> {
+    let (cx, accepted) = (change.cx, quoted_amount(change.cx, "refund")?);
     if !refunds.is_empty() && refunds.iter().sum::<i64>() < accepted {
         return Err(change.refund_changed(accepted));
     }
     let request = api::CancelSeasonRequest {
         event_id: change.order.details.season_event_id,
-        idempotency_key: cx.key("season"),
+        idempotency_key: cx.idempotency_key("season"),
         order_id: change.order.link.id(),
     };
     match cx.call(request).await {

@@ -1,6 +1,9 @@
 //! Offers a ticket for resale, or withdraws the offer.
+//!
+//! A ticket's `place` is its position in the order, and `offered_at` is its asking price. The seller's *proceeds* are a
+//! refund of their payment plus any profit.
 
-use super::{Change, quoted, totals};
+use super::{OrderChange, quoted_amount, totals};
 use crate::format::decimal;
 use crate::prelude::*;
 
@@ -8,7 +11,7 @@ use crate::prelude::*;
 const OFFERS: Limit = Limit::new("resale_offers", 6, Duration::from_secs(3_600));
 
 pub async fn page(cx: Context) -> Reply {
-    let mut change = Change::open(&cx).await?;
+    let mut change = OrderChange::open(&cx).await?;
     if let Some(sign_in) = change.order.require_owner(&cx) {
         return Ok(sign_in);
     }
@@ -16,7 +19,7 @@ pub async fn page(cx: Context) -> Reply {
     let place = cx.number("place").ok_or(Error::NotFound)?;
     if cx.is_post() {
         let result = submit(&change, place).await;
-        if let Some(done) = change.attempt(result)? {
+        if let Some(done) = change.ok_or_show_error(result)? {
             return cx.redirect(change.path(done));
         }
     }
@@ -25,10 +28,10 @@ pub async fn page(cx: Context) -> Reply {
         .ticket(place)
         .and_then(|ticket| ticket.offered_at)
     {
-        Some(price) => withdrawal(&change, place, price).await,
+        Some(price) => withdrawal_form(&change, place, price).await,
         None => {
-            let result = offer(&change, place).await;
-            change.attempt(result)?.unwrap_or_default()
+            let result = offer_form(&change, place).await;
+            change.ok_or_show_error(result)?.unwrap_or_default()
         }
     };
     let body = html! { @if change.order.ticket(place).is_some() { div.card { (change.list(&[place])) (form) } } };
@@ -36,7 +39,7 @@ pub async fn page(cx: Context) -> Reply {
 }
 
 async fn quote(
-    change: &Change<'_>,
+    change: &OrderChange<'_>,
     place: u32,
     price: Option<i64>,
 ) -> Result<api::QuoteResaleResponse, Refusal> {
@@ -50,7 +53,7 @@ async fn quote(
 }
 
 /// Asks for a price, or shows the seller's proceeds at the entered price.
-async fn offer(change: &Change<'_>, place: u32) -> Result<Markup, Error> {
+async fn offer_form(change: &OrderChange<'_>, place: u32) -> Result<Markup, Error> {
     let (cx, decimals) = (change.cx, change.sale.offer.decimals);
     change.check_own(&[place])?;
     let limits = quote(change, place, None).await?;
@@ -91,7 +94,7 @@ async fn offer(change: &Change<'_>, place: u32) -> Result<Markup, Error> {
     })
 }
 
-fn confirmation(change: &Change<'_>, place: u32, quote: api::QuoteResaleResponse) -> Markup {
+fn confirmation(change: &OrderChange<'_>, place: u32, quote: api::QuoteResaleResponse) -> Markup {
     let cx = change.cx;
     let url = format!(
         "{}?place={place}&price={}",
@@ -115,7 +118,7 @@ fn confirmation(change: &Change<'_>, place: u32, quote: api::QuoteResaleResponse
     })
 }
 
-async fn withdrawal(change: &Change<'_>, place: u32, price: i64) -> Markup {
+async fn withdrawal_form(change: &OrderChange<'_>, place: u32, price: i64) -> Markup {
     let (cx, quote) = (change.cx, quote(change, place, Some(price)).await);
     cx.form(
         format!("{}?place={place}", cx.path()),
@@ -132,13 +135,14 @@ async fn withdrawal(change: &Change<'_>, place: u32, price: i64) -> Markup {
 }
 
 /// Returns the query that confirms the result on the order's page.
-async fn submit(change: &Change<'_>, place: u32) -> Result<&'static str, Error> {
+async fn submit(change: &OrderChange<'_>, place: u32) -> Result<&'static str, Error> {
     let (cx, order_id) = (change.cx, change.order.link.id());
     change.check_own(&[place])?;
     let (price, done) = if cx.has("withdraw") {
         (None, "?done=withdrawn")
     } else {
-        let price = quoted(cx, "asking")?;
+        let price = quoted_amount(cx, "asking")?;
+        // Treat a resubmitted form as a success.
         if change
             .order
             .ticket(place)
@@ -146,21 +150,22 @@ async fn submit(change: &Change<'_>, place: u32) -> Result<&'static str, Error> 
         {
             return Ok("?done=offered");
         }
+        // The seller must get at least the amounts that the page showed.
         let current = quote(change, place, Some(price)).await?;
         for (name, amount) in [
             ("proceeds", current.refund + current.profit),
             ("refund", current.refund),
         ] {
-            let accepted = quoted(cx, name)?;
+            let accepted = quoted_amount(cx, name)?;
             if amount < accepted {
                 return Err(change.refund_changed(accepted));
             }
         }
         let ticket_key = [&order_id[..], &place.to_be_bytes()[..]].concat();
-        cx.limit(&OFFERS, &ticket_key, 1)?;
+        cx.check_rate_limit(&OFFERS, &ticket_key, 1)?;
         (Some(price), "?done=offered")
     };
-    let idempotency_key = cx.key("offer");
+    let idempotency_key = cx.idempotency_key("offer");
     cx.call(api::OfferTicketRequest {
         event_id: change.event_id,
         idempotency_key,

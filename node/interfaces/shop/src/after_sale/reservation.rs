@@ -5,7 +5,7 @@
 
 use api::hold_line::Line;
 
-use super::Change;
+use super::OrderChange;
 use super::new_places::Proposal;
 use crate::checkout;
 use crate::order_link::OrderLink;
@@ -15,9 +15,9 @@ use crate::prelude::*;
 /// Holds the proposed seats for the order `new`, and returns an exchange that uses the hold. Returns `None` if no hold
 /// is needed, or if none is possible at the price `due`.
 pub async fn reserve(
-    change: &Change<'_>,
+    change: &OrderChange<'_>,
     proposal: &Proposal,
-    new: OrderLink,
+    new_order: OrderLink,
     due: i64,
 ) -> Result<Option<api::Exchange>, Error> {
     let (cx, event_id) = (change.cx, change.event_id);
@@ -42,6 +42,7 @@ pub async fn reserve(
             }],
         })
     };
+    // Pair each old ticket's position in the order (its `place`) with its new seat.
     let pairs = proposal.places.iter().zip(&proposal.seats);
     let Some(lines) = pairs.map(line).collect() else {
         return Ok(None);
@@ -49,7 +50,7 @@ pub async fn reserve(
     let trip = proposal.trip.clone();
     let hold = api::PlaceHoldRequest {
         event_id,
-        idempotency_key: hold_id(cx, new),
+        idempotency_key: hold_id(cx, new_order),
         buyer: change.order.order.buyer.clone(),
         lines,
         trip: trip.map(|(from_stop, to_stop)| api::Trip { from_stop, to_stop }),
@@ -67,29 +68,29 @@ pub async fn reserve(
     };
     let quote = api::QuoteDealRequest {
         event_id,
-        hold_id: hold_id(cx, new),
+        hold_id: hold_id(cx, new_order),
         deal: Some(api::quote_deal_request::Deal::Exchange(exchange.clone())),
     };
     match cx.call(quote).await {
         Ok(quote) if quote.due == due => Ok(Some(exchange)),
         Err(refusal) if refusal.is_unavailable() => Err(refusal.into()),
         _ => {
-            release(cx, new).await;
+            release(cx, new_order).await;
             Ok(None)
         }
     }
 }
 
-pub fn hold_id(cx: &Context, new: OrderLink) -> Bytes {
-    cx.derive_key(&new.order_id, "reservation")
+pub fn hold_id(cx: &Context, new_order: OrderLink) -> Bytes {
+    cx.derive_key(&new_order.order_id, "reservation")
 }
 
 /// Releases the places, so that the buyer can choose them again. If that fails, the hold expires.
-pub async fn release(cx: &Context, new: OrderLink) {
+pub async fn release(cx: &Context, new_order: OrderLink) {
     let request = api::ReleaseHoldRequest {
-        event_id: new.event_id,
-        idempotency_key: cx.derive_key(&new.order_id, "release"),
-        hold_id: hold_id(cx, new),
+        event_id: new_order.event_id,
+        idempotency_key: cx.derive_key(&new_order.order_id, "release"),
+        hold_id: hold_id(cx, new_order),
     };
     let _refusal = cx.call(request).await;
 }

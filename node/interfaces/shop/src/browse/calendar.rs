@@ -31,7 +31,7 @@ fn event_calendar(cx: &Context, event: &api::Event, tickets: &[api::Ticket]) -> 
     if times.is_empty() {
         times.insert(event.starts_at_ms, event.ends_at_ms);
     }
-    let place = [cx.place(event), event.address.clone()];
+    let place = [cx.venue_and_city(event), event.address.clone()];
     let place: Vec<_> = place.into_iter().filter(|part| !part.is_empty()).collect();
     let lines = [
         format!("SUMMARY:{}", escape(cx.title(event))),
@@ -52,6 +52,8 @@ pub async fn sale_opening(cx: Context) -> Reply {
     file(&cx, event, "sale", &times, &lines)
 }
 
+/// Builds the download. `times` maps each start to its end in Unix milliseconds, where 0 means that the time is not
+/// set.
 fn file(
     cx: &Context,
     event: &api::Event,

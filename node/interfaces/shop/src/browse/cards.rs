@@ -8,7 +8,12 @@ pub fn event_url(cx: &Context, event: &api::Event) -> String {
 }
 
 /// Returns a titled row of cards, or nothing if there are no events.
-pub fn rail(cx: &Context, title: &str, more_url: Option<String>, events: &[&api::Event]) -> Markup {
+pub fn carousel(
+    cx: &Context,
+    title: &str,
+    more_url: Option<String>,
+    events: &[&api::Event],
+) -> Markup {
     html! {
         @if !events.is_empty() {
             section.stack {
@@ -48,10 +53,10 @@ fn card(cx: &Context, event: &api::Event) -> Markup {
 pub fn when_and_where(cx: &Context, event: &api::Event) -> Markup {
     html! {
         @if event.starts_at_ms != 0 {
-            (cx.when(event))
+            (cx.event_dates(event))
             br;
         }
-        (cx.place(event))
+        (cx.venue_and_city(event))
         @if event.performances > 1 { span.more-dates { (cx.tn("browse.more_dates", event.performances - 1)) } }
     }
 }

@@ -31,6 +31,7 @@ pub async fn list(cx: Context) -> Reply {
     let mut page = Page::new(&cx, cx.t("browse.home.next"))
         .embedded()
         .style("browse.css");
+    // A list of one organiser's events takes that organiser's branding from the first event.
     if let Some(event) = found
         .events
         .first()
@@ -58,7 +59,7 @@ pub async fn button(cx: Context) -> Reply {
         Err(error) => return Err(error),
     };
     let event = &sale.event;
-    let is_on_sale = Status::of(event) == Status::OnSale && status::is_payable(&cx, &sale);
+    let is_on_sale = Status::from_event(event) == Status::OnSale && status::is_payable(&cx, &sale);
     let body = html! {
         h1.sr-only { (cx.title(event)) }
         a.button.framed.wide.primary[is_on_sale] href=(super::event::link(&cx, event, "")) {

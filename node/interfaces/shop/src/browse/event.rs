@@ -29,7 +29,7 @@ pub async fn preview(cx: Context) -> Reply {
 async fn show(cx: Context, sale: Arc<Sale>) -> Reply {
     let is_preview = sale.is_hidden();
     let event = &sale.event;
-    let status = Status::of(event);
+    let status = Status::from_event(event);
     let is_over = status.is_over();
     // Reading the terms of a finished event would load it from the archive.
     let terms = async {
@@ -48,6 +48,7 @@ async fn show(cx: Context, sale: Arc<Sale>) -> Reply {
     .await;
     let profile = cx.profile(event.event_id, cx.language()).await;
     let description = cx.description(event);
+    // The main button, as a page name and a label. Omit it if that page could not help the visitor.
     let action = match status::action(&cx, event) {
         _ if is_preview => None,
         Some(("waitlist", _)) if has_resale => Some(("resale", cx.t("browse.event.resale"))),
@@ -69,6 +70,7 @@ async fn show(cx: Context, sale: Arc<Sale>) -> Reply {
                     section.card {
                         h2 { (cx.t("browse.event.prices")) }
                         (offer::price_table(&cx, &sale))
+                        // The main button leads to the resale offers in this case, so link the waiting list here.
                         @if has_resale && status != Status::OnSale && event.waiting_room.is_none() && sale.offer.sends_email {
                             a.button href=(link(&cx, event, "waitlist")) { (ui::icon("bell")) (cx.t("browse.action.waitlist")) }
                         }
@@ -118,7 +120,7 @@ pub fn link(cx: &Context, event: &api::Event, page: &str) -> String {
 fn hero(cx: &Context, sale: &Sale, action: Option<(&str, &str)>, has_dates: bool) -> Markup {
     let event = &sale.event;
     let kind = event.listing.as_ref().map_or("", |listing| &listing.kind);
-    let place = cx.place(event);
+    let place = cx.venue_and_city(event);
     html! {
         header.hero {
             (media::cover(cx, event, "eager"))
@@ -156,7 +158,7 @@ fn hero(cx: &Context, sale: &Sale, action: Option<(&str, &str)>, has_dates: bool
                     }
                 }
                 @if let Some(text) = concession(cx, sale) { p.detail id="concession" { (ui::icon("tag")) " " (text) } }
-                @if sale.offer.has_groups && !Status::of(event).is_over() { p.detail { (ui::icon("info")) " " (cx.t("kinds.group_prices")) } }
+                @if sale.offer.has_groups && !Status::from_event(event).is_over() { p.detail { (ui::icon("info")) " " (cx.t("kinds.group_prices")) } }
             }
         }
     }
@@ -166,7 +168,7 @@ fn hero(cx: &Context, sale: &Sale, action: Option<(&str, &str)>, has_dates: bool
 fn concession(cx: &Context, sale: &Sale) -> Option<String> {
     let price = sale
         .concession()
-        .filter(|_| !Status::of(&sale.event).is_over())?;
+        .filter(|_| !Status::from_event(&sale.event).is_over())?;
     let name = sale.type_name(cx.language(), &price.ticket_type);
     let amount = cx.money(price.total, &sale.offer.currency, sale.offer.decimals);
     Some(cx.tf(
@@ -193,7 +195,7 @@ fn notices(cx: &Context, sale: &Sale) -> Markup {
     let at = |key: &'static str, at_ms: u64| {
         cx.tf(key, &[("time", &cx.date_time(at_ms, &event.time_zone))])
     };
-    let status = Status::of(event);
+    let status = Status::from_event(event);
     let text = match status {
         Status::Cancelled => cx.t("browse.notice.cancelled").to_owned(),
         Status::Ended => cx.t("browse.notice.ended").to_owned(),
@@ -203,10 +205,10 @@ fn notices(cx: &Context, sale: &Sale) -> Markup {
         Status::Announced => cx.t("browse.notice.announced").to_owned(),
         Status::Paused => cx.t("browse.notice.paused").to_owned(),
         _ if !status::is_payable(cx, sale) => cx.t("browse.notice.not_online").to_owned(),
-        Status::NoneNow | Status::OnSale if offer.next_batch_ms > 0 => {
+        Status::TemporarilyUnavailable | Status::OnSale if offer.next_batch_ms > 0 => {
             at("browse.notice.batch", offer.next_batch_ms)
         }
-        Status::NoneNow => cx.t("browse.notice.in_baskets").to_owned(),
+        Status::TemporarilyUnavailable => cx.t("browse.notice.in_baskets").to_owned(),
         Status::SoldOut | Status::OnSale | Status::Unknown => String::new(),
     };
     html! {
@@ -241,7 +243,7 @@ fn good_to_know(cx: &Context, Sale { event, offer }: &Sale) -> Markup {
                 @if is_accessible {
                     li { (ui::icon("wheelchair")) span {
                         (cx.t("browse.event.wheelchair"))
-                        @if Status::of(event) == Status::OnSale {
+                        @if Status::from_event(event) == Status::OnSale {
                             " " a href={ (cards::event_url(cx, event)) "/tickets?wheelchair=1" } { (cx.t("browse.event.wheelchair_link")) }
                         }
                     } }
@@ -308,8 +310,8 @@ async fn other_dates(cx: &Context, event: &api::Event) -> Markup {
                 ul.list {
                     @for other in others {
                         (cards::row(cx, other, html! {
-                            b { (cx.when(other)) }
-                            @if other.venue != event.venue { small.muted { (cx.place(other)) } }
+                            b { (cx.event_dates(other)) }
+                            @if other.venue != event.venue { small.muted { (cx.venue_and_city(other)) } }
                         }))
                     }
                 }
@@ -349,13 +351,14 @@ async fn related(cx: &Context, event: &api::Event) -> Markup {
         let Ok(found) = cx.cached(request, 10).await else {
             break;
         };
+        // Other dates of the same series have their own section.
         let others = found.events.iter().filter(|other| {
             other.event_id != event.event_id
                 && (other.series_id == 0 || other.series_id != event.series_id)
         });
         let others: Vec<_> = others.take(RELATED_MAX).collect();
         if !others.is_empty() {
-            return cards::rail(cx, title, None, &others);
+            return cards::carousel(cx, title, None, &others);
         }
     }
     html! {}

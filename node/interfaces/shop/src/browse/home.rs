@@ -36,11 +36,11 @@ pub async fn page(cx: Context) -> Reply {
         }
         (shortcuts::chips(&cx, &overview))
         @if overview.total > 1 {
-            (cards::rail(&cx, cx.t("browse.home.hot"), Some(search_url(&cx, &[("sort", "popular")])), &hot))
-            (cards::rail(&cx, cx.t("browse.home.soon"), Some(search_url(&cx, &[("sort", "soon")])), &soon))
+            (cards::carousel(&cx, cx.t("browse.home.hot"), Some(search_url(&cx, &[("sort", "popular")])), &hot))
+            (cards::carousel(&cx, cx.t("browse.home.soon"), Some(search_url(&cx, &[("sort", "soon")])), &soon))
         }
         @if next.is_empty() {
-            (ui::empty("calendar", cx.t("browse.home.empty"), html! { p { (cx.t("browse.home.empty_hint")) } }))
+            (ui::empty_state("calendar", cx.t("browse.home.empty"), html! { p { (cx.t("browse.home.empty_hint")) } }))
         } @else {
             section.stack {
                 div.section-head {

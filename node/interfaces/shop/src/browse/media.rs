@@ -30,7 +30,7 @@ pub async fn picture(cx: Context) -> Reply {
             Err(_) => Err(Error::NotFound),
         }
     };
-    let file = cx.memo(key, Duration::from_secs(300), load).await?;
+    let file = cx.get_or_load(key, Duration::from_secs(300), load).await?;
     Ok(Response::new(&file.media_type, file.content.clone()).immutable())
 }
 

@@ -20,7 +20,7 @@ pub async fn submit(cx: Context) -> Reply {
     match subscribe(&cx, event_id).await {
         Ok(()) => cx.redirect(format!("/e/{event_id}/remind?done=1")),
         Err(error) => {
-            let message = cx.recover(error)?;
+            let message = cx.form_error_message(error)?;
             show(&cx, &sale, Some(&message)).await
         }
     }
@@ -28,10 +28,10 @@ pub async fn submit(cx: Context) -> Reply {
 
 async fn subscribe(cx: &Context, event_id: u64) -> Result<(), Error> {
     let invalid = || Error::Invalid(cx.t("browse.reminder.invalid").to_owned());
-    let email = sign_in::address(cx.value("email")).ok_or_else(invalid)?;
+    let email = sign_in::normalize_email(cx.value("email")).ok_or_else(invalid)?;
     sign_in::limit_emails(cx, &email)?;
     let contact = Some(api::Contact {
-        subject: sign_in::subject(cx, &email),
+        subject: sign_in::subject_id(cx, &email),
         mail: email,
         language: cx.language().code().to_owned(),
         order_url: cx.absolute_url(format!("/e/{event_id}")),
@@ -48,7 +48,7 @@ async fn subscribe(cx: &Context, event_id: u64) -> Result<(), Error> {
 
 async fn show(cx: &Context, sale: &Sale, error: Option<&str>) -> Reply {
     let event = &sale.event;
-    if !event.takes_reminders && Status::of(event) != Status::Announced {
+    if !event.takes_reminders && Status::from_event(event) != Status::Announced {
         return cx.redirect(format!("/e/{}", event.event_id));
     }
     let event_url = cards::event_url(cx, event);

@@ -117,6 +117,7 @@ pub async fn page(cx: Context) -> Reply {
     let query = Query::read(&cx, &catalogue);
     let results = if query.errors.is_empty() {
         let mut found = find(&cx, query.request.clone()).await?;
+        // If nothing matches, retry with words such as "concerts" replaced by the kind that they name.
         let words = with_listed_kinds(&cx, &catalogue.overview.kinds);
         if found.total == 0 && words != query.request.words && words.len() <= TEXT_BYTES_MAX {
             let request = api::SearchEventsRequest {
@@ -292,7 +293,7 @@ fn results(cx: &Context, found: &api::SearchEventsResponse) -> Markup {
             }
         }
         @if found.events.is_empty() {
-            (ui::empty("search", cx.t("browse.search.nothing"), html! {
+            (ui::empty_state("search", cx.t("browse.search.nothing"), html! {
                 p { (cx.t("browse.search.nothing_hint")) }
                 a.button href=(cx.url("/search")) { (cx.t("browse.all_events")) }
             }))

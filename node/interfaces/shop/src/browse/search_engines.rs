@@ -15,7 +15,11 @@ const SITEMAP_PAGES_MAX: usize = 10;
 /// Returns one line that describes the event.
 pub fn summary(cx: &Context, event: &api::Event) -> String {
     let description = cx.description(event).lines().next().unwrap_or_default();
-    let parts = [cx.when(event), cx.place(event), description.to_owned()];
+    let parts = [
+        cx.event_dates(event),
+        cx.venue_and_city(event),
+        description.to_owned(),
+    ];
     let mut summary = parts
         .into_iter()
         .filter(|part| !part.is_empty())
@@ -61,7 +65,7 @@ fn structured_data(
         None if event.cancelled => "EventCancelled",
         None => "EventScheduled",
     };
-    let availability = match Status::of(event) {
+    let availability = match Status::from_event(event) {
         Status::OnSale => Some("https://schema.org/InStock"),
         Status::SoldOut => Some("https://schema.org/SoldOut"),
         // `validFrom` describes a sale that has not opened.
@@ -117,7 +121,9 @@ fn prune(value: &mut Value) -> bool {
 
 pub async fn sitemap(cx: Context) -> Reply {
     let ttl = Duration::from_secs(10);
-    let ids = cx.memo("sitemap".to_owned(), ttl, listed_ids(&cx)).await?;
+    let ids = cx
+        .get_or_load("sitemap".to_owned(), ttl, listed_ids(&cx))
+        .await?;
     let urls = html! {
         (PreEscaped(r#"<?xml version="1.0" encoding="UTF-8"?>"#))
         urlset xmlns="http://www.sitemaps.org/schemas/sitemap/0.9" {

@@ -11,14 +11,14 @@ pub enum Status {
     Paused,
     SoldOut,
     /// The remaining tickets are in baskets or in a later batch.
-    NoneNow,
+    TemporarilyUnavailable,
     OnSale,
     /// A search could not read the sale.
     Unknown,
 }
 
 impl Status {
-    pub fn of(event: &api::Event) -> Status {
+    pub fn from_event(event: &api::Event) -> Status {
         let is_early = event
             .waiting_room
             .as_ref()
@@ -31,7 +31,7 @@ impl Status {
             api::EventPhase::Paused => Status::Paused,
             api::EventPhase::Open if is_early => Status::Announced,
             api::EventPhase::Open if event.sold_out => Status::SoldOut,
-            api::EventPhase::Open if event.tickets_available == 0 => Status::NoneNow,
+            api::EventPhase::Open if event.tickets_available == 0 => Status::TemporarilyUnavailable,
             api::EventPhase::Open => Status::OnSale,
         }
     }
@@ -53,7 +53,7 @@ pub fn is_payable(cx: &Context, Sale { offer, .. }: &Sale) -> bool {
 
 pub fn badges(cx: &Context, event: &api::Event) -> Markup {
     let seats = event.seats.as_ref().map_or(0, |seats| seats.total);
-    let badge = match Status::of(event) {
+    let badge = match Status::from_event(event) {
         Status::Cancelled => Some(ui::badge(Tone::Danger, cx.t("browse.status.cancelled"))),
         Status::Ended => Some(ui::badge(Tone::Info, cx.t("browse.status.ended"))),
         Status::Announced if event.sale_opens_at_ms > confirmed_ms() => {
@@ -66,7 +66,8 @@ pub fn badges(cx: &Context, event: &api::Event) -> Markup {
         Status::Announced => Some(ui::badge(Tone::Info, cx.t("browse.status.soon"))),
         Status::Paused => Some(ui::badge(Tone::Warning, cx.t("browse.status.paused"))),
         Status::SoldOut => Some(ui::badge(Tone::Danger, cx.t("offer.sold_out"))),
-        Status::NoneNow => Some(ui::badge(Tone::Warning, cx.t("offer.none_now"))),
+        Status::TemporarilyUnavailable => Some(ui::badge(Tone::Warning, cx.t("offer.none_now"))),
+        // "Few left" means at most a tenth of the seats, and at most 50.
         Status::OnSale if event.tickets_available <= (seats / 10).min(50) => {
             Some(ui::badge(Tone::Warning, cx.t("browse.status.few")))
         }
@@ -81,8 +82,9 @@ pub fn badges(cx: &Context, event: &api::Event) -> Markup {
 /// Returns the main button's path, relative to the event's, and its label.
 pub fn action(cx: &Context, event: &api::Event) -> Option<(&'static str, &'static str)> {
     let room = event.waiting_room.as_ref();
+    // The lobby is where visitors gather in the waiting room before the sale opens.
     let has_lobby = room.is_some_and(|room| room.lobby_at_ms <= confirmed_ms());
-    Some(match Status::of(event) {
+    Some(match Status::from_event(event) {
         Status::Cancelled | Status::Ended => return None,
         Status::Announced if event.takes_reminders && !has_lobby => {
             ("remind", cx.t("browse.action.remind"))
@@ -96,7 +98,9 @@ pub fn action(cx: &Context, event: &api::Event) -> Option<(&'static str, &'stati
             ("sale.ics", cx.t("browse.action.calendar"))
         }
         Status::Announced | Status::Paused => return None,
-        Status::SoldOut | Status::NoneNow => ("waitlist", cx.t("browse.action.waitlist")),
+        Status::SoldOut | Status::TemporarilyUnavailable => {
+            ("waitlist", cx.t("browse.action.waitlist"))
+        }
         Status::OnSale | Status::Unknown => ("tickets", cx.t("browse.action.buy")),
     })
 }
@@ -106,7 +110,7 @@ pub fn price(cx: &Context, event: &api::Event) -> Option<String> {
     let prices = event
         .prices
         .as_ref()
-        .filter(|_| !Status::of(event).is_over())?;
+        .filter(|_| !Status::from_event(event).is_over())?;
     let least = cx.money(prices.all_in_least, &prices.currency, prices.decimals);
     Some(if prices.all_in_most == 0 {
         cx.t("offer.free").to_owned()

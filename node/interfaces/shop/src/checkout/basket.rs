@@ -65,7 +65,7 @@ impl BasketId {
     }
 
     /// Returns the order ID of each possible payment. It is also that payment's idempotency key.
-    pub fn attempts(&self, cx: &Context) -> Vec<Bytes> {
+    pub fn payment_attempt_ids(&self, cx: &Context) -> Vec<Bytes> {
         (0..ATTEMPTS_MAX)
             .map(|attempt| cx.derive_key(&self.hold, &format!("payment {attempt}")))
             .collect()
@@ -106,7 +106,7 @@ impl BasketId {
 
 impl Basket {
     pub fn open(cx: &Context, token: &str) -> Result<Basket, Error> {
-        cx.open(PURPOSE, token)
+        cx.unseal(PURPOSE, token)
     }
 
     pub fn token(&self, cx: &Context) -> String {
@@ -136,6 +136,7 @@ impl Basket {
     /// Returns the number of the buying group that this basket would start. It is never 0.
     pub fn own_group(&self, cx: &Context) -> u64 {
         let key = cx.derive_key(&self.id.hold, "group");
+        // Put a 1 before the key's last six bytes.
         key[10..]
             .iter()
             .fold(1, |number, byte| number << 8 | u64::from(*byte))
@@ -223,10 +224,10 @@ impl Basket {
     }
 
     /// Returns the request that gives the hold this basket's tickets and codes.
-    pub fn change(&self, cx: &Context, by_post: bool) -> api::ChangeHoldRequest {
+    pub fn change_request(&self, cx: &Context, by_post: bool) -> api::ChangeHoldRequest {
         api::ChangeHoldRequest {
             event_id: self.id.event_id,
-            idempotency_key: cx.key("change"),
+            idempotency_key: cx.idempotency_key("change"),
             hold_id: self.id.hold_id(),
             lines: self.lines(),
             codes: self.codes.clone(),

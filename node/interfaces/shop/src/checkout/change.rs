@@ -6,13 +6,17 @@ use futures::future::join_all;
 
 use super::basket::{Basket, Ticket};
 use super::limits;
-use super::state::{Held, voucher_credit};
+use super::state::{HeldBasket, voucher_credit};
 use crate::prelude::*;
 
 const CODES_MAX: usize = 5;
 
 /// Applies all of the form's changes with one call, and returns the updated hold.
-pub async fn apply(cx: &Context, basket: &mut Basket, held: Held) -> Result<Held, Error> {
+pub async fn apply(
+    cx: &Context,
+    basket: &mut Basket,
+    held: HeldBasket,
+) -> Result<HeldBasket, Error> {
     // The holds of a season cannot change together.
     if basket.id.is_season() {
         return Ok(held);
@@ -23,14 +27,15 @@ pub async fn apply(cx: &Context, basket: &mut Basket, held: Held) -> Result<Held
     }
     let (code, had_post) = (cx.value("code"), held.hold.by_post);
     let by_post = cx.value("delivery") == "post" && !held.sale.offer.paper_carriers.is_empty();
-    let changed = async {
+    // Resolves to whether anything changed. `limit_code_attempts` below runs it under the rate limit for wrong codes.
+    let apply_changes = async {
         if !code.is_empty() {
             enter_code(cx, &mut wanted, code).await?;
         }
         if by_post == had_post && release_seat(cx, basket, &wanted).await? {
             return Ok(true);
         }
-        let mut change = wanted.change(cx, by_post);
+        let mut change = wanted.change_request(cx, by_post);
         if wanted.tickets == basket.tickets && wanted.codes == basket.codes {
             if by_post == had_post {
                 return Ok(wanted.voucher != basket.voucher);
@@ -39,6 +44,7 @@ pub async fn apply(cx: &Context, basket: &mut Basket, held: Held) -> Result<Held
             (change.lines, change.codes, change.trip) = (Vec::new(), Vec::new(), None);
         } else if wanted.tickets == basket.tickets && by_post == had_post && !cx.has("remove_code")
         {
+            // The only change is a new code, which must not raise the price.
             change.total_max = Some(held.price.total);
         }
         match cx.call(change).await {
@@ -49,17 +55,17 @@ pub async fn apply(cx: &Context, basket: &mut Basket, held: Held) -> Result<Held
             Err(refusal) => Err(refusal.into()),
         }
     };
-    if !limits::with_codes(cx, usize::from(!code.is_empty()), changed).await? {
+    if !limits::limit_code_attempts(cx, usize::from(!code.is_empty()), apply_changes).await? {
         return Ok(held);
     }
     *basket = wanted;
-    let held = Held::read(cx, basket).await?;
+    let held = HeldBasket::read(cx, basket).await?;
     basket.update_from(&held.hold);
     Ok(held)
 }
 
 /// Returns whether the basket would give up its last wheelchair place, but keep a companion seat.
-fn leaves_companion(held: &Held, wanted: &[Ticket]) -> bool {
+fn leaves_companion(held: &HeldBasket, wanted: &[Ticket]) -> bool {
     let mut before = held
         .hold
         .tickets
@@ -93,7 +99,7 @@ async fn release_seat(cx: &Context, basket: &Basket, wanted: &Basket) -> Result<
     };
     let request = api::ReleaseSeatsRequest {
         event_id: basket.id.event_id,
-        idempotency_key: cx.key("remove"),
+        idempotency_key: cx.idempotency_key("remove"),
         hold_id: basket.id.hold_id(),
         seats: vec![api::SeatRun {
             section,
@@ -107,6 +113,7 @@ async fn release_seat(cx: &Context, basket: &Basket, wanted: &Basket) -> Result<
     }
 }
 
+/// Returns a copy of the basket with the posted ticket types and removals. The last ticket cannot be removed.
 fn edited(cx: &Context, basket: &Basket) -> Basket {
     let mut basket = basket.clone();
     for (at, ticket) in basket.tickets.iter_mut().enumerate() {
@@ -143,15 +150,15 @@ async fn enter_code(cx: &Context, basket: &mut Basket, code: &str) -> Result<(),
     Ok(())
 }
 
-pub async fn extend(cx: &Context, basket: &Basket, held: &Held) -> Result<(), Refusal> {
+pub async fn extend(cx: &Context, basket: &Basket, held: &HeldBasket) -> Result<(), Refusal> {
     if held.extension_ms() == 0 {
         return Err(Refusal::new("EXTENSION_TOO_LONG"));
     }
-    let ttl_s = ((held.left_ms() + held.extension_ms()) / 1000) as u32;
+    let ttl_s = ((held.remaining_ms() + held.extension_ms()) / 1000) as u32;
     let extend = |event_id| {
         cx.call(api::ExtendHoldRequest {
             event_id,
-            idempotency_key: cx.key("extend"),
+            idempotency_key: cx.idempotency_key("extend"),
             hold_id: basket.id.hold_id(),
             ttl_s,
         })
@@ -164,7 +171,7 @@ pub async fn extend(cx: &Context, basket: &Basket, held: &Held) -> Result<(), Re
 }
 
 /// Returns the picker that adds tickets to this basket.
-pub fn picker_url(cx: &Context, basket: &Basket, held: &Held) -> String {
+pub fn picker_url(cx: &Context, basket: &Basket, held: &HeldBasket) -> String {
     let mut query = vec![("basket", basket.token(cx)), ("quantity", "1".into())];
     let seated = held.hold.tickets.iter().find(|it| it.seat.is_some());
     query.extend(seated.map(|ticket| ("category", ticket.category.to_string())));

@@ -57,9 +57,9 @@ impl Details {
 
 /// Messages by the name of their field. The empty name stands for the whole form.
 #[derive(Default)]
-pub struct Problems(Vec<(String, String)>);
+pub struct FormErrors(Vec<(String, String)>);
 
-impl Problems {
+impl FormErrors {
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
@@ -85,7 +85,7 @@ impl Problems {
     }
 
     /// Puts an error next to the field that caused it. Returns it if the buyer can do nothing about it.
-    pub fn explain(&mut self, cx: &Context, error: Error) -> Result<(), Error> {
+    pub fn add_error(&mut self, cx: &Context, error: Error) -> Result<(), Error> {
         let mut field = String::new();
         if let Error::Refused(refusal) = &error {
             for path in &refusal.fields {
@@ -99,6 +99,7 @@ impl Problems {
             if refusal.is("UNKNOWN_CODE") && !cx.value("code").is_empty() {
                 field = "code".into();
             } else if refusal.is("DOCUMENT_IN_USE") {
+                // `place` is the ticket's position, counted from 1. The form's fields count from 0.
                 let document = format!("document{}", refusal.number("place").unwrap_or(1) - 1);
                 if cx.has(&document) {
                     field = document;
@@ -106,7 +107,7 @@ impl Problems {
             }
         }
         if self.is_empty() {
-            self.add(&field, &cx.recover(error)?);
+            self.add(&field, &cx.form_error_message(error)?);
         }
         Ok(())
     }

@@ -1,10 +1,13 @@
 //! The checkout form. It is one form with several buttons, so that changing the basket keeps what was typed.
+//!
+//! [`Basket`] is the data in the checkout link, and [`HeldBasket`] is the engine's current view of the reserved tickets and
+//! their price.
 
 use super::basket::Basket;
-use super::details::{DOCUMENT_MAX, NAME_MAX, Problems};
+use super::details::{DOCUMENT_MAX, FormErrors, NAME_MAX};
 use super::limits::TICKETS_MAX;
 use super::methods::{BANK_TRANSFER, provider_choices};
-use super::state::{self, Held};
+use super::state::{self, HeldBasket};
 use super::summary::{self, seat_name};
 use crate::prelude::*;
 use crate::sign_in;
@@ -12,13 +15,18 @@ use crate::sign_in;
 struct Form<'a> {
     cx: &'a Context,
     basket: &'a Basket,
-    held: &'a Held,
-    problems: &'a Problems,
+    held: &'a HeldBasket,
+    problems: &'a FormErrors,
     /// Read only for a basket with promo codes, which can unlock ticket types.
     price_list: Option<Arc<api::GetPriceListResponse>>,
 }
 
-pub async fn show(cx: &Context, basket: &Basket, held: &Held, problems: &Problems) -> Reply {
+pub async fn show(
+    cx: &Context,
+    basket: &Basket,
+    held: &HeldBasket,
+    problems: &FormErrors,
+) -> Reply {
     let mut basket = basket.clone();
     basket.update_from(&held.hold);
     let (basket, event) = (&basket, &held.sale.event);
@@ -36,7 +44,7 @@ pub async fn show(cx: &Context, basket: &Basket, held: &Held, problems: &Problem
     }
     let (terms, conditions) = summary::conditions(cx, basket, held).await;
     let note = note(cx, basket, held).await?;
-    let group = super::group::condition(cx, held).await;
+    let group = super::group::condition_notice(cx, held).await;
     let body = html! {
         (ui::event_header(cx, &held.dated_event))
         form id="checkout" class="stack" method="post" action=(cx.url(basket.path(cx))) {
@@ -64,7 +72,7 @@ pub async fn show(cx: &Context, basket: &Basket, held: &Held, problems: &Problem
 }
 
 /// Says why the buyer is looking at the form again.
-async fn note(cx: &Context, basket: &Basket, held: &Held) -> Result<Markup, Error> {
+async fn note(cx: &Context, basket: &Basket, held: &HeldBasket) -> Result<Markup, Error> {
     if cx.has("returned") {
         let payments = state::payments(cx, basket).await?;
         let money = summary::unused_payment_notice(cx, basket, &payments).await?;
@@ -180,6 +188,7 @@ impl Form<'_> {
             .iter()
             .filter_map(|list| list.categories.get(category))
             .flat_map(|it| &it.prices);
+        // A type is unlocked if a code that is not applied yet names it, or if a ticket already has it.
         let unlocked = listed.map(|it| it.ticket_type.as_str()).filter(|id| {
             price
                 .unused_codes
@@ -195,7 +204,7 @@ impl Form<'_> {
         types
     }
 
-    fn listed_type(&self, id: &str) -> Option<&api::TicketType> {
+    fn restricted_type(&self, id: &str) -> Option<&api::TicketType> {
         self.price_list
             .as_ref()?
             .ticket_types
@@ -205,7 +214,7 @@ impl Form<'_> {
 
     fn type_name(&self, id: &str) -> String {
         let language = self.cx.language();
-        let listed = self.listed_type(id).and_then(|it| {
+        let listed = self.restricted_type(id).and_then(|it| {
             [language.code(), ""]
                 .iter()
                 .find_map(|code| it.names.get(*code))
@@ -249,6 +258,7 @@ impl Form<'_> {
         }
     }
 
+    /// Tells the buyer that a promo code was applied, or why it was not.
     fn code_status(&self, code: &str) -> String {
         use api::SkipReason::*;
         let cx = self.cx;
@@ -260,7 +270,7 @@ impl Form<'_> {
         let mut types = tickets.flat_map(|ticket| self.types(ticket.category as usize, ""));
         let is_offered = types.any(|id| id.eq_ignore_ascii_case(&unused.name));
         match unused.reason() {
-            Incomplete if is_offered && self.listed_type(&unused.name).is_some() => cx.tf(
+            Incomplete if is_offered && self.restricted_type(&unused.name).is_some() => cx.tf(
                 "checkout.code_unlocks",
                 &[("type", &self.type_name(&unused.name))],
             ),
@@ -290,12 +300,12 @@ impl Form<'_> {
                     .value(&details.name).error(problems.get("name")))
                 (Field::new(cx, "email", cx.t("checkout.email")).kind("email").autocomplete("email").required()
                     .max(254).hint(hint).value(&email).error(problems.get("email")))
-                (self.data_use(held.sale.offer.contact_use.as_ref()))
+                (self.privacy_note(held.sale.offer.contact_use.as_ref()))
             }
         }
     }
 
-    fn data_use(&self, terms: Option<&api::DataUse>) -> Markup {
+    fn privacy_note(&self, terms: Option<&api::DataUse>) -> Markup {
         html! {
             @if let Some(terms) = terms {
                 p class="small muted" { (terms.statement) " " (self.cx.tn("checkout.kept_days", terms.keep_days)) }
@@ -313,7 +323,7 @@ impl Form<'_> {
             .filter(|(_, ticket)| !ticket.is_add_on);
         let fields = html! {
             @for (nth, (at, ticket)) in admissions.enumerate() { (self.holder(at, nth, &seat_name(cx, held, ticket))) }
-            (self.data_use(held.sale.offer.holder_use.as_ref()))
+            (self.privacy_note(held.sale.offer.holder_use.as_ref()))
         };
         html! {
             @if basket.registered.is_some() || held.sale.offer.real_names {
@@ -425,13 +435,14 @@ impl Form<'_> {
     }
 
     /// Returns why the basket cannot be paid for now.
-    fn obstacle(&self) -> Option<String> {
+    fn payment_blocker(&self) -> Option<String> {
         let (cx, held) = (self.cx, self.held);
         if held.hold.is_event_cancelled {
             Some(cx.explain(&Refusal::new("EVENT_CANCELLED")))
         } else if held.hold.has_no_entry || held.hold.entry_ended_ms.is_some() {
             Some(cx.t("checkout.no_entry").into())
         } else if self.basket.registered.as_ref().is_some_and(Vec::is_empty) {
+            // These tickets are only for people registered in the waiting room, whose names this browser does not have.
             Some(cx.t("pending.other_browser").into())
         } else {
             (held.due() > 0 && held.providers(self.basket).is_empty())
@@ -447,14 +458,14 @@ impl Form<'_> {
             div class="conditions stack tight muted" {
                 (terms)
                 p {
-                    @if !cx.when(&held.sale.event).is_empty() { (cx.t("checkout.no_withdrawal")) " " }
+                    @if !cx.event_dates(&held.sale.event).is_empty() { (cx.t("checkout.no_withdrawal")) " " }
                     (cx.t("checkout.accept")) " "
                     a href=(legal("terms")) target="_blank" { (cx.t("checkout.terms")) } " · "
                     a href=(legal("privacy")) target="_blank" { (cx.t("checkout.privacy")) }
                 }
             }
             (summary::totals(cx, basket, held))
-            @if let Some(obstacle) = self.obstacle() {
+            @if let Some(obstacle) = self.payment_blocker() {
                 (ui::notice(Tone::Warning, obstacle))
             } @else {
                 button id="pay" class="button primary wide" name="do" value="pay" {

@@ -2,12 +2,12 @@
 //! basket's link then shows the invitation.
 
 use super::basket::Basket;
-use super::state::Held;
+use super::state::HeldBasket;
 use crate::offer;
 use crate::prelude::*;
 
 /// Says before payment that a basket's tickets depend on a group.
-pub async fn condition(cx: &Context, held: &Held) -> Markup {
+pub async fn condition_notice(cx: &Context, held: &HeldBasket) -> Markup {
     if !held.sale.offer.has_groups {
         return html! {};
     }

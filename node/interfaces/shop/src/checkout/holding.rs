@@ -1,11 +1,11 @@
-//! Places the hold for a buyer's selection, and creates its basket.
+//! Places the *hold*, the engine's temporary reservation of seats, for a buyer's selection, and creates its basket.
 //!
 //! A browser has one basket for an event. Choosing again, after going back or in another tab, changes that basket.
 
 use super::basket::{Basket, BasketId};
 use super::details::Holder;
-use super::limits::{self, Unpaid};
-use super::state::{is_gone, is_pending};
+use super::limits::{self, UnpaidHolds};
+use super::state::{is_hold_gone, is_pending};
 use crate::metrics::{Outcome, Step};
 use crate::offer;
 use crate::prelude::*;
@@ -48,8 +48,9 @@ pub async fn place(cx: &Context, mut selection: Selection) -> Result<String, Err
         };
         create(cx, selection, basket).await
     };
-    let placed = limits::with_codes(cx, codes, Box::pin(placed)).await;
-    cx.metrics().count_step(Step::Basket, Outcome::of(&placed));
+    let placed = limits::limit_code_attempts(cx, codes, Box::pin(placed)).await;
+    cx.metrics()
+        .count_step(Step::Basket, Outcome::from_result(&placed));
     placed
 }
 
@@ -68,8 +69,10 @@ pub async fn hold(
         other_event_ids: Vec::new(),
         hold: hold.to_vec(),
     };
-    let mut unpaid = Unpaid::lock(cx, id.event_id).await?;
-    unpaid.reserve(cx, &id, None, count(&request.lines)).await?;
+    let mut unpaid = UnpaidHolds::lock(cx, id.event_id).await?;
+    unpaid
+        .reserve(cx, &id, None, count_tickets(&request.lines))
+        .await?;
     Ok(cx.call(request).await?)
 }
 
@@ -103,6 +106,7 @@ pub async fn renew(cx: &Context, basket: &Basket) -> Result<String, Error> {
     create(cx, selection, basket.clone()).await
 }
 
+/// Places a new hold, or changes the browser's existing one. Returns the path of the checkout or the queue.
 async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Result<String, Error> {
     let Selection {
         event_id,
@@ -118,7 +122,7 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
     }
     let mut request = api::PlaceHoldRequest {
         event_id,
-        idempotency_key: cx.key("hold"),
+        idempotency_key: cx.idempotency_key("hold"),
         buyer: Bytes::copy_from_slice(&basket.browser),
         member: if other_event_ids.is_empty() {
             ""
@@ -143,18 +147,20 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
     if today_ms > confirmed_ms() {
         basket.reopened_ms = today_ms;
     }
-    if let Some(queue) = admit(cx, &mut request, &mut basket).await? {
+    if let Some(queue) = apply_pass(cx, &mut request, &mut basket).await? {
         return Ok(queue);
     }
     let tickets = check_size(cx, &basket, &request.lines).await?;
 
-    let mut unpaid = Unpaid::lock(cx, event_id).await?;
+    let mut unpaid = UnpaidHolds::lock(cx, event_id).await?;
     let earlier = earlier_basket(cx, &unpaid, &basket).await?;
     if let Some((id, hold)) = earlier.filter(|(_, hold)| hold.buyer == request.buyer) {
+        // Keep the earlier basket as it is if this form was resubmitted, or if its payment has started.
         if id == basket.id || hold.open_payment.is_some() {
             basket.id = id;
             return finish(cx, basket).await;
         }
+        // A season ticket's holds cannot be changed together, so release the earlier basket and place a new hold below.
         if id.is_season() || basket.id.is_season() {
             id.release(cx).await?;
         } else {
@@ -176,7 +182,7 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
                 codes,
                 trip,
                 total_max,
-                ..basket.change(cx, false)
+                ..basket.change_request(cx, false)
             };
             let is_same = match cx.call(change).await {
                 Err(refusal) if refusal.is("KEY_REUSED") => true,
@@ -200,16 +206,18 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
     };
     drop(unpaid);
     match (placed, from_cookie(cx, event_id)) {
+        // This form was submitted before and changed the cookie's basket, so show that one.
         (Err(refusal), Some(id)) if refusal.is("KEY_REUSED") => {
             finish(cx, Basket { id, ..basket }).await
         }
-        (Err(refusal), _) if !is_gone(&refusal) => Err(refusal.into()),
+        (Err(refusal), _) if !is_hold_gone(&refusal) => Err(refusal.into()),
+        // If the hold has already ended, the basket's page explains that.
         _ => finish(cx, basket).await,
     }
 }
 
 /// Applies the buyer's waiting-room pass, if there is one. Returns the queue's path if the buyer has to wait.
-async fn admit(
+async fn apply_pass(
     cx: &Context,
     request: &mut api::PlaceHoldRequest,
     basket: &mut Basket,
@@ -238,7 +246,7 @@ async fn admit(
 /// sent before the browser received the cookie.
 async fn earlier_basket(
     cx: &Context,
-    unpaid: &Unpaid,
+    unpaid: &UnpaidHolds,
     new: &Basket,
 ) -> Result<Option<(BasketId, api::GetHoldResponse)>, Error> {
     let mut candidates = Vec::from_iter(from_cookie(cx, new.id.event_id));
@@ -249,7 +257,7 @@ async fn earlier_basket(
             // A buyer can order more while the money for the first order is on its way.
             Ok(hold) if is_pending(&hold) && id != new.id => {}
             Ok(hold) => return Ok(Some((id, hold))),
-            Err(refusal) if is_gone(&refusal) => {}
+            Err(refusal) if is_hold_gone(&refusal) => {}
             Err(refusal) => return Err(refusal.into()),
         }
     }
@@ -257,11 +265,12 @@ async fn earlier_basket(
 }
 
 fn from_cookie(cx: &Context, event_id: u64) -> Option<BasketId> {
-    cx.open::<BasketId>("basket cookie", cx.cookie(COOKIE)?)
+    cx.unseal::<BasketId>("basket cookie", cx.cookie(COOKIE)?)
         .ok()
         .filter(|id| id.event_id == event_id)
 }
 
+/// Adds the selection to the basket that it names.
 async fn add(cx: &Context, selection: Selection) -> Result<String, Error> {
     let mut basket = Basket::open(cx, &selection.basket)?;
     if basket.id.event_id != selection.event_id
@@ -270,17 +279,17 @@ async fn add(cx: &Context, selection: Selection) -> Result<String, Error> {
     {
         return Err(Error::BadLink);
     }
-    let mut unpaid = Unpaid::lock(cx, selection.event_id).await?;
+    let mut unpaid = UnpaidHolds::lock(cx, selection.event_id).await?;
     let hold = match basket.id.read(cx, selection.event_id).await {
         Ok(hold) if hold.open_payment.is_none() => hold,
-        Err(refusal) if !is_gone(&refusal) => return Err(refusal.into()),
+        Err(refusal) if !is_hold_gone(&refusal) => return Err(refusal.into()),
         _ => return Ok(cx.url(basket.path(cx))),
     };
     if selection.trip.is_some() && selection.trip != hold.trip {
         return Err(Error::Invalid(cx.t("checkout.other_trip").into()));
     }
     basket.update_from(&hold);
-    let mut change = basket.change(cx, hold.by_post);
+    let mut change = basket.change_request(cx, hold.by_post);
     change.lines.extend(selection.lines);
     change.codes.extend(
         selection
@@ -299,10 +308,11 @@ async fn add(cx: &Context, selection: Selection) -> Result<String, Error> {
     }
 }
 
+/// Updates the basket from its hold, stores its ID in the cookie, and returns the checkout's path.
 async fn finish(cx: &Context, mut basket: Basket) -> Result<String, Error> {
     match basket.id.read(cx, basket.id.event_id).await {
         Ok(hold) => basket.update_from(&hold),
-        Err(refusal) if is_gone(&refusal) => {}
+        Err(refusal) if is_hold_gone(&refusal) => {}
         Err(refusal) => return Err(refusal.into()),
     }
     let token = cx.seal("basket cookie", &basket.id, u64::MAX);
@@ -312,7 +322,10 @@ async fn finish(cx: &Context, mut basket: Basket) -> Result<String, Error> {
 
 /// Returns the number of tickets, if the buyer's waiting-room pass allows that many.
 async fn check_size(cx: &Context, basket: &Basket, lines: &[api::HoldLine]) -> Result<u32, Error> {
-    let (tickets, sale) = (count(lines), offer::load(cx, basket.id.event_id).await?);
+    let (tickets, sale) = (
+        count_tickets(lines),
+        offer::load(cx, basket.id.event_id).await?,
+    );
     // Add-ons do not count. The engine checks such a basket, and the payment checks its holders.
     let has_add_ons = sale.offer.categories.iter().any(|category| category.add_on);
     match basket.tickets_max {
@@ -321,7 +334,7 @@ async fn check_size(cx: &Context, basket: &Basket, lines: &[api::HoldLine]) -> R
     }
 }
 
-fn count(lines: &[api::HoldLine]) -> u32 {
+fn count_tickets(lines: &[api::HoldLine]) -> u32 {
     use api::hold_line::Line;
     let counts = lines
         .iter()

@@ -10,7 +10,7 @@ use futures::future::join_all;
 use tokio::sync::OwnedMutexGuard;
 
 use super::basket::{Basket, BasketId};
-use super::state::{is_gone, is_pending};
+use super::state::{is_hold_gone, is_pending};
 use crate::prelude::*;
 use crate::{offer, sign_in};
 
@@ -34,6 +34,7 @@ struct Entry {
     tickets: u32,
 }
 
+/// Unpaid holds by client address and event ID.
 type Clients = HashMap<([u8; 16], u64), Arc<tokio::sync::Mutex<Vec<Entry>>>>;
 
 /// The clients seen most recently, and the generation before them.
@@ -41,16 +42,17 @@ type Clients = HashMap<([u8; 16], u64), Arc<tokio::sync::Mutex<Vec<Entry>>>>;
 struct Recent(Mutex<(Clients, Clients)>);
 
 /// A lock on a client's unpaid holds in one event, which serializes that client's requests.
-pub struct Unpaid(OwnedMutexGuard<Vec<Entry>>);
+pub struct UnpaidHolds(OwnedMutexGuard<Vec<Entry>>);
 
-impl Unpaid {
-    pub async fn lock(cx: &Context, event_id: u64) -> Result<Unpaid, Error> {
-        cx.limit(&HOLDS, &cx.client(), 1)?;
+impl UnpaidHolds {
+    pub async fn lock(cx: &Context, event_id: u64) -> Result<UnpaidHolds, Error> {
+        cx.check_rate_limit(&HOLDS, &cx.client_key(), 1)?;
+        // With limits disabled, lock per browser, so that buyers who share an address do not wait for each other.
         let key = (
             if cx.config().limit_factor == 0 {
                 cx.buyer()
             } else {
-                cx.client()
+                cx.client_key()
             },
             event_id,
         );
@@ -65,7 +67,7 @@ impl Unpaid {
                     .or_insert_with(|| old.remove(&key).unwrap_or_default()),
             )
         };
-        Ok(Unpaid(entries.lock_owned().await))
+        Ok(UnpaidHolds(entries.lock_owned().await))
     }
 
     pub fn latest_of(&self, browser: [u8; 16]) -> Option<BasketId> {
@@ -89,6 +91,7 @@ impl Unpaid {
         if tickets > max {
             return Err(too_many(cx, max));
         }
+        // A client may hold 5% of the remaining tickets, within fixed bounds.
         let allowed = (available / 20)
             .clamp(ALLOWANCE_MIN, 200)
             .saturating_mul(cx.config().limit_factor);
@@ -98,6 +101,7 @@ impl Unpaid {
                 return Err(Error::Invalid(cx.t("checkout.too_many_baskets").into()));
             }
         }
+        // Keep the larger count for a hold that is being changed, because the change may fail.
         let earlier = self.0.iter().position(|entry| entry.id == *id);
         let tickets = earlier.map_or(tickets, |at| self.0.remove(at).tickets.max(tickets));
         if self.0.len() >= BASKETS_MAX {
@@ -119,9 +123,11 @@ impl Unpaid {
             .filter(|entry| entry.id != *id)
             .map(|entry| entry.tickets)
             .sum();
+        // An allowance of 0 disables the limit. A client's only basket is limited by `basket_max` alone.
         allowed > 0 && others > 0 && others + tickets > allowed
     }
 
+    /// Reads the holds from the engine, and forgets those that are paid or have ended.
     async fn refresh(&mut self, cx: &Context) -> Result<(), Error> {
         let calls: Vec<_> = self
             .0
@@ -139,7 +145,7 @@ impl Unpaid {
                     0
                 }
                 Ok(hold) => hold.tickets.len() as u32,
-                Err(refusal) if is_gone(&refusal) => 0,
+                Err(refusal) if is_hold_gone(&refusal) => 0,
                 Err(refusal) => return Err(refusal.into()),
             };
         }
@@ -156,14 +162,15 @@ pub fn too_many(cx: &Context, max: u32) -> Error {
     Error::Invalid(cx.tn("checkout.too_many_tickets", max))
 }
 
-/// Runs a request with this many new codes. They count against the client if one is unknown.
-pub async fn with_codes<T>(
+/// Runs a request that tries `codes` new promo codes. They count against the client's rate limit only if one is
+/// unknown.
+pub async fn limit_code_attempts<T>(
     cx: &Context,
     codes: usize,
     request: impl Future<Output = Result<T, Error>>,
 ) -> Result<T, Error> {
     if codes > 0 {
-        cx.limit(&WRONG_CODES, &cx.client(), codes as u32)?;
+        cx.check_rate_limit(&WRONG_CODES, &cx.client_key(), codes as u32)?;
     }
     let result = request.await.map_err(|error| match error {
         Error::Refused(refusal) if refusal.fields.iter().any(|field| field == "codes") => {
@@ -172,25 +179,26 @@ pub async fn with_codes<T>(
         error => error,
     });
     if codes > 0 && !matches!(&result, Err(Error::Refused(refusal)) if refusal.is("UNKNOWN_CODE")) {
-        cx.refund_limit(&WRONG_CODES, &cx.client(), codes as u32);
+        cx.refund_limit(&WRONG_CODES, &cx.client_key(), codes as u32);
     }
     result
 }
 
 /// Runs an order that takes no money now, and so could flood an inbox or empty a hall. It counts unless it is refused.
-pub async fn free_order<T>(
+pub async fn limit_free_order<T>(
     cx: &Context,
     basket: &Basket,
     email: &str,
     order: impl Future<Output = Result<T, Error>>,
 ) -> Result<T, Error> {
-    let client = [&cx.client()[..], &basket.id.event_id.to_be_bytes()[..]].concat();
-    let (tickets, mailbox) = (basket.tickets.len() as u32, sign_in::mailbox(email));
-    // A full basket uses up the allowance, so a ticket counts for more in a small hall.
+    let client = [&cx.client_key()[..], &basket.id.event_id.to_be_bytes()[..]].concat();
+    let (tickets, mailbox) = (basket.tickets.len() as u32, sign_in::mailbox_key(email));
+    // Scale the cost so that the largest basket allowed uses up the whole limit. A ticket thus costs more when few are
+    // left.
     let available = offer::load(cx, basket.id.event_id).await?.offer.tickets;
     let tickets = (tickets * TICKETS_MAX / basket_max(available)).min(TICKETS_MAX);
-    cx.limit(&FREE_TICKETS, &client, tickets)?;
-    cx.limit(&FREE_ORDERS, mailbox.as_bytes(), 1)
+    cx.check_rate_limit(&FREE_TICKETS, &client, tickets)?;
+    cx.check_rate_limit(&FREE_ORDERS, mailbox.as_bytes(), 1)
         .inspect_err(|_| cx.refund_limit(&FREE_TICKETS, &client, tickets))?;
     order.await.inspect_err(|_| {
         cx.refund_limit(&FREE_TICKETS, &client, tickets);

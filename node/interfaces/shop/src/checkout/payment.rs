@@ -4,9 +4,9 @@
 //! goes with it, so the tickets are sent even if the buyer never comes back.
 
 use super::basket::Basket;
-use super::details::{DOCUMENT_MAX, Details, Holder, NAME_MAX, Problems};
+use super::details::{DOCUMENT_MAX, Details, FormErrors, Holder, NAME_MAX};
 use super::methods::{BANK_TRANSFER, page_options};
-use super::state::Held;
+use super::state::HeldBasket;
 use super::{change, limits};
 use crate::prelude::*;
 use crate::{sandbox, sign_in, voucher};
@@ -19,9 +19,10 @@ const TIME_TO_PAY_MS: u64 = 180_000;
 pub async fn start(
     cx: &Context,
     basket: &Basket,
-    held: &Held,
-    problems: &mut Problems,
+    held: &HeldBasket,
+    problems: &mut FormErrors,
 ) -> Result<Option<String>, Error> {
+    // Validate the buyer's input. Both calls add their errors to `problems`.
     let contact = contact(cx, &basket.details, held, problems);
     holders(cx, basket, held, &contact.subject, problems);
     if !problems.is_empty() {
@@ -33,6 +34,7 @@ pub async fn start(
         .find(|it| it.name == *chosen)
         .or(providers.first())
     {
+        // The chosen method is no longer offered. Never substitute another one silently.
         Some(other) if other.name != *chosen && !chosen.is_empty() && held.due() > 0 => {
             return Err(Error::Invalid(cx.t("checkout.method_gone").into()));
         }
@@ -42,23 +44,25 @@ pub async fn start(
     };
     let started = next_attempt(cx, basket, held, provider);
     if held.price.total == 0 || [sandbox::PROVIDER, BANK_TRANSFER].contains(&provider) {
-        limits::free_order(cx, basket, &contact.mail, started).await
+        limits::limit_free_order(cx, basket, &contact.mail, started).await
     } else {
         started.await
     }
 }
 
+/// Tries the basket's fixed sequence of order IDs, skipping those of finished attempts, until one starts or resumes a
+/// payment.
 async fn next_attempt(
     cx: &Context,
     basket: &Basket,
-    held: &Held,
+    held: &HeldBasket,
     provider: &str,
 ) -> Result<Option<String>, Error> {
-    if held.left_ms() < TIME_TO_PAY_MS {
+    if held.remaining_ms() < TIME_TO_PAY_MS {
         // The buyer can still pay in the time that is left.
         let _refusal = change::extend(cx, basket, held).await;
     }
-    for order_id in basket.id.attempts(cx) {
+    for order_id in basket.id.payment_attempt_ids(cx) {
         let mut request = request(cx, basket, order_id, provider);
         add_details(cx, basket, held, &mut request);
         match send(cx, basket, held, request).await {
@@ -99,7 +103,7 @@ fn is_used_attempt(refusal: &Refusal) -> bool {
 pub async fn resume(
     cx: &Context,
     basket: &Basket,
-    held: &Held,
+    held: &HeldBasket,
     open: &api::Payment,
 ) -> Result<Option<String>, Error> {
     let mut request = request(cx, basket, open.order_id.clone(), &open.provider);
@@ -143,15 +147,20 @@ fn request(
         idempotency_key: order_id,
         options: page_options(
             cx,
-            &sign_in::address(&basket.details.email).unwrap_or_default(),
+            &sign_in::normalize_email(&basket.details.email).unwrap_or_default(),
         ),
         ..Default::default()
     }
 }
 
 /// Adds the buyer's contact, the holders and the buying group.
-fn add_details(cx: &Context, basket: &Basket, held: &Held, request: &mut api::StartPaymentRequest) {
-    let problems = &mut Problems::default();
+fn add_details(
+    cx: &Context,
+    basket: &Basket,
+    held: &HeldBasket,
+    request: &mut api::StartPaymentRequest,
+) {
+    let problems = &mut FormErrors::default();
     let mut contact = contact(cx, &basket.details, held, problems);
     let link = if held.sale.offer.has_groups {
         request.group_number = basket
@@ -191,7 +200,7 @@ fn return_url(cx: &Context, basket: &Basket, order_id: &[u8]) -> String {
 async fn send(
     cx: &Context,
     basket: &Basket,
-    held: &Held,
+    held: &HeldBasket,
     request: api::StartPaymentRequest,
 ) -> Result<Option<api::Payment>, Error> {
     let other_event_ids = basket.id.other_event_ids.clone();
@@ -244,10 +253,16 @@ fn page_url(
     Ok(Some(url))
 }
 
-fn contact(cx: &Context, details: &Details, held: &Held, problems: &mut Problems) -> api::Contact {
+/// Builds the buyer's contact, and adds invalid fields to `problems`. `paper_to` is the postal address.
+fn contact(
+    cx: &Context,
+    details: &Details,
+    held: &HeldBasket,
+    problems: &mut FormErrors,
+) -> api::Contact {
     let missing = cx.t("checkout.name_missing");
     problems.require(cx, "name", &details.name, NAME_MAX, missing);
-    let mail = sign_in::address(&details.email).unwrap_or_default();
+    let mail = sign_in::normalize_email(&details.email).unwrap_or_default();
     if mail.is_empty() {
         problems.add("email", cx.t("checkout.email_invalid"));
     }
@@ -260,19 +275,21 @@ fn contact(cx: &Context, details: &Details, held: &Held, problems: &mut Problems
     api::Contact {
         name: details.name.clone(),
         language: cx.language().code().into(),
-        subject: sign_in::subject(cx, &mail),
+        subject: sign_in::subject_id(cx, &mail),
         mail,
         paper_to,
         ..Default::default()
     }
 }
 
+/// Builds the named ticket holders, and adds invalid fields to `problems`. `subject` identifies the buyer as a data
+/// subject.
 fn holders(
     cx: &Context,
     basket: &Basket,
-    held: &Held,
+    held: &HeldBasket,
     subject: &str,
-    problems: &mut Problems,
+    problems: &mut FormErrors,
 ) -> Vec<api::Holder> {
     let tickets = &held.hold.tickets;
     let (add_ons, admissions): (Vec<usize>, Vec<usize>) =
@@ -282,6 +299,8 @@ fn holders(
     for at in admissions {
         let (mut holder, field) = (basket.details.holder(at), format!("holder{at}"));
         if let Some(registered) = &basket.registered {
+            // Only people registered in the waiting room may be holders, so the name field holds an index into that
+            // list.
             let index = holder.name.parse::<usize>().ok();
             match index.and_then(|index| registered.get(index)) {
                 Some(chosen) => holder = chosen.clone(),
@@ -298,7 +317,7 @@ fn holders(
         }
         assigned.push((at, holder));
     }
-    // A gate asks for a document with add-ons too.
+    // Identity documents are also checked for add-ons, so assign each kind of add-on to the same people, in order.
     if held.sale.offer.real_names {
         let people: Vec<Holder> = assigned.iter().map(|(_, holder)| holder.clone()).collect();
         for group in add_ons.chunk_by(|a, b| tickets[*a].section == tickets[*b].section) {

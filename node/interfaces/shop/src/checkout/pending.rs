@@ -1,8 +1,8 @@
 //! The page of a basket whose payment takes days: the instructions for a bank transfer, or a pending direct debit.
 
 use super::basket::{Basket, BasketId};
-use super::details::{Holder, Problems};
-use super::state::{Held, is_gone};
+use super::details::{FormErrors, Holder};
+use super::state::{HeldBasket, is_hold_gone};
 use super::summary;
 use crate::order_link::OrderLink;
 use crate::prelude::*;
@@ -18,9 +18,12 @@ pub async fn reopen(cx: Context) -> Reply {
         hold: payment.hold_id.to_vec(),
     };
     let hold = match id.read(&cx, event_id).await {
-        Ok(hold) if payment.was_processing && id.attempts(&cx).contains(&link.id()) => hold,
-        Err(refusal) if !is_gone(&refusal) => return Err(refusal.into()),
-        // The other attempt may have another email address, so this link does not open its tickets.
+        // Reopen only if the link belongs to a transfer or debit that this hold's basket started.
+        Ok(hold) if payment.was_processing && id.payment_attempt_ids(&cx).contains(&link.id()) => {
+            hold
+        }
+        Err(refusal) if !is_hold_gone(&refusal) => return Err(refusal.into()),
+        // Another attempt paid for the hold. It may have another email address, so this link does not open its tickets.
         Err(refusal) if refusal.is("HOLD_CONFIRMED") => {
             return cx.redirect(format!("{}?ended=paid", link.path(&cx)));
         }
@@ -33,6 +36,8 @@ pub async fn reopen(cx: Context) -> Reply {
         ..Basket::default()
     };
     basket.update_from(&hold);
+    // The link carries no waiting-room pass, so restore its restrictions: no more tickets, and in a high-demand sale
+    // only registered holders.
     if let Some(room) = queue::room(&cx, event_id).await? {
         basket.tickets_max = Some(basket.tickets.len() as u32);
         let guests = queue::registered_guests(&cx, event_id, &hold.buyer).into_iter();
@@ -48,9 +53,9 @@ pub async fn reopen(cx: Context) -> Reply {
 pub async fn show(
     cx: &Context,
     basket: &Basket,
-    held: &Held,
+    held: &HeldBasket,
     payment: &api::Payment,
-    problems: &Problems,
+    problems: &FormErrors,
 ) -> Reply {
     let event_id = basket.id.event_id;
     let link = OrderLink::new(event_id, &payment.order_id, basket.browser);
@@ -94,7 +99,7 @@ pub async fn show(
 
 fn instructions(
     cx: &Context,
-    held: &Held,
+    held: &HeldBasket,
     payment: &api::Payment,
     transfer: &api::BankTransfer,
 ) -> Markup {

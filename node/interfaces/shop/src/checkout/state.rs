@@ -11,7 +11,8 @@ use crate::prelude::*;
 use crate::{timetable, voucher};
 
 pub enum State {
-    Held(Box<Held>),
+    /// The seats are reserved.
+    Held(Box<HeldBasket>),
     /// The payment provider, or one of a season's events, has not confirmed the outcome yet.
     Settling,
     /// The buyer has released the seats, so the payment cannot buy them, although the provider has not closed it yet.
@@ -24,7 +25,9 @@ pub enum State {
     },
 }
 
-pub struct Held {
+/// A basket's live reservation, with the data that the checkout shows. A season ticket has one hold in each of its
+/// events.
+pub struct HeldBasket {
     /// The hold in the first event, with the earliest deadline of all events.
     pub hold: api::GetHoldResponse,
     /// The price in all events together.
@@ -42,8 +45,8 @@ pub struct Held {
     plan: Option<Arc<Plan>>,
 }
 
-impl Held {
-    pub async fn read(cx: &Context, basket: &Basket) -> Result<Held, Error> {
+impl HeldBasket {
+    pub async fn read(cx: &Context, basket: &Basket) -> Result<HeldBasket, Error> {
         let id = &basket.id;
         let mut hold = id.read(cx, id.event_id).await?;
         let mut price = hold
@@ -83,7 +86,7 @@ impl Held {
         } else {
             None
         };
-        Ok(Held {
+        Ok(HeldBasket {
             dated_event: timetable::at_held_time(cx, &sale, &hold).await,
             hold,
             price,
@@ -115,11 +118,12 @@ impl Held {
         cx.money(amount, &self.price.currency, self.price.decimals)
     }
 
-    pub fn left_ms(&self) -> u64 {
+    pub fn remaining_ms(&self) -> u64 {
         self.hold.deadline_ms.saturating_sub(self.hold.now_ms)
     }
 
-    /// Returns what one extension adds: a tenth of the time that the event allows for all of them.
+    /// Returns the time that one extension adds: a tenth of the total extension that the event allows, within fixed
+    /// bounds.
     pub fn extension_ms(&self) -> u64 {
         // The engine counts from the moment at which the call arrives.
         const MARGIN_MS: u64 = 5_000;
@@ -178,7 +182,7 @@ pub fn is_pending(hold: &api::GetHoldResponse) -> bool {
     open.is_some_and(|payment| payment.state() == api::PaymentState::Processing)
 }
 
-pub fn is_gone(refusal: &Refusal) -> bool {
+pub fn is_hold_gone(refusal: &Refusal) -> bool {
     [
         "HOLD_EXPIRED",
         "HOLD_RELEASED",
@@ -190,7 +194,7 @@ pub fn is_gone(refusal: &Refusal) -> bool {
 
 pub async fn read(cx: &Context, basket: &Basket) -> Result<State, Error> {
     let id = &basket.id;
-    let ending = match Held::read(cx, basket).await {
+    let ending = match HeldBasket::read(cx, basket).await {
         Ok(held) if id.is_season() && held.hold.open_payment.is_none() => {
             // A paid season keeps its holds until every event has agreed.
             return Ok(payment_state(cx, basket)
@@ -198,9 +202,10 @@ pub async fn read(cx: &Context, basket: &Basket) -> Result<State, Error> {
                 .unwrap_or(State::Held(Box::new(held))));
         }
         Ok(held) => return Ok(State::Held(Box::new(held))),
-        Err(Error::Refused(refusal)) if is_gone(&refusal) => refusal,
+        Err(Error::Refused(refusal)) if is_hold_gone(&refusal) => refusal,
         Err(error) => return Err(error),
     };
+    // The hold has ended. If it became an order, the refusal names that order.
     let order_id = hex::decode(ending.get("order_id").replace('-', "")).unwrap_or_default();
     if !order_id.is_empty() && !id.is_season() {
         return Ok(State::Ordered(order_id.into()));
@@ -216,7 +221,7 @@ pub async fn read(cx: &Context, basket: &Basket) -> Result<State, Error> {
     }
     // The engine forgets old holds, and an order may have no payment or be refunded by now.
     if ending.is("UNKNOWN_HOLD") || ending.is("HOLD_CONFIRMED") {
-        for order_id in id.attempts(cx) {
+        for order_id in id.payment_attempt_ids(cx) {
             let request = api::GetOrderRequest {
                 event_id: id.event_id,
                 order_id,
@@ -256,7 +261,12 @@ async fn payment_state(cx: &Context, basket: &Basket) -> Result<Option<State>, E
 pub async fn payments(cx: &Context, basket: &Basket) -> Result<Vec<api::Payment>, Error> {
     let event_id = basket.id.event_id;
     let fetch = |order_id| cx.call(api::GetPaymentRequest { event_id, order_id });
-    let calls: Vec<_> = basket.id.attempts(cx).into_iter().map(fetch).collect();
+    let calls: Vec<_> = basket
+        .id
+        .payment_attempt_ids(cx)
+        .into_iter()
+        .map(fetch)
+        .collect();
     let mut payments = Vec::new();
     for response in join_all(calls).await {
         match response {

@@ -1,8 +1,8 @@
 //! The pages of a basket that cannot be edited: its payment is under way, or its hold has ended.
 
 use super::basket::Basket;
-use super::details::Problems;
-use super::state::{Held, State, payments};
+use super::details::FormErrors;
+use super::state::{HeldBasket, State, payments};
 use super::{change, summary};
 use crate::prelude::*;
 
@@ -30,7 +30,12 @@ pub async fn settling(cx: &Context, basket: &Basket) -> Reply {
 }
 
 /// Leads back to the open payment, which the buyer must give up before starting another.
-pub async fn paying(cx: &Context, basket: &Basket, held: &Held, problems: &Problems) -> Reply {
+pub async fn paying(
+    cx: &Context,
+    basket: &Basket,
+    held: &HeldBasket,
+    problems: &FormErrors,
+) -> Reply {
     let has_returned = cx.has("returned");
     let hint = if held.sale.offer.sends_email {
         cx.t("checkout.checking_hint")
@@ -69,7 +74,7 @@ pub async fn paying(cx: &Context, basket: &Basket, held: &Held, problems: &Probl
     page.narrow().show(body).await
 }
 
-pub async fn ended(cx: &Context, basket: &Basket, state: &State, problems: &Problems) -> Reply {
+pub async fn ended(cx: &Context, basket: &Basket, state: &State, problems: &FormErrors) -> Reply {
     let is_expired = matches!(state, State::Ended { is_expired: true });
     let title = if is_expired {
         cx.t("checkout.expired")

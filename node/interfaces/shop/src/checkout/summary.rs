@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::basket::{Basket, fingerprint};
-use super::state::{Held, add_parts};
+use super::state::{HeldBasket, add_parts};
 use crate::prelude::*;
 use crate::{offer, plan, terms};
 
@@ -18,13 +18,13 @@ pub fn page(cx: &Context, basket: &Basket, title: &str) -> Page {
 }
 
 /// Writes a deadline with the venue's time zone, because the buyer may be in another.
-pub fn deadline(cx: &Context, held: &Held, at_ms: u64) -> String {
+pub fn deadline(cx: &Context, held: &HeldBasket, at_ms: u64) -> String {
     let zone = held.sale.event.time_zone.as_str();
     let name = if zone.is_empty() { "UTC" } else { zone };
     format!("{} ({name})", cx.date_time(at_ms, zone))
 }
 
-pub fn timer(cx: &Context, held: &Held) -> Markup {
+pub fn timer(cx: &Context, held: &HeldBasket) -> Markup {
     let can_extend = held.extension_ms() > 0;
     let warning = if can_extend {
         cx.t("checkout.warning")
@@ -32,15 +32,15 @@ pub fn timer(cx: &Context, held: &Held) -> Markup {
         cx.t("checkout.last_warning")
     };
     html! {
-        div id="timer" class="row between" data-live data-left-ms=(held.left_ms()) data-warning=(warning) {
+        div id="timer" class="row between" data-live data-left-ms=(held.remaining_ms()) data-warning=(warning) {
             span.timer {
                 (ui::icon("clock"))
                 span {
-                    @if held.left_ms() > COUNTDOWN_MS_MAX {
+                    @if held.remaining_ms() > COUNTDOWN_MS_MAX {
                         (cx.tf("checkout.reserved_until", &[("time", &deadline(cx, held, held.hold.deadline_ms))]))
                     } @else {
                         (cx.t("checkout.reserved_for")) " " b role="timer" {
-                            (cx.tn("checkout.minutes", (held.left_ms() + 5_000) / 60_000))
+                            (cx.tn("checkout.minutes", (held.remaining_ms() + 5_000) / 60_000))
                         }
                     }
                 }
@@ -57,7 +57,7 @@ pub fn timer(cx: &Context, held: &Held) -> Markup {
     }
 }
 
-pub fn seat_name(cx: &Context, held: &Held, ticket: &api::HeldTicket) -> String {
+pub fn seat_name(cx: &Context, held: &HeldBasket, ticket: &api::HeldTicket) -> String {
     let mut name = ticket.name.clone().unwrap_or_default();
     name.section = cx.section(&held.sale.event, &name.section);
     let seat = held.seat(ticket.section, ticket.seat);
@@ -69,7 +69,7 @@ pub fn seat_name(cx: &Context, held: &Held, ticket: &api::HeldTicket) -> String 
 }
 
 /// Returns the refund terms, and a fingerprint of them, the date and the venue. The buyer agrees to those as shown.
-pub async fn conditions(cx: &Context, basket: &Basket, held: &Held) -> (Markup, String) {
+pub async fn conditions(cx: &Context, basket: &Basket, held: &HeldBasket) -> (Markup, String) {
     let event = &held.sale.event;
     let terms = if basket.id.is_season() {
         html! { p { (cx.t("checkout.season_terms")) " " (cx.t("after.return.season_hint")) } }
@@ -81,7 +81,7 @@ pub async fn conditions(cx: &Context, basket: &Basket, held: &Held) -> (Markup, 
 }
 
 /// Renders the items and the total, which the law requires directly above the pay button.
-pub fn totals(cx: &Context, basket: &Basket, held: &Held) -> Markup {
+pub fn totals(cx: &Context, basket: &Basket, held: &HeldBasket) -> Markup {
     let (sale, price, language) = (&held.sale, &held.price, cx.language());
     let mut discounts = Vec::new();
     let mut types = BTreeMap::<&str, (u32, i64)>::new();
@@ -102,6 +102,7 @@ pub fn totals(cx: &Context, basket: &Basket, held: &Held) -> Markup {
         .iter()
         .map(|ticket| ticket.price)
         .chain(price.fees.iter().map(|fee| fee.amount));
+    // Whatever the total has beyond tickets and fees is tax that their prices do not include.
     let added_tax = price.total - amounts.sum::<i64>();
     let row = |label: &str, amount: i64| {
         html! {
@@ -113,7 +114,7 @@ pub fn totals(cx: &Context, basket: &Basket, held: &Held) -> Markup {
             @if basket.id.is_season() {
                 b { (cx.name(&sale.event, &sale.offer.season)) } br;
                 span.muted {
-                    (cx.tf("checkout.season", &[("n", &held.totals.len()), ("date", &cx.when(&sale.event))]))
+                    (cx.tf("checkout.season", &[("n", &held.totals.len()), ("date", &cx.event_dates(&sale.event))]))
                 }
             } @else {
                 b { (cx.title(&sale.event)) } br;
@@ -121,7 +122,7 @@ pub fn totals(cx: &Context, basket: &Basket, held: &Held) -> Markup {
                     @if held.trip.is_some() && sale.event.starts_at_ms != 0 {
                         (cx.date(held.dated_event.starts_at_ms, &sale.event.time_zone))
                     } @else {
-                        (cx.when(&held.dated_event))
+                        (cx.event_dates(&held.dated_event))
                     }
                 }
             }

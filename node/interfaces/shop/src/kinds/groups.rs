@@ -1,10 +1,10 @@
 //! Explains a group offer, or the state of the group to which the visitor was invited.
 
 use super::products::Product;
-use super::visit::Visit;
+use super::visit::PickerRequest;
 use crate::prelude::*;
 
-pub async fn explain(visit: &Visit, inventory: &api::GetInventoryResponse) -> Markup {
+pub async fn explain(visit: &PickerRequest, inventory: &api::GetInventoryResponse) -> Markup {
     let Some(terms) = &inventory.groups else {
         return html! {};
     };

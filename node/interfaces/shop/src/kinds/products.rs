@@ -1,16 +1,19 @@
 //! Groups sections into products, renders a quantity stepper for each ticket type, and parses the steppers into hold
 //! lines.
+//!
+//! A `stock` is one section's availability, and a `part` is the share of a section in one price category. A *leg* is a
+//! coach between two consecutive stops, and an *addition* is an add-on such as parking.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::SectionKind;
 use api::hold_line::Line;
 
-use super::visit::{Visit, count};
+use super::visit::{PickerRequest, count};
 use crate::prelude::*;
 
 /// Up to this number, the page says how many tickets are left.
-pub const FEW: u32 = 10;
+pub const LOW_STOCK_THRESHOLD: u32 = 10;
 /// The limit of the API. A category with more sections is searched as a whole.
 const LISTED_SECTIONS_MAX: usize = 100;
 
@@ -53,7 +56,7 @@ impl Product {
 
 /// Lists the sections of one time slot, then those that have no slot, then the add-ons.
 pub fn list(
-    visit: &Visit,
+    visit: &PickerRequest,
     inventory: &api::GetInventoryResponse,
     slot_ms: Option<u64>,
 ) -> Vec<Product> {
@@ -68,6 +71,7 @@ pub fn list(
         }
     }
     let mut stocks = inventory.sections.clone();
+    // An event without inventory rules lists no sections, so only its categories limit the tickets.
     if stocks.is_empty() {
         let unrestricted = |section| api::SectionOffer {
             section,
@@ -94,6 +98,8 @@ pub fn list(
                     && stock.starts_ms == 0
                     && listed.prices.iter().all(|price| price.sections.is_empty());
             let own_name = visit.name(plain_name(section_name, stock));
+            // Sections with the same key merge into one product. Interchangeable seats merge by category, and any other
+            // section stays separate.
             let (key, name) = if is_seated && (is_leg || is_ordinary) {
                 (format!("c{category}"), visit.name(&listed.name))
             } else if categories.len() > 1 {
@@ -159,7 +165,7 @@ fn plain_name<'a>(name: &'a str, stock: &api::SectionOffer) -> &'a str {
     plain.unwrap_or(name)
 }
 
-fn prices(visit: &Visit, category: &api::CategoryOffer, section: u32) -> Vec<Price> {
+fn prices(visit: &PickerRequest, category: &api::CategoryOffer, section: u32) -> Vec<Price> {
     let price = |price: &api::AllInPrice| {
         let own = price.sections.iter().find(|own| own.section == section);
         Price {
@@ -177,7 +183,7 @@ fn prices(visit: &Visit, category: &api::CategoryOffer, section: u32) -> Vec<Pri
     prices
 }
 
-fn table_sizes(visit: &Visit, stock: &api::SectionOffer) -> BTreeSet<usize> {
+fn table_sizes(visit: &PickerRequest, stock: &api::SectionOffer) -> BTreeSet<usize> {
     let plan = visit
         .plan
         .iter()
@@ -187,7 +193,7 @@ fn table_sizes(visit: &Visit, stock: &api::SectionOffer) -> BTreeSet<usize> {
         .collect()
 }
 
-fn note(visit: &Visit, stock: &api::SectionOffer, is_seated: bool) -> String {
+fn note(visit: &PickerRequest, stock: &api::SectionOffer, is_seated: bool) -> String {
     let cx = &visit.cx;
     let related = stock
         .related
@@ -211,7 +217,7 @@ fn note(visit: &Visit, stock: &api::SectionOffer, is_seated: bool) -> String {
     }
 }
 
-pub fn cards(visit: &Visit, products: &[Product]) -> Markup {
+pub fn cards(visit: &PickerRequest, products: &[Product]) -> Markup {
     let cx = &visit.cx;
     html! {
         @for product in products {
@@ -223,6 +229,7 @@ pub fn cards(visit: &Visit, products: &[Product]) -> Markup {
                 }
                 ul.list {
                     @for (at, price) in product.prices.iter().enumerate() {
+                        // If there is only one product, preselect one ticket or table of its first type.
                         @let preset = if products.len() == 1 && at == 0 && product.can_be_preset { product.table_size.unwrap_or(1) } else { 0 };
                         (row(visit, product, price, preset as u32))
                     }
@@ -235,7 +242,7 @@ pub fn cards(visit: &Visit, products: &[Product]) -> Markup {
     }
 }
 
-fn row(visit: &Visit, product: &Product, price: &Price, preset: u32) -> Markup {
+fn row(visit: &PickerRequest, product: &Product, price: &Price, preset: u32) -> Markup {
     let (cx, field) = (&visit.cx, product.field(&price.ticket_type));
     let label = format!("{}, {}", product.name, price.name);
     html! {
@@ -256,7 +263,7 @@ fn row(visit: &Visit, product: &Product, price: &Price, preset: u32) -> Markup {
     }
 }
 
-fn badge(visit: &Visit, product: &Product) -> Markup {
+fn badge(visit: &PickerRequest, product: &Product) -> Markup {
     let cx = &visit.cx;
     match product.left {
         0 if product.next_batch_ms > 0 => {
@@ -265,7 +272,9 @@ fn badge(visit: &Visit, product: &Product) -> Markup {
         }
         0 if product.is_on_sale => ui::badge(Tone::Danger, cx.t("kinds.sold_out")),
         0 => ui::badge(Tone::Info, cx.t("kinds.not_on_sale")),
-        1..=FEW => ui::badge(Tone::Warning, cx.tf("kinds.left", &[("n", &product.left)])),
+        1..=LOW_STOCK_THRESHOLD => {
+            ui::badge(Tone::Warning, cx.tf("kinds.left", &[("n", &product.left)]))
+        }
         _ => html! {},
     }
 }
@@ -334,6 +343,8 @@ pub fn explain_shortage(cx: &Context, products: &[Product], error: Error) -> Err
         _ => return error,
     };
     let free = refusal.number("free").unwrap_or(0);
+    // The candidates are the products of which more were requested than are free. Prefer those with exactly that many
+    // left, and name none if the choice is ambiguous.
     let mut short = Vec::from_iter(products.iter().filter(|product| {
         let counts = product
             .prices
@@ -365,6 +376,7 @@ pub fn shown_total(cx: &Context) -> Option<i64> {
         if count > 0 {
             let (price, fees) = cx.value(&format!("shown.{field}")).split_once(':')?;
             let (price, fees): (i64, i64) = (price.parse().ok()?, fees.parse().ok()?);
+            // Each shown price includes the order fees, which are charged only once.
             total = total.checked_add(price.checked_sub(fees)?.checked_mul(count.into())?)?;
             order_fees = fees.max(order_fees);
         }

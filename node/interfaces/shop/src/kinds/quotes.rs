@@ -1,11 +1,11 @@
 //! The prices that an offer does not list: the fares of one trip, and ticket types that a promo code unlocks.
 
 use super::products::{Price, Product};
-use super::visit::Visit;
+use super::visit::PickerRequest;
 use crate::prelude::*;
 
 async fn quote_one(
-    visit: &Visit,
+    visit: &PickerRequest,
     product: &Product,
     ticket_type: &str,
     request: api::QuoteTicketsRequest,
@@ -28,7 +28,7 @@ async fn quote_one(
 }
 
 /// Replaces the cheapest trip's price with this trip's. If the quote fails, the price first appears at checkout.
-pub async fn set_fares(visit: &Visit, trip: &api::Trip, products: &mut [Product]) {
+pub async fn set_fares(visit: &PickerRequest, trip: &api::Trip, products: &mut [Product]) {
     for product in products {
         for at in 0..product.prices.len() {
             let request = api::QuoteTicketsRequest {
@@ -43,7 +43,7 @@ pub async fn set_fares(visit: &Visit, trip: &api::Trip, products: &mut [Product]
 
 /// Adds the ticket types that the buyer's code unlocks. Returns whether the engine has accepted the code.
 pub async fn unlock(
-    visit: &Visit,
+    visit: &PickerRequest,
     trip: Option<api::Trip>,
     products: &mut [Product],
 ) -> Result<bool, Error> {
@@ -68,6 +68,8 @@ pub async fn unlock(
     for product in products {
         let listed = list.categories.get(product.category as usize);
         for listed in listed.map_or(&[][..], |category| &category.prices) {
+            // Public types are quoted only to validate the code, so one success is enough. A restricted type is
+            // unlocked if its quote succeeds.
             let is_public = listed.all_in.is_some();
             if is_public && is_accepted {
                 continue;
@@ -100,7 +102,7 @@ pub async fn unlock(
 }
 
 /// The offer has no names for the types that need a code.
-fn type_name(visit: &Visit, list: &api::GetPriceListResponse, id: &str) -> String {
+fn type_name(visit: &PickerRequest, list: &api::GetPriceListResponse, id: &str) -> String {
     let kind = list.ticket_types.iter().find(|kind| kind.ticket_type == id);
     let name = [visit.cx.language().code(), "", "en"]
         .into_iter()

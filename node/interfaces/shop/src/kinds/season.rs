@@ -1,12 +1,15 @@
 //! The picker of a season ticket: its dates, the party, and seats that are available on all dates.
+//!
+//! Each date is a separate event. The *party* is the number of tickets of each type. Under load, the engine *sheds*
+//! (refuses) reads, and the page then does without seat suggestions or prices.
 
 mod suggestions;
 
 use api::hold_line::Line;
 use futures::future::try_join_all;
 
-use super::visit::{Problem, Visit, count};
-use crate::checkout::{Selection, place, with_codes};
+use super::visit::{PickerRequest, Problem, count};
+use crate::checkout::{Selection, limit_code_attempts, place};
 use crate::prelude::*;
 
 pub async fn page(cx: Context) -> Reply {
@@ -24,10 +27,11 @@ pub async fn page(cx: Context) -> Reply {
     if ids.len() < 2 {
         return cx.redirect(format!("/e/{}", sale.event.event_id));
     }
-    let mut visit = match Visit::load(&cx, ids[0]).await? {
+    let mut visit = match PickerRequest::load(&cx, ids[0]).await? {
         Ok(visit) => visit,
         Err(path) => return Ok(Response::redirect(&path)),
     };
+    // A season is not on sale until all its dates are published.
     if dates.iter().any(|date| date.is_hidden()) {
         (visit.sale, visit.is_open) = (sale, false);
         return visit
@@ -39,20 +43,22 @@ pub async fn page(cx: Context) -> Reply {
         Err(error) => (Vec::new(), Some(visit.problem(error, None)?)),
     };
     if cx.is_post() && problem.is_none() {
-        let shown = cx
+        let shown_total = cx
             .value(&format!("shown.{}", cx.value("places")))
             .parse()
             .ok();
-        match hold(&visit, &ids, &party, shown).await {
+        match hold(&visit, &ids, &party, shown_total).await {
             Ok(checkout) => return Ok(Response::redirect(&checkout)),
-            Err(error) => problem = Some(visit.problem(error, shown)?),
+            Err(error) => problem = Some(visit.problem(error, shown_total)?),
         }
     }
     let mut seats = html! {};
     if !party.is_empty() {
         let load = Box::pin(priced_choices(&visit, &ids, &party));
-        match with_codes(&cx, visit.codes().len(), load).await {
-            Ok(choices) => seats = seat_form(&visit, size(&party), &choices, problem.as_ref()),
+        match limit_code_attempts(&cx, visit.codes().len(), load).await {
+            Ok(choices) => {
+                seats = seat_form(&visit, party_size(&party), &choices, problem.as_ref())
+            }
             Err(error) => problem = Some(visit.problem(error, None)?),
         }
     }
@@ -66,7 +72,7 @@ pub async fn page(cx: Context) -> Reply {
                     li {
                         div.grow {
                             b { (cx.title(event).trim_start_matches(prefix.as_str())) }
-                            div.small.muted { (cx.when(event)) }
+                            div.small.muted { (cx.event_dates(event)) }
                         }
                         span.small.muted { (event.venue) }
                     }
@@ -91,7 +97,7 @@ struct Choice {
 }
 
 /// Returns each ticket type with its field and its default count.
-fn types(visit: &Visit) -> Vec<(&str, String, u32)> {
+fn types(visit: &PickerRequest) -> Vec<(&str, String, u32)> {
     let types = visit
         .sale
         .offer
@@ -104,11 +110,11 @@ fn types(visit: &Visit) -> Vec<(&str, String, u32)> {
         .collect()
 }
 
-fn size(party: &[api::TicketCount]) -> u32 {
+fn party_size(party: &[api::TicketCount]) -> u32 {
     party.iter().map(|tickets| tickets.count).sum()
 }
 
-fn party(visit: &Visit) -> Result<Vec<api::TicketCount>, Error> {
+fn party(visit: &PickerRequest) -> Result<Vec<api::TicketCount>, Error> {
     let (cx, mut party) = (&visit.cx, Vec::new());
     for (name, field, default) in types(visit) {
         let count = if cx.has(&field) {
@@ -121,7 +127,7 @@ fn party(visit: &Visit) -> Result<Vec<api::TicketCount>, Error> {
             count,
         }));
     }
-    if !(1..=visit.tickets_max).contains(&size(&party)) {
+    if !(1..=visit.tickets_max).contains(&party_size(&party)) {
         return Err(Error::Invalid(
             cx.tf("kinds.party_size", &[("n", &visit.tickets_max)]),
         ));
@@ -129,12 +135,12 @@ fn party(visit: &Visit) -> Result<Vec<api::TicketCount>, Error> {
     Ok(party)
 }
 
-fn party_form(visit: &Visit) -> Markup {
+fn party_form(visit: &PickerRequest) -> Markup {
     let cx = &visit.cx;
     html! {
         form.card id="party" action={ (visit.url("season", &[])) "#party" } data-auto-submit {
             h2 { (cx.t("kinds.party")) }
-            (visit.hidden(&["group", "place"]))
+            (visit.hidden_fields(&["group", "place"]))
             ul.list {
                 @for (name, field, default) in types(visit) {
                     @let label = visit.type_name(name);
@@ -151,7 +157,7 @@ fn party_form(visit: &Visit) -> Markup {
 }
 
 /// Returns the places that are available on all dates, or `None` while the engine sheds the plan or the seats.
-async fn suggest_seats(visit: &Visit, ids: &[u64], party: u32) -> Option<Vec<Choice>> {
+async fn suggest_seats(visit: &PickerRequest, ids: &[u64], party: u32) -> Option<Vec<Choice>> {
     let (cx, plan) = (&visit.cx, visit.plan.as_ref()?);
     let reads: Vec<_> = ids
         .iter()
@@ -184,7 +190,7 @@ async fn suggest_seats(visit: &Visit, ids: &[u64], party: u32) -> Option<Vec<Cho
 }
 
 /// Leaves the seats to the engine, which chooses them by the first date alone.
-fn best_available(visit: &Visit, party: u32) -> Vec<Choice> {
+fn best_available(visit: &PickerRequest, party: u32) -> Vec<Choice> {
     let categories = (0..).zip(&visit.sale.offer.categories);
     categories
         .filter(|(_, category)| category.has_seats && category.tickets >= party)
@@ -199,13 +205,13 @@ fn best_available(visit: &Visit, party: u32) -> Vec<Choice> {
 }
 
 async fn priced_choices(
-    visit: &Visit,
+    visit: &PickerRequest,
     ids: &[u64],
     party: &[api::TicketCount],
 ) -> Result<Vec<Choice>, Error> {
-    let suggested = suggest_seats(visit, ids, size(party)).await;
+    let suggested = suggest_seats(visit, ids, party_size(party)).await;
     let mut choices = Vec::new();
-    for choice in suggested.unwrap_or_else(|| best_available(visit, size(party))) {
+    for choice in suggested.unwrap_or_else(|| best_available(visit, party_size(party))) {
         let total = match total(visit, ids, party, &choice).await {
             Ok(total) => Some(total),
             Err(refusal) if refusal.is_unavailable() => None,
@@ -220,7 +226,7 @@ async fn priced_choices(
 
 /// Returns what the party pays for all dates.
 async fn total(
-    visit: &Visit,
+    visit: &PickerRequest,
     ids: &[u64],
     party: &[api::TicketCount],
     choice: &Choice,
@@ -253,7 +259,12 @@ async fn total(
         .sum())
 }
 
-fn seat_form(visit: &Visit, party: u32, choices: &[Choice], problem: Option<&Problem>) -> Markup {
+fn seat_form(
+    visit: &PickerRequest,
+    party: u32,
+    choices: &[Choice],
+    problem: Option<&Problem>,
+) -> Markup {
     let cx = &visit.cx;
     let posted = choices
         .iter()
@@ -272,8 +283,8 @@ fn seat_form(visit: &Visit, party: u32, choices: &[Choice], problem: Option<&Pro
         }
     };
     let body = html! {
-        @for (_, field, _) in types(visit) { (visit.hidden(&[&field])) }
-        (visit.hidden(&["wheelchair"]))
+        @for (_, field, _) in types(visit) { (visit.hidden_fields(&[&field])) }
+        (visit.hidden_fields(&["wheelchair"]))
         fieldset.choices {
             legend { (cx.tn("kinds.season_seats", party)) }
             @for choice in choices {
@@ -282,13 +293,13 @@ fn seat_form(visit: &Visit, party: u32, choices: &[Choice], problem: Option<&Pro
             }
         }
         p.small.muted { @if checked.total > Some(0) { (cx.t("kinds.all_in")) } @else if checked.total.is_none() { (cx.t("kinds.price_later")) } }
-        (visit.submit(problem, html! {}))
+        (visit.submit_bar(problem, html! {}))
     };
     cx.form(visit.url("season", &[]), body)
 }
 
 /// Reads the value of the posted choice.
-fn line(visit: &Visit, quantity: u32) -> Option<Line> {
+fn posted_line(visit: &PickerRequest, quantity: u32) -> Option<Line> {
     let (section, number) = visit.cx.value("places").split_once('.')?;
     let number: u32 = number.parse().ok()?;
     if section == "best" {
@@ -319,12 +330,12 @@ fn line(visit: &Visit, quantity: u32) -> Option<Line> {
 }
 
 async fn hold(
-    visit: &Visit,
+    visit: &PickerRequest,
     ids: &[u64],
     party: &[api::TicketCount],
-    shown: Option<i64>,
+    shown_total: Option<i64>,
 ) -> Result<String, Error> {
-    let line = line(visit, size(party));
+    let line = posted_line(visit, party_size(party));
     if line.is_none() {
         return Err(Error::Invalid(visit.cx.t("kinds.none_chosen").into()));
     }
@@ -335,7 +346,7 @@ async fn hold(
         }],
         other_event_ids: ids[1..].to_vec(),
         basket: String::new(),
-        ..visit.selection(shown)
+        ..visit.selection(shown_total)
     };
     place(&visit.cx, selection).await
 }

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use jiff::civil::Date;
 
-use super::products::FEW;
-use super::visit::Visit;
+use super::products::LOW_STOCK_THRESHOLD;
+use super::visit::PickerRequest;
 use crate::format::zoned;
 use crate::prelude::*;
 
@@ -13,7 +13,10 @@ use crate::prelude::*;
 type Days = BTreeMap<Date, BTreeMap<u64, u32>>;
 
 /// Returns the calendar, and the start of the slot that the buyer has chosen.
-pub fn calendar(visit: &Visit, inventory: &api::GetInventoryResponse) -> (Markup, Option<u64>) {
+pub fn calendar(
+    visit: &PickerRequest,
+    inventory: &api::GetInventoryResponse,
+) -> (Markup, Option<u64>) {
     let (cx, now_ms) = (&visit.cx, confirmed_ms());
     let mut days = Days::new();
     for slot in inventory
@@ -61,7 +64,7 @@ pub fn calendar(visit: &Visit, inventory: &api::GetInventoryResponse) -> (Markup
                             span.sr-only { (cx.t("kinds.unavailable")) }
                         } @else {
                             (cx.time(*start_ms, visit.zone()))
-                            @if *left <= FEW { small { (cx.tf("kinds.left", &[("n", left)])) } }
+                            @if *left <= LOW_STOCK_THRESHOLD { small { (cx.tf("kinds.left", &[("n", left)])) } }
                         }
                     }
                 }
@@ -75,7 +78,7 @@ fn has_tickets(slots: &BTreeMap<u64, u32>) -> bool {
     slots.values().any(|left| *left > 0)
 }
 
-fn month(visit: &Visit, days: &Days, chosen: Date) -> Markup {
+fn month(visit: &PickerRequest, days: &Days, chosen: Date) -> Markup {
     let cx = &visit.cx;
     let (first, last) = (chosen.first_of_month(), chosen.last_of_month());
     let url = |day: &Date| visit.url("places", &[("day", &day.to_string())]);

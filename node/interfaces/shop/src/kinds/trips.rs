@@ -1,6 +1,6 @@
 //! Lets the buyer choose the origin and destination on a train line, and renders its timetable.
 
-use super::visit::{STICKY_PARAMS, Visit};
+use super::visit::{PickerRequest, STICKY_PARAMS};
 use crate::prelude::*;
 
 /// Returns the positions of the chosen stops. The default is the whole line.
@@ -27,11 +27,11 @@ pub fn chosen(cx: &Context, line: &api::GetInventoryResponse) -> Option<api::Tri
     })
 }
 
-fn time(visit: &Visit, line: &api::GetInventoryResponse, stop: usize) -> Option<String> {
+fn time(visit: &PickerRequest, line: &api::GetInventoryResponse, stop: usize) -> Option<String> {
     crate::timetable::time(&visit.cx, &visit.sale.event, line, stop)
 }
 
-pub fn chooser(visit: &Visit, line: &api::GetInventoryResponse) -> Markup {
+pub fn chooser(visit: &PickerRequest, line: &api::GetInventoryResponse) -> Markup {
     let cx = &visit.cx;
     let option = |(at, stop): (usize, &String)| {
         let name = visit.name(stop);
@@ -56,7 +56,7 @@ pub fn chooser(visit: &Visit, line: &api::GetInventoryResponse) -> Markup {
         // All tickets of a basket make the same trip.
         @if cx.value("basket").is_empty() {
             form.card action=(visit.url("places", &[])) data-auto-submit {
-                (visit.hidden(&STICKY_PARAMS))
+                (visit.hidden_fields(&STICKY_PARAMS))
                 div.columns {
                     (ui::select(cx, "from", cx.t("kinds.from"), earlier, &first.0))
                     (ui::select(cx, "to", cx.t("kinds.to"), later, &last.0))
@@ -83,7 +83,7 @@ pub fn chooser(visit: &Visit, line: &api::GetInventoryResponse) -> Markup {
     }
 }
 
-pub fn timetable(visit: &Visit, line: &api::GetInventoryResponse) -> Markup {
+pub fn timetable(visit: &PickerRequest, line: &api::GetInventoryResponse) -> Markup {
     let ends = ends(&visit.cx, line);
     html! {
         @if !line.stops.is_empty() {

@@ -6,11 +6,12 @@ use crate::plan::Plan;
 use crate::prelude::*;
 use crate::queue::{Gate, gate};
 
-/// The parameters that every link and form of a picker passes on.
+/// The parameters that every link and form of a picker passes on: the basket being added to, a group invitation, the
+/// visitor's queue token (`place`) and a promo code.
 pub const STICKY_PARAMS: [&str; 4] = ["basket", "group", "place", "code"];
 
 /// One request for an event's picker.
-pub struct Visit {
+pub struct PickerRequest {
     pub cx: Context,
     pub sale: Arc<Sale>,
     /// `None` while the engine sheds browsing requests under load.
@@ -26,12 +27,13 @@ pub struct Problem {
     new_total: Option<i64>,
 }
 
-impl Visit {
+impl PickerRequest {
     /// Loads the event's state. The inner `Err` is the path of the queue, if the visitor must wait first.
-    pub async fn load(cx: &Context, event_id: u64) -> Result<Result<Visit, String>, Error> {
+    pub async fn load(cx: &Context, event_id: u64) -> Result<Result<PickerRequest, String>, Error> {
         let sale = crate::offer::load(cx, event_id).await?;
         let mut tickets_max = sale.tickets_max();
         let mut is_open = sale.event.phase() == api::EventPhase::Open;
+        // A buyer who adds to a basket has already passed the waiting room.
         if cx.value("basket").is_empty() {
             match gate(cx, event_id).await? {
                 Gate::Queue(path) => return Ok(Err(path)),
@@ -43,7 +45,7 @@ impl Visit {
             }
         }
         let plan = crate::plan::plan(cx, event_id).await.ok();
-        Ok(Ok(Visit {
+        Ok(Ok(PickerRequest {
             cx: cx.clone(),
             is_open: is_open && !sale.event.cancelled,
             sale,
@@ -84,7 +86,7 @@ impl Visit {
     }
 
     /// Repeats parameters of the request in a form.
-    pub fn hidden(&self, names: &[&str]) -> Markup {
+    pub fn hidden_fields(&self, names: &[&str]) -> Markup {
         html! {
             @for name in names.iter().filter(|name| self.cx.has(name)) {
                 input type="hidden" name=(name) value=(self.cx.value(name));
@@ -113,7 +115,7 @@ impl Visit {
     }
 
     /// Ends a form with its button, beside `total`.
-    pub fn submit(&self, problem: Option<&Problem>, total: Markup) -> Markup {
+    pub fn submit_bar(&self, problem: Option<&Problem>, total: Markup) -> Markup {
         html! {
             @if let Some(total) = problem.and_then(|problem| problem.new_total) {
                 input type="hidden" name="accepted" value=(total);
@@ -146,7 +148,7 @@ impl Visit {
                 "seats.price_changed",
                 &[("total", &self.money(total)), ("shown", &self.money(shown))],
             ),
-            None => self.cx.recover(error)?,
+            None => self.cx.form_error_message(error)?,
         };
         Ok(Problem { message, new_total })
     }
@@ -165,7 +167,7 @@ impl Visit {
             h1 { (title) }
             @if let Some(problem) = problem { (ui::notice(Tone::Danger, problem.message)) }
             @if self.is_open || cx.is_post() { (body) } @else {
-                (ui::empty("ticket", cx.t("seats.not_on_sale"), html! {
+                (ui::empty_state("ticket", cx.t("seats.not_on_sale"), html! {
                     a.button href=(cx.url(format!("/e/{}", self.event_id()))) { (cx.t("seats.back_to_event")) }
                 }))
             }

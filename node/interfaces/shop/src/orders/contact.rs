@@ -1,7 +1,10 @@
 //! The forms that change an order's contact: its addresses, and the billing details that request an invoice.
+//!
+//! In the API's contact, `paper_to` is the postal address for paper tickets, `invoice_to` is the billing address, and
+//! `subject` identifies the person for data export and erasure.
 
 use super::{back_to_order, invoice};
-use crate::order_link::{Order, OrderLink, place, tickets};
+use crate::order_link::{Order, OrderLink, ticket_position, tickets};
 use crate::prelude::*;
 use crate::sign_in;
 
@@ -29,7 +32,7 @@ impl Problem {
         }
         Ok(Problem {
             field: String::new(),
-            message: cx.recover(error)?,
+            message: cx.form_error_message(error)?,
         })
     }
 
@@ -45,6 +48,7 @@ fn invalid(field: &str) -> Error {
     refusal.into()
 }
 
+/// Reads a field that must not be empty, and joins its lines with commas.
 fn required(cx: &Context, field: &str) -> Result<String, Error> {
     let lines = cx
         .value(field)
@@ -88,16 +92,16 @@ pub async fn address_page(cx: Context) -> Reply {
 
 async fn change_address(cx: &Context, order: &Order) -> Result<OrderLink, Error> {
     let (mut contact, mut link) = (order.contact.clone(), order.link);
-    let email = sign_in::address(cx.value("email")).ok_or_else(|| invalid("mail"))?;
+    let email = sign_in::normalize_email(cx.value("email")).ok_or_else(|| invalid("mail"))?;
     contact.name = required(cx, "name")?;
     if can_redirect_paper(order) {
         contact.paper_to = required(cx, "paper_to")?;
     }
-    if sign_in::address(&contact.mail).as_ref() != Some(&email) {
+    if sign_in::normalize_email(&contact.mail).as_ref() != Some(&email) {
         link = link.replacement(cx.buyer(), order.details.email_changes);
         contact.order_url = cx.absolute_url(link.path(cx));
         // The old subject would let the new address export all data of the old one.
-        contact.subject = sign_in::subject(cx, &email);
+        contact.subject = sign_in::subject_id(cx, &email);
         contact.mail = email;
     }
     save(cx, order, contact).await?;
@@ -109,11 +113,11 @@ async fn change_address(cx: &Context, order: &Order) -> Result<OrderLink, Error>
 
 /// Gives the buyer's own tickets new codes, in every event of a season ticket.
 async fn reissue(cx: &Context, order: &Order) -> Result<(), Error> {
-    let (link, first) = (order.link, order.details.season_event_id);
+    let (link, season_event_id) = (order.link, order.details.season_event_id);
     let mut event_ids = vec![link.event_id];
-    if first != 0 {
+    if season_event_id != 0 {
         let request = api::GetSeasonRequest {
-            event_id: first,
+            event_id: season_event_id,
             order_id: link.id(),
             with_orders: false,
         };
@@ -122,13 +126,14 @@ async fn reissue(cx: &Context, order: &Order) -> Result<(), Error> {
     }
     for event_id in event_ids {
         let all = tickets(cx, event_id, link.id(), Vec::new()).await?;
+        // Skip tickets that were given away or are offered for resale. A `place` is a ticket's position in the order.
         let places = Vec::from_iter(
             all.iter()
                 .filter(|it| !it.is_given && it.offered_at.is_none())
-                .map(place),
+                .map(ticket_position),
         );
         for place in places {
-            let idempotency_key = cx.key(&format!("reissue {place}"));
+            let idempotency_key = cx.idempotency_key(&format!("reissue {place}"));
             cx.call(api::ReissueTicketRequest {
                 event_id,
                 idempotency_key,
@@ -190,7 +195,7 @@ async fn save(cx: &Context, order: &Order, contact: api::Contact) -> Result<(), 
     sign_in::limit_emails(cx, &contact.mail)?;
     let request = api::DescribeOrderRequest {
         event_id: order.link.event_id,
-        idempotency_key: cx.key(&order.details.contact_entry),
+        idempotency_key: cx.idempotency_key(&order.details.contact_entry),
         order_id: order.link.id(),
         contact: Some(contact),
         referral: String::new(),

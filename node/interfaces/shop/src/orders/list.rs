@@ -2,7 +2,7 @@
 
 use futures::future::join_all;
 
-use super::{confirmation, ending, event, recent, sign_in_pages};
+use super::{confirmation, event, no_tickets_texts, recent, sign_in_pages};
 use crate::order_link::{GiftLink, OrderLink, tickets};
 use crate::prelude::*;
 use crate::sign_in;
@@ -20,17 +20,21 @@ struct Entry {
     event: Arc<api::Event>,
     path: String,
     summary: String,
+    /// Why the order no longer has tickets, such as a refund.
     ending: Option<&'static str>,
 }
 
 impl Entry {
+    /// With `is_timed`, reads the tickets to show their time slot or departure instead of the event's start.
     async fn load(cx: &Context, listed: api::ListedOrder, is_timed: bool) -> Entry {
         let (event_id, order) = (listed.event_id, listed.order.unwrap_or_default());
+        // `gift_place` is the position of a ticket that this person received as a gift, or 0 for their own order.
         let (path, mut summary) = if listed.gift_place > 0 {
             let url = &listed.order_url;
             let link = GiftLink::new(event_id, &order.order_id, listed.gift_place, url);
             (link.path(cx, url), cx.t("orders.gift_for_you").to_owned())
         } else {
+            // If the stored link is unreadable, start from a blank one that no browser owns.
             let link = OrderLink::read(cx, &listed.order_url)
                 .unwrap_or_else(|_| OrderLink::new(0, &[], [0; 16]));
             (
@@ -54,7 +58,7 @@ impl Entry {
             event,
             path,
             summary,
-            ending: ending(cx, &order).map(|[label, _]| label),
+            ending: no_tickets_texts(cx, &order).map(|[label, _]| label),
         }
     }
 
@@ -125,7 +129,7 @@ async fn browser_orders(cx: &Context) -> Markup {
 }
 
 async fn buyer_orders(cx: &Context, email: &str) -> Result<Markup, Error> {
-    cx.limit(&LISTS, sign_in::mailbox(email).as_bytes(), 1)?;
+    cx.check_rate_limit(&LISTS, sign_in::mailbox_key(email).as_bytes(), 1)?;
     let person = Some(api::Person {
         known_by: Some(api::person::KnownBy::Mail(email.into())),
     });
@@ -146,7 +150,7 @@ async fn buyer_orders(cx: &Context, email: &str) -> Result<Markup, Error> {
             (cx.form(cx.url("/sign-out"), html! { button.button.small { (cx.t("sign_in.sign_out")) } }))
         }
         @if upcoming.is_empty() && earlier.is_empty() {
-            (ui::empty("ticket", cx.t("orders.none"), html! {
+            (ui::empty_state("ticket", cx.t("orders.none"), html! {
                 p { (cx.t("orders.none_hint")) }
                 a.button.primary href=(cx.url("/")) { (cx.t("orders.browse")) }
             }))
@@ -175,7 +179,7 @@ fn section(cx: &Context, title: &str, entries: &[Entry]) -> Markup {
                         (ui::date_tile(cx, &entry.event))
                         span.grow {
                             b { (cx.title(&entry.event)) }
-                            small { (cx.when(&entry.event)) }
+                            small { (cx.event_dates(&entry.event)) }
                             small { (entry.summary) " " @if let Some(label) = entry.ending { (ui::badge(Tone::Info, label)) } }
                         }
                         (ui::icon("right"))

@@ -2,8 +2,8 @@
 
 use futures::future::{join_all, join3};
 
-use super::{confirmation, ending, event, invoice, recent, ticket_card};
-use crate::order_link::{Order, OrderLink, place, ticket_title};
+use super::{confirmation, event, invoice, no_tickets_texts, recent, ticket_card};
+use crate::order_link::{Order, OrderLink, ticket_position, ticket_title};
 use crate::prelude::*;
 use crate::terms;
 use crate::timetable::at_ticket_time;
@@ -42,7 +42,7 @@ pub async fn page(cx: Context) -> Reply {
     };
     let has_tickets = !order.tickets.is_empty();
     let is_new = has_tickets && cx.value("done") == "paid";
-    let title = match ending(&cx, &order.order) {
+    let title = match no_tickets_texts(&cx, &order.order) {
         Some([label, _]) => label,
         None if is_new => cx.t("orders.thanks"),
         None => cx.t("orders.your_tickets"),
@@ -88,6 +88,8 @@ pub async fn page(cx: Context) -> Reply {
 /// Shows the payment of an order that has not been placed.
 async fn unpaid(cx: &Context, link: OrderLink, event: &api::Event) -> Reply {
     let payment = link.payment(cx).await?;
+    // Bank transfers and direct debits take days, and have their own page. It redirects back here with `ended` once the
+    // seats are no longer held, and with `ended=paid` if another payment bought them.
     let is_slow = payment.was_processing;
     if is_slow && !cx.has("ended") {
         return cx.redirect(format!("{}/payment", link.path(cx)));
@@ -131,7 +133,8 @@ async fn unpaid(cx: &Context, link: OrderLink, event: &api::Event) -> Reply {
 async fn successors(cx: &Context, order: &Order) -> Markup {
     let (event_id, mut links) = (order.link.event_id, Vec::new());
     for order_id in &order.order.successor_order_ids {
-        // After an erasure, a successor cannot distinguish this order's email changes from its own.
+        // If the successor's contact was erased after an email change, there is no way to tell whether this link should
+        // still open it, so omit it.
         if order.details.email_changes > 0 {
             let request = api::GetOrderDetailsRequest {
                 event_id,
@@ -185,7 +188,7 @@ impl View<'_> {
         let Order { order, details, .. } = self.order;
         let group = serde_urlencoded::to_string([("group", &details.group)]).unwrap_or_default();
         html! {
-            @if let Some([_, text]) = ending(cx, order) {
+            @if let Some([_, text]) = no_tickets_texts(cx, order) {
                 div.card { (ui::event_header(cx, self.event)) p { (text) } }
             } @else {
                 (ticket_card::warnings(cx, self.event, details))
@@ -198,20 +201,21 @@ impl View<'_> {
 
     fn tickets(&self) -> Markup {
         let cx = self.cx;
-        let (own, others): (Vec<_>, Vec<_>) = self
+        // Tickets that were given away or are offered for resale have no rotating code.
+        let (usable, others): (Vec<_>, Vec<_>) = self
             .order
             .tickets
             .iter()
             .partition(|ticket| ticket.rotating.is_some());
         html! {
-            @if own.is_empty() && !others.is_empty() { (ui::event_header(cx, &at_ticket_time(self.event, &self.order.tickets))) }
-            @if !own.is_empty() { div.tickets { @for ticket in own { (self.ticket(ticket)) } } }
+            @if usable.is_empty() && !others.is_empty() { (ui::event_header(cx, &at_ticket_time(self.event, &self.order.tickets))) }
+            @if !usable.is_empty() { div.tickets { @for ticket in usable { (self.ticket(ticket)) } } }
             @for ticket in others {
                 section.card.no-print {
                     h2 { (ticket_title(cx, self.event, ticket)) }
                     @if let (false, Some(price)) = (ticket.is_given, ticket.offered_at) {
                         p { (cx.tf("orders.ticket.offered", &[("price", &self.order.money(cx, price))])) }
-                        p { a.button.small href={ (self.path) "/resell?place=" (place(ticket)) } { (cx.t("orders.manage_offer")) } }
+                        p { a.button.small href={ (self.path) "/resell?place=" (ticket_position(ticket)) } { (cx.t("orders.manage_offer")) } }
                     } @else {
                         p { (ui::badge(Tone::Info, cx.t("orders.ticket.given"))) " " (ticket.holder) }
                     }
@@ -222,7 +226,7 @@ impl View<'_> {
 
     fn ticket(&self, ticket: &api::Ticket) -> Markup {
         let (cx, order) = (self.cx, self.order);
-        let actions = order.actions(place(ticket));
+        let actions = order.actions(ticket_position(ticket));
         let own_page = cx.url(order.link.ticket(ticket).path(cx));
         let code = if ticket.code.is_empty() {
             html! { p.ticket-note { (cx.t("orders.ticket.rotating_only")) } }
@@ -277,7 +281,7 @@ impl View<'_> {
         let tickets: i64 = price.tickets.iter().map(|ticket| ticket.price).sum();
         let is_tax_added =
             price.total > tickets + price.fees.iter().map(|fee| fee.amount).sum::<i64>();
-        let pending = details
+        let pending_refund = details
             .payment
             .as_ref()
             .map_or(0, |payment| payment.refund_due)
@@ -293,8 +297,8 @@ impl View<'_> {
                     @if is_tax_added { (row(cx.t("orders.tax"), price.tax)) }
                     div.total { dt { (cx.t("orders.total")) } dd { (order.money(cx, price.total)) } }
                     @if !is_tax_added { (row(cx.t("orders.tax_included"), price.tax)) }
-                    (row(cx.t("orders.refund_pending"), pending))
-                    (row(cx.t("orders.refunded"), details.returned - pending))
+                    (row(cx.t("orders.refund_pending"), pending_refund))
+                    (row(cx.t("orders.refunded"), details.returned - pending_refund))
                     (row(cx.t("orders.resale_profit"), details.resale_profit))
                 }
                 @if (has_changed && !order.tickets.is_empty()) || details.returned > price.total {

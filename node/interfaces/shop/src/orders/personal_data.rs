@@ -9,7 +9,7 @@ use crate::sign_in;
 const REQUESTS: Limit = Limit::new("personal_data", 10, Duration::from_secs(3_600));
 
 fn person(cx: &Context, email: &str) -> Result<Option<api::Person>, Error> {
-    cx.limit(&REQUESTS, sign_in::mailbox(email).as_bytes(), 1)?;
+    cx.check_rate_limit(&REQUESTS, sign_in::mailbox_key(email).as_bytes(), 1)?;
     Ok(Some(api::Person {
         known_by: Some(api::person::KnownBy::Mail(email.into())),
     }))
@@ -26,6 +26,7 @@ pub async fn export(cx: Context) -> Reply {
     let listed = cx.call(request).await?;
     let mut orders = Vec::new();
     for listed in listed.orders {
+        // A `gift_place` of 0 marks the person's own order, as opposed to a ticket that they were given.
         if let (0, Some(order)) = (listed.gift_place, listed.order) {
             let event = super::event(&cx, listed.event_id).await;
             orders.push(json!({
@@ -35,7 +36,7 @@ pub async fn export(cx: Context) -> Reply {
                 "number": order.number,
                 "placed_at": timestamp(order.placed_at_ms),
                 "tickets": listed.ticket_count,
-                "ending": super::ending(&cx, &order).map(|[label, _]| label),
+                "ending": super::no_tickets_texts(&cx, &order).map(|[label, _]| label),
                 "total": order.price.map(|price| cx.money(price.total, &price.currency, price.decimals)),
             }));
         }

@@ -51,6 +51,7 @@ fn value(rotating: &api::RotatingCode, now_ms: u64) -> Option<String> {
     );
     let tag = hmac::sign(&key, &counter.to_be_bytes());
     let hash = tag.as_ref();
+    // The dynamic truncation of RFC 4226, to eight digits.
     let word = u32::from_be_bytes(*hash[usize::from(hash[19] & 15)..].first_chunk()?);
     let password = format!("{:08}", (word & 0x7fff_ffff) % 100_000_000);
     let seconds = (counter * period_ms / 1_000).to_string();

@@ -52,6 +52,7 @@ fn event_id(cx: &Context) -> u64 {
     cx.value("event").parse().unwrap_or(0)
 }
 
+/// Returns the page to open after the sign-in. Only the shop's own paths are accepted, which prevents open redirects.
 fn next(cx: &Context) -> String {
     Some(cx.value("next"))
         .filter(|path| is_own_page(path))
@@ -91,7 +92,7 @@ async fn show_address_page(cx: &Context, error: Option<&str>) -> Reply {
 }
 
 pub async fn send(cx: Context) -> Reply {
-    let Some(email) = sign_in::address(cx.value("email")) else {
+    let Some(email) = sign_in::normalize_email(cx.value("email")) else {
         return show_address_page(&cx, Some(cx.t("sign_in.bad_email"))).await;
     };
     let attempt = Attempt {
@@ -104,7 +105,10 @@ pub async fn send(cx: Context) -> Reply {
         "/sign-in/code/{}",
         cx.seal("sign-in code", &attempt, now_ms() + 24 * 60 * MINUTE_MS)
     );
-    if cx.limit(&EMAILS, attempt.email.as_bytes(), 1).is_err() {
+    if cx
+        .check_rate_limit(&EMAILS, attempt.email.as_bytes(), 1)
+        .is_err()
+    {
         return cx.redirect(format!("{code_page}?limited=1"));
     }
     let Err(error) = send_email(&cx, &attempt).await else {
@@ -115,7 +119,7 @@ pub async fn send(cx: Context) -> Reply {
         Error::Refused(refusal) if refusal.fields.iter().any(|field| field == "mail") => {
             cx.t("sign_in.bad_email").into()
         }
-        error => cx.recover(error)?,
+        error => cx.form_error_message(error)?,
     };
     show_address_page(&cx, Some(&message)).await
 }
@@ -126,7 +130,7 @@ async fn send_email(cx: &Context, attempt: &Attempt) -> Result<(), Error> {
     code.insert(CODE_LENGTH / 2, '-');
     let request = api::SendLinkRequest {
         event_id: attempt.event_id,
-        idempotency_key: cx.key(&attempt.minute.to_string()),
+        idempotency_key: cx.idempotency_key(&attempt.minute.to_string()),
         mail: attempt.email.clone(),
         language: cx.language().code().into(),
         // The page checks the time, so that an old link can offer a new one.
@@ -167,7 +171,11 @@ fn valid_minutes(now_ms: u64) -> std::ops::RangeInclusive<u64> {
 }
 
 fn check_code(cx: &Context, email: &str) -> Result<(), Error> {
-    cx.limit(&GUESSES, &[&cx.client()[..], email.as_bytes()].concat(), 1)?;
+    cx.check_rate_limit(
+        &GUESSES,
+        &[&cx.client_key()[..], email.as_bytes()].concat(),
+        1,
+    )?;
     // Comparing keyed hashes leaks nothing through timing.
     let blind = |code: String| cx.keyed_hash("sign-in guess", &[code.as_bytes()]);
     let typed = blind(read_code(cx.value("code")));
@@ -178,11 +186,11 @@ fn check_code(cx: &Context, email: &str) -> Result<(), Error> {
 }
 
 pub async fn code_page(cx: Context) -> Reply {
-    let attempt: Attempt = cx.open("sign-in code", cx.param("token"))?;
+    let attempt: Attempt = cx.unseal("sign-in code", cx.param("token"))?;
     let error = match cx.is_post().then(|| check_code(&cx, &attempt.email)) {
         None => None,
         Some(Ok(())) => return attempt.finish(&cx),
-        Some(Err(error)) => Some(cx.recover(error)?),
+        Some(Err(error)) => Some(cx.form_error_message(error)?),
     };
     let form = cx.form(cx.path(), html! {
         (Field::new(&cx, "code", cx.t("sign_in.code")).autocomplete("one-time-code").required().max(40).error(error.as_deref()))
@@ -205,7 +213,7 @@ pub async fn code_page(cx: Context) -> Reply {
 
 /// Opening the link changes nothing, because email scanners open links too.
 pub async fn link_page(cx: Context) -> Reply {
-    let attempt: Attempt = cx.open("sign-in link", cx.param("token"))?;
+    let attempt: Attempt = cx.unseal("sign-in link", cx.param("token"))?;
     let is_valid = valid_minutes(now_ms()).contains(&attempt.minute);
     if is_valid && cx.is_post() {
         return attempt.finish(&cx);

@@ -15,10 +15,11 @@ struct Lookup {
     ticket: api::Ticket,
 }
 
-/// Returns `None` if the ticket no longer belongs to the holder of this link.
+/// Finds the link's ticket, or returns `None` if it no longer belongs to the holder of this link. A ticket's `place` is
+/// its position in its order, and its `generation` rises whenever it gets a new code.
 async fn find(cx: &Context, link: TicketLink) -> Result<Option<Lookup>, Error> {
     let (event_id, mut pending) = (link.event_id, vec![Bytes::copy_from_slice(&link.order_id)]);
-    let renewed = cx.open::<GiftLink>("ticket", cx.param("token")).ok();
+    let renewed = cx.unseal::<GiftLink>("ticket", cx.param("token")).ok();
     for step in 0..ORDERS_MAX {
         let Some(order_id) = pending.pop() else { break };
         let request = api::GetOrderDetailsRequest {
@@ -35,6 +36,8 @@ async fn find(cx: &Context, link: TicketLink) -> Result<Option<Lookup>, Error> {
                 || renewed.is_some_and(|link| link.replaces(&it.recipient_url))
         });
         let gift = gift.map(|ticket| ticket.place);
+        // A gift is recognised by its recipient's stored link, also in the orders that exchanges created. Any other
+        // link is valid only in its own order, and only until the ticket is reissued.
         if gift.is_some() || step == 0 {
             let places = vec![gift.unwrap_or(link.place)];
             let mut tickets = order_link::tickets(cx, event_id, order_id.clone(), places).await?;
@@ -137,12 +140,12 @@ async fn for_wallet(
     is_offered: fn(&Lookup) -> bool,
 ) -> Result<(u64, Bytes, u32), Error> {
     let link = TicketLink::read(cx)?;
-    cx.limit(&PASSES, cx.param("token").as_bytes(), 1)?;
+    cx.check_rate_limit(&PASSES, cx.param("token").as_bytes(), 1)?;
     let found = find(cx, link).await?.ok_or(Error::ExpiredLink)?;
     if !is_offered(&found) {
         return Err(Error::NotFound);
     }
-    let place = order_link::place(&found.ticket);
+    let place = order_link::ticket_position(&found.ticket);
     Ok((link.event_id, found.order_id, place))
 }
 

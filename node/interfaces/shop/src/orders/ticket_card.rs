@@ -14,11 +14,13 @@ pub fn card(
     code: Markup,
     buttons: Markup,
 ) -> Markup {
+    // `also` lists the further seats that a ticket includes. On a trip they are only the later legs, so they are not
+    // shown.
     let mut additions = ticket.also.clone();
     for seat in &mut additions {
         seat.section = cx.name(event, &seat.section).to_owned();
     }
-    let when = cx.when(&at_ticket_time(event, std::slice::from_ref(ticket)));
+    let when = cx.event_dates(&at_ticket_time(event, std::slice::from_ref(ticket)));
     let included = Vec::from_iter(
         additions
             .iter()
@@ -40,7 +42,7 @@ pub fn card(
             header {
                 p { b { (cx.title(event)) } }
                 h2 { (ticket_title(cx, event, ticket)) }
-                p { (when) br; (cx.place(event)) span.print-only { br; (event.address) } }
+                p { (when) br; (cx.venue_and_city(event)) span.print-only { br; (event.address) } }
             }
             (code)
             footer {

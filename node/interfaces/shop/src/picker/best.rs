@@ -31,6 +31,8 @@ pub fn render(form: &Form<'_>, plan: Option<&Plan>) -> Markup {
         .unwrap_or(party.min(form.sale.offer.tickets).clamp(1, max));
     let is_wheelchair = |area| matches!(area, Area::Wheelchair(_));
     let available = entries.iter().filter(|entry| entry.tickets > 0);
+    // Preselect the requested area if it has tickets. Otherwise prefer one that matches the wheelchair need, then one
+    // with room for the whole party. `false` sorts first.
     let checked = available.min_by_key(|entry| {
         let wanted = form.choice.area;
         (
@@ -86,6 +88,8 @@ pub fn options(form: &Form<'_>) -> Markup {
     }
 }
 
+/// Lists the radio buttons: seated categories, standing areas, then wheelchair places. Seats in the buyer's basket
+/// count as available, because a new choice replaces them.
 fn entries<'a>(form: &'a Form<'a>, plan: Option<&'a Plan>) -> Vec<Entry<'a>> {
     let (cx, offer) = (form.cx, &form.sale.offer);
     let categories = || {

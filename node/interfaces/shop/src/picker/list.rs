@@ -39,6 +39,7 @@ pub fn render(form: &Form<'_>, seats: &Seats) -> (Markup, Vec<api::SeatRef>) {
         .number("part")
         .map(|at| at as usize)
         .filter(|at| *at < parts.len());
+    // Show the requested part, else the one with the first chosen seat, else the first with a free seat.
     let current = requested
         .or_else(with_choice)
         .or_else(|| parts.iter().position(|part| part.available > 0))

@@ -54,6 +54,7 @@ impl Availability {
 
     fn new(snapshot: &api::GetSeatsResponse) -> Availability {
         let section = |seats: &api::SectionSeats| {
+            // Only standing sections have a capacity. They have no individual seats, and so no bits.
             let count = if seats.capacity > 0 {
                 0
             } else {

@@ -1,4 +1,7 @@
-//! Batches the joins and status reads of many visitors into few calls. Each queue has at most one call in flight.
+//! Batches the joins and status reads of many waiting-room visitors into few calls. Each queue has at most one call in
+//! flight.
+//!
+//! An `api::Place` is a visitor's status and position. A *session* is a gRPC stream that carries many calls at once.
 
 use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
@@ -16,6 +19,7 @@ const WAITING_MAX: usize = 10_000;
 const POLL_PAUSE: Duration = Duration::from_millis(50);
 const SESSION_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// A request `Q`, and the channel for its response `A`.
 type Job<Q, A> = (Q, oneshot::Sender<Result<A, Refusal>>);
 /// An event, and the pause between its calls.
 type Key = (u64, Duration);
@@ -146,6 +150,7 @@ async fn join_in_session(shop: &Shop, jobs: Vec<Job<api::JoinRequest, ()>>) -> O
     Some(())
 }
 
+/// Converts a session's result to that of a unary join. Returns `None` if the join should be retried as a unary call.
 fn decision(outcome: Outcome) -> Option<Result<(), Refusal>> {
     let (reason, metadata): (&str, HashMap<String, String>) = match outcome {
         Outcome::Done(_) => return Some(Ok(())),

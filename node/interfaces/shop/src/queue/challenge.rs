@@ -43,7 +43,7 @@ pub async fn page(cx: &Context, entry: &Entry, refusal: &Refusal) -> Reply {
         .style("queue.css")
         .script("challenge.js");
     for origin in service.map_or(&[][..], |(_, _, origins)| origins) {
-        page = page.allow(origin);
+        page = page.allow_origin(origin);
     }
     let body = html! {
         form.card.center.queue id="challenge" method="post" action=(cx.path())

@@ -7,7 +7,9 @@ use siphasher::sip::SipHasher24;
 
 const ROUNDS: u8 = 10;
 
-/// Returns the position of the visitor with this rank in a lane whose lobby had `lobby_len` visitors.
+/// Returns the shuffled position of the visitor who arrived at index `rank` in a lane (one of the room's separate
+/// queues) whose lobby had `lobby_len` visitors. `beacon` is an optional public random value that is mixed into the
+/// seed.
 pub fn place(seed: &[u8], beacon: &[u8], lane: u8, lobby_len: u32, rank: u32) -> u32 {
     if rank >= lobby_len {
         return rank;

@@ -1,4 +1,7 @@
-//! The page on which a visitor joins the waiting room.
+//! The page on which a visitor joins the waiting room. Its public version is cached and cannot identify the visitor.
+//!
+//! The *lobby* is the period before the sale in which visitors can already join. A *high-demand* room requires a
+//! sign-in and the attendees' names, which are *binding*: tickets are sold only to them.
 
 use proto::channel::v1::RoomPhase;
 
@@ -30,20 +33,20 @@ pub async fn private_page(cx: Context) -> Reply {
     let existing =
         Entry::from_cookie(&cx, event_id).filter(|entry| entry.is_binding || !is_high_demand);
     match existing {
-        Some(entry) if !cx.has("place") => cx.redirect(entry.checked_path(&cx)),
+        Some(entry) if !cx.has("place") => cx.redirect(entry.exact_status_path(&cx)),
         _ if is_high_demand && sign_in::email(&cx).is_none() => to_sign_in(&cx, event_id),
         _ => show(&cx, &overview, true, None).await,
     }
 }
 
-fn code(cx: &Context) -> &str {
+fn promo_code(cx: &Context) -> &str {
     Some(cx.value("code"))
         .filter(|code| code.len() <= CODE_BYTES_MAX)
         .unwrap_or_default()
 }
 
 fn join_url(cx: &Context, event_id: u64, place: Option<&str>) -> String {
-    let code = Some(code(cx)).filter(|code| !code.is_empty());
+    let code = Some(promo_code(cx)).filter(|code| !code.is_empty());
     let query = serde_urlencoded::to_string([("place", place), ("code", code)]).unwrap_or_default();
     cx.url(format!("/e/{event_id}/queue/join?{query}").trim_end_matches('?'))
 }
@@ -78,6 +81,7 @@ pub async fn submit(cx: Context) -> Reply {
             Err(Error::Refused(refusal)) if refusal.is("CHALLENGE_REQUIRED") => {
                 return challenge::page(&cx, &entry, &refusal).await;
             }
+            // An attendee's identity document is already in the queue or, in the next arm, on a ticket.
             Err(Error::Refused(refusal)) if refusal.is("DOCUMENT_QUEUED") => {
                 let guest = entry
                     .guests
@@ -93,21 +97,21 @@ pub async fn submit(cx: Context) -> Reply {
             Err(error) => error,
         },
     };
-    show(&cx, &overview, true, Some(cx.recover(error)?)).await
+    show(&cx, &overview, true, Some(cx.form_error_message(error)?)).await
 }
 
 /// Builds the entry of a signed-in visitor. All spellings of one mailbox count as the same visitor.
 fn read_named(cx: &Context, overview: &Overview, email: String) -> Result<(Entry, String), Error> {
     let event_id = overview.event().event_id;
     let guests = names::read(cx, overview.party_max())?;
-    let mailbox = sign_in::mailbox(&email);
+    let mailbox = sign_in::mailbox_key(&email);
     let entry = Entry {
         event_id,
         visitor: join::pseudonym(cx, "queue account", event_id, mailbox.as_bytes()),
         party: guests.len() as u32,
         guests,
         is_binding: true,
-        code: code(cx).to_owned(),
+        code: promo_code(cx).to_owned(),
         ..Entry::default()
     };
     Ok((entry, email))
@@ -129,7 +133,7 @@ fn read_anonymous(cx: &Context, overview: &Overview) -> Result<(Entry, String), 
     let entry = Entry {
         party,
         is_binding: false,
-        code: code(cx).to_owned(),
+        code: promo_code(cx).to_owned(),
         ..existing
     };
     Ok((entry, email))
@@ -138,7 +142,7 @@ fn read_anonymous(cx: &Context, overview: &Overview) -> Result<(Entry, String), 
 async fn show(cx: &Context, overview: &Overview, is_private: bool, error: Option<String>) -> Reply {
     let (room, event) = (&*overview.room, overview.event());
     let url = join_url(cx, event.event_id, None);
-    let early_s = room
+    let until_lobby_s = room
         .lobby_at_ms
         .saturating_sub(confirmed_ms())
         .div_ceil(1000);
@@ -168,20 +172,21 @@ async fn show(cx: &Context, overview: &Overview, is_private: bool, error: Option
                     li { (ui::icon("ticket")) span { (cx.tn("queue.join.limit", overview.party_max())) } }
                     @if room.high_demand { li { (ui::icon("lock")) span { (cx.t("queue.join.high_demand")) } } }
                 }
+                // `reach` estimates how many more visitors the remaining tickets can serve.
                 @if room.phase() == RoomPhase::Admitting && room.reach.is_some_and(|reach| waiting >= reach) {
                     (ui::notice(Tone::Warning, cx.t("queue.out_of_reach")))
                 }
-                @if early_s > 0 {
+                @if until_lobby_s > 0 {
                     (ui::notice(Tone::Info, cx.tf("queue.join.early", &[("time", &cx.date_time(room.lobby_at_ms, &event.time_zone))])))
                 }
                 @if room.high_demand && !is_private {
                     a.button.primary.wide id="sign-in" href=(url) { (cx.t("queue.join.sign_in")) }
-                } @else if error.is_some() || (early_s == 0 && (!room.closed || room.high_demand)) {
+                } @else if error.is_some() || (until_lobby_s == 0 && (!room.closed || room.high_demand)) {
                     // A cached form cannot identify its visitor, so only a script keeps a double click from taking two places.
                     div.js-only[!is_private] { (cx.form(&url, fields(cx, overview, is_private))) }
                     @if !is_private { a.button.primary.wide.no-js-only id="to-form" href=(url) { (title) } }
                 }
-                @if !is_private && early_s == 0 { p.small.center { a href=(url) { (cx.t("queue.join.returning")) } } }
+                @if !is_private && until_lobby_s == 0 { p.small.center { a href=(url) { (cx.t("queue.join.returning")) } } }
             }
         }
         (overview.resale_link(cx).await)
@@ -192,8 +197,8 @@ async fn show(cx: &Context, overview: &Overview, is_private: bool, error: Option
         .narrow();
     if error.is_some() {
         page = page.status(422);
-    } else if (1..RELOAD_WITHIN_S).contains(&early_s) {
-        page = page.refresh(early_s + 2);
+    } else if (1..RELOAD_WITHIN_S).contains(&until_lobby_s) {
+        page = page.refresh(until_lobby_s + 2);
     }
     page.show(body).await
 }

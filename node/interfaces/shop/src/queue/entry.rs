@@ -37,7 +37,7 @@ pub struct Guest {
 
 impl Entry {
     pub fn from_path(cx: &Context) -> Result<Entry, Error> {
-        cx.open(PURPOSE, cx.param("token"))
+        cx.unseal(PURPOSE, cx.param("token"))
     }
 
     pub fn from_request(cx: &Context, event_id: u64) -> Option<Entry> {
@@ -49,7 +49,7 @@ impl Entry {
     }
 
     fn read(cx: &Context, event_id: u64, token: &str) -> Option<Entry> {
-        cx.open::<Entry>(PURPOSE, token)
+        cx.unseal::<Entry>(PURPOSE, token)
             .ok()
             .filter(|entry| entry.event_id == event_id)
     }
@@ -69,7 +69,7 @@ impl Entry {
     }
 
     /// Returns a path that makes the page ask the engine for the visitor's status instead of estimating it.
-    pub fn checked_path(&self, cx: &Context) -> String {
+    pub fn exact_status_path(&self, cx: &Context) -> String {
         format!("{}?check=1", self.path(cx))
     }
 
@@ -84,6 +84,7 @@ impl Entry {
         Bytes::copy_from_slice(&self.visitor)
     }
 
+    /// Adopts the position that the engine reports.
     pub fn move_to(&mut self, place: &api::Place) {
         (self.number, self.lane, self.rank, self.party) =
             (place.number, place.lane, place.rank, place.party_size);

@@ -28,12 +28,12 @@ fn request(cx: &Context, entry: &Entry, email: &str) -> api::JoinRequest {
         event_id: entry.event_id,
         visitor: entry.key(),
         party_size: entry.party,
-        address_hash: hash("queue address", cx.client()),
+        address_hash: hash("queue address", cx.client_key()),
         device_hash: hash("queue device", cx.buyer()),
         proof_of_work: Bytes::copy_from_slice(cx.value("proof").as_bytes()),
         captcha_token: cx.value("captcha").to_owned(),
         holders: if entry.is_binding {
-            entry.holders(&sign_in::subject(cx, email))
+            entry.holders(&sign_in::subject_id(cx, email))
         } else {
             Vec::new()
         },
@@ -49,6 +49,7 @@ pub async fn take_place(cx: &Context, entry: &mut Entry, email: &str) -> Result<
         request.rejoin = true;
         place = batch::join(cx, &request).await?;
     }
+    // A new number means a new place in the queue, for which no email address is registered yet.
     entry.has_contact &= place.number == entry.number;
     entry.has_left = false;
     entry.move_to(&place);
@@ -71,10 +72,11 @@ pub async fn add_contact(cx: &Context, entry: &mut Entry, email: &str) -> Result
         has_contact: true,
         ..entry.clone()
     };
-    let mut link = cx.absolute_url(linked.checked_path(cx));
+    let mut link = cx.absolute_url(linked.exact_status_path(cx));
+    // Shorten the link by dropping the attendees' names, unless tickets are restricted to them.
     if link.len() > LINK_BYTES_MAX && !linked.is_binding {
         linked.guests.clear();
-        link = cx.absolute_url(linked.checked_path(cx));
+        link = cx.absolute_url(linked.exact_status_path(cx));
     }
     let contact = Some(Box::new(contact(cx, email, link)));
     cx.call(api::JoinRequest {
@@ -99,14 +101,14 @@ pub fn contact(cx: &Context, email: &str, link: String) -> api::Contact {
     api::Contact {
         mail: email.to_owned(),
         language: cx.language().code().to_owned(),
-        subject: sign_in::subject(cx, email),
+        subject: sign_in::subject_id(cx, email),
         order_url: link,
         ..Default::default()
     }
 }
 
 pub fn read_email(cx: &Context) -> Result<String, Error> {
-    sign_in::address(cx.value("email"))
+    sign_in::normalize_email(cx.value("email"))
         .ok_or_else(|| Error::Invalid(cx.t("queue.email_invalid").to_owned()))
 }
 

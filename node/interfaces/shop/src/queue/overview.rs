@@ -1,4 +1,7 @@
 //! The content that all visitors of a waiting room share: its state, the remaining prices and the organiser's message.
+//!
+//! Those who join before the sale opens form the *lobby*, which is shuffled with a `seed` and an optional public random
+//! value, the `beacon`. The `commitment` is the seed's hash, which is published in advance.
 
 use proto::channel::v1::RoomPhase;
 use serde_json::{Value, json};
@@ -26,7 +29,8 @@ impl Overview {
             return Ok(None);
         };
         let sale = offer::load(cx, event_id).await?;
-        // The room also counts the tickets of other channels.
+        // The room also counts the tickets of other sales channels, so it may still admit visitors when this shop has
+        // sold out.
         if sale.event.sold_out && room.phase() == RoomPhase::Admitting {
             Arc::make_mut(&mut room).set_phase(RoomPhase::SoldOut);
         }
@@ -89,6 +93,7 @@ impl Overview {
         } else {
             format!("{} – {}", money(min), money(max))
         };
+        // Say so if a cheaper category has sold out.
         if categories()
             .filter_map(|category| category.prices.first())
             .any(|price| price.total < min)

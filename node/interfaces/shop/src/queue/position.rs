@@ -1,11 +1,14 @@
-//! A visitor's position and wait, estimated from the room's state. `queue-place.js` has the same rules.
+//! A visitor's position and wait, estimated from the waiting room's state. `queue-place.js` has the same rules.
+//!
+//! A room has one or more *lanes*: separate queues that are admitted in proportion to their weights. The *draw*
+//! shuffles everyone who joined before the sale opened.
 
 use super::draw;
 use super::entry::Entry;
 use crate::prelude::*;
 
 /// Visitors with at most this many people ahead get their exact status from the engine.
-pub const NEAR: u32 = 200;
+pub const EXACT_STATUS_AHEAD_MAX: u32 = 200;
 const MINUTE_US: u64 = 60_000_000;
 
 /// Turns the recent pace into a range for the future. The lower end matters most, because a visitor who trusts it may
@@ -23,6 +26,7 @@ pub fn widen_wait(room: &mut api::Room) {
 
 #[derive(Clone, Copy)]
 pub struct Position {
+    /// The visitor's index in their lane after the draw.
     pub place: u32,
     /// The visitors ahead in the same lane. An estimate also counts some who have left.
     pub ahead: u32,
@@ -71,12 +75,15 @@ impl Position {
         let others = (0..)
             .zip(&room.lanes)
             .filter(|(number, _)| *number != self.lane);
+        // While this lane admits `ahead + 1/2` visitors, each other lane admits that many times the ratio of the
+        // weights, but no more than it has waiting.
         let turns = others.map(|(_, lane)| {
             ((2 * ahead + 1) * u64::from(lane.weight) / (2 * weight)).min(lane.waiting.into())
         });
         ahead + turns.sum::<u64>()
     }
 
+    /// Returns whether tickets will probably run out first. `reach` estimates how many more visitors they can serve.
     pub fn is_out_of_reach(self, room: &api::Room) -> bool {
         room.phase() == api::RoomPhase::Admitting
             && room
@@ -92,7 +99,7 @@ impl Position {
         (room.phase() == api::RoomPhase::Admitting).then_some((min, max))
     }
 
-    pub fn wait(self, cx: &Context, room: &api::Room) -> String {
+    pub fn wait_text(self, cx: &Context, room: &api::Room) -> String {
         match self.minutes(room) {
             None => cx.t("queue.wait.unknown").to_owned(),
             Some((_, 1)) => cx.t("queue.wait.short").to_owned(),
@@ -151,6 +158,7 @@ mod tests {
             ..Entry::default()
         };
         let position = Position::estimate(&room, &entry).unwrap();
+        // 300 in the visitor's lane, 601 in the lane with twice the weight, and all 9 in the last.
         assert_eq!((position.ahead, position.total_ahead(&room)), (300, 910));
         assert_eq!(position.minutes(&room), Some((15, 31)));
         assert!(position.is_out_of_reach(&room));

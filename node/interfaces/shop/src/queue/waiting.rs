@@ -1,4 +1,7 @@
 //! The page on which a visitor waits in the queue. Opening its URL on another device transfers the place.
+//!
+//! The URL's token is an [`Entry`]. It is *binding* if tickets may be sold only to the attendees named in it. The
+//! *draw* is the shuffle of the *lobby*, which is everyone who joined before the sale opened.
 
 mod shared;
 
@@ -9,11 +12,12 @@ use serde_json::json;
 
 use super::entry::Entry;
 use super::overview::Overview;
-use super::position::{NEAR, Position};
+use super::position::{EXACT_STATUS_AHEAD_MAX, Position};
 use super::{batch, challenge, join, names};
 use crate::prelude::*;
 
-struct Visit {
+/// The data for one request of a queued visitor.
+struct QueuedVisitor {
     entry: Entry,
     overview: Overview,
     /// The exact status from the engine, if it was fetched.
@@ -22,18 +26,20 @@ struct Visit {
     form_key: OnceLock<Markup>,
 }
 
-impl Visit {
-    async fn load(cx: &Context) -> Result<Visit, Error> {
+impl QueuedVisitor {
+    async fn load(cx: &Context) -> Result<QueuedVisitor, Error> {
         let mut entry = Entry::from_path(cx)?;
         let overview = Overview::load(cx, entry.event_id)
             .await?
             .ok_or(Error::NotFound)?;
         let is_near = Position::estimate(&overview.room, &entry)
-            .is_some_and(|position| position.ahead <= NEAR);
+            .is_some_and(|position| position.ahead <= EXACT_STATUS_AHEAD_MAX);
         let mut place = None;
         let is_outdated = Entry::from_cookie(cx, entry.event_id).is_some_and(|own| {
             own.visitor == entry.visitor && (own.has_left || own.number != entry.number)
         });
+        // To spare the engine, fetch the exact status only when an estimate will not do: near the front, when the
+        // cookie shows that the visitor left or rejoined, on request, or before a change.
         if is_near || is_outdated || cx.has("check") || cx.is_post() {
             match batch::status(cx, entry.event_id, entry.key()).await {
                 Ok(status) => place = Some(status),
@@ -42,7 +48,8 @@ impl Visit {
                 Err(_) => {}
             }
         }
-        // The visitor has joined again since this link was made.
+        // The visitor has joined again since this link was made. Binding names do not carry over to the new place, so
+        // such a link counts as having left.
         if let Some(place) = place.as_mut().filter(|place| place.number != entry.number) {
             if entry.is_binding {
                 place.set_phase(VisitorPhase::Left);
@@ -51,7 +58,7 @@ impl Visit {
                 entry.has_contact = false;
             }
         }
-        Ok(Visit {
+        Ok(QueuedVisitor {
             entry,
             overview,
             place,
@@ -86,7 +93,9 @@ impl Visit {
             .or_else(|| Position::estimate(&self.overview.room, &self.entry))
     }
 
-    fn skipped(&self, cx: &Context) -> &'static str {
+    /// Returns the notice for a visitor who was skipped because too few tickets were left for their party, or an empty
+    /// string.
+    fn skipped_notice(&self, cx: &Context) -> &'static str {
         self.place
             .and_then(|place| place.passed_over_with)
             .map_or("", |_| cx.t("queue.skipped"))
@@ -99,13 +108,13 @@ impl Visit {
             "number": self.entry.number,
             "place": exact.map(|position| position.place),
             "ahead": exact.map(|position| position.ahead),
-            "skipped": self.skipped(cx),
+            "skipped": self.skipped_notice(cx),
         })
     }
 }
 
 pub async fn page(cx: Context) -> Reply {
-    let mut visit = match Visit::load(&cx).await {
+    let mut visit = match QueuedVisitor::load(&cx).await {
         Err(error) if error.is_unavailable() => return outage_page(&cx).await,
         visit => visit?,
     };
@@ -142,13 +151,13 @@ async fn outage_page(cx: &Context) -> Reply {
 }
 
 pub async fn status(cx: Context) -> Reply {
-    Ok(Response::json(&Visit::load(&cx).await?.status(&cx)))
+    Ok(Response::json(&QueuedVisitor::load(&cx).await?.status(&cx)))
 }
 
 pub async fn notify(cx: Context) -> Reply {
-    let mut visit = Visit::load(&cx).await?;
+    let mut visit = QueuedVisitor::load(&cx).await?;
     if visit.phase() != VisitorPhase::Waiting {
-        return cx.redirect(visit.entry.checked_path(&cx));
+        return cx.redirect(visit.entry.exact_status_path(&cx));
     }
     let added = match join::read_email(&cx) {
         Ok(email) => join::add_contact(&cx, &mut visit.entry, &email).await,
@@ -159,37 +168,37 @@ pub async fn notify(cx: Context) -> Reply {
         Err(Error::Refused(refusal)) if refusal.is("CHALLENGE_REQUIRED") => {
             challenge::page(&cx, &visit.entry, &refusal).await
         }
-        Err(error) => show(&cx, &visit, Some(cx.recover(error)?)).await,
+        Err(error) => show(&cx, &visit, Some(cx.form_error_message(error)?)).await,
     }
 }
 
 /// Saves attendee names for the checkout, so that the visitor can enter them before the hold's timer starts.
 pub async fn save_names(cx: Context) -> Reply {
-    let mut visit = Visit::load(&cx).await?;
+    let mut visit = QueuedVisitor::load(&cx).await?;
     if visit.entry.is_binding {
         return Err(Error::Forbidden);
     }
     match names::read(&cx, visit.entry.party) {
         Ok(guests) => visit.entry.guests = guests,
-        Err(error) => return show(&cx, &visit, Some(cx.recover(error)?)).await,
+        Err(error) => return show(&cx, &visit, Some(cx.form_error_message(error)?)).await,
     }
     cx.redirect(visit.entry.path(&cx))
 }
 
 pub async fn leave(cx: Context) -> Reply {
-    let visit = Visit::load(&cx).await?;
+    let visit = QueuedVisitor::load(&cx).await?;
     if matches!(
         visit.phase(),
         VisitorPhase::Waiting | VisitorPhase::Admitted
     ) {
         join::leave(&cx, &visit.entry).await?;
     }
-    cx.redirect(visit.entry.checked_path(&cx))
+    cx.redirect(visit.entry.exact_status_path(&cx))
 }
 
 /// Renders the page. `shared` reuses it for visitors far back in the queue, so anything that differs between them must
 /// be in that module's personal values or cache key.
-async fn show(cx: &Context, visit: &Visit, error: Option<String>) -> Reply {
+async fn show(cx: &Context, visit: &QueuedVisitor, error: Option<String>) -> Reply {
     let (overview, event) = (&visit.overview, visit.overview.event());
     let is_waiting = visit.phase() == VisitorPhase::Waiting;
     let (title, card) = if is_waiting {
@@ -229,7 +238,7 @@ async fn show(cx: &Context, visit: &Visit, error: Option<String>) -> Reply {
 }
 
 /// Returns the title and the card for a visitor who no longer waits.
-fn outcome(cx: &Context, visit: &Visit) -> (&'static str, Markup) {
+fn outcome(cx: &Context, visit: &QueuedVisitor) -> (&'static str, Markup) {
     let (entry, phase, place) = (&visit.entry, visit.phase(), visit.place.unwrap_or_default());
     let (icon, title, note): (_, _, String) = match phase {
         VisitorPhase::Admitted => {
@@ -290,11 +299,11 @@ fn outcome(cx: &Context, visit: &Visit) -> (&'static str, Markup) {
 }
 
 /// Shows the place. `queue.js` keeps the elements with an ID up to date.
-fn progress(cx: &Context, visit: &Visit) -> Markup {
+fn progress(cx: &Context, visit: &QueuedVisitor) -> Markup {
     let (entry, overview, room) = (&visit.entry, &visit.overview, &*visit.overview.room);
-    let ((title, note), skipped) = (overview.state(cx), visit.skipped(cx));
+    let ((title, note), skipped) = (overview.state(cx), visit.skipped_notice(cx));
     let data = json!({
-        "event_id": entry.event_id, "lane": entry.lane, "rank": entry.rank, "near": NEAR, "now_ms": visit.now_ms,
+        "event_id": entry.event_id, "lane": entry.lane, "rank": entry.rank, "near": EXACT_STATUS_AHEAD_MAX, "now_ms": visit.now_ms,
         "url": cx.url(entry.path(cx)),
         "room_url": cx.url(format!("/e/{}/room.json", entry.event_id)),
         "room": overview.to_json(cx),
@@ -328,14 +337,18 @@ fn progress(cx: &Context, visit: &Visit) -> Markup {
 }
 
 /// Shows the number of people ahead and the wait.
-fn position_panel(cx: &Context, visit: &Visit) -> Markup {
-    let (room, position, skipped) = (&*visit.overview.room, visit.position(), visit.skipped(cx));
+fn position_panel(cx: &Context, visit: &QueuedVisitor) -> Markup {
+    let (room, position, skipped) = (
+        &*visit.overview.room,
+        visit.position(),
+        visit.skipped_notice(cx),
+    );
     html! {
         div.stack id="position" hidden[position.is_none()] {
             dl.queue-numbers {
                 div { dt { (cx.t("queue.ahead")) } dd.figure id="ahead" { (cx.count(position.map_or(0, |it| it.total_ahead(room)))) } }
                 div { dt { (cx.t("queue.wait.title")) } dd id="wait" {
-                    @if let Some(it) = position.filter(|_| skipped.is_empty()) { (it.wait(cx, room)) } @else { (cx.t("queue.wait.unknown")) }
+                    @if let Some(it) = position.filter(|_| skipped.is_empty()) { (it.wait_text(cx, room)) } @else { (cx.t("queue.wait.unknown")) }
                 } }
             }
             progress id="progress" aria-label=(cx.t("queue.progress")) max=(position.map_or(1, |it| it.place + 1))
@@ -346,7 +359,7 @@ fn position_panel(cx: &Context, visit: &Visit) -> Markup {
 }
 
 /// Offers the email, and shows or asks for the names.
-fn preparation_forms(cx: &Context, visit: &Visit) -> Markup {
+fn preparation_forms(cx: &Context, visit: &QueuedVisitor) -> Markup {
     let (entry, url) = (&visit.entry, cx.url(visit.entry.path(cx)));
     let email = visit.form(cx, format!("{url}/notify"), html! {
         (Field::new(cx, "email", cx.t("queue.email")).kind("email").autocomplete("email").required().max(254).hint(cx.t("queue.notify.hint")))
@@ -377,7 +390,7 @@ fn preparation_forms(cx: &Context, visit: &Visit) -> Markup {
     }
 }
 
-fn extra_cards(cx: &Context, visit: &Visit) -> Markup {
+fn extra_cards(cx: &Context, visit: &QueuedVisitor) -> Markup {
     let (room, path) = (&visit.overview.room, visit.entry.path(cx));
     html! {
         details.card {

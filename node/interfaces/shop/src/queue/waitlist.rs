@@ -27,14 +27,14 @@ pub async fn submit(cx: Context) -> Reply {
     }
     match add(&cx, &sale).await {
         Ok(()) => cx.redirect(format!("/e/{event_id}/waitlist?done=1")),
-        Err(error) => show(&cx, &sale, Some(cx.recover(error)?)).await,
+        Err(error) => show(&cx, &sale, Some(cx.form_error_message(error)?)).await,
     }
 }
 
 /// Returns the page to show instead, if the event has no such list.
 fn redirect_path(event: &api::Event) -> Option<String> {
     let path = format!("/e/{}", event.event_id);
-    if Status::of(event).is_over() {
+    if Status::from_event(event).is_over() {
         return Some(path);
     }
     event.waiting_room.is_some().then(|| path + "/queue")

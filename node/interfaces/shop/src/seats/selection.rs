@@ -35,6 +35,8 @@ pub async fn read(
     }
     let parts = parts(cx, sale, choice).await?;
     let (basket, code) = (cx.value("basket"), cx.value("code"));
+    // Cap the price at what the form showed, or at a higher total that the buyer has since accepted. There is no cap
+    // when adding to a basket, whose total includes other tickets.
     let shown = shown_total(cx.value("shown"), &parts).filter(|_| basket.is_empty());
     let accepted = cx.value("accepted").parse().unwrap_or(0);
     let tolerance = ROUNDING * (i64::from(choice.count()) - 1);
@@ -159,7 +161,7 @@ async fn ticket_type(
     let code = cx.value("code");
     let prices = list.categories.get(index).filter(|_| !code.is_empty());
     for price in prices.map_or(&[][..], |category| &category.prices) {
-        cx.limit(&CODE_QUOTES, &cx.client(), 1)?;
+        cx.check_rate_limit(&CODE_QUOTES, &cx.client_key(), 1)?;
         let tickets = Some(api::TicketCount {
             ticket_type: price.ticket_type.clone(),
             count: 1,
@@ -196,6 +198,7 @@ pub fn shown_prices(offer: &api::SaleOffer) -> String {
     prices.collect::<Vec<_>>().join(",")
 }
 
+/// Adds up `parts` at the prices that `shown_prices` encoded, counting the order fee once.
 fn shown_total(prices: &str, parts: &[Part]) -> Option<i64> {
     let (mut total, mut order_fees) = (0_i64, 0);
     for part in parts {

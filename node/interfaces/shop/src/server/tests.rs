@@ -26,7 +26,7 @@ async fn submit(cx: Context) -> Reply {
     }
     cx.redirect(format!(
         "/{}/{}/{}",
-        hex::encode(cx.key("test")),
+        hex::encode(cx.idempotency_key("test")),
         hex::encode(cx.buyer()),
         cx.value("name")
     ))
@@ -54,7 +54,7 @@ impl Fixture {
         };
         let registry = prometheus::Registry::new();
         let server =
-            Server::with_routes(config, Starting::new(&registry).unwrap(), &SAMPLES).unwrap();
+            Server::with_routes(config, StartupState::new(&registry).unwrap(), &SAMPLES).unwrap();
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         tokio::spawn(server.serve(listener, None, std::future::pending().boxed()));
@@ -85,8 +85,8 @@ impl Fixture {
     }
 }
 
-/// Returns the word that follows `start`.
-fn after<'a>(response: &'a str, start: &str) -> &'a str {
+/// Returns the word that follows `start`. After the first space, that is the status code.
+fn word_after<'a>(response: &'a str, start: &str) -> &'a str {
     let (_, rest) = response
         .split_once(start)
         .unwrap_or_else(|| panic!("no {start} in {response}"));
@@ -100,11 +100,14 @@ async fn public_page_is_shared_and_has_no_visitor_data() {
     for private in ["mine", "set-cookie", "_key", "gzip"] {
         assert!(!first.contains(private), "{first}");
     }
-    let validator = format!("if-none-match: W/\"{}\"", after(&first, "etag: W/\""));
+    let validator = format!("if-none-match: W/\"{}\"", word_after(&first, "etag: W/\""));
     let tracked = "GET /en?fbclid=1&utm_source=a";
-    assert_eq!(after(&shop.send(tracked, &validator, "").await, " "), "304");
+    assert_eq!(
+        word_after(&shop.send(tracked, &validator, "").await, " "),
+        "304"
+    );
     let compressed = shop.send("GET /en", "accept-encoding: br, gzip", "").await;
-    assert_eq!(after(&compressed, "content-encoding: "), "gzip");
+    assert_eq!(word_after(&compressed, "content-encoding: "), "gzip");
     let private = shop
         .send("GET /en/form", "cookie: a=é; __Host-secret=mine", "")
         .await;
@@ -132,7 +135,7 @@ async fn requests_are_counted_by_route_unless_a_proxy_takes_them_elsewhere() {
         ("GET /healthz/sales", "", "503"),
     ] {
         let response = shop.send(line, header, "").await;
-        assert_eq!(after(&response, " "), status, "{line}");
+        assert_eq!(word_after(&response, " "), status, "{line}");
     }
     let text = prometheus::TextEncoder::new()
         .encode_to_string(&shop.registry.gather())
@@ -165,6 +168,7 @@ async fn abandoned_request_is_timed() {
         }
         panic!("no {line}");
     };
+    // The series appears with a count of 0 when the handler starts. Dropping the request then closes its connection.
     tokio::select! {
         response = shop.send("GET /en/stuck", "", "") => panic!("{response}"),
         () = until_count(0) => {}
@@ -175,19 +179,24 @@ async fn abandoned_request_is_timed() {
 #[tokio::test]
 async fn form_keeps_its_key_through_an_unknown_outcome() {
     let shop = Fixture::start().await;
-    let filled = |page: &str| format!("_key={}&name=Ada", after(page, "name=\"_key\" value=\""));
+    let filled = |page: &str| {
+        format!(
+            "_key={}&name=Ada",
+            word_after(page, "name=\"_key\" value=\"")
+        )
+    };
     let body = filled(&shop.send("GET /en/form", "", "").await);
     let first = shop.post("", &body).await;
     let retry = shop.post("x-fail: 1", &body).await;
-    assert_eq!(after(&retry, " "), "503");
-    assert_eq!(after(&retry, "name=\"name\" value=\""), "Ada");
+    assert_eq!(word_after(&retry, " "), "503");
+    assert_eq!(word_after(&retry, "name=\"name\" value=\""), "Ada");
     assert_eq!(
-        after(&shop.post("", &filled(&retry)).await, "location: "),
-        after(&first, "location: ")
+        word_after(&shop.post("", &filled(&retry)).await, "location: "),
+        word_after(&first, "location: ")
     );
     assert_ne!(
-        after(&shop.post("", &(body + "&more=1")).await, "location: "),
-        after(&first, "location: ")
+        word_after(&shop.post("", &(body + "&more=1")).await, "location: "),
+        word_after(&first, "location: ")
     );
 }
 
@@ -207,9 +216,11 @@ async fn forged_and_oversized_forms_are_refused() {
         ("", large.as_str(), "413"),
     ] {
         let response = shop.post(header, body).await;
-        assert_eq!(after(&response, " "), status, "{header}");
+        assert_eq!(word_after(&response, " "), status, "{header}");
     }
-    assert!(after(&shop.post("", "name=a%0D%0Ax:y").await, "location: ").ends_with("/a%0Ax:y"));
+    assert!(
+        word_after(&shop.post("", "name=a%0D%0Ax:y").await, "location: ").ends_with("/a%0Ax:y")
+    );
 }
 
 #[tokio::test]
@@ -221,16 +232,19 @@ async fn incomplete_paths_lead_to_a_page() {
         ("GET /en/form/send", "/en/form"),
     ] {
         let response = shop.send(line, "accept-language: zh-CN", "").await;
-        assert_eq!(after(&response, "location: "), location);
+        assert_eq!(word_after(&response, "location: "), location);
     }
     assert_eq!(
-        after(
+        word_after(
             &shop.send("GET //elsewhere.example/form", "", "").await,
             " "
         ),
         "404"
     );
-    assert_eq!(after(&shop.send("DELETE /en", "", "").await, " "), "405");
+    assert_eq!(
+        word_after(&shop.send("DELETE /en", "", "").await, " "),
+        "405"
+    );
 }
 
 #[tokio::test]
@@ -247,6 +261,7 @@ async fn idle_connections_leave_room_for_newcomers() {
         while !head.ends_with("\r\n\r\n") {
             head.push(stream.read_u8().await.unwrap().into());
         }
+        // Only three quarters of the four allowed connections may be kept alive.
         assert_eq!(head.contains("connection: close"), number > 3, "{head}");
         open.push(stream);
     }

@@ -8,7 +8,7 @@ use actix_web::http::StatusCode;
 use actix_web::web::{self, Bytes, Data};
 use actix_web::{App, HttpRequest, HttpResponse, HttpServer};
 use anyhow::{Context as _, bail, ensure};
-use onsale_engine::providers::Real;
+use onsale_engine::providers::LiveAccount;
 use payments::PaymentId;
 use payments::account::wire::Message;
 use payments::account::{Failure, WebhookEvent};
@@ -30,7 +30,7 @@ pub struct Counts {
 }
 
 pub struct Inbox {
-    client: Arc<Real>,
+    client: Arc<LiveAccount>,
     state: Mutex<InboxState>,
 }
 
@@ -42,7 +42,7 @@ struct InboxState {
 }
 
 impl Receiver {
-    pub fn open(args: &Args, client: &Arc<Real>) -> anyhow::Result<Self> {
+    pub fn open(args: &Args, client: &Arc<LiveAccount>) -> anyhow::Result<Self> {
         let provider = &args.named.provider;
         if let Some(address) = args.listen {
             let socket = TcpListener::bind(address);
@@ -54,6 +54,7 @@ impl Receiver {
         if !args.node.is_empty() {
             return Self::watch(args.node.clone());
         }
+        // Listen at the node's own address. If it is in use, assume that the node is running, and watch its metrics.
         let address = Config::read(&args.named.config)?.node.http_address;
         match TcpListener::bind(&address) {
             Ok(socket) => Self::listen(socket, provider, client),
@@ -66,7 +67,11 @@ impl Receiver {
         }
     }
 
-    fn listen(socket: TcpListener, provider: &str, client: &Arc<Real>) -> anyhow::Result<Self> {
+    fn listen(
+        socket: TcpListener,
+        provider: &str,
+        client: &Arc<LiveAccount>,
+    ) -> anyhow::Result<Self> {
         let [path, alias] = ["webhook", "news"].map(|name| format!("/payments/{provider}/{name}"));
         let address = socket.local_addr()?;
         println!("Listening for webhooks at http://{address}{path}");
@@ -132,6 +137,7 @@ async fn receive(request: HttpRequest, inbox: Data<Inbox>, body: Bytes) -> HttpR
         headers: headers.collect(),
         body: body.into(),
     };
+    // `Stands` carries a payment's current status. The `receipt` is the HTTP status and body that the provider expects.
     let (payment, (status, text)) = match inbox.client.parse_webhook(message).await {
         Ok((WebhookEvent::Stands(state), receipt)) => (state.payment.parse().ok(), receipt),
         Ok((WebhookEvent::Approved(payment), receipt)) => (Some(payment), receipt),
@@ -145,7 +151,8 @@ async fn receive(request: HttpRequest, inbox: Data<Inbox>, body: Bytes) -> HttpR
             return HttpResponse::Unauthorized().finish();
         }
     };
-    // Do not acknowledge a real order's webhook: the provider must retry it until a node receives it.
+    // Test payments belong to event 0. Do not acknowledge a real order's webhook: the provider must retry it until a
+    // node receives it.
     if payment.is_some_and(|it: PaymentId| it.event != 0) {
         return HttpResponse::ServiceUnavailable().finish();
     }

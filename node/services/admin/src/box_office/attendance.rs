@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use domain::after_sale::Mark;
+use domain::after_sale::TicketIndexKey;
 use domain::check_in::{CHECK_OUT_MAX, Scan};
 use domain::command::Service;
 use domain::ids::IdempotencyKey;
@@ -20,7 +20,7 @@ use crate::box_office::pairing;
 
 /// Returns a page of the tickets that are inside, and the start of the next page.
 fn tickets_inside(sale: &Sale, from: TicketNumber) -> (Vec<TicketNumber>, Option<TicketNumber>) {
-    let mut numbers = sale.marked(Mark::Inside, from);
+    let mut numbers = sale.tickets_indexed_under(TicketIndexKey::Inside, from);
     (
         numbers.by_ref().take(CHECK_OUT_MAX).collect(),
         numbers.next(),
@@ -64,7 +64,7 @@ pub async fn report(admin: &Admin, event_id: u64) -> Answer<Value> {
 /// Records an exit for everybody inside. After an interruption, another call checks out the rest.
 pub async fn check_out(admin: &Admin, caller: &Operator, event_id: u64) -> Answer<CheckedOut> {
     if pairing::limits(admin, caller)?.is_some() {
-        return Err(pairing::only_checks_tickets().into());
+        return Err(pairing::check_in_only_error().into());
     }
     let replica = admin.fresh_replica(event_id).await?;
     let (mut checked_out, mut next) = (0, Some(TicketNumber::default()));
@@ -74,13 +74,15 @@ pub async fn check_out(admin: &Admin, caller: &Operator, event_id: u64) -> Answe
             .await?;
         checked_out += tickets.len();
         admin
-            .serve(event_id, IdempotencyKey(0), Service::CheckOut { tickets })
+            .run_service(event_id, IdempotencyKey(0), Service::CheckOut { tickets })
             .await?;
         next = after;
     }
     Ok(CheckedOut { checked_out })
 }
 
+/// Undoes a ticket's scan. A paired phone must identify a scan at one of its own doors; other callers need not name
+/// one.
 pub async fn undo(
     admin: &Admin,
     caller: &Operator,
@@ -90,8 +92,8 @@ pub async fn undo(
 ) -> Answer<()> {
     let scan = match (request.scan_id, request.gate) {
         (Some(id), Some(gate)) => {
-            let gate = prices::lower(gate_name("gate", &gate)?);
-            pairing::must_be_at(admin, caller, [gate.as_str()])?;
+            let gate = prices::lowercase_non_ascii(gate_name("gate", &gate)?);
+            pairing::check_gates(admin, caller, [gate.as_str()])?;
             Some(Scan {
                 id,
                 gate,
@@ -113,5 +115,5 @@ pub async fn undo(
     let command = command
         .await?
         .ok_or_else(|| Problem::rejected(Rejection::UnknownTicket))?;
-    admin.serve(event_id, key, command).await.map(drop)
+    admin.run_service(event_id, key, command).await.map(drop)
 }

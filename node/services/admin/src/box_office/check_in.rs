@@ -1,16 +1,20 @@
 //! Checks tickets in at the gates, builds the bundle ([`Kit`]) with which scanners work offline, and records their
 //! uploaded scans. A conflict is an offline scan that the sale would have refused.
+//!
+//! A [`Claim`] is what a visitor presents: a barcode, a ticket number, a name or a *medium* (a wristband or card). A
+//! [`Passage`] is one entry or exit at a gate, and a [`Way`] is an entry rule. Holders' details are stored encrypted,
+//! in [`Envelope`]s, and are found by their [`Tag`]s, which are keyed hashes.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use actors::SaleHandle;
-use domain::after_sale::{EventStatus, Mark};
+use domain::after_sale::{EventStatus, TicketIndexKey};
 use domain::check_in::{Reason, Scan};
 use domain::command::Service;
 use domain::ids::IdempotencyKey;
 use domain::rejection::Rejection;
-use domain::vault::{Envelope, Purpose, Reading, Tag, Tags};
+use domain::vault::{DisclosureKind, Envelope, Purpose, Tag, Tags};
 use domain::{Sale, Ticket, TicketNumber};
 use futures::{StreamExt as _, TryStreamExt as _};
 use onsale_api::operation::{Answer, Refusal};
@@ -18,11 +22,11 @@ use onsale_api::privacy::Field;
 use onsale_api::problem::Problem;
 use onsale_api::requests::{Redeem, Upload};
 use onsale_api::timestamp;
-use onsale_engine::seat_names::ticket_place;
+use onsale_engine::seat_names::ticket_seat_name;
 use proto::channel::v1::SeatMap;
 use serde_json::{Value, json};
 use tickets::kit::{Kit, Listed, Passage, Passed, Way};
-use tickets::{Claim, CodeKeys, EventKey, NAMESAKES_MAX, TicketId, Verdict};
+use tickets::{Claim, CodeKeys, EventKey, NAME_MATCHES_MAX, TicketId, Verdict};
 
 use crate::Admin;
 use crate::box_office::real_names::HolderRecord;
@@ -80,7 +84,7 @@ impl Admin {
         let mut replica = self.replica(event_id)?;
         let venue = self.venue(&replica, key).await?;
         let mut claim = request.claim_at(event_id, |code| {
-            venue.codes.read(code, self.now_ms(), 0).map(Claim::Code)
+            venue.codes.verify(code, self.now_ms(), 0).map(Claim::Code)
         });
         // Another system's barcode can look like a number or a name.
         let texts = [&request.code, &request.number, &request.name];
@@ -111,6 +115,8 @@ impl Admin {
             exit: request.exit,
         };
         let is_number = matches!(claim, Claim::Number(_));
+        // Check the claim against the replica, then record the scan through the log. A first refusal, or a scan that
+        // the log rejects, may be due to stale state, so it is retried on the up-to-date leader.
         for attempt in 0..3 {
             let (claim, passage, venue) = (claim.clone(), passage.clone(), Arc::clone(&venue));
             let names = names.clone();
@@ -123,8 +129,9 @@ impl Admin {
                 (HolderRecord::read(sale, &verdict), verdict, scan)
             };
             let (holder, verdict, scan) = self.read(&replica, check).await?;
+            // A typed number includes check letters, which must match the ticket that was found.
             if let Some(refusal) = request
-                .wrong_letters(event_id, &verdict)
+                .check_letters_refusal(event_id, &verdict)
                 .filter(|_| is_number)
             {
                 return Ok(refusal);
@@ -149,7 +156,7 @@ impl Admin {
 
     /// Returns the search tags of the ticket holders who match a typed name. An exact match excludes all others.
     async fn holder_tags(&self, replica: &SaleHandle, name: &str) -> Answer<Vec<Tag>> {
-        let Some(master) = self.master_of(replica).await? else {
+        let Some(master) = self.event_master_key(replica).await? else {
             return Ok(Vec::new());
         };
         let event_id = replica.id().0;
@@ -157,10 +164,11 @@ impl Admin {
             .equivalent_tags(event_id, Field::Name, name)
             .into_iter();
         let find_exact =
-            move |sale: &Sale, _| exact.find(|tag| sale.held_by(*tag).next().is_some());
+            move |sale: &Sale, _| exact.find(|tag| sale.tickets_by_holder(*tag).next().is_some());
         if let Some(tag) = self.read(replica, find_exact).await? {
             return Ok(vec![tag]);
         }
+        // Tags only narrow down the candidates, so decrypt each one and compare the names.
         let mut found = BTreeSet::new();
         let tags = master.name_tags(event_id, name);
         for tag in tags.into_iter().chain([Tags::UNFOLDED]) {
@@ -171,7 +179,7 @@ impl Admin {
                     .await?;
                 for envelope in page {
                     let holder = master
-                        .open(event_id, &envelope)
+                        .decrypt_person(event_id, &envelope)
                         .map_err(Problem::rejected)?;
                     if units::text::person::same(name, &holder.name) {
                         found.insert(envelope.tags.name);
@@ -196,7 +204,7 @@ impl Admin {
             Rejection::TooMuchToKeep { max: 0 },
         ]
         .map(|rejection| Problem::rejected(rejection).reason);
-        match self.serve(event_id, IdempotencyKey(0), record).await {
+        match self.run_service(event_id, IdempotencyKey(0), record).await {
             Ok(_) => Ok(true),
             Err(Refusal::Problem(problem)) if refusals.contains(&problem.reason) => Ok(false),
             Err(error) => Err(error),
@@ -222,7 +230,7 @@ impl Admin {
                         is_offline: true,
                         ..Scan::from(&passage)
                     };
-                    id.is_of(sale.nth_order(id.number.order)?)
+                    id.matches_order(sale.nth_order(id.number.order)?)
                         .then(|| (id, with_gate_name(sale, id, scan)))
                 });
             scans.collect::<Vec<_>>()
@@ -244,7 +252,7 @@ impl Admin {
         let (mut all, mut next) = (Vec::new(), Some(TicketNumber::default()));
         while let Some(from) = next {
             let page = self.read(&replica, move |sale, _| {
-                let mut numbers = sale.marked(Mark::Offline, from);
+                let mut numbers = sale.tickets_indexed_under(TicketIndexKey::Offline, from);
                 let page = numbers.by_ref().take(PAGE_SIZE as usize);
                 (conflicts(sale, page), numbers.next())
             });
@@ -258,8 +266,8 @@ impl Admin {
     }
 
     /// Returns the keys and rules of an offline bundle, without its tickets.
-    pub async fn empty_kit(&self, replica: &SaleHandle, venue: &Venue) -> Answer<Kit> {
-        let (keys, made_at_ms) = (venue.codes.kit(), self.now_ms());
+    pub async fn empty_offline_bundle(&self, replica: &SaleHandle, venue: &Venue) -> Answer<Kit> {
+        let (keys, made_at_ms) = (venue.codes.to_bundle(), self.now_ms());
         let head = self.read(replica, move |sale, _| Kit {
             made_at_ms,
             is_cancelled: sale.after_sale_header().fate == EventStatus::Cancelled,
@@ -278,10 +286,10 @@ impl Admin {
         head.await
     }
 
-    pub async fn kit(&self, event_id: u64, key: IdempotencyKey) -> Answer<Kit> {
+    pub async fn offline_bundle(&self, event_id: u64, key: IdempotencyKey) -> Answer<Kit> {
         let replica = self.fresh_replica(event_id).await?;
         let venue = self.venue(&replica, key).await?;
-        let mut kit = self.empty_kit(&replica, &venue).await?;
+        let mut kit = self.empty_offline_bundle(&replica, &venue).await?;
         let decryptor = self.decryptor(event_id);
         for first in (0..kit.orders).step_by(PAGE_SIZE as usize) {
             let numbers = first..kit.orders.min(first + PAGE_SIZE);
@@ -293,17 +301,27 @@ impl Admin {
             });
             for (listed, holder) in page.await? {
                 let holder = decryptor
-                    .open(holder.as_ref())
+                    .decrypt(holder.as_ref())
                     .map_err(Problem::rejected)?
                     .name;
                 kit.tickets.push(Listed { holder, ..listed });
             }
         }
         if kit.tickets.iter().any(|listed| !listed.holder.is_empty()) {
-            self.audit_read(event_id, Reading::Kit).await?;
+            self.audit_read(event_id, DisclosureKind::Kit).await?;
         }
         kit.made_at_ms = self.now_ms();
         Ok(kit)
+    }
+
+    #[deprecated = "renamed to `empty_offline_bundle`"]
+    pub async fn empty_kit(&self, replica: &SaleHandle, venue: &Venue) -> Answer<Kit> {
+        self.empty_offline_bundle(replica, venue).await
+    }
+
+    #[deprecated = "renamed to `offline_bundle`"]
+    pub async fn kit(&self, event_id: u64, key: IdempotencyKey) -> Answer<Kit> {
+        self.offline_bundle(event_id, key).await
     }
 }
 
@@ -325,7 +343,7 @@ fn bundle_entries(
 ) -> Vec<(Listed, Option<Arc<Envelope>>)> {
     let list = |ticket: Ticket| {
         let listed = Listed {
-            place: ticket_place(map, ticket.place, ticket.last_section),
+            place: ticket_seat_name(map, ticket.place, ticket.last_section),
             ..Listed::of(sale, &ticket)
         };
         (listed, sale.holder(ticket.number).cloned())
@@ -353,21 +371,26 @@ fn check_claim(
     if sale.after_sale_header().fate == EventStatus::Cancelled {
         return Verdict::event_cancelled();
     }
-    let linked = |id: &String| {
-        sale.marked(Mark::medium(id), TicketNumber::default())
+    let ticket_of_medium = |id: &String| {
+        sale.tickets_indexed_under(TicketIndexKey::medium(id), TicketNumber::default())
             .next()
     };
     let numbers: Vec<TicketNumber> = match claim {
         Claim::Code(code) => vec![code.ticket.number],
         Claim::Number(number) => vec![*number],
-        Claim::Medium(id) => Vec::from_iter(units::text::encodings(id).iter().find_map(linked)),
+        Claim::Medium(id) => Vec::from_iter(
+            units::text::normal_forms(id)
+                .iter()
+                .find_map(ticket_of_medium),
+        ),
         Claim::Name(_) => names
             .iter()
-            .flat_map(|name| sale.held_by(*name))
-            .take(NAMESAKES_MAX)
+            .flat_map(|name| sale.tickets_by_holder(*name))
+            .take(NAME_MATCHES_MAX)
             .collect(),
     };
     let found = Vec::from_iter(numbers.into_iter().map(|number| sale.ticket(number)));
+    // Distinguishes a ticket that is no longer valid from one that never existed.
     let was_issued = found.iter().any(|it| *it != Err(Rejection::UnknownTicket));
     let found = bundle_entries(sale, map, found.into_iter().flatten());
     let found: Vec<Listed> = found.into_iter().map(|(listed, _)| listed).collect();
@@ -375,7 +398,7 @@ fn check_claim(
 }
 
 fn conflicts(sale: &Sale, numbers: impl Iterator<Item = TicketNumber>) -> Vec<Value> {
-    let at = |scan: &Scan| timestamp::show(scan.at_ms as i64);
+    let at = |scan: &Scan| timestamp::format(scan.at_ms as i64);
     let rows = numbers.flat_map(|number| {
         sale.conflicts(number).into_iter().map(move |conflict| {
             json!({

@@ -4,7 +4,7 @@ use domain::Feature;
 use domain::command::Service;
 use domain::ids::{IdempotencyKey, OrderId};
 use domain::rejection::Rejection;
-use domain::vault::Reading;
+use domain::vault::DisclosureKind;
 use onsale_api::operation::Answer;
 use onsale_api::privacy::Person;
 use onsale_api::problem::{Problem, Reason};
@@ -43,7 +43,8 @@ pub struct OrderContact {
 
 pub async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<OrderContact> {
     let encrypted = admin.whole_order(event_id, order).await?.contact;
-    let person = (admin.decryptor(event_id).open(encrypted.as_ref())).map_err(Problem::rejected)?;
+    let person =
+        (admin.decryptor(event_id).decrypt(encrypted.as_ref())).map_err(Problem::rejected)?;
     let season_event_ids = admin.query(event_id, move |sale, _| {
         let season = sale.season(order).into_iter();
         let events = season.flat_map(|it| std::iter::once(&it.terms.first).chain(&it.others));
@@ -63,7 +64,7 @@ pub async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<OrderC
         },
     };
     if encrypted.is_some() {
-        admin.audit_read(event_id, Reading::Order).await?;
+        admin.audit_read(event_id, DisclosureKind::Order).await?;
     }
     Ok(contact)
 }
@@ -79,12 +80,12 @@ pub async fn correct(
     admin.require_feature(Feature::EmailChanges)?;
     let stored = admin.whole_order(event_id, order).await?;
     let current =
-        (admin.decryptor(event_id).open(stored.contact.as_ref())).map_err(Problem::rejected)?;
+        (admin.decryptor(event_id).decrypt(stored.contact.as_ref())).map_err(Problem::rejected)?;
     let person = details.apply_to(current)?;
     let seller = (stored.order.partner, stored.order.channel);
     let describe = Service::DescribeOrder {
         order,
-        contact: Some(admin.seal(event_id, seller.0, &person).await?),
+        contact: Some(admin.encrypt_person(event_id, seller.0, &person).await?),
         referral: String::new(),
     };
     let result = admin.command_as(seller, event_id, key, describe.into());
@@ -101,6 +102,7 @@ pub async fn resend(
     let stored = admin.whole_order(event_id, order).await?;
     let channels = admin.message_channels(event_id).await?;
     let contact = stored.contact.unwrap_or_default();
+    // The contact is encrypted, but its search tags show which addresses it has: a missing one has the tag 0.
     let gets_sms = contact.tags.phone != 0 && channels.has_sms();
     let reason = if stored.tickets.is_empty() {
         return Err(Problem::rejected(Rejection::OrderCancelled).into());
@@ -164,7 +166,7 @@ pub(crate) fn clean_field(field: &str, input: &str) -> Result<String, Problem> {
     let lines = input.split(|it: char| it == '\n' && field.ends_with("_address"));
     let lines = Vec::from_iter(lines.map(str::trim).filter(|line| !line.is_empty()));
     for line in &lines {
-        requests::text(field, line, false)?;
+        requests::validate_text(field, line, false)?;
     }
     let (text, max) = (lines.join("\n"), domain::after_sale::TEXT_MAX);
     if text.len() > max {
@@ -186,6 +188,7 @@ pub(crate) fn check_addresses(person: &Person) -> Result<(), Problem> {
 /// The shop's subject ID is a hash of the address, and would let the old address export the new details. The order's
 /// link stops working too. Only the shop can create another, so emails link to its sign-in page instead.
 fn detach_from_old_email(person: &mut Person) {
+    // The shop's orders have a link with `/o/`, and a subject ID that is empty or 32 hex digits.
     if let Some((shop, _)) = person.order_url.rsplit_once("/o/")
         && matches!(person.subject.len(), 0 | 32)
         && person.subject.bytes().all(|byte| byte.is_ascii_hexdigit())

@@ -1,6 +1,8 @@
 //! Holds and sells tickets at the box office's counter.
 //!
-//! Clusters below log level 3 have no counter commands, so they get the commands that a partner would send.
+//! *House seats* are kept off public sale, and only the venue's own (*in-house*) staff may sell them or give
+//! complimentary tickets. A cluster whose log format (*log level*) is below 3 has no counter commands, so it gets the
+//! commands that a partner would send.
 
 use actors::codec::command::Scratch;
 use actors::codec::record;
@@ -9,7 +11,7 @@ use domain::hold::Hold;
 use domain::ids::{HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
 use domain::outcome::SeatRuns;
 use domain::rejection::Rejection;
-use domain::sale::{HoldNow, Priced};
+use domain::sale::{HoldLookup, PriceWithList};
 use domain::till::{Method, Tender};
 use domain::{Feature, Sale};
 use onsale_api::operation::{Answer, Operator, Refusal};
@@ -19,13 +21,13 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::{self, CounterHold, CounterOrder};
 use onsale_api::responses::{Cart, CartPlace, PrintedOrder, VoucherBalance};
 use onsale_api::text::{id_text, time_text};
-use onsale_engine::input::{Stamp, ToRecord as _};
+use onsale_engine::input::{CallerIdentity, ToRecord as _};
 use onsale_engine::seat_names::place_name;
 use proto::channel::v1::SeatMap;
 
 use crate::money::till::{self, PaymentMethod};
 use crate::refusals::internal;
-use crate::{Admin, Subject, retry_unless_gone, retry_with, seller, step_key, with_name};
+use crate::{Admin, Subject, retry_unless_gone, retry_with_same_key, seller, step, with_seat_name};
 
 fn has_counter_commands(admin: &Admin) -> bool {
     let level = CommandKind::SellAtCounter.about().level;
@@ -38,7 +40,7 @@ pub(crate) async fn is_in_house(admin: &Admin, caller: &Operator, event_id: u64)
     Ok(admin.confined_to(scope, Some(event_id)).await?.is_none())
 }
 
-pub(crate) fn only_in_house() -> Refusal {
+pub(crate) fn in_house_only_error() -> Refusal {
     Problem::new(Reason::Forbidden, units::message!("sell.outside")).into()
 }
 
@@ -51,6 +53,7 @@ fn check_printable(sale: &Sale, seller: PartnerId) -> Result<(), Problem> {
     Ok(())
 }
 
+/// Holds the seats of a clerk's cart, optionally replacing the cart's earlier hold.
 pub async fn hold(
     admin: &Admin,
     caller: &Operator,
@@ -68,7 +71,7 @@ pub async fn hold(
     let mut record = Vec::new();
     request
         .into_request(event_id, key)?
-        .to_record(Stamp { partner, channel }, &mut record)
+        .to_record(CallerIdentity { partner, channel }, &mut record)
         .map_err(|errors| {
             let errors = errors
                 .iter()
@@ -78,25 +81,28 @@ pub async fn hold(
 
     let replica = admin.leading_replica(event_id)?;
     admin.require_feature(Feature::Prices)?;
-    let has_room = admin
+    let has_waiting_room = admin
         .read(&replica, move |sale, _| {
             check_printable(sale, partner).map(|()| sale.room().is_some())
         })
         .await??;
     let is_in_house = is_in_house(admin, caller, event_id).await?;
-    let is_special = takes_house_seats || is_complimentary;
-    if is_special && !is_in_house {
-        return Err(only_in_house());
+    let needs_in_house = takes_house_seats || is_complimentary;
+    if needs_in_house && !is_in_house {
+        return Err(in_house_only_error());
     }
     if let Some(old) = replaces {
         admin
-            .must_handle(caller, event_id, Subject::Hold(old))
+            .check_in_scope(caller, event_id, Subject::Hold(old))
             .await?;
     }
     admin.add_house_box_office(caller).await?;
     let map = admin.seat_names(&replica).await?;
 
-    let result = if is_special || (has_counter_commands(admin) && (has_room || replaces.is_some()))
+    // Only the counter command can take house seats, give free tickets, sell without a waiting-room pass or change an
+    // existing hold. An ordinary `PlaceHold` serves all other carts.
+    let result = if needs_in_house
+        || (has_counter_commands(admin) && (has_waiting_room || replaces.is_some()))
     {
         let cart = Box::new(CounterCart {
             replaces,
@@ -112,32 +118,33 @@ pub async fn hold(
     } else {
         if let Some(hold) = replaces {
             // A failure is harmless, because the old hold will expire.
-            let (key, release) = (step_key(key, 1), Command::ReleaseHold { hold });
+            let (key, release) = (step(key, 1), Command::ReleaseHold { hold });
             let _refusal = admin
                 .command_as(seller(caller), event_id, key, release)
                 .await;
         }
         admin
-            .decide(event_id, key, record.into())
+            .run_encoded(event_id, key, record.into())
             .await
             .map_err(Refusal::from)
     };
     result.map_err(|refusal| match refusal {
-        Refusal::Problem(problem) => Refusal::from(with_name(problem, &map)),
+        Refusal::Problem(problem) => Refusal::from(with_seat_name(problem, &map)),
         other => other,
     })?;
 
     let held = admin.read(&replica, move |sale, now_ms| {
+        // A replaced hold keeps its ID. The new ID is used only if a new hold was placed.
         let id = replaces
             .filter(|_| sale.hold(hold).is_none())
             .unwrap_or(hold);
-        match sale.hold_now(id) {
-            HoldNow::Held(held) => Ok(HoldView::new(sale, &held, now_ms)),
-            HoldNow::Ordered(_) => Err(Rejection::HoldConfirmed),
-            HoldNow::Gone(reason) => Err(reason),
+        match sale.look_up_hold(id) {
+            HoldLookup::Held(held) => Ok(HoldView::new(sale, &held, now_ms)),
+            HoldLookup::Ordered(_) => Err(Rejection::HoldConfirmed),
+            HoldLookup::Gone(reason) => Err(reason),
         }
     });
-    let held = held.await.map_err(retry_with(key))?;
+    let held = held.await.map_err(retry_with_same_key(key))?;
     Ok(held.map_err(Problem::rejected)?.cart(&map))
 }
 
@@ -157,6 +164,7 @@ fn decode_cart(hold: &[u8]) -> Result<CounterCart, Problem> {
     })
 }
 
+/// Turns a hold into a paid order, and returns its tickets for printing.
 pub async fn sell(
     admin: &Admin,
     caller: &Operator,
@@ -177,7 +185,7 @@ pub async fn sell(
     let replica = admin.leading_replica(event_id)?;
     admin.venue(&replica, key).await?;
     admin
-        .must_handle(caller, event_id, Subject::Hold(hold))
+        .check_in_scope(caller, event_id, Subject::Hold(hold))
         .await?;
     let voucher = match (code, expected) {
         (None, _) => None,
@@ -185,9 +193,9 @@ pub async fn sell(
             let reason = "total: is required with a voucher. Give the amount that is left to pay";
             return Err(Problem::bad_request(reason).into());
         }
-        (Some(code), Some(rest)) => {
+        (Some(code), Some(left_to_pay)) => {
             let voucher = admin.read(&replica, move |sale, _| voucher_key(sale, &code));
-            Some((voucher.await?, rest))
+            Some((voucher.await?, left_to_pay))
         }
     };
     // On a retry the hold is gone. The checks are skipped, and the sale repeats its first answer.
@@ -204,7 +212,7 @@ pub async fn sell(
     let contact = if contact == Person::default() {
         None
     } else {
-        Some(admin.seal(event_id, partner, &contact).await?)
+        Some(admin.encrypt_person(event_id, partner, &contact).await?)
     };
 
     if voucher.is_some() || has_counter_commands(admin) {
@@ -239,7 +247,7 @@ pub async fn sell(
                 referral: String::new(),
             };
             admin
-                .command_as(seller(caller), event_id, step_key(key, 4), describe.into())
+                .command_as(seller(caller), event_id, step(key, 4), describe.into())
                 .await
                 .map_err(retry_unless_gone(key))?;
         }
@@ -277,8 +285,8 @@ fn check_amounts(total: i64, expected: Option<i64>, tendered: Option<i64>) -> Re
 pub(crate) struct HoldView {
     hold: Hold,
     /// One place for each ticket. The cart asks for these again when it changes.
-    heads: SeatRuns,
-    priced: Option<Priced>,
+    ticket_places: SeatRuns,
+    priced: Option<PriceWithList>,
     now_ms: u64,
 }
 
@@ -286,7 +294,7 @@ impl HoldView {
     pub(crate) fn new(sale: &Sale, hold: &Hold, now_ms: u64) -> HoldView {
         HoldView {
             hold: hold.clone(),
-            heads: sale.heads(&hold.seats),
+            ticket_places: sale.primary_places(&hold.seats),
             priced: sale.price_of_hold(hold.id),
             now_ms,
         }
@@ -304,7 +312,7 @@ impl HoldView {
 
     pub(crate) fn cart(&self, map: &SeatMap) -> Cart {
         let HoldView { hold, priced, .. } = self;
-        let places = self.heads.as_slice().iter().flat_map(|run| {
+        let places = self.ticket_places.as_slice().iter().flat_map(|run| {
             let section = map.sections.get(usize::from(run.section));
             let is_seated = section.is_some_and(|section| !section.rows.is_empty());
             (0..u32::from(run.count)).map(move |at| SeatRef {

@@ -10,12 +10,12 @@ use std::sync::{Arc, Mutex, PoisonError};
 use actors::SaleHandle;
 use domain::ids::IdempotencyKey;
 use domain::rejection::Rejection;
-use domain::vault::{Envelope, Reading};
+use domain::vault::{DisclosureKind, Envelope};
 use domain::{Sale, Ticket, TicketNumber};
 use onsale_api::operation::Answer;
 use onsale_api::problem::Problem;
 use onsale_engine::privacy::Decryptor;
-use onsale_engine::seat_names::ticket_place;
+use onsale_engine::seat_names::ticket_seat_name;
 use proto::channel::v1::SeatMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -120,7 +120,7 @@ impl DoorLists {
         let cursor = revisions.cursor(last_sent);
         drop(revisions);
         if orders.iter().any(DoorOrder::has_names) {
-            admin.audit_read(event_id, Reading::Kit).await?;
+            admin.audit_read(event_id, DisclosureKind::Kit).await?;
         }
         let type_names = admin.read(&replica, |sale, _| {
             let prices = sale.price_list();
@@ -130,7 +130,7 @@ impl DoorLists {
             BTreeMap::from_iter(names)
         });
         let type_names = type_names.await?;
-        let bundle = admin.empty_kit(&replica, &venue).await?;
+        let bundle = admin.empty_offline_bundle(&replica, &venue).await?;
         Ok(DoorUpdate {
             cursor,
             has_more: orders.len() < changed.len(),
@@ -263,7 +263,11 @@ impl RawOrder {
         let Some(id) = sale.nth_order(index) else {
             return RawOrder::default();
         };
-        let (valid, issued) = (sale.tickets(id).unwrap_or_default(), sale.issued(id));
+        let (valid, issued) = (
+            sale.tickets(id).unwrap_or_default(),
+            sale.issued_ticket_count(id),
+        );
+        // Collect the imported barcodes (0 means none) of the tickets that are no longer valid.
         let returned = (0..=u16::MAX).take(issued as usize).filter_map(|place| {
             let number = TicketNumber {
                 order: index,
@@ -307,12 +311,12 @@ impl RawOrder {
         map: &SeatMap,
         decryptor: &Decryptor,
     ) -> Result<DoorOrder, Rejection> {
-        let buyer = decryptor.open(self.buyer.as_ref())?.name;
+        let buyer = decryptor.decrypt(self.buyer.as_ref())?.name;
         let mut tickets = Vec::with_capacity(self.tickets.len());
         for encrypted in self.tickets {
             let listed = Listed {
-                place: ticket_place(map, encrypted.ticket.place, encrypted.ticket.last_section),
-                holder: decryptor.open(encrypted.holder.as_ref())?.name,
+                place: ticket_seat_name(map, encrypted.ticket.place, encrypted.ticket.last_section),
+                holder: decryptor.decrypt(encrypted.holder.as_ref())?.name,
                 ..encrypted.listed
             };
             let buyer = if encrypted.is_transferred {
@@ -349,6 +353,7 @@ mod tests {
         for (index, digest) in [(0, 10), (1, 11), (2, 12), (0, 20), (1, 11)] {
             revisions.observe(index, digest);
         }
+        // The pairs are (revision, order index). Order 0 changed again at revision 4, and order 1 did not.
         assert_eq!(revisions.since(2), [(3, 2), (4, 0)]);
         assert!(revisions.since(4).is_empty());
     }

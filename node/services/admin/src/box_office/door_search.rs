@@ -6,20 +6,20 @@
 use std::sync::Arc;
 
 use actors::SaleHandle;
-use domain::after_sale::Mark;
+use domain::after_sale::TicketIndexKey;
 use domain::check_in::Reason;
 use domain::ids::IdempotencyKey;
 use domain::rejection::Rejection;
-use domain::vault::{Envelope, Reading};
+use domain::vault::{DisclosureKind, Envelope};
 use domain::{Sale, Ticket, TicketNumber};
 use onsale_api::attendance::{DoorMatch, DoorMatches};
 use onsale_api::operation::Answer;
 use onsale_api::problem::Problem;
 use onsale_api::requests::Redeem;
 use onsale_engine::privacy::Decryptor;
-use onsale_engine::seat_names::ticket_place;
+use onsale_engine::seat_names::ticket_seat_name;
 use tickets::kit::Listed;
-use tickets::{EventKey, NAMESAKES_MAX, TicketId, Verdict};
+use tickets::{EventKey, NAME_MATCHES_MAX, TicketId, Verdict};
 use units::text::{self, Search, person};
 
 use crate::{Admin, blocking};
@@ -39,21 +39,24 @@ struct NamedTicket<T> {
 type Encrypted = NamedTicket<Option<Arc<Envelope>>>;
 
 fn with_names(sale: &Sale, ticket: Ticket) -> Encrypted {
-    let is_given = sale
+    let is_transferred = sale
         .ticket_record(ticket.number)
         .is_some_and(|it| it.is_given);
     NamedTicket {
         ticket,
         holder: sale.holder(ticket.number).cloned(),
-        buyer: sale.contact(ticket.order).filter(|_| !is_given).cloned(),
+        buyer: sale
+            .contact(ticket.order)
+            .filter(|_| !is_transferred)
+            .cloned(),
     }
 }
 
 fn decrypt(decryptor: &Decryptor, named: &Encrypted) -> Result<NamedTicket<String>, Rejection> {
     Ok(NamedTicket {
         ticket: named.ticket,
-        holder: decryptor.open(named.holder.as_ref())?.name,
-        buyer: decryptor.open(named.buyer.as_ref())?.name,
+        holder: decryptor.decrypt(named.holder.as_ref())?.name,
+        buyer: decryptor.decrypt(named.buyer.as_ref())?.name,
     })
 }
 
@@ -101,6 +104,7 @@ async fn find_by_name(
         found.extend(matching.await?.map_err(Problem::rejected)?);
         found.sort_by_key(|(rank, _)| *rank);
         found.truncate(MATCHES_MAX + 1);
+        // Stop early once the list is full of best-ranked matches, because later pages cannot improve it.
         next = after.filter(|_| !matches!(found.get(MATCHES_MAX), Some((Rank::WholeWords, _))));
     }
     Ok(found.into_iter().map(|(_, named)| named).collect())
@@ -119,9 +123,9 @@ async fn describe(
             let entry = Listed::of(sale, &ticket);
             DoorMatch {
                 id: entry.id,
-                number: TicketId::typed(event_id, ticket.number, ticket.order),
+                number: TicketId::display_number(event_id, ticket.number, ticket.order),
                 kind: entry.kind,
-                place: ticket_place(&map, ticket.place, ticket.last_section),
+                place: ticket_seat_name(&map, ticket.place, ticket.last_section),
                 holder: named.holder,
                 buyer: named.buyer,
                 scans: entry.scans,
@@ -138,15 +142,16 @@ async fn describe(
 /// Returns the ticket that has this number, wristband or current barcode.
 fn find_exact(sale: &Sale, event_id: u64, text: &str, now_ms: u64) -> Option<Ticket> {
     let key = sale.ticket_secret().map(|it| EventKey::new(event_id, it));
-    if let Some(code) = key.and_then(|key| key.read(text, now_ms).ok()) {
+    if let Some(code) = key.and_then(|key| key.verify(text, now_ms).ok()) {
         let ticket = sale.ticket(code.ticket.number).ok();
         return ticket.filter(|ticket| TicketId::from(ticket) == code.ticket);
     }
     match sale.imported_ticket(domain::import::barcode_key(text)) {
+        // An imported barcode is valid only until the ticket is reissued.
         Some(number) => sale.ticket(number).ok().filter(|it| it.generation == 0),
         None => {
             let linked = sale
-                .marked(Mark::medium(text), TicketNumber::default())
+                .tickets_indexed_under(TicketIndexKey::medium(text), TicketNumber::default())
                 .next();
             sale.ticket(TicketId::find(sale, event_id, text).or(linked)?)
                 .ok()
@@ -185,7 +190,7 @@ pub async fn search(admin: &Admin, event_id: u64, query: String) -> Answer<DoorM
         .iter()
         .any(|named| !named.holder.is_empty() || !named.buyer.is_empty())
     {
-        admin.audit_read(event_id, Reading::List).await?;
+        admin.audit_read(event_id, DisclosureKind::List).await?;
     }
     describe(admin, &replica, found).await
 }
@@ -207,17 +212,19 @@ pub async fn redeem(
         person::same(&typed, name).then_some(Rank::WholeWords)
     })
     .await?;
+    // Unnamed tickets of one order are interchangeable. Otherwise the staff must choose among the matches.
     let interchangeable = found
         .iter()
         .all(|named| named.holder.is_empty() && named.ticket.order == found[0].ticket.order);
     let DoorMatches { tickets, has_more } = describe(admin, &replica, found).await?;
     if has_more || (tickets.len() > 1 && !interchangeable) {
-        let shown = tickets.iter().take(NAMESAKES_MAX);
+        let shown = tickets.iter().take(NAME_MATCHES_MAX);
         let numbers = Vec::from_iter(shown.map(|ticket| ticket.number.as_str()));
         let advice = units::message!("gate.several", numbers.join(", "));
         return Ok(Verdict::refusal(Reason::Ambiguous, advice));
     }
-    // A retry must pick the same ticket.
+    // Prefer the ticket that already has this scan, so that a retry picks the same one. Then prefer one that is on the
+    // expected side of the gate, and then the least used.
     let scan_id = request.scan_id_or(key);
     let next = tickets.into_iter().min_by_key(|ticket| {
         let is_new = ticket.scans.iter().all(|scan| scan.scan_id != scan_id);

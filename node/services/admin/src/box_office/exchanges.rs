@@ -1,6 +1,6 @@
 //! Exchanges tickets at the counter. Other seats in the same event take one command. Another event takes three steps:
 //! the new event sells the tickets, the old one accepts or declines the trade-in, and the new one records that
-//! decision.
+//! decision. Such an exchange between events is called a *rebooking*.
 
 use std::sync::Arc;
 
@@ -22,11 +22,11 @@ use units::message;
 
 use crate::box_office::counter::is_in_house;
 use crate::money::refunds::counter::{
-    CounterQuote, check_override, must_be_upgraded, reword, tender,
+    CounterQuote, check_override, require_upgraded, reword, tender,
 };
 use crate::money::refunds::notes;
 use crate::money::till::PaymentMethod;
-use crate::{Admin, retry_with, seller, with_name};
+use crate::{Admin, retry_with_same_key, seller, with_seat_name};
 
 /// The most tickets that move to another event at once. Their holders have to fit into one command.
 const REBOOKED_MAX: usize = 50;
@@ -69,14 +69,17 @@ pub struct Exchanged {
 
 impl CounterExchange {
     fn check(&self, admin: &Admin, caller: &Operator, event_id: u64) -> Result<(), Problem> {
-        must_be_upgraded(admin)?;
+        require_upgraded(admin)?;
         if self.seats.is_empty() == self.other_event.is_none() {
             return Err(Problem::bad_request("specify either seats or other_event"));
         }
         let Some(other) = &self.other_event else {
             return Ok(());
         };
-        let (old, new) = (admin.entry(event_id)?, admin.entry(other.event_id)?);
+        let (old, new) = (
+            admin.event_entry(event_id)?,
+            admin.event_entry(other.event_id)?,
+        );
         let reason = if !caller.can_access(&new.organiser) {
             return Err(Problem::unknown_event(other.event_id));
         } else if other.event_id == event_id {
@@ -118,7 +121,7 @@ impl CounterExchange {
         });
         Ok(command::CounterExchange {
             order,
-            places: requests::places("places", &self.places)?,
+            places: requests::ticket_indexes("places", &self.places)?,
             new_order: OrderId(key.0),
             seats: seats.collect(),
             takes_house_seats,
@@ -146,7 +149,7 @@ async fn cart_size(admin: &Admin, caller: &Operator, other: &OtherEvent) -> Opti
     let partner = seller(caller).0;
     let size = admin.query(other.event_id, move |sale, _| {
         let hold = sale.hold(id).filter(|hold| hold.partner == partner)?;
-        Some(sale.heads(&hold.seats).seats())
+        Some(sale.primary_places(&hold.seats).seats())
     });
     size.await.ok().flatten()
 }
@@ -161,7 +164,7 @@ pub async fn quote(
     let command = request
         .command(admin, caller, (event_id, order), key)
         .await?;
-    let taken = match &request.other_event {
+    let new_count = match &request.other_event {
         Some(other) => cart_size(admin, caller, other).await,
         None => None,
     };
@@ -177,20 +180,23 @@ pub async fn quote(
             ),
             None => sale.quote_counter_exchange(&command, now_ms),
         }?;
-        if let Some(taken) = taken {
+        if let Some(new_count) = new_count {
             let mut tickets = sale.tickets(order)?;
             tickets.retain(|it| {
                 command.places.is_empty() || command.places.contains(&it.number.place)
             });
-            let given = tickets.len() as u32;
-            if given != taken {
-                return Err(Rejection::ExchangeUneven { given, taken });
+            let old_count = tickets.len() as u32;
+            if old_count != new_count {
+                return Err(Rejection::ExchangeUneven {
+                    given: old_count,
+                    taken: new_count,
+                });
             }
         }
         Ok(CounterQuote::new(sale, order, quote))
     });
     quote.await?.map_err(|reason| {
-        let problem = with_name(Problem::rejected(reason), &map);
+        let problem = with_seat_name(Problem::rejected(reason), &map);
         reword(problem, message!("refund.exchange"))
     })
 }
@@ -227,7 +233,7 @@ pub async fn exchange(
             order_id: id_text(key.0),
         }),
         Err(Refusal::Problem(problem)) => Err(reword(
-            with_name(problem, &map),
+            with_seat_name(problem, &map),
             message!("refund.exchange"),
         )),
         Err(redirect) => Err(redirect),
@@ -250,21 +256,22 @@ async fn rebook(
     let (new_event, is_agreed) = match begin(admin, caller, event_id, other, command).await {
         Ok(trade_in) => {
             let decision = admin.decide_rebooking(event_id, trade_in).await;
-            (other.event_id, decision.map_err(retry_with(key))?)
+            (other.event_id, decision.map_err(retry_with_same_key(key))?)
         }
         // A retry fails because the old tickets or the hold are gone, so look up the earlier decision.
         Err(refusal) => {
             let decision = admin
                 .query(event_id, move |sale, _| sale.rebooked(order, new_order))
                 .await;
-            let decision = decision.map_err(retry_with(key))?.ok_or(refusal)?;
+            let decision = decision.map_err(retry_with_same_key(key))?.ok_or(refusal)?;
+            // The old event has reversed its tickets if, and only if, it accepted the trade-in.
             (decision.event.0, decision.reversal.is_some())
         }
     };
     admin
         .finish_rebooking(new_event, new_order, is_agreed)
         .await
-        .map_err(retry_with(key))?;
+        .map_err(retry_with_same_key(key))?;
     if !is_agreed {
         let reason = message!("refund.undone");
         return Err(Problem::new(Reason::Conflict, reason).into());
@@ -344,7 +351,7 @@ fn prepare_rebooking(
     let mut tickets = sale.tickets(order)?;
     tickets.retain(|ticket| places.is_empty() || places.contains(&ticket.number.place));
     let holders = tickets.iter().map(|ticket| {
-        let kind = sale.bearer(ticket).kind.to_owned();
+        let kind = sale.ticket_class(ticket).kind.to_owned();
         (kind, sale.holder(ticket.number).cloned())
     });
     let trade_in = TradeIn {

@@ -39,11 +39,11 @@ pub async fn transfer(
     (order, place): (OrderId, u16),
     to: TicketRecipient,
 ) -> Answer<PrintedOrder> {
-    requests::text("holder", &to.holder, true)?;
-    requests::text("email", &to.email, true)?;
+    requests::validate_text("holder", &to.holder, true)?;
+    requests::validate_text("email", &to.email, true)?;
     let stored = admin.whole_order(event_id, order).await?;
     let buyer =
-        (admin.decryptor(event_id).open(stored.contact.as_ref())).map_err(Problem::rejected)?;
+        (admin.decryptor(event_id).decrypt(stored.contact.as_ref())).map_err(Problem::rejected)?;
     let holder = Person {
         name: clean_field("holder", &to.holder)?,
         document: clean_field("document", &to.document)?,
@@ -65,8 +65,8 @@ pub async fn transfer(
     let send = Service::SendTicket {
         order,
         place,
-        holder: Some(admin.seal(event_id, partner, &holder).await?),
-        recipient: admin.seal(event_id, partner, &recipient).await?,
+        holder: Some(admin.encrypt_person(event_id, partner, &holder).await?),
+        recipient: admin.encrypt_person(event_id, partner, &recipient).await?,
     };
     admin.change_ticket(event_id, key, order, send.into()).await
 }

@@ -11,7 +11,7 @@ use onsale_api::text::id_text;
 use onsale_api::timestamp;
 use serde_json::{Value, json};
 
-use crate::{Admin, retry_with};
+use crate::{Admin, retry_with_same_key};
 
 impl Admin {
     /// Leases seats and returns their tickets and barcodes. The idempotency key becomes the lease's ID.
@@ -34,17 +34,17 @@ impl Admin {
         let seller = (PartnerId(partner.id), ChannelId(partner.channel));
         let result = self.command_as(seller, event_id, key, lease.into()).await;
         result.map_err(|refusal| match refusal {
-            Refusal::Problem(problem) => crate::seats::with_name(problem, &venue.map).into(),
+            Refusal::Problem(problem) => crate::seats::with_seat_name(problem, &venue.map).into(),
             redirect => redirect,
         })?;
         // The seats are now leased, so after a failure the caller must retry with the same key.
         let stored = self.whole_order(event_id, order).await;
-        let stored = stored.map_err(retry_with(key))?;
+        let stored = stored.map_err(retry_with_same_key(key))?;
         let ends = self.query(event_id, move |sale, _| {
             let until_ms = sale.lease(order).map_or(until_ms, |lease| lease.until_ms);
             (until_ms, sale.sale_ends_ms(order, until_ms))
         });
-        let (until_ms, sale_ends_ms) = ends.await.map_err(retry_with(key))?;
+        let (until_ms, sale_ends_ms) = ends.await.map_err(retry_with_same_key(key))?;
         let mut details = stored.json(event_id, &venue.map, Some(&venue.key));
         Ok(json!({
             "event_id": event_id,
@@ -68,7 +68,7 @@ impl Admin {
         change: Service,
     ) -> Answer<Value> {
         self.leading_replica(event_id)?;
-        self.serve(event_id, key, change).await?;
+        self.run_service(event_id, key, change).await?;
         let list = move |sale: &Sale, now_ms| json!({ "leases": [row(sale, order, now_ms)] });
         self.query(event_id, list).await
     }
@@ -89,6 +89,7 @@ impl Admin {
     }
 }
 
+/// Describes a lease, which the sale stores as an order for all of its seats.
 fn row(sale: &Sale, order: OrderId, now_ms: u64) -> Option<Value> {
     let lease = sale.lease(order).ok()?;
     Some(json!({
@@ -100,11 +101,11 @@ fn row(sale: &Sale, order: OrderId, now_ms: u64) -> Option<Value> {
             LeaseStage::Reported => "reported",
             LeaseStage::Forced => "ended without report",
         },
-        "until": timestamp::show(lease.until_ms as i64),
+        "until": timestamp::format(lease.until_ms as i64),
         "is_event_cancelled": sale.after_sale_header().fate == EventStatus::Cancelled,
         "currency": sale.price_list().map(|(_, prices)| prices.list.currency.clone()),
         "refund_owed": sale.debt(Creditor::Buyer { order }),
-        "leased": sale.issued(order),
+        "leased": sale.issued_ticket_count(order),
         "reported_sold": lease.sold.len(),
         "unreported": sale.unreported(order).len(),
         "lost": lease.lost.iter().map(|place| place + 1).collect::<Value>(),

@@ -5,14 +5,14 @@
 use std::sync::Arc;
 
 use actors::SaleHandle;
-use domain::vault::Reading;
+use domain::vault::DisclosureKind;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::reports::Filter;
 use onsale_auth::role::Right;
 use onsale_reports::lists::List;
 use onsale_reports::order_search::OrderSearch;
-use onsale_reports::{About, EventFacts, OrderFacts, Row};
+use onsale_reports::{EventFacts, OrderFacts, Provenance, Row};
 
 use crate::Admin;
 use crate::money::reports::PAGE_SIZE;
@@ -25,10 +25,10 @@ const SCANNED_PER_READ: u32 = 8 * PAGE_SIZE;
 const DECRYPTED_PER_READ: u32 = PAGE_SIZE / 4;
 
 /// A resumable scan of orders.
-pub struct OrderWalk {
+pub struct OrderScan {
     admin: Arc<Admin>,
     pub list: List,
-    pub about: About,
+    pub about: Provenance,
     filter: Filter,
     is_masked: bool,
     scope: Option<OrderScope>,
@@ -48,18 +48,18 @@ struct EventScan {
 }
 
 impl Admin {
-    /// Starts a scan, or resumes one from an [`OrderWalk::position`].
+    /// Starts a scan, or resumes one from an [`OrderScan::position`].
     pub async fn walk_orders(
         self: Arc<Self>,
         caller: &Operator,
         (list, filter): (List, Filter),
         event: Option<u64>,
         start: Option<(u64, u32)>,
-    ) -> Answer<OrderWalk> {
+    ) -> Answer<OrderScan> {
         let (about, mut events) = match event {
             Some(event_id) => {
                 if let Some(own) = &caller.organiser {
-                    self.must_be_of(event_id, own)?;
+                    self.check_event_owner(event_id, own)?;
                 }
                 let (_, facts) = self.event_facts(event_id).await?;
                 (
@@ -68,7 +68,7 @@ impl Admin {
                 )
             }
             None => {
-                let visible = self.events_known_to(caller).into_iter().rev();
+                let visible = self.events_visible_to(caller).into_iter().rev();
                 let (local, remote): (Vec<_>, Vec<_>) = visible
                     .map(|event| event.sale_id)
                     .partition(|event_id| self.replica(*event_id).is_ok());
@@ -77,12 +77,13 @@ impl Admin {
                 (about, local)
             }
         };
+        // When resuming, skip the newer events, which have been scanned already.
         let (first, below) = start.unwrap_or((u64::MAX, u32::MAX));
         events.retain(|event_id| *event_id <= first);
         let events = events
             .into_iter()
             .map(|event_id| (event_id, if event_id == first { below } else { u32::MAX }));
-        Ok(OrderWalk {
+        Ok(OrderScan {
             scope: self.order_scope(caller),
             admin: self,
             list,
@@ -95,7 +96,7 @@ impl Admin {
     }
 }
 
-impl OrderWalk {
+impl OrderScan {
     /// Returns the event ID and order number at which the scan resumes, or `None` at its end.
     pub fn position(&self) -> Option<(u64, u32)> {
         let current = self
@@ -117,6 +118,7 @@ impl OrderWalk {
                 },
             };
             let (search, from, scope) = (Arc::clone(&scan.search), scan.below, self.scope);
+            // Scan one page backwards. The page is bounded, because the read blocks the sale's actor.
             let page = self.admin.read(&scan.replica, move |sale, _| {
                 let (mut found, mut below) = (Vec::new(), from);
                 let page_size = if search.decrypts(sale) {
@@ -128,7 +130,7 @@ impl OrderWalk {
                     && found.len() < limit.min(PAGE_SIZE as usize)
                 {
                     below -= 1;
-                    if search.finds(sale, below)
+                    if search.matches(sale, below)
                         && let Some(facts) = OrderFacts::of(sale, below)
                         && !scope.is_some_and(|scope| scope.hides_lease(sale, facts.order.id))
                     {
@@ -141,12 +143,15 @@ impl OrderWalk {
             let event_id = scan.event.event_id;
             let decryptor = self.admin.decryptor(event_id).masked_if(self.is_masked);
             for order in &mut found {
-                let has_names = order.open(&decryptor).map_err(Problem::rejected)?;
+                let has_names = order.decrypt(&decryptor).map_err(Problem::rejected)?;
                 if has_names && !self.is_masked && !scan.is_audited {
-                    self.admin.audit_read(event_id, Reading::List).await?;
+                    self.admin
+                        .audit_read(event_id, DisclosureKind::List)
+                        .await?;
                     scan.is_audited = true;
                 }
             }
+            // Load the seating plan only once there is a row that needs seat names.
             if !found.is_empty() && scan.event.map.sections.is_empty() {
                 scan.event = self.admin.with_plan(&scan.replica, scan.event).await?;
             }
@@ -170,7 +175,7 @@ impl OrderWalk {
         let master = if self.is_masked || self.filter.words.trim().is_empty() {
             None
         } else {
-            self.admin.master_of(&replica).await?
+            self.admin.event_master_key(&replica).await?
         };
         let (mut filter, map) = (self.filter.clone(), Arc::clone(&event.map));
         if let Some(own) = self.admin.confined_to(self.scope, Some(event_id)).await?
@@ -182,12 +187,12 @@ impl OrderWalk {
         let search = self.admin.read(&replica, move |sale, now_ms| {
             OrderSearch::new(filter, (event_id, &map), master, sale, now_ms)
         });
-        let needle = search.await?;
+        let search = search.await?;
         Ok(EventScan {
             replica,
             below: below.min(event.orders),
             event,
-            search: Arc::new(needle),
+            search: Arc::new(search),
             is_audited: false,
         })
     }

@@ -3,7 +3,7 @@
 use domain::after_sale::Anomaly;
 use domain::ids::OrderId;
 use domain::rejection::Rejection;
-use domain::vault::Reading;
+use domain::vault::DisclosureKind;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
 use onsale_api::text::id_text;
@@ -24,13 +24,20 @@ impl Admin {
     }
 
     /// Returns an order with its tickets, refunds and exchanges. Masks personal data that the caller may not read.
-    pub async fn case(&self, caller: &Operator, event_id: u64, order: OrderId) -> Answer<Value> {
+    pub async fn read_order_details(
+        &self,
+        caller: &Operator,
+        event_id: u64,
+        order: OrderId,
+    ) -> Answer<Value> {
         let mut stored = self.whole_order(event_id, order).await?;
         let is_masked = !caller.role.may(Right::ReadPersonal);
         let decryptor = self.decryptor(event_id).masked_if(is_masked);
-        let has_holders = stored.open_holders(&decryptor).map_err(Problem::rejected)?;
+        let has_holders = stored
+            .decrypt_holders(&decryptor)
+            .map_err(Problem::rejected)?;
         if (has_holders || stored.notes.iter().any(Option::is_some)) && !decryptor.is_masked() {
-            self.audit_read(event_id, Reading::Order).await?;
+            self.audit_read(event_id, DisclosureKind::Order).await?;
         }
         let map = self.seat_names(&self.replica(event_id)?).await?;
         let mut details = stored.json(event_id, &map, None);
@@ -44,17 +51,22 @@ impl Admin {
     pub async fn unusual(&self, event_id: u64) -> Answer<Value> {
         let report = self.query(event_id, |sale, now_ms| {
             let rows = (sale.after_sale_header().reviewed..).take(ROWS_MAX).map_while(|number| {
-                let unusual = sale.unusual(number)?;
+                let unusual = sale.flagged_order(number)?;
                 let (reason, detail) = match unusual.why {
                     Anomaly::PaidSlowly { after_ms } => ("paid_slowly", format!("paid after {} s", after_ms / 1_000)),
                     Anomaly::ManyTries { tries } => ("many_tries", format!("the buyer began {tries} payments in a row")),
                     Anomaly::SharedAddress { orders } => ("shared_address", format!("{orders} orders go to its address")),
                 };
-                let (order, at) = (id_text(unusual.order.0), timestamp::show(unusual.at_ms as i64));
+                let (order, at) = (id_text(unusual.order.0), timestamp::format(unusual.at_ms as i64));
                 Some(json!({ "number": number + 1, "order_id": order, "at": at, "reason": reason, "detail": detail }))
             });
             json!({ "waiting": sale.after_sale_counts(now_ms).unusual, "orders": rows.collect::<Value>() })
         });
         report.await
+    }
+
+    #[deprecated = "renamed to `read_order_details`"]
+    pub async fn case(&self, caller: &Operator, event_id: u64, order: OrderId) -> Answer<Value> {
+        self.read_order_details(caller, event_id, order).await
     }
 }

@@ -25,6 +25,9 @@ use units::message;
 use crate::Admin;
 use crate::refusals::internal;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{check_gates as must_be_at, check_paired_access as must_allow};
+
 const CODE_LIFETIME_MS: u64 = 600_000;
 /// Leaves a phone time to upload its offline scans.
 const AFTER_EVENT_MS: u64 = 86_400_000;
@@ -72,7 +75,7 @@ pub async fn create(
     let request = request.checked()?;
     let mut events = Vec::new();
     for event_id in &request.events {
-        let event = admin.entry(*event_id)?;
+        let event = admin.event_entry(*event_id)?;
         if !caller.can_access(&event.organiser) {
             return Err(Problem::unknown_event(*event_id).into());
         }
@@ -91,7 +94,7 @@ pub async fn create(
     make_room(admin, organiser).await?;
     let code = key::make(random().map_err(internal)?);
     let access = Access {
-        role: Role::Scanner.write().into(),
+        role: Role::Scanner.to_stored().into(),
         organiser: organiser.into(),
         holder: request.name,
         until_ms: limits.until_ms.min(admin.now_ms() + CODE_LIFETIME_MS),
@@ -132,6 +135,8 @@ fn caller_expiry_ms(admin: &Admin, caller: &Operator) -> Option<u64> {
     (until_ms != 0).then_some(until_ms)
 }
 
+/// Returns when a pairing expires: at `until`, or by default a day after its last event. It never outlives the caller's
+/// key.
 async fn expiry_ms(
     admin: &Admin,
     caller: &Operator,
@@ -144,14 +149,14 @@ async fn expiry_ms(
             last_ms = last_ms.max(event.starts_at_ms.max(event.details.ends_at_ms).max(0) as u64);
             // Entry rules may admit people for days after the start.
             if let Ok(replica) = admin.replica(event.sale_id) {
-                let end = admin.read(&replica, move |sale, _| sale.ends_ms(last_ms));
+                let end = admin.read(&replica, move |sale, _| sale.retention_starts_ms(last_ms));
                 last_ms = end.await.unwrap_or(last_ms);
             }
         }
         let limit_ms = caller_expiry_ms(admin, caller).unwrap_or(u64::MAX);
         return Ok(limit_ms.min(last_ms + AFTER_EVENT_MS));
     };
-    let until_ms = requests::instant("until", until)?;
+    let until_ms = requests::parse_unix_ms("until", until)?;
     if until_ms <= admin.now_ms() {
         return Err(Problem::bad_request(message!("team.past")));
     }
@@ -213,12 +218,15 @@ pub async fn pair(admin: &Admin, request: PairPhone) -> Result<PairedKey, Proble
     let before = map.keys.get(code.key_id).ok_or_else(refusal)?;
     let current = as_pairing(before).filter(|(_, access, _)| access.until_ms > admin.now_ms());
     let (_, access, limits) = current.ok_or_else(refusal)?;
-    let phone = key::derive(code, &request.device, &before.salt);
+    let phone_key = key::derive(code, &request.device, &before.salt);
     let is_stored = |text: &str| {
         key::parse(text).is_some_and(|it| key::matches(it, &before.salt, &before.hash))
     };
-    if is_stored(&phone.text) {
-        return Ok(PairedKey { key: phone.text });
+    // The phone's key is derived from the code and the device, so a retry by the same phone succeeds again.
+    if is_stored(&phone_key.text) {
+        return Ok(PairedKey {
+            key: phone_key.text,
+        });
     }
     if limits.is_paired || !is_stored(request.code.trim()) {
         return Err(refusal());
@@ -232,14 +240,16 @@ pub async fn pair(admin: &Admin, request: PairPhone) -> Result<PairedKey, Proble
         ..access.clone()
     };
     let after = ApiKey {
-        hash: phone.hash,
+        hash: phone_key.hash,
         access: Some(access),
         ..before.clone()
     };
     admin
         .replace_own_key(before, &after, "/v1/gate/pair")
         .await?;
-    Ok(PairedKey { key: phone.text })
+    Ok(PairedKey {
+        key: phone_key.text,
+    })
 }
 
 /// Returns the limits of a paired phone, or `None` for any other caller.
@@ -264,7 +274,7 @@ fn covers(limits: &PairingLimits, caller: &Operator, event: &SaleEntry) -> bool 
 }
 
 /// Restricts a paired phone to checking the tickets of its events. This runs for every request.
-pub fn must_allow(
+pub fn check_paired_access(
     admin: &Admin,
     caller: &Operator,
     right: Right,
@@ -278,24 +288,24 @@ pub fn must_allow(
         return Err(Problem::new(Reason::Unauthenticated, reason));
     }
     if let Some(event_id) = event_id
-        && !covers(&limits, caller, &admin.entry(event_id)?)
+        && !covers(&limits, caller, &admin.event_entry(event_id)?)
     {
         return Err(Problem::unknown_event(event_id));
     }
     if right == Right::CheckTickets {
         Ok(())
     } else {
-        Err(only_checks_tickets())
+        Err(check_in_only_error())
     }
 }
 
-pub(crate) fn only_checks_tickets() -> Problem {
+pub(crate) fn check_in_only_error() -> Problem {
     let reason = "a paired phone can only check tickets at its doors. Use the console for this";
     Problem::new(Reason::Forbidden, reason)
 }
 
 /// Restricts a paired phone to the gates of its own doors.
-pub fn must_be_at<'a>(
+pub fn check_gates<'a>(
     admin: &Admin,
     caller: &Operator,
     gates: impl IntoIterator<Item = &'a str>,
@@ -320,10 +330,12 @@ fn belongs_to(gate: &str, door: &str) -> bool {
     units::text::same(door, gate) || units::text::same(door, unnumbered)
 }
 
+/// Describes the calling scanner, and the events whose tickets it may check.
 pub async fn device(admin: &Admin, caller: &Operator) -> Answer<DoorDevice> {
     let (limits, now_ms) = (limits(admin, caller)?, admin.now_ms() as i64);
-    let mut visible = admin.events_known_to(caller);
+    let mut visible = admin.events_visible_to(caller);
     visible.retain(|event| limits.as_ref().is_none_or(|it| covers(it, caller, event)));
+    // Keep the undated events and those that start closest to now, then list them by date.
     visible.sort_by_key(|event| match event.starts_at_ms {
         0 => 0,
         starts_at_ms => starts_at_ms.abs_diff(now_ms),

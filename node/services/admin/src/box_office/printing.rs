@@ -3,21 +3,22 @@
 use domain::command::{Command, Service};
 use domain::ids::{IdempotencyKey, OrderId};
 use domain::rejection::Rejection;
-use domain::vault::Reading;
+use domain::vault::DisclosureKind;
 use onsale_api::operation::Answer;
 use onsale_api::prices::price_message;
 use onsale_api::privacy::Person;
 use onsale_api::problem::Problem;
 use onsale_api::responses::{PrintedOrder, PrintedTicket, Tariff, TariffType};
 use onsale_api::text::id_text;
-use onsale_engine::seat_names::ticket_place;
+use onsale_engine::seat_names::ticket_seat_name;
 use tickets::TicketId;
 
 use crate::Admin;
 use crate::commands::retry_unless_gone;
-use crate::erased::blocking;
+use crate::type_erased::blocking;
 
 impl Admin {
+    /// Returns the event's ticket types and their prices.
     pub async fn tariff(&self, event_id: u64) -> Answer<Tariff> {
         let prices = self
             .read(&self.replica(event_id)?, |sale, _| sale.price_list())
@@ -34,6 +35,7 @@ impl Admin {
         let types = list.types.iter().map(|kind| TariffType {
             ticket_type: kind.id.clone(),
             names: kind.names.iter().cloned().collect(),
+            // `who` holds the conditions on who may buy the type.
             restricted: kind.who != Default::default(),
         });
         Ok(Tariff {
@@ -55,7 +57,7 @@ impl Admin {
         let describe = Service::DescribeTicket {
             order,
             place,
-            holder: Some(self.seal(event_id, partner, &holder).await?),
+            holder: Some(self.encrypt_person(event_id, partner, &holder).await?),
             medium: None,
             by_staff: true,
         };
@@ -85,9 +87,9 @@ impl Admin {
         order: OrderId,
     ) -> Answer<PrintedOrder> {
         let mut stored = self.whole_order(event_id, order).await?;
-        let has_holders = stored.open_holders(&self.decryptor(event_id));
+        let has_holders = stored.decrypt_holders(&self.decryptor(event_id));
         if has_holders.map_err(Problem::rejected)? {
-            self.audit_read(event_id, Reading::Order).await?;
+            self.audit_read(event_id, DisclosureKind::Order).await?;
         }
         let first = stored.tickets.first();
         let first = first.ok_or_else(|| Problem::rejected(Rejection::OrderCancelled))?;
@@ -98,9 +100,17 @@ impl Admin {
                 let code = item.is_printable().then(|| item.code(&venue.key));
                 PrintedTicket {
                     number: TicketId::short(item.ticket.number),
-                    typed_number: TicketId::typed(event_id, item.ticket.number, item.ticket.order),
+                    typed_number: TicketId::display_number(
+                        event_id,
+                        item.ticket.number,
+                        item.ticket.order,
+                    ),
                     ticket_type: item.listed.kind.clone(),
-                    place: ticket_place(&venue.map, item.ticket.place, item.ticket.last_section),
+                    place: ticket_seat_name(
+                        &venue.map,
+                        item.ticket.place,
+                        item.ticket.last_section,
+                    ),
                     holder: item.listed.holder.clone(),
                     drawn: code.as_deref().and_then(tickets::svg),
                     code,

@@ -13,7 +13,7 @@ use onsale_api::privacy::Field;
 use onsale_api::problem::Problem;
 use onsale_api::requests::Redeem;
 use onsale_engine::routing::Router as _;
-use tickets::{DocumentFault, TicketId, Verdict};
+use tickets::{DocumentError, TicketId, Verdict};
 
 use crate::Admin;
 
@@ -21,6 +21,7 @@ use crate::Admin;
 pub(crate) struct HolderRecord {
     /// The holder's entry number in the vault, and their encrypted details.
     holder: Option<(u32, Arc<Envelope>)>,
+    /// Whether the event requires an identity document at the gate.
     real_names: bool,
 }
 
@@ -34,7 +35,7 @@ impl HolderRecord {
             ))
         };
         HolderRecord {
-            holder: (sale.vault().held() > 0).then(holder).flatten(),
+            holder: (sale.vault().live_count() > 0).then(holder).flatten(),
             real_names: sale.vault().terms().real_names,
         }
     }
@@ -50,37 +51,42 @@ impl Admin {
         mut verdict: Verdict,
     ) -> Answer<Verdict> {
         let envelope = record.holder.as_ref().map(|(_, envelope)| envelope);
-        let holder = self.decryptor(event_id).open(envelope);
+        let holder = self.decryptor(event_id).decrypt(envelope);
         verdict.holder = holder.map_err(Problem::rejected)?.name;
+        // Only an otherwise valid entry is checked, and only if a document is required or was presented.
         if !verdict.passes || request.exit || !(record.real_names || request.document.is_some()) {
             return Ok(verdict);
         }
+        // A tag is a keyed hash of a field, or 0 if the field is empty.
         let Some((number, stored)) = record.holder.filter(|(_, it)| it.tags.document != 0) else {
-            return Ok(verdict.refuse_document(DocumentFault::Unknown));
+            return Ok(verdict.refuse_document(DocumentError::Unknown));
         };
         let Some(document) = &request.document else {
-            return Ok(verdict.refuse_document(DocumentFault::Needed));
+            return Ok(verdict.refuse_document(DocumentError::Needed));
         };
         let master = self.router().master_file().open();
         let master = master.map_err(Problem::rejected)?;
-        let holder = master.open(event_id, &stored).map_err(Problem::rejected)?;
+        let holder = master
+            .decrypt_person(event_id, &stored)
+            .map_err(Problem::rejected)?;
         let is_match = master.tag(event_id, Field::Document, document) == stored.tags.document
             || units::text::fold(document) == units::text::fold(&holder.document);
+        // The sale counts mismatches and locks the holder after too many, so the number cannot be guessed.
         let check = Service::RecordCheck {
             envelope: number,
             is_match,
         };
         let locked = Problem::rejected(Rejection::TooManyGuesses { until_ms: 0 }).reason;
-        match self.serve(event_id, IdempotencyKey(0), check).await {
+        match self.run_service(event_id, IdempotencyKey(0), check).await {
             Ok(_) if is_match => Ok(verdict),
-            Ok(_) => Ok(verdict.refuse_document(DocumentFault::Differs)),
+            Ok(_) => Ok(verdict.refuse_document(DocumentError::Differs)),
             Err(Refusal::Problem(problem)) if problem.reason == locked => {
                 let wait = self.query(event_id, move |sale, now_ms| {
                     let entry = sale.vault().get(number);
                     let until_ms = entry.map_or(0, |entry| entry.locked_until_ms());
                     until_ms.saturating_sub(now_ms).div_ceil(1_000)
                 });
-                Ok(verdict.refuse_document(DocumentFault::Locked {
+                Ok(verdict.refuse_document(DocumentError::Locked {
                     wait_s: wait.await?,
                 }))
             }

@@ -14,7 +14,7 @@ use domain::vault::Envelope;
 use onsale_api::operation::Answer;
 use onsale_api::privacy::Person;
 use onsale_api::problem::Problem;
-use onsale_engine::archive::ArchiveNote;
+use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::routing::Router;
 
 use crate::Admin;
@@ -31,9 +31,9 @@ impl Admin {
             let person = Person {
                 subject: String::new(),
                 order_url: String::new(),
-                ..master.open(from, envelope)?
+                ..master.decrypt_person(from, envelope)?
             };
-            master.seal(to, partner, &person)
+            master.encrypt_person(to, partner, &person)
         });
         sealed.map(Arc::new).map_err(Problem::rejected)
     }
@@ -44,7 +44,7 @@ impl Admin {
             trade_in: Box::new(trade_in),
         });
         let command = Service::Rebook { step }.into();
-        let result = self.carry_out(old_event, IdempotencyKey(0), command);
+        let result = self.command_with_seats(old_event, IdempotencyKey(0), command);
         Ok(result.await?.seats.seats() > 0)
     }
 
@@ -55,7 +55,7 @@ impl Admin {
         is_agreed: bool,
     ) -> Answer<()> {
         let step = Box::new(RebookStep::Finish { order, is_agreed });
-        self.serve(new_event, IdempotencyKey(0), Service::Rebook { step })
+        self.run_service(new_event, IdempotencyKey(0), Service::Rebook { step })
             .await
             .map(drop)
     }
@@ -66,7 +66,7 @@ impl Admin {
         let read = |sale: &Sale, _| sale.after_sale_header().rebookings.clone();
         // An event with unfinished exchanges is not archived.
         let pending = replica
-            .read_or_note(read, |_: &ArchiveNote| Some(Vec::new()))
+            .read_or_cached(read, |_: &ArchiveSummary| Some(Vec::new()))
             .await;
         // An old event that is unavailable is asked once, and does not hold up the others.
         let mut failed = BTreeMap::new();
@@ -76,7 +76,7 @@ impl Admin {
                 continue;
             };
             // The tickets of a deleted event are gone, so the buyer keeps the new ones.
-            let decision = if self.entry(old_event).is_err() {
+            let decision = if self.event_entry(old_event).is_err() {
                 Ok(true)
             } else {
                 self.decide_rebooking(old_event, rebooking.trade_in).await

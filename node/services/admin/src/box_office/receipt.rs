@@ -7,13 +7,13 @@ use domain::ids::{OrderId, SeatRef};
 use domain::price::List;
 use domain::rejection::Rejection;
 use domain::till::{Method, Purpose, TillEntry};
-use domain::vault::Reading;
+use domain::vault::DisclosureKind;
 use domain::{Sale, TicketNumber};
 use onsale_api::operation::Answer;
 use onsale_api::problem::Problem;
 use onsale_api::text::time_text;
 use onsale_engine::profile::Profile;
-use onsale_engine::seat_names::ticket_place;
+use onsale_engine::seat_names::ticket_seat_name;
 use proto::channel::v1::SeatMap;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -85,6 +85,7 @@ struct ReceiptPayment {
     is_credit: bool,
 }
 
+/// Returns whether a till entry is the value of tickets traded in during an exchange, rather than money.
 pub(crate) fn is_credit(entry: &TillEntry) -> bool {
     matches!(
         (entry.purpose, entry.tender.method),
@@ -102,15 +103,15 @@ pub async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<OrderR
         (read.await?).ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?;
     if billed.is_some() {
         let person =
-            (admin.decryptor(event_id).open(billed.as_ref())).map_err(Problem::rejected)?;
-        admin.audit_read(event_id, Reading::Order).await?;
+            (admin.decryptor(event_id).decrypt(billed.as_ref())).map_err(Problem::rejected)?;
+        admin.audit_read(event_id, DisclosureKind::Order).await?;
         receipt.customer = Some(ReceiptParty {
             name: person.name,
             address: person.invoice_to,
             vat_number: person.vat_number,
         });
     }
-    let profile = Profile::of(&admin.map(), &admin.entry(event_id)?.organiser);
+    let profile = Profile::of(&admin.map(), &admin.event_entry(event_id)?.organiser);
     receipt.seller = ReceiptParty {
         name: profile.name,
         address: profile.address,
@@ -160,14 +161,16 @@ impl OrderReceipt {
 
 /// Sums the refunds of a counter sale that were paid by other means than a till, dated at the last refund.
 fn refunded_elsewhere(sale: &Sale, order: OrderId) -> Option<ReceiptPayment> {
+    // An order without till entries was not handled at a counter.
     sale.till_entries(order).next()?;
-    let mut refunds = sale.at_partner(order);
+    let mut refunds = sale.partner_cash_flows(order);
     refunds.retain(|(_, amount)| *amount < 0);
     let refunded: i64 = refunds.iter().map(|(_, amount)| amount).sum();
     let paid_out: i64 = sale.till_entries(order).map(|it| it.amount.min(0)).sum();
     Some(ReceiptPayment {
         at: time_text(refunds.last()?.0),
         method: PaymentMethod::Other,
+        // Refunds are negative. Leave out the part that a till paid, and the part that is still owed.
         amount: (refunded - paid_out + sale.debt(Creditor::Buyer { order })).min(0),
         tendered: 0,
         is_credit: false,
@@ -204,7 +207,7 @@ fn receipt_line(
             let starts_ms = slot.map(|slot| slot.starts_ms).or(sale.departs_ms(section));
             row.starts_at = starts_ms.map(time_text);
             row.ticket = TicketId::short(TicketNumber { order, place });
-            row.place = ticket_place(seats, SeatRef { section, seat }, last_section);
+            row.place = ticket_seat_name(seats, SeatRef { section, seat }, last_section);
             "ticket"
         }
         InvoiceItem::Fee { index } => {

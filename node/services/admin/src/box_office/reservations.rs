@@ -2,13 +2,13 @@
 
 use domain::command::Service;
 use domain::ids::{HoldId, IdempotencyKey};
-use domain::vault::Reading;
+use domain::vault::DisclosureKind;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
 use onsale_api::requests::Reserve;
 use onsale_api::responses::{Reservation, Reservations};
 
-use crate::box_office::counter::{HoldView, is_in_house, only_in_house};
+use crate::box_office::counter::{HoldView, in_house_only_error, is_in_house};
 use crate::{Admin, blocking, seller};
 
 /// The longest reservation for an event without an end time.
@@ -24,10 +24,10 @@ pub async fn reserve(
     let (person, zone) = (request.person()?, admin.zone(event_id));
     let replica = admin.leading_replica(event_id)?;
     if !is_in_house(admin, caller, event_id).await? {
-        return Err(only_in_house());
+        return Err(in_house_only_error());
     }
     let until_ms = zone
-        .read(request.until.trim())
+        .parse_time(request.until.trim())
         .ok_or_else(|| Problem::bad_request("until: must be a time such as 2027-02-01T19:00"))?;
     let until_ms = u64::try_from(until_ms).unwrap_or(0);
     let (ends_ms, now_ms) = admin
@@ -35,10 +35,12 @@ pub async fn reserve(
         .await?;
     let latest_ms = ends_ms.unwrap_or(now_ms + UNDATED_MAX_MS);
     if until_ms <= now_ms || until_ms > latest_ms {
-        let reason = units::message!("sell.until", zone.show(latest_ms as i64));
+        let reason = units::message!("sell.until", zone.format_time(latest_ms as i64));
         return Err(Problem::bad_request(reason).into());
     }
-    let contact = admin.seal(event_id, seller(caller).0, &person).await?;
+    let contact = admin
+        .encrypt_person(event_id, seller(caller).0, &person)
+        .await?;
     let reserve = Service::ReserveHold {
         hold,
         until_ms,
@@ -64,14 +66,14 @@ pub async fn list(admin: &Admin, caller: &Operator, event_id: u64) -> Answer<Res
     if found.is_empty() || !is_in_house(admin, caller, event_id).await? {
         return Ok(Reservations::default());
     }
-    admin.audit_read(event_id, Reading::List).await?;
+    admin.audit_read(event_id, DisclosureKind::List).await?;
     let map = admin.seat_names(&admin.replica(event_id)?).await?;
     let decryptor = admin.decryptor(event_id);
     let describe = move || -> Result<Reservations, Problem> {
         let mut reservations = Vec::new();
         for (held, contact) in found {
             let person = decryptor
-                .open(contact.as_ref())
+                .decrypt(contact.as_ref())
                 .map_err(Problem::rejected)?;
             reservations.push(Reservation {
                 name: person.name,

@@ -87,7 +87,7 @@ impl Admin {
     }
 
     /// Returns the events of the caller's organiser, or `None` if the caller may see all events.
-    pub(crate) fn events_of(&self, caller: &Operator) -> Option<BTreeSet<SaleId>> {
+    pub(crate) fn visible_event_ids(&self, caller: &Operator) -> Option<BTreeSet<SaleId>> {
         let own = caller.organiser.as_deref()?;
         let map = self.map();
         let sales = map.sales.values().filter(|sale| sale.organiser == own);
@@ -97,14 +97,18 @@ impl Admin {
     /// Searches the events and orders that the caller may see.
     async fn query_as(&self, caller: &Operator, mut query: Query) -> Answer<Page> {
         let scope = self.order_scope(caller);
-        query.among = self.events_of(caller);
+        query.among = self.visible_event_ids(caller);
         let event_id = query.event.map(|sale| sale.0);
+        // A caller who is confined to one partner searches only its orders, and finds nothing when asking for
+        // another's.
         if let Some(own) = self.confined_to(scope, event_id).await?
             && *query.partner.get_or_insert(own) != own
         {
             return Ok(Page::default());
         }
         let mut page = self.query_index(query).await?;
+        // Visibility can differ by event, so filter the results too. Even a box office that sees all of an event's
+        // orders must not see other partners' leases (seats assigned for offline sale).
         let sales: BTreeSet<SaleId> = page.rows.iter().map(|row| row.sale).collect();
         for sale in sales {
             if let Some(own) = self.confined_to(scope, Some(sale.0)).await? {
@@ -129,7 +133,7 @@ impl Admin {
     async fn search(&self, kind: Kind, search: Search, caller: &Operator) -> Answer<Page> {
         if let Some(event_id) = search.event {
             if let Some(own) = &caller.organiser {
-                self.must_be_of(event_id, own)?;
+                self.check_event_owner(event_id, own)?;
             }
             // A sale without a replica here is in another node's index.
             self.replica(event_id)?;

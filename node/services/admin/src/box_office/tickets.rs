@@ -3,7 +3,7 @@
 use domain::command::Command;
 use domain::ids::IdempotencyKey;
 use domain::rejection::Rejection;
-use domain::sale::Priced;
+use domain::sale::PriceWithList;
 use domain::{Sale, Ticket};
 use onsale_api::operation::Answer;
 use onsale_api::problem::Problem;
@@ -19,7 +19,7 @@ use crate::seats::places;
 struct ValidTicket {
     payload: VerifiedCode,
     ticket: Ticket,
-    priced: Option<Priced>,
+    priced: Option<PriceWithList>,
 }
 
 impl Admin {
@@ -60,7 +60,7 @@ impl Admin {
             is_good: true,
             why: String::new(),
             number: TicketId::short(payload.ticket.number),
-            typed_number: TicketId::typed(event_id, payload.ticket.number, ticket.order),
+            typed_number: TicketId::display_number(event_id, payload.ticket.number, ticket.order),
             ticket_type: kind.unwrap_or_default(),
             place: places(&map, &[run]).pop().map(|place| place.name),
             is_rotating: payload.is_rotating,
@@ -92,7 +92,7 @@ impl Admin {
         self.leading_replica(event_id)?;
         let secret = random().map_err(internal)?;
         let set = Command::SetTicketSecret { secret };
-        self.command(event_id, crate::commands::step_key(key, 1), set)
+        self.command(event_id, crate::commands::step(key, 1), set)
             .await?;
         let stored = self.ticket_secret(event_id).await?;
         Ok(stored.ok_or_else(|| Problem::rejected(Rejection::NoTicketSecret))?)
@@ -109,11 +109,15 @@ impl Admin {
 fn verify(sale: &Sale, event_id: u64, code: &str, now_ms: u64) -> Result<ValidTicket, String> {
     let secret = sale.ticket_secret().ok_or("the event has no tickets yet")?;
     let key = EventKey::new(event_id, secret);
-    let payload = key.read(code, now_ms).map_err(|error| error.to_string())?;
+    let payload = key
+        .verify(code, now_ms)
+        .map_err(|error| error.to_string())?;
     let ticket = sale.ticket(payload.ticket.number);
-    let ticket = ticket.map_err(|reason| onsale_api::rejection::sentence(reason).into_owned())?;
+    let ticket =
+        ticket.map_err(|reason| onsale_api::rejection::explanation(reason).into_owned())?;
     let current = TicketId::from(&ticket);
     if current != payload.ticket {
+        // `print` is a fingerprint of the order's ID.
         return Err(if current.print == payload.ticket.print {
 "the ticket was reissued, so this code is no longer valid"
 } else {
@@ -124,7 +128,7 @@ fn verify(sale: &Sale, event_id: u64, code: &str, now_ms: u64) -> Result<ValidTi
     if !payload.is_rotating && sale.is_rotating_only(ticket.order) {
         return Err("only the ticket's rotating code is valid".to_owned());
     }
-    if let Some(reason) = sale.barred(&ticket) {
+    if let Some(reason) = sale.entry_block_reason(&ticket) {
         return Err(format!("the ticket is {}", reason.name()));
     }
     Ok(ValidTicket {

@@ -3,6 +3,9 @@
 //! The timeline is not stored, but merged from three sources. The order has its refunds, payments and scans, the outbox
 //! has its messages and the buyer's actions, and the audit log names the staff. Records of the same command are matched
 //! by their timestamp.
+//!
+//! A *reversal* takes tickets back, in a refund or an exchange. An order's `number` is its index in the event, and a
+//! ticket's `place` is its index in the order.
 
 use domain::after_sale::{CodeChange, OutboxEntry, OutboxTopic};
 use domain::audit_log::AuditLog;
@@ -171,12 +174,15 @@ fn stored_steps(sale: &Sale, event_id: u64, order: OrderId, number: u32) -> Opti
     };
     let mut steps = vec![at_counter(sale.order(order)?.placed_at_ms, origin)];
     for (index, reversal) in (0_u32..).zip(sale.reversals(order)) {
-        let case = sale.case(order)?;
+        let after_sale = sale.case(order)?;
         let is_void = sale
             .till_entries(order)
             .any(|it| it.at_ms == reversal.at_ms && matches!(it.purpose, Purpose::Void));
-        let new_seats = case.exchanges.iter().find(|(at, _)| *at == index);
-        let new_date = case.rebooked.iter().find(|it| it.reversal == Some(index));
+        let new_seats = after_sale.exchanges.iter().find(|(at, _)| *at == index);
+        let new_date = after_sale
+            .rebooked
+            .iter()
+            .find(|it| it.reversal == Some(index));
         steps.push(Step {
             reversal: Some(index),
             detail: String::from(if is_void { "void" } else { "" }),
@@ -192,7 +198,7 @@ fn stored_steps(sale: &Sale, event_id: u64, order: OrderId, number: u32) -> Opti
         method: Some(entry.tender.method.into()),
         ..at_counter(entry.at_ms, Kind::Payment)
     }));
-    for place in (0..=u16::MAX).take(sale.issued(order) as usize) {
+    for place in (0..=u16::MAX).take(sale.issued_ticket_count(order) as usize) {
         let record = sale.ticket_record(TicketNumber {
             order: number,
             place,
@@ -211,9 +217,11 @@ fn stored_steps(sale: &Sale, event_id: u64, order: OrderId, number: u32) -> Opti
 /// Adds the staff's actions on the order, and attributes its sale and its reversals to them.
 fn add_audit_steps(steps: &mut Vec<Step>, log: &AuditLog, order: OrderId, number: u32) {
     let records = (0..log.records_len()).filter_map(|at| log.record(at));
+    // Skip rejected commands, and records that only note a read of personal data.
     for record in
         records.filter(|it| it.rejection == 0 && it.kind != CommandKind::NoteReading as u8)
     {
+        // The principal has the staff member (`actor`), the request's path (`object`) and its idempotency key (`call`).
         let principal = Byline::decode(record.byline.as_slice()).unwrap_or_default();
         let path_param = |name: &str| {
             let segments = principal.object.split('/');
@@ -246,6 +254,7 @@ fn add_audit_steps(steps: &mut Vec<Step>, log: &AuditLog, order: OrderId, number
             Some(CommandKind::NoteReversal) if principal.route.ends_with("/note") => {
                 Kind::ReasonEdited
             }
+            // Any other command adds no step, but names the author of a reversal with the same timestamp.
             _ => {
                 for step in steps
                     .iter_mut()
@@ -273,6 +282,7 @@ fn add_outbox_steps(steps: &mut Vec<Step>, entries: &[(u32, OutboxEntry)]) {
     let mut has_contact = false;
     for (_, entry) in entries {
         let (kind, place) = match entry.what {
+            // The first contact is part of the sale. Only later ones are changes.
             OutboxTopic::Addressed { .. } if has_contact => (Kind::ContactChanged, None),
             OutboxTopic::Addressed { .. } => {
                 has_contact = true;
@@ -292,6 +302,7 @@ fn add_outbox_steps(steps: &mut Vec<Step>, entries: &[(u32, OutboxEntry)]) {
             OutboxTopic::EventCancelled => (Kind::EventCancelled, None),
             _ => continue,
         };
+        // Actions of staff already have their steps.
         if !by_staff.contains(&entry.at_ms) {
             steps.push(Step {
                 ticket: ticket_number(entry.subject, place),

@@ -15,8 +15,8 @@ use proto::log::v1::PutListing;
 use proto::log::v1::map_change::Change;
 
 use crate::Admin;
-use crate::erased::blocking;
 use crate::refusals::internal;
+use crate::type_erased::blocking;
 
 impl Admin {
     pub async fn search_catalogue(
@@ -49,7 +49,7 @@ impl Admin {
     }
 
     pub fn read_listing(&self, event_id: u64) -> Answer<Listing> {
-        let zone = self.zone_of(&self.entry(event_id)?);
+        let zone = self.zone_of(&self.event_entry(event_id)?);
         let map = self.map();
         let stored = map.listings.get(&event_id);
         let mut listing = stored
@@ -62,7 +62,7 @@ impl Admin {
     }
 
     pub async fn put_listing(&self, mut put: PutListing) -> Answer<Listing> {
-        let entry = self.entry(put.sale_id)?;
+        let entry = self.event_entry(put.sale_id)?;
         self.require_feature(Feature::Listings)?;
         if put.texts.iter().any(|text| !text.names.is_empty()) {
             self.require_feature(Feature::Branding)?;
@@ -111,6 +111,7 @@ impl Admin {
         zone.unwrap_or_default()
     }
 
+    /// Returns the event's seating plan, and the focal point of its first seated section as the stage's position.
     pub async fn read_plan(&self, event_id: u64) -> Answer<PlanFile> {
         let replica = self.replica(event_id)?;
         let stage = self.read(&replica, |sale, _| {

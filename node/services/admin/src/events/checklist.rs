@@ -33,7 +33,7 @@ impl Admin {
             (sale.price_list(), policy, has_destination)
         });
         let (prices, policy, has_destination) = read.await?;
-        let (entry, shop) = (self.entry(event_id)?, self.shop_links.get());
+        let (entry, shop) = (self.event_entry(event_id)?, self.shop_links.get());
         let dispatcher = self.dispatcher();
         let mut checklist = Checklist {
             test_mode: entry.test_mode,
@@ -48,6 +48,7 @@ impl Admin {
         };
         checklist.warnings = self.entry_warnings(event_id).await?;
         checklist.preview_url = self.preview_url(event_id).await;
+        // A list without a single price counts as no list.
         let prices = prices.filter(|(_, it)| it.list.prices.iter().flatten().any(Option::is_some));
         if let Some((_, prices)) = prices {
             let list = &prices.list;
@@ -70,10 +71,11 @@ impl Admin {
         Ok(checklist)
     }
 
+    /// Names the event's payment providers that take real money and accept the currency.
     fn live_providers(&self, event_id: u64, currency: Option<&str>) -> Vec<String> {
         let mut providers = self.providers().of_event(domain::ids::SaleId(event_id));
         providers.retain(|provider| {
-            provider.real().is_some_and(|account| {
+            provider.live_account().is_some_and(|account| {
                 currency.is_none_or(|currency| account.kind_for(currency).is_some())
             })
         });

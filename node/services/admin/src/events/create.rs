@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use actors::sale::FreezeState;
-use cluster::group::Proposed;
+use cluster::group::ProposalOutcome;
 use cluster::map::{Map, MapRejection, SaleEntry, SaleState};
 use cluster::node::MapFailure;
 use cluster::types::GroupId;
@@ -30,13 +30,16 @@ use tokio::time::timeout;
 use self::blueprint::Blueprint;
 use crate::Admin;
 use crate::events::reads::freeze_reason;
-use crate::refusals::{internal, map_failed, no_leader, plan_too_large, unfinished};
+use crate::refusals::{
+    creation_unfinished, internal, map_change_failed, no_leader, plan_too_large,
+};
 
 /// How far this node's map may be behind another's.
 const MAP_DELAY_MAX: Duration = Duration::from_secs(2);
 
 impl Admin {
     pub async fn create(&self, mut event: NewEvent) -> Answer<responses::EventSummary> {
+        // A cluster that is not yet upgraded cannot store details. Drop the implied UTC offset, and refuse any others.
         if let Err(problem) = self.require_feature(Feature::Schedules) {
             event.details.offset.clear();
             if event.details != log::SaleDetails::default() {
@@ -54,10 +57,10 @@ impl Admin {
         let group = entry.group;
         let cluster = &self.parts.cluster;
         let Some(replica) = cluster.group(group) else {
-            return Err(self.to_leader(group));
+            return Err(self.redirect_to_leader(group));
         };
         if cluster.leader(group) != Some(cluster.node_id()) {
-            return Err(self.to_leader(group));
+            return Err(self.redirect_to_leader(group));
         }
         let sales = &self.router().sales;
         // A sale past this state may have moved to another group, and must not be created again.
@@ -74,7 +77,7 @@ impl Admin {
                 .await
                 .map_err(|failure| self.create_failed(failure, group))?;
         }
-        // An earlier attempt may have created the sale from different input.
+        // An earlier attempt may have created the sale from different input. The seed is a hash of that input.
         let handle = sales.get(SaleId(sale_id)).ok_or_else(no_leader)?;
         let exported = handle.export().await;
         let exported = exported.map_err(|failure| self.read_failed(failure))?;
@@ -113,7 +116,7 @@ impl Admin {
         match self.parts.cluster.change_map(opened).await {
             // `BadSaleState` means that this is a retry, and the event has since been closed.
             Ok(_) | Err(MapFailure::Rejected(MapRejection::BadSaleState)) => Ok(()),
-            Err(failure) => Err(map_failed(failure)),
+            Err(failure) => Err(map_change_failed(failure)),
         }
     }
 
@@ -122,15 +125,15 @@ impl Admin {
     pub(crate) async fn require_created(&self, event_id: u64) -> Result<(), Problem> {
         let mut version = self.parts.cluster.map_version();
         let finished = async {
-            while self.entry(event_id)?.state == SaleState::Reserved {
+            while self.event_entry(event_id)?.state == SaleState::Reserved {
                 if version.changed().await.is_err() {
-                    return Err(unfinished(event_id));
+                    return Err(creation_unfinished(event_id));
                 }
             }
             Ok(())
         };
         let result = timeout(MAP_DELAY_MAX, finished).await;
-        result.unwrap_or_else(|_| Err(unfinished(event_id)))
+        result.unwrap_or_else(|_| Err(creation_unfinished(event_id)))
     }
 
     /// Unfreezes a sale. Every replica replays its commands, except the one that made it freeze.
@@ -141,29 +144,29 @@ impl Admin {
         if summary.frozen.is_none() {
             return Err(Problem::new(Reason::Conflict, "the sale is not frozen").into());
         }
-        match self.router().sales.release(&handle).await {
-            Proposed::Committed { .. } => {
+        match self.router().sales.unfreeze(&handle).await {
+            ProposalOutcome::Committed { .. } => {
                 let summary = handle.summary().await;
                 let summary = summary.map_err(|failure| self.read_failed(failure))?;
                 Ok(check_unfrozen(summary.frozen.as_ref())?)
             }
-            Proposed::NotLeader { .. } => Err(self.to_leader(handle.group())),
-            Proposed::DiskFull => Err(Problem::new(
+            ProposalOutcome::NotLeader { .. } => Err(self.redirect_to_leader(handle.group())),
+            ProposalOutcome::DiskFull => Err(Problem::new(
                 Reason::DiskFull,
                 "the disk of the group's leader is full, so no changes were made. Free some \
                  disk space and try again",
             )
             .into()),
-            Proposed::TooLarge { .. } => {
+            ProposalOutcome::TooLarge { .. } => {
                 Err(internal("internal error: the unfreeze command is too large").into())
             }
-            Proposed::Unknown => Err(Problem::unknown_outcome().into()),
+            ProposalOutcome::Unknown => Err(Problem::unknown_outcome().into()),
         }
     }
 
     /// Builds the blueprint on a separate thread, because a large plan would block the runtime.
     async fn build_blueprint(&self, event: &NewEvent) -> Result<Blueprint, Problem> {
-        let _permit = self.importing.acquire().await;
+        let _permit = self.plan_import_permits.acquire().await;
         let event = event.clone();
         let level = self.map().log_level();
         let (sender, receiver) = oneshot::channel();
@@ -189,12 +192,14 @@ impl Admin {
                     Problem::new(Reason::NotReady, reason)
                 })?;
                 let entry = entry(sale_id, group, event);
-                let reserve = Change::ReserveSale(entry.reserve());
+                let reserve = Change::ReserveSale(entry.to_reserve_change());
                 match cluster.change_map(reserve).await {
                     Ok(_) => entry,
                     // Another node reserved it first. This node's map has caught up by now.
-                    Err(MapFailure::Rejected(MapRejection::SaleExists)) => self.entry(sale_id)?,
-                    Err(failure) => return Err(map_failed(failure)),
+                    Err(MapFailure::Rejected(MapRejection::SaleExists)) => {
+                        self.event_entry(sale_id)?
+                    }
+                    Err(failure) => return Err(map_change_failed(failure)),
                 }
             }
         };
@@ -207,7 +212,7 @@ impl Admin {
             .clone_from(&entry.details.file_zone);
         wanted.details.offset.clone_from(&entry.details.offset);
         wanted.details.open_ended = entry.details.open_ended;
-        if entry.reserve() != wanted.reserve() {
+        if entry.to_reserve_change() != wanted.to_reserve_change() {
             let difference = "with a different name, venue, organiser, time or mode";
             return Err(key_reused(sale_id, difference).into());
         }

@@ -1,6 +1,6 @@
 //! Changes an event's description, and deletes an event that is not in use.
 
-use cluster::group::Proposed;
+use cluster::group::ProposalOutcome;
 use cluster::map::SaleEntry;
 use domain::Feature;
 use domain::ids::SaleId;
@@ -16,11 +16,15 @@ use crate::events::moves::still_moving;
 
 impl Admin {
     /// Stores an event's description. Unless `sets_zone`, the map keeps its time zone, which a listing may have changed.
-    pub(crate) async fn describe(&self, mut entry: SaleEntry, sets_zone: bool) -> Answer<()> {
+    pub(crate) async fn store_description(
+        &self,
+        mut entry: SaleEntry,
+        sets_zone: bool,
+    ) -> Answer<()> {
         if !sets_zone {
             entry.details.zone.clear();
         }
-        let describe = Change::DescribeSale(entry.describe());
+        let describe = Change::DescribeSale(entry.to_describe_change());
         self.change_map(describe).await
     }
 
@@ -35,20 +39,22 @@ impl Admin {
             return Err(still_moving(event_id).into());
         }
         if cluster.leader(group) != Some(cluster.node_id()) {
-            return Err(self.to_leader(group));
+            return Err(self.redirect_to_leader(group));
         }
         let sale = SaleId(event_id);
-        if let Some(handle) = self.router().placed(sale) {
+        if let Some(handle) = self.router().assigned_replica(sale) {
             match sales.delete(&handle).await {
-                Proposed::Committed { .. } if sales.get(sale).is_none() => {}
-                Proposed::Committed { .. } => return Err(self.in_use(event_id).await?.into()),
-                Proposed::NotLeader { .. } => return Err(self.to_leader(group)),
-                Proposed::DiskFull => {
+                ProposalOutcome::Committed { .. } if sales.get(sale).is_none() => {}
+                ProposalOutcome::Committed { .. } => {
+                    return Err(self.in_use(event_id).await?.into());
+                }
+                ProposalOutcome::NotLeader { .. } => return Err(self.redirect_to_leader(group)),
+                ProposalOutcome::DiskFull => {
                     let reason = "the disk of the group's leader is full, so no changes were made. Free \
                          some disk space and try again";
                     return Err(Problem::new(Reason::DiskFull, reason).into());
                 }
-                Proposed::TooLarge { .. } | Proposed::Unknown => {
+                ProposalOutcome::TooLarge { .. } | ProposalOutcome::Unknown => {
                     return Err(Problem::unknown_outcome().into());
                 }
             }

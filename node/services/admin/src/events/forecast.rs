@@ -9,9 +9,9 @@ use onsale_api::text::id_text;
 use onsale_api::{responses, timestamp};
 use onsale_auth::secret::random;
 use onsale_engine::forecast::price::{
-    NoProposal, OneStep, Pricer as _, Proposal, Prospect, Suggestion,
+    NoProposal, OneStepPricer, Pricer as _, PricingInputs, Proposal, Suggestion,
 };
-use onsale_engine::forecast::{Band, State};
+use onsale_engine::forecast::{PredictionInterval, State};
 use prices::{Change, PriceList};
 
 use crate::Admin;
@@ -44,8 +44,8 @@ impl Admin {
         categories: &[Category],
     ) -> Answer<responses::PriceProposal> {
         let state = self.forecast_state(event_id)?;
-        let proposed =
-            Prospect::of(&state).and_then(|prospect| OneStep.propose(&prospect, categories));
+        let proposed = PricingInputs::of(&state)
+            .and_then(|prospect| OneStepPricer.propose(&prospect, categories));
         let (reason, suggestions) = match proposed {
             Ok(proposed) => proposed,
             Err(error @ NoProposal::Unusable(_)) => {
@@ -155,7 +155,7 @@ impl Admin {
         let suggestions = suggestions.to_vec();
         let changed = self.parse(event_id, move || {
             let parsed =
-                PriceList::read_stored(&stored.source, timestamp::read).map_err(internal)?;
+                PriceList::read_stored(&stored.source, timestamp::parse).map_err(internal)?;
             let changes = suggestions.iter().map(|item| Change {
                 category: &item.category.name,
                 from: item.category.price,
@@ -183,7 +183,7 @@ impl Admin {
         let index = self.index()?;
         let key = random().map_err(internal)?;
         let sale = SaleId(event_id);
-        let scope = (caller.tenant(), self.events_of(caller));
+        let scope = (caller.tenant(), self.visible_event_ids(caller));
         let found = self
             .recommendations
             .within(scope, sale, usize::MAX, index, &key);
@@ -221,6 +221,8 @@ fn suggestion(item: &Suggestion) -> responses::PriceSuggestion {
     }
 }
 
+/// Converts a forecast that was made `age_s` ago to its API form. `outlook` is the model's prediction, if it has one,
+/// and a `Band` is a low, a likely and a high estimate.
 fn forecast(event_id: u64, state: &State) -> responses::Forecast {
     let State {
         size,
@@ -231,9 +233,9 @@ fn forecast(event_id: u64, state: &State) -> responses::Forecast {
         closes_in_s,
         sold_by_close,
     } = state;
-    let left = |seconds: f64| (seconds - age_s).max(0.0).round() as u64;
+    let remaining_s = |seconds: f64| (seconds - age_s).max(0.0).round() as u64;
     // More seats may have been sold since the forecast was made.
-    let seats = |band: Band<f64>| {
+    let seats = |band: PredictionInterval<f64>| {
         let sold = u64::from(now.sold);
         responses::Band {
             low: sold.max(band.low.floor() as u64),
@@ -241,9 +243,14 @@ fn forecast(event_id: u64, state: &State) -> responses::Forecast {
             high: sold.max(band.high.ceil() as u64),
         }
     };
-    let sold_in = |ahead: usize| {
+    let sold_in = |horizon_index: usize| {
         let outlook = outlook.as_ref()?;
-        outlook.sold_at.get(ahead).copied().flatten().map(seats)
+        outlook
+            .sold_at
+            .get(horizon_index)
+            .copied()
+            .flatten()
+            .map(seats)
     };
     let note = match outlook {
         Some(_) => format!("made {age_s:.0} s ago"),
@@ -261,13 +268,13 @@ fn forecast(event_id: u64, state: &State) -> responses::Forecast {
         model: outlook.as_ref().map(|outlook| outlook.model.name().into()),
         note,
         sell_out_in_s: outlook.as_ref().map(|outlook| responses::Band {
-            low: outlook.sell_out_s.low.map(left),
-            likely: outlook.sell_out_s.likely.map(left),
-            high: outlook.sell_out_s.high.map(left),
+            low: outlook.sell_out_s.low.map(remaining_s),
+            likely: outlook.sell_out_s.likely.map(remaining_s),
+            high: outlook.sell_out_s.high.map(remaining_s),
         }),
         sold_in_1m: sold_in(0),
         sold_in_10m: sold_in(1),
-        closes_in_s: closes_in_s.map(left),
+        closes_in_s: closes_in_s.map(remaining_s),
         sold_by_close: sold_by_close.map(seats),
     }
 }

@@ -1,8 +1,12 @@
 //! Stops organisers from raising the cost of a discount that the platform pays for. Only operators may do that.
 //!
 //! An organiser cannot change a funded price rule. If no budget caps its cost, they also cannot change the inputs of
-//! its discount. Callers must hold the event's `editing` lock from reading the `Funding` until their command is
+//! its discount. Callers must hold the event's `event_locks` lock from reading the `Funding` until their command is
 //! applied.
+//!
+//! In a price list, `floor` is the lowest discounted price and `step` is the rounding unit. A rule's *slot* is the days
+//! or hours in which the event must start for it to apply. A *corrected* list uses the newer price calculation, in
+//! which a bundle can apply repeatedly.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -48,7 +52,7 @@ impl Admin {
         event_id: u64,
         id: &str,
     ) -> Answer<OwnedMutexGuard<()>> {
-        let guard = self.editing.lock(event_id).await;
+        let guard = self.event_locks.lock(event_id).await;
         if let Some(funding) = self.funding(caller, event_id).await? {
             funding.check_codes(id)?;
         }
@@ -71,13 +75,13 @@ impl Admin {
             return Ok(());
         };
         let map = self.read_layout(event_id).await?.map;
-        let starts = [self.entry(event_id)?.starts_at_ms, starts_at_ms];
+        let starts = [self.event_entry(event_id)?.starts_at_ms, starts_at_ms];
         let result = self.parse(event_id, move || {
             let mut parsed = price_list::read_stored(&prices.source)?;
             let is_corrected = prices.list.terms.is_corrected();
             parsed.list.terms.set_corrected(is_corrected);
             let [old, new] = starts.map(|at_ms| price_list::for_event(&parsed, &map, at_ms));
-            compare(&policy.platform_pays, Some(&old?), &new?)
+            check_funded_rules(&policy.platform_pays, Some(&old?), &new?)
         });
         Ok(result.await??)
     }
@@ -85,7 +89,7 @@ impl Admin {
 
 impl Funding {
     pub(crate) fn check_prices(&self, new: &List) -> Result<(), Problem> {
-        compare(&self.policy.platform_pays, self.list(), new)
+        check_funded_rules(&self.policy.platform_pays, self.list(), new)
     }
 
     pub(crate) fn check_policy(&self, new: &Policy) -> Result<(), Problem> {
@@ -100,6 +104,7 @@ impl Funding {
             );
             return Err(Problem::new(Reason::Forbidden, reason));
         }
+        // `line` is a transport route, whose fares are the prices that a discount applies to.
         match self.rules().find(|rule| rule.limits.budget.is_none()) {
             Some(rule) if new.inventory.line != self.policy.inventory.line => Err(refuse_uncapped(
                 &rule.limits.id,
@@ -115,9 +120,9 @@ impl Funding {
             return Err(refuse(id, "change its promo codes"));
         }
         let mut uncapped = self.rules().filter(|rule| rule.limits.budget.is_none());
-        match uncapped
-            .find(|rule| rule.names_types() && rule.types().any(|(_, kind)| is_target(&kind.id)))
-        {
+        match uncapped.find(|rule| {
+            rule.is_limited_to_types() && rule.types().any(|(_, kind)| is_target(&kind.id))
+        }) {
             Some(rule) => Err(refuse_uncapped(
                 &rule.limits.id,
                 "change the promo codes of its ticket types",
@@ -152,7 +157,7 @@ fn refuse_uncapped(id: &str, action: &str) -> Problem {
 }
 
 /// Checks each funded rule of a new list. A rule that was removed costs nothing more.
-fn compare(funded: &[String], old: Option<&List>, new: &List) -> Result<(), Problem> {
+fn check_funded_rules(funded: &[String], old: Option<&List>, new: &List) -> Result<(), Problem> {
     for new in funded.iter().filter_map(|id| RuleRef::find(new, id)) {
         let id = &new.limits.id;
         let old = old.and_then(|old| RuleRef::find(old, id));
@@ -161,7 +166,7 @@ fn compare(funded: &[String], old: Option<&List>, new: &List) -> Result<(), Prob
             return Err(refuse(id, action));
         }
         if new.limits.budget.is_none()
-            && let Some(action) = raised_base(old, new)
+            && let Some(action) = indirect_increase(old, new)
         {
             return Err(refuse_uncapped(id, &action));
         }
@@ -186,7 +191,7 @@ fn changed_terms(old: RuleRef<'_>, new: RuleRef<'_>) -> Option<&'static str> {
 }
 
 /// Describes a change outside a rule that makes its discount larger or more widely available.
-fn raised_base(old: RuleRef<'_>, new: RuleRef<'_>) -> Option<String> {
+fn indirect_increase(old: RuleRef<'_>, new: RuleRef<'_>) -> Option<String> {
     let (before, after) = (&old.list.terms, &new.list.terms);
     if after.floor() < before.floor() || after.step() != before.step() {
         return Some("lower `floor` or change `step`".into());
@@ -198,26 +203,27 @@ fn raised_base(old: RuleRef<'_>, new: RuleRef<'_>) -> Option<String> {
         );
     }
     for (at, kind) in new.types() {
-        let same = old
+        let old_type = old
             .types()
             .find(|(_, other)| other.id.eq_ignore_ascii_case(&kind.id));
         let conditions =
             |kind: &TicketType| (kind.who.clone(), kind.most, kind.from_ms, kind.until_ms);
-        if new.names_types() && same.is_some_and(|(_, other)| conditions(other) != conditions(kind))
+        if new.is_limited_to_types()
+            && old_type.is_some_and(|(_, other)| conditions(other) != conditions(kind))
         {
             return Some(format!("change who can buy {:?} tickets", kind.id));
         }
         // A new type may cost as much as the most expensive one that the rule already covers.
-        let peers: Vec<_> = same.map_or_else(|| old.types().collect(), |same| vec![same]);
+        let peers: Vec<_> = old_type.map_or_else(|| old.types().collect(), |same| vec![same]);
         let is_raised = |category| {
             let agreed = peers
                 .iter()
-                .filter_map(|(peer, _)| old.list.listed(category, *peer))
+                .filter_map(|(peer, _)| old.list.list_price(category, *peer))
                 .max();
             // A ticket that already gets the whole of a fixed amount cannot get more.
             let is_capped = matches!(new.rule.kind, Kind::Amount { off }
                 if agreed >= Some(new.rule.min_total.max(off + after.floor())));
-            !is_capped && new.list.listed(category, at) > agreed
+            !is_capped && new.list.list_price(category, at) > agreed
         };
         if (0..new.list.prices.len() as u16).any(is_raised) {
             return Some(format!("raise the price of {:?} tickets", kind.id));
@@ -228,7 +234,7 @@ fn raised_base(old: RuleRef<'_>, new: RuleRef<'_>) -> Option<String> {
         RuleRef::all(old.list).filter(|other| other.reduces(old) && !other.limits.who.needs_code());
     let changed = relied_on.find(|other| {
         RuleRef::find(new.list, &other.limits.id).is_none_or(|now| {
-            !now.equals(*other) || !now.reduces(new) || now.rivals() != other.rivals()
+            !now.equals(*other) || !now.reduces(new) || now.alternatives() != other.alternatives()
         })
     });
     changed.map(|other| {
@@ -264,7 +270,7 @@ impl<'a> RuleRef<'a> {
         RuleRef::all(list).find(|rule| rule.limits.id.eq_ignore_ascii_case(id))
     }
 
-    fn names_types(self) -> bool {
+    fn is_limited_to_types(self) -> bool {
         !self.rule.types.is_empty() || matches!(self.rule.kind, Kind::Bundle { .. })
     }
 
@@ -286,8 +292,8 @@ impl<'a> RuleRef<'a> {
         highest.filter(|_| !self.list.taxes.included).unwrap_or(0)
     }
 
-    /// Returns the IDs of the rules in its `best_of` group.
-    fn rivals(self) -> Vec<&'a String> {
+    /// Returns the IDs of the rules in its `best_of` group, of which only the best applies.
+    fn alternatives(self) -> Vec<&'a String> {
         let group = RuleRef::all(self.list).filter(|other| {
             other.rule.best_of.is_some() && other.rule.best_of == self.rule.best_of
         });
@@ -301,9 +307,12 @@ impl<'a> RuleRef<'a> {
             && other.rule.is_repeatable()
             && (self.rule.is_repeatable() || self.rule.is_per_ticket())
             && !other.rule.is_per_ticket();
+        // It must be another rule, able to apply in this event, take precedence or compete, and share a ticket type.
         self.at != other.at
             && (!self.rule.misses_slot || self.rule.add_on_slots.is_some())
-            && (self.at < other.at || decides_groups || self.rivals().contains(&&other.limits.id))
+            && (self.at < other.at
+                || decides_groups
+                || self.alternatives().contains(&&other.limits.id))
             && self.types().any(|(kind, _)| other.covers(kind))
     }
 
@@ -312,6 +321,8 @@ impl<'a> RuleRef<'a> {
         self.limits == other.limits && self.renumbered(other.list) == other.renumbered(other.list)
     }
 
+    /// Returns the rule with the ticket type indexes of `like`, and without the values that depend on its list or
+    /// event.
     fn renumbered(self, like: &List) -> Rule {
         let renumber = |kind: &mut u16| {
             let id = &self.list.types[usize::from(*kind)].id;

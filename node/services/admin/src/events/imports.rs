@@ -9,14 +9,14 @@ use domain::{Feature, Sale};
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::promo_codes::CodeFile;
-use onsale_engine::privacy_search::agreed_master;
-use onsale_engine::season::{OtherEvents, Reach};
+use onsale_engine::privacy_search::verified_master_keys;
+use onsale_engine::season::{OtherEvents, SaleAccess};
 use onsale_imports::{
     Changes, Event, File, ImportKind, ImportQuery, ImportReport, Performance, SeatListQuery, Seller,
 };
 use units::message::Collector;
 
-use crate::refusals::{internal, map_failed};
+use crate::refusals::{internal, map_change_failed};
 use crate::{Admin, shop};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
@@ -65,7 +65,7 @@ impl Admin {
                 }
             }
         }
-        let master = agreed_master(Arc::clone(self.router()) as _)
+        let master = verified_master_keys(Arc::clone(self.router()) as _)
             .await
             .map_err(Problem::rejected)?;
         let mut events = Vec::new();
@@ -86,7 +86,7 @@ impl Admin {
         if key.is_some() {
             report.must_be_clean()?;
             if report.added > 0 {
-                self.add_shop_partner().await.map_err(map_failed)?;
+                self.add_shop_partner().await.map_err(map_change_failed)?;
                 self.commit_import(changes).await?;
             }
         }
@@ -110,7 +110,7 @@ impl Admin {
         if let Some(target) = target {
             // A dry run needs the permission too, because its counts would reveal which codes exist.
             let locked = self
-                .edit_codes(caller, event_id, (target.kind, &target.id))
+                .lock_target_codes(caller, event_id, (target.kind, &target.id))
                 .await?;
             let key = key.filter(|_| report.added > 0);
             self.add_codes(locked, key, move || {
@@ -126,7 +126,7 @@ impl Admin {
 
     /// Returns an event and the others of its series or season that have the same organiser and mode.
     fn related_performances(&self, event_id: u64) -> Result<Vec<Performance>, Problem> {
-        let (own, map) = (self.entry(event_id)?, self.map());
+        let (own, map) = (self.event_entry(event_id)?, self.map());
         let (series, season) = (map.series_of(event_id), &own.details.season);
         let related = map.sales.values().filter(|other| {
             let is_related = other.sale_id == event_id
@@ -168,14 +168,14 @@ impl Admin {
     async fn commit_import(&self, changes: Changes) -> Answer<()> {
         let id = onsale_auth::secret::random().map_err(internal)?;
         let id = u128::from_le_bytes(id);
-        let access = Arc::new(Reach {
+        let access = Arc::new(SaleAccess {
             gateway: self.parts.gateway.clone(),
             cluster: self.parts.cluster.clone(),
         });
         let mut event_ids = Vec::new();
-        for (event_id, begin) in changes.beginnings(id) {
+        for (event_id, begin) in changes.start_commands(id) {
             // Only this step carries the caller's name, so each event gets one audit record.
-            if let Err(refusal) = self.serve(event_id, IdempotencyKey(0), begin).await {
+            if let Err(refusal) = self.run_service(event_id, IdempotencyKey(0), begin).await {
                 changes.abort(&OtherEvents::through(&access), id).await;
                 return Err(refusal);
             }
@@ -187,6 +187,7 @@ impl Admin {
                 .scope(async move { changes.commit(&OtherEvents::through(&access), id).await }),
         );
         let result = committing.await.map_err(|_| Problem::unknown_outcome())?;
+        // Wait until each local replica has recorded the import's outcome, so that the caller's next read sees it.
         for event_id in event_ids {
             while let Ok(replica) = self.replica(event_id)
                 && let Ok(None) = self

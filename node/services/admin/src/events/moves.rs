@@ -1,6 +1,6 @@
 //! Moves an event to another Raft group at an operator's request.
 
-use actors::moves::{MoveFailure, Moved};
+use actors::moves::{MoveFailure, MoveStats};
 use cluster::map::{Move, MoveStage};
 use cluster::types::{GroupId, ROOT_GROUP};
 use domain::Feature;
@@ -10,7 +10,7 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses;
 
 use crate::Admin;
-use crate::refusals::map_failed;
+use crate::refusals::map_change_failed;
 
 impl Admin {
     /// Moves an event. This is idempotent: an event that is already in the group stays there.
@@ -23,7 +23,7 @@ impl Admin {
             return Err(Problem::bad_request(reason).into());
         }
         self.require_created(event_id).await?;
-        let from = self.entry(event_id)?.group;
+        let from = self.event_entry(event_id)?.group;
         let unmoved = responses::Moved {
             event_id,
             from_group: from,
@@ -35,7 +35,7 @@ impl Admin {
         // A replica that proves its leadership owns the event, even if this node's map is stale.
         let replica = self.leading_replica(event_id)?;
         if from == to {
-            let proof = async { replica.prove().await.and(replica.read(|_| ()).await) };
+            let proof = async { replica.read_barrier().await.and(replica.read(|_| ()).await) };
             proof.await.map_err(|failure| self.read_failed(failure))?;
             if self.is_being_copied(event_id) {
                 return Err(still_moving(event_id).into());
@@ -43,7 +43,7 @@ impl Admin {
             return Ok(unmoved);
         }
         match self.parts.mover.move_sale(SaleId(event_id), to).await {
-            Ok(Moved {
+            Ok(MoveStats {
                 from,
                 pause,
                 copied_bytes,
@@ -62,8 +62,8 @@ impl Admin {
     pub(crate) fn move_failed(&self, event_id: u64, failure: MoveFailure) -> Refusal {
         match failure {
             MoveFailure::UnknownSale => Problem::unknown_event(event_id).into(),
-            MoveFailure::NotLeader(group) => self.to_leader(group),
-            MoveFailure::Map(failure) => map_failed(failure),
+            MoveFailure::NotLeader(group) => self.redirect_to_leader(group),
+            MoveFailure::Map(failure) => map_change_failed(failure),
             error @ (MoveFailure::Refused(_) | MoveFailure::Undone(_)) => {
                 Problem::new(Reason::Conflict, error.to_string())
                     .with("event_id", event_id)

@@ -45,7 +45,7 @@ impl Admin {
     ) -> Answer<responses::Applied> {
         let source = price_list::policy_text(file)?;
         self.leading_replica(event_id)?;
-        let _guard = self.editing.lock(event_id).await;
+        let _guard = self.event_locks.lock(event_id).await;
         self.put_policy(caller, event_id, key, source).await
     }
 
@@ -63,10 +63,10 @@ impl Admin {
         let venue = self.venue(&replica, key).await?;
         let read = |sale: &domain::Sale, _| (sale.price_list(), Arc::clone(sale.policy()));
         let (prices, before) = self.read(&replica, read).await?;
-        let event = self.entry(event_id)?;
+        let event = self.event_entry(event_id)?;
         let list = prices.as_ref().map(|(_, prices)| &prices.list);
         let names = self.policy_names(&event, &venue.map, list, &before);
-        let read = move || prices::policy::read_with_warnings(&source, &names, timestamp::read);
+        let read = move || prices::policy::read_with_warnings(&source, &names, timestamp::parse);
         let read = self.parse(event_id, read).await?;
         let (mut policy, warnings) =
             read.map_err(|errors| Problem::bad_request(errors.to_string().replace('\n', "; ")))?;
@@ -93,7 +93,7 @@ impl Admin {
             funding.check_policy(&policy)?;
         }
         let mut applied = self
-            .serve(event_id, key, Service::SetPolicy { policy })
+            .run_service(event_id, key, Service::SetPolicy { policy })
             .await?;
         applied
             .warnings
@@ -117,7 +117,7 @@ impl Admin {
         let destinations = self.parts.settings.destinations.iter();
         let mail_server = self.dispatcher().stored_server(&event.organiser);
         let mut names = PolicyContext {
-            currency: list.and_then(|list| prices::Currency::of(&list.currency)),
+            currency: list.and_then(|list| prices::Currency::from_code(&list.currency)),
             types: types.map(|kind| kind.id.clone()).collect(),
             rules: rules.map(|rule| rule.id.clone()).collect(),
             sections: sections.iter().map(|it| it.name.clone()).collect(),
@@ -152,12 +152,13 @@ impl Admin {
         name: &str,
     ) -> Answer<Value> {
         self.leading_replica(event_id)?;
-        let expected = self.entry(event_id)?.name;
+        let expected = self.event_entry(event_id)?.name;
         if !units::text::same_in_order(&expected, name) {
             let reason = units::message!("input.name", expected, event_id);
             return Err(Problem::bad_request(reason).into());
         }
-        self.serve(event_id, key, Service::CancelEvent).await?;
+        self.run_service(event_id, key, Service::CancelEvent)
+            .await?;
         self.returns(event_id).await
     }
 
@@ -168,7 +169,7 @@ impl Admin {
                 EventStatus::AsPlanned => ("as planned", None),
                 EventStatus::Postponed {
                     answer_until_ms, ..
-                } => ("postponed", Some(timestamp::show(answer_until_ms as i64))),
+                } => ("postponed", Some(timestamp::format(answer_until_ms as i64))),
                 EventStatus::Cancelled => ("cancelled", None),
             };
             let (tally, debts) = (sale.after_sale_header().tally, DebtTotals::read(sale));
@@ -176,7 +177,7 @@ impl Admin {
                 "fate": status,
                 "answer_until": answer_until,
                 "orders": sale.orders_placed(),
-                "orders_to_go": sale.unswept(),
+                "orders_to_go": sale.orders_to_sweep(),
                 "refunds_under_way": sale.payment_counts().owing,
                 "unpaid_refunds": debts.count(DebtKind::Refund),
                 "unpaid_vouchers": debts.count(DebtKind::Voucher),

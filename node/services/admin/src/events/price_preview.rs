@@ -46,9 +46,12 @@ impl Admin {
     ) -> Answer<Quote> {
         let handle = self.leading_replica(event_id)?;
         let map = self.read_layout(event_id).await?.map;
-        let (starts_at_ms, now_ms) = (self.entry(event_id)?.starts_at_ms, self.now_ms() as i64);
+        let (starts_at_ms, now_ms) = (
+            self.event_entry(event_id)?.starts_at_ms,
+            self.now_ms() as i64,
+        );
         let mut list = self.parse_price_list(caller, file).await?;
-        list.allow_corrected(self.corrects_prices());
+        list.allow_corrected(self.uses_corrected_pricing());
         let prepare = move || {
             price_preview::with_event(&map, starts_at_ms, |event| {
                 price_preview::preview(&list, Some(event), question, now_ms)
@@ -63,19 +66,25 @@ impl Admin {
     }
 
     /// Warns of the rules in a list that give no discount in this event.
-    pub(crate) async fn idle_rules(&self, event_id: u64, source: String) -> Answer<Vec<String>> {
+    pub(crate) async fn unused_rule_warnings(
+        &self,
+        event_id: u64,
+        source: String,
+    ) -> Answer<Vec<String>> {
         let map = self.read_layout(event_id).await?.map;
-        let starts_at_ms = self.entry(event_id)?.starts_at_ms;
+        let starts_at_ms = self.event_entry(event_id)?.starts_at_ms;
         let check = move || {
             price_list::read(&source).map(|list| {
-                price_preview::with_event(&map, starts_at_ms, |event| list.idle_rules(Some(event)))
+                price_preview::with_event(&map, starts_at_ms, |event| {
+                    list.rule_warnings(Some(event))
+                })
             })
         };
         Ok(self.parse(event_id, check).await??)
     }
 
     async fn parse_price_list(&self, caller: &Operator, file: Bytes) -> Result<PriceList, Problem> {
-        let read = move || price_list::read(&price_list::text(&file)?);
+        let read = move || price_list::read(&price_list::decode_text(&file)?);
         self.parse_for(caller.tenant(), read).await?
     }
 }

@@ -8,7 +8,7 @@ use domain::command::Command;
 use domain::ids::IdempotencyKey;
 use domain::price::List;
 use domain::rejection::Rejection;
-use domain::{Earned, Earnings, Feature, PriceList};
+use domain::{Earnings, EarningsLine, Feature, PriceList};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::{price_list, responses};
@@ -25,9 +25,9 @@ impl Admin {
         key: IdempotencyKey,
         file: &[u8],
     ) -> Answer<responses::Applied> {
-        let source = price_list::text(file)?;
+        let source = price_list::decode_text(file)?;
         self.leading_replica(event_id)?;
-        let _guard = self.editing.lock(event_id).await;
+        let _guard = self.event_locks.lock(event_id).await;
         self.put_prices(caller, event_id, key, source).await
     }
 
@@ -40,11 +40,11 @@ impl Admin {
         source: String,
     ) -> Answer<responses::Applied> {
         reject_redacted(&source)?;
-        let is_corrected = self.corrects_prices();
+        let is_corrected = self.uses_corrected_pricing();
         let list = self.compile_prices(event_id, source.clone(), price_list::read, is_corrected);
         let list = list.await?;
         self.require_level(list.level())?;
-        self.must_keep_codes(event_id, &list).await?;
+        self.check_codes_preserved(event_id, &list).await?;
         if let Some(funding) = self.funding(caller, event_id).await? {
             funding.check_prices(&list)?;
         }
@@ -54,7 +54,7 @@ impl Admin {
     }
 
     /// Returns whether new lists use the corrected price calculation, which requires all nodes to be upgraded.
-    pub(crate) fn corrects_prices(&self) -> bool {
+    pub(crate) fn uses_corrected_pricing(&self) -> bool {
         self.has_feature(Feature::CorrectedPrices)
     }
 
@@ -67,7 +67,7 @@ impl Admin {
         is_corrected: bool,
     ) -> Answer<List> {
         let map = self.read_layout(event_id).await?.map;
-        let starts_at_ms = self.entry(event_id)?.starts_at_ms;
+        let starts_at_ms = self.event_entry(event_id)?.starts_at_ms;
         let compile = move || {
             let mut parsed = read(&source)?;
             parsed.allow_corrected(is_corrected);
@@ -132,7 +132,7 @@ impl Admin {
             None => Problem::rejected(Rejection::NoPrices),
         })?;
         let map = self.read_layout(event_id).await?.map;
-        let outdated = self.corrects_prices() && !stored.list.terms.is_corrected();
+        let outdated = self.uses_corrected_pricing() && !stored.list.terms.is_corrected();
         let reads_codes = caller.reads_codes();
         let view = self.parse(event_id, move || {
             let names = map.categories.iter().map(|category| category.name.as_str());
@@ -195,7 +195,7 @@ impl Admin {
             tax,
         } = earnings.map_err(|failure| self.read_failed(failure))?;
         let map = self.read_layout(event_id).await?.map;
-        let row = |sum: Earned| {
+        let row = |sum: EarningsLine| {
             let list = lists.get(sum.list_version as usize - 1).cloned().flatten();
             let kind = list.as_ref();
             let kind = kind.and_then(|it| it.list.types.get(usize::from(sum.kind)));

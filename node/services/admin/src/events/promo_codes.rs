@@ -1,4 +1,7 @@
 //! Generates, imports, removes and reports the promo codes that an event stores separately from its price list.
+//!
+//! Codes unlock a [`Target`]: a price rule or a ticket type. `Target::audience_in` returns its conditions on buyers in a
+//! price list, or `None` if the list omits it or it needs no code. Codes are keyed by their normalised (*folded*) text.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -21,8 +24,8 @@ use tokio::sync::OwnedMutexGuard;
 use units::text::{find, fold};
 
 use crate::Admin;
-use crate::erased::blocking;
 use crate::money::reports::PAGE_SIZE;
+use crate::type_erased::blocking;
 
 /// The codes of one rule or ticket type, locked for a change that the caller may make.
 pub(crate) struct LockedCodes {
@@ -42,7 +45,7 @@ impl Admin {
         request: GenerateCodes,
     ) -> Answer<CodesAdded> {
         let target = code_target(&request.rule, &request.ticket_type)?;
-        let locked = self.edit_codes(caller, event_id, target).await?;
+        let locked = self.lock_target_codes(caller, event_id, target).await?;
         // A waiting room publishes the seed for its event's ID. Inverting the ID gives a seed that stays secret.
         let secret = self.seed(!event_id, key).await?.0;
         let make = move || {
@@ -64,7 +67,7 @@ impl Admin {
         file: Bytes,
     ) -> Answer<CodesAdded> {
         let target = code_target(&request.rule, &request.ticket_type)?;
-        let locked = self.edit_codes(caller, event_id, target).await?;
+        let locked = self.lock_target_codes(caller, event_id, target).await?;
         let key = (!request.dry_run).then_some(key);
         self.add_codes(locked, key, move || read_file(&file, &request))
             .await
@@ -86,7 +89,7 @@ impl Admin {
         } = locked;
         // The closure drops `added`. While it lives, the sale would have to copy all codes to add one.
         let prepare = move || {
-            let audience = target.who_in(&prices.list).ok_or_else(|| {
+            let audience = target.audience_in(&prices.list).ok_or_else(|| {
                 conflict(format!(
                     "{} needs no promo code. Add `uses_per_code = 1` to it in the price list, and set the list first",
                     describe(&target)
@@ -135,7 +138,7 @@ impl Admin {
             return Err(Problem::bad_request("set either `codes` or `all`").into());
         }
         let target = code_target(&request.rule, &request.ticket_type)?;
-        let locked = self.edit_codes(caller, event_id, target).await?;
+        let locked = self.lock_target_codes(caller, event_id, target).await?;
         let LockedCodes {
             target,
             prices,
@@ -145,7 +148,7 @@ impl Admin {
         } = locked;
         let prepare = move || {
             let keys: BTreeSet<String> = request.codes.iter().map(|code| fold(code)).collect();
-            let audience = target.who_in(&prices.list);
+            let audience = target.audience_in(&prices.list);
             let mut listed = audience.into_iter().flat_map(|it| &it.codes);
             if let Some(code) = listed.find(|code| keys.contains(&fold(code))) {
                 return Err(conflict(format!(
@@ -174,7 +177,8 @@ impl Admin {
         Ok(response)
     }
 
-    pub(crate) async fn edit_codes(
+    /// Finds the rule or ticket type with the typed ID, checks that the caller may change its codes, and locks them.
+    pub(crate) async fn lock_target_codes(
         &self,
         caller: &Operator,
         event_id: u64,
@@ -190,7 +194,7 @@ impl Admin {
         let orphans = added
             .0
             .keys()
-            .filter(|it| it.kind == kind && it.who_in(&prices.list).is_none());
+            .filter(|it| it.kind == kind && it.audience_in(&prices.list).is_none());
         ids.extend(orphans.map(|it| &*it.id));
         let at = find(ids.iter().copied(), typed).ok_or_else(|| {
             Problem::bad_request(format!(
@@ -200,6 +204,7 @@ impl Admin {
         })?;
         let target = Target::new(kind, ids[at]);
         let guard = self.lock_codes(caller, event_id, ids[at]).await?;
+        // Read again, because the codes may have changed before the lock was taken.
         let (prices, added) = self.query(event_id, read_codes).await??;
         Ok(LockedCodes {
             event_id,
@@ -211,9 +216,9 @@ impl Admin {
     }
 
     /// Refuses a price list under which added codes would stop working. The caller holds the event's lock.
-    pub(crate) async fn must_keep_codes(&self, event_id: u64, new: &List) -> Answer<()> {
+    pub(crate) async fn check_codes_preserved(&self, event_id: u64, new: &List) -> Answer<()> {
         let added = self.query(event_id, |sale, _| sale.added_codes()).await?;
-        match added.0.iter().find(|(target, _)| target.who_in(new).is_none()) {
+        match added.0.iter().find(|(target, _)| target.audience_in(new).is_none()) {
             None => Ok(()),
             Some((target, codes)) => Err(conflict(format!(
                 "{} has generated or imported promo codes ({}), but the new price list omits it or offers it without a \
@@ -226,6 +231,8 @@ impl Admin {
         }
     }
 
+    /// Reports each code's usage. Tallies the orders and then builds the rows, a page at a time so that selling
+    /// continues.
     pub async fn code_report(&self, event_id: u64) -> Answer<Table> {
         let (replica, event) = self.event_facts(event_id).await?;
         let (prices, added) = self.read(&replica, read_codes).await??;

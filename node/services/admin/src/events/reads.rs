@@ -1,4 +1,6 @@
 //! Reads events. Lists come from the cluster map, and everything else from this node's replica.
+//!
+//! A sale's *remarks* are its note for staff, its status flags, and its blocked seats by purpose (such as "press").
 
 use actors::SaleHandle;
 use actors::sale::{ChangeFeed, FreezeState, SeatsView, Summary, WatchFailure, WatchedChange};
@@ -25,11 +27,11 @@ use proto::channel::v1::SeatMap;
 use serde_json::{Value, json};
 
 use crate::Admin;
-use crate::refusals::{internal, unfinished};
+use crate::refusals::{creation_unfinished, internal};
 use crate::seats::places;
 
 impl Admin {
-    pub fn entry(&self, event_id: u64) -> Result<SaleEntry, Problem> {
+    pub fn event_entry(&self, event_id: u64) -> Result<SaleEntry, Problem> {
         let map = self.map();
         let entry = map.sales.get(&event_id).cloned();
         entry.ok_or_else(|| Problem::unknown_event(event_id))
@@ -38,20 +40,20 @@ impl Admin {
     /// Returns this node's replica, or a redirect to the leader if it is missing or still catching up.
     pub fn replica(&self, event_id: u64) -> Answer<SaleHandle> {
         let router = self.router();
-        if let Some(handle) = router.placed(SaleId(event_id))
+        if let Some(handle) = router.assigned_replica(SaleId(event_id))
             && router.has_caught_up(&handle)
         {
             return Ok(handle);
         }
-        let entry = self.entry(event_id)?;
+        let entry = self.event_entry(event_id)?;
         if entry.state == SaleState::Reserved {
-            return Err(unfinished(event_id).into());
+            return Err(creation_unfinished(event_id).into());
         }
-        Err(self.to_leader(entry.group))
+        Err(self.redirect_to_leader(entry.group))
     }
 
     /// Returns the fully created events that the caller may see, newest first.
-    pub fn events_known_to(&self, caller: &Operator) -> Vec<SaleEntry> {
+    pub fn events_visible_to(&self, caller: &Operator) -> Vec<SaleEntry> {
         let map = self.map();
         let visible = |sale: &&SaleEntry| {
             sale.state != SaleState::Reserved && caller.can_access(&sale.organiser)
@@ -86,6 +88,7 @@ impl Admin {
     }
 
     pub fn view(&self, sale: &SaleEntry) -> responses::EventEntry {
+        // `stays` holds each event's group assignment, including any move in progress.
         let moving = self.map().stays.get(&sale.sale_id).and_then(|it| it.moving);
         let (zone, details) = (self.zone_of(sale), &sale.details);
         let has_zone = zone.is_some() || self.has_feature(Feature::Schedules);
@@ -97,7 +100,7 @@ impl Admin {
             name: sale.name.clone(),
             venue: sale.venue.clone(),
             organiser: sale.organiser.clone(),
-            starts_at: (sale.starts_at_ms != 0).then(|| timestamp::show(sale.starts_at_ms)),
+            starts_at: (sale.starts_at_ms != 0).then(|| timestamp::format(sale.starts_at_ms)),
             starts_at_local: local(sale.starts_at_ms),
             time_zone: has_zone.then(|| zone.name().to_owned()),
             address: Some(details.address.clone()).filter(|address| !address.is_empty()),
@@ -119,14 +122,14 @@ impl Admin {
     }
 
     /// Waits until this node's replica has every acknowledged change. A follower redirects to its leader.
-    pub async fn prove_current(&self, event_id: u64) -> Answer<()> {
-        let proof = self.replica(event_id)?.prove().await;
+    pub async fn read_barrier(&self, event_id: u64) -> Answer<()> {
+        let proof = self.replica(event_id)?.read_barrier().await;
         proof.map(drop).map_err(|failure| self.read_failed(failure))
     }
 
     pub async fn summary(&self, event_id: u64) -> Answer<responses::EventSummary> {
         let handle = self.replica(event_id)?;
-        let entry = self.entry(event_id)?;
+        let entry = self.event_entry(event_id)?;
         let summary = handle.summary().await;
         let summary = summary.map_err(|failure| self.read_failed(failure))?;
         let remarks = handle.remarks().await;
@@ -165,6 +168,7 @@ impl Admin {
         let remarks = self.replica(event_id)?.remarks().await;
         let remarks = remarks.map_err(|failure| self.read_failed(failure))?;
         let map = self.read_layout(event_id).await?.map;
+        // The second list also counts seats that were since sold. It is left empty if it would repeat the first.
         let any_sold = remarks.including_sold != remarks.purposes;
         let including_sold = remarks.including_sold.into_iter().filter(|_| any_sold);
         let purposes = remarks.purposes.into_iter();
@@ -198,9 +202,9 @@ impl Admin {
     }
 
     /// Streams the seat changes after a revision, until the replica becomes stale.
-    pub async fn follow(&self, event_id: u64, from: u64) -> Answer<Feed> {
+    pub async fn watch_seats(&self, event_id: u64, from: u64) -> Answer<Feed> {
         let handle = self.replica(event_id)?;
-        self.must_be_current(event_id)?;
+        self.check_not_stale(event_id)?;
         let stale = self.parts.cluster.clone().until_stale(handle.group());
         match handle.watch(Revision(from)).await {
             Ok(feed) => Ok(change_stream(feed).take_until(stale).boxed()),
@@ -223,7 +227,7 @@ impl Admin {
 
     /// Refuses to stream from a stale replica, which a client would mistake for an event without activity.
     #[doc(hidden)]
-    pub fn must_be_current(&self, event_id: u64) -> Answer<()> {
+    pub fn check_not_stale(&self, event_id: u64) -> Answer<()> {
         if self.parts.cluster.is_stale(self.replica(event_id)?.group()) {
             let reason = "this node has lost contact with the event's leader. Use another node";
             return Err(Problem::new(Reason::NoLeader, reason).into());
@@ -233,7 +237,7 @@ impl Admin {
 
     pub async fn dump_replica(&self, event_id: u64) -> Answer<Dump> {
         let Some(handle) = self.router().sales.get(SaleId(event_id)) else {
-            self.entry(event_id)?;
+            self.event_entry(event_id)?;
             let reason = "this node has no replica of the event's group. Use another node";
             return Err(Problem::new(Reason::NoReplicaHere, reason).into());
         };
@@ -250,11 +254,36 @@ impl Admin {
     }
 
     /// Returns this replica's view of a sale, for debugging.
-    pub async fn belief(&self, event_id: u64) -> Answer<Value> {
+    pub async fn debug_replica(&self, event_id: u64) -> Answer<Value> {
         let handle = self.replica(event_id)?;
         let summary = handle.summary().await;
         let summary = summary.map_err(|failure| self.read_failed(failure))?;
         Ok(debug_view(self.parts.cluster.node_id(), event_id, &summary))
+    }
+
+    #[deprecated = "renamed to `event_entry`"]
+    pub fn entry(&self, event_id: u64) -> Result<SaleEntry, Problem> {
+        self.event_entry(event_id)
+    }
+
+    #[deprecated = "renamed to `events_visible_to`"]
+    pub fn events_known_to(&self, caller: &Operator) -> Vec<SaleEntry> {
+        self.events_visible_to(caller)
+    }
+
+    #[deprecated = "renamed to `read_barrier`"]
+    pub async fn prove_current(&self, event_id: u64) -> Answer<()> {
+        self.read_barrier(event_id).await
+    }
+
+    #[deprecated = "renamed to `watch_seats`"]
+    pub async fn follow(&self, event_id: u64, from: u64) -> Answer<Feed> {
+        self.watch_seats(event_id, from).await
+    }
+
+    #[deprecated = "renamed to `debug_replica`"]
+    pub async fn belief(&self, event_id: u64) -> Answer<Value> {
+        self.debug_replica(event_id).await
     }
 }
 

@@ -12,7 +12,7 @@ use domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, Place
 use domain::ids::{BuyerId, HoldId, IdempotencyKey, OrderId, VisitorId};
 use domain::rejection::{Phase, Rejection};
 use domain::venue::SectionPlan;
-use domain::waiting_room::Turn;
+use domain::waiting_room::QueueState;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use onsale_api::operation::Answer;
@@ -55,7 +55,7 @@ impl Admin {
             let reason = format!("visitors: must be 1 to {VISITORS_MAX}");
             return Err(Problem::bad_request(reason).into());
         }
-        if !self.entry(event_id)?.test_mode {
+        if !self.event_entry(event_id)?.test_mode {
             return Err(Problem::rejected(Rejection::OnlyInTestMode).into());
         }
         let read = self.query(event_id, move |sale, now_ms| {
@@ -86,7 +86,7 @@ impl Admin {
         });
         let closed = || Problem::new(Reason::Conflict, units::message!("queue.simulate"));
         let target = read.await?.ok_or_else(closed)?;
-        let organiser = self.entry(event_id)?.organiser;
+        let organiser = self.event_entry(event_id)?.organiser;
         let permit = self.rehearsals.take(&organiser, &event_id.to_string());
         let reason = "too many simulations are running on this node. Wait for one to finish";
         let permit = permit.map_err(|_| Problem::new(Reason::Busy, reason))?;
@@ -108,16 +108,18 @@ impl Admin {
         number: u16,
     ) -> Option<()> {
         let event_id = target.event_id;
+        // Each visitor has a key for each step: 1 joins the room, 2 holds seats, and 3 confirms or releases them.
         let key = |step: u128| IdempotencyKey(rehearsal.0 ^ (u128::from(number) << 4 | step));
+        // Returns a repeatable number below `bound`. Each decision has its own seed, so that they are independent.
         let random =
             |seed: u64, bound: u64| xxh3_64_with_seed(&key(1).0.to_le_bytes(), seed) % bound;
-        let (seller, person) = ((OPERATOR, NO_CHANNEL), key(1).0);
+        let (seller, visitor_id) = ((OPERATOR, NO_CHANNEL), key(1).0);
         // Most visitors arrive early.
         let delay_ms = random(0, ARRIVAL_MS) * random(1, 1_000) / 1_000;
         sleep(Duration::from_millis(delay_ms)).await;
         let quantity = [1, 1, 2, 2, 2, 2, 3, 4][random(2, 8) as usize];
         if target.has_room {
-            let visitor = VisitorId(person);
+            let visitor = VisitorId(visitor_id);
             let join = Command::JoinRoom {
                 visitor,
                 class: 0,
@@ -145,7 +147,7 @@ impl Admin {
         let hold = HoldId(key(2).0);
         let command = Command::PlaceHold(PlaceHold {
             hold,
-            buyer: BuyerId(person),
+            buyer: BuyerId(visitor_id),
             ttl_ms: 0,
             lines: &[line],
             seats: &[],
@@ -163,10 +165,13 @@ impl Admin {
         };
         record::encode(&request, &mut record).ok()?;
         if target.has_room {
-            record::note_pass(&mut record);
+            record::mark_pass_verified(&mut record);
         }
-        self.decide(event_id, key(2), record.into()).await.ok()?;
+        self.run_encoded(event_id, key(2), record.into())
+            .await
+            .ok()?;
         sleep(Duration::from_millis(1_000 + random(6, 4_000))).await;
+        // One in eight visitors abandons the hold.
         let end = match random(7, 8) {
             roll if roll == 0 || !self.is_same_run(target).await => Command::ReleaseHold { hold },
             _ => Command::ConfirmHold {
@@ -192,10 +197,14 @@ impl Admin {
         loop {
             sleep(POLL_INTERVAL).await;
             let replica = self.replica(event_id).ok()?;
-            let places = replica.places(vec![(visitor, OPERATOR)]).await.ok()??;
+            let places = replica
+                .queue_positions(vec![(visitor, OPERATOR)])
+                .await
+                .ok()??;
             match places.statuses.first()?.as_ref()?.turn {
-                Turn::Admitted { .. } => return Some(()),
-                Turn::Lobby | Turn::Waiting { .. } if places.room.sale_phase != Phase::Closed => {}
+                QueueState::Admitted { .. } => return Some(()),
+                QueueState::Lobby | QueueState::Waiting { .. }
+                    if places.room.sale_phase != Phase::Closed => {}
                 _ => return None,
             }
         }

@@ -24,7 +24,7 @@ use serde_json::Value;
 use units::text::same_in_order;
 
 use crate::Admin;
-use crate::commands::step_key;
+use crate::commands::step;
 
 /// How long buyers can ask for a refund if the event has no start in the future.
 const REFUND_PERIOD_MS: u64 = 14 * 86_400_000;
@@ -35,6 +35,7 @@ struct OldState {
     status: EventStatus,
     has_buyers: bool,
     is_over: bool,
+    /// How many changes of date or venue have been announced.
     moves: u32,
 }
 
@@ -76,7 +77,7 @@ impl Admin {
         // An unfinished creation can only be retried while the details are unchanged.
         self.require_created(event_id).await?;
         self.leading_replica(event_id)?;
-        let _guard = self.editing.lock(event_id).await;
+        let _guard = self.event_locks.lock(event_id).await;
         self.change_locked(caller, event_id, key, change).await
     }
 
@@ -88,7 +89,7 @@ impl Admin {
         key: IdempotencyKey,
         change: EventChange,
     ) -> Answer<ChangedEvent> {
-        let old = self.entry(event_id)?;
+        let old = self.event_entry(event_id)?;
         let mut new = self.updated_entry(&old, &change)?;
         // A new name or organiser does not touch the sale, so it works even if that is frozen.
         if change.details == Details::default()
@@ -97,7 +98,7 @@ impl Admin {
             && change.refund_until.is_none()
         {
             let entry = self.view(&new);
-            self.describe(new, false).await?;
+            self.store_description(new, false).await?;
             return Ok(ChangedEvent {
                 entry,
                 ..ChangedEvent::default()
@@ -107,12 +108,13 @@ impl Admin {
         let before = self.query(event_id, OldState::read).await?;
         let deadline_ms = self.refund_deadline(&change, &new, &before, &zone)?;
         let policy = self.policy_for(&new, &before.policy).await?;
+        // Validate a new start. More than a day in the past is probably a mistyped year.
         if new.starts_at_ms != old.starts_at_ms {
             let now_ms = self.confirmed_ms() as i64;
             let is_past = new.starts_at_ms != 0 && new.starts_at_ms < now_ms - 86_400_000;
             if is_past && old.starts_at_ms > now_ms && before.has_buyers && !change.is_correction {
                 return Err(Problem::bad_request(format!("starts_at: {} is in the past, and the event has buyers. Check the year. If the event took place \
-                     then, use `onsale ctl events change --correction`", zone.show(new.starts_at_ms))).into());
+                     then, use `onsale ctl events change --correction`", zone.format_time(new.starts_at_ms))).into());
             }
             self.check_funded_start(caller, event_id, new.starts_at_ms)
                 .await?;
@@ -120,13 +122,15 @@ impl Admin {
                 check_entry((&before.policy, &old), (&policy, &new))?;
             }
         }
+        // Decide whether to notify buyers. Correcting a mistake, or editing a finished event, is no change of venue.
         let is_same_place =
             change.is_correction || before.is_over && new.starts_at_ms == old.starts_at_ms;
-        let moved = rescheduling(&old, &new, is_same_place).or_else(|| {
+        let announcement = rescheduling(&old, &new, is_same_place).or_else(|| {
             // A new refund deadline announces the last change again.
             let is_new = !before.offers_refunds_until(deadline_ms?);
             is_new.then(|| old.details.last_move.clone().unwrap_or_default())
         });
+        // By default, buyers can ask for a refund until the new start.
         let (now_ms, starts_at_ms) = (self.confirmed_ms(), new.starts_at_ms.max(0) as u64);
         let until_ms = deadline_ms.unwrap_or(if starts_at_ms > now_ms {
             starts_at_ms
@@ -134,7 +138,8 @@ impl Admin {
             now_ms + REFUND_PERIOD_MS
         });
         let notifies =
-            moved.is_some() && before.has_buyers && before.status != EventStatus::Cancelled;
+            announcement.is_some() && before.has_buyers && before.status != EventStatus::Cancelled;
+        // Warn of side effects on the address, the displayed start and the entry rules (`ways`).
         let mut warnings = Vec::new();
         let has_new_venue = !change.is_correction
             && !old.venue.is_empty()
@@ -148,7 +153,7 @@ impl Admin {
         }
         if new.starts_at_ms == old.starts_at_ms {
             let [old_text, new_text] =
-                [&self.zone(event_id), &zone].map(|zone| zone.show(new.starts_at_ms));
+                [&self.zone(event_id), &zone].map(|zone| zone.format_time(new.starts_at_ms));
             if old_text != new_text && starts_at_ms > 0 {
                 warnings.push(format!(
                     "the event has not moved, but its start now reads {new_text} instead of {old_text}"
@@ -166,35 +171,38 @@ impl Admin {
                     .into(),
             );
         }
-        let keeps_details = self.has_feature(Feature::Schedules);
-        if !keeps_details {
+        // Number the announcement, so that the sale makes it only once. A cluster that is not yet upgraded cannot store
+        // it, and sends `PostponeEvent` below instead.
+        let has_schedules = self.has_feature(Feature::Schedules);
+        if !has_schedules {
             new.details = SaleDetails::default();
-        } else if let Some(moved) = moved {
+        } else if let Some(announcement) = announcement {
             let last = old.details.last_move.as_ref().map_or(0, |last| last.number);
             new.details.last_move = Some(Rescheduling {
                 number: last.max(before.moves) + 1,
                 refund_until_ms: until_ms,
-                ..moved
+                ..announcement
             });
         }
 
-        self.describe(new, change.details.time_zone.is_some())
+        // Commit the change to the cluster map, then apply it to the sale.
+        self.store_description(new, change.details.time_zone.is_some())
             .await?;
         self.sync_files(event_id).await?;
         self.sync_schedule(event_id).await?;
         // This has no effect if the schedule has already made the same offer.
-        if deadline_ms.is_some() || notifies && !keeps_details {
+        if deadline_ms.is_some() || notifies && !has_schedules {
             let postpone = Service::PostponeEvent {
                 starts_at_ms,
                 answer_until_ms: until_ms,
             };
-            self.serve(event_id, step_key(key, 3), postpone).await?;
+            self.run_service(event_id, step(key, 3), postpone).await?;
         }
         let more = self.change_warnings(event_id, notifies).await;
         warnings.extend(more.unwrap_or_default());
         Ok(ChangedEvent {
             warnings,
-            entry: self.view(&self.entry(event_id)?),
+            entry: self.view(&self.event_entry(event_id)?),
             refund_until: notifies.then(|| zone.local(until_ms as i64).to_string()),
             entry_rules_moved: policy.entry != before.policy.entry,
         })
@@ -244,7 +252,10 @@ impl Admin {
         let Some((field, text)) = &change.refund_until else {
             return Ok(None);
         };
-        let (until_ms, now_ms) = (performance::read(zone, field, text)?, self.now_ms() as i64);
+        let (until_ms, now_ms) = (
+            performance::parse_timestamp(zone, field, text)?,
+            self.now_ms() as i64,
+        );
         // An event that is under way can still change its venue.
         let has_limit =
             new.starts_at_ms > now_ms || new.starts_at_ms != 0 && change.starts_at.is_some();
@@ -264,7 +275,7 @@ impl Admin {
             .query(event_id, |sale, _| sale.after_sale_header().positions.len())
             .await?;
         let can_send = !self.parts.settings.destinations.is_empty()
-            || self.sends_email(&self.entry(event_id)?.organiser);
+            || self.sends_email(&self.event_entry(event_id)?.organiser);
         if notifies && (destinations == 0 || !can_send) {
             warnings.push(
                 "the event sends no email, SMS or webhook, so you must tell its buyers yourself"

@@ -3,6 +3,8 @@
 //!
 //! Creating or changing an event does this before it answers. A background task covers events from before log level 3,
 //! restored events, and changes that were interrupted.
+//!
+//! A sale's *files* are its price list and policy. `Schedule::moves` counts the announced changes of date or venue.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,13 +19,13 @@ use domain::schedule::Schedule;
 use onsale_api::operation::Answer;
 use onsale_api::time_zone::Zone;
 use onsale_api::timestamp;
-use onsale_engine::archive::ArchiveNote;
+use onsale_engine::archive::ArchiveSummary;
 use prost::Message as _;
 use tokio::time::{sleep, timeout};
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::Admin;
-use crate::commands::step_key;
+use crate::commands::step;
 
 /// The time between two rounds: the minimum while the map changes, and the maximum while it does not.
 const PAUSE_MIN: Duration = Duration::from_millis(250);
@@ -48,12 +50,12 @@ fn schedule_of(entry: &SaleEntry) -> Schedule {
 impl Admin {
     /// Copies the schedule from the map to the sale. The caller must prevent concurrent changes to it.
     pub(crate) async fn sync_schedule(&self, event_id: u64) -> Answer<()> {
-        let schedule = schedule_of(&self.entry(event_id)?);
+        let schedule = schedule_of(&self.event_entry(event_id)?);
         if self.has_feature(Feature::Schedules)
             && self.stored_schedule(event_id).await? != Some(schedule)
         {
             let set = Service::SetSchedule { schedule };
-            self.serve(event_id, IdempotencyKey(0), set).await?;
+            self.run_service(event_id, IdempotencyKey(0), set).await?;
         }
         Ok(())
     }
@@ -61,9 +63,9 @@ impl Admin {
     /// Reads the sale's schedule without loading an archived sale.
     async fn stored_schedule(&self, event_id: u64) -> Answer<Option<Schedule>> {
         let replica = self.replica(event_id)?;
-        let stored = replica.read_or_note(
-            |sale, _| ArchiveNote::schedule_of(sale),
-            |note: &ArchiveNote| Some(note.schedule),
+        let stored = replica.read_or_cached(
+            |sale, _| ArchiveSummary::schedule_of(sale),
+            |note: &ArchiveSummary| Some(note.schedule),
         );
         stored.await.map_err(|failure| self.read_failed(failure))
     }
@@ -71,9 +73,9 @@ impl Admin {
     /// Adjusts the prices and the policy to the start time in the map. Call this before `sync_schedule`, which marks
     /// the work as done.
     pub(crate) async fn sync_files(&self, event_id: u64) -> Answer<()> {
-        let entry = self.entry(event_id)?;
+        let entry = self.event_entry(event_id)?;
         // Each attempt compares states afresh, so it needs its own idempotency key.
-        let hash = xxh3_64(&entry.describe().encode_to_vec());
+        let hash = xxh3_64(&entry.to_describe_change().encode_to_vec());
         let key = IdempotencyKey(u128::from(self.confirmed_ms()) << 80 | u128::from(hash));
         self.refresh_slots(event_id, key).await?;
         let stored = self
@@ -84,7 +86,7 @@ impl Admin {
         if let Some((_, stored)) = stored {
             let policy = self.policy_for(&entry, &stored).await?;
             if policy != stored {
-                self.serve(event_id, step_key(key, 2), Service::SetPolicy { policy })
+                self.run_service(event_id, step(key, 2), Service::SetPolicy { policy })
                     .await?;
             }
         }
@@ -105,7 +107,7 @@ impl Admin {
         let zone = self.zone_of(entry).unwrap_or_default();
         let moved = self.parse(entry.sale_id, move || {
             let shifted = |at_ms| zone.local(zone.shift(at_ms, from_ms, to_ms)).to_string();
-            prices::policy::reschedule(&policy, to_ms as u64, timestamp::read, shifted)
+            prices::policy::reschedule(&policy, to_ms as u64, timestamp::parse, shifted)
         });
         Ok(Arc::new(moved.await?))
     }
@@ -114,9 +116,9 @@ impl Admin {
     /// disagrees with the event. The caller holds the event's lock.
     pub(crate) async fn sync_zone(&self, event_id: u64) -> Answer<Vec<String>> {
         let replica = self.replica(event_id)?;
-        let files = replica.read_or_note(
+        let files = replica.read_or_cached(
             |sale, _| Some((Arc::clone(sale.policy()), sale.price_list())),
-            |_: &ArchiveNote| Some(None),
+            |_: &ArchiveSummary| Some(None),
         );
         let files = files.await.map_err(|failure| self.read_failed(failure))?;
         let Some((policy, list)) = files.filter(|_| self.has_feature(Feature::Schedules)) else {
@@ -136,7 +138,7 @@ impl Admin {
             });
             zones.collect::<Vec<_>>()
         });
-        let (zones, mut entry) = (zones.await?, self.entry(event_id)?);
+        let (zones, mut entry) = (zones.await?, self.event_entry(event_id)?);
         // Price lists are shared between venues, so one must not change the start that the organiser wrote.
         let start_in = |zone: &Zone| zone.local(entry.starts_at_ms);
         let offset = Zone::find(&entry.details.offset).filter(|_| !entry.details.offset.is_empty());
@@ -148,7 +150,7 @@ impl Admin {
         });
         if let Some((_, zone)) = usable.filter(|(_, zone)| zone.name() != entry.details.file_zone) {
             entry.details.file_zone = zone.name().to_owned();
-            self.describe(entry.clone(), false).await?;
+            self.store_description(entry.clone(), false).await?;
         }
         let own = self.zone(event_id);
         let at_ms = entry.starts_at_ms.max(self.now_ms() as i64);
@@ -165,7 +167,7 @@ impl Admin {
     }
 
     /// Keeps the sales that this node leads in step with the map. A failure is retried in the next round.
-    pub async fn keep_schedules(self: Arc<Self>) {
+    pub async fn run_schedule_sync(self: Arc<Self>) {
         let cluster = &self.parts.cluster;
         let mut version = cluster.map_version();
         // The schedules that sales have, by ID, and the map version and groups for which that list is complete.
@@ -178,6 +180,7 @@ impl Admin {
                 complete_for = Some(current);
                 for (event_id, schedule) in wanted {
                     let position = before.binary_search_by_key(&event_id, |(id, _)| *id);
+                    // Skip a sale whose schedule is unchanged since it was last synced.
                     if position.is_ok_and(|at| before[at].1 == schedule)
                         || self.repair_schedule(event_id).await.is_ok()
                     {
@@ -203,18 +206,19 @@ impl Admin {
 
     fn schedules_in(&self, groups: &[GroupId]) -> Vec<(u64, Schedule)> {
         let map = self.map();
-        let led = map
+        let entries = map
             .sales
             .values()
             .filter(|entry| entry.state != SaleState::Reserved && groups.contains(&entry.group));
-        led.map(|entry| (entry.sale_id, schedule_of(entry)))
+        entries
+            .map(|entry| (entry.sale_id, schedule_of(entry)))
             .collect()
     }
 
     async fn repair_schedule(&self, event_id: u64) -> Answer<()> {
-        let _guard = self.editing.lock(event_id).await;
+        let _guard = self.event_locks.lock(event_id).await;
         let stored = self.stored_schedule(event_id).await?.unwrap_or_default();
-        let wanted = schedule_of(&self.entry(event_id)?);
+        let wanted = schedule_of(&self.event_entry(event_id)?);
         // A new leader's map may be behind the sale.
         if wanted.moves < stored.moves {
             return Ok(());
@@ -225,5 +229,10 @@ impl Admin {
         self.sync_schedule(event_id).await?;
         self.sync_test_mode(event_id).await?;
         self.sync_zone(event_id).await.map(drop)
+    }
+
+    #[deprecated = "renamed to `run_schedule_sync`"]
+    pub async fn keep_schedules(self: Arc<Self>) {
+        self.run_schedule_sync().await
     }
 }

@@ -20,9 +20,9 @@ use onsale_api::{price_list, timestamp};
 use proto::log::v1::PutListing;
 
 use crate::Admin;
-use crate::commands::step_key;
+use crate::commands::step;
 
-pub use self::copy::Original;
+pub use self::copy::SourceEvent;
 
 /// How long before the start an entry rule may end and still belong to the same performance.
 const EARLY_ENTRY_MS: i64 = 12 * 3_600_000;
@@ -30,7 +30,7 @@ const EARLY_ENTRY_MS: i64 = 12 * 3_600_000;
 impl Admin {
     /// Lists an event's series, without the performances of organisers that the caller may not see.
     pub fn series(&self, caller: &Operator, event_id: u64) -> Answer<Series> {
-        let (entry, map) = (self.entry(event_id)?, self.map());
+        let (entry, map) = (self.event_entry(event_id)?, self.map());
         let series_id = map.series_of(event_id);
         let mut sales = match series_id {
             Some(id) => map
@@ -46,7 +46,7 @@ impl Admin {
             unfinished: sales
                 .iter()
                 .map(|sale| sale.sale_id)
-                .filter(|id| self.must_be_set_up(*id).is_err())
+                .filter(|id| self.require_set_up(*id).is_err())
                 .collect(),
             events: sales.into_iter().map(|sale| self.view(sale)).collect(),
         })
@@ -99,32 +99,34 @@ impl Admin {
         let (status, old_prices, old_policy) = read.await?;
         let (mut is_changed, mut notes) = (false, Vec::new());
         if change.state == Some(SeriesState::Open) || change.published == Some(true) {
-            self.must_be_set_up(event_id)?;
+            self.require_set_up(event_id)?;
         }
+        // A cancelled performance can only be unpublished.
         if status == EventStatus::Cancelled && change.published != Some(false) {
             notes.push("the performance is cancelled".into());
             return Ok((PerformanceOutcome::Skipped, notes));
         }
         // A new performance takes the original's policy, whatever it says.
         if let Some(policy) = change.policy.clone()
-            && self.must_be_set_up(event_id).is_ok()
+            && self.require_set_up(event_id).is_ok()
         {
             self.check_policy_date(written_for, policy).await?;
         }
         let (prices, policy) = self.shifted_files(event_id, written_for, change).await?;
+        // An identical file is still set again if the stored list uses the price calculation of an earlier release.
         let has_prices = |text: &String| {
             old_prices
                 .as_ref()
                 .is_some_and(|(_, old)| old.source == *text && old.list.terms.is_corrected())
         };
         if let Some(text) = prices.filter(|text| !has_prices(text)) {
-            let applied = self.set_prices(caller, event_id, step_key(key, 0x10), text.as_bytes());
+            let applied = self.set_prices(caller, event_id, step(key, 0x10), text.as_bytes());
             notes = applied.await?.warnings;
             is_changed = true;
         }
         if let Some(text) = policy.filter(|text| old_policy.source != *text) {
             let mut applied = self
-                .set_policy(caller, event_id, step_key(key, 0x20), text.as_bytes())
+                .set_policy(caller, event_id, step(key, 0x20), text.as_bytes())
                 .await;
             if let Err(Refusal::Problem(problem)) = &mut applied
                 && change.prices.is_some()
@@ -176,7 +178,7 @@ impl Admin {
             let text = policy.trim_start_matches('\u{feff}');
             [start_ms, start_ms - EARLY_ENTRY_MS]
                 .into_iter()
-                .any(|at_ms| prices::policy::suits_start(text, timestamp::read, at_ms))
+                .any(|at_ms| prices::policy::suits_start(text, timestamp::parse, at_ms))
         };
         if self.parse(event_id, suits).await? {
             return Ok(());
@@ -196,7 +198,7 @@ impl Admin {
         change: &ChangeSeries,
     ) -> Answer<(Option<String>, Option<String>)> {
         let list = change.prices.as_deref().map(str::as_bytes);
-        let list = list.map(price_list::text).transpose()?;
+        let list = list.map(price_list::decode_text).transpose()?;
         let policy = change.policy.as_deref().map(str::as_bytes);
         let policy = policy.map(price_list::policy_text).transpose()?;
         let (from, to) = (self.performance(written_for)?, self.performance(event_id)?);
@@ -211,10 +213,10 @@ impl Admin {
             if is_fixed {
                 return (
                     list,
-                    policy.map(|text| prices::policy::shift(&text, timestamp::read, shifted)),
+                    policy.map(|text| prices::policy::shift(&text, timestamp::parse, shifted)),
                 );
             }
-            let all = |text: String| prices::dates::shift(&text, timestamp::read, shifted);
+            let all = |text: String| prices::dates::shift(&text, timestamp::parse, shifted);
             (list.map(all), policy.map(all))
         };
         Ok(self.parse(event_id, shift).await?)
@@ -237,7 +239,7 @@ impl Admin {
     }
 
     /// Refuses a performance that may still lack its prices, policy or blocked seats.
-    fn must_be_set_up(&self, event_id: u64) -> Result<(), Problem> {
+    fn require_set_up(&self, event_id: u64) -> Result<(), Problem> {
         let map = self.map();
         let member = map.series.get(&event_id);
         if member.is_some_and(|member| !member.creation_key.is_empty()) {

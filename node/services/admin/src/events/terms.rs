@@ -12,7 +12,7 @@ use onsale_api::terms::{
     ChangeTerms, OnConflict, Saved, Terms, TermsCheck, TermsPreview, TermsSaved,
 };
 
-use crate::commands::step_key;
+use crate::commands::step;
 use crate::{Admin, shop};
 
 impl Admin {
@@ -30,7 +30,8 @@ impl Admin {
         change.on_conflict = Some(OnConflict::Replace);
         let prepare = move || {
             let draft = saved.draft(&change)?;
-            let example = draft.trial(&saved, &change.example.unwrap_or_default(), now_ms);
+            let example =
+                draft.prepare_example(&saved, &change.example.unwrap_or_default(), now_ms);
             Ok::<_, Problem>((example, draft))
         };
         let (example, draft) = self.parse(event_id, prepare).await??;
@@ -66,7 +67,7 @@ impl Admin {
         change: ChangeTerms,
     ) -> Answer<TermsSaved> {
         self.leading_replica(event_id)?;
-        let _guard = self.editing.lock(event_id).await;
+        let _guard = self.event_locks.lock(event_id).await;
         let saved = self.saved_terms(event_id).await?;
         let draft = self.parse(event_id, move || saved.draft(&change)).await??;
         draft.check()?;
@@ -79,11 +80,11 @@ impl Admin {
         // Each step warns about all files, so the last one's warnings count.
         let mut warnings = None;
         if draft.sets_prices {
-            let applied = self.put_prices(caller, event_id, step_key(key, 0x10), draft.prices.text);
+            let applied = self.put_prices(caller, event_id, step(key, 0x10), draft.prices.text);
             warnings = Some(applied.await?.warnings);
         }
         if draft.sets_policy {
-            let applied = self.put_policy(caller, event_id, step_key(key, 0x20), draft.policy.text);
+            let applied = self.put_policy(caller, event_id, step(key, 0x20), draft.policy.text);
             warnings = Some(applied.await?.warnings);
         }
         // The window comes last, because it may open the sale at once.
@@ -114,7 +115,10 @@ impl Admin {
             )
         });
         let (prices, policy, code_targets, status) = read.await?;
-        let (map, event) = (self.seat_names(&replica).await?, self.entry(event_id)?);
+        let (map, event) = (
+            self.seat_names(&replica).await?,
+            self.event_entry(event_id)?,
+        );
         Ok(Saved {
             prices: prices.map(|(_, it)| it.source.clone()).unwrap_or_default(),
             known: self.policy_names(&event, &map, None, &policy),
@@ -125,7 +129,7 @@ impl Admin {
             details: event.details,
             code_targets,
             is_cancelled: status == EventStatus::Cancelled,
-            is_corrected: self.corrects_prices(),
+            is_corrected: self.uses_corrected_pricing(),
             shop_channel: shop::ID,
         })
     }

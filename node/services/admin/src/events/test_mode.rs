@@ -6,7 +6,7 @@ use domain::ids::IdempotencyKey;
 use onsale_api::checklist::LeftTestMode;
 use onsale_api::operation::Answer;
 use onsale_auth::secret::random;
-use onsale_engine::archive::ArchiveNote;
+use onsale_engine::archive::ArchiveSummary;
 use proto::log::v1::SetTestMode;
 use proto::log::v1::map_change::Change;
 
@@ -18,7 +18,7 @@ impl Admin {
     pub async fn leave_test_mode(&self, event_id: u64) -> Answer<LeftTestMode> {
         self.require_feature(Feature::LeavingTestMode)?;
         self.require_created(event_id).await?;
-        let _guard = self.editing.lock(event_id).await;
+        let _guard = self.event_locks.lock(event_id).await;
         let read = self.query(event_id, |sale, _| {
             (sale.rules().test_mode, sale.has_used_room())
         });
@@ -31,7 +31,7 @@ impl Admin {
             let secret = random().map_err(failed)?;
             let nonce = u64::from_le_bytes(random().map_err(failed)?);
             let key = IdempotencyKey(u128::from(self.confirmed_ms()) << 80 | u128::from(nonce));
-            self.serve(event_id, key, Service::LeaveTestMode { secret })
+            self.run_service(event_id, key, Service::LeaveTestMode { secret })
                 .await?;
             if has_used_room {
                 warnings.push(units::message!("setup.room").into());
@@ -44,12 +44,12 @@ impl Admin {
     /// Copies the sale's mode to the map. The caller holds the event's lock.
     pub(crate) async fn sync_test_mode(&self, sale_id: u64) -> Answer<()> {
         let replica = self.replica(sale_id)?;
-        let local = replica.read_or_note(
+        let local = replica.read_or_cached(
             |sale, _| sale.rules().test_mode,
-            |note: &ArchiveNote| Some(note.test_mode),
+            |note: &ArchiveSummary| Some(note.test_mode),
         );
         let local = local.await.map_err(|failure| self.read_failed(failure))?;
-        if local != self.entry(sale_id)?.test_mode {
+        if local != self.event_entry(sale_id)?.test_mode {
             // The local replica may be behind, so read again with a proof of leadership.
             let test_mode = self
                 .query(sale_id, |sale, _| sale.rules().test_mode)

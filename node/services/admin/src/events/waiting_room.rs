@@ -1,10 +1,14 @@
 //! Lets staff open, configure and watch a waiting room, and export the evidence of its shuffle. Also manages the keys
 //! that sign the passes of admitted visitors.
+//!
+//! Visitors who join early wait in the *lobby*, and are shuffled at the opening with a secret seed. A hash of the seed
+//! (its *commitment*) is published beforehand, and a public random value (a *beacon*) may be mixed in. In the
+//! statistics, *released* means admitted, and *at the desk* means admitted and still holding a valid pass.
 
 use actors::SaleHandle;
 use actors::sale::RoomReport;
 use bytes::Bytes;
-use cluster::map::{PassKey as StoredKey, Trust as StoredTrust, TrustPurpose};
+use cluster::map::{PassKey as StoredKey, TrustPurpose, TrustedKey as StoredTrust};
 use domain::command::{Command, CommandKind};
 use domain::ids::{IdempotencyKey, SaleId};
 use domain::waiting_room::options::RoomOptions;
@@ -26,11 +30,11 @@ use crate::refusals::{explain_room, internal, room_error, room_not_open, times_e
 impl Admin {
     /// Returns this node's replica if it leads the event, or else a redirect to the leader.
     pub fn leading_replica(&self, event_id: u64) -> Answer<SaleHandle> {
-        let entry = self.entry(event_id)?;
+        let entry = self.event_entry(event_id)?;
         let cluster = &self.parts.cluster;
-        match self.router().placed(SaleId(event_id)) {
+        match self.router().assigned_replica(SaleId(event_id)) {
             Some(handle) if cluster.leader(entry.group) == Some(cluster.node_id()) => Ok(handle),
-            _ => Err(self.to_leader(entry.group)),
+            _ => Err(self.redirect_to_leader(entry.group)),
         }
     }
 
@@ -52,7 +56,7 @@ impl Admin {
         key: IdempotencyKey,
         room: NewRoom,
     ) -> Answer<responses::Applied> {
-        self.entry(event_id)?;
+        self.event_entry(event_id)?;
         let error = room_error(&room, self.now_ms(), &self.zone(event_id));
         let plan = Plan {
             lobby_at_ms: room.lobby_at_ms,
@@ -68,6 +72,7 @@ impl Admin {
         explain_room(self.command(event_id, key, open).await, error)
     }
 
+    /// Opens a waiting room, and then turns on its high-demand mode.
     pub async fn open_high_demand_room(
         &self,
         event_id: u64,
@@ -91,7 +96,7 @@ impl Admin {
         key: IdempotencyKey,
         options: QueueOptions,
     ) -> Answer<responses::Applied> {
-        self.entry(event_id)?;
+        self.event_entry(event_id)?;
         let secret = match options.high_demand {
             Some(true) => {
                 self.room_secret("onsale aliases of an event", event_id, key)
@@ -132,7 +137,7 @@ impl Admin {
 
     pub async fn read_evidence(&self, event_id: u64) -> Answer<Bytes> {
         let handle = self.replica(event_id)?;
-        let published = handle.published().await;
+        let published = handle.room_evidence().await;
         let published = published.map_err(|failure| self.read_failed(failure))?;
         let published = published.ok_or_else(no_room)?;
         let keys = self.router().pass_keys();
@@ -149,7 +154,7 @@ impl Admin {
         let keys = keys.iter().map(|key| responses::PassKeyView {
             key_id: key.key_id.clone(),
             public_key: hex::encode(key.public),
-            made_at: timestamp::show(key.made_at_ms as i64),
+            made_at: timestamp::format(key.made_at_ms as i64),
         });
         responses::PassKeyList {
             keys: keys.collect(),
@@ -166,7 +171,7 @@ impl Admin {
             public: key.public,
             made_at_ms: key.made_at_ms,
         }
-        .put();
+        .to_proto();
         self.change_map(Change::PutPassKey(put)).await?;
         Ok(self.list_pass_keys())
     }
@@ -178,16 +183,16 @@ impl Admin {
         partner_id: u32,
         trust: Option<Trust>,
     ) -> Answer<()> {
-        self.entry(event_id)?;
+        self.event_entry(event_id)?;
         let put = match trust {
             Some(Trust { key, purpose }) => {
                 let purpose = match purpose {
                     Purpose::Room => TrustPurpose::Room,
                     Purpose::Enqueue => TrustPurpose::Enqueue,
                 };
-                StoredTrust { key, purpose }.put(event_id, partner_id)
+                StoredTrust { key, purpose }.to_proto(event_id, partner_id)
             }
-            None => StoredTrust::end(event_id, partner_id),
+            None => StoredTrust::revocation(event_id, partner_id),
         };
         self.change_map(Change::PutTrust(put)).await
     }
@@ -234,12 +239,12 @@ fn view(
     handle: &SaleHandle,
 ) -> responses::Queue {
     let RoomReport { room, plan, lanes } = report;
-    let (census, flow) = (room.census, handle.flow());
+    let (counts, rates) = (room.census, handle.admission_rates());
     let per_s = |thousandths: u64| thousandths as f64 / 1000.0;
     // The admitted visitors whose pass has expired or has been used.
-    let ended = census.released.saturating_sub(census.at_the_desk);
-    let used = ended.saturating_sub(census.expired);
-    let sold_per_s = per_s(flow.sold_per_1000_s());
+    let ended = counts.released.saturating_sub(counts.at_the_desk);
+    let used = ended.saturating_sub(counts.expired);
+    let sold_per_s = per_s(rates.sold_per_1000_s());
     responses::Queue {
         event_id,
         phase: match room.phase {
@@ -250,23 +255,23 @@ fn view(
         .into(),
         paused: room.is_paused,
         closed: room.is_closed,
-        lobby_at: timestamp::show(room.lobby_at_ms as i64),
-        opens_at: timestamp::show(room.open_at_ms as i64),
+        lobby_at: timestamp::format(room.lobby_at_ms as i64),
+        opens_at: timestamp::format(room.open_at_ms as i64),
         commitment: hex::encode(plan.seed.commitment()),
         beacon: plan.waits_for_beacon,
-        joined: census.joined,
-        waiting: census.waiting,
-        released: census.released,
-        at_the_desk: census.at_the_desk,
-        served: census.served,
-        no_shows: census.expired,
-        left: census.left,
-        removed: census.removed,
-        abandonment: (census.joined > 0).then(|| census.left as f64 / census.joined as f64),
-        inflow_per_s: per_s(flow.joined_per_1000_s()),
-        outflow_per_s: per_s(flow.released_per_1000_s()),
-        outflow_target_per_s: per_s(flow.target_per_1000_s()),
-        capacity_per_s: flow.capacity_per_1000_s().map(per_s),
+        joined: counts.joined,
+        waiting: counts.waiting,
+        released: counts.released,
+        at_the_desk: counts.at_the_desk,
+        served: counts.served,
+        no_shows: counts.expired,
+        left: counts.left,
+        removed: counts.removed,
+        abandonment: (counts.joined > 0).then(|| counts.left as f64 / counts.joined as f64),
+        inflow_per_s: per_s(rates.joined_per_1000_s()),
+        outflow_per_s: per_s(rates.released_per_1000_s()),
+        outflow_target_per_s: per_s(rates.target_per_1000_s()),
+        capacity_per_s: rates.capacity_per_1000_s().map(per_s),
         conversion: (ended > 0).then(|| used as f64 / ended as f64),
         free: room.free.into(),
         held: room.held.into(),

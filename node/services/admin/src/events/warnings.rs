@@ -81,7 +81,7 @@ impl Admin {
             .await?;
         let mut all = match &prices {
             Some((_, list)) => self
-                .idle_rules(event_id, list.source.clone())
+                .unused_rule_warnings(event_id, list.source.clone())
                 .await
                 .unwrap_or_default(),
             None => Vec::new(),
@@ -91,7 +91,7 @@ impl Admin {
         let check = move || {
             let list = prices.iter().map(|(_, list)| ("price list", &list.source));
             for (file, source) in list.chain([("policy", &policy.source)]) {
-                let warnings = lint::warnings(source, times, timestamp::read);
+                let warnings = lint::warnings(source, times, timestamp::parse);
                 all.extend(warnings.iter().map(|warning| format!("{file}, {warning}")));
             }
             all
@@ -99,6 +99,7 @@ impl Admin {
         Ok(self.parse(event_id, check).await?)
     }
 
+    /// Warns if a new API key has already expired, or if its organiser's name resembles another's.
     pub(crate) fn key_warnings(
         &self,
         caller: &Operator,

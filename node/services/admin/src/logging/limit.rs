@@ -15,7 +15,7 @@ use tracing::{Event, Metadata, Subscriber};
 use tracing_subscriber::Layer;
 use tracing_subscriber::layer::Context;
 
-use super::OPERATORS;
+use super::STAFF_ACTIONS_TARGET;
 
 const OWN_TARGET: &str = "onsale::serve::logs::limit";
 
@@ -56,7 +56,7 @@ impl<S: Subscriber> Layer<S> for Limit {
     fn event_enabled(&self, event: &Event<'_>, _: Context<'_, S>) -> bool {
         let metadata = event.metadata();
         // Traces are already sampled, and staff actions must always be logged.
-        let is_exempt = [LOG_TARGET, OPERATORS].contains(&metadata.target());
+        let is_exempt = [LOG_TARGET, STAFF_ACTIONS_TARGET].contains(&metadata.target());
         if self.lines_per_s == 0 || is_exempt {
             return true;
         }

@@ -9,7 +9,7 @@ use onsale_api::accounting::{AccountingBasis, AccountingQuery, DailyRevenue, Loc
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
 use onsale_api::time_zone::Zone;
-use onsale_engine::archive::ArchiveNote;
+use onsale_engine::archive::ArchiveSummary;
 use onsale_reports::EventFacts;
 use onsale_reports::accounting::Accounting;
 use onsale_reports::revenue::{RevenueWalk, overlaps};
@@ -24,7 +24,7 @@ impl Admin {
         caller: &Operator,
         query: &AccountingQuery,
     ) -> Answer<(Accounting, Vec<EventFacts>, LocalPeriod)> {
-        let (mut entries, mut period) = (self.events_known_to(caller), query.period());
+        let (mut entries, mut period) = (self.events_visible_to(caller), query.period());
         period.at(&Zone::default())?;
         let selected = query.events()?;
         let visible: BTreeSet<u64> = entries.iter().map(|entry| entry.sale_id).collect();
@@ -85,16 +85,17 @@ impl Admin {
         let period_ms = period.at(&zone)?;
         let mut walk = RevenueWalk::new(zone, period_ms.clone());
         loop {
+            // For an archived event, `if_archived` runs first. It either skips the event or lifts the page size.
             let size = Arc::new(AtomicU32::new(PAGE_SIZE));
             let (archived_size, period_ms) = (Arc::clone(&size), period_ms.clone());
-            let if_archived = move |note: &ArchiveNote| {
+            let if_archived = move |note: &ArchiveSummary| {
                 archived_size.store(u32::MAX, Ordering::Relaxed);
                 (!overlaps(&period_ms, &note.revenue_period_ms)).then_some(None)
             };
             let step = move |sale: &Sale, _: u64| {
                 Some((walk.step(sale, size.load(Ordering::Relaxed)), walk))
             };
-            let read = replica.read_or_note(step, if_archived).await;
+            let read = replica.read_or_cached(step, if_archived).await;
             match read.map_err(|failure| self.read_failed(failure))? {
                 Some((false, unfinished)) => walk = unfinished,
                 Some((true, complete)) => return Ok(complete.finish()),

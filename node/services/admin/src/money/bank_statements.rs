@@ -97,7 +97,7 @@ pub async fn import(
         currency: Some(expected.first().map_or("XXX", |it| &it.currency).into()),
         ..Options::default()
     };
-    let matched = crate::erased::spawn_blocking(move || {
+    let matched = crate::type_erased::spawn_blocking(move || {
         let _permit = permit;
         let findings = match_statement(file.as_ref(), &options, &expected);
         (findings, expected)
@@ -107,6 +107,7 @@ pub async fn import(
     let findings =
         findings.map_err(|it| Problem::bad_request(units::message!("payments.statement", it)))?;
 
+    // Group the new bookings by order. Orders are recorded concurrently, and each order's bookings one at a time.
     let (mut lines, mut new) = (Vec::new(), BTreeMap::<usize, Vec<_>>::new());
     for finding in findings {
         let order = finding.order.map(|at| (orders[at], &expected[at]));

@@ -2,7 +2,7 @@
 
 use domain::command::{Command, PaymentReference};
 use domain::ids::{IdempotencyKey, OrderId};
-use domain::price::Word;
+use domain::price::ShortString;
 use domain::rejection::Rejection;
 use domain::{ChargeName, Money, Payment, Stage};
 use jiff::Timestamp;
@@ -13,7 +13,7 @@ use onsale_api::text::{id_text, time_text};
 use onsale_engine::privacy::PersonSearch;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use statements::transfers::manual_name;
+use statements::transfers::manual_booking_name;
 use units::text::fold;
 
 use crate::Admin;
@@ -73,7 +73,7 @@ pub async fn list(
     let search = fold(&input).to_uppercase();
     let master = if reads_personal && !search.is_empty() {
         admin
-            .master_of(&admin.fresh_replica(event_id).await?)
+            .event_master_key(&admin.fresh_replica(event_id).await?)
             .await?
     } else {
         None
@@ -86,9 +86,9 @@ pub async fn list(
             part => {
                 order == Some(payment.order)
                     || reference(payment).contains(part)
-                    || person
-                        .as_ref()
-                        .is_some_and(|person| sale.payers(payment.order).any(|it| person.finds(it)))
+                    || person.as_ref().is_some_and(|person| {
+                        sale.payers(payment.order).any(|it| person.matches(it))
+                    })
             }
         };
         let mut found = Vec::from_iter(sale.bank_transfers().filter(matches));
@@ -127,9 +127,9 @@ pub async fn record_by_hand(
     }
     // Two people who mark the same order as paid record one booking.
     let name = match (receipt.amount, &receipt.booked_on) {
-        (None, _) => manual_name(day, "rest"),
-        (Some(amount), Some(_)) => manual_name(day, &amount.to_string()),
-        (Some(_), None) => manual_name(day, &id_text(key.0)),
+        (None, _) => manual_booking_name(day, "rest"),
+        (Some(amount), Some(_)) => manual_booking_name(day, &amount.to_string()),
+        (Some(_), None) => manual_booking_name(day, &id_text(key.0)),
     };
     if bookings(&payment).iter().any(|(it, _)| *it == name) {
         return Ok(view(&payment));
@@ -158,7 +158,7 @@ pub(crate) async fn record(
     money: Money,
 ) -> Answer<Payment> {
     let charge = ChargeName {
-        provider: Word::new(Payment::BANK_TRANSFER).unwrap_or_default(),
+        provider: ShortString::new(Payment::BANK_TRANSFER).unwrap_or_default(),
         reference: PaymentReference::new(name.as_bytes()).unwrap_or_default(),
     };
     let command = Command::RecordCharge {

@@ -6,10 +6,10 @@ use std::sync::Arc;
 use domain::ids::{OrderId, SaleId};
 use domain::{Payment, Stage};
 use onsale_api::problem::{Problem, Reason};
-use onsale_engine::providers::{self, Provider, Real};
+use onsale_engine::providers::{self, LiveAccount, Provider};
 use payments::PaymentId;
 use payments::account::wire::Message;
-use payments::account::{Failure, NextAction, Terms, WebhookEvent};
+use payments::account::{Failure, NextAction, PaymentTerms, WebhookEvent};
 use payments::link::Link;
 use payments::sandbox::PaymentStatus;
 
@@ -22,12 +22,12 @@ const LOG_TARGET: &str = "onsale::serve::admin::checkout";
 pub struct Checkout {
     pub(crate) provider: Arc<Provider>,
     /// The client for the provider's account.
-    pub real: Arc<Real>,
+    pub real: Arc<LiveAccount>,
 }
 
 /// The state of a payment in this node's copy of its sale.
 enum LocalState {
-    Awaited(Terms),
+    Awaited(PaymentTerms),
     /// A payment that has ended never reopens, so this is reliable even if the replica lags.
     Ended,
     /// The node has no copy, or one that lags.
@@ -39,7 +39,7 @@ impl Admin {
     pub fn checkout(&self, name: &str) -> Option<Checkout> {
         let provider = self.providers().get(name).filter(|_| !name.is_empty())?;
         Some(Checkout {
-            real: Arc::clone(provider.real()?),
+            real: Arc::clone(provider.live_account()?),
             provider,
         })
     }
@@ -97,7 +97,7 @@ impl Admin {
     async fn end_refused(
         &self,
         checkout: &Checkout,
-        terms: &Terms,
+        terms: &PaymentTerms,
         reason: String,
     ) -> Result<NextAction, Problem> {
         // An earlier visit may have opened a page, which may even be paid.
@@ -120,18 +120,22 @@ impl Admin {
     }
 
     /// Polls the provider when a buyer returns from its page, so that the shop sees the order as paid.
-    pub async fn handle_return(&self, checkout: &Checkout, terms: Terms) -> Result<(), Problem> {
+    pub async fn handle_return(
+        &self,
+        checkout: &Checkout,
+        terms: PaymentTerms,
+    ) -> Result<(), Problem> {
         // Polling may capture the money. Without a local replica, leave that to the leader's payment worker.
         if !matches!(self.payment_state(terms.id).await, LocalState::Awaited(_)) {
             return Ok(());
         }
-        let status = checkout.real.ask_after_buyer(terms).await;
+        let status = checkout.real.poll_after_return(terms).await;
         let status = status.map_err(|failure| checkout.to_problem(&failure))?;
         self.record_status(&checkout.provider, status).await
     }
 
     /// Records a webhook, and returns the HTTP status and body that the provider expects.
-    pub async fn take_callback(
+    pub async fn handle_webhook(
         &self,
         checkout: &Checkout,
         webhook: Message,
@@ -148,6 +152,7 @@ impl Admin {
             failure => checkout.to_problem(&failure),
         })?;
         match event {
+            // The webhook reports the payment's current status.
             WebhookEvent::Stands(status) => self.record_status(&checkout.provider, status).await?,
             WebhookEvent::Approved(payment) => {
                 // Without a local replica, the leader's payment worker captures it.
@@ -185,8 +190,17 @@ impl Admin {
     }
 
     #[deprecated = "renamed to `handle_return`"]
-    pub async fn take_back(&self, checkout: &Checkout, terms: Terms) -> Result<(), Problem> {
+    pub async fn take_back(&self, checkout: &Checkout, terms: PaymentTerms) -> Result<(), Problem> {
         self.handle_return(checkout, terms).await
+    }
+
+    #[deprecated = "renamed to `handle_webhook`"]
+    pub async fn take_callback(
+        &self,
+        checkout: &Checkout,
+        webhook: Message,
+    ) -> Result<(u16, &'static str), Problem> {
+        self.handle_webhook(checkout, webhook).await
     }
 }
 

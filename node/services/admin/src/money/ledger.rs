@@ -9,7 +9,7 @@ use std::sync::Arc;
 use domain::after_sale::Creditor;
 use domain::command::{Service, Transfer};
 use domain::ids::{IdempotencyKey, OrderId, PartnerId};
-use domain::price::Word;
+use domain::price::ShortString;
 use domain::rejection::Rejection;
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::Problem;
@@ -22,10 +22,10 @@ pub(crate) use self::debts::DebtTotals;
 use self::movements::Collector;
 use crate::Admin;
 use crate::commands::OPERATOR;
-use crate::erased::blocking;
 use crate::money::payment_list::ROWS_MAX;
 use crate::refusals::internal;
 use crate::replicas::PAGE_SIZE;
+use crate::type_erased::blocking;
 
 impl Admin {
     /// Returns a copy of the ledger, and the end of each closed period.
@@ -46,7 +46,7 @@ impl Admin {
         let (ledger, closed_ms) = self.read_ledger(event_id).await?;
         let closed: Value = closed_ms
             .iter()
-            .map(|end_ms| timestamp::show(*end_ms as i64))
+            .map(|end_ms| timestamp::format(*end_ms as i64))
             .collect();
         let balances = ledger::legs(&ledger, ledger.balances());
         Ok(json!({ "imbalance": ledger.imbalance(), "closed": closed, "balances": balances }))
@@ -79,10 +79,10 @@ impl Admin {
                     .await?
             }
         };
-        let show = |at_ms: Option<u64>| at_ms.map(|at_ms| timestamp::show(at_ms as i64));
+        let show = |at_ms: Option<u64>| at_ms.map(|at_ms| timestamp::format(at_ms as i64));
         Ok(json!({
             "event_id": event_id,
-            "organiser": self.entry(event_id)?.organiser,
+            "organiser": self.event_entry(event_id)?.organiser,
             "from": show(from_ms),
             "until": show(until_ms),
             "is_closed": closed_ms.last().is_some_and(|closed| end_ms <= *closed),
@@ -95,7 +95,7 @@ impl Admin {
 
     async fn event_currency(&self, event_id: u64) -> Answer<prices::Currency> {
         let list = self.query(event_id, |sale, _| sale.price_list()).await?;
-        let currency = list.and_then(|(_, it)| prices::Currency::of(&it.list.currency));
+        let currency = list.and_then(|(_, it)| prices::Currency::from_code(&it.list.currency));
         Ok(currency.ok_or_else(|| Problem::rejected(Rejection::NoPrices))?)
     }
 
@@ -108,7 +108,7 @@ impl Admin {
         amount: &str,
     ) -> Answer<responses::Applied> {
         let refund = move |amount| Service::RefundAmount { order, amount };
-        self.serve_amount(event_id, key, amount, "left to refund", refund)
+        self.run_with_typed_amount(event_id, key, amount, "left to refund", refund)
             .await
     }
 
@@ -122,12 +122,12 @@ impl Admin {
         let settle = move |amount| Service::SettleDebts {
             debts: vec![(creditor, amount)],
         };
-        self.serve_amount(event_id, key, amount, "still owed", settle)
+        self.run_with_typed_amount(event_id, key, amount, "still owed", settle)
             .await
     }
 
     /// Sends a command with an amount that a person typed. `limit` describes the maximum for the error message.
-    async fn serve_amount(
+    async fn run_with_typed_amount(
         &self,
         event_id: u64,
         key: IdempotencyKey,
@@ -142,12 +142,12 @@ impl Admin {
             let reason = format!("amount: {}", message!("money.positive"));
             return Err(Problem::bad_request(reason).into());
         }
-        self.serve_explained(event_id, key, service(amount), amount, limit)
+        self.run_explaining_amount(event_id, key, service(amount), amount, limit)
             .await
     }
 
     /// Sends a command, and says why its amount is refused.
-    async fn serve_explained(
+    async fn run_explaining_amount(
         &self,
         event_id: u64,
         key: IdempotencyKey,
@@ -162,14 +162,16 @@ impl Admin {
             }
             _ => None,
         };
-        let mut answer = self.serve(event_id, key, service).await;
+        let mut answer = self.run_service(event_id, key, service).await;
         if let Err(Refusal::Problem(problem)) = &mut answer
             && problem.reason == "AMOUNT_NOT_ALLOWED"
             && let Some(max) = problem.in_the_way.get("most")
             && let Ok(max) = max.parse::<i64>()
         {
             let currency = self.event_currency(event_id).await?;
-            let shown = currency.show(max);
+            let shown = currency.format_amount(max);
+            // The rejection carries the maximum. An amount within it was refused for not being a multiple of the price
+            // step.
             problem.detail = if max == 0 {
                 format!("amount: nothing is {limit}. Check the ID, and whether it was already paid")
             } else if amount.saturating_abs() > max {
@@ -177,7 +179,7 @@ impl Admin {
             } else {
                 problem.in_the_way.remove("most");
                 let step = self.query(event_id, move |sale, _| sale.price_step(order));
-                let step = currency.show(step.await?);
+                let step = currency.format_amount(step.await?);
                 format!("amount: {}", message!("money.step", step))
             };
         }
@@ -199,6 +201,7 @@ impl Admin {
             .transpose()?;
         let code = request.code.clone().unwrap_or_default();
         let mut service = request.into_service(&currency, provider, partner)?;
+        // A voucher is identified by a key that is derived from its code, which needs the sale's state.
         if let Service::RecordTransfer {
             transfer: Transfer::VoucherSold { key: voucher, .. },
             amount,
@@ -218,13 +221,14 @@ impl Admin {
                 "allowed"
             };
             return self
-                .serve_explained(event_id, key, service, amount, limit)
+                .run_explaining_amount(event_id, key, service, amount, limit)
                 .await;
         }
-        self.serve(event_id, key, service).await
+        self.run_service(event_id, key, service).await
     }
 
-    fn provider(&self, event_id: u64, name: &str) -> Result<Word, Problem> {
+    /// Finds a provider that serves the event. An empty name selects the event's default.
+    fn provider(&self, event_id: u64, name: &str) -> Result<ShortString, Problem> {
         let sale = domain::ids::SaleId(event_id);
         let mut providers = self.providers().all();
         providers.retain(|provider| self.providers().serves(provider, sale));

@@ -9,10 +9,10 @@ use std::sync::Arc;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_auth::role::Right;
-use onsale_engine::privacy::Master;
+use onsale_engine::privacy::MasterKeys;
 use onsale_engine::providers::stored;
 use payments::PaymentId;
-use payments::account::Terms;
+use payments::account::PaymentTerms;
 use proto::log::v1::PutPaymentAccount;
 use proto::log::v1::map_change::Change;
 use schemars::JsonSchema;
@@ -134,7 +134,7 @@ pub async fn test(
     let provider = admin.providers().open_stored(&account, &master);
     let provider = provider.map_err(Problem::bad_request)?;
     admin.admit_account_test(&account.organiser)?;
-    let Some(client) = provider.real() else {
+    let Some(client) = provider.live_account() else {
         return Ok(());
     };
     let failed = |error| {
@@ -145,7 +145,7 @@ pub async fn test(
     if let Some(currency) = query.payment_in {
         let now_ms = admin.now_ms();
         // No cluster has an event 0.
-        let terms = Terms {
+        let terms = PaymentTerms {
             id: PaymentId {
                 event: 0,
                 order: now_ms.into(),
@@ -154,7 +154,7 @@ pub async fn test(
             currency: currency.to_ascii_uppercase(),
             started_s: now_ms / 1_000,
         };
-        if !client.takes(&terms) {
+        if !client.accepts(&terms) {
             let reason = "payment_in: must be a currency that the provider supports";
             return Err(Problem::bad_request(reason).into());
         }
@@ -171,7 +171,7 @@ pub async fn test(
 pub async fn remove(caller: &Caller, name: &str, query: RemovalQuery) -> Answer<AccountRemoval> {
     let admin = &*caller.admin;
     let mut account = find(admin, name, &caller.by)?;
-    must_manage(admin, &account.kind, &caller.by)?;
+    check_can_manage(admin, &account.kind, &caller.by)?;
     if account.is_active && account.kind != stored::PLATFORM {
         (account.is_active, account.revision) = (false, account.revision + 1);
         store(admin, &account).await?;
@@ -197,7 +197,7 @@ async fn store(admin: &Admin, account: &PutPaymentAccount) -> Answer<()> {
     admin.change_for_organiser(&account.organiser, put).await
 }
 
-async fn master_key(admin: &Admin) -> Result<Arc<Master>, Problem> {
+async fn master_key(admin: &Admin) -> Result<Arc<MasterKeys>, Problem> {
     admin.shop_master().await.map_err(|error| {
         let reason = format!("cannot encrypt or decrypt secrets: {error}");
         Problem::new(Reason::Conflict, reason)
@@ -217,7 +217,7 @@ fn is_operator(caller: &Operator) -> bool {
     caller.organiser.is_none() && caller.role.may(Right::ManageNodes)
 }
 
-fn must_manage(admin: &Admin, kind: &str, caller: &Operator) -> Result<(), Problem> {
+fn check_can_manage(admin: &Admin, kind: &str, caller: &Operator) -> Result<(), Problem> {
     // The platform's key has access to every connected account.
     let reason = if [stored::PLATFORM, stored::CONNECTED].contains(&kind) && !is_operator(caller) {
         "only an operator can change Stripe Connect accounts and their fees. Ask the operator"

@@ -1,4 +1,8 @@
 //! Describes payments and the state of their refunds to staff.
+//!
+//! A payment has one charge each time money was collected, and a charge's `lot` says what the money is for. A refund
+//! that the provider refuses is *delayed* if it will be retried, and *stopped* if staff must act. *Outside* refunds
+//! were made in the provider's dashboard or by bank transfer.
 
 use domain::{Charge, ChargeDisposition, OutsideKind, Payment, Sale, Stage};
 use onsale_api::responses::{self, OtherRefund, RefusedRefund};
@@ -11,10 +15,13 @@ const REFUSED_MAX: usize = 20;
 /// How many recent payments are searched for refused ones. The search blocks the sale's actor.
 const SEARCHED_MAX: usize = 50_000;
 
+/// Lists the unfinished payments, those with stopped refunds first, and the latest that a provider refused.
 pub(crate) fn list(sale: &Sale) -> responses::Payments {
     let counts = sale.payment_counts();
-    let others = sale.busy_payments().filter(|it| !it.has_stopped_refund());
-    let recent = (0..sale.payment_places())
+    let others = sale
+        .unsettled_payments()
+        .filter(|it| !it.has_stopped_refund());
+    let recent = (0..sale.payment_slot_count())
         .rev()
         .take(SEARCHED_MAX)
         .filter_map(|index| sale.payment_at(index));
@@ -55,7 +62,7 @@ pub fn row(payment: &Payment) -> responses::Payment {
 
 fn charge(payment: &Payment, charge: &Charge) -> responses::Charge {
     let state = match charge.lot {
-        _ if charge.stopped().next().is_some() => "refund stopped",
+        _ if charge.stopped_refunds().next().is_some() => "refund stopped",
         ChargeDisposition::Pays if charge.owed() > 0 => "part due back",
         ChargeDisposition::Pays if charge.refunded() < charge.money.amount => "pays",
         ChargeDisposition::Owed => "refund due",
@@ -73,7 +80,7 @@ fn charge(payment: &Payment, charge: &Charge) -> responses::Charge {
             at_ms: stop.at_ms,
         }))
     };
-    let outside = charge.outside();
+    let outside = charge.outside_refunds();
     let reported = outside.refunds.iter().map(|it| ("provider", it));
     let others = reported.chain(outside.manual.iter().map(|it| ("bank", it)));
     let others = others.map(|(method, (at_ms, it))| OtherRefund {
@@ -93,10 +100,11 @@ fn charge(payment: &Payment, charge: &Charge) -> responses::Charge {
         amount: charge.money.amount,
         currency: charge.money.currency().to_owned(),
         state: state.to_owned(),
+        // The stored counter also advances for partial and withdrawn refunds, which are not failures.
         failed_refunds: charge
             .failed
-            .saturating_sub((charge.parts().len() + outside.withdrawn.len()) as u16),
-        provider: payment.taker(charge).as_str().to_owned(),
+            .saturating_sub((charge.partial_refunds().len() + outside.withdrawn.len()) as u16),
+        provider: payment.provider_of(charge).as_str().to_owned(),
         refund_due: charge.owed(),
         refunded: charge.refunded(),
         stopped_refunds: refused(false),

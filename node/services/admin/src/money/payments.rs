@@ -118,7 +118,7 @@ impl Admin {
         let mut encoded = Vec::with_capacity(256);
         record::encode(&request, &mut encoded).map_err(|_| too_long())?;
         let updates = &self.payment_updates;
-        match updates.decide(SaleId(event_id), encoded.into()).await {
+        match updates.execute(SaleId(event_id), encoded.into()).await {
             // For an unknown payment, a retry would change nothing.
             Outcome::Done { .. }
             | Outcome::Rejected {

@@ -44,6 +44,7 @@ impl Admin {
     ) -> Result<bool, Problem> {
         let (providers, sale, map) = (self.providers(), SaleId(id.event), self.map());
         let may_collect = providers.may_collect(provider, sale);
+        // Without organisers' own accounts, every account is from the operator's configuration, and trusted.
         if may_collect && map.payment_accounts.is_empty() {
             return Ok(true);
         }
@@ -51,6 +52,7 @@ impl Admin {
             return Ok(false);
         }
         let Some(payment) = self.local_payment(id).await else {
+            // The answer may depend on which account the payment used, and only a node with a replica can tell.
             if (!may_collect || providers.is_ambiguous(provider, sale))
                 && map.sales.contains_key(&id.event)
                 && self.router().sales.get(sale).is_none()
@@ -60,8 +62,8 @@ impl Admin {
             }
             return Ok(may_collect);
         };
-        let took = |charge| payment.taker(charge) == provider.name;
-        let is_own = payment.provider == provider.name || payment.charges.iter().any(took);
+        let has_collected = |charge| payment.provider_of(charge) == provider.name;
+        let is_own = payment.provider == provider.name || payment.charges.iter().any(has_collected);
         // A merchant who is connected twice reports each charge twice, and the second would be refunded.
         let is_stored = [payment.provider, provider.name]
             .iter()

@@ -14,12 +14,12 @@ use onsale_api::responses::SeatSales;
 use onsale_api::text::time_text;
 use onsale_reports::tallies::{self, Tally};
 use onsale_reports::{
-    About, Cell, Column, EventFacts, Kind, OrderFacts, Row, Table, section_counts,
+    Cell, Column, EventFacts, Kind, OrderFacts, Provenance, Row, Table, section_counts,
 };
 use serde_json::json;
 
 use crate::Admin;
-use crate::erased::blocking;
+use crate::type_erased::blocking;
 
 /// The orders in one read.
 pub(crate) const PAGE_SIZE: u32 = 500;
@@ -60,9 +60,9 @@ impl Admin {
                 self.read(&replica, |sale, _| section_counts(sale)).await?,
             )),
             Report::Prices => Box::<tallies::Prices>::default(),
-            Report::Pace => Box::<tallies::Pace>::default(),
+            Report::Pace => Box::<tallies::WeeklySales>::default(),
             Report::Funnel => Box::<tallies::Funnel>::default(),
-            Report::Heat => Box::<tallies::Heat>::default(),
+            Report::Heat => Box::<tallies::HeatMap>::default(),
             Report::Refunds => Box::<tallies::Refunds>::default(),
             Report::Entries => Box::<tallies::Entries>::default(),
             Report::Settlement => {
@@ -90,7 +90,7 @@ impl Admin {
         // The secret is cluster-wide, so that all nodes compute the same pseudonyms.
         let mut buyers = tallies::ReturningBuyers::new(self.seed(0, IdempotencyKey(0)).await?.0);
         let mut about = self.report_header("returning-buyers", None);
-        for event in self.events_known_to(caller) {
+        for event in self.events_visible_to(caller) {
             match self.local_event_facts(event.sale_id).await? {
                 Some((replica, event)) => drop(self.tally(&replica, &event, &mut buyers).await?),
                 None => about.events_elsewhere += 1,
@@ -100,6 +100,7 @@ impl Admin {
         Ok(blocking(move || Table::new(about, columns, buyers.into_rows())).await?)
     }
 
+    /// Lists each run of adjacent sold seats, with the channel and the time of its sale.
     pub async fn seat_sales(&self, event_id: u64) -> Answer<SeatSales> {
         let (replica, event) = self.event_facts(event_id).await?;
         let mut runs = Vec::new();
@@ -134,8 +135,8 @@ impl Admin {
         })
     }
 
-    pub(crate) fn report_header(&self, report: &str, event: Option<&EventFacts>) -> About {
-        About {
+    pub(crate) fn report_header(&self, report: &str, event: Option<&EventFacts>) -> Provenance {
+        Provenance {
             report: report.into(),
             event: event.map(|event| event.name.clone()).unwrap_or_default(),
             zone: event.map(|it| it.zone.name().into()).unwrap_or_default(),
@@ -145,13 +146,17 @@ impl Admin {
                 .unwrap_or_default(),
             revision: event.map(|event| event.revision),
             made_at: time_text(self.now_ms()),
-            ..About::default()
+            ..Provenance::default()
         }
     }
 
     /// Returns an event's facts without its seating plan, which is costly to unpack.
     pub(crate) async fn event_facts(&self, event_id: u64) -> Answer<(SaleHandle, EventFacts)> {
-        let (replica, entry, map) = (self.replica(event_id)?, self.entry(event_id)?, self.map());
+        let (replica, entry, map) = (
+            self.replica(event_id)?,
+            self.event_entry(event_id)?,
+            self.map(),
+        );
         let facts = EventFacts {
             event_id,
             name: entry.name,
@@ -217,7 +222,7 @@ impl Admin {
     ) -> Result<Vec<u64>, Problem> {
         let with_start = |event_id| {
             let event = self
-                .entry(event_id)
+                .event_entry(event_id)
                 .ok()
                 .filter(|event| caller.can_access(&event.organiser));
             let event = event.ok_or_else(|| Problem::unknown_event(event_id))?;
@@ -244,7 +249,7 @@ impl Admin {
                 && other.starts_at_ms != 0
                 && other.starts_at_ms < this.starts_at_ms
         };
-        let mut earlier = self.events_known_to(caller);
+        let mut earlier = self.events_visible_to(caller);
         earlier.retain(is_earlier);
         earlier.sort_by_key(|event| std::cmp::Reverse(event.starts_at_ms));
         earlier.truncate(EARLIER_EVENTS);
@@ -256,7 +261,8 @@ impl Admin {
         let period = Period { from: None, until };
         let accounts = self.settlement(event_id, period).await?["accounts"].take();
         let rows = accounts.as_array().into_iter().flatten().map(|party| {
-            let currency = prices::Currency::of(party["currency"].as_str().unwrap_or_default());
+            let currency =
+                prices::Currency::from_code(party["currency"].as_str().unwrap_or_default());
             let decimals = currency.map_or(0, |currency| currency.exponent as u8);
             let cells = SETTLEMENT
                 .iter()

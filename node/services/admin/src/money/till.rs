@@ -7,7 +7,7 @@ pub mod events;
 pub mod sessions;
 pub mod takings;
 
-use cluster::map::{Map, Tills};
+use cluster::map::{CashSessions, Map};
 use domain::ids::PartnerId;
 use domain::till::{Method, Tender, counter_of};
 use onsale_api::operation::Operator;
@@ -102,7 +102,7 @@ pub fn clerk_name(admin: &Admin, key_id: &str) -> String {
 fn current<'a>(map: &'a Map, caller: &Operator) -> Option<&'a Till> {
     let open = map
         .tills
-        .open()
+        .open_sessions()
         .filter(|till| caller.can_access(&till.organiser));
     let joined = open.filter_map(|till| Some((joined_ms(till, caller)?, till)));
     joined.max_by_key(|(at_ms, _)| *at_ms).map(|(_, till)| till)
@@ -122,7 +122,7 @@ fn covers(till: &Till, organiser: &str) -> bool {
 
 /// A clerk sees the open sessions of their own counter, and those in which they took part.
 fn is_visible(till: &Till, caller: &Operator) -> bool {
-    let can_join = Tills::closing(till).is_none()
+    let can_join = CashSessions::closing(till).is_none()
         && counter_of(PartnerId(till.partner_id)) == counter_of(seller(caller).0);
     caller.can_access(&till.organiser)
         && (caller.role.may(Right::ReadMoney)

@@ -1,15 +1,15 @@
 //! Records and refunds payments for unknown events, such as events that were deleted or lost in a restore.
 //!
-//! No sale can hold these unmatched charges, so the cluster map stores them.
+//! No sale can hold these unmatched charges, so the cluster map stores them, under the name `strays`.
 
 use std::collections::BTreeMap;
 
-use actors::payment_worker::{Providers as _, Terms};
+use actors::payment_worker::{PaymentLookup, Providers as _};
 use cluster::map::{MapRejection, UnmatchedId, UnmatchedPayment};
 use cluster::node::MapFailure;
 use domain::command::{Command, PaymentReference, Service};
 use domain::ids::{OrderId, SaleId};
-use domain::price::Word;
+use domain::price::ShortString;
 use domain::rejection::Rejection;
 use domain::sale::PaymentTask;
 use domain::{ChargeName, Feature, Money};
@@ -23,7 +23,7 @@ use proto::log::v1::map_change::Change;
 
 use crate::Admin;
 use crate::money::payment_list::ROWS_MAX;
-use crate::refusals::map_failed;
+use crate::refusals::map_change_failed;
 
 impl Admin {
     /// Stores a provider's updates about a payment for an unknown event.
@@ -42,7 +42,7 @@ impl Admin {
                     return Err(Problem::new(Reason::NotReady, reason));
                 }
                 Err(failure) => {
-                    return Err(match map_failed(failure) {
+                    return Err(match map_change_failed(failure) {
                         Refusal::Problem(problem) => problem,
                         Refusal::Elsewhere { .. } => Problem::unknown_outcome(),
                     });
@@ -94,13 +94,13 @@ impl Admin {
                 Problem::unknown_event(event_id).into()
             });
         };
-        let terms = Terms {
+        let terms = PaymentLookup {
             money: Money::new(&entry.currency, entry.amount),
-            ..Terms::default()
+            ..PaymentLookup::default()
         };
         let refund = PaymentTask::Refund {
             order: OrderId(order),
-            provider: Word::new(&id.provider).unwrap_or_default(),
+            provider: ShortString::new(&id.provider).unwrap_or_default(),
             reference,
             number: u16::try_from(entry.failed_refunds).unwrap_or(u16::MAX),
             money: terms.money,
@@ -138,7 +138,7 @@ impl Admin {
     }
 
     /// Records that staff have refunded an unmatched charge in full.
-    pub async fn close_stray(
+    pub async fn mark_unmatched_refunded(
         &self,
         event_id: u64,
         order: u128,
@@ -160,7 +160,7 @@ impl Admin {
             return Err(ambiguous().into());
         };
         let charge = Box::new(ChargeName {
-            provider: Word::new(&id.provider).unwrap_or_default(),
+            provider: ShortString::new(&id.provider).unwrap_or_default(),
             reference: PaymentReference::new(id.charge.as_bytes()).ok_or_else(ambiguous)?,
         });
         let money = Money::new(&entry.currency, entry.amount);
@@ -208,6 +208,18 @@ impl Admin {
     pub fn strays(&self, event_id: Option<u64>) -> responses::Payments {
         self.unmatched_payments(event_id)
     }
+
+    #[deprecated = "renamed to `mark_unmatched_refunded`"]
+    pub async fn close_stray(
+        &self,
+        event_id: u64,
+        order: u128,
+        charge: Option<&str>,
+        amount: Option<i64>,
+    ) -> Answer<responses::Applied> {
+        self.mark_unmatched_refunded(event_id, order, charge, amount)
+            .await
+    }
 }
 
 /// Derives the state of each charge from the commands that a sale would have applied.
@@ -235,6 +247,7 @@ fn map_entries(payment: PaymentId, commands: &[Command<'_>]) -> Vec<PutStray> {
             } => {
                 if let Some(entry) = entries.last_mut() {
                     entry.is_refunded = *is_done;
+                    // Attempts are numbered from 0, and all earlier ones have failed.
                     entry.failed_refunds = u32::from(*number) + u32::from(!is_done);
                 }
             }

@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use cluster::map::{Map, SaleEntry};
-use domain::after_sale::key_of;
+use domain::after_sale::hash_key;
 use domain::{Sale, Ticket};
 use onsale_engine::performance::Performance;
 use onsale_engine::profile::Profile;
-use onsale_engine::seat_names::through;
-use plan::names::{Numbered, seat_names};
+use onsale_engine::seat_names::trip_section_name;
+use plan::names::{SeatRange, seat_names};
 use post::Languages;
 use proto::channel::v1::SeatMap;
 use tickets::EventKey;
@@ -86,7 +86,7 @@ impl RenderContext {
             map,
             tables: facts.tables,
             key: facts.secret.map(|secret| EventKey::new(event_id, secret)),
-            calendar_id: key_of([&b"calendar"[..], &event_id.to_le_bytes(), &secret].concat()),
+            calendar_id: hash_key([&b"calendar"[..], &event_id.to_le_bytes(), &secret].concat()),
             performance: Performance::in_map(cluster, event_id).unwrap_or_default(),
             profile: Profile::of(cluster, &event.organiser),
             resources: Arc::clone(resources),
@@ -96,7 +96,7 @@ impl RenderContext {
     /// Names a seat, such as `Stalls, Row 6, Seat 18`. For a trip, the section names the first and the last stop.
     pub fn seat_label(&self, ticket: &Ticket, language: &str) -> String {
         let (section, first) = (ticket.place.section, ticket.place.seat);
-        let run = Numbered {
+        let run = SeatRange {
             section,
             first,
             count: 1,
@@ -105,7 +105,7 @@ impl RenderContext {
             return String::new();
         };
         let name = match self.map.sections.get(usize::from(ticket.last_section)) {
-            Some(last) if last.name != seat.section => through(seat.section, &last.name),
+            Some(last) if last.name != seat.section => trip_section_name(seat.section, &last.name),
             _ => seat.section.to_owned(),
         };
         let name = self.performance.translate_section(&name, language);

@@ -19,15 +19,15 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use actors::SaleHandle;
-use actors::outbox_worker::{Destinations, Round};
+use actors::outbox_worker::{DeliveryRound, Destinations};
 use anyhow::anyhow;
 use async_trait::async_trait;
-use domain::after_sale::Position;
+use domain::after_sale::OutboxCursor;
 use domain::command::{Attempts, Service};
 use onsale_auth::breaker::{Breakers, Kind};
 use onsale_engine::routing::{ClusterRouter, Router as _};
 use onsale_engine::seat_names::SeatNames;
-use post::{Adapter, Carries, DestinationConfig};
+use post::{Adapter, DestinationConfig, PayloadKind};
 use prometheus::Registry;
 use tokio::sync::Semaphore;
 
@@ -43,12 +43,12 @@ pub(crate) const NO_SERVER: &str = "(no email server)";
 const RECORD_EVERY: Duration = Duration::from_millis(250);
 
 /// The channels of an order's timeline, each with its stored bit in `OutboxEntry::delivered` and its name.
-pub(crate) const CHANNELS: [(Carries, u8, &str); 5] = [
-    (Carries::Mail, 1, "email"),
-    (Carries::Sms, 2, "sms"),
-    (Carries::Paper, 4, "paper"),
-    (Carries::Invoices, 8, "invoice"),
-    (Carries::Orders, 16, "webhook"),
+pub(crate) const CHANNELS: [(PayloadKind, u8, &str); 5] = [
+    (PayloadKind::Mail, 1, "email"),
+    (PayloadKind::Sms, 2, "sms"),
+    (PayloadKind::Paper, 4, "paper"),
+    (PayloadKind::Invoices, 8, "invoice"),
+    (PayloadKind::Orders, 16, "webhook"),
 ];
 
 pub struct Dispatcher {
@@ -83,12 +83,13 @@ impl Dispatcher {
         let opened = config.open().map_err(|reason| anyhow!(reason))?;
         let destinations = opened.into_iter().map(|opened| {
             let name = opened.0.name.clone();
-            let breaker = breakers.of(Kind::Post, &name);
+            let breaker = breakers.get_or_create(Kind::Post, &name);
             let destination = Destination::new(opened, breaker, metrics.clone());
             (name, Arc::new(destination))
         });
         let mut defaults = config.destinations.clone();
-        defaults.retain(|it| it.carries == Carries::Mail && it.partner.is_empty());
+        defaults.retain(|it| it.carries == PayloadKind::Mail && it.partner.is_empty());
+        // Prefer an organiser's own destination to a shared one, and a real email server to a webhook.
         defaults.sort_by_key(|it| (it.organiser.is_empty(), destination::is_webhook(it)));
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
         Ok(Dispatcher {
@@ -110,7 +111,11 @@ impl Dispatcher {
     }
 
     /// Publishes the metrics, and applies the node's priority for background work.
-    pub fn on_node(mut self, registry: &Registry, niceness: i32) -> anyhow::Result<Dispatcher> {
+    pub fn with_metrics_and_priority(
+        mut self,
+        registry: &Registry,
+        niceness: i32,
+    ) -> anyhow::Result<Dispatcher> {
         self.metrics.register(registry)?;
         self.rendering.niceness = niceness;
         Ok(self)
@@ -124,9 +129,9 @@ impl Dispatcher {
         Some(Arc::clone(&self.destinations.get(name)?.adapter))
     }
 
-    pub(crate) fn kind(&self, name: &str) -> Option<Carries> {
+    pub(crate) fn kind(&self, name: &str) -> Option<PayloadKind> {
         if name == STORED_SERVER {
-            return Some(Carries::Mail);
+            return Some(PayloadKind::Mail);
         }
         Some(self.destinations.get(name)?.config.carries)
     }
@@ -143,6 +148,7 @@ impl Dispatcher {
 
     fn configured_email<'a>(&'a self, organiser: &str, current: &'a str) -> &'a str {
         let usable = self.defaults.iter().filter(|it| serves(it, organiser));
+        // Keep the current destination if it is still usable, or else take the preferred one.
         let best = usable.min_by_key(|it| it.name != current);
         best.map_or(current, |it| &it.name)
     }
@@ -162,7 +168,7 @@ impl Dispatcher {
 
     /// Returns the command that switches an event's default email to a new server, or that skips its pending emails if
     /// there is no server.
-    async fn redirect(&self, sale: &SaleHandle, from: &Position) -> Option<Service> {
+    async fn redirect(&self, sale: &SaleHandle, from: &OutboxCursor) -> Option<Service> {
         let organiser = self.organiser(sale.id().0)?;
         if self.default_email(&organiser, &from.destination) == NO_SERVER {
             tokio::time::sleep(RECORD_EVERY).await;
@@ -178,6 +184,7 @@ impl Dispatcher {
         if destination != from.destination {
             return Some(Service::SetDefaultEmail { destination });
         }
+        // Advancing the destination's position to the end of the outbox skips the pending emails.
         let attempts = Attempts {
             destination,
             trials: resets,
@@ -187,29 +194,40 @@ impl Dispatcher {
         };
         (from.destination == NO_SERVER).then_some(Service::RecordAttempts { attempts })
     }
+
+    #[deprecated = "renamed to `with_metrics_and_priority`"]
+    pub fn on_node(self, registry: &Registry, niceness: i32) -> anyhow::Result<Dispatcher> {
+        self.with_metrics_and_priority(registry, niceness)
+    }
 }
 
 #[async_trait]
 impl Destinations for Dispatcher {
-    async fn deliver(&self, sale: &SaleHandle, from: Position) -> Round {
+    /// Sends a sale's outbox to one destination, starting at `from`. Returns the commands that the outbox worker must
+    /// record, or a failure after which it retries.
+    async fn deliver(&self, sale: &SaleHandle, from: OutboxCursor) -> DeliveryRound {
         let event_id = sale.id().0;
-        let stored = || self.stored_server(&self.organiser(event_id)?);
-        let before = stored();
+        let current_server = || self.stored_server(&self.organiser(event_id)?);
+        let initial_server = current_server();
         if let Some(record) = self.redirect(sale, &from).await {
-            return Round {
+            return DeliveryRound {
                 records: vec![record],
                 failed: None,
             };
         }
         let organiser = self.organiser(event_id).unwrap_or_default();
         if let Ok(destination) = self.destination(&from.destination, &organiser) {
-            let is_outdated = || destination.config.carries == Carries::Mail && stored() != before;
+            // An email session ends when the organiser's server settings change.
+            let is_outdated = || {
+                destination.config.carries == PayloadKind::Mail
+                    && current_server() != initial_server
+            };
             match Session::run(self, &destination, sale, &from, is_outdated).await {
-                Ok(()) => return Round::default(),
+                Ok(()) => return DeliveryRound::default(),
                 Err(error) => destination.record_error(event_id, error.to_string()),
             }
         }
-        Round {
+        DeliveryRound {
             records: Vec::new(),
             failed: Some(Duration::ZERO),
         }

@@ -13,7 +13,7 @@ use onsale_api::privacy::Person;
 use onsale_api::text::id_text;
 use onsale_engine::performance::Performance;
 use onsale_engine::privacy::Decryptor;
-use onsale_engine::seat_names::ticket_place;
+use onsale_engine::seat_names::ticket_seat_name;
 use proto::channel::v1::SeatMap;
 use serde_json::{Value, json};
 use tickets::TicketId;
@@ -74,8 +74,8 @@ impl InvoiceDraft {
 
     /// Decrypts the customer, who may differ from the order's current contact.
     pub(super) fn decrypt(&mut self, decryptor: &Decryptor) -> Result<Person, Rejection> {
-        self.stored.open_holders(decryptor)?;
-        decryptor.open(self.customer.as_ref())
+        self.stored.decrypt_holders(decryptor)?;
+        decryptor.decrypt(self.customer.as_ref())
     }
 
     pub fn kind(&self) -> &'static str {
@@ -211,7 +211,7 @@ impl InvoiceDraft {
         Some(json!({
             "number": TicketId::short(TicketNumber { order: self.order_number, place }),
             "ticket_type": self.type_id(kind).unwrap_or_default(),
-            "place": ticket_place(map, SeatRef { section, seat }, last_section),
+            "place": ticket_seat_name(map, SeatRef { section, seat }, last_section),
             "price": kind.map(|_| line.amount),
             "tax_ppm": kind.map(|_| line.rate_ppm),
             "holder": current.map_or("", |it| &it.holder),
@@ -235,7 +235,7 @@ impl InvoiceDraft {
                 last_section,
                 ..
             } => {
-                let place = ticket_place(map, SeatRef { section, seat }, last_section);
+                let place = ticket_seat_name(map, SeatRef { section, seat }, last_section);
                 let kind = self
                     .type_id(kind)
                     .map(|id| format!(" ({id})"))

@@ -45,12 +45,15 @@ impl OwnShop {
         target: LinkTarget,
     ) -> Option<String> {
         let map = router.map()?;
+        // The third slash ends the origin, as in `https://host/path`.
         let (origin, path) = stored.split_at(stored.match_indices('/').nth(2)?.0);
         let announced = router
             .shops()?
             .of(partner, &map.sales.get(&target.event_id)?.organiser);
         let own_url = (self.partner(&map) == Some(partner.0)).then_some(self.url.as_str());
         let origin = current_origin(origin, own_url, &announced);
+        // Use the secrets of the shop at that origin: a separate instance's, or else those of this node's shop, which
+        // are derived from the master key unless they are configured.
         let path = if let Some((instance, _)) = announced.iter().find(|(it, _)| it.url == origin) {
             let secrets = Vec::from_iter(instance.secrets.iter().map(|secret| secret.to_vec()));
             (self.renew)(path, &secrets, Some(target))

@@ -98,6 +98,7 @@ impl Admin {
                 .ok_or_else(|| internal("cannot encrypt the password"))?
                 .into();
         } else if let Some(old) = old.filter(|old| mail_context(old) == mail_context(&put)) {
+            // Reuse the stored password only for the same server and user, so that it cannot be sent to another host.
             (put.encrypted_password, put.is_trusted) = (old.encrypted_password, old.is_trusted);
         } else if !put.username.is_empty() {
             let reason = "password: is required for a new server, port, encryption or username";

@@ -1,7 +1,7 @@
 //! Computes the fingerprint in a message's ID. After a restore, sequence numbers are reused, and the fingerprint
 //! distinguishes a new message from the lost one with the same number.
 
-use domain::after_sale::{OutboxEntry, key_of};
+use domain::after_sale::{OutboxEntry, hash_key};
 use domain::ids::OrderId;
 use domain::stored::Stored as _;
 
@@ -11,7 +11,7 @@ pub fn fingerprint(entry: OutboxEntry, order: Option<OrderId>) -> u32 {
     let mut bytes = Vec::from(entry.at_ms.to_le_bytes());
     bytes.extend(order.map_or(entry.subject.into(), |id| id.0).to_le_bytes());
     entry.what.put(&mut bytes);
-    key_of(bytes) as u32 >> 1
+    hash_key(bytes) as u32 >> 1
 }
 
 #[cfg(test)]

@@ -1,4 +1,8 @@
 //! Decides which outbox entries each kind of destination receives, and renders their messages.
+//!
+//! [`PayloadKind`] is the kind of a destination. An entry's `what` is its topic, and its `subject` is the index of the
+//! order, posting or other record concerned. A *guest* is a recipient other than the buyer, such as a waiting visitor
+//! or the recipient of a gift. Contacts are encrypted, but a field's search tag is 0 if the field is empty.
 
 use std::sync::Arc;
 
@@ -12,7 +16,7 @@ use onsale_api::privacy::Person;
 use onsale_api::text::id_text;
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::routing::ClusterRouter;
-use post::{Carries, DestinationConfig, Notification};
+use post::{DestinationConfig, Notification, PayloadKind};
 use serde_json::{Value, json};
 
 pub use super::context::{RenderContext, Resources, SaleFacts};
@@ -51,7 +55,7 @@ impl Draft {
     pub fn read(
         sale: &Sale,
         number: u32,
-        carries: Carries,
+        carries: PayloadKind,
         only: Option<PartnerId>,
     ) -> Option<Draft> {
         let entry = sale.outbox_entry(number)?;
@@ -76,27 +80,28 @@ impl Draft {
                 .map(Box::new)
         };
         let subject = match (carries, topic) {
-            (Carries::Invoices, _) => {
+            (PayloadKind::Invoices, _) => {
                 Subject::Invoice(Box::new(InvoiceDraft::read(sale, number, only)?))
             }
-            (Carries::Accounting, OutboxTopic::Posting) => {
+            (PayloadKind::Accounting, OutboxTopic::Posting) => {
                 Subject::Posting(posting(sale, entry.subject, only)?)
             }
-            (Carries::Paper, OutboxTopic::Addressed { paper: true, .. }) => {
+            (PayloadKind::Paper, OutboxTopic::Addressed { paper: true, .. }) => {
                 Subject::Paper(read_order().filter(|stored| {
                     let contact = stored.contact.as_ref();
                     contact.is_some_and(|contact| contact.tags.paper_to != 0)
                         && stored.tickets.iter().any(|ticket| ticket.is_printable())
                 })?)
             }
-            (Carries::Accounting | Carries::Paper, _)
-            | (Carries::Orders | Carries::Sms, OutboxTopic::HolderNamed { .. })
-            | (Carries::Orders, OutboxTopic::Addressed { .. } | OutboxTopic::Invoiced { .. }) => {
+            (PayloadKind::Accounting | PayloadKind::Paper, _)
+            | (PayloadKind::Orders | PayloadKind::Sms, OutboxTopic::HolderNamed { .. })
+            | (PayloadKind::Orders, OutboxTopic::Addressed { .. } | OutboxTopic::Invoiced { .. }) =>
+            {
                 return None;
             }
-            (Carries::Orders, _) if topic.is_for_guest() => return None,
-            (Carries::Orders, _) => Subject::Order(read_order()?),
-            (Carries::Mail | Carries::Sms, _) => {
+            (PayloadKind::Orders, _) if topic.is_for_guest() => return None,
+            (PayloadKind::Orders, _) => Subject::Order(read_order()?),
+            (PayloadKind::Mail | PayloadKind::Sms, _) => {
                 // A cancelled event has its own message, and another event may refund a season ticket.
                 if let Some(reversal) = &reversal
                     && reversals::is_imposed_without_money(reversal)
@@ -106,7 +111,7 @@ impl Draft {
                     return None;
                 }
                 let (partner, contact) = recipient(sale, entry, order)?;
-                let address = if carries == Carries::Sms {
+                let address = if carries == PayloadKind::Sms {
                     contact.tags.phone
                 } else {
                     contact.tags.mail
@@ -134,12 +139,12 @@ impl Draft {
     pub(super) fn decrypt(&mut self, decryptor: &Decryptor) -> Result<(), Rejection> {
         self.to = match &mut self.subject {
             Subject::Order(stored) | Subject::Paper(stored) => {
-                stored.open_holders(decryptor)?;
-                decryptor.open(stored.contact.as_ref())?
+                stored.decrypt_holders(decryptor)?;
+                decryptor.decrypt(stored.contact.as_ref())?
             }
             Subject::Notice(facts, contact, ..) => {
                 facts.decrypt(decryptor)?;
-                decryptor.open(Some(contact))?
+                decryptor.decrypt(Some(contact))?
             }
             Subject::Invoice(invoice) => invoice.decrypt(decryptor)?,
             Subject::Posting(_) => Person::default(),
@@ -183,7 +188,7 @@ impl Draft {
         };
         data["event_id"] = context.event_id.into();
         if let OutboxTopic::Returned { amount, credit } = self.entry.what
-            && to.carries != Carries::Invoices
+            && to.carries != PayloadKind::Invoices
         {
             (data["amount"], data["credit"]) = (amount.into(), credit.into());
         }
@@ -269,7 +274,7 @@ fn link_target(sale: &Sale, entry: OutboxEntry, order: Option<OrderId>) -> LinkT
 
 fn format_for(destination: &DestinationConfig) -> Format {
     match destination.to.split(':').next() {
-        _ if destination.carries == Carries::Sms => Format::Sms,
+        _ if destination.carries == PayloadKind::Sms => Format::Sms,
         Some("file" | "http" | "https") => Format::Text,
         _ => Format::Email,
     }

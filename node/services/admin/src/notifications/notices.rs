@@ -16,7 +16,7 @@ use domain::after_sale::{EventStatus, GroupStage};
 use onsale_api::privacy::Person;
 use onsale_api::text::id_text;
 use post::{
-    About, Attachment, Details, EventChange, Language, Notice, NoticeTicket, Organiser,
+    Attachment, Details, EventChange, Language, Notice, NoticeKind, NoticeTicket, Organiser,
     RefundMethod, TicketOutcome,
 };
 use tickets::TicketId;
@@ -107,36 +107,37 @@ pub fn write(facts: &Facts, context: &RenderContext, to: &Person, format: Format
 }
 
 impl Writer<'_> {
-    fn about(&self) -> About {
+    /// Returns the topic of the message, with the values that its text needs.
+    fn about(&self) -> NoticeKind {
         let bill = self.bill().filter(|_| self.facts.occasion.is_purchase());
         let total = bill.map(|bill| self.amount(bill.total)).unwrap_or_default();
         match self.facts.occasion {
-            Occasion::Confirmation if bill.is_some() => About::Order {
+            Occasion::Confirmation if bill.is_some() => NoticeKind::Order {
                 total,
                 tickets: self.tickets(),
             },
-            Occasion::Confirmation | Occasion::Reissued => About::Tickets {
+            Occasion::Confirmation | Occasion::Reissued => NoticeKind::Tickets {
                 tickets: self.tickets(),
             },
-            Occasion::Issued(reason) => About::Issued {
+            Occasion::Issued(reason) => NoticeKind::Issued {
                 reason,
                 total,
                 tickets: self.tickets(),
             },
-            Occasion::Given(ticket) => About::Given {
+            Occasion::Given(ticket) => NoticeKind::Given {
                 ticket: self.ticket_name(ticket),
             },
-            Occasion::Offered(ticket, price) => About::Offered {
+            Occasion::Offered(ticket, price) => NoticeKind::Offered {
                 ticket: self.ticket_name(ticket),
                 price: self.ticket_price(price),
             },
-            Occasion::Refund(amount) => About::Refund {
+            Occasion::Refund(amount) => NoticeKind::Refund {
                 amount: self.amount(amount),
             },
             Occasion::Reversal(ref reversal, status) => {
                 let mut about = reversals::notice(reversal, self.currency(), status);
                 if self.facts.is_bank_transfer
-                    && let About::Reversal { refunds, .. } = &mut about
+                    && let NoticeKind::Reversal { refunds, .. } = &mut about
                     && let Some(part) = refunds.iter_mut().find(|it| it.0 == RefundMethod::Provider)
                 {
                     part.0 = RefundMethod::BankTransfer;
@@ -145,19 +146,20 @@ impl Writer<'_> {
             }
             Occasion::SlowPayment(ref payment) => self.slow_payment(payment),
             Occasion::Moved => self.moved(),
-            Occasion::Cancelled => About::Cancelled,
-            Occasion::Reminder { opens_at_ms } => About::OpeningSoon {
+            Occasion::Cancelled => NoticeKind::Cancelled,
+            Occasion::Reminder { opens_at_ms } => NoticeKind::OpeningSoon {
                 at: self.time(opens_at_ms),
             },
-            Occasion::YourTurn { until_ms } => About::YourTurn {
+            Occasion::YourTurn { until_ms } => NoticeKind::YourTurn {
                 until: self.deadline(until_ms),
             },
-            Occasion::WaitingList { until_ms } => About::WaitingList {
+            Occasion::WaitingList { until_ms } => NoticeKind::WaitingList {
                 until: self.deadline(until_ms),
             },
         }
     }
 
+    /// Classifies the event's last rescheduling. Tickets for fixed time slots are not affected by a new date.
     fn change(&self) -> EventChange {
         let last = self.context.performance.last_move.as_ref();
         let has_new_date =
@@ -172,13 +174,13 @@ impl Writer<'_> {
         }
     }
 
-    fn moved(&self) -> About {
+    fn moved(&self) -> NoticeKind {
         let date = self.first_start_ms().map(|at_ms| self.time(at_ms));
         let date = date.unwrap_or_default();
         let venue = &self.context.performance.venue;
         let purchase = self.facts.purchase.as_ref();
         let until_ms = purchase.and_then(|purchase| purchase.refund_until_ms);
-        About::Moved {
+        NoticeKind::Moved {
             to: match self.change() {
                 EventChange::Venue => self
                     .language
@@ -190,9 +192,10 @@ impl Writer<'_> {
         }
     }
 
-    fn remarks(&self, about: &About) -> Vec<String> {
+    /// Returns the extra sentences that apply to this message.
+    fn remarks(&self, about: &NoticeKind) -> Vec<String> {
         let (facts, language, mut remarks) = (self.facts, self.language, Vec::new());
-        let is_moved = matches!(about, About::Moved { .. });
+        let is_moved = matches!(about, NoticeKind::Moved { .. });
         if is_moved && let Some(last) = &self.context.performance.last_move {
             if let Some(at_ms @ 1..) = last.previous_starts_at_ms
                 && facts.own_starts_ms.is_empty()
@@ -208,7 +211,7 @@ impl Writer<'_> {
             && reversal.tickets > 0
             && *status != EventStatus::Cancelled
         {
-            if let About::Reversal { tickets, .. } = about
+            if let NoticeKind::Reversal { tickets, .. } = about
                 && matches!(tickets, TicketOutcome::Returned)
             {
                 let key = if reversal.tickets == 1 {
@@ -227,9 +230,11 @@ impl Writer<'_> {
         let purchase = facts.purchase.as_ref();
         let has_codes = facts.occasion.has_codes();
         let is_waiting = facts.group == Some(GroupStage::Waiting);
+        // `LetGo` means that a group booking was not completed.
         let has_failed = facts.group == Some(GroupStage::LetGo);
         let has_hidden = purchase.is_some_and(|it| it.has_hidden_tickets);
-        let is_refunded = *about == About::Cancelled && purchase.is_some_and(|it| it.is_refunded);
+        let is_refunded =
+            *about == NoticeKind::Cancelled && purchase.is_some_and(|it| it.is_refunded);
         let updates_calendar =
             is_moved && self.format == Format::Email && !self.starts().is_empty();
         let conditional = [
@@ -289,7 +294,7 @@ impl Writer<'_> {
         let tickets = &self.facts.tickets;
         let purchase = self.facts.purchase.as_ref().map(|purchase| purchase.id);
         let printed = match tickets.first().map(|it| it.ticket.order).or(purchase) {
-            Some(order) => TicketId::typed(self.context.event_id, number, order),
+            Some(order) => TicketId::display_number(self.context.event_id, number, order),
             None => TicketId::short(number),
         };
         let Some(item) = tickets.iter().find(|it| it.ticket.number == number) else {
@@ -314,6 +319,7 @@ impl Writer<'_> {
                 .unwrap_or_default()
                 .to_ascii_lowercase()
         };
+        // Prefer the exact language tag, then the same language, then the untagged name, then English.
         let best = names.iter().min_by_key(|(tag, _)| {
             (
                 !tag.eq_ignore_ascii_case(self.tag),

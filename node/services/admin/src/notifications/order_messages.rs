@@ -4,14 +4,14 @@ use domain::Sale;
 use domain::after_sale::UndeliveredMessage;
 use onsale_api::operation::Answer;
 use onsale_api::responses::{MessageState, OrderMessage};
-use post::Carries;
+use post::PayloadKind;
 
 use super::dispatcher::CHANNELS;
 use super::messages::Draft;
 use crate::Admin;
 
 /// The name and kind of each of an event's destinations.
-pub struct Channels(Vec<(String, Carries)>);
+pub struct Channels(Vec<(String, PayloadKind)>);
 
 impl Admin {
     pub async fn message_channels(&self, event_id: u64) -> Answer<Channels> {
@@ -23,7 +23,7 @@ impl Admin {
                 sale.after_sale_header().uses_default_email(),
             )
         });
-        let ((names, is_default), organiser) = (read.await?, self.entry(event_id)?.organiser);
+        let ((names, is_default), organiser) = (read.await?, self.event_entry(event_id)?.organiser);
         let dispatcher = self.dispatcher();
         let channels = names.into_iter().filter_map(|name| {
             let default = is_default.then(|| dispatcher.default_email(&organiser, &name));
@@ -36,11 +36,15 @@ impl Admin {
 
 impl Channels {
     pub fn has_email(&self) -> bool {
-        self.0.iter().any(|(_, carries)| *carries == Carries::Mail)
+        self.0
+            .iter()
+            .any(|(_, carries)| *carries == PayloadKind::Mail)
     }
 
     pub fn has_sms(&self) -> bool {
-        self.0.iter().any(|(_, carries)| *carries == Carries::Sms)
+        self.0
+            .iter()
+            .any(|(_, carries)| *carries == PayloadKind::Sms)
     }
 
     /// Returns the messages of an outbox entry, counted from 0. There is at most one for each channel.
@@ -68,7 +72,7 @@ impl Channels {
                 MessageState::Sent
             } else if is_waiting && is_needed() {
                 MessageState::Waiting
-            } else if carries != Carries::Mail || !is_needed() {
+            } else if carries != PayloadKind::Mail || !is_needed() {
                 return None;
             } else if sale.after_sale_header().default_email.is_empty() {
                 // The event is older than log level 3, which began to record deliveries.

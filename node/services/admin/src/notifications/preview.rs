@@ -6,13 +6,13 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use domain::ids::IdempotencyKey;
-use domain::vault::Reading;
+use domain::vault::DisclosureKind;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{EmailList, EmailSummary};
 use onsale_api::text::id_text;
 use onsale_api::timestamp;
-use post::{Carries, DestinationConfig, Email};
+use post::{DestinationConfig, Email, PayloadKind};
 
 use super::dispatcher::{STORED_SERVER, serves};
 use super::messages::{Draft, RenderContext, SaleFacts};
@@ -38,18 +38,19 @@ impl Admin {
             let chosen = sale.policy().destinations.clone();
             (sale.after_sale_header().uses_default_email(), chosen)
         });
-        let ((uses_default, chosen), organiser) = (read.await?, self.entry(event_id)?.organiser);
+        let ((uses_default, chosen), organiser) =
+            (read.await?, self.event_entry(event_id)?.organiser);
         let stored = self
             .dispatcher()
             .stored_server(&organiser)
             .map(|_| DestinationConfig {
                 name: STORED_SERVER.into(),
-                carries: Carries::Mail,
+                carries: PayloadKind::Mail,
                 ..Default::default()
             });
         let servers = self.parts.settings.destinations.iter().chain(&stored);
         let servers = Vec::from_iter(
-            servers.filter(|it| it.carries == Carries::Mail && serves(it, &organiser)),
+            servers.filter(|it| it.carries == PayloadKind::Mail && serves(it, &organiser)),
         );
         Ok(EmailList {
             has_server: !servers.is_empty(),
@@ -106,7 +107,8 @@ impl Admin {
         let read = self.read(&replica, move |sale, _| {
             entries.end = entries.end.min(sale.outbox_len());
             let drafts: Vec<Draft> = (entries.by_ref().rev().take(PAGE_ENTRIES_MAX))
-                .filter_map(|number| Draft::read(sale, number, Carries::Mail, None))
+                .filter_map(|number| Draft::read(sale, number, PayloadKind::Mail, None))
+                // Hide emails about other partners' leases, which contain the codes of unsold tickets.
                 .filter(|draft| {
                     !scope
                         .zip(draft.order())
@@ -120,12 +122,12 @@ impl Admin {
         if drafts.is_empty() {
             return Ok((Vec::new(), unread));
         }
-        self.audit_read(event_id, Reading::List).await?;
+        self.audit_read(event_id, DisclosureKind::List).await?;
         // This creates the secret of the ticket codes, if nothing has needed it yet.
         self.scanner_key(event_id, key).await?;
         let facts = self.read(&replica, |sale, _| SaleFacts::read(sale)).await?;
         let seats = self.seat_names(&replica).await?;
-        let (map, event) = (self.map(), self.entry(event_id)?);
+        let (map, event) = (self.map(), self.event_entry(event_id)?);
         let decryptor = self.decryptor(event_id);
         let resources = Arc::clone(self.dispatcher().resources());
         let own_shop = self.dispatcher().own_shop.clone();
@@ -134,7 +136,7 @@ impl Admin {
             let _permit = permit;
             let context = RenderContext::new(&resources, &map, &event, facts, seats);
             let destination = DestinationConfig {
-                carries: Carries::Mail,
+                carries: PayloadKind::Mail,
                 ..Default::default()
             };
             let mut results = Vec::new();
@@ -148,7 +150,7 @@ impl Admin {
                 let email = notice.email();
                 let summary = EmailSummary {
                     sequence: draft.sequence,
-                    at: timestamp::show(message.at_ms as i64),
+                    at: timestamp::format(message.at_ms as i64),
                     order_id: draft.order().map(|order| id_text(order.0)),
                     to: notice.to,
                     subject: email.subject.clone(),

@@ -3,24 +3,25 @@
 
 use domain::after_sale::{EventStatus, Reversal, ReversalReason};
 use onsale_api::ledger::format_amount;
-use post::{About, Carries, RefundMethod, TicketOutcome};
+use post::{NoticeKind, PayloadKind, RefundMethod, TicketOutcome};
 use serde_json::{Value, json};
 
 /// Returns whether a kind of destination is notified of a reversal.
-pub fn is_sent_to(carries: Carries, reversal: &Reversal) -> bool {
+pub fn is_sent_to(carries: PayloadKind, reversal: &Reversal) -> bool {
     match carries {
-        Carries::Orders => true,
-        Carries::Mail | Carries::Sms => {
+        PayloadKind::Orders => true,
+        PayloadKind::Mail | PayloadKind::Sms => {
             reversal.amount() > 0
                 || reversal.resale_profit.is_some()
                 || is_imposed_without_money(reversal)
+                // With no money to report, a buyer still has to learn that their tickets are no longer valid.
                 || reversal.tickets > 0
                     && matches!(
                         reversal.reason,
                         ReversalReason::Voided | ReversalReason::Dispute
                     )
         }
-        Carries::Paper | Carries::Invoices | Carries::Accounting => false,
+        PayloadKind::Paper | PayloadKind::Invoices | PayloadKind::Accounting => false,
     }
 }
 
@@ -45,7 +46,7 @@ pub fn describe(data: &mut Value, reversal: &Reversal) {
     data["reason"] = json!(crate::order_details::reason_name(reversal.reason));
 }
 
-pub fn notice(reversal: &Reversal, currency: &str, status: EventStatus) -> About {
+pub fn notice(reversal: &Reversal, currency: &str, status: EventStatus) -> NoticeKind {
     let voucher = if status == EventStatus::Cancelled {
         RefundMethod::VoucherPayout
     } else {
@@ -62,7 +63,7 @@ pub fn notice(reversal: &Reversal, currency: &str, status: EventStatus) -> About
     let resold = reversal.resale_profit.map(|profit| TicketOutcome::Resold {
         profit: (profit > 0).then(|| format_amount(profit, currency)),
     });
-    About::Reversal {
+    NoticeKind::Reversal {
         amount: format_amount(reversal.amount(), currency),
         refunds: parts
             .map(|(method, amount)| (method, format_amount(amount, currency)))
@@ -91,11 +92,11 @@ mod tests {
             tickets: 2,
             ..Reversal::default()
         };
-        assert!(is_sent_to(Carries::Mail, &reversal));
+        assert!(is_sent_to(PayloadKind::Mail, &reversal));
         let about = notice(&reversal, "EUR", EventStatus::AsPlanned);
         assert!(matches!(
             about,
-            About::Reversal {
+            NoticeKind::Reversal {
                 tickets: TicketOutcome::Voided(2),
                 ..
             }
@@ -111,7 +112,7 @@ mod tests {
                 disputed: 200,
                 ..Reversal::default()
             };
-            assert_eq!(is_sent_to(Carries::Mail, &reversal), is_sent);
+            assert_eq!(is_sent_to(PayloadKind::Mail, &reversal), is_sent);
         }
     }
 }

@@ -7,7 +7,7 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_auth::secret::random;
 use onsale_engine::notifier::Notifications as _;
 use onsale_engine::profile::Profile;
-use post::{About, Adapter, Details, Notice, Notification, Organiser, Undelivered};
+use post::{Adapter, DeliveryError, Details, Notice, NoticeKind, Notification, Organiser};
 
 use crate::Admin;
 use crate::refusals::internal;
@@ -63,9 +63,9 @@ impl Admin {
         match sending.await? {
             Ok(_) => Ok(()),
             Err(
-                Undelivered::Refused(reason)
-                | Undelivered::Deferred { why: reason, .. }
-                | Undelivered::Later { why: reason, .. },
+                DeliveryError::Refused(reason)
+                | DeliveryError::Deferred { why: reason, .. }
+                | DeliveryError::Later { why: reason, .. },
             ) => Err(Problem::new(
                 Reason::Conflict,
                 format!("cannot send the email: {reason}"),
@@ -104,7 +104,7 @@ impl Admin {
                 language: email.language,
                 event: String::new(),
                 order: String::new(),
-                about: About::Staff {
+                about: NoticeKind::Staff {
                     occasion: email.occasion,
                     values: email.values,
                 },

@@ -7,7 +7,9 @@ use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::TestMessage;
 use onsale_api::responses::TestMessageSent;
-use post::{About, Carries, DestinationConfig, Notice, Notification, SmsService, Undelivered};
+use post::{
+    DeliveryError, DestinationConfig, Notice, NoticeKind, Notification, PayloadKind, SmsService,
+};
 
 use crate::Admin;
 use crate::refusals::internal;
@@ -39,7 +41,7 @@ impl Admin {
                 language: String::new(),
                 event: String::new(),
                 order: String::new(),
-                about: About::Test,
+                about: NoticeKind::Test,
                 details: Default::default(),
             }),
             ..Default::default()
@@ -55,11 +57,11 @@ impl Admin {
                     node_id,
                 });
             }
-            Err(Undelivered::Refused(reason)) => (reason, "Check the recipient"),
-            Err(Undelivered::Deferred { why: reason, .. }) => {
+            Err(DeliveryError::Refused(reason)) => (reason, "Check the recipient"),
+            Err(DeliveryError::Deferred { why: reason, .. }) => {
                 (reason, "Check the recipient, or try again later")
             }
-            Err(Undelivered::Later { why: reason, .. }) => {
+            Err(DeliveryError::Later { why: reason, .. }) => {
                 (reason, "Check the server and the destination's settings")
             }
         };
@@ -79,7 +81,7 @@ fn find_destination<'a>(
             let names = Vec::from_iter(all.iter().map(|it| &it.name));
             Problem::bad_request(format!("destination: is not configured on this node, which has {names:?}"))
         })?,
-        None => all.iter().find(|it| it.carries == Carries::Mail).ok_or_else(|| {
+        None => all.iter().find(|it| it.carries == PayloadKind::Mail).ok_or_else(|| {
             let reason = "no email server is configured in notifications.destinations. Add one there, or set one up \
                  and test it under Settings in the console";
             Problem::new(Reason::Conflict, reason)
@@ -87,14 +89,14 @@ fn find_destination<'a>(
     };
     let to = request.to.trim();
     let result = match destination.carries {
-        Carries::Mail => units::email::to_ascii(to)
+        PayloadKind::Mail => units::email::to_ascii(to)
             .map(drop)
             .map_err(|reason| format!("to: is not a valid email address, because {reason}")),
-        Carries::Sms if destination.service == Some(SmsService::Aliyun) => Err(
+        PayloadKind::Sms if destination.service == Some(SmsService::Aliyun) => Err(
             "destination: Alibaba Cloud sends only approved templates. Place an order to test it"
                 .into(),
         ),
-        Carries::Sms => units::phone::read(to)
+        PayloadKind::Sms => units::phone::read(to)
             .map(drop)
             .map_err(|reason| format!("to: is not a valid phone number, because {reason}")),
         _ => Err("destination: must carry email or SMS".into()),

@@ -17,7 +17,7 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::Applied;
 use onsale_api::text::id_text;
 use onsale_api::timestamp;
-use post::Carries;
+use post::PayloadKind;
 use serde_json::{Value, json};
 
 use super::dispatcher::NO_SERVER;
@@ -30,6 +30,7 @@ impl Admin {
     /// Enables emails to buyers for a new event. Its policy can turn them off.
     pub(crate) async fn start_default_email(&self, event_id: u64) -> Answer<()> {
         let cluster = &self.parts.cluster;
+        // The first event of a new cluster may be created before its features are enabled, so wait briefly for them.
         let is_founding = || cluster.map().log_level() == FIRST && cluster.map().sales.len() == 1;
         let mut version = cluster.map_version();
         let founded = async { while is_founding() && version.changed().await.is_ok() {} };
@@ -43,11 +44,11 @@ impl Admin {
 
     async fn set_default_email(&self, event_id: u64, destination: String) -> Answer<Applied> {
         let set = Service::SetDefaultEmail { destination };
-        self.serve(event_id, IdempotencyKey(0), set).await
+        self.run_service(event_id, IdempotencyKey(0), set).await
     }
 
     fn default_email(&self, event_id: u64, current: &str) -> Answer<String> {
-        let organiser = self.entry(event_id)?.organiser;
+        let organiser = self.event_entry(event_id)?.organiser;
         Ok(self
             .dispatcher()
             .default_email(&organiser, current)
@@ -84,14 +85,14 @@ impl Admin {
         let default = dispatcher.default_email(organiser, NO_SERVER);
         let has_email = listed
             .iter()
-            .any(|name| dispatcher.kind(name) == Some(Carries::Mail));
+            .any(|name| dispatcher.kind(name) == Some(PayloadKind::Mail));
         (default != NO_SERVER && !listed.is_empty() && !has_email).then(|| {
             format!("`notifications` lists no email destination, so buyers get no email. To send it, add {default:?}")
         })
     }
 
     /// Reports each destination's progress, and lists the undelivered messages.
-    pub async fn post_report(&self, event_id: u64) -> Answer<Value> {
+    pub async fn delivery_report(&self, event_id: u64) -> Answer<Value> {
         let new_default = self.new_default_email(event_id).await?;
         let read = self.query(event_id, |sale, _| {
             let positions = sale.after_sale_header().positions.iter().map(|position| {
@@ -111,13 +112,13 @@ impl Admin {
                 "is_default": is_default,
                 "through": position.next,
                 "waiting": entries.saturating_sub(position.next) as usize + position.retrying.len(),
-                "waiting_since": oldest.map(|entry| timestamp::show(entry.at_ms as i64)),
+                "waiting_since": oldest.map(|entry| timestamp::format(entry.at_ms as i64)),
                 "failed": position.failed_count(),
                 "set_aside": Vec::from_iter(failed.iter().map(|message| message.sequence)),
                 "last_trouble": has_error.then(|| self.dispatcher().last_error(name, event_id)),
             }));
             let kind = self.dispatcher().kind(name);
-            let has_address = matches!(kind, Some(Carries::Mail | Carries::Sms));
+            let has_address = matches!(kind, Some(PayloadKind::Mail | PayloadKind::Sms));
             let row = |message: &UndeliveredMessage, is_retried: bool| {
                 let due_ms = Some(message.due_ms).filter(|due_ms| is_retried && *due_ms > 0);
                 json!({
@@ -126,7 +127,7 @@ impl Admin {
                     "order_id": message.order.map(|order| id_text(order.0)),
                     "state": if is_retried { "retrying" } else { "failed" },
                     "attempts": message.attempts.max(1),
-                    "next_attempt": due_ms.map(|due_ms| timestamp::show(due_ms as i64)),
+                    "next_attempt": due_ms.map(|due_ms| timestamp::format(due_ms as i64)),
                     "cause": message.cause.as_str(),
                     "has_address": has_address,
                 })
@@ -148,7 +149,7 @@ impl Admin {
         next: u32,
     ) -> Answer<Applied> {
         self.sync_default_email(event_id).await?;
-        self.serve(event_id, key, Service::RewindPost { destination, next })
+        self.run_service(event_id, key, Service::RewindPost { destination, next })
             .await
     }
 
@@ -189,7 +190,7 @@ impl Admin {
         }
         let is_partial = sequence.is_none() && !resolution.is_dismissal && count > RETRYING_MAX;
         let mut applied = self
-            .serve(event_id, key, Service::ResolveMessages { resolution })
+            .run_service(event_id, key, Service::ResolveMessages { resolution })
             .await?;
         applied.warnings.extend(is_partial.then(|| {
             format!("at most {RETRYING_MAX} messages are retried at a time. Repeat this when they have been sent")
@@ -208,8 +209,8 @@ impl Admin {
         to: &str,
     ) -> Answer<Arc<Envelope>> {
         let address: fn(&mut Person) -> &mut String = match self.dispatcher().kind(destination) {
-            Some(Carries::Mail) => |person| &mut person.mail,
-            Some(Carries::Sms) => |person| &mut person.phone,
+            Some(PayloadKind::Mail) => |person| &mut person.mail,
+            Some(PayloadKind::Sms) => |person| &mut person.phone,
             _ => {
                 let reason = "to: only an email or an SMS has an address to correct";
                 return Err(Problem::bad_request(reason).into());
@@ -230,16 +231,23 @@ impl Admin {
                 .get(sale.case(message.order?)?.contact?)
                 .cloned()
         });
-        let Some((contact, master)) = read.await?.zip(self.master_of(&replica).await?) else {
+        let Some((contact, master)) = read.await?.zip(self.event_master_key(&replica).await?)
+        else {
             let reason = "the address cannot be corrected, because the message is a reminder, is out of date, or its \
                  contact details were erased. Resend it unchanged, or dismiss it";
             return Err(Problem::new(Reason::Conflict, reason).into());
         };
         let mut person = master
-            .open(event_id, &contact.envelope)
+            .decrypt_person(event_id, &contact.envelope)
             .map_err(Problem::rejected)?;
         *address(&mut person) = to.to_owned();
-        self.seal(event_id, contact.partner, &person).await
+        self.encrypt_person(event_id, contact.partner, &person)
+            .await
+    }
+
+    #[deprecated = "renamed to `delivery_report`"]
+    pub async fn post_report(&self, event_id: u64) -> Answer<Value> {
+        self.delivery_report(event_id).await
     }
 }
 

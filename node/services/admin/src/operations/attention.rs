@@ -3,7 +3,7 @@
 use actors::sale::ReadFailure;
 use onsale_api::operation::Operator;
 use onsale_api::responses::{Attention, Matter};
-use onsale_engine::archive::ArchiveNote;
+use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::attention::{KINDS, counts};
 
 use crate::Admin;
@@ -13,11 +13,11 @@ const ISSUES_MAX: usize = 100;
 impl Admin {
     pub async fn attention(&self, caller: &Operator) -> Attention {
         let (mut issues, mut events_elsewhere) = (Vec::new(), 0);
-        for event in self.events_known_to(caller) {
+        for event in self.events_visible_to(caller) {
             let totals = match self.replica(event.sale_id) {
                 Ok(replica) => {
-                    let if_archived = |note: &ArchiveNote| Some(note.attention);
-                    replica.read_or_note(counts, if_archived).await
+                    let if_archived = |note: &ArchiveSummary| Some(note.attention);
+                    replica.read_or_cached(counts, if_archived).await
                 }
                 Err(_) => Err(ReadFailure::Stopped),
             };

@@ -21,13 +21,13 @@ use domain::Feature;
 use futures::TryStreamExt as _;
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
-use onsale_audit::export::{Lines, Signed};
+use onsale_audit::export::{Lines, SignedCheckpoint};
 use onsale_audit::log::{AuditLog, CLUSTER, event_of};
 use onsale_audit::note::Signer;
 use onsale_audit::search::{Page, Query, Search};
-use onsale_audit::trees::Trees;
+use onsale_audit::trees::MerkleTrees;
 use onsale_auth::secret::random;
-use onsale_engine::forward::Hop;
+use onsale_engine::forward::ForwardedRequest;
 use proto::log::v1::map_change::Change;
 use proto::log::v1::{ExtendTrail, PutAuditKey};
 use schemars::JsonSchema;
@@ -36,10 +36,10 @@ use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::Admin;
-use crate::erased::blocking;
 use crate::refusals::{internal, no_leader};
+use crate::type_erased::blocking;
 
-pub(crate) type TreesByGroup = Arc<Mutex<BTreeMap<GroupId, Trees>>>;
+pub(crate) type TreesByGroup = Arc<Mutex<BTreeMap<GroupId, MerkleTrees>>>;
 
 /// The most tree heads in one log entry.
 const HEADS_MAX: usize = 500;
@@ -54,7 +54,7 @@ const RETRY_PAUSE: Duration = Duration::from_millis(100);
 /// The result of recording the tree heads of a group's audit logs.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "AuditSealed")]
-pub struct Sealed {
+pub struct RecordedTreeHeads {
     /// The number of records in the cluster's audit log, including the tree heads.
     pub size: u64,
 }
@@ -83,7 +83,7 @@ fn event_moved(event_id: u64) -> Problem {
 impl Admin {
     /// Returns the encoded audit principal of the current request, if a person made it.
     pub(crate) fn principal(&self) -> Option<Bytes> {
-        author::byline(self.map().log_level())
+        author::audit_record(self.map().log_level())
     }
 
     /// Returns whether this node knows a key or a log-in name.
@@ -117,7 +117,7 @@ impl Admin {
         self.require_feature(Feature::AuditLog)?;
         let map = self.map();
         if let (Some(event_id), Some(organiser)) = (query.event_id, &caller.organiser) {
-            self.must_be_of(event_id, organiser)?;
+            self.check_event_owner(event_id, organiser)?;
         }
         let own = caller.organiser.as_ref().map(|_| {
             let own = map
@@ -148,6 +148,7 @@ impl Admin {
     }
 
     async fn search_group(&self, group: GroupId, search: &Search) -> Answer<Page> {
+        // A search that is limited to one organiser cannot see deleted events.
         let scope = if search.is_bound {
             AuditScope::Undeleted
         } else {
@@ -161,21 +162,21 @@ impl Admin {
     }
 
     /// Signs the head of the cluster's audit log, once it covers everything that was acknowledged before this request.
-    pub async fn checkpoint(&self, credentials: &(String, String)) -> Answer<Signed> {
+    pub async fn checkpoint(&self, credentials: &(String, String)) -> Answer<SignedCheckpoint> {
         self.require_feature(Feature::AuditLog)?;
         let signer = self.audit_signer().await?;
         let map = self.map();
         let mut size = 0;
         for group in map.groups.keys().copied().chain([ROOT_GROUP]) {
             let remote = ("POST", format!("/v1/audit/groups/{group}/seals"));
-            let result = self.call_leader(|| self.seal_trails(group), remote, credentials);
+            let result = self.call_leader(|| self.record_tree_heads(group), remote, credentials);
             size = result.await?.size.max(size);
         }
         self.must_not_have_moved(&map)?;
         let log = self.cluster_audit_log(size).await?;
         let size = log.size() as u64;
         let root = self.with_trees(ROOT_GROUP, move |trees| trees.root(&log));
-        Ok(Signed {
+        Ok(SignedCheckpoint {
             checkpoint: signer.checkpoint(size, root.await?),
             key: signer.key.to_string(),
             size,
@@ -183,7 +184,7 @@ impl Admin {
     }
 
     /// Records the tree head of each of a group's audit logs that has grown. A frozen sale keeps its earlier heads.
-    pub async fn seal_trails(&self, group: GroupId) -> Answer<Sealed> {
+    pub async fn record_tree_heads(&self, group: GroupId) -> Answer<RecordedTreeHeads> {
         self.require_feature(Feature::AuditLog)?;
         let cluster = &self.parts.cluster;
         let logs = self
@@ -191,8 +192,9 @@ impl Admin {
             .await?;
         if group != ROOT_GROUP {
             let cluster_log = cluster.audit_log();
-            let heads =
-                self.with_trees(group, move |trees| trees.seals(group, &logs, &cluster_log));
+            let heads = self.with_trees(group, move |trees| {
+                trees.new_tree_heads(group, &logs, &cluster_log)
+            });
             for heads in heads.await?.chunks(HEADS_MAX) {
                 let heads = heads.to_vec();
                 self.change_map(Change::ExtendTrail(ExtendTrail { seals: heads }))
@@ -200,9 +202,10 @@ impl Admin {
             }
         }
         let size = cluster.audit_log().len() as u64;
-        Ok(Sealed { size })
+        Ok(RecordedTreeHeads { size })
     }
 
+    /// Exports a page of one audit log, with one record on each line.
     pub async fn audit_lines(&self, request: Lines) -> Answer<String> {
         self.require_feature(Feature::AuditLog)?;
         let name = request.trail.as_deref().unwrap_or(CLUSTER);
@@ -254,7 +257,9 @@ impl Admin {
     ) -> Answer<Vec<AuditLog>> {
         self.check_group(group)?;
         let cluster = &self.parts.cluster;
-        let replica = cluster.group(group).ok_or_else(|| self.to_leader(group))?;
+        let replica = cluster
+            .group(group)
+            .ok_or_else(|| self.redirect_to_leader(group))?;
         if group == ROOT_GROUP {
             let proof = replica.read_barrier().await;
             proof.map_err(|failure| self.read_failed(ReadFailure::Unproved(failure)))?;
@@ -263,10 +268,11 @@ impl Admin {
         let sales = self
             .router()
             .sales
-            .trails(group, scope, |id| wanted(id.0))
+            .audit_logs(group, scope, |id| wanted(id.0))
             .await;
         let sales = sales.map_err(|failure| self.read_failed(failure))?;
-        // A sale that is paused for a move is in neither group.
+        // A sale that is paused for a move is in neither group. If an event that is assigned to this group (in `stays`)
+        // is missing for that reason, fail with an error that the caller retries.
         let map = cluster.map();
         let mut placed = map
             .stays
@@ -286,6 +292,7 @@ impl Admin {
     fn must_not_have_moved(&self, before: &Map) -> Result<(), Problem> {
         let now = self.map();
         let mut assignments = now.stays.iter();
+        // `came_by` identifies the move that brought the event to its group.
         match assignments.find(|(id, assignment)| {
             before
                 .assignment(**id)
@@ -331,9 +338,9 @@ impl Admin {
     async fn with_trees<T: Send + 'static>(
         &self,
         group: GroupId,
-        work: impl FnOnce(&mut Trees) -> T + Send + 'static,
+        work: impl FnOnce(&mut MerkleTrees) -> T + Send + 'static,
     ) -> Result<T, Problem> {
-        let trees = Arc::clone(&self.trees);
+        let trees = Arc::clone(&self.audit_trees);
         let work = move || {
             let mut trees = trees.lock().unwrap_or_else(PoisonError::into_inner);
             work(trees.entry(group).or_default())
@@ -376,7 +383,7 @@ impl Admin {
             Problem::new(Reason::NodeUnreachable, format!("node {node} {reason}"))
                 .with("node_id", node)
         };
-        let hop = Hop {
+        let hop = ForwardedRequest {
             method: method.into(),
             path_and_query,
             headers: vec![credentials.clone()],
@@ -395,5 +402,10 @@ impl Admin {
         } else {
             Err(serde_json::from_slice(&body).map_err(invalid)?)
         }
+    }
+
+    #[deprecated = "renamed to `record_tree_heads`"]
+    pub async fn seal_trails(&self, group: GroupId) -> Answer<RecordedTreeHeads> {
+        self.record_tree_heads(group).await
     }
 }

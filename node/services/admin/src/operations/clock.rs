@@ -35,7 +35,7 @@ impl Admin {
     }
 
     pub fn confirm_clock(&self, node_id: u64, time: &str) -> Answer<ClockStatus> {
-        let Some(stated_ms) = timestamp::read(time).and_then(|ms| u64::try_from(ms).ok()) else {
+        let Some(stated_ms) = timestamp::parse(time).and_then(|ms| u64::try_from(ms).ok()) else {
             let reason =
                 "time: must be the present time with its offset, such as 2027-01-04T09:30:00+01:00";
             return Err(Problem::bad_request(reason).into());
@@ -80,6 +80,7 @@ impl Admin {
             .then(|| format!("{:+} {unit}", size.round() as i64))
     }
 
+    /// Returns the IDs of the events whose own clock is ahead of this node's.
     pub(crate) fn events_ahead(&self) -> Vec<String> {
         let events = self.router().clock().map(|clock| clock.events_ahead());
         events.iter().flatten().map(u64::to_string).collect()

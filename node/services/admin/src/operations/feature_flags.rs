@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use cluster::map::{Map, MapRejection, RELEASES_MAX};
+use cluster::map::{FEATURE_FLAGS_MAX, Map, MapRejection};
 use cluster::node::MapFailure;
 use domain::Feature;
 use onsale_api::operation::Answer;
@@ -15,19 +15,21 @@ use proto::log::v1::map_change::Change;
 use ring::rand::{SecureRandom as _, SystemRandom};
 
 use crate::Admin;
-use crate::refusals::{internal, map_failed};
+use crate::refusals::{internal, map_change_failed};
 
 /// A change that was based on a stale map is retried after the map has caught up.
 const ATTEMPTS: usize = 3;
 const CATCH_UP_MAX: Duration = Duration::from_secs(2);
 
 impl Admin {
-    pub fn list_releases(&self) -> ReleaseList {
-        let (map, active) = (self.map(), self.parts.gateway.releases().all());
+    pub fn list_feature_flags(&self) -> ReleaseList {
+        let (map, active) = (self.map(), self.parts.gateway.feature_flags().all());
         let releases = map.releases.values().map(|put| {
             let local = active.iter().find(|flag| flag.put == *put);
+            // The latest measurements of calls with the flag off and on.
             let window = local.and_then(|flag| flag.last_window());
             let rollback = Some(put.returned.clone()).filter(|reason| !reason.is_empty());
+            // `buckets` is the share of traffic in hundredths of a percent. "returned" means rolled back.
             let state = match (&rollback, put.buckets) {
                 (Some(_), _) => "returned",
                 (None, 0) => "off",
@@ -52,24 +54,34 @@ impl Admin {
         }
     }
 
-    pub async fn set_release(&self, request: SetRelease) -> Answer<ReleaseList> {
+    pub async fn set_feature_flag(&self, request: SetRelease) -> Answer<ReleaseList> {
         self.require_feature(Feature::FeatureFlags)?;
         let cluster = &self.parts.cluster;
         for _ in 0..ATTEMPTS {
             let map = cluster.map();
             let change = Change::PutRelease(build_change(&map, &request)?);
             match cluster.change_map(change).await {
-                Ok(_) => return Ok(self.list_releases()),
+                Ok(_) => return Ok(self.list_feature_flags()),
                 Err(MapFailure::Rejected(MapRejection::EpochMoved)) => {
                     let mut versions = cluster.map_version();
                     let newer = versions.wait_for(|version| *version > map.version);
                     let _in_time = tokio::time::timeout(CATCH_UP_MAX, newer).await.is_ok();
                 }
-                Err(failure) => return Err(map_failed(failure)),
+                Err(failure) => return Err(map_change_failed(failure)),
             }
         }
         let reason = "another request is changing this feature flag. Check its state and try again";
         Err(Problem::new(Reason::Conflict, reason).into())
+    }
+
+    #[deprecated = "renamed to `list_feature_flags`"]
+    pub fn list_releases(&self) -> ReleaseList {
+        self.list_feature_flags()
+    }
+
+    #[deprecated = "renamed to `set_feature_flag`"]
+    pub async fn set_release(&self, request: SetRelease) -> Answer<ReleaseList> {
+        self.set_feature_flag(request).await
     }
 }
 
@@ -79,10 +91,11 @@ fn build_change(map: &Map, request: &SetRelease) -> Result<PutRelease, Problem> 
     let result = SystemRandom::new().fill(&mut seed);
     result.map_err(|_| internal("the system's random number generator failed"))?;
     let existing = map.releases.get(&request.name);
-    let put = request.onto(existing, seed)?;
-    if existing.is_none() && map.releases.len() >= RELEASES_MAX {
-        let reason =
-            format!("the limit of {RELEASES_MAX} feature flags has been reached. Remove one first");
+    let put = request.apply_to(existing, seed)?;
+    if existing.is_none() && map.releases.len() >= FEATURE_FLAGS_MAX {
+        let reason = format!(
+            "the limit of {FEATURE_FLAGS_MAX} feature flags has been reached. Remove one first"
+        );
         return Err(Problem::new(Reason::Conflict, reason));
     }
     let mut events = request.event_ids.iter().flatten();

@@ -19,7 +19,7 @@ use onsale_api::master_key::{MasterKey, NodeKey, RotateMasterKey, key_name};
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_engine::master_key::{envelope_keys, status, status_of, stored_secrets};
-use onsale_engine::privacy::Master;
+use onsale_engine::privacy::MasterKeys;
 use onsale_engine::routing::Router as _;
 use prometheus::{IntGauge, Registry};
 use proto::cluster::v1::GetKeyStatusResponse;
@@ -27,7 +27,7 @@ use proto::log::v1::map_change::Change;
 use proto::log::v1::{PutKey, PutKeyring};
 use tokio::time::{Instant, sleep};
 
-use crate::refusals::{internal, map_failed};
+use crate::refusals::{internal, map_change_failed};
 use crate::{Admin, shop};
 
 const LOG_TARGET: &str = "onsale::privacy::rotation";
@@ -76,6 +76,7 @@ impl Admin {
         }
         let statuses = join_all(queries).await;
         let mut keyring = map.keyring.clone().unwrap_or_default();
+        // There is no keyring before the first rotation, so take the key from a node that can read its data.
         if keyring.key_ids.is_empty() {
             let matching = statuses
                 .iter()
@@ -153,7 +154,11 @@ impl Admin {
         self.put_keyring(&revoked, Some(shop_key)).await
     }
 
-    async fn put_keyring(&self, master: &Master, shop_key: Option<PutKey>) -> Answer<MasterKey> {
+    async fn put_keyring(
+        &self,
+        master: &MasterKeys,
+        shop_key: Option<PutKey>,
+    ) -> Answer<MasterKey> {
         let keyring = Some(master.keyring().clone());
         let change = Change::PutKeyring(PutKeyring { keyring, shop_key });
         let result = self.parts.cluster.change_map(change).await;
@@ -161,7 +166,7 @@ impl Admin {
             MapFailure::Rejected(MapRejection::KeyExists) => {
                 conflict("somebody else has just changed the keys. Try again")
             }
-            failure => map_failed(failure),
+            failure => map_change_failed(failure),
         })?;
         self.copy_keyring();
         Ok(self.master_key().await)
@@ -211,7 +216,7 @@ impl Admin {
         }
     }
 
-    async fn rewrap(&self, master: &Master) {
+    async fn rewrap(&self, master: &MasterKeys) {
         let (cluster, map) = (&self.parts.cluster, self.map());
         let leads = |group| cluster.leader(group) == Some(cluster.node_id());
         if leads(ROOT_GROUP) {
@@ -224,6 +229,8 @@ impl Admin {
             }
         }
         for sale in self.router().sales.all() {
+            // Rewrap the sales that this node leads, whose data belongs to this keyring, and that have at least one
+            // record under another key than the current one.
             if leads(sale.group())
                 && matches!(envelope_keys(&sale, master.key_id()).await, Some((Some(first), 1..)) if first == master.id())
                 && let Err(Refusal::Problem(problem)) = self.rewrap_event(&sale, master).await
@@ -234,9 +241,12 @@ impl Admin {
         }
     }
 
-    async fn rewrap_event(&self, replica: &SaleHandle, master: &Master) -> Answer<()> {
+    async fn rewrap_event(&self, replica: &SaleHandle, master: &MasterKeys) -> Answer<()> {
         let event_id = replica.id().0;
-        let end = self.read(replica, |sale, _| sale.vault().taken()).await?;
+        // The number of entries ever stored, including erased ones.
+        let end = self
+            .read(replica, |sale, _| sale.vault().total_stored())
+            .await?;
         for from in (0..end).step_by(BATCH as usize) {
             let read = self.read(replica, move |sale, _| {
                 let envelope =
@@ -256,7 +266,8 @@ impl Admin {
             }
             if !keys.is_empty() {
                 let rewrap = Service::RewrapEnvelopes { keys };
-                self.serve(event_id, IdempotencyKey(0), rewrap).await?;
+                self.run_service(event_id, IdempotencyKey(0), rewrap)
+                    .await?;
             }
         }
         Ok(())

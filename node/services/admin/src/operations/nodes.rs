@@ -30,7 +30,7 @@ impl Admin {
     }
 
     /// Returns a node's trace sampling ratio, after setting it if one is given.
-    pub fn sample(&self, node_id: u64, ratio: Option<f64>) -> Answer<Sampling> {
+    pub fn trace_sampling(&self, node_id: u64, ratio: Option<f64>) -> Answer<Sampling> {
         self.require_local(node_id)?;
         let tracer = &self.parts.tracer;
         if let Some(ratio) = ratio {
@@ -54,6 +54,8 @@ impl Admin {
         Err(Problem::new(Reason::UnknownNode, format!("there is no node {node_id}")).into())
     }
 
+    /// Lists the nodes. `lost_folder` marks a node that has lost its data directory, and `fatal_zones` are the zones
+    /// whose failure would cost a group its majority.
     pub fn list_nodes(&self) -> NodeList {
         let cluster = &self.parts.cluster;
         let map = cluster.map();
@@ -79,13 +81,13 @@ impl Admin {
             zone: map.zone(node.id).into(),
             absent: map.is_absent(node.id),
             silent: cluster.is_silent(node.id),
-            groups: map.holds(node.id).count() as u32,
+            groups: map.replicated_groups(node.id).count() as u32,
             leads: leaders.iter().filter(|it| **it == Some(node.id)).count() as u32,
             answering: node.id == cluster.node_id(),
             lost_folder: replaceable.contains(&node.id),
             knows_log_level: levels.known.get(&node.id).copied().flatten(),
         });
-        let exposed = cluster.exposed_groups().into_iter();
+        let exposed = cluster.groups_by_critical_zone().into_iter();
         NodeList {
             fatal_zones: exposed
                 .map(|((site, zone), groups)| FatalZone { site, zone, groups })
@@ -169,7 +171,7 @@ impl Admin {
         let cluster = &self.parts.cluster;
         let map = cluster.map();
         let status = cluster.status();
-        let digests = cluster.standings();
+        let digests = cluster.digest_statuses();
         let local_status = |group: GroupId| status.iter().find(|status| status.group == group);
         let root = GroupView {
             group_id: ROOT_GROUP,
@@ -206,7 +208,7 @@ impl Admin {
     }
 
     /// Transfers a group's leadership.
-    pub async fn hand_over(&self, group: GroupId, to: NodeId) -> Answer<()> {
+    pub async fn transfer_leadership(&self, group: GroupId, to: NodeId) -> Answer<()> {
         let cluster = &self.parts.cluster;
         let map = cluster.map();
         self.check_group(group)?;
@@ -253,6 +255,16 @@ impl Admin {
     #[deprecated = "renamed to `add_node`"]
     pub async fn take_in(&self, node: NewNode) -> Answer<()> {
         self.add_node(node).await
+    }
+
+    #[deprecated = "renamed to `trace_sampling`"]
+    pub fn sample(&self, node_id: u64, ratio: Option<f64>) -> Answer<Sampling> {
+        self.trace_sampling(node_id, ratio)
+    }
+
+    #[deprecated = "renamed to `transfer_leadership`"]
+    pub async fn hand_over(&self, group: GroupId, to: NodeId) -> Answer<()> {
+        self.transfer_leadership(group, to).await
     }
 }
 

@@ -1,5 +1,9 @@
 //! Encrypts and decrypts personal data for staff, sets an event's retention terms, and finds, exports and erases the
 //! data of one person.
+//!
+//! Each sale stores personal data in its *vault*, as encrypted [`Envelope`]s. A *subject* is the person whom data is
+//! about. After an erasure, every node *scrubs* the data from its log and snapshot files; [`Indexes`] holds the log
+//! index up to which each group must do so, and serves as the erasure's receipt.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,7 +13,7 @@ use cluster::node::Indexes;
 use domain::Feature;
 use domain::command::Service;
 use domain::ids::{IdempotencyKey, PartnerId};
-use domain::vault::{Envelope, Purpose, Reading};
+use domain::vault::{DisclosureKind, Envelope, Purpose};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::privacy::{Person, receipt};
@@ -17,8 +21,8 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::{ChangePrivacy, SubjectQuery};
 use onsale_api::responses;
 use onsale_api::text::{id_text, time_text};
-use onsale_engine::privacy::{Decryptor, Master};
-use onsale_engine::privacy_search::{self, Findings, Search, SearchFailure, TOGETHER};
+use onsale_engine::privacy::{Decryptor, MasterKeys};
+use onsale_engine::privacy_search::{self, CONCURRENT_EVENTS, Findings, Search, SearchFailure};
 use onsale_engine::routing::Router as _;
 use tokio::time::{Instant, sleep};
 
@@ -48,12 +52,16 @@ fn problem(failure: SearchFailure) -> Problem {
 
 impl Admin {
     pub fn decryptor(&self, event_id: u64) -> Decryptor {
-        Decryptor::clear(self.router().master_file(), event_id)
+        Decryptor::unmasked(self.router().master_file(), event_id)
     }
 
     /// Returns the master key, from which an event's search tags are derived, or `None` if it has no personal data.
-    pub async fn master_of(&self, replica: &SaleHandle) -> Answer<Option<Arc<Master>>> {
-        if self.read(replica, |sale, _| sale.vault().held()).await? == 0 {
+    pub async fn event_master_key(&self, replica: &SaleHandle) -> Answer<Option<Arc<MasterKeys>>> {
+        if self
+            .read(replica, |sale, _| sale.vault().live_count())
+            .await?
+            == 0
+        {
             return Ok(None);
         }
         let master = self.router().master_file().open();
@@ -65,32 +73,37 @@ impl Admin {
     }
 
     /// Encrypts a person's details. Fails if the event uses a different master key from this node's.
-    pub async fn seal(
+    pub async fn encrypt_person(
         &self,
         event_id: u64,
         partner: PartnerId,
         person: &Person,
     ) -> Answer<Arc<Envelope>> {
         self.require_feature(Feature::PersonalData)?;
-        self.master_of(&self.leading_replica(event_id)?).await?;
+        self.event_master_key(&self.leading_replica(event_id)?)
+            .await?;
         let router = Arc::clone(self.router());
-        let envelope = privacy_search::seal(router as _, (event_id, partner), person);
+        let envelope = privacy_search::encrypt_person(router as _, (event_id, partner), person);
         Ok(envelope.await.map_err(Problem::rejected)?)
     }
 
     /// Records a read of personal data in the audit log. Call this before showing the data.
-    pub async fn audit_read(&self, event_id: u64, reading: Reading) -> Answer<()> {
+    pub async fn audit_read(&self, event_id: u64, reading: DisclosureKind) -> Answer<()> {
         let numbers = Vec::new();
         let note = Service::NoteReading { reading, numbers };
-        self.serve(event_id, IdempotencyKey(0), note)
+        self.run_service(event_id, IdempotencyKey(0), note)
             .await
             .map(drop)
     }
 
     pub async fn privacy(&self, event_id: u64) -> Answer<responses::Privacy> {
-        let starts_at_ms = self.entry(event_id)?.starts_at_ms.try_into().unwrap_or(0);
+        let starts_at_ms = self
+            .event_entry(event_id)?
+            .starts_at_ms
+            .try_into()
+            .unwrap_or(0);
         let report = self.query(event_id, move |sale, _| {
-            let (vault, ends_ms) = (sale.vault(), sale.ends_ms(starts_at_ms));
+            let (vault, ends_ms) = (sale.vault(), sale.retention_starts_ms(starts_at_ms));
             let purposes = Purpose::ALL.map(|purpose| responses::PurposeTerm {
                 purpose: purpose.name().into(),
                 statement: vault.terms().of(purpose).statement.clone(),
@@ -100,7 +113,7 @@ impl Admin {
                 real_names: vault.terms().real_names,
                 purposes: purposes.into(),
                 counted_from: (ends_ms > 0).then(|| time_text(ends_ms)),
-                entries: vault.held(),
+                entries: vault.live_count(),
                 erased: vault.header().erased,
                 expired: vault.header().expired,
                 readings: vault.header().readings,
@@ -116,8 +129,8 @@ impl Admin {
         change: ChangePrivacy,
     ) -> Answer<responses::Privacy> {
         let current = self.query(event_id, |sale, _| sale.vault().terms().clone());
-        let terms = Arc::new(change.onto(current.await?)?);
-        self.serve(event_id, key, Service::SetPrivacy { terms })
+        let terms = Arc::new(change.apply_to(current.await?)?);
+        self.run_service(event_id, key, Service::SetPrivacy { terms })
             .await?;
         self.privacy(event_id).await
     }
@@ -140,7 +153,7 @@ impl Admin {
         query: SubjectQuery,
     ) -> Answer<responses::PersonalEntries> {
         let findings = self.find_person(caller, &query).await?;
-        self.serve_all(findings.readings()).await?;
+        self.run_commands(findings.audit_commands()).await?;
         Ok(view(&findings, Person::clone))
     }
 
@@ -152,7 +165,7 @@ impl Admin {
         let (mut findings, router) = (self.find_person(caller, &query).await?, &**self.router());
         // An event that is being moved has a copy that no erasure reaches.
         let is_moving =
-            |findings: &Findings| privacy_search::indexes(router, findings, &[]).is_err();
+            |findings: &Findings| privacy_search::scrub_indexes(router, findings, &[]).is_err();
         if is_moving(&findings) {
             let until = Instant::now() + MOVE_TIMEOUT;
             while is_moving(&findings) && Instant::now() < until {
@@ -162,16 +175,17 @@ impl Admin {
         }
         // Some events may already have erased their part, so any later failure has an unknown outcome.
         let unknown = || {
-            Problem::unknown_outcome().because("the erasure may be incomplete. Repeat the request")
+            Problem::unknown_outcome()
+                .with_explanation("the erasure may be incomplete. Repeat the request")
         };
         let mut applied = Vec::new();
         for round in findings.erasures(router) {
-            applied.extend(self.serve_all(round).await.map_err(|_| unknown())?);
+            applied.extend(self.run_commands(round).await.map_err(|_| unknown())?);
         }
-        let indexes = privacy_search::indexes(router, &findings, &applied).map_err(|_| {
+        let indexes = privacy_search::scrub_indexes(router, &findings, &applied).map_err(|_| {
             let reason = "an event is being moved, and its copy was not erased. Repeat the request when \
                  the move has finished";
-            Problem::unknown_outcome().because(reason)
+            Problem::unknown_outcome().with_explanation(reason)
         })?;
         Ok(responses::Erased {
             erased: findings.entries().len() as u32,
@@ -220,16 +234,21 @@ impl Admin {
         self.require_feature(Feature::PersonalData)?;
         let (router, until) = (Arc::clone(self.router()), Instant::now() + RETRY_TIMEOUT);
         let search = Search::new(router, |it| caller.can_access(it), query.partner(), until);
-        Ok(search.find(&query.wanted()?).await.map_err(problem)?)
+        Ok(search.find(&query.criterion()?).await.map_err(problem)?)
     }
 
     /// Runs each command on its event. Returns each event's ID with the log index of its command.
-    async fn serve_all(&self, commands: Vec<(u64, Service)>) -> Answer<Vec<(u64, u64)>> {
+    async fn run_commands(&self, commands: Vec<(u64, Service)>) -> Answer<Vec<(u64, u64)>> {
         let results = stream::iter(commands).map(|(event_id, service)| async move {
-            let applied = self.serve(event_id, IdempotencyKey(0), service).await?;
+            let applied = self
+                .run_service(event_id, IdempotencyKey(0), service)
+                .await?;
             Ok((event_id, applied.log_index))
         });
-        results.buffer_unordered(TOGETHER).try_collect().await
+        results
+            .buffer_unordered(CONCURRENT_EVENTS)
+            .try_collect()
+            .await
     }
 
     #[deprecated = "renamed to `decryptor`"]
@@ -238,14 +257,29 @@ impl Admin {
     }
 
     #[deprecated = "renamed to `audit_read`"]
-    pub async fn note_reading(&self, event_id: u64, reading: Reading) -> Answer<()> {
+    pub async fn note_reading(&self, event_id: u64, reading: DisclosureKind) -> Answer<()> {
         self.audit_read(event_id, reading).await
+    }
+
+    #[deprecated = "renamed to `event_master_key`"]
+    pub async fn master_of(&self, replica: &SaleHandle) -> Answer<Option<Arc<MasterKeys>>> {
+        self.event_master_key(replica).await
+    }
+
+    #[deprecated = "renamed to `encrypt_person`"]
+    pub async fn seal(
+        &self,
+        event_id: u64,
+        partner: PartnerId,
+        person: &Person,
+    ) -> Answer<Arc<Envelope>> {
+        self.encrypt_person(event_id, partner, person).await
     }
 }
 
 fn view(findings: &Findings, show: fn(&Person) -> Person) -> responses::PersonalEntries {
     let entries = findings.entries().map(|entry| {
-        let (order, place) = entry.given_for();
+        let (order, place) = entry.order_and_position();
         responses::PersonalEntry {
             entry: entry.id(),
             event_id: entry.event_id,
@@ -256,7 +290,7 @@ fn view(findings: &Findings, show: fn(&Person) -> Person) -> responses::Personal
             kept_until: time_text(entry.until_ms),
             order_id: order.map(|order| id_text(order.0)),
             place,
-            texts: show(&entry.person).given(),
+            texts: show(&entry.person).non_empty_fields(),
         }
     });
     responses::PersonalEntries {

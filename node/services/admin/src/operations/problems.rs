@@ -25,7 +25,7 @@ use tokio::time::Instant;
 pub use self::emails::Recipients;
 use crate::Admin;
 
-const ROUND: Duration = Duration::from_secs(3);
+const POLL_INTERVAL: Duration = Duration::from_secs(3);
 
 /// A kind of problem. Its texts are the table `problem_NAME` of the language files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,7 +43,7 @@ macro_rules! kinds {
     };
 }
 
-// Causes come before their effects.
+// The columns are the constant, the name, and whether it is urgent. Causes come before their effects.
 kinds! {
     DISK_FULL "disk_full" true,
     MASTER_KEY "master_key" true,
@@ -80,6 +80,7 @@ pub(crate) struct State {
 #[derive(Default)]
 struct Findings {
     nodes: BTreeSet<u64>,
+    /// The things affected, such as node IDs or account names.
     subjects: BTreeSet<String>,
 }
 

@@ -22,8 +22,8 @@ use onsale_api::responses::Reinstated;
 
 use self::blocks::{Block, encode};
 use crate::Admin;
-use crate::commands::step_key;
-use crate::seats::with_name;
+use crate::commands::step;
+use crate::seats::with_seat_name;
 
 /// The lifetime of the token with which a buyer bypasses the waiting room.
 const TOKEN_TTL_MS: u64 = 60_000;
@@ -43,6 +43,7 @@ impl Admin {
         let existing = self
             .query(event_id, move |sale, _| sale.order(order))
             .await?;
+        // Partner 0 is the operator, which is not in the map.
         if partner.0 != 0 && !self.map().partners.contains_key(&partner.0) {
             return Err(Problem::new(Reason::UnknownPartner, "there is no such partner").into());
         }
@@ -58,6 +59,7 @@ impl Admin {
             return Err(Problem::new(Reason::AlreadyExists, reason).into());
         }
         let blocks = self.usable_blocks(event_id, &lost).await?;
+        // Recreate a missing order. Then either restore its tickets or repeat its cancellation.
         if existing.is_none() && lost.told != Acknowledged::Cancelled {
             self.check_number(event_id, &lost).await?;
             self.sell_lost(event_id, key, &lost, &blocks).await?;
@@ -72,8 +74,7 @@ impl Admin {
                 let place = ticket.number.place;
                 let wanted = lost.reissues.get(usize::from(place)).copied().unwrap_or(0);
                 for generation in ticket.generation..wanted {
-                    let key =
-                        step_key(key, 8).0 ^ (u128::from(place) << 16 | u128::from(generation));
+                    let key = step(key, 8).0 ^ (u128::from(place) << 16 | u128::from(generation));
                     let reissue = Command::ReissueTicket { order, place };
                     self.command_as(lost.seller, event_id, IdempotencyKey(key), reissue)
                         .await?;
@@ -84,7 +85,7 @@ impl Admin {
             result.has_new_codes = number.zip(lost.number).is_some_and(|(new, old)| new != old);
         } else if existing.is_none_or(|existing| existing.state == OrderState::Paid) {
             let cancel = Command::CancelOrder { order };
-            self.release_into(event_id, step_key(key, 1), lost.seller, cancel, &blocks)
+            self.release_and_reblock(event_id, step(key, 1), lost.seller, cancel, &blocks)
                 .await?;
             result.changed = true;
         }
@@ -119,7 +120,7 @@ impl Admin {
         let is_held = self.is_held(event_id, lost).await?;
         if is_held {
             let release = Command::ReleaseHold { hold: lost.hold };
-            self.command_as(lost.seller, event_id, step_key(key, 2), release)
+            self.command_as(lost.seller, event_id, step(key, 2), release)
                 .await?;
         }
         Ok(is_held)
@@ -133,6 +134,7 @@ impl Admin {
         .await
     }
 
+    /// Recreates the hold if necessary, and then confirms it or replays its payment at the provider.
     async fn sell_lost(
         &self,
         event_id: u64,
@@ -141,6 +143,7 @@ impl Admin {
         blocks: &[Block],
     ) -> Answer<()> {
         let (hold, order) = (lost.hold, lost.order);
+        // Purchase options (`wishes`) and long payment references need an upgraded cluster.
         if lost.wishes.is_some() || lost.payment.is_long() {
             self.require_feature(Feature::PurchaseOptions)?;
         }
@@ -155,7 +158,7 @@ impl Admin {
             if let Some(reason) = self.hold_mismatch(event_id, lost).await? {
                 if !was_held {
                     let release = Command::ReleaseHold { hold };
-                    self.release_into(event_id, step_key(key, 2), lost.seller, release, blocks)
+                    self.release_and_reblock(event_id, step(key, 2), lost.seller, release, blocks)
                         .await?;
                 }
                 return Err(Problem::new(Reason::Conflict, reason).into());
@@ -168,7 +171,7 @@ impl Admin {
                 order,
                 payment,
             };
-            self.command_as(lost.seller, event_id, step_key(key, 3), confirm)
+            self.command_as(lost.seller, event_id, step(key, 3), confirm)
                 .await?;
             return Ok(());
         };
@@ -178,7 +181,7 @@ impl Admin {
                 order,
                 provider,
             };
-            self.command_as(lost.seller, event_id, step_key(key, 4), start)
+            self.command_as(lost.seller, event_id, step(key, 4), start)
                 .await?;
         }
         let reference = lost.payment.clone();
@@ -191,7 +194,7 @@ impl Admin {
             money: Money::new(currency, *total),
             is_open: false,
         };
-        self.command(event_id, step_key(key, 5), charge).await?;
+        self.command(event_id, step(key, 5), charge).await?;
         let sold = self.query(event_id, move |sale, _| sale.order(order).is_some());
         if sold.await? {
             return Ok(());
@@ -205,7 +208,8 @@ impl Admin {
     async fn hold_mismatch(&self, event_id: u64, lost: &LostOperation) -> Answer<Option<String>> {
         let lost = lost.clone();
         self.query(event_id, move |sale, _| {
-            if sale.heads(&sale.hold(lost.hold)?.seats).as_slice() != lost.seats {
+            // `primary_places` gives one place for each ticket, even if the ticket occupies several.
+            if sale.primary_places(&sale.hold(lost.hold)?.seats).as_slice() != lost.seats {
                 return Some("the order's hold has different seats".to_owned());
             }
             let priced = sale.price_of_hold(lost.hold);
@@ -263,7 +267,7 @@ impl Admin {
         };
         let fault = domain::rejection::PassFault::AnotherPassUsed;
         let has_pass = Problem::rejected(Rejection::PassInvalid { fault }).reason;
-        let result = self.submit_hold(event_id, step_key(key, 6), lost, hold, blocks);
+        let result = self.submit_hold(event_id, step(key, 6), lost, hold, blocks);
         match result.await {
             // A buyer whose own pass is still valid has to use it instead of the token.
             Err(Refusal::Problem(problem)) if problem.reason == has_pass => {
@@ -271,7 +275,7 @@ impl Admin {
                     token: None,
                     ..hold
                 };
-                self.submit_hold(event_id, step_key(key, 7), lost, on_pass, blocks)
+                self.submit_hold(event_id, step(key, 7), lost, on_pass, blocks)
                     .await
             }
             result => result,
@@ -289,9 +293,9 @@ impl Admin {
         let mut record = encode(lost.seller, key, Command::PlaceHold(hold)).map_err(|_| {
             Problem::bad_request("seats and price: exceed the limits of a single hold")
         })?;
-        record::note_pass(&mut record);
+        record::mark_pass_verified(&mut record);
         let names = self.seat_names(&self.leading_replica(event_id)?).await?;
         let result = self.hold_blocked(event_id, key, record, blocks).await;
-        Ok(result.map_err(|problem| with_name(problem, &names))?)
+        Ok(result.map_err(|problem| with_seat_name(problem, &names))?)
     }
 }

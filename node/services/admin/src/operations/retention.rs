@@ -12,7 +12,7 @@ use domain::Sale;
 use domain::command::Service;
 use domain::ids::{IdempotencyKey, OrderId};
 use onsale_api::operation::{Answer, Refusal};
-use onsale_engine::archive::ArchiveNote;
+use onsale_engine::archive::ArchiveSummary;
 
 use crate::Admin;
 
@@ -23,7 +23,7 @@ const COMMANDS_MAX: usize = 200;
 
 impl Admin {
     /// Runs the retention loop forever.
-    pub async fn keep_retention(self: Arc<Self>) {
+    pub async fn run_retention(self: Arc<Self>) {
         let interval = Duration::from_secs(self.parts.settings.retention_every_s.into());
         loop {
             tokio::time::sleep(interval).await;
@@ -56,7 +56,7 @@ impl Admin {
 
     /// Returns whether any step of the round may have work. Most sales have none, and are woken only for this.
     async fn needs_retention(&self, replica: &SaleHandle) -> Answer<bool> {
-        let entry = self.entry(replica.id().0)?;
+        let entry = self.event_entry(replica.id().0)?;
         let starts_at_ms = entry.starts_at_ms.try_into().unwrap_or(0);
         let read = move |sale: &Sale, now_ms| {
             has_overdue_data(sale, starts_at_ms, now_ms)
@@ -64,8 +64,9 @@ impl Admin {
                 || !sale.after_sale_header().rebookings.is_empty()
         };
         let now_ms = self.confirmed_ms();
-        let archived = move |note: &ArchiveNote| Some(note.expiries.are_due(starts_at_ms, now_ms));
-        let needs = replica.read_or_note(read, archived).await;
+        let archived =
+            move |note: &ArchiveSummary| Some(note.expiries.are_due(starts_at_ms, now_ms));
+        let needs = replica.read_or_cached(read, archived).await;
         needs.map_err(|failure| self.read_failed(failure))
     }
 
@@ -74,7 +75,11 @@ impl Admin {
             return Ok(());
         }
         for _ in 0..COMMANDS_MAX {
-            let starts_at_ms = self.entry(event_id)?.starts_at_ms.try_into().unwrap_or(0);
+            let starts_at_ms = self
+                .event_entry(event_id)?
+                .starts_at_ms
+                .try_into()
+                .unwrap_or(0);
             let replica = self.leading_replica(event_id)?;
             let now_ms = self.confirmed_ms();
             // A wrong clock may have left the sale's time in the future.
@@ -82,19 +87,21 @@ impl Admin {
                 has_overdue_data(sale, starts_at_ms, sale_ms.min(now_ms))
             };
             // An archived sale's summary can only rule the work out. Otherwise the sale is loaded and checked.
-            let archived = move |note: &ArchiveNote| {
+            let archived = move |note: &ArchiveSummary| {
                 (!note.expiries.are_due(starts_at_ms, now_ms)).then_some(false)
             };
-            let is_due = replica.read_or_note(is_due, archived).await;
+            let is_due = replica.read_or_cached(is_due, archived).await;
             if !is_due.map_err(|failure| self.read_failed(failure))? {
                 break;
             }
             let expire = Service::ExpireEnvelopes { starts_at_ms };
-            self.serve(event_id, IdempotencyKey(0), expire).await?;
+            self.run_service(event_id, IdempotencyKey(0), expire)
+                .await?;
         }
         self.drop_checkouts(event_id).await
     }
 
+    /// Erases the contact details that buyers entered for orders that they never paid.
     async fn drop_checkouts(&self, event_id: u64) -> Answer<()> {
         let mut next = Some(OrderId(0));
         while let Some(from) = next {
@@ -102,20 +109,26 @@ impl Admin {
             let read = move |sale: &Sale, now_ms| sale.abandoned_checkouts(from, now_ms);
             // An event with checkouts is not archived.
             let found = replica
-                .read_or_note(read, |_: &ArchiveNote| Some((Vec::new(), None)))
+                .read_or_cached(read, |_: &ArchiveSummary| Some((Vec::new(), None)))
                 .await;
             let (orders, rest) = found.map_err(|failure| self.read_failed(failure))?;
             if !orders.is_empty() {
                 let command = Service::DropCheckouts { orders };
-                self.serve(event_id, IdempotencyKey(0), command).await?;
+                self.run_service(event_id, IdempotencyKey(0), command)
+                    .await?;
             }
             next = rest;
         }
         Ok(())
     }
+
+    #[deprecated = "renamed to `run_retention`"]
+    pub async fn keep_retention(self: Arc<Self>) {
+        self.run_retention().await
+    }
 }
 
 fn has_overdue_data(sale: &Sale, starts_at_ms: u64, now_ms: u64) -> bool {
-    let ends_ms = sale.ends_ms(starts_at_ms);
+    let ends_ms = sale.retention_starts_ms(starts_at_ms);
     sale.vault().overdue(ends_ms, now_ms).next().is_some()
 }

@@ -7,7 +7,7 @@ use onsale_api::problem::Problem;
 use onsale_api::responses::{BreakerList, BreakerView, Shedding};
 use onsale_api::shedding::Class;
 use onsale_api::timestamp;
-use onsale_auth::breaker::Standing;
+use onsale_auth::breaker::BreakerState;
 use proto::log::v1::PutBrake;
 use proto::log::v1::map_change::Change;
 
@@ -17,7 +17,9 @@ impl Admin {
     pub fn read_shedding(&self) -> Shedding {
         let manual = self.active_override("");
         Shedding {
-            by_hand: manual.as_ref().and_then(|manual| Class::at(manual.classes)),
+            by_hand: manual
+                .as_ref()
+                .and_then(|manual| Class::from_depth(manual.classes)),
             until: manual.as_ref().map(expiry),
             node_id: self.parts.cluster.node_id(),
             by_pressure: self.parts.shedder.by_pressure(),
@@ -37,11 +39,11 @@ impl Admin {
         let breakers = all.map(|(name, (_, breaker))| {
             // Apply the map now, so that the response to a change already shows it.
             let map = self.map();
-            breaker.follow(map.brakes.get(&name), self.confirmed_ms());
-            let state = breaker.standing();
+            breaker.apply_override(map.brakes.get(&name), self.confirmed_ms());
+            let state = breaker.current_state();
             let manual = self
                 .active_override(&name)
-                .filter(|_| state == Standing::HeldOpen);
+                .filter(|_| state == BreakerState::HeldOpen);
             BreakerView {
                 name,
                 state,
@@ -90,5 +92,5 @@ impl Admin {
 }
 
 fn expiry(manual: &PutBrake) -> String {
-    timestamp::show(i64::try_from(manual.until_ms / 1_000 * 1_000).unwrap_or(0))
+    timestamp::format(i64::try_from(manual.until_ms / 1_000 * 1_000).unwrap_or(0))
 }

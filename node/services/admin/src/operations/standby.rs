@@ -2,9 +2,12 @@
 //!
 //! A forced takeover may cut off the cluster map and the groups at different points in time, so they are reconciled
 //! before it finishes.
+//!
+//! A *survey* finds a site's most complete copy of each Raft group. An event is *endangered* if those copies lack it,
+//! or may lack orders from before the time up to which they are reported complete.
 
 use actors::moves::RelistFailure;
-use cluster::node::{AdminFailure, ForcedTakeover, Loss, Survey};
+use cluster::node::{AcceptedLoss, AdminFailure, ForcedTakeover, SiteProgress};
 use domain::ids::SaleId;
 use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
@@ -13,18 +16,19 @@ use onsale_api::responses::{Standby, StandbyGroup, TakenOver};
 use onsale_api::timestamp;
 
 use crate::Admin;
-use crate::refusals::map_failed;
+use crate::refusals::map_change_failed;
 
 const LOG_TARGET: &str = "onsale::serve::admin::standby";
 
 impl Admin {
+    /// Makes a node without replicas a standby.
     pub async fn stand_by(&self, node_id: u64) -> Answer<()> {
-        let result = self.parts.cluster.stand_by(node_id).await;
+        let result = self.parts.cluster.make_standby(node_id).await;
         result.map_err(|failure| self.admin_failed(failure))
     }
 
     pub async fn read_standby(&self, site: Option<&str>) -> Standby {
-        self.standby_view(&self.parts.cluster.survey(site).await)
+        self.standby_view(&self.parts.cluster.site_progress(site).await)
     }
 
     pub async fn switch_site(&self, site: &str) -> Answer<TakenOver> {
@@ -33,20 +37,26 @@ impl Admin {
         Ok(TakenOver::default())
     }
 
-    /// Makes a site take over by force, accepting the given loss of data.
-    pub async fn seize(&self, site: &str, loss: &Loss, without: &[u64]) -> Answer<TakenOver> {
+    /// Makes a site take over by force, accepting the given loss of data. `without` lists the site's own dead nodes.
+    pub async fn force_takeover(
+        &self,
+        site: &str,
+        loss: &AcceptedLoss,
+        without: &[u64],
+    ) -> Answer<TakenOver> {
         let (cluster, without) = (&self.parts.cluster, without.iter().copied().collect());
         let takeover = cluster.force_takeover(site, loss, &without).await;
         self.finish_takeover(takeover).await
     }
 
+    /// Makes the surviving nodes take over by force after a majority was lost for good.
     pub async fn recover(&self, request: Recover) -> Answer<TakenOver> {
         if !request.accept_data_loss {
             let reason = "nothing was changed. A recovery loses the orders that only the lost nodes had, and those nodes \
                        can never return with their data. If they are gone for good, pass --accept-data-loss";
             return Err(Problem::bad_request(reason).into());
         }
-        let loss = Loss {
+        let loss = AcceptedLoss {
             since_ms: 0,
             sales: request.lose_events.into_iter().collect(),
         };
@@ -63,10 +73,11 @@ impl Admin {
         let Some(takeover) = takeover.map_err(|failure| self.admin_failed(failure))? else {
             return Ok(TakenOver::default());
         };
-        // Until the takeover is finished this node has a replica of every group.
+        // Relisting adds the events that exist in a group but not in the map. This node can do that, because it has a
+        // replica of every group until the takeover is finished.
         let mover = &self.parts.mover;
         let relisted = mover.relist().await.map_err(|failure| match failure {
-            RelistFailure::Map(failure) => map_failed(failure),
+            RelistFailure::Map(failure) => map_change_failed(failure),
             RelistFailure::Unread(_) => {
                 let reason = format!(
                     "the takeover started but did not finish ({failure}). Repeat the \
@@ -91,7 +102,7 @@ impl Admin {
         Ok(report)
     }
 
-    fn standby_view(&self, survey: &Survey) -> Standby {
+    fn standby_view(&self, survey: &SiteProgress) -> Standby {
         let now_ms = self.now_ms();
         let groups = survey.copies.iter().map(|(group, copy)| {
             let until_ms = Some(copy.complete_until_ms).filter(|ms| *ms > 0);
@@ -103,8 +114,10 @@ impl Admin {
                 age_s: until_ms.map(|ms| now_ms.saturating_sub(ms) / 1_000),
             }
         });
+        // The site is only as complete as its oldest copy, and not at all (0) if a group is missing.
         let until_ms = survey.copies.values().map(|it| it.complete_until_ms).min();
         let until_ms = until_ms.filter(|_| survey.missing.is_empty()).unwrap_or(0);
+        // Round down to the second, like the time that the operator sees.
         let endangered = survey.endangered_sales(until_ms / 1_000 * 1_000).ok();
         Standby {
             site: survey.site.clone(),
@@ -117,9 +130,19 @@ impl Admin {
             unfinished: survey.is_unfinished,
         }
     }
+
+    #[deprecated = "renamed to `force_takeover`"]
+    pub async fn seize(
+        &self,
+        site: &str,
+        loss: &AcceptedLoss,
+        without: &[u64],
+    ) -> Answer<TakenOver> {
+        self.force_takeover(site, loss, without).await
+    }
 }
 
 /// Formats a timestamp, rounded down to the second.
 fn show_time(unix_ms: u64) -> String {
-    timestamp::show((unix_ms / 1_000 * 1_000) as i64)
+    timestamp::format((unix_ms / 1_000 * 1_000) as i64)
 }

@@ -1,5 +1,7 @@
 //! Finishes a rolling upgrade by raising the cluster's log level. Also shows which nodes are not ready for that, and
 //! how it would affect existing events.
+//!
+//! The *log level* is the version of the replicated log's commands and rules.
 
 mod effects;
 
@@ -11,11 +13,11 @@ use futures::StreamExt as _;
 use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{AffectedEvent, Upgrade, UpgradeReport, UpgradedNode};
-use onsale_engine::archive::ArchiveNote;
+use onsale_engine::archive::ArchiveSummary;
 use tokio::time::{Instant, timeout_at};
 
 use crate::Admin;
-use crate::refusals::map_failed;
+use crate::refusals::map_change_failed;
 
 const LOG_TARGET: &str = "onsale::serve::admin::upgrade";
 /// This is short because one request examines events here, then on the other nodes, and then raises the level.
@@ -51,9 +53,10 @@ impl Admin {
                 .replica(event_id)
                 .ok()
                 .filter(|_| Instant::now() < deadline)?;
-            let read = replica.read_or_note(
+            // An archived event's cached note cannot answer this, so `None` has the event loaded.
+            let read = replica.read_or_cached(
                 move |sale, _| effects::changes(level, Some((sale, &entry))),
-                |_: &ArchiveNote| None,
+                |_: &ArchiveSummary| None,
             );
             read.await.ok()
         };
@@ -82,7 +85,7 @@ impl Admin {
     pub async fn raise_level(&self) -> Answer<Upgrade> {
         match self.parts.cluster.raise_level().await {
             Ok(level) => tracing::info!(target: LOG_TARGET, level, "the upgrade is finished"),
-            Err(RaiseFailure::Map(failure)) => return Err(map_failed(failure)),
+            Err(RaiseFailure::Map(failure)) => return Err(map_change_failed(failure)),
             Err(missing @ RaiseFailure::Missing { .. }) => {
                 return Err(Problem::new(Reason::Conflict, missing.to_string()).into());
             }
@@ -92,11 +95,11 @@ impl Admin {
 }
 
 fn view(levels: &Levels) -> Upgrade {
-    let (highest, missing) = (levels.highest(), levels.missing());
+    let (highest, not_ready) = (levels.highest(), levels.blocking_nodes());
     let nodes = levels.known.iter().map(|(node, level)| UpgradedNode {
         node_id: *node,
         knows_log_level: *level,
-        missing: match (missing.contains_key(node), level) {
+        missing: match (not_ready.contains_key(node), level) {
             (false, _) => String::new(),
             (true, None) => "it does not answer".into(),
             (true, Some(_)) => "it runs an older version of onsale".into(),

@@ -10,6 +10,7 @@ use proto::log::v1::Byline;
 pub(crate) struct KeyHistory {
     /// In order of creation. A username that is used again has an entry for each use.
     entries: Vec<Entry>,
+    /// The index of each key ID's most recent entry.
     latest: BTreeMap<String, usize>,
 }
 
@@ -50,12 +51,14 @@ impl KeyHistory {
     pub(crate) fn descendants(&self, key_id: &str) -> Vec<&str> {
         let mut creators = BTreeSet::from_iter(self.latest.get(key_id).copied());
         let mut found = Vec::new();
+        // A creator always precedes the keys that it created, so one pass finds them all.
         for (index, entry) in self.entries.iter().enumerate() {
             if entry
                 .created
                 .is_some_and(|(creator, _)| creators.contains(&creator))
             {
                 creators.insert(index);
+                // Skip an entry whose username has since been given to a new key.
                 if !entry.is_revoked && self.latest[&entry.key_id] == index {
                     found.push(entry.key_id.as_str());
                 }

@@ -60,7 +60,7 @@ impl Admin {
         let mut refusal = Problem::new(Reason::Unauthenticated, "incorrect username or password");
         let map = self.map();
         for key_id in usernames::candidates(&map, name) {
-            let hash = self.authenticator().password(&key_id);
+            let hash = self.authenticator().password_hash(&key_id);
             let check = self.passwords.verify(&key_id, password.clone(), hash);
             match check.await {
                 Ok(true) => return map.keys.get(&key_id).cloned().ok_or(refusal),

@@ -1,4 +1,8 @@
 //! Invites and changes team members. A member is a key of the cluster map that has a username instead of a secret.
+//!
+//! A member belongs to an organiser's team or, if the organiser is empty, to the platform's own staff. In its `Access`,
+//! `until_ms` is 0 if the access never ends, and `invited_until_ms` is 0 once the invitation is accepted.
+//! `ApiKey::partner` is 0 unless the member sells for a partner.
 
 use std::collections::BTreeSet;
 
@@ -41,7 +45,7 @@ pub(crate) fn member(key: &ApiKey) -> Option<&Access> {
 
 /// Returns the organiser whose mail server and identity provider serve a member. Both give access to the account, so
 /// a member whom an organiser could not have invited uses those of the platform.
-pub(crate) fn served_by(key: &ApiKey) -> &str {
+pub(crate) fn serving_organiser(key: &ApiKey) -> &str {
     if key.partner == 0 && Roles::from(Role::Organiser).may_manage(roles_of(key)) {
         organiser_of(key)
     } else {
@@ -90,6 +94,7 @@ impl Admin {
         }
     }
 
+    /// Adds a member and returns the invitation link. A retry finds the member that the first attempt added.
     pub async fn invite(
         &self,
         caller: &Operator,
@@ -102,7 +107,7 @@ impl Admin {
         let name = team::username(&request.email)?;
         let mut access = Access {
             organiser: organiser.clone(),
-            password_hash: password::unset(salt()?),
+            password_hash: password::placeholder_hash(salt()?),
             console_url: console_url(&request.console_url)?.into(),
             invited_until_ms: self.now_ms() + INVITATION_MS,
             ..Access::default()
@@ -119,7 +124,7 @@ impl Admin {
         } else {
             let map = self.map();
             let key_id = usernames::new_id(&map, &name, &organiser)
-                .map_err(|problem| problem.because(message!("team.exists", name)))?;
+                .map_err(|problem| problem.with_explanation(message!("team.exists", name)))?;
             let members = map.keys.values().filter(|key| member(key).is_some());
             if members.filter(|key| organiser_of(key) == organiser).count() >= MEMBERS_MAX {
                 let reason = "a team has at most 1,000 members. Remove some first";
@@ -135,7 +140,8 @@ impl Admin {
             key_id
         };
         let key = self.editable_member(caller, &key_id)?;
-        if username::bare(&key_id) != name
+        // This is not a true retry if the idempotency key added another person, or one who has already joined.
+        if username::without_suffix(&key_id) != name
             || member(&key).is_some_and(|access| access.invited_until_ms == 0)
         {
             return Err(Problem::rejected(Rejection::KeyReused).into());
@@ -156,6 +162,7 @@ impl Admin {
         let access = after.access.get_or_insert_default();
         let until_ms = access.until_ms;
         let roles = self.grant(caller, &request, access)?;
+        // Members cannot demote themselves, or change when their own access ends.
         if before.key_id == caller.key_id
             && (!roles.may_manage(caller.role) || access.until_ms != until_ms)
         {
@@ -166,10 +173,11 @@ impl Admin {
             access.all_orders = None;
             after.partner = 0;
         }
-        if !served_by(&before).is_empty() && served_by(&after).is_empty() {
-            // The organiser may know the password or a link, so the member has to join again.
+        if !serving_organiser(&before).is_empty() && serving_organiser(&after).is_empty() {
+            // The member moves from the organiser's control to the platform's. The organiser may know the password or a
+            // link, so the member has to join again.
             let access = after.access.get_or_insert_default();
-            access.password_hash = password::unset(salt()?);
+            access.password_hash = password::placeholder_hash(salt()?);
             access.invited_until_ms = self.now_ms() + INVITATION_MS;
             access.console_url.clear();
         }
@@ -219,12 +227,15 @@ impl Admin {
             let reason = "only an operator can give the roles operator, auditor and sre";
             return Err(Problem::new(Reason::Forbidden, reason));
         }
-        requests::text("name", &settings.name, false)?;
+        requests::validate_text("name", &settings.name, false)?;
         if settings.name.len() > NAME_BYTES_MAX {
             return Err(Problem::bad_request("name: must have at most 255 bytes"));
         }
         let until = settings.until.as_deref();
-        let until_ms = until.map(|it| requests::instant("until", it)).transpose()?;
+        let until_ms = until
+            .map(|it| requests::parse_unix_ms("until", it))
+            .transpose()?;
+        // A new end must be in the future, but an unchanged one may have passed. 0 would be stored as "never".
         if until_ms.is_some_and(|until_ms| {
             until_ms == 0 || (until_ms != access.until_ms && until_ms <= self.now_ms())
         }) {
@@ -272,8 +283,8 @@ impl Admin {
     /// Stores a changed member, unless somebody else has changed it first.
     pub(crate) async fn replace_key(&self, before: &ApiKey, after: &ApiKey) -> Answer<()> {
         let replace = ReplaceKey {
-            before: Some(before.put().into()),
-            after: Some(after.put().into()),
+            before: Some(before.to_proto().into()),
+            after: Some(after.to_proto().into()),
         };
         let result = self.change_for_organiser(organiser_of(before), Change::ReplaceKey(replace));
         match result.await {
@@ -298,6 +309,7 @@ impl Admin {
         } else {
             ("invite", "invitation", access.invited_until_ms)
         };
+        // Links are signed with the same cluster keys as waiting-room passes.
         let signing = self.router().pass_keys().pop();
         let signing = signing.ok_or_else(no_signing_key)?;
         let token = password_link::sign(&signing, key, expires_ms);
@@ -305,32 +317,34 @@ impl Admin {
             "{}/#{fragment}={token}",
             self.console_url(&access.console_url)
         );
-        let (member, server) = (self.member_view(key, caller), served_by(key));
-        let sent = if !self.sends_email(server) || team::username(&member.username).is_err() {
-            None
-        } else if caller
-            .is_some_and(|caller| self.link_emails.check(caller.tenant().into(), 1).is_err())
-        {
-            Some(Err("a team can send 200 links an hour".to_owned()))
-        } else {
-            let team = if access.organiser.is_empty() {
-                "Onsale"
+        let (member, mail_server_owner) = (self.member_view(key, caller), serving_organiser(key));
+        // `None` means that no email was attempted: there is no mail server, or the username is not an address.
+        let sent =
+            if !self.sends_email(mail_server_owner) || team::username(&member.username).is_err() {
+                None
+            } else if caller
+                .is_some_and(|caller| self.link_emails.check(caller.tenant().into(), 1).is_err())
+            {
+                Some(Err("a team can send 200 links an hour".to_owned()))
             } else {
-                &access.organiser
+                let team = if access.organiser.is_empty() {
+                    "Onsale"
+                } else {
+                    &access.organiser
+                };
+                let email = StaffEmail {
+                    organiser: mail_server_owner.into(),
+                    to: member.username.clone(),
+                    name: member.name.clone(),
+                    language: language.into(),
+                    occasion,
+                    values: vec![("team", team.into())],
+                    link: link.clone(),
+                    is_privileged: mail_server_owner.is_empty(),
+                };
+                let result = self.send_staff_email(email).await;
+                Some(result.map_err(|problem| problem.detail))
             };
-            let email = StaffEmail {
-                organiser: server.into(),
-                to: member.username.clone(),
-                name: member.name.clone(),
-                language: language.into(),
-                occasion,
-                values: vec![("team", team.into())],
-                link: link.clone(),
-                is_privileged: server.is_empty(),
-            };
-            let result = self.send_staff_email(email).await;
-            Some(result.map_err(|problem| problem.detail))
-        };
         Ok(MemberLink {
             member,
             link,
@@ -353,13 +367,14 @@ impl Admin {
     }
 
     pub(crate) fn member_view(&self, key: &ApiKey, caller: Option<&Operator>) -> TeamMember {
+        // `past` excludes 0, which means that there is no deadline.
         let (access, past) = (key.access.clone().unwrap_or_default(), 1..=self.now_ms());
         let viewer = caller.map_or(Some(organiser_of(key)), |caller| {
             caller.organiser.as_deref()
         });
         TeamMember {
-            key_id: username::shown(&key.key_id, viewer).into(),
-            username: username::bare(&key.key_id).into(),
+            key_id: username::strip_own_suffix(&key.key_id, viewer).into(),
+            username: username::without_suffix(&key.key_id).into(),
             roles: roles_of(key).iter().map(Role::name).collect(),
             status: match access.invited_until_ms {
                 _ if past.contains(&access.until_ms) => "expired",
@@ -384,7 +399,7 @@ impl Admin {
             .and_then(|key| key.access.as_ref());
         let name = match access {
             Some(access) if !access.holder.is_empty() => access.holder.as_str(),
-            Some(_) => username::bare(&caller.key_id),
+            Some(_) => username::without_suffix(&caller.key_id),
             None => username::name_and_subject(&caller.key_id)[0],
         };
         let has_password = access.is_some_and(|access| password::is_set(&access.password_hash));

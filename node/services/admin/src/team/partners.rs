@@ -1,4 +1,7 @@
 //! Adds and lists partners, and creates, lists and revokes API keys. Both are stored in the cluster map.
+//!
+//! Retries are recognised through the audit log, which records each change with its `Byline`: the caller (`actor`) and
+//! the request's idempotency key (`call`).
 
 use actors::sale::ReadFailure;
 use cluster::author;
@@ -8,7 +11,7 @@ use cluster::types::ROOT_GROUP;
 use domain::Feature;
 use domain::ids::IdempotencyKey;
 use domain::rejection::Rejection;
-use onsale_api::operation::{Answer, KeyToMake, Operator, Refusal};
+use onsale_api::operation::{Answer, NewKeyParams, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{KeyList, KeyView, NewKey, PartnerList, PartnerView};
 use onsale_api::text::time_text;
@@ -21,11 +24,11 @@ use proto::log::v1::map_change::Change;
 use proto::log::v1::{PutKey, RevokeKey};
 use ring::hmac;
 
-use crate::erased::blocking;
-use crate::refusals::{internal, map_failed};
+use crate::refusals::{internal, map_change_failed};
 use crate::team::key_history::KeyHistory;
 use crate::team::login::throttled;
 use crate::team::usernames::{self, organiser_of};
+use crate::type_erased::blocking;
 use crate::{Admin, house_box_office, shop};
 
 impl Admin {
@@ -46,13 +49,13 @@ impl Admin {
     ) -> Answer<PartnerView> {
         let cluster = &self.parts.cluster;
         if cluster.leader(ROOT_GROUP) != Some(cluster.node_id()) {
-            return Err(self.to_leader(ROOT_GROUP));
+            return Err(self.redirect_to_leader(ROOT_GROUP));
         }
-        let _guard = self.numbering.lock().await;
+        let _guard = self.partner_id_lock.lock().await;
         // A new leader may not have applied the first attempt yet.
         let root = cluster
             .group(ROOT_GROUP)
-            .ok_or_else(|| self.to_leader(ROOT_GROUP))?;
+            .ok_or_else(|| self.redirect_to_leader(ROOT_GROUP))?;
         let proof = root.read_barrier().await;
         proof.map_err(|failure| self.read_failed(ReadFailure::Unproved(failure)))?;
         let audit_log = cluster.audit_log();
@@ -100,7 +103,8 @@ impl Admin {
                 .with("partner_id", id)
                 .into());
         }
-        self.change_map(Change::PutPartner(partner.put())).await?;
+        self.change_map(Change::PutPartner(partner.to_proto()))
+            .await?;
         Ok(view(&partner))
     }
 
@@ -129,9 +133,9 @@ impl Admin {
         &self,
         caller: &Operator,
         request_key: IdempotencyKey,
-        request: KeyToMake,
+        request: NewKeyParams,
     ) -> Answer<NewKey> {
-        let KeyToMake {
+        let NewKeyParams {
             partner_id,
             role,
             organiser,
@@ -154,6 +158,7 @@ impl Admin {
         if all_orders.is_some() {
             self.require_feature(Feature::OrderScope)?;
         }
+        // A partner's or operator's key without restrictions needs no `Access` record.
         let is_plain = from_ms == 0
             && until_ms == 0
             && organiser.is_empty()
@@ -161,7 +166,7 @@ impl Admin {
             && person.is_none();
         let access =
             (!is_plain || !matches!(role, Role::Partner | Role::Operator)).then(|| log::Access {
-                role: role.write().into(),
+                role: role.to_stored().into(),
                 organiser: organiser.clone(),
                 from_ms,
                 until_ms,
@@ -169,6 +174,7 @@ impl Admin {
                 all_orders,
                 ..Default::default()
             });
+        // Derive the key from this process's random seed and the request, so that a retry yields the same key.
         let fresh = random().map_err(internal)?;
         let seed = hmac::Key::new(hmac::HMAC_SHA512, self.key_seed.get_or_init(|| fresh));
         let bytes = hmac::sign(
@@ -177,15 +183,19 @@ impl Admin {
         );
         let new_key = key::make(std::array::from_fn(|index| bytes.as_ref()[index]));
         let earlier = self.key_added_with(caller, request_key).await?;
-        let (put, text) = match (person, access) {
+        // Build the map entry, and the secret to return: a person's password, or else the API key.
+        let (put, secret) = match (person, access) {
             (Some(person), Some(access)) => {
                 self.require_feature(Feature::Roles)?;
                 let key_id = match &earlier {
-                    Some(key_id) if username::bare(key_id) == person.name => key_id.clone(),
+                    Some(key_id) if username::without_suffix(key_id) == person.name => {
+                        key_id.clone()
+                    }
                     _ => usernames::new_id(&self.map(), &person.name, &organiser)?,
                 };
                 let password = match person.password {
                     Some(password) => password,
+                    // Use the secret part of the derived key as a generated password.
                     None => new_key
                         .text
                         .rsplit('_')
@@ -224,23 +234,24 @@ impl Admin {
             }
         };
         if partner_id == Some(u32::from(shop::ID)) {
-            self.add_shop_partner().await.map_err(map_failed)?;
+            self.add_shop_partner().await.map_err(map_change_failed)?;
         }
         let key_id = put.key_id.clone();
         let mut map = self.map();
-        if map.keys.get(&key_id).is_none_or(|it| it.put() != put) {
+        // Store the key, unless an earlier attempt stored exactly this one. If that attempt had the same settings but
+        // another secret, its key is replaced.
+        if map.keys.get(&key_id).is_none_or(|it| it.to_proto() != put) {
             if let Some(earlier) = earlier {
-                let first = map
-                    .keys
-                    .get(&earlier)
-                    .filter(|first| without_secret(first.put()) == without_secret(put.clone()));
+                let first = map.keys.get(&earlier).filter(|first| {
+                    without_secret(first.to_proto()) == without_secret(put.clone())
+                });
                 let first = first.ok_or_else(|| Problem::rejected(Rejection::KeyReused))?;
                 self.revoke(caller, &earlier, Some(first)).await?;
             }
             let put = self.parts.cluster.change_map(Change::PutKey(put));
-            map = author::concerning(&organiser, put)
+            map = author::with_organiser(&organiser, put)
                 .await
-                .map_err(map_failed)?;
+                .map_err(map_change_failed)?;
         }
         let history = self.key_history().await?;
         let view = map
@@ -251,7 +262,7 @@ impl Admin {
             view: view.ok_or_else(|| {
                 Problem::new(Reason::UnknownKey, "the new key has already been revoked")
             })?,
-            key: text,
+            key: secret,
             warnings: self.key_warnings(caller, &organiser, until_ms),
         })
     }
@@ -263,9 +274,9 @@ impl Admin {
         request_key: IdempotencyKey,
     ) -> Answer<Option<String>> {
         // Once this empty entry is applied here, so is any earlier attempt.
-        author::within(None, self.record_call())
+        author::scope(None, self.record_call())
             .await
-            .map_err(map_failed)?;
+            .map_err(map_change_failed)?;
         let (audit_log, actor) = (self.parts.cluster.audit_log(), caller.key_id.clone());
         let find = move || {
             let own = added_with(&audit_log, "put_key", request_key).filter(|(it, _)| *it == actor);
@@ -310,9 +321,11 @@ impl Admin {
         let result = self.revoke(caller, &key_id, key).await;
         let is_unknown =
             matches!(&result, Err(Refusal::Problem(problem)) if problem.is(Reason::UnknownKey));
+        // An unknown key may have been revoked earlier, so its descendants are still looked for.
         if !with_created || result.is_err() && !is_unknown {
             return result;
         }
+        // A revoked user's ID may or may not have had the organiser's suffix, so try both.
         let mut creators = match key {
             Some(key) => vec![key.key_id.clone()],
             None => vec![username::with_suffix(&key_id, caller.tenant()), key_id],
@@ -341,7 +354,7 @@ impl Admin {
     async fn revoke(&self, caller: &Operator, name: &str, key: Option<&ApiKey>) -> Answer<()> {
         if caller.organiser.is_some() {
             // A key that has not reached this node yet may belong to any organiser.
-            let unknown = || map_failed(MapFailure::Rejected(MapRejection::UnknownKey));
+            let unknown = || map_change_failed(MapFailure::Rejected(MapRejection::UnknownKey));
             let key = key.ok_or_else(unknown)?;
             let role = roles_of(key);
             if !caller.role.may_manage(role) {
@@ -359,8 +372,8 @@ impl Admin {
             .parts
             .cluster
             .change_map(Change::RevokeKey(RevokeKey { key_id }));
-        let result = author::concerning(key.map_or("", organiser_of), revoke).await;
-        result.map(|_| ()).map_err(map_failed)
+        let result = author::with_organiser(key.map_or("", organiser_of), revoke).await;
+        result.map(|_| ()).map_err(map_change_failed)
     }
 }
 
@@ -408,7 +421,8 @@ pub(crate) fn roles_of(key: &ApiKey) -> Roles {
 }
 
 fn key_view(key: &ApiKey, caller: &Operator, history: &KeyHistory) -> KeyView {
-    let shown = |key_id: &str| username::shown(key_id, caller.organiser.as_deref()).to_owned();
+    let shown =
+        |key_id: &str| username::strip_own_suffix(key_id, caller.organiser.as_deref()).to_owned();
     let (creator, created_ms) = history.creation(&key.key_id).unzip();
     let access = key.access.clone().unwrap_or_default();
     let role = roles_of(key);

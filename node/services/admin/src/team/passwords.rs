@@ -36,7 +36,8 @@ impl Admin {
             map.keys.get(key_id)
         });
         let reason = message!("team.link");
-        key.filter(|key| self.authenticator().certified(&key.key_id).is_ok())
+        // `identify_certified` checks that the account is still valid.
+        key.filter(|key| self.authenticator().identify_certified(&key.key_id).is_ok())
             .cloned()
             .ok_or_else(|| Problem::new(Reason::Unauthenticated, reason))
     }
@@ -89,7 +90,8 @@ impl Admin {
         self.replace_own_key(before, &after, path).await
     }
 
-    /// Changes a key for its holder, who is not signed in yet. The audit record names that key.
+    /// Changes a key for its holder, who is not signed in yet. The audit record names that key and the HTTP route
+    /// `path`.
     pub async fn replace_own_key(
         &self,
         before: &ApiKey,
@@ -105,7 +107,7 @@ impl Admin {
             call: salt()?.to_vec().into(),
             ..Byline::default()
         });
-        let result = author::within(Some(actor), self.replace_key(before, after)).await;
+        let result = author::scope(Some(actor), self.replace_key(before, after)).await;
         result.map_err(|refusal| match refusal {
             Refusal::Problem(problem) => problem,
             Refusal::Elsewhere { .. } => Problem::unknown_outcome(),
@@ -126,7 +128,7 @@ impl Admin {
                 None => false,
             };
             if let Some(key) = map.keys.get(&key_id).filter(may_reset).cloned()
-                && self.authenticator().certified(&key_id).is_ok()
+                && self.authenticator().identify_certified(&key_id).is_ok()
                 && self.reset_emails.check(key_id, 1).is_ok()
             {
                 tokio::spawn(Arc::clone(&self).email_link(key, request.language.clone()));

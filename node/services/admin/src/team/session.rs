@@ -93,6 +93,7 @@ impl Admin {
     }
 
     /// Verifies a token that was issued for `http.operator_key`, which is not in the cluster map.
+    /// That configured key is called the *first operator*.
     pub(crate) fn session_of_first_operator(&self, token: &str) -> Option<Identity> {
         let first = Identity::first_operator();
         let secret = self.parts.settings.operator_key.as_bytes();

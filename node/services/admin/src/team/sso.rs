@@ -1,5 +1,8 @@
 //! Single sign-on, with two kinds of provider. One in the node's configuration decides people's roles. One that was set
-//! up in the console only proves the email address of somebody who is in that organiser's team.
+//! up in the console (a *stored* provider) only proves the email address of somebody who is in that organiser's team.
+//!
+//! A stored provider's `owner` is that organiser, or empty for the platform. Its client secret is encrypted (*sealed*)
+//! with the cluster's master key, which `shop_master` returns.
 
 use std::time::Duration;
 
@@ -21,11 +24,11 @@ use proto::log::v1::PutIdentityProvider;
 use proto::log::v1::map_change::Change;
 use units::message;
 
-use crate::erased::blocking;
 use crate::refusals::internal;
 use crate::team::login::Token;
-use crate::team::members::{console_url, member, organisers, salt, served_by};
+use crate::team::members::{console_url, member, organisers, salt, serving_organiser};
 use crate::team::usernames;
+use crate::type_erased::blocking;
 use crate::{Admin, organiser};
 
 const LOG_TARGET: &str = "onsale::access::issuer";
@@ -65,9 +68,10 @@ impl Admin {
     ) -> Answer<()> {
         self.require_feature(Feature::Team)?;
         let owner = organiser(requested, caller)?.unwrap_or_default();
-        // The provider can sign in as any member, for as long as it is set up.
+        // The provider can sign in as any member for as long as it is set up, so the caller's own access must have no
+        // end (0).
         self.must_not_outlive(caller, 0)
-            .map_err(|problem| problem.because(message!("team.temporary")))?;
+            .map_err(|problem| problem.with_explanation(message!("team.temporary")))?;
         let mut put = PutIdentityProvider {
             organiser: owner.clone(),
             ..Default::default()
@@ -78,7 +82,7 @@ impl Admin {
                 ("issuer", &request.issuer),
                 ("client_id", &request.client_id),
             ] {
-                requests::text(field, text, true)?;
+                requests::validate_text(field, text, true)?;
             }
             put.is_trusted = caller.organiser.is_none() && caller.role.may(Right::ManageNodes);
             let issuer = request.issuer.trim().trim_end_matches(flow::DISCOVERY_PATH);
@@ -92,11 +96,13 @@ impl Admin {
             let (client, id) = (self.stored_client(&put), format!("{STORED}{owner}"));
             let document = self.call_provider(&id, Reason::BadRequest, move || client.discover());
             put.issuer = document.await?.issuer;
-            let same = self
+            // An omitted secret keeps the stored one, but only for the same issuer and client, so that it is never sent
+            // to another provider.
+            let unchanged_provider = self
                 .stored_provider(&owner)
                 .filter(|old| old.issuer == put.issuer && old.client_id == put.client_id);
             put.sealed_secret = match request.client_secret.as_deref().map(str::trim) {
-                None => same.unwrap_or_default().sealed_secret,
+                None => unchanged_provider.unwrap_or_default().sealed_secret,
                 Some("") => Default::default(),
                 Some(secret) if secret.len() > SECRET_BYTES_MAX => {
                     let reason = "client_secret: must have at most 1,024 bytes";
@@ -119,11 +125,11 @@ impl Admin {
     pub fn sign_on_options(&self, requested: Option<&str>) -> SignOnOptions {
         let map = self.map();
         let is_shown = |owner: &str| owner.is_empty() || requested == Some(owner);
-        let is_alone = !map.identity_providers.is_empty() && organisers(&map).len() <= 1;
+        let is_single_tenant = !map.identity_providers.is_empty() && organisers(&map).len() <= 1;
         let stored = map
             .identity_providers
             .values()
-            .filter(|it| is_alone || is_shown(&it.organiser));
+            .filter(|it| is_single_tenant || is_shown(&it.organiser));
         let stored = stored.map(|it| SignOnOption {
             provider: format!("{STORED}{}", it.organiser),
             name: it.name.clone(),
@@ -143,7 +149,7 @@ impl Admin {
 
     pub async fn start_sign_on(&self, request: StartSignOn) -> Result<SignOnStarted, Problem> {
         let secret = hex::encode([salt()?, salt()?].concat());
-        let (client, attempt) = self.sign_on(&request, secret.clone()).await?;
+        let (client, attempt) = self.prepare_sign_on(&request, secret.clone()).await?;
         let start = move || client.start(&attempt);
         let url = self
             .call_provider(&request.provider, Reason::Unauthenticated, start)
@@ -157,7 +163,7 @@ impl Admin {
         lifetime: Duration,
     ) -> Result<Token, Problem> {
         let (start, response) = (request.start, request.response);
-        let (client, attempt) = self.sign_on(&start, request.secret).await?;
+        let (client, attempt) = self.prepare_sign_on(&start, request.secret).await?;
         let (config, now_ms) = (client.config.clone(), self.now_ms());
         let finish = move || client.finish(&attempt, &response, now_ms);
         let claims = self
@@ -185,10 +191,11 @@ impl Admin {
         let name = email.and_then(|email| team::username(email).ok());
         let name = name.ok_or_else(|| refuse(message!("team.unverified").into()))?;
         let map = self.map();
-        let own = usernames::all_named(&map, &name)
-            .filter(|key| member(key).is_some() && served_by(key) == owner);
-        // The platform's provider may find the address in several teams.
-        let key = own.min_by_key(|key| {
+        let members = usernames::all_named(&map, &name)
+            .filter(|key| member(key).is_some() && serving_organiser(key) == owner);
+        // The platform's provider may find the address in several teams. Prefer an unexpired account, then one of the
+        // platform's own staff.
+        let key = members.min_by_key(|key| {
             let is_expired = self.member_view(key, None).status.ends_with("expired");
             (is_expired, !usernames::organiser_of(key).is_empty())
         });
@@ -196,7 +203,7 @@ impl Admin {
         match self.member_view(key, None).status {
             "active" => {}
             "invited" => {
-                self.activate(key, password::unset(salt()?), "/v1/sso-session")
+                self.activate(key, password::placeholder_hash(salt()?), "/v1/sso-session")
                     .await?
             }
             _ => return Err(refuse(message!("team.expired").into())),
@@ -204,7 +211,7 @@ impl Admin {
         self.issue_token(&key.key_id, lifetime).await
     }
 
-    async fn sign_on(
+    async fn prepare_sign_on(
         &self,
         request: &StartSignOn,
         secret: String,
@@ -260,7 +267,7 @@ impl Admin {
             connect: if stored.is_trusted {
                 Box::new(flow::connect_configured)
             } else {
-                Box::new(move |url: &str| post::guarded_agent(url, &allowed, flow::CALL_LIMIT))
+                Box::new(move |url: &str| post::guarded_agent(url, &allowed, flow::CALL_TIMEOUT))
             },
         }
     }

@@ -13,7 +13,7 @@ use proto::log::v1::{PutUpload, RemoveUpload};
 use sha2::{Digest as _, Sha256};
 use tickets::picture::Picture;
 
-use crate::refusals::{map_failed, rejected};
+use crate::refusals::{map_change_failed, rejected};
 use crate::{Admin, organiser};
 
 impl Admin {
@@ -24,10 +24,10 @@ impl Admin {
         caller: &Operator,
     ) -> Answer<UploadedPicture> {
         let owner = organiser(query.organiser, caller)?.unwrap_or_default();
-        requests::text("name", &query.name, false)?;
+        requests::validate_text("name", &query.name, false)?;
         let (organiser, name) = (owner.clone(), query.name);
         let put = self
-            .parse_for(&owner, move || describe(organiser, name, content))
+            .parse_for(&owner, move || upload_record(organiser, name, content))
             .await??;
         let map = self.map();
         let uploaded = match map.upload(&put.id) {
@@ -79,12 +79,14 @@ impl Admin {
     /// Changes the cluster map, with an audit record that the organiser can read.
     pub async fn change_for_organiser(&self, organiser: &str, change: Change) -> Answer<()> {
         self.require_feature(Feature::Branding)?;
-        let result = author::concerning(organiser, self.parts.cluster.change_map(change)).await;
-        result.map(drop).map_err(map_failed)
+        let result = author::with_organiser(organiser, self.parts.cluster.change_map(change)).await;
+        result.map(drop).map_err(map_change_failed)
     }
 }
 
-fn describe(organiser: String, name: String, content: Bytes) -> Result<PutUpload, Problem> {
+/// Validates a picture and builds its record. The ID is a hash, so uploading the same picture again stores no second
+/// copy.
+fn upload_record(organiser: String, name: String, content: Bytes) -> Result<PutUpload, Problem> {
     if content.is_empty() || content.starts_with(b"--") {
         let reason = "the request body must be the picture itself, not empty or a multipart form";
         return Err(Problem::bad_request(reason));

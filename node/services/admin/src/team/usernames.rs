@@ -11,6 +11,7 @@ pub(crate) fn organiser_of(key: &ApiKey) -> &str {
     key.access.as_ref().map_or("", |access| &access.organiser)
 }
 
+/// Returns the keys whose ID is `name`, with or without an organiser's suffix.
 pub(crate) fn all_named<'a>(
     map: &'a Map,
     name: &str,

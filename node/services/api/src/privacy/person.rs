@@ -28,7 +28,7 @@ pub struct Person {
 }
 
 const STARS: &str = "***";
-/// The number of fields that exist at log level 2.
+/// The number of fields that exist at log level 2. A log level is a version of the replicated log's format.
 const LEVEL_2_FIELDS: usize = 8;
 const URL_BYTES_MAX: usize = 1_000;
 const VAT_BYTES_MAX: usize = 40;
@@ -102,7 +102,7 @@ impl Person {
     }
 
     /// Returns the names and values of the fields that are not empty.
-    pub fn given<C: FromIterator<(String, String)>>(&self) -> C {
+    pub fn non_empty_fields<C: FromIterator<(String, String)>>(&self) -> C {
         self.fields()
             .into_iter()
             .filter(|(_, text)| !text.is_empty())
@@ -117,6 +117,7 @@ impl Person {
 
     /// Masks the data, keeping the first letter of the name and email address, and the phone number's last two digits.
     pub fn masked(&self) -> Person {
+        // Keeps `first` leading and `last` trailing characters, unless that would hide nothing.
         let mask = |text: &str, first: usize, last: usize| {
             let letters: Vec<char> = text.chars().collect();
             match letters.len().checked_sub(last).filter(|end| *end > first) {
@@ -158,6 +159,7 @@ impl Person {
             .collect();
         let redact = |piece| {
             let mut words = units::text::words(piece).into_iter();
+            // A longer personal word also matches inside another word. A short one would match too much.
             let is_personal = |word: String| {
                 personal
                     .iter()
@@ -209,6 +211,11 @@ impl Person {
     pub fn struck_from(&self, message: &str) -> String {
         self.redact(message)
     }
+
+    #[deprecated = "renamed to `non_empty_fields`"]
+    pub fn given<C: FromIterator<(String, String)>>(&self) -> C {
+        self.non_empty_fields()
+    }
 }
 
 fn is_web_address(url: &str) -> bool {
@@ -259,7 +266,7 @@ mod tests {
             document: "X1".into(),
             ..Person::default()
         };
-        let masked: Vec<_> = person.masked().given();
+        let masked: Vec<_> = person.masked().non_empty_fields();
         let masked: Vec<_> = masked.iter().map(|(_, text)| text.as_str()).collect();
         assert_eq!(masked, ["王***", "F***", "***23", "***"]);
         assert_eq!(

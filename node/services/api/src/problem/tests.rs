@@ -17,6 +17,7 @@ fn every_rejection_has_its_grpc_code_and_an_error_status() {
     for number in Rejection::NUMBERS {
         let packed = Packed {
             reason: *number,
+            // The rejection's first detail. Every kind of rejection accepts this value.
             a: 2,
             ..Packed::default()
         };
@@ -39,6 +40,7 @@ fn rejection_includes_its_details() {
     let problem = Problem::rejected(Rejection::SeatTaken {
         seat: SEAT,
         count: 2,
+        // A bit mask of the taken seats, as offsets from `seat`.
         which: 0b101,
     });
     assert_eq!(problem.status, 409);

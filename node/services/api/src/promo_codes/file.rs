@@ -68,6 +68,7 @@ fn rows(sheet: &Sheet) -> impl Iterator<Item = &[Cell]> {
     sheet.cells.chunk_by(|a, b| a.row == b.row)
 }
 
+/// Returns the cell's text normalised for comparison, or `None` if it is too long to be a heading.
 fn folded(cell: &Cell) -> Option<String> {
     (cell.text.len() <= HEADING_BYTES_MAX).then(|| fold(&cell.text))
 }
@@ -109,6 +110,7 @@ fn headings<'a>(sheet: &'a Sheet, name: Option<&str>) -> Vec<&'a Cell> {
         } else if row.iter().any(|cell| {
             !cell.text.contains(' ') && header.first().is_some_and(|it| it.column == cell.column)
         }) {
+            // A single word in the heading's column is the first code, so the search ends.
             break;
         }
     }
@@ -148,6 +150,8 @@ fn choose_column<'a>(
     let mut candidates = columns
         .iter()
         .filter(|(_, has_codes)| **has_codes || columns.len() == 1);
+    // Use the only matching heading. Without a heading or an option, use the only column that looks like codes.
+    // Otherwise read the option as a column's number or letter.
     let column = match (&found[..], &options.column) {
         ([heading], _) => return Ok((heading.column, Some(*heading))),
         ([], None) => candidates
@@ -178,6 +182,7 @@ fn read_sheet(sheet: &Sheet, options: &ImportCodes) -> Result<CodeFile, String> 
     let mut placeholders = Vec::new();
     check_widths(sheet, column, heading)?;
     let last_row = sheet.cells.last().map(|cell| cell.row);
+    // Sort the rows into codes, placeholders and skipped rows.
     for row in rows(sheet).filter(|row| heading.is_none_or(|it| it.row != row[0].row)) {
         let is_footer = !options.no_header && Some(row[0].row) == last_row && is_total(&row[0]);
         // Joined exports repeat their header.
@@ -212,6 +217,7 @@ fn read_sheet(sheet: &Sheet, options: &ImportCodes) -> Result<CodeFile, String> 
         check_outliers(&cells, heading.is_some())?;
     }
     file.duplicates = cells.len() - file.codes.len();
+    // Tell the organiser what was read and what was skipped.
     let sheet_suffix = if sheet.name.is_empty() {
         String::new()
     } else {
@@ -251,6 +257,8 @@ fn check_widths(sheet: &Sheet, column: u32, heading: Option<&Cell>) -> Result<()
     // Some programs end every row but the header with a separator.
     let narrowest = data().map(|row| row[0].row_width).min().unwrap_or(0);
     let width = heading.map_or(narrowest, |it| it.row_width);
+    // A row is too wide if it has a value beyond the header. An extra empty field counts too, unless the codes are in
+    // the first column, which cannot shift.
     let wide = data().filter_map(<[Cell]>::last).find(|last| {
         heading.is_some() && last.column > width
             || column > 1 && last.row_width > width.max(narrowest)
@@ -294,6 +302,8 @@ fn check_outliers(cells: &[&Cell], has_header: bool) -> Result<(), String> {
     if let [first, second, ..] = cells
         && !has_header
     {
+        // The first cell is probably a heading if it has no digits and stands out: either the codes mostly have digits
+        // and the next one has another length, or they mostly lack the lower-case letters that it has.
         let is_word = |text: &str| !text.contains(char::is_numeric);
         let is_lower = |text: &str| text.contains(char::is_lowercase);
         let is_odd_word = is_rare(&is_word) && first.text.len() != second.text.len();
@@ -316,6 +326,7 @@ fn check_outliers(cells: &[&Cell], has_header: bool) -> Result<(), String> {
     }
 }
 
+/// Warns if the codes may be corrupted by a guessed encoding, or by the loss of leading zeros.
 fn warning(sheet: &Sheet, cells: &[&Cell]) -> Option<String> {
     if let Some((encoding, cell)) = sheet
         .guessed_encoding

@@ -121,6 +121,7 @@ fn options_resolve_ambiguous_files() {
 
 #[test]
 fn workbook_cells_are_read_as_displayed() {
+    // `t="s"` refers to a shared string. Style `s="1"` pads to five digits, and `s="2"` is a date.
     let cells = [
         r#"<c t="s"><v>0</v></c>"#,
         r#"<c t="s"><v>1</v></c>"#,
@@ -143,6 +144,7 @@ fn workbook_cells_are_read_as_displayed() {
 fn workbook_size_is_bounded_whatever_the_archive_claims() {
     for (claimed, cause) in [(1_u32 << 30, "when unpacked"), (20, "damaged")] {
         let mut file = workbook(&["<c><v>1234</v></c>"]);
+        // Overwrite the uncompressed size, at offset 24 of the ZIP's last central directory entry.
         let entry = file.windows(4).rposition(|it| it == b"PK\x01\x02").unwrap();
         file[entry + 24..][..4].copy_from_slice(&claimed.to_le_bytes());
         assert!(read(&file).contains(cause), "{}", read(&file));

@@ -9,9 +9,10 @@ use proto::channel::v1::SeatMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::instant;
+use super::parse_unix_ms;
 use crate::problem::Problem;
 
+// Refunds tickets of an order.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TakeBack {
@@ -48,6 +49,7 @@ pub struct CancelEvent {
 #[serde(deny_unknown_fields)]
 pub struct Postpone {
     pub starts_at: String,
+    // The deadline for buyers to ask for a refund.
     pub answer_until: String,
 }
 
@@ -67,6 +69,7 @@ pub struct TakeLease {
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ReportLease {
+    // The places that the box office has sold offline.
     pub sold: Vec<u16>,
     #[serde(default)]
     pub is_last: bool,
@@ -105,7 +108,7 @@ pub struct Receipt {
 }
 
 /// Converts ticket positions from one-based to zero-based.
-pub fn places(field: &str, one_based: &[u16]) -> Result<Vec<u16>, Problem> {
+pub fn ticket_indexes(field: &str, one_based: &[u16]) -> Result<Vec<u16>, Problem> {
     let places: Option<Vec<u16>> = one_based.iter().map(|place| place.checked_sub(1)).collect();
     let invalid = || {
         Problem::bad_request(format!(
@@ -119,7 +122,7 @@ pub fn places(field: &str, one_based: &[u16]) -> Result<Vec<u16>, Problem> {
 
 impl TakeLease {
     pub fn until_ms(&self, now_ms: u64) -> Result<u64, Problem> {
-        let until_ms = instant("until", &self.until)?;
+        let until_ms = parse_unix_ms("until", &self.until)?;
         (until_ms > now_ms).then_some(until_ms).ok_or_else(|| {
             Problem::bad_request(format!("until: {}", units::message!("input.future")))
         })
@@ -133,7 +136,7 @@ impl TakeLease {
             ));
         }
         let seats = self.seats.iter().map(|name| {
-            let by_number = super::Span::read(name).map(|span| plan::names::Numbered {
+            let by_number = super::Span::read(name).map(|span| plan::names::SeatRange {
                 section: span.section,
                 first: span.seat,
                 count: span.count,

@@ -8,7 +8,7 @@ use proto::channel::v1::hold_line::Line;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{Span, id, text};
+use super::{Span, id, validate_text};
 use crate::privacy::Person;
 use crate::problem::Problem;
 
@@ -192,7 +192,7 @@ impl CounterLine {
 
 impl CounterOrder {
     pub fn into_domain(self) -> Result<(HoldId, PaymentReference, Person), Problem> {
-        text("payment_reference", &self.payment_reference, true)?;
+        validate_text("payment_reference", &self.payment_reference, true)?;
         let payment = PaymentReference::new(self.payment_reference.trim().as_bytes());
         let payment =
             payment.ok_or_else(|| Problem::bad_request("payment_reference: is too long"))?;
@@ -220,7 +220,7 @@ fn phone(input: &str) -> Result<String, Problem> {
 
 impl Reserve {
     pub fn person(&self) -> Result<Person, Problem> {
-        text("name", self.name.trim(), true)?;
+        validate_text("name", self.name.trim(), true)?;
         Ok(Person {
             name: personal("name", &self.name)?,
             mail: email(&self.email)?,
@@ -232,7 +232,11 @@ impl Reserve {
 
 impl Holder {
     pub fn into_person(self) -> Result<Person, Problem> {
-        text("holder", &domain::check_in::folded(&self.holder), true)?;
+        validate_text(
+            "holder",
+            &domain::check_in::normalize_name(&self.holder),
+            true,
+        )?;
         Ok(Person {
             name: personal("holder", &self.holder)?,
             document: personal("document", &self.document)?,
@@ -244,7 +248,7 @@ impl Holder {
 
 /// Validates and trims personal data. The sale cannot validate it, because it only receives the ciphertext.
 fn personal(field: &str, value: &str) -> Result<String, Problem> {
-    text(field, value, false)?;
+    validate_text(field, value, false)?;
     if value.len() > domain::after_sale::TEXT_MAX {
         return Err(Problem::bad_request(format!("{field}: is too long")));
     }

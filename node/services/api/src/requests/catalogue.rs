@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use units::message;
 
-use super::{parse_time, text};
+use super::{parse_time, validate_text};
 use crate::listing::{Listing, Medium, Text};
 use crate::problem::{Problem, Reason};
 use crate::time_zone::Zone;
@@ -59,7 +59,7 @@ impl CatalogueQuery {
         };
         let amount = |field: &str, text: &Option<String>| {
             let Some(text) = text else { return Ok(None) };
-            let currency = prices::Currency::of(&self.currency);
+            let currency = prices::Currency::from_code(&self.currency);
             let currency =
                 currency.ok_or_else(|| Problem::bad_request(message!("input.currency")))?;
             prices::amount(text, &currency)
@@ -100,8 +100,8 @@ pub fn listing(event_id: u64, listing: Listing) -> Result<PutListing, Problem> {
         media,
         draft,
     } = listing;
-    text("kind", &kind, false)?;
-    text("city", &city, false)?;
+    validate_text("kind", &kind, false)?;
+    validate_text("city", &city, false)?;
     let unknown = || Problem::bad_request(message!("input.zone", zone));
     let mut texts = texts
         .into_iter()
@@ -140,7 +140,7 @@ pub fn listing(event_id: u64, listing: Listing) -> Result<PutListing, Problem> {
 }
 
 fn listed_text((tag, input): (String, Text)) -> Result<ListedText, Problem> {
-    text("texts.title", &input.title, false)?;
+    validate_text("texts.title", &input.title, false)?;
     let description = input.description.replace("\r\n", "\n");
     if description
         .contains(|letter: char| units::text::is_forbidden(letter) && !"\n\t".contains(letter))
@@ -151,8 +151,8 @@ fn listed_text((tag, input): (String, Text)) -> Result<ListedText, Problem> {
         ));
     }
     for (name, translation) in &input.names {
-        text("texts.names", name, true)?;
-        text("texts.names", translation, true)?;
+        validate_text("texts.names", name, true)?;
+        validate_text("texts.names", translation, true)?;
     }
     let names = input
         .names
@@ -167,7 +167,7 @@ fn listed_text((tag, input): (String, Text)) -> Result<ListedText, Problem> {
 }
 
 fn listed_medium(medium: Medium) -> Result<ListedMedium, Problem> {
-    text("media.caption", &medium.caption, false)?;
+    validate_text("media.caption", &medium.caption, false)?;
     let url = medium.url.trim();
     // Shops embed the URL in HTML, so refuse other schemes and any character that could end an attribute.
     let is_web = url.split_once("://").is_some_and(|(scheme, rest)| {

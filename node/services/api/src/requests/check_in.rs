@@ -1,4 +1,7 @@
 //! Requests from ticket scanners: a single scan, and the upload of scans that were made offline.
+//!
+//! A *medium* is the ID of a card or wristband that is linked to a ticket. `Passed` is an offline scan (its `passage`)
+//! with the ticket. *Check letters* end a ticket number, and tie it to its event and order.
 
 use domain::after_sale::TEXT_MAX;
 use domain::ids::IdempotencyKey;
@@ -7,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use tickets::kit::Passed;
 use tickets::{Claim, CodeError, TicketId, Verdict};
 
-use super::text;
+use super::validate_text;
 use crate::problem::{Problem, Reason};
 
 pub const UPLOAD_MAX: usize = 1_000;
@@ -47,7 +50,7 @@ pub fn gate_name<'a>(field: &str, name: &'a str) -> Result<&'a str, Problem> {
             units::message!("input.bytes", 64)
         )));
     }
-    text(field, name, true)?;
+    validate_text(field, name, true)?;
     Ok(name.trim())
 }
 
@@ -59,7 +62,7 @@ impl Redeem {
             *input = input.chars().take(2 * TEXT_MAX).collect();
         }
         if let Some(number) = &self.document {
-            text("document", number, true)?;
+            validate_text("document", number, true)?;
         }
         let identifiers = [&self.code, &self.number, &self.medium, &self.name];
         if identifiers.into_iter().flatten().count() != 1 {
@@ -72,7 +75,7 @@ impl Redeem {
 
     /// Returns the gate's name, normalised for comparison with door names.
     pub fn gate_name(&self) -> String {
-        prices::lower(self.gate.trim())
+        prices::lowercase_non_ascii(self.gate.trim())
     }
 
     /// Returns the scan's ID, or derives one from the idempotency key that fits JavaScript's 53-bit integers.
@@ -82,10 +85,10 @@ impl Redeem {
 
     /// Returns a refusal if the check letters of a typed number do not match the ticket that was found. This happens
     /// with a test ticket, for example.
-    pub fn wrong_letters(&self, event_id: u64, verdict: &Verdict) -> Option<Verdict> {
+    pub fn check_letters_refusal(&self, event_id: u64, verdict: &Verdict) -> Option<Verdict> {
         let input = self.number.as_ref()?;
         let found: TicketId = verdict.ticket.parse().ok()?;
-        (!found.is_typed_as(event_id, input)).then(|| CodeError::WrongNumber.into())
+        (!found.matches_display_number(event_id, input)).then(|| CodeError::WrongNumber.into())
     }
 
     /// Like `claim`, but also accepts a number with this event's check letters.
@@ -95,7 +98,7 @@ impl Redeem {
         read_code: impl FnOnce(&str) -> Result<Claim, CodeError>,
     ) -> Result<Claim, CodeError> {
         match &self.number {
-            Some(number) => TicketId::read_typed(event_id, number).map(Claim::Number),
+            Some(number) => TicketId::parse_display_number(event_id, number).map(Claim::Number),
             None => self.claim(read_code),
         }
     }
@@ -114,6 +117,11 @@ impl Redeem {
             _ => read_code(self.code.as_deref().unwrap_or_default()),
         }
     }
+
+    #[deprecated = "renamed to `check_letters_refusal`"]
+    pub fn wrong_letters(&self, event_id: u64, verdict: &Verdict) -> Option<Verdict> {
+        self.check_letters_refusal(event_id, verdict)
+    }
 }
 
 impl Upload {
@@ -126,7 +134,7 @@ impl Upload {
         }
         for Passed { passage, .. } in &mut self.scans {
             gate_name("gate", &passage.gate)?;
-            passage.gate = prices::lower(passage.gate.trim());
+            passage.gate = prices::lowercase_non_ascii(passage.gate.trim());
         }
         Ok(self)
     }

@@ -9,7 +9,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
-use super::{Rules, text};
+use super::{Rules, validate_text};
 use crate::operation::{EventChange, NewEvent};
 use crate::performance::Details;
 use crate::problem::{Problem, Reason};
@@ -129,7 +129,7 @@ impl ChangeEvent {
             ("organiser", &self.organiser),
         ] {
             if let Some(value) = value {
-                text(field, value, field == "name")?;
+                validate_text(field, value, field == "name")?;
             }
         }
         if self == ChangeEvent::default() {
@@ -227,9 +227,9 @@ impl CreateEventQuery {
 }
 
 fn validate(event: NewEvent) -> Result<NewEvent, Problem> {
-    text("name", &event.name, true)?;
-    text("venue", &event.venue, false)?;
-    text("organiser", &event.organiser, false)?;
+    validate_text("name", &event.name, true)?;
+    validate_text("venue", &event.venue, false)?;
+    validate_text("organiser", &event.organiser, false)?;
     Ok(event)
 }
 

@@ -45,7 +45,7 @@ pub struct SetRelease {
 impl SetRelease {
     /// Applies the request to the existing flag, and returns the record for the cluster map. `seed` is only used for a
     /// new flag.
-    pub fn onto(
+    pub fn apply_to(
         &self,
         existing: Option<&PutRelease>,
         seed: [u8; 16],
@@ -102,6 +102,15 @@ impl SetRelease {
             is_removed: true,
             ..put
         })
+    }
+
+    #[deprecated = "renamed to `apply_to`"]
+    pub fn onto(
+        &self,
+        existing: Option<&PutRelease>,
+        seed: [u8; 16],
+    ) -> Result<PutRelease, Problem> {
+        self.apply_to(existing, seed)
     }
 }
 

@@ -1,14 +1,14 @@
 //! Requests about the ledger: manual transfers, reporting periods, and debts to buyers.
 
 use domain::after_sale::voucher_key;
-use domain::check_in::folded;
+use domain::check_in::normalize_name;
 use domain::command::{Service, Transfer};
 use domain::ids::PartnerId;
-use domain::price::Word;
+use domain::price::ShortString;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{instant, text};
+use super::{parse_unix_ms, validate_text};
 use crate::ledger::DebtKind;
 use crate::problem::Problem;
 
@@ -53,6 +53,7 @@ pub struct Period {
     pub until: Option<String>,
 }
 
+// Selects who collected the payments.
 #[derive(Debug, Serialize, Deserialize, clap::Args, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Collected {
@@ -93,7 +94,9 @@ pub struct RefundPaid {
 impl Period {
     pub fn bounds(&self) -> Result<(Option<u64>, Option<u64>), Problem> {
         let parse = |field, text: &Option<String>| {
-            text.as_deref().map(|text| instant(field, text)).transpose()
+            text.as_deref()
+                .map(|text| parse_unix_ms(field, text))
+                .transpose()
         };
         match (parse("from", &self.from)?, parse("until", &self.until)?) {
             (from, Some(until)) if until <= from.unwrap_or(0) => {
@@ -109,10 +112,10 @@ impl BookTransfer {
     pub fn into_service(
         self,
         currency: &prices::Currency,
-        provider: Option<Word>,
+        provider: Option<ShortString>,
         partner: Option<PartnerId>,
     ) -> Result<Service, Problem> {
-        text("reference", &self.reference, true)?;
+        validate_text("reference", &self.reference, true)?;
         let rate = self.rate.as_deref().map(prices::percent).transpose();
         let rate = rate.map_err(|detail| Problem::bad_request(format!("rate: {detail}")))?;
         let kind = self.kind.to_lowercase().replace(['-', ' '], "_");
@@ -131,6 +134,7 @@ impl BookTransfer {
                 Transfer::CommissionBack { partner }
             }
             // This uses the same two accounts as a returned commission, in the opposite direction.
+            // Partner 0 is the organiser's own counter.
             ("counter_cash_kept", None, None | Some(PartnerId(0)), None, None) => {
                 direction = -1;
                 Transfer::CommissionBack {
@@ -139,7 +143,7 @@ impl BookTransfer {
             }
             ("tax_paid", None, None, Some(rate_ppm), None) => Transfer::TaxPaid { rate_ppm },
             ("voucher_sold", provider, None, None, Some(code))
-                if folded(code).len() >= VOUCHER_LEN_MIN =>
+                if normalize_name(code).len() >= VOUCHER_LEN_MIN =>
             {
                 Transfer::VoucherSold {
                     key: voucher_key(code),

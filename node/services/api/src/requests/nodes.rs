@@ -2,7 +2,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use cluster::node::Loss;
+use cluster::node::AcceptedLoss;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -91,7 +91,7 @@ pub struct TakeOver {
 
 impl TakeOver {
     /// Returns the data loss that the operator accepts, or `None` for a planned takeover.
-    pub fn loss(&self) -> Result<Option<Loss>, Problem> {
+    pub fn loss(&self) -> Result<Option<AcceptedLoss>, Problem> {
         let Some(text) = &self.lose_since else {
             if self.without.is_empty() && self.lose_events.is_empty() {
                 return Ok(None);
@@ -100,11 +100,11 @@ impl TakeOver {
                 "without and lose_events: can only be used with lose_since",
             ));
         };
-        let since_ms = timestamp::read(text).and_then(|ms| u64::try_from(ms).ok());
+        let since_ms = timestamp::parse(text).and_then(|ms| u64::try_from(ms).ok());
         let invalid = || {
             Problem::bad_request("lose_since: must be a timestamp, such as 2026-09-01T19:30:00Z")
         };
-        Ok(Some(Loss {
+        Ok(Some(AcceptedLoss {
             since_ms: since_ms.ok_or_else(invalid)?,
             sales: self.lose_events.iter().copied().collect(),
         }))

@@ -5,8 +5,8 @@ use onsale_auth::role::{Right, Role};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{instant, text};
-use crate::operation::{KeyToMake, Person};
+use super::{parse_unix_ms, validate_text};
+use crate::operation::{NewKeyParams, Person};
 use crate::problem::Problem;
 
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
@@ -19,7 +19,7 @@ pub struct AddPartner {
 
 impl AddPartner {
     pub fn check(&self) -> Result<(), Problem> {
-        text("name", &self.name, true)?;
+        validate_text("name", &self.name, true)?;
         match self.partner_id {
             Some(0) => Err(Problem::bad_request(format!(
                 "partner_id: {}",
@@ -71,7 +71,7 @@ pub struct RevokeKeyQuery {
 }
 
 impl AddKey {
-    pub fn into_key(self) -> Result<KeyToMake, Problem> {
+    pub fn into_key(self) -> Result<NewKeyParams, Problem> {
         let AddKey {
             partner_id,
             operator,
@@ -89,6 +89,7 @@ impl AddKey {
                 let roles = Role::ALL.map(Role::name).join(", ");
                 Problem::bad_request(format!("role: must be one of {roles}, not {text:?}"))
             })?,
+            // Without a role, exactly one of `operator` and `partner_id` must be set.
             None if operator == partner_id.is_some() => {
                 return Err(Problem::bad_request(
                     "specify what the key is for: either a partner (partner_id), an \
@@ -125,20 +126,21 @@ impl AddKey {
             ));
         }
         for (field, value) in [("organiser", &organiser), ("holder", &holder)] {
-            text(field, value.as_deref().unwrap_or_default(), false)?;
+            validate_text(field, value.as_deref().unwrap_or_default(), false)?;
         }
         let organiser = organiser.unwrap_or_default().trim().to_owned();
         if role.needs_organiser() && organiser.is_empty() {
             let detail = format!("organiser: is required for the role {role}");
             return Err(Problem::bad_request(detail));
         }
-        let time = |field, text: Option<String>| text.map(|text| instant(field, &text)).transpose();
+        let time =
+            |field, text: Option<String>| text.map(|text| parse_unix_ms(field, &text)).transpose();
         let from_ms = time("from", from)?.unwrap_or(0);
         let until_ms = time("until", until)?;
         if until_ms.is_some_and(|until_ms| until_ms <= from_ms) {
             return Err(Problem::bad_request("until: must be later than from"));
         }
-        Ok(KeyToMake {
+        Ok(NewKeyParams {
             partner_id,
             role,
             organiser,

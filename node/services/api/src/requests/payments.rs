@@ -4,7 +4,7 @@ use domain::command::PaymentReference;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::text;
+use super::validate_text;
 use crate::problem::Problem;
 
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
@@ -17,7 +17,7 @@ pub struct RefundCharge {
 impl RefundCharge {
     pub fn into_reference(self) -> Result<PaymentReference, Problem> {
         let charge = self.charge.trim();
-        text("charge", charge, true)?;
+        validate_text("charge", charge, true)?;
         let reference = PaymentReference::new(charge.as_bytes());
         reference.ok_or_else(|| Problem::bad_request("charge: is too long"))
     }

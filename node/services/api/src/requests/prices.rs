@@ -41,7 +41,7 @@ impl ProposePrices {
         }
         let mut categories = Vec::with_capacity(self.categories.len());
         for category in self.categories {
-            super::text("categories.name", &category.name, true)?;
+            super::validate_text("categories.name", &category.name, true)?;
             categories.push(Category {
                 name: category.name,
                 price: category.price,

@@ -1,4 +1,7 @@
 //! Requests about personal data. A person is always identified in the body, because proxies log paths and queries.
+//!
+//! Data is stored for one of three purposes: `contact`, `admission` or `reminder`. Each has a *term*: the organiser's
+//! statement and a retention period. An *entry* is the data that one request supplied.
 
 use cluster::node::Indexes;
 use domain::ids::PartnerId;
@@ -6,7 +9,7 @@ use domain::vault::{KEEP_DAYS_MAX, Terms};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::text;
+use super::validate_text;
 use crate::privacy::{Criterion, Field, receipt};
 use crate::problem::Problem;
 
@@ -57,7 +60,7 @@ pub struct ErasureQuery {
 
 impl ChangePrivacy {
     /// Applies the changes to an event's current settings.
-    pub fn onto(self, mut terms: Terms) -> Result<Terms, Problem> {
+    pub fn apply_to(self, mut terms: Terms) -> Result<Terms, Problem> {
         terms.real_names = self.real_names.unwrap_or(terms.real_names);
         for (change, term) in [
             (self.contact, &mut terms.contact),
@@ -71,11 +74,16 @@ impl ChangePrivacy {
                 )));
             }
             if let Some(statement) = change.statement {
-                text("statement", &statement, false)?;
+                validate_text("statement", &statement, false)?;
                 term.statement = statement.trim().into();
             }
         }
         Ok(terms)
+    }
+
+    #[deprecated = "renamed to `apply_to`"]
+    pub fn onto(self, terms: Terms) -> Result<Terms, Problem> {
+        self.apply_to(terms)
     }
 }
 
@@ -85,7 +93,7 @@ impl SubjectQuery {
     }
 
     /// Returns the search criterion. Exactly one must be set.
-    pub fn wanted(&self) -> Result<Criterion, Problem> {
+    pub fn criterion(&self) -> Result<Criterion, Problem> {
         let criteria = [
             ("subject", &self.subject, self.partner().map(Field::Subject)),
             ("email", &self.mail, Some(Field::Mail)),
@@ -100,7 +108,7 @@ impl SubjectQuery {
             ([], Some(id)) => Criterion::entry(id)
                 .ok_or_else(|| Problem::bad_request("entry: must be an entry ID, such as 12.3")),
             ([(name, value, Some(field))], None) => {
-                text(name, value, true).map(|()| Criterion::Text(*field, (*value).clone()))
+                validate_text(name, value, true).map(|()| Criterion::Text(*field, (*value).clone()))
             }
             ([_], None) => Err(Problem::bad_request(
                 "subject: requires partner_id, because each partner has its own customer \
@@ -121,9 +129,15 @@ impl SubjectQuery {
             None => Ok(()),
         }
     }
+
+    #[deprecated = "renamed to `criterion`"]
+    pub fn wanted(&self) -> Result<Criterion, Problem> {
+        self.criterion()
+    }
 }
 
 impl ErasureQuery {
+    /// Parses the receipt into the log index at which each Raft group applied the erasure.
     pub fn indexes(&self) -> Result<Option<Indexes>, Problem> {
         let invalid = || Problem::bad_request("receipt: is not a valid erasure receipt");
         self.receipt

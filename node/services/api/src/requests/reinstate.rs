@@ -3,11 +3,11 @@
 use domain::command::PaymentReference;
 use domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
 use domain::outcome::SeatRun;
-use domain::price::{PurchaseOptions, TICKETS_MAX, TicketChoice, Word};
+use domain::price::{PurchaseOptions, ShortString, TICKETS_MAX, TicketChoice};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{chosen_key, id};
+use super::{id, parse_partner_key};
 use crate::problem::Problem;
 
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
@@ -129,7 +129,7 @@ pub struct LostOperation {
     pub wishes: Option<PurchaseOptions>,
     /// The total and currency that the order must have. `None` accepts any price.
     pub price: Option<(i64, String)>,
-    pub provider: Option<Word>,
+    pub provider: Option<ShortString>,
     pub only_keeps_seats: bool,
     pub keeps_codes: bool,
 }
@@ -156,6 +156,7 @@ impl Reinstate {
         let is_valid = |run: &ReinstatedSeats| {
             run.count > 0 && run.first.checked_add(run.count.into()).is_some()
         };
+        // The last two variants create an order.
         let needs_seats = self.told >= Acknowledged::Confirmed;
         if needs_seats && !((1..=TICKETS_MAX).contains(&tickets) && self.seats.iter().all(is_valid))
         {
@@ -173,6 +174,8 @@ impl Reinstate {
         let payment = PaymentReference::new(self.payment_reference.as_bytes());
         let provider = self.price.as_ref().and_then(|it| it.provider.as_deref());
         let price = self.price.as_ref();
+        // The original price is enforced unless the request waives it, which it cannot do if a provider collected that
+        // amount.
         let price = price.filter(|price| !price.may_differ || provider.is_some());
         Ok(LostOperation {
             told: self.told,
@@ -182,7 +185,7 @@ impl Reinstate {
             hold: HoldId(id("hold_id", &self.hold_id)?),
             order: OrderId(order),
             number: self.number,
-            buyer: BuyerId(chosen_key("buyer", &self.buyer)?),
+            buyer: BuyerId(parse_partner_key("buyer", &self.buyer)?),
             payment: payment.ok_or_else(|| invalid("payment_reference: is too long"))?,
             seats: seats.collect(),
             reissues: self.reissues.clone(),
@@ -216,6 +219,7 @@ impl Reinstate {
     }
 }
 
-fn word(field: &str, text: &str) -> Result<Word, Problem> {
-    Word::new(text).ok_or_else(|| Problem::bad_request(format!("{field}: {text:?} is too long")))
+fn word(field: &str, text: &str) -> Result<ShortString, Problem> {
+    ShortString::new(text)
+        .ok_or_else(|| Problem::bad_request(format!("{field}: {text:?} is too long")))
 }

@@ -4,7 +4,7 @@ use domain::order::OrderState;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::instant;
+use super::parse_unix_ms;
 use crate::problem::Problem;
 use crate::reports::{Filter, Format, Step};
 
@@ -88,7 +88,7 @@ impl OrderQuery {
         }
         let time = |field, text: &Option<String>, default| {
             text.as_deref()
-                .map_or(Ok(default), |text| instant(field, text))
+                .map_or(Ok(default), |text| parse_unix_ms(field, text))
         };
         Ok(Filter {
             words: self.q.clone(),

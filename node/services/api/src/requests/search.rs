@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{chosen_key, instant};
+use super::{parse_partner_key, parse_unix_ms};
 use crate::operation::Search;
 use crate::problem::Problem;
 
@@ -40,14 +40,17 @@ impl SearchQuery {
                 "page_size: must be 1 to {PAGE_SIZE_MAX}, not {page_size}"
             )));
         }
-        let buyer = self.buyer.map(|text| chosen_key("buyer", &text));
+        let buyer = self.buyer.map(|text| parse_partner_key("buyer", &text));
         Ok(Search {
             event: self.event,
             partner: self.partner,
             buyer: buyer.transpose()?,
             state: self.state,
-            from_ms: self.from.map(|text| instant("from", &text)).transpose()?,
-            to_ms: self.to.map(|text| instant("to", &text)).transpose()?,
+            from_ms: self
+                .from
+                .map(|text| parse_unix_ms("from", &text))
+                .transpose()?,
+            to_ms: self.to.map(|text| parse_unix_ms("to", &text)).transpose()?,
             page: self.page,
             page_size,
         })
@@ -79,7 +82,11 @@ mod tests {
 
     #[test]
     fn buyer_key_is_accepted_as_text_or_uuid() {
-        let key = |text| chosen_key("buyer", text).map(crate::text::key_text).ok();
+        let key = |text| {
+            parse_partner_key("buyer", text)
+                .map(crate::text::key_text)
+                .ok()
+        };
         assert_eq!(key("1001"), Some(Some("1001".into())));
         assert_eq!(key("31303031-0000-0000-0000-000000000000"), key("1001"));
         assert_eq!(

@@ -5,7 +5,7 @@ use proto::channel::v1::SeatMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::text;
+use super::validate_text;
 use crate::problem::{Problem, Reason};
 
 /// The maximum number of seats in one request.
@@ -51,7 +51,7 @@ fn one() -> u32 {
 impl SeatList {
     pub fn purpose(&self) -> Result<Option<String>, Problem> {
         if let Some(purpose) = &self.purpose {
-            text("purpose", purpose, true)?;
+            validate_text("purpose", purpose, true)?;
             if purpose.len() > PURPOSE_BYTES_MAX {
                 let detail = format!(
                     "purpose: {}",
@@ -98,7 +98,8 @@ impl SeatList {
 
     /// Resolves the names against the seat map, and returns every seat in the list.
     pub fn into_domain(mut self, map: &SeatMap) -> Result<Vec<SeatRef>, Problem> {
-        let mut rest = std::collections::BTreeSet::new();
+        // Seats in a named range of numbers that lie outside the one adjacent run that `resolve` returns.
+        let mut non_adjacent = std::collections::BTreeSet::new();
         for name in &self.names {
             let range = plan::names::resolve(map, name);
             let range = range.map_err(|error| Problem::bad_request(format!("names: {error}")))?;
@@ -108,7 +109,7 @@ impl SeatList {
                 count: range.count,
             });
             let (section, more) = (range.section, plan::names::rest_of_range(map, range));
-            rest.extend(more.into_iter().map(|seat| SeatRef { section, seat }));
+            non_adjacent.extend(more.into_iter().map(|seat| SeatRef { section, seat }));
         }
         self.check()?;
         let mut seats = Vec::new();
@@ -118,9 +119,9 @@ impl SeatList {
         }
         // In a row with odd numbers on one side and even ones on the other, the request may already list the rest.
         for seat in &seats {
-            rest.remove(seat);
+            non_adjacent.remove(seat);
         }
-        seats.extend(rest);
+        seats.extend(non_adjacent);
         Ok(seats)
     }
 }

@@ -1,17 +1,21 @@
 //! Requests that configure a waiting room, and the partner keys whose signed tokens an event accepts.
+//!
+//! The API calls a waiting room a *queue*, and enabling it *arming* it. Visitors who join before the opening form the
+//! *lobby*, which is shuffled, optionally with a public random value (the *beacon*). An admitted visitor gets a *pass*
+//! to buy, and is *at the desk* until using it. A *lane* is a separate queue with its own share of admissions.
 
 use std::collections::BTreeMap;
 
 use domain::command::{Command, Service};
 use domain::ids::{ChannelId, PartnerId, VisitorId};
 use domain::waiting_room::options::{MESSAGE_BYTES_MAX, MESSAGE_LANGUAGES_MAX};
-use domain::waiting_room::pace::Ceilings;
+use domain::waiting_room::pace::AdmissionLimits;
 use domain::waiting_room::{LANES_MAX, LaneRules};
 use onsale_auth::pass;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{chosen_key, instant, milliseconds};
+use super::{milliseconds, parse_partner_key, parse_unix_ms};
 use crate::operation::NewRoom;
 use crate::problem::Problem;
 
@@ -70,7 +74,7 @@ fn pass_tickets() -> u16 {
 }
 
 fn hold_ms() -> u32 {
-    Ceilings::default().hold_ms
+    AdmissionLimits::default().hold_ms
 }
 
 impl ArmQueue {
@@ -107,7 +111,7 @@ impl ArmQueue {
             waits_for_beacon: self.beacon,
             pass_life_ms: milliseconds("pass_ttl_s", self.pass_life_s)?,
             pass_tickets: self.pass_tickets,
-            ceilings: Ceilings {
+            ceilings: AdmissionLimits {
                 per_minute: self.per_minute,
                 at_the_desk: self.at_the_desk,
                 hold_ms: self.hold_ms,
@@ -119,7 +123,7 @@ impl ArmQueue {
 
 impl NewRoom {
     /// Returns an error message if the sale would reject these pass or lane settings.
-    pub fn fault(&self) -> Option<String> {
+    pub fn validation_error(&self) -> Option<String> {
         let is_for_all = |lane: &LaneRules| lane.channel.is_none() && lane.class.is_none();
         Some(if self.pass_tickets == 0 {
             "pass_tickets: must be at least 1".into()
@@ -134,6 +138,11 @@ impl NewRoom {
         } else {
             return None;
         })
+    }
+
+    #[deprecated = "renamed to `validation_error`"]
+    pub fn fault(&self) -> Option<String> {
+        self.validation_error()
     }
 }
 
@@ -181,6 +190,7 @@ pub struct QueueOptions {
 }
 
 impl QueueOptions {
+    /// `alias_secret` derives the aliases that replace visitor keys in the published evidence.
     pub fn into_domain(self, alias_secret: [u8; 32]) -> Result<Command<'static>, Problem> {
         Ok(Service::SetRoomOptions {
             high_demand: self.high_demand,
@@ -254,8 +264,8 @@ pub struct MoveQueue {
 
 impl MoveQueue {
     pub fn into_domain(self) -> Result<(u64, u64), Problem> {
-        let lobby_at = instant("lobby_at", &self.lobby_at)?;
-        let opens_at = instant("opens_at", &self.opens_at)?;
+        let lobby_at = parse_unix_ms("lobby_at", &self.lobby_at)?;
+        let opens_at = parse_unix_ms("opens_at", &self.opens_at)?;
         if opens_at >= lobby_at {
             Ok((lobby_at, opens_at))
         } else {
@@ -299,7 +309,7 @@ pub struct RemoveVisitor {
 impl RemoveVisitor {
     pub fn into_domain(self) -> Result<Command<'static>, Problem> {
         Ok(Command::RemoveVisitor {
-            visitor: VisitorId(chosen_key("visitor", &self.visitor)?),
+            visitor: VisitorId(parse_partner_key("visitor", &self.visitor)?),
             partner: self.partner_id.map(PartnerId),
             reason: self.reason,
         })

@@ -2,6 +2,9 @@
 //!
 //! The use cases build these responses as untyped JSON, so the structs exist only for the OpenAPI document, which fixes
 //! their names. `node/tests/admin/matrix.rs` checks each response against its schema.
+//!
+//! In those names, a *case* is an order with its after-sale history, and *post* means notifications. A *lease* is an
+//! order of seats that a box office sells offline.
 
 use schemars::JsonSchema;
 
@@ -25,6 +28,7 @@ pub struct Belief {
     pub blocked: u32,
     pub holds: u64,
     pub orders: u64,
+    // The number of idempotency keys whose results are stored.
     pub remembered_keys: u64,
     pub frozen: Option<String>,
 }
@@ -40,6 +44,7 @@ pub struct PolicyFile {
 pub struct Returns {
     /// The event's status: `as planned`, `postponed` or `cancelled`.
     pub fate: String,
+    // The deadline for refund requests after a postponement.
     pub answer_until: Option<String>,
     pub orders: u32,
     /// The number of orders that the postponement or cancellation has yet to process.

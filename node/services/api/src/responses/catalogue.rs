@@ -1,4 +1,6 @@
 //! Responses for the event catalogue, and the list of issues that need staff attention.
+//!
+//! The API calls such an issue a *matter*.
 
 use proto::channel::v1 as pb;
 use schemars::JsonSchema;

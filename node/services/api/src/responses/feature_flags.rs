@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::feature_flags::Side;
+use crate::feature_flags::CohortCounts;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ReleaseList {
@@ -29,8 +29,8 @@ pub struct ReleaseView {
     pub returned: Option<String>,
     /// Requests from buyers with the feature, in the last window that this node evaluated.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub on: Option<Side>,
+    pub on: Option<CohortCounts>,
     /// Requests from the other buyers.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub off: Option<Side>,
+    pub off: Option<CohortCounts>,
 }

@@ -1,4 +1,6 @@
 //! Schemas for the ledger's balances, postings and settlements. They exist only for the OpenAPI document.
+//!
+//! A *posting* is one balanced double-entry record, and a *leg* is its amount on one account, in minor units.
 
 use schemars::JsonSchema;
 
@@ -104,6 +106,7 @@ pub struct Party {
     /// A description in English, or the partner's name.
     pub name: String,
     pub currency: String,
+    // The balance before the period. It and the next three columns add up to `owed`.
     pub before: i64,
     pub sold: i64,
     pub returned: i64,

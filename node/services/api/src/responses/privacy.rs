@@ -69,6 +69,7 @@ pub struct Erasure {
     pub receipt: String,
     /// Whether the erased data has been removed from the files of every node.
     pub is_complete: bool,
+    // The nodes that have removed the data from their files.
     pub scrubbed_nodes: Vec<u64>,
     pub pending_nodes: Vec<u64>,
 }

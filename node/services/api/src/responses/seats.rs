@@ -1,4 +1,6 @@
 //! Responses with seating plans, seat availability and the feed of seat changes.
+//!
+//! *House seats* are blocked seats that the box office may still sell. A *purpose* is the reason for blocking.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

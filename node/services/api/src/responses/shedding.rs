@@ -1,6 +1,6 @@
 //! Responses with the status of load shedding and circuit breakers.
 
-use onsale_auth::breaker::Standing;
+use onsale_auth::breaker::BreakerState;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -32,7 +32,7 @@ pub struct BreakerList {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct BreakerView {
     pub name: String,
-    pub state: Standing,
+    pub state: BreakerState,
     /// The time until which it is held open, RFC 3339.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub until: Option<String>,

@@ -1,4 +1,7 @@
 //! Responses with a waiting room's status, and the public keys that verify its admission passes.
+//!
+//! Visitors who join before the opening form the *lobby*, which is shuffled, optionally with a public random value (the
+//! *beacon*). A *pass* lets an admitted visitor buy for a limited time.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -25,6 +28,7 @@ pub struct Queue {
     pub released: u64,
     /// The number of admitted visitors with an unused pass.
     pub at_the_desk: u64,
+    // The number of visitors who have used their pass.
     pub served: u64,
     /// The number of visitors whose pass expired unused.
     pub no_shows: u64,
@@ -49,6 +53,7 @@ pub struct Queue {
     pub pass_tickets: u16,
     pub per_minute: Option<u32>,
     pub at_the_desk_max: Option<u32>,
+    // The hold latency above which admission slows down.
     pub hold_ms: u32,
     pub lanes: Vec<QueueLaneView>,
     #[serde(default)]

@@ -44,7 +44,7 @@ pub fn bound(field: &str, text: &str, default: Time, zone: &Zone) -> Result<Date
         .zip(clock)
         .map(|(day, clock)| day.to_datetime(clock));
     local
-        .or_else(|| Some(zone.civil(zone.read(text)?)))
+        .or_else(|| Some(zone.civil(zone.parse_time(text)?)))
         .ok_or_else(|| {
             Problem::bad_request(format!(
                 "{field}: {text:?} is not a valid date, such as 2083-06-10 or 2083-06-10T19:30"

@@ -106,7 +106,7 @@ impl Repetition {
         match starts.len() {
             1 => Err(Problem::bad_request(format!(
                 "the rule adds no performance to the one on {}. Check count, until and except",
-                zone.show(first_ms)
+                zone.format_time(first_ms)
             ))),
             2..=PERFORMANCES_MAX => Ok(starts),
             _ => Err(too_many()),
@@ -131,12 +131,14 @@ impl Repetition {
             }
         };
         let count = self.count.map_or(usize::MAX, |count| count as usize);
+        // One more than the maximum is enough for the caller to refuse the rule.
         let count = count.min(PERFORMANCES_MAX + 1);
         let interval = i32::from(self.interval.unwrap_or(1));
         if interval == 0 {
             return Err(Problem::bad_request("interval: must be at least 1"));
         }
         let (first, weekdays) = (zone.civil(first_ms), calendar::weekdays(&self.weekdays)?);
+        // Whether the rule selects `day`, which is `days` after the first performance.
         let matches = |days: i32, day: Date| {
             let months =
                 i32::from(day.year() - first.year()) * 12 + i32::from(day.month() - first.month());
@@ -145,6 +147,7 @@ impl Repetition {
                 Frequency::Day => (days, true),
                 Frequency::Week => (weeks, !weekdays.is_empty() || days % 7 == 0),
                 Frequency::Month if weekdays.is_empty() => (months, day.day() == first.day()),
+                // With weekdays, a monthly rule keeps the week of the month, as in "the fourth Friday".
                 Frequency::Month => (months, (day.day() - 1) / 7 == (first.day() - 1) / 7),
             };
             periods % interval == 0
@@ -170,7 +173,7 @@ impl Repetition {
 /// Converts a local time to Unix milliseconds. At a daylight saving change, a skipped time moves forward by the gap,
 /// and an ambiguous time resolves to its first occurrence.
 fn to_unix_ms(start: DateTime, zone: &Zone) -> Result<i64, Problem> {
-    zone.read(&start.to_string())
+    zone.parse_time(&start.to_string())
         .ok_or_else(|| Problem::bad_request(format!("{start} is out of range: check the year")))
 }
 
@@ -192,12 +195,12 @@ mod tests {
         let zone = Zone::find("Europe/London").unwrap();
         let rule: Repetition = serde_json::from_value(rule).unwrap();
         let starts = rule
-            .starts(zone.read(first).unwrap(), &zone)
+            .starts(zone.parse_time(first).unwrap(), &zone)
             .map_err(|problem| problem.detail)?;
         let texts = starts
             .into_iter()
             .skip(1)
-            .map(|at_ms| zone.show(at_ms)[5..].to_owned());
+            .map(|at_ms| zone.format_time(at_ms)[5..].to_owned());
         Ok(texts.collect::<Vec<_>>().join(", "))
     }
 

@@ -59,7 +59,8 @@ pub struct Draft {
     pub errors: Vec<TermsError>,
     pub conflicts: Vec<TermsConflict>,
     pub(super) list: Option<PriceList>,
-    pub(super) rules: Arc<Policy>,
+    /// The parsed policy.
+    pub(super) parsed_policy: Arc<Policy>,
     pub(super) details: SaleDetails,
 }
 
@@ -87,7 +88,7 @@ impl Saved {
     pub fn draft(&self, change: &ChangeTerms) -> Result<Draft, Problem> {
         let written_for = change.written_for.as_deref();
         let from_ms = written_for
-            .map(|text| performance::read(&self.zone, "written_for", text))
+            .map(|text| performance::parse_timestamp(&self.zone, "written_for", text))
             .transpose()?;
         let mut editor = Editor {
             saved: self,
@@ -96,6 +97,7 @@ impl Saved {
                 on_conflict: change.on_conflict.unwrap_or_default(),
                 conflicts: Vec::new(),
             },
+            // Times are not shifted if this event has no date (0) or the same start.
             from_ms: from_ms.filter(|from_ms| ![0, *from_ms].contains(&self.starts_at_ms)),
             has_fixed_sale_dates: change.fixed_sale_dates,
             draft: Draft::default(),
@@ -168,14 +170,15 @@ impl Editor<'_> {
             self.draft.list = price_list::read_stored(&text).ok();
             return Ok(());
         }
-        match PriceList::read_strictly(&text, timestamp::read) {
+        match PriceList::read_strictly(&text, timestamp::parse) {
             Err(errors) => self.report("prices", &text, errors),
             Ok(list) => {
                 if let Err(problem) = price_list::for_event(&list, &saved.map, saved.starts_at_ms) {
                     self.error(&["prices", "prices"], problem.detail);
                 }
+                // A rule or ticket type that has promo codes must stay in the list.
                 let targets = saved.code_targets.iter();
-                for target in targets.filter(|it| it.who_in(&list.list).is_none()) {
+                for target in targets.filter(|it| it.audience_in(&list.list).is_none()) {
                     let detail = units::message!("terms.added", target.id);
                     self.error(&["prices", "rule"], detail);
                 }
@@ -194,14 +197,15 @@ impl Editor<'_> {
             text.insert_str(0, "transfer = \"gift\"\n");
         }
         self.draft.policy = file(text.clone(), &mut self.notation);
-        self.draft.rules = Arc::clone(&saved.policy);
+        self.draft.parsed_policy = Arc::clone(&saved.policy);
+        // The policy refers to the price list, so it is validated when either changes, and only against a valid list.
         if !self.draft.errors.is_empty() || !(is_edited || self.draft.sets_prices) {
             return Ok(());
         }
         let names = |list: Option<&PriceList>| {
             let mut names = saved.known.clone();
             if let Some(PriceList { list, .. }) = list {
-                names.currency = Currency::of(&list.currency);
+                names.currency = Currency::from_code(&list.currency);
                 let (types, rules) = (list.types.iter(), list.limits.iter());
                 names.types.extend(types.map(|kind| kind.id.clone()));
                 names.rules.extend(rules.map(|rule| rule.id.clone()));
@@ -213,14 +217,16 @@ impl Editor<'_> {
         } else {
             prices::policy::read
         };
-        let parse = |list: Option<&PriceList>| parser(&text, &names(list), timestamp::read);
+        let parse = |list: Option<&PriceList>| parser(&text, &names(list), timestamp::parse);
         let new = parse(self.draft.list.as_ref());
         // An unedited policy is left alone unless the new price list changes its meaning.
         if !is_edited && new == parse(price_list::read_stored(&saved.prices).ok().as_ref()) {
             return Ok(());
         }
         match new {
-            Ok(policy) => (self.draft.rules, self.draft.sets_policy) = (Arc::new(policy), true),
+            Ok(policy) => {
+                (self.draft.parsed_policy, self.draft.sets_policy) = (Arc::new(policy), true)
+            }
             Err(errors) => self.report("policy", &text, errors),
         }
         Ok(())
@@ -232,7 +238,7 @@ impl Editor<'_> {
         let Some(edit) = &change.window else { return };
         let shift = |text: &Option<String>, moves: bool| {
             let text = text.as_deref().filter(|text| !text.is_empty())?;
-            let at_ms = saved.zone.read(text);
+            let at_ms = saved.zone.parse_time(text);
             let at_ms = at_ms.map(|at_ms| if moves { self.shift_ms(at_ms) } else { at_ms });
             Some(at_ms.map_or(text.to_owned(), |at_ms| local_text(&saved.zone, at_ms)))
         };
@@ -288,20 +294,24 @@ impl Editor<'_> {
             None => input.to_owned(),
         };
         let (base, text) = (self.shift_times(&edit.base), self.shift_times(&text));
+        // No merge is needed if nobody else has saved since, there is nothing to merge with, or the edit replaces all.
         let is_first_list = part == "prices" && saved.is_empty();
         if base == saved || is_first_list || self.merge.on_conflict == OnConflict::Replace {
             return Ok(text);
         }
         let [base_json, edited_json, saved_json] =
             [base.as_str(), text.as_str(), saved].map(|text| self.notation.read(text));
+        // Invalid TOML cannot be merged. The caller's parser reports it.
         if edited_json.is_null() {
             return Ok(text);
         }
         let versions = [&base_json, &edited_json, &saved_json];
         let merged = self.merge.merge(&[part], versions);
-        let is_repeated =
+        // Write the merged values into the saved text if the user did not edit the text itself, or if this edit is
+        // already saved. Otherwise keep the user's text, and add the comments that others have saved.
+        let is_already_saved =
             merged == saved_json && keep_comments(saved.to_owned(), &text, &base) == saved;
-        if input == edit.base || is_repeated {
+        if input == edit.base || is_already_saved {
             return Ok(rewrite(saved, &merged, &mut self.notation));
         }
         let text = rewrite(&text, &merged, &mut self.notation);
@@ -314,9 +324,9 @@ impl Editor<'_> {
         match self.from_ms {
             None => text.to_owned(),
             Some(_) if self.has_fixed_sale_dates => {
-                prices::policy::shift(text, timestamp::read, shifted)
+                prices::policy::shift(text, timestamp::parse, shifted)
             }
-            Some(_) => prices::dates::shift(text, timestamp::read, shifted),
+            Some(_) => prices::dates::shift(text, timestamp::parse, shifted),
         }
     }
 
@@ -340,12 +350,13 @@ impl Editor<'_> {
         let table = DeTable::parse(text).ok();
         for error in errors.0.into_iter().take(ERRORS_MAX) {
             let lines = text.split_inclusive('\n').take(error.line - 1);
-            let line: usize = lines.map(str::len).sum();
-            let chars = text[line..].chars().take(error.column - 1);
-            let column: usize = chars.map(char::len_utf8).sum();
-            let found = table
-                .as_ref()
-                .and_then(|table| self.notation.locate(&[], table.get_ref(), line + column));
+            let line_offset: usize = lines.map(str::len).sum();
+            let chars = text[line_offset..].chars().take(error.column - 1);
+            let column_offset: usize = chars.map(char::len_utf8).sum();
+            let found = table.as_ref().and_then(|table| {
+                self.notation
+                    .locate(&[], table.get_ref(), line_offset + column_offset)
+            });
             let mut path = [vec![part.to_owned()], found.unwrap_or_default()].concat();
             path.extend(error.what.strip_suffix(" is missing").map(str::to_owned));
             self.draft.errors.push(TermsError {

@@ -1,13 +1,17 @@
 //! Shows the effect of unsaved terms on an example order, using the code that prices, refunds and admits real orders.
+//!
+//! *Terms* are an event's price list, policy and sales window. In the policy, a *way* is an entry rule, and the
+//! `ladder` is the list of refund tiers. A `TicketClass` is the ticket being scanned, and an `EntryViolation` is a reason to
+//! refuse it.
 
 use std::sync::Arc;
 
 use domain::Sale;
-use domain::check_in::{Bearer, CheckInPolicy, Obstacle, Scan};
+use domain::check_in::{CheckInPolicy, EntryViolation, Scan, TicketClass};
 use domain::policy::{Policy, RefundTier};
 use domain::price::TICKETS_MAX;
 use domain::schedule::Schedule;
-use prices::{NoPrice, Preview, Quote, QuoteRequest, TicketRequest};
+use prices::{Preview, Quote, QuoteError, QuoteRequest, TicketRequest};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -67,16 +71,21 @@ pub struct ExampleScan {
 }
 
 /// An example that is complete except for its price, which depends on the discounts that the sale has already given.
-pub struct Trial {
+pub struct UnpricedExample {
     examples: Examples,
-    order: Option<Result<Preview, NoPrice>>,
+    order: Option<Result<Preview, QuoteError>>,
     policy: Arc<Policy>,
     starts_ms: u64,
 }
 
 impl Draft {
     /// Prepares an example. Returns `None` if the draft has errors.
-    pub fn trial(&self, saved: &Saved, order: &ExampleOrder, now_ms: u64) -> Option<Trial> {
+    pub fn prepare_example(
+        &self,
+        saved: &Saved,
+        order: &ExampleOrder,
+        now_ms: u64,
+    ) -> Option<UnpricedExample> {
         if !self.errors.is_empty() {
             return None;
         }
@@ -90,9 +99,10 @@ impl Draft {
             ..Schedule::default()
         };
         let section = section_of(saved, &order.category);
-        let slots = &self.rules.inventory.slots;
+        let slots = &self.parsed_policy.inventory.slots;
         let slot = slots.iter().find(|slot| Some(slot.section) == section);
         let starts_ms = slot.map_or(schedule.starts_at_ms.unwrap_or(now_ms), |it| it.starts_ms);
+        // One ticket over the limit is enough for the quote to refuse the order.
         let kinds = order.tickets.iter().take(TICKETS_MAX + 1);
         let tickets = kinds.map(|kind| TicketRequest {
             category: &order.category,
@@ -101,7 +111,7 @@ impl Draft {
         });
         let placed_at = order.at.as_deref();
         let placed_ms = placed_at
-            .and_then(|at| saved.zone.read(at))
+            .and_then(|at| saved.zone.parse_time(at))
             .and_then(if_set);
         let request = QuoteRequest {
             tickets: tickets.collect(),
@@ -110,18 +120,18 @@ impl Draft {
             codes: Vec::from_iter(order.code.clone()),
             ..QuoteRequest::default()
         };
-        let kind = prices::lower(order.tickets.first().map_or("", String::as_str));
+        let kind = prices::lowercase_non_ascii(order.tickets.first().map_or("", String::as_str));
         let list = self.list.clone().filter(|_| !request.tickets.is_empty());
-        let ticket = Bearer {
+        let ticket = TicketClass {
             kind: &kind,
             section,
         };
-        Some(Trial {
+        Some(UnpricedExample {
             examples: Examples {
                 decimals: list.as_ref().map_or(0, |it| it.list.decimals),
-                scans: scans(&self.rules.entry, ticket, starts_ms),
+                scans: scans(&self.parsed_policy.entry, ticket, starts_ms),
                 sale_opens_at: schedule.sale_opens_at_ms.map(show),
-                sale_closes_at: schedule.sale_closes_ms(&self.rules).map(show),
+                sale_closes_at: schedule.sale_closes_ms(&self.parsed_policy).map(show),
                 ..Examples::default()
             },
             order: list.map(|mut list| {
@@ -130,27 +140,40 @@ impl Draft {
                     list.preview(&request, Some(event))
                 })
             }),
-            policy: Arc::clone(&self.rules),
+            policy: Arc::clone(&self.parsed_policy),
             starts_ms,
         })
     }
+
+    #[deprecated = "renamed to `prepare_example`"]
+    pub fn trial(
+        &self,
+        saved: &Saved,
+        order: &ExampleOrder,
+        now_ms: u64,
+    ) -> Option<UnpricedExample> {
+        self.prepare_example(saved, order, now_ms)
+    }
 }
 
-impl Trial {
+impl UnpricedExample {
     pub fn finish(mut self, sale: Option<&Sale>) -> Examples {
-        if let Some(Err(NoPrice(detail))) = self.order.take().map(|order| self.price(&order?, sale))
+        if let Some(Err(QuoteError(detail))) =
+            self.order.take().map(|order| self.price(&order?, sale))
         {
             self.examples.refusal = Some(detail);
         }
         self.examples
     }
 
-    fn price(&mut self, order: &Preview, sale: Option<&Sale>) -> Result<(), NoPrice> {
+    fn price(&mut self, order: &Preview, sale: Option<&Sale>) -> Result<(), QuoteError> {
         let (quote, price, list) = order.price(sale)?;
         let is_in_order = |kind: &String| {
             let mut tickets = quote.tickets.iter();
             tickets.any(|it| it.kind.eq_ignore_ascii_case(kind))
         };
+        // Without a returns policy, everything is refundable until the end. A non-returnable ticket type rules out all
+        // tiers.
         let (tiers, with_fees) = match &self.policy.returns {
             None => (&[RefundTier::UNTIL_END][..], true),
             Some(returns) if returns.never.iter().any(is_in_order) => (&[][..], false),
@@ -168,7 +191,7 @@ impl Trial {
 }
 
 fn show(at_ms: u64) -> String {
-    timestamp::show(at_ms as i64)
+    timestamp::format(at_ms as i64)
 }
 
 /// Returns the first section that has places of a category.
@@ -184,7 +207,7 @@ fn section_of(saved: &Saved, category: &str) -> Option<u16> {
 }
 
 /// Simulates scanning a ticket early, on time and late, and then twice more after the on-time entry.
-fn scans(policy: &CheckInPolicy, ticket: Bearer<'_>, starts_ms: u64) -> Vec<ExampleScan> {
+fn scans(policy: &CheckInPolicy, ticket: TicketClass<'_>, starts_ms: u64) -> Vec<ExampleScan> {
     let scan = |at_ms, is_exit| Scan {
         at_ms,
         is_exit,
@@ -194,17 +217,18 @@ fn scans(policy: &CheckInPolicy, ticket: Bearer<'_>, starts_ms: u64) -> Vec<Exam
         let mut door = String::new();
         let result = match policy.evaluate(ticket, history, &scan(at_ms, false)) {
             Ok(()) => "admitted",
-            Err(Obstacle::Door { way }) => {
+            // The simulated scan names no door, so report the required doors instead of a refusal.
+            Err(EntryViolation::Door { way }) => {
                 door = policy.ways[way].doors.join(", ");
                 "admitted"
             }
-            Err(Obstacle::Early { .. }) => "early",
-            Err(Obstacle::Late { .. }) => "late",
-            Err(Obstacle::Used | Obstacle::UsedToday) => "used",
-            Err(Obstacle::Inside) => "inside",
-            Err(Obstacle::Pause { .. }) => "pause",
-            Err(Obstacle::Weekday { .. }) => "weekday",
-            Err(Obstacle::NoWay) => "no_rule",
+            Err(EntryViolation::Early { .. }) => "early",
+            Err(EntryViolation::Late { .. }) => "late",
+            Err(EntryViolation::Used | EntryViolation::UsedToday) => "used",
+            Err(EntryViolation::Inside) => "inside",
+            Err(EntryViolation::Pause { .. }) => "pause",
+            Err(EntryViolation::Weekday { .. }) => "weekday",
+            Err(EntryViolation::NoWay) => "no_rule",
         };
         ExampleScan {
             visit,
@@ -213,8 +237,11 @@ fn scans(policy: &CheckInPolicy, ticket: Bearer<'_>, starts_ms: u64) -> Vec<Exam
             result,
         }
     };
+    // "On time" is 15 minutes before the start, or when entry opens if that is later.
     let mut at_ms = starts_ms.saturating_sub(15 * MINUTE_MS);
-    if let Err(Obstacle::Early { from_ms }) = policy.evaluate(ticket, &[], &scan(at_ms, false)) {
+    if let Err(EntryViolation::Early { from_ms }) =
+        policy.evaluate(ticket, &[], &scan(at_ms, false))
+    {
         at_ms = from_ms;
     }
     let arrivals = [

@@ -1,4 +1,6 @@
 //! A three-way merge of settings: it applies the difference between `base` and `edited` to what is saved.
+//!
+//! A *row* is an element of a list of ticket types, rules or fees. Its *identity* is its ID or name.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -69,6 +71,8 @@ impl Merge {
         let base_rows = by_identity(base)?;
         let (edited_rows, saved_rows) = (by_identity(edited)?, by_identity(saved)?);
         let all = [&base_rows, &edited_rows, &saved_rows];
+        // New rows count as last, so the positions are sorted unless the edit reordered rows or inserted one in
+        // between.
         let old_positions =
             identities(edited).map(|id| base_rows.get(id).map_or(usize::MAX, |(index, _)| *index));
         if !old_positions.is_sorted() {

@@ -1,4 +1,7 @@
 //! Writes edited JSON values back into a TOML file, preserving the order, notation and comments of everything else.
+//!
+//! [`Notation`] reads a file as canonical JSON. Only the items whose JSON differs are rewritten. A `path` lists the
+//! keys that lead to an item.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -64,7 +67,9 @@ fn comments(text: &str) -> impl Iterator<Item = &str> {
 }
 
 impl Notation<'_> {
+    /// Changes `item`, whose JSON is `old`, so that it reads as `new`.
     fn update(&self, item: &mut Item, path: &[&str], old: &Value, new: &Value) {
+        // A list of one element may be written as just that element.
         let is_single = is_list(path) && !item.is_array() && !item.is_array_of_tables();
         match (old, new) {
             _ if old == new => {}
@@ -81,6 +86,7 @@ impl Notation<'_> {
             {
                 self.update_list(item, path, old, new);
             }
+            // Replace the whole value, but keep the whitespace and comments around it.
             _ => {
                 let mut value = self.inline(path, new);
                 if let Some(old) = item.as_value() {
@@ -114,6 +120,7 @@ impl Notation<'_> {
                 continue;
             }
             let mut item = Item::Value(self.inline(&inner, value));
+            // New top-level tables get a header. `tax` is short, and stays inline.
             if path.is_empty() && key != "tax" {
                 item = with_headers(item);
             }
@@ -144,6 +151,7 @@ impl Notation<'_> {
         });
         let rows = Vec::from_iter(rows);
         if let Some(array) = item.as_array_mut() {
+            // In a multi-line array, new rows get the indentation of the last old one.
             let last = array.iter().last();
             let last = last.and_then(|value| value.decor().prefix()?.as_str());
             let indent = last.and_then(|prefix| Some(prefix[prefix.rfind('\n')?..].to_owned()));
@@ -164,6 +172,7 @@ impl Notation<'_> {
         }
     }
 
+    /// Converts JSON to an inline TOML value. A tax that has only a rate uses the shorthand `tax = RATE`.
     fn inline(&self, path: &[&str], value: &Value) -> toml_edit::Value {
         match value {
             Value::Object(tax) if path == ["tax"] && tax.keys().eq(["rate"]) => {
@@ -187,9 +196,10 @@ impl Notation<'_> {
         }
     }
 
+    /// Converts text to a TOML date or integer where possible. Identifiers stay strings even if they look like numbers.
     fn scalar(&self, path: &[&str], text: &str) -> toml_edit::Value {
         if is_time(path)
-            && let Some(at_ms) = self.zone.read(text)
+            && let Some(at_ms) = self.zone.parse_time(text)
             && let Ok(time) = self.zone.local(at_ms).to_string().parse::<Datetime>()
         {
             return time.into();
@@ -231,6 +241,7 @@ fn match_rows(old: &[Value], new: &[Value]) -> Vec<Option<usize>> {
     let mut next = 0;
     let pairs = new.iter().map(|row| {
         let same = (next..old.len()).find(|at| is_same(&old[*at], row));
+        // If the next old row has no ID and matches no new row, this row is taken to be an edit of it.
         let is_edited =
             |old: &Value| old["id"].is_null() && !new.iter().any(|row| is_same(old, row));
         let at = same.or_else(|| old.get(next).is_some_and(is_edited).then_some(next))?;

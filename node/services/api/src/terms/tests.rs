@@ -17,7 +17,7 @@ fn saved(prices: &str, policy: &str) -> Saved {
     let map = plan::read(plan::THEATRE, &plan::Options::default())
         .unwrap()
         .seat_map;
-    let starts_at_ms = timestamp::read(START).unwrap();
+    let starts_at_ms = timestamp::parse(START).unwrap();
     Saved {
         prices: prices.into(),
         policy: Arc::new(domain::policy::Policy {
@@ -179,10 +179,12 @@ fn errors_name_their_fields() {
 
 #[test]
 fn concurrent_edits_merge_and_conflicts_need_a_choice() {
+    // We change the adult price in the stalls from 62 to 64, and a rule's price from 150 to 140.
     let mut change = edit(&saved(PRICES, POLICY), |prices, _| {
         prices["prices"]["Stalls"]["adult"] = json!("64");
         prices["rule"][2]["price"] = json!("140");
     });
+    // Meanwhile, Ben saves another child price and a new rule. Both edits survive.
     let theirs = format!(
         "{}\n# Ben\n[[rule]]\nid = 'ben'\nkind = 'set'\nprice = 9\n",
         PRICES.replace("= 31", "= 33")
@@ -192,6 +194,7 @@ fn concurrent_edits_merge_and_conflicts_need_a_choice() {
     assert_eq!((draft.prices.text, draft.conflicts), (both.clone(), vec![]));
     assert!(!saved(&both, POLICY).draft(&change).unwrap().sets_prices);
 
+    // If he also changed the adult price, the edits conflict.
     let clashing = saved(&theirs.replace("= 62", "= 70"), POLICY);
     let draft = clashing.draft(&change).unwrap();
     assert_eq!(paths(&draft), ["prices.prices.Stalls.adult"]);
@@ -204,6 +207,7 @@ fn concurrent_edits_merge_and_conflicts_need_a_choice() {
         );
     }
 
+    // Editing the text itself keeps the comments of both sides.
     change.prices.as_mut().unwrap().text = Some(format!("# Ada\n{PRICES}"));
     let text = clashing.draft(&change).unwrap().prices.text;
     for part in ["# Ada", "# Ben", "= 33", "= 64", "\"ben\""] {
@@ -219,6 +223,7 @@ fn renamed_fee_is_never_charged_twice() {
         ("amount = 2", "amount = 3"),
     ]
     .map(|(old, new)| PRICES.replace(old, new));
+    // Indices into `versions`: both sides rename the fee, or one renames it while the other changes its amount.
     for (mine, theirs) in [(0, 1), (0, 2), (2, 0)] {
         for choice in [OnConflict::Keep, OnConflict::Overwrite] {
             let prices = Some(FileEdit {
@@ -252,7 +257,7 @@ fn times_move_to_another_performance() {
         base: SalesWindow::default(),
     });
     change.written_for = Some(START.into());
-    other.starts_at_ms = timestamp::read("2083-03-29T14:30+02:00").unwrap();
+    other.starts_at_ms = timestamp::parse("2083-03-29T14:30+02:00").unwrap();
     for (is_fixed, opens_at) in [(true, "2083-01-10T10:00"), (false, "2083-01-13T05:00")] {
         change.fixed_sale_dates = is_fixed;
         let draft = other.draft(&change).unwrap();
@@ -285,7 +290,10 @@ fn example_follows_the_unsaved_terms() {
         counter: false,
     };
     let draft = saved.draft(&change).unwrap();
-    let examples = draft.trial(&saved, &order, 0).unwrap().finish(None);
+    let examples = draft
+        .prepare_example(&saved, &order, 0)
+        .unwrap()
+        .finish(None);
     assert_eq!(examples.quote.unwrap().total, 9_400);
     let refunds = examples
         .refunds

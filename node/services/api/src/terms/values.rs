@@ -93,6 +93,7 @@ impl<'a> Notation<'a> {
                 let types = self.types.names.iter();
                 Map::from_iter(types.map(|id| (id.clone(), json!(price)))).into()
             }
+            // These are single tables, even when written as `[[table]]`.
             (
                 ["returns" | "slow_payments" | "bank_transfer"] | ["returns", "exchange"],
                 Value::Array(mut rows),
@@ -124,7 +125,7 @@ impl<'a> Notation<'a> {
             ["entry", "weekdays"] => text.to_lowercase().chars().take(3).collect(),
             _ if is_time(path) => self
                 .zone
-                .read(&text)
+                .parse_time(&text)
                 .map_or(text, |at_ms| local_text(self.zone, at_ms)),
             _ => text,
         })

@@ -20,7 +20,7 @@ pub struct CaptchaConfig {
     #[serde(default)]
     pub events: Vec<u64>,
     #[serde(default)]
-    pub asks: Asks,
+    pub asks: ChallengeScope,
     /// The sites or Android packages that a token may come from. Empty means any that the service allows.
     #[serde(default)]
     pub hostnames: Vec<String>,
@@ -31,7 +31,7 @@ pub struct CaptchaConfig {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub score_min: Option<f64>,
     #[serde(default)]
-    pub when_down: WhenDown,
+    pub when_down: OutagePolicy,
     /// The `siteverify` URL. Empty means the service's default.
     #[serde(default)]
     pub address: String,
@@ -55,7 +55,7 @@ pub enum Service {
 /// The visitors who get the challenge.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Asks {
+pub enum ChallengeScope {
     /// Visitors who would otherwise be asked for proof of work.
     #[default]
     Suspects,
@@ -65,7 +65,7 @@ pub enum Asks {
 /// What happens to a join whose token cannot be verified.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub enum WhenDown {
+pub enum OutagePolicy {
     /// Proof of work is asked for instead.
     #[default]
     Work,

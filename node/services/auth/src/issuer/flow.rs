@@ -19,8 +19,11 @@ use ureq::{Agent, Body};
 use super::{Claims, IssuerConfig, read_keys, verify};
 use crate::trust::Trust;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::CALL_TIMEOUT as CALL_LIMIT;
+
 /// The time limit of one call to a provider.
-pub const CALL_LIMIT: Duration = Duration::from_secs(7);
+pub const CALL_TIMEOUT: Duration = Duration::from_secs(7);
 pub const DISCOVERY_PATH: &str = "/.well-known/openid-configuration";
 const RESPONSE_BYTES_MAX: u64 = 1 << 20;
 
@@ -76,7 +79,7 @@ pub fn connect_configured(url: &str) -> Result<Agent, String> {
         .map_err(|error| error.to_string())?;
     let options = outbound::Options {
         tls: Some(tls),
-        timeout: Some(CALL_LIMIT),
+        timeout: Some(CALL_TIMEOUT),
         ..Default::default()
     };
     Ok(outbound::agent(
@@ -152,6 +155,7 @@ impl Client {
                 more.get("sub").and_then(Value::as_str) == Some(claims.sub.as_str()),
                 "the URL {url} describes another person than the ID token"
             );
+            // The ID token's signed claims take precedence.
             more.append(&mut claims.more);
             claims.more = more;
         }
@@ -231,6 +235,7 @@ impl Client {
         })
     }
 
+    /// Derives the state, nonce or code verifier from the browser's secret, bound to this provider and client.
     fn derive(&self, purpose: &str, attempt: &Attempt) -> String {
         let parts = [
             purpose,

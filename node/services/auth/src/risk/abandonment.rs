@@ -1,11 +1,13 @@
 //! The risk rule for buyers who abandon most of their holds, and so block seats for others. It remembers only recent
 //! buyers, and only holds that ended while this node was running.
+//!
+//! Such a buyer gets `Verdict::Prove`, a challenge before joining a waiting room. Others get `Verdict::Welcome`.
 
 use std::sync::{Mutex, PoisonError};
 
 use domain::ids::{PartnerId, VisitorId};
 
-use super::{Fate, Generations, HoldEnded, RiskLimits, Verdict, hardness_for};
+use super::{GenerationalCache, HoldEnded, HoldOutcome, RiskLimits, Verdict, hardness_for};
 
 /// Beyond this number, the least recently active buyers are evicted.
 const BUYERS_MAX: usize = 1 << 16;
@@ -16,7 +18,7 @@ pub(super) struct Abandonment {
     /// The highest acceptable percentage of abandoned holds.
     percent_max: u32,
     is_on: bool,
-    holds: Mutex<Generations<(PartnerId, u128), Holds>>,
+    holds: Mutex<GenerationalCache<(PartnerId, u128), Holds>>,
 }
 
 #[derive(Default)]
@@ -30,8 +32,8 @@ impl Abandonment {
         Abandonment {
             count_min: limits.abandoned_least,
             percent_max: limits.abandoned_per_100,
-            is_on: limits.minds_holds(),
-            holds: Mutex::new(Generations::new(BUYERS_MAX)),
+            is_on: limits.tracks_abandoned_holds(),
+            holds: Mutex::new(GenerationalCache::new(BUYERS_MAX)),
         }
     }
 
@@ -44,8 +46,8 @@ impl Abandonment {
         let mut table = self.holds.lock().unwrap_or_else(PoisonError::into_inner);
         let holds = table.touch(key, Holds::default);
         let count = match ended.fate {
-            Fate::Kept => &mut holds.ordered,
-            Fate::Abandoned => &mut holds.abandoned,
+            HoldOutcome::Kept => &mut holds.ordered,
+            HoldOutcome::Abandoned => &mut holds.abandoned,
         };
         *count = count.saturating_add(1);
     }

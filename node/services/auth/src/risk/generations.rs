@@ -10,16 +10,16 @@ use std::hash::Hash;
 
 use foldhash::quality::RandomState;
 
-pub struct Generations<K, V> {
+pub struct GenerationalCache<K, V> {
     young: HashMap<K, V, RandomState>,
     old: HashMap<K, V, RandomState>,
     half: usize,
 }
 
-impl<K: Hash + Eq, V> Generations<K, V> {
+impl<K: Hash + Eq, V> GenerationalCache<K, V> {
     /// Creates a map of at most `capacity` entries, of which at least the most recently touched half is retained.
-    pub fn new(capacity: usize) -> Generations<K, V> {
-        Generations {
+    pub fn new(capacity: usize) -> GenerationalCache<K, V> {
+        GenerationalCache {
             young: HashMap::default(),
             old: HashMap::default(),
             half: (capacity / 2).max(1),
@@ -75,7 +75,7 @@ mod tests {
 
     #[test]
     fn only_untouched_entries_are_evicted() {
-        let mut table = Generations::new(8);
+        let mut table = GenerationalCache::new(8);
         for other in 1..100 {
             *table.touch(0, || 0) += 1;
             table.touch(other, || 0);
@@ -90,7 +90,7 @@ mod tests {
 
     #[test]
     fn newest_half_is_always_retained() {
-        let mut table = Generations::new(8);
+        let mut table = GenerationalCache::new(8);
         for new in 0..100 {
             table.insert(new, new);
             assert!(table.size() <= 8);

@@ -1,4 +1,7 @@
 //! The risk rule that counts an event's joins from each *source*, which is an IP address or a device.
+//!
+//! Within the limit, a visitor is `Welcome`. Above it they must solve a challenge (`Prove`), and far above it they also
+//! join a slower priority class (`Slow`).
 
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
@@ -6,7 +9,7 @@ use std::time::Duration;
 use domain::ids::SaleId;
 use tokio::time::Instant;
 
-use super::{Generations, Verdict, hardness_for};
+use super::{GenerationalCache, Verdict, hardness_for};
 
 /// Beyond this number, the least recently seen sources are evicted.
 pub(super) const SOURCES_MAX: usize = 1 << 16;
@@ -19,7 +22,7 @@ pub(super) struct JoinRate {
     per_min: u32,
     /// The multiple of `per_min` at which visitors join the slow class. 0 means never.
     slow_beyond: u32,
-    pub windows: Mutex<Generations<(SaleId, u128), Window>>,
+    pub windows: Mutex<GenerationalCache<(SaleId, u128), Window>>,
 }
 
 pub(super) struct Window {
@@ -34,7 +37,7 @@ impl JoinRate {
         JoinRate {
             per_min,
             slow_beyond,
-            windows: Mutex::new(Generations::new(SOURCES_MAX)),
+            windows: Mutex::new(GenerationalCache::new(SOURCES_MAX)),
         }
     }
 

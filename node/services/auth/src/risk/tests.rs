@@ -1,4 +1,5 @@
-//! Tests the default risk rules.
+//! Tests the default bot detection rules. A verdict lets a visitor join (`Welcome`), demands a proof of work of
+//! `hardness` bits (`Prove`), or also moves them to a slower class (`Slow`). A hold is `Kept` if it became an order.
 
 use std::time::Duration;
 
@@ -13,8 +14,8 @@ const OFF: RiskLimits = RiskLimits {
     abandoned_per_100: 0,
 };
 
-fn arrival(visitor: u128, address: Option<u128>, now: Instant) -> Arrival {
-    Arrival {
+fn arrival(visitor: u128, address: Option<u128>, now: Instant) -> JoinAttempt {
+    JoinAttempt {
         event: SaleId(1),
         partner: PartnerId(1),
         visitor: VisitorId(visitor),
@@ -24,14 +25,14 @@ fn arrival(visitor: u128, address: Option<u128>, now: Instant) -> Arrival {
     }
 }
 
-fn with_device(visitor: u128, device: u128, now: Instant) -> Arrival {
-    Arrival {
+fn with_device(visitor: u128, device: u128, now: Instant) -> JoinAttempt {
+    JoinAttempt {
         device: Some(device),
         ..arrival(visitor, None, now)
     }
 }
 
-fn ended(partner: u32, buyer: u128, fate: Fate) -> HoldEnded {
+fn ended(partner: u32, buyer: u128, fate: HoldOutcome) -> HoldEnded {
     HoldEnded {
         partner: PartnerId(partner),
         buyer: BuyerId(buyer),
@@ -50,8 +51,9 @@ fn busy_address_is_challenged_and_then_slowed() {
     let at = |ms: u64| start + Duration::from_millis(ms);
     let mut verdicts = (0..100).map(|n| rules.judge(&arrival(n, Some(7), at(100 * n as u64))));
     assert!(verdicts.by_ref().take(10).all(|v| v == Verdict::Welcome));
-    let hardness = HARDNESS_FIRST;
+    let hardness = HARDNESS_MIN;
     assert_eq!(verdicts.next(), Some(Verdict::Prove { hardness }));
+    // Ten times the limit is three doublings, each of which adds a bit.
     assert_eq!(verdicts.last(), Some(Verdict::Slow { hardness: 19 }));
     assert_eq!(rules.judge(&arrival(1, Some(8), at(0))), Verdict::Welcome);
     assert_eq!(rules.judge(&arrival(2, None, at(0))), Verdict::Welcome);
@@ -80,29 +82,29 @@ fn devices_and_addresses_are_limited_independently() {
     });
     let start = Instant::now();
     let at = |n: u64| start + Duration::from_millis(100 * n);
-    let from = |n: u64| Arrival {
+    let from = |n: u64| JoinAttempt {
         address: Some(n.into()),
         ..with_device(n.into(), 7, at(n))
     };
-    let hardness = HARDNESS_FIRST;
+    let hardness = HARDNESS_MIN;
     assert_eq!(rules.judge(&from(0)), Verdict::Welcome);
     assert_eq!(rules.judge(&from(1)), Verdict::Welcome);
     assert_eq!(rules.judge(&from(2)), Verdict::Prove { hardness });
     let hardness = hardness + 1;
     assert_eq!(rules.judge(&from(3)), Verdict::Slow { hardness });
-    let other = Arrival {
+    let other = JoinAttempt {
         event: SaleId(2),
         ..with_device(9, 7, at(4))
     };
     assert_eq!(rules.judge(&other), Verdict::Welcome, "of another event");
     // Now the reverse: many devices share one address.
-    let shared = |n: u64| Arrival {
+    let shared = |n: u64| JoinAttempt {
         address: Some(99),
         ..with_device(n.into(), u128::from(n) + 100, at(n))
     };
     let crowded: Vec<Verdict> = (5..10).map(|n| rules.judge(&shared(n))).collect();
     assert_eq!(crowded[..4], [Verdict::Welcome; 4]);
-    let hardness = HARDNESS_FIRST;
+    let hardness = HARDNESS_MIN;
     assert_eq!(crowded[4], Verdict::Prove { hardness });
 }
 
@@ -116,29 +118,29 @@ fn buyer_who_abandons_holds_is_challenged() {
     let now = Instant::now();
     let score = |visitor| rules.judge(&arrival(visitor, None, now));
     for _ in 0..3 {
-        rules.learn(&ended(1, 7, Fate::Abandoned));
+        rules.learn(&ended(1, 7, HoldOutcome::Abandoned));
     }
     assert_eq!(score(7), Verdict::Welcome, "below the minimum");
-    rules.learn(&ended(1, 7, Fate::Abandoned));
-    let hardness = HARDNESS_FIRST;
+    rules.learn(&ended(1, 7, HoldOutcome::Abandoned));
+    let hardness = HARDNESS_MIN;
     assert_eq!(score(7), Verdict::Prove { hardness });
     assert_eq!(score(8), Verdict::Welcome);
-    let elsewhere = Arrival {
+    let elsewhere = JoinAttempt {
         partner: PartnerId(2),
         ..arrival(7, None, now)
     };
     assert_eq!(rules.judge(&elsewhere), Verdict::Welcome);
     for _ in 0..4 {
-        rules.learn(&ended(1, 7, Fate::Kept));
+        rules.learn(&ended(1, 7, HoldOutcome::Kept));
     }
     assert_eq!(score(7), Verdict::Welcome, "half of them were kept");
     for _ in 0..12 {
-        rules.learn(&ended(1, 7, Fate::Abandoned));
+        rules.learn(&ended(1, 7, HoldOutcome::Abandoned));
     }
-    let hardness = HARDNESS_FIRST + 2;
+    let hardness = HARDNESS_MIN + 2;
     assert_eq!(score(7), Verdict::Prove { hardness });
     for _ in 0..100 {
-        rules.learn(&ended(1, 0, Fate::Abandoned));
+        rules.learn(&ended(1, 0, HoldOutcome::Abandoned));
     }
     assert_eq!(score(0), Verdict::Welcome, "no buyer was named");
 }
@@ -146,7 +148,7 @@ fn buyer_who_abandons_holds_is_challenged() {
 #[test]
 fn zero_switches_each_rule_off() {
     let now = Instant::now();
-    let busy = Arrival {
+    let busy = JoinAttempt {
         address: Some(1),
         ..with_device(7, 1, now)
     };
@@ -160,9 +162,9 @@ fn zero_switches_each_rule_off() {
     };
     for limits in [OFF, only_percent, only_count] {
         let rules = Rules::new(limits);
-        assert!(!limits.minds_holds());
+        assert!(!limits.tracks_abandoned_holds());
         for _ in 0..1000 {
-            rules.learn(&ended(1, 7, Fate::Abandoned));
+            rules.learn(&ended(1, 7, HoldOutcome::Abandoned));
             assert_eq!(rules.judge(&busy), Verdict::Welcome);
         }
     }
@@ -189,11 +191,11 @@ fn memory_is_bounded() {
     });
     let now = Instant::now();
     for source in 1..(SOURCES_MAX as u128 * 2) {
-        rules.judge(&Arrival {
+        rules.judge(&JoinAttempt {
             device: Some(source),
             ..arrival(source, Some(source), now)
         });
-        rules.learn(&ended(1, source, Fate::Abandoned));
+        rules.learn(&ended(1, source, HoldOutcome::Abandoned));
     }
     assert!(rules.addresses.windows.lock().unwrap().size() <= SOURCES_MAX);
     assert!(rules.devices.windows.lock().unwrap().size() <= SOURCES_MAX);

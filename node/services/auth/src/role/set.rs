@@ -36,9 +36,9 @@ impl Roles {
 
     /// Replaces the roles of a stored key.
     pub fn write(self, access: &mut Access) {
-        access.role = self.widest().write().into();
+        access.role = self.widest().to_stored().into();
         let others = self.iter().skip(1);
-        access.more_roles = others.map(|role| role.write().into()).collect();
+        access.more_roles = others.map(|role| role.to_stored().into()).collect();
     }
 
     /// Lists the roles, the widest first.

@@ -1,4 +1,7 @@
 //! The events in the groups' snapshots, unpacked so that commands can be applied to them offline.
+//!
+//! An *envelope* is a numbered record of encrypted personal data in a sale's *vault*. `total_stored()` is the count of numbers
+//! used so far, and `sealed` is the ciphertext.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -8,7 +11,7 @@ use cluster::types::GroupId;
 use domain::Sale;
 use domain::command::{Command, Request, Service};
 use domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
-use domain::vault::AT_ONCE_MAX;
+use domain::vault::ENVELOPES_PER_COMMAND_MAX;
 use proto::log::v1::{GroupSnapshot, SaleSnapshot};
 
 use crate::carry_over::apply;
@@ -62,12 +65,20 @@ impl<'a> Events<'a> {
     }
 
     /// Applies a command no earlier than `at_ms`, unless the event is missing or frozen. The state shows the outcome.
-    pub fn send(&mut self, event: SaleId, at_ms: u64, command: Service) -> anyhow::Result<()> {
+    pub fn apply_command(
+        &mut self,
+        event: SaleId,
+        at_ms: u64,
+        command: Service,
+    ) -> anyhow::Result<()> {
         self.get(event)?;
         if self.takes_commands(event)
             && let Some(sale) = self.unpacked.get_mut(&event)
         {
-            self.changed.entry(event).or_insert(sale.vault().taken());
+            self.changed
+                .entry(event)
+                .or_insert(sale.vault().total_stored());
+            // Advance the sale's clock first. Partner 0 is the operator.
             let tick = Request {
                 partner: PartnerId(0),
                 channel: ChannelId(0),
@@ -94,8 +105,8 @@ impl<'a> Events<'a> {
             let erased =
                 envelopes(&self.unpacked[&event], first).filter(|it| !remaining.contains(&it.1));
             let erased: Vec<u32> = erased.map(|(number, _)| number).collect();
-            for numbers in erased.chunks(AT_ONCE_MAX).map(Vec::from) {
-                self.send(event, 0, Service::EraseEnvelopes { numbers })?;
+            for numbers in erased.chunks(ENVELOPES_PER_COMMAND_MAX).map(Vec::from) {
+                self.apply_command(event, 0, Service::EraseEnvelopes { numbers })?;
             }
         }
         Ok(())
@@ -109,14 +120,14 @@ impl<'a> Events<'a> {
 }
 
 fn envelopes(sale: &Sale, first: u32) -> impl Iterator<Item = (u32, Vec<u8>)> {
-    (first..sale.vault().taken())
+    (first..sale.vault().total_stored())
         .filter_map(move |number| Some((number, sale.vault().get(number)?.envelope.sealed.clone())))
 }
 
 /// Replaces the stored states of these events.
 pub fn store(groups: &mut Groups, changed: &BTreeMap<SaleId, Sale>) -> anyhow::Result<()> {
     for state in groups.values_mut() {
-        let level = cluster::level::read(state.log_level.as_ref())?;
+        let level = cluster::level::from_proto(state.log_level.as_ref())?;
         for stored in &mut state.sales {
             if let Some(sale) = changed.get(&SaleId(stored.sale_id)) {
                 let encoded = snapshot::write(&sale.image().state(), level);

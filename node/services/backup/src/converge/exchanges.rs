@@ -2,6 +2,9 @@
 //!
 //! The steps are `Begin` in the new event, `Decide` in the old one, and `Finish` in the new one. `Begin` contains all
 //! terms, so the other two can be repeated. Without it the new seats are unknown, and the exchange can only be listed.
+//!
+//! The domain calls an exchange a *rebooking*. The old event *agrees* by taking its tickets back, which it records as a
+//! `Reversal` in the order's after-sale history (its `case`). `old` and `new` are pairs of an event and an order.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +25,7 @@ pub struct Exchanges {
     terms: BTreeMap<EventOrder, Rebooking>,
     /// The exchanges that may lack a step, each with whether the old event agreed, if that is known.
     open: BTreeMap<EventOrder, Option<bool>>,
-    /// The old orders that have given up their tickets.
+    /// For each new order, the old order that has given up its tickets.
     traded_in: BTreeMap<EventOrder, (EventOrder, Reversal)>,
 }
 
@@ -142,6 +145,7 @@ fn finish(
     let command = |step| Service::Rebook {
         step: Box::new(step),
     };
+    // A decision that the old event has already stored overrides the expected outcome.
     let before = decision(events, terms)?;
     let outcome = before.or(outcome);
     if outcome.is_none() && !events.takes_commands(old.0) {
@@ -150,15 +154,16 @@ fn finish(
     }
     if outcome != Some(false) {
         let trade_in = Box::new(terms.trade_in.clone());
-        events.send(old.0, at_ms, command(RebookStep::Decide { trade_in }))?;
+        events.apply_command(old.0, at_ms, command(RebookStep::Decide { trade_in }))?;
     }
     let after = decision(events, terms)?;
     let (order, is_agreed) = (new.1, outcome.or(after) == Some(true));
     let step = RebookStep::Finish { order, is_agreed };
-    events.send(new.0, at_ms, command(step))?;
+    events.apply_command(new.0, at_ms, command(step))?;
     let has_old_order = events
         .get(old.0)?
         .is_some_and(|sale| sale.order(old.1).is_some());
+    // The operator needs no note if the old event had already decided, or the exchange was refused anyway.
     let result = if before.is_some() || outcome == Some(false) {
         return Ok(None);
     } else if after == Some(true) {

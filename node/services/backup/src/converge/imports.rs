@@ -1,7 +1,10 @@
 //! Ends the imports that a restore finds under way, and lists those that may lack rows.
 //!
-//! A commit in one event proves the decision, so the others follow it. No event knows the whole file, so rows that
-//! never reached the backup cannot be named. Importing the file again adds exactly those.
+//! An import is a two-phase commit: each event first *stages* its rows, and then commits or aborts them. If any event
+//! has committed, the decision was to commit, so the other events are committed too.
+//!
+//! No event stores the whole file, so rows that never reached the backup cannot be listed. Importing the file again
+//! adds exactly those.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,13 +19,14 @@ use super::events::Events;
 /// The most orders that a note names for one event.
 const NAMED_MAX: usize = 20;
 
+/// The imports found in the backup, by import ID.
 #[derive(Default)]
 pub struct Imports(BTreeMap<u128, Import>);
 
 #[derive(Default)]
 struct Import {
     is_committed: bool,
-    /// Some log ends before the decision.
+    /// Some group's log ends before the decision, so rows that it staged may be missing from the backup.
     may_lack_rows: bool,
     /// Its events, with the orders that are known to be staged there.
     orders: BTreeMap<SaleId, BTreeSet<OrderId>>,
@@ -31,6 +35,7 @@ struct Import {
 }
 
 impl Imports {
+    /// Records the committed imports, and the one under way, from an event's restored state.
     pub fn add_state(&mut self, event: SaleId, sale: &Sale) {
         let imports = &sale.after_sale_header().imports;
         let ended = imports.ended.iter();
@@ -69,7 +74,8 @@ impl Imports {
             for (event, batches) in &import.unfinished {
                 let applies = std::iter::repeat_n(Step::Apply, batches + 1);
                 for step in [Step::Decide { is_committed }].into_iter().chain(applies) {
-                    events.send(*event, 0, Service::Import { id, step })?;
+                    // The time 0 leaves the event's clock as it is.
+                    events.apply_command(*event, 0, Service::Import { id, step })?;
                 }
             }
             if import.may_lack_rows {

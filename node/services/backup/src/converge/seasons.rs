@@ -1,8 +1,13 @@
-//! Finishes the season-ticket rounds that the ends of the logs cut short, with the commands that a leader would send.
+//! Finishes the season-ticket transactions that were in progress where the backup's logs end, with the commands that a
+//! leader would send.
 //!
-//! A *round* is a purchase or a cancellation by two-phase commit: every event pins its *part*, and the first event
-//! decides. A sold or cancelled part proves the decision, so the other events follow it. A purchase that some event's
-//! log cannot complete is undone in all events. Undecided rounds are left to the running cluster.
+//! A season ticket has one *part* in each of its events, and a part's `SeasonStatus` says whether it is unsold, sold or
+//! cancelled. A *round* is one numbered two-phase commit: the purchase (`PURCHASE_ROUND`) or a cancellation. Every event
+//! *pins* (prepares) its part, the first event decides, and the others *settle* (commit or abort). A part is *at rest*
+//! when no round is in progress.
+//!
+//! A sold or cancelled part shows what was decided, so the other events are brought into line. A purchase that some
+//! event's log cannot complete is undone in all events. Undecided rounds are left to the running cluster.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,7 +18,7 @@ use domain::command::Service;
 use domain::ids::{OrderId, PartnerId, SaleId};
 use domain::outcome::SeatRun;
 use domain::rejection::Rejection;
-use domain::season::{PURCHASE, Refusal, Season, Stage, Standing, Terms};
+use domain::season::{PURCHASE_ROUND, Refusal, Season, SeasonStatus, Stage, Terms};
 use domain::{Money, Sale};
 use onsale_api::text::id_text;
 use proto::log::v1::GroupSnapshot;
@@ -35,6 +40,7 @@ pub fn settle(groups: &mut BTreeMap<GroupId, GroupSnapshot>) -> anyhow::Result<V
     let stored = groups.values().flat_map(|state| &state.sales);
     let stored = stored.filter(|sale| sale.frozen.is_none());
     let stored: BTreeMap<_, _> = stored.map(|sale| (SaleId(sale.sale_id), sale)).collect();
+    // Collect every season ticket, keyed by its first event and order, with the other events that it involves.
     let (mut sales, mut tickets) = (BTreeMap::new(), BTreeMap::new());
     for (event, packed) in stored
         .iter()
@@ -49,6 +55,7 @@ pub fn settle(groups: &mut BTreeMap<GroupId, GroupSnapshot>) -> anyhow::Result<V
         }
         sales.insert(*event, sale);
     }
+    // Repair the tickets whose parts disagree.
     let (mut notes, mut changed) = (Vec::new(), BTreeSet::new());
     for ((first, order), (terms, mut others)) in tickets {
         for event in others.iter().chain([&first]) {
@@ -86,12 +93,12 @@ impl Ticket<'_> {
         part.filter(|part| part.terms == self.terms).cloned()
     }
 
-    fn status(&self, event: SaleId) -> Standing {
+    fn status(&self, event: SaleId) -> SeasonStatus {
         self.part(event)
-            .map_or(Standing::Unsold, |part| part.standing)
+            .map_or(SeasonStatus::Unsold, |part| part.standing)
     }
 
-    fn any_is(&self, status: Standing) -> bool {
+    fn any_is(&self, status: SeasonStatus) -> bool {
         self.events()
             .into_iter()
             .any(|event| self.status(event) == status)
@@ -103,21 +110,23 @@ impl Ticket<'_> {
         cases.any(|case| case.imported.is_some())
     }
 
+    /// Returns whether every event has its part, and has finished the same round as the first event.
     fn is_consistent(&self) -> bool {
         let round = self.part(self.terms.first).map(|first| first.round);
         let mut parts = self.events().into_iter().map(|event| self.part(event));
-        parts.all(|part| part.is_some_and(|part| part.is_at_rest() && Some(part.round) == round))
+        parts.all(|part| part.is_some_and(|part| part.is_idle() && Some(part.round) == round))
     }
 
+    /// Brings all parts into the same state. Returns a note if the operator has to act.
     fn settle(&mut self) -> Option<String> {
         let first = self.terms.first;
         let mut note = None;
-        if self.any_is(Standing::Cancelled) {
+        if self.any_is(SeasonStatus::Cancelled) {
             if !self.cancel() {
                 note =
                     Some("was cancelled, but is still valid for some events. Refund those parts");
             }
-        } else if self.any_is(Standing::Sold) && !self.sell() {
+        } else if self.any_is(SeasonStatus::Sold) && !self.sell() {
             let is_cancelled = self.cancel();
             note = Some(if is_cancelled && self.is_imported() {
                 "was imported into only some of its events, so it is cancelled. Do not pay its \
@@ -133,7 +142,7 @@ impl Ticket<'_> {
         // No decision will come for a round that the first event has ended or has no record of.
         let open_round = self
             .part(first)
-            .filter(|it| !it.is_at_rest())
+            .filter(|it| !it.is_idle())
             .map(|it| it.round);
         for event in self.others.clone() {
             if let Some(part) = self
@@ -159,25 +168,26 @@ impl Ticket<'_> {
         for event in self.others.clone() {
             let hold = self.sales[&event].hold(self.terms.hold);
             let seats = hold.map_or_else(Vec::new, |hold| hold.seats.as_slice().to_vec());
+            // `kept` lists each event's share of the payment.
             let share = first_part.kept.iter().find(|(id, _)| *id == event);
             let paid = share
                 .zip(money)
                 .map(|(&(_, amount), money)| (event, Money { amount, ..money }));
-            self.pin(event, PURCHASE, seats, paid);
+            self.pin(event, PURCHASE_ROUND, seats, paid);
         }
-        let is_ready = |part: Season| part.standing == Standing::Sold || part.is_pinned();
+        let is_ready = |part: Season| part.standing == SeasonStatus::Sold || part.is_pinned();
         let events = self.events();
         if !events.iter().all(|it| self.part(*it).is_some_and(is_ready)) {
             return false;
         }
         let decide = Service::DecideSeason {
             order,
-            round: PURCHASE,
+            round: PURCHASE_ROUND,
             refusal: None,
         };
         self.send(first, decide);
         for event in self.others.clone() {
-            self.settle_part(event, PURCHASE, true);
+            self.settle_part(event, PURCHASE_ROUND, true);
         }
         true
     }
@@ -185,13 +195,14 @@ impl Ticket<'_> {
     /// Cancels the parts in all events. Returns false if an event's policy refuses that.
     fn cancel(&mut self) -> bool {
         let (order, first) = (self.order, self.terms.first);
-        if self.status(first) == Standing::Sold {
+        if self.status(first) == SeasonStatus::Sold {
             self.finish();
             self.send_as(self.terms.partner, first, Service::CancelSeason { order });
         }
+        // Decide the first event's open round: abort a purchase, but commit a cancellation.
         if let Some(Season { round, .. }) = self.part(first) {
             let reason = Rejection::SeasonTimedOut;
-            let refusal = (round == PURCHASE).then_some(Refusal {
+            let refusal = (round == PURCHASE_ROUND).then_some(Refusal {
                 event: first,
                 why: reason,
             });
@@ -202,14 +213,15 @@ impl Ticket<'_> {
             };
             self.send(first, decide);
         }
-        let round = self.part(first).map_or(PURCHASE, |part| part.round);
+        let round = self.part(first).map_or(PURCHASE_ROUND, |part| part.round);
         for event in self.others.clone() {
             let Some(part) = self
                 .part(event)
-                .filter(|part| part.standing == Standing::Sold)
+                .filter(|part| part.standing == SeasonStatus::Sold)
             else {
                 continue;
             };
+            // A pinned part is already in a cancellation round. Any other needs a round newer than its last.
             let round = if part.is_pinned() {
                 part.round
             } else {
@@ -219,7 +231,7 @@ impl Ticket<'_> {
             self.settle_part(event, round, true);
         }
         self.finish();
-        !self.any_is(Standing::Sold)
+        !self.any_is(SeasonStatus::Sold)
     }
 
     /// Ends the first event's decided round, so that its leader sends nothing more.
@@ -252,6 +264,7 @@ impl Ticket<'_> {
         self.send(event, command);
     }
 
+    /// Commits an event's part of a round if `is_agreed`, and aborts it otherwise.
     fn settle_part(&mut self, event: SaleId, round: u32, is_agreed: bool) {
         let command = Service::SettleSeason {
             order: self.order,
@@ -262,6 +275,7 @@ impl Ticket<'_> {
         self.send(event, command);
     }
 
+    /// Applies a command on behalf of the system, which is partner 0.
     fn send(&mut self, event: SaleId, command: Service) {
         self.send_as(PartnerId(0), event, command);
     }

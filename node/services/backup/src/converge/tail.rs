@@ -21,6 +21,7 @@ pub fn read(
 ) -> anyhow::Result<()> {
     for group in backup.groups().into_iter().filter(|it| *it != ROOT_GROUP) {
         let mut chunks = backup.history(group)?.outer_chunks();
+        // Skip the chunks that were complete before `from_ms`. An `as_of_ms` of 0 means that the time is unknown.
         let last_older = chunks
             .iter()
             .rposition(|(chunk, _)| (1..from_ms).contains(&chunk.as_of_ms));

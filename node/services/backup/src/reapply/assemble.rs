@@ -1,4 +1,11 @@
 //! Builds the merged state of an event by writing a [`Plan`]'s order records into its current state.
+//!
+//! [`Versions`] has the three sides of the merge: `base` (the restore point), `recorded` (the end of the backup) and
+//! `current`. Orders refer to price lists and personal data by number. A number with the `FOREIGN` bit exists only in
+//! the recorded state, so its item is copied and renumbered.
+//!
+//! Some stored fields have older names: `office` is the after-sale state, `desk` its header, `news` its outbox, `cases`
+//! its records of orders, and `stubs` its records of tickets. `vault.kept` lists the encrypted personal data.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -13,7 +20,7 @@ use domain::vault::Origin;
 use domain::{Reissued, TicketNumber};
 
 use super::plan::Plan;
-use super::record::{self, FOREIGN, Record, TRANSFERS, Versions, index_or_push, pick};
+use super::record::{self, FOREIGN, Record, TRANSFERS, Versions, index_or_push, merge_value};
 use super::seats;
 
 pub fn merged_state(versions: &Versions<'_>, plan: &mut Plan) -> SaleState {
@@ -50,6 +57,7 @@ fn import_price_lists(state: &mut SaleState, versions: &Versions<'_>, plan: &mut
     let in_force = lists.last().or(recorded.last()).cloned();
     let mut numbers = BTreeMap::new();
     for price in plan.records.values_mut().flat_map(Record::prices_mut) {
+        // Price list versions count from 1.
         if let Some(index) = price.version.checked_sub(FOREIGN + 1)
             && let Some(list) = recorded.get(index as usize)
         {
@@ -82,6 +90,7 @@ fn import_envelopes(state: &mut SaleState, versions: &Versions<'_>, plan: &mut P
     let newest = vault.kept.iter().flatten().next_back();
     let newest_ms = newest.map_or(0, |entry| entry.at_ms);
     let envelope = |number: u32| recorded.kept.get(number as usize)?.as_ref();
+    // Copy each envelope once, and point all references to it at the copy.
     references.sort_unstable();
     for same in references.chunk_by_mut(|prev, next| prev == next) {
         let mut entry = envelope(*same[0] - FOREIGN).cloned();
@@ -113,6 +122,7 @@ fn missing_checkouts(versions: &Versions<'_>, plan: &Plan) -> Vec<u32> {
     missing.collect()
 }
 
+/// Stores each order under its number, and fills any unused numbers before it with placeholders.
 fn put_orders(state: &mut SaleState, versions: &Versions<'_>, plan: &Plan) {
     for (number, order) in plan.records.values().flat_map(|record| &record.order) {
         for next in state.orders.len()..=*number as usize {
@@ -168,6 +178,7 @@ fn put_tables(state: &mut SaleState, records: &BTreeMap<&OrderId, &Record>, plan
     state.prices.of_holds.sort_unstable_by_key(|(id, _)| *id);
 }
 
+/// Rebuilds the after-sale records of orders and tickets. A ticket's key combines its order's number and its position.
 fn put_tickets(merged: &mut AfterSaleState, records: &BTreeMap<&OrderId, &Record>) {
     (merged.cases, merged.stubs) = Default::default();
     for (id, record) in records {
@@ -200,6 +211,7 @@ fn put_policies(
         let entry = policies.rfind(|(from, _)| *from <= number);
         Arc::clone(entry.map_or(&default, |(_, policy)| policy))
     };
+    // Maps each order's merged number to its number in the recorded version, which is at index 1.
     let numbers = plan
         .records
         .iter()
@@ -250,6 +262,7 @@ fn put_ledger(
         merged.postings.push(posting);
     }
 
+    // `positions` has each notification destination's progress through the outbox.
     if merged.desk.positions.is_empty() {
         return;
     }
@@ -265,6 +278,8 @@ fn put_ledger(
         .collect();
     let later = recorded.news.iter().zip(1_usize..).skip(shared);
     let unsent = later.filter(|(_, sequence)| *sequence > sent || undelivered.contains(sequence));
+    // An entry's `subject` is the number of a posting or an order, which may have changed. Entries about anything else
+    // are dropped.
     merged.news.extend(unsent.filter_map(|(entry, _)| {
         let old_number = entry.subject as usize;
         let subject = match entry.what {
@@ -290,6 +305,7 @@ fn put_lists(
     plan: &Plan,
 ) {
     let changed = || plan.records.keys().copied();
+    // The orders that the current version (index 2) lacks.
     let new: BTreeSet<OrderId> = changed()
         .filter(|id| versions.get(*id)[2].order.is_none())
         .collect();
@@ -300,8 +316,10 @@ fn put_lists(
     let group_deadlines = recorded.gatherings.iter();
     let group_deadlines = group_deadlines.filter(|(_, id)| new.contains(id));
     merged.gatherings.extend(group_deadlines);
+    // The first `gathered` deadlines of group purchases are already processed, so only the rest are sorted.
     merged.gatherings[merged.desk.gathered as usize..].sort_by_key(|(until_ms, _)| *until_ms);
 
+    // Take the recorded version of a buying group with a reinstated order, unless the current one has more members.
     let mut groups: BTreeMap<_, _> = merged.groups.drain(..).collect();
     for (key, group) in &recorded.groups {
         let is_behind = groups
@@ -313,6 +331,7 @@ fn put_lists(
     }
     merged.groups.extend(groups);
 
+    // Restart the sweep that refunds a cancelled event's orders, so that it covers the reinstated ones.
     if merged.desk.fate == EventStatus::Cancelled {
         merged.desk.swept = 0;
     }
@@ -320,7 +339,7 @@ fn put_lists(
     if plan.is_complete {
         let base = versions.base.state.office.as_ref();
         let base = base.map_or(&[][..], |it| &it.forfeits);
-        merged.forfeits = pick([base, &recorded.forfeits, &merged.forfeits]).to_vec();
+        merged.forfeits = merge_value([base, &recorded.forfeits, &merged.forfeits]).to_vec();
         let (tally, later) = (&mut merged.desk.tally, recorded.desk.tally);
         tally.returned = tally.returned.max(later.returned);
         tally.exchanged = tally.exchanged.max(later.exchanged);

@@ -2,10 +2,13 @@
 //!
 //! A state does not always name the other half of an exchange or a resale. In that case, every candidate joins the
 //! family. This is safe, because a family that is too large is merely refused more often.
+//!
+//! [`Versions`] has each order's [`Record`] at the restore point (`base`), at the end of the backup (`recorded`) and
+//! now (`current`).
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use domain::after_sale::Source;
+use domain::after_sale::FundSource;
 use domain::ids::{HoldId, OrderId, PartnerId};
 use domain::ledger::{Account, Cause};
 
@@ -35,6 +38,7 @@ pub fn all(versions: &Versions<'_>) -> Vec<Vec<OrderId>> {
             }
         }
     }
+    // A possible link counts only if some order certainly has the same link.
     let used: BTreeSet<&Link> = certain.iter().map(|(_, link)| link).collect();
     possible.retain(|(_, link)| used.contains(link));
     let mut neighbours = BTreeMap::<Link, Vec<Link>>::new();
@@ -46,6 +50,7 @@ pub fn all(versions: &Versions<'_>) -> Vec<Vec<OrderId>> {
         neighbours.entry(Link::Order(id)).or_default().push(link);
     }
 
+    // Each family is a connected component of the graph, found by depth-first search.
     starts.sort_unstable_by_key(|(number, id)| (number.unwrap_or(u32::MAX), *id));
     let mut visited = BTreeSet::new();
     let families = starts.into_iter().map(|(_, id)| {
@@ -63,9 +68,10 @@ pub fn all(versions: &Versions<'_>) -> Vec<Vec<OrderId>> {
     families.filter(|family| !family.is_empty()).collect()
 }
 
+/// Returns the links that an order certainly has. All orders that use vouchers link to the pseudo-order `TRANSFERS`.
 fn links(record: &Record, base: &Record) -> Vec<Link> {
     let mut links = Vec::new();
-    for (_, posting) in record.postings_beyond(base) {
+    for (_, posting) in record.postings_missing_from(base) {
         links.extend((posting.cause == Cause::Resale).then_some(Link::Resale));
         let mut legs = posting.legs.iter();
         let has_voucher = legs.any(|leg| leg.account == Account::Vouchers);
@@ -74,6 +80,8 @@ fn links(record: &Record, base: &Record) -> Vec<Link> {
     let holds = record.hold.iter().chain(&base.hold);
     links.extend(holds.map(|(hold, _)| Link::Hold(hold.id)));
     links.extend(record.order.iter().map(|(_, order)| Link::Hold(order.hold)));
+    // The after-sale record (`case`) names the orders that its tickets went to or came from, the sellers in a resale,
+    // the payments that fund it, and its group purchase (`gathering`).
     for case in record.case.iter().chain(&base.case) {
         links.extend(case.exchanges.iter().map(|(_, new)| Link::Order(*new)));
         links.extend(case.heirs.iter().copied().map(Link::Order));
@@ -84,7 +92,7 @@ fn links(record: &Record, base: &Record) -> Vec<Link> {
         let sellers = money.clone().filter_map(|it| Some(it.premium?.seller));
         links.extend(sellers.map(Link::Order));
         for fund in money.flat_map(|it| &it.kept).chain(&case.funds) {
-            if let Source::Payment { order } = fund.source {
+            if let FundSource::Payment { order } = fund.source {
                 links.push(Link::Order(order));
             }
         }
@@ -104,7 +112,8 @@ fn possible_links(record: &Record, base: &Record) -> impl Iterator<Item = Link> 
     let chosen_ms = priced_ms.or(record.order.as_ref().map(|(_, order)| order.placed_at_ms));
     let exchange = chosen_ms.filter(|_| record.has_lost_more_than(base));
     let mut places = record.tickets.keys();
-    let may_be_resold = places.any(|place| record.has_lost(*place) && !base.has_lost(*place));
+    let may_be_resold =
+        places.any(|place| record.has_lost_ticket(*place) && !base.has_lost_ticket(*place));
     let resale = may_be_resold.then_some(Link::Resale);
     exchange.map(Link::Exchange).into_iter().chain(resale)
 }

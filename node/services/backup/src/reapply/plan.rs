@@ -1,5 +1,10 @@
 //! Decides which orders are reinstated, and merges the three versions of each. Orders that depend on each other (a
 //! `family`) are accepted or refused together.
+//!
+//! `Versions::get` returns an order's versions as `[base, recorded, current]`: at the restore point, at the end of the
+//! backup, and now. One version is *ahead of* another if it has a sale, return, exchange or ledger posting that the
+//! other lacks. An *early report* is a provider's report of a payment that the restored cluster did not know. `merge_value`
+//! takes the recorded value unless the current one has changed since the restore.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -8,7 +13,7 @@ use domain::ids::{HoldId, OrderId};
 use domain::ledger::Posting;
 use onsale_api::text::id_text;
 
-use super::record::{self, PricedHold, Record, Records, Versions, pick};
+use super::record::{self, PricedHold, Record, Records, Versions, merge_value};
 use super::seats::Occupancy;
 use super::{Choices, Report, family};
 
@@ -57,6 +62,7 @@ pub fn make(versions: &Versions<'_>, choices: &Choices) -> Plan {
             break;
         }
     }
+    // An order whose number was reused after the restore gets a new one, which changes its ticket codes.
     let (current, recorded) = (versions.current.state, versions.recorded.state);
     let mut next = current.orders.len().max(recorded.orders.len()) as u32;
     for (id, mut record) in families.into_iter().flatten() {
@@ -84,6 +90,7 @@ pub fn make(versions: &Versions<'_>, choices: &Choices) -> Plan {
 }
 
 impl Plan {
+    /// Lists the orders of a refused family in `report.unfit`, each with its reason.
     fn refuse(
         &mut self,
         versions: &Versions<'_>,
@@ -95,7 +102,7 @@ impl Plan {
         for id in family {
             let [base, recorded, current] = versions.get(id);
             // Only the old event knows of an exchange. The caller skips these orders in their own events.
-            for new in recorded.rebooked_beyond(current) {
+            for new in recorded.rebookings_missing_from(current) {
                 if !choices.skipped.contains(&new.order.0) {
                     let reason =
                         format!("it depends on order {}, which {reason}", id_text(culprit.0));
@@ -128,6 +135,7 @@ impl Plan {
         let base = record::holds(versions.base.state);
         let recorded = record::holds(versions.recorded.state);
         self.holds = record::holds(versions.current.state);
+        // Leave out the holds that belong to a record, or that become a reinstated order.
         let changed = families.iter().flatten().map(|(_, record)| record);
         let records = versions.current.records.values().chain(changed.clone());
         for (hold, _) in records.flat_map(|it| &it.hold) {
@@ -142,6 +150,7 @@ impl Plan {
         let refused = refused.flat_map(|id| &versions.get(*id)[1].order);
         let needed: BTreeSet<HoldId> = refused.map(|(_, order)| order.hold).collect();
         self.report.released.clear();
+        // A hold that is unchanged since the restore takes its recorded state, or is released if it has none.
         self.holds.retain(|id, (hold, price)| {
             let is_same = |(other, _): &&PricedHold| other.placed_at_ms == hold.placed_at_ms;
             let is_untouched = base
@@ -173,16 +182,17 @@ fn merge_family(
     choices: &Choices,
 ) -> Result<Vec<(OrderId, Record)>, Conflict> {
     let members = || family.iter().map(|id| (*id, versions.get(*id)));
+    // The family is in conflict if the backup and the current state each have a change that the other lacks.
     let is_ahead = members().any(|(_, [_, recorded, current])| {
         recorded.is_ahead_of(current) || current.is_early_report_of(recorded)
     });
-    let overtaken = members().find(|(_, [_, recorded, current])| {
+    let changed_since_restore = members().find(|(_, [_, recorded, current])| {
         // A free ticket that was returned instead of exchanged has no posting to show it.
-        let was_returned =
-            !recorded.rebooked_beyond(current).is_empty() && !recorded.has_lost_more_than(current);
+        let was_returned = !recorded.rebookings_missing_from(current).is_empty()
+            && !recorded.has_lost_more_than(current);
         was_returned || (current.is_ahead_of(recorded) && !current.is_early_report_of(recorded))
     });
-    if let Some((id, _)) = overtaken.filter(|_| is_ahead) {
+    if let Some((id, _)) = changed_since_restore.filter(|_| is_ahead) {
         let reason = "has changed in a conflicting way since the restore";
         return Err((id, reason.into()));
     }
@@ -190,13 +200,15 @@ fn merge_family(
         (&base.payment, &base.season, &base.hold)
             == (&current.payment, &current.season, &current.hold)
     });
-    let takes_money = is_ahead || (is_untouched && overtaken.is_none());
+    // The recorded payment, season ticket and hold win if the backup is ahead, or if they have not changed since the
+    // restore.
+    let uses_recorded_payment = is_ahead || (is_untouched && changed_since_restore.is_none());
     let mut records = Vec::new();
     for (id, sides @ [_, recorded, current]) in members() {
         if is_ahead && current.hold.is_some() && *recorded == Record::default() {
             return Err((id, "has a payment in progress for the same hold".into()));
         }
-        let mut merged = merge_record(sides, takes_money, is_ahead);
+        let mut merged = merge_record(sides, uses_recorded_payment, is_ahead);
         let postings = missing_postings(recorded, current);
         if merged == *current && postings.is_empty() {
             continue;
@@ -204,7 +216,7 @@ fn merge_family(
         if choices.skipped.contains(&id.0) {
             return Err((id, "is left out".into()));
         }
-        let mut rebooked = recorded.rebooked_beyond(current).into_iter();
+        let mut rebooked = recorded.rebookings_missing_from(current).into_iter();
         if let Some(new) = rebooked.find(|new| choices.skipped.contains(&new.order.0)) {
             let (order, event) = (id_text(new.order.0), new.event.0);
             let reason = format!(
@@ -238,10 +250,10 @@ fn merge_family(
 
 /// Merges everything but the postings. `is_ahead` means that the backup has sales, returns or money that the family
 /// lacks now.
-fn merge_record(sides: [&Record; 3], takes_money: bool, is_ahead: bool) -> Record {
+fn merge_record(sides: [&Record; 3], uses_recorded_payment: bool, is_ahead: bool) -> Record {
     let [_, recorded, current] = sides;
     let mut merged = current.clone();
-    if takes_money {
+    if uses_recorded_payment {
         merged.payment.clone_from(&recorded.payment);
         merged.season.clone_from(&recorded.season);
         merged.hold.clone_from(&recorded.hold);
@@ -252,23 +264,27 @@ fn merge_record(sides: [&Record; 3], takes_money: bool, is_ahead: bool) -> Recor
         merged.price.clone_from(&recorded.price);
         merged.case = recorded.case.clone().or(merged.case);
     } else if !current.is_ahead_of(recorded) {
-        merged.case.clone_from(pick(sides.map(|it| &it.case)));
+        merged
+            .case
+            .clone_from(merge_value(sides.map(|it| &it.case)));
     }
     if let Some(case) = &mut merged.case {
-        case.contact = pick(sides.map(|it| it.case.as_ref()?.contact));
+        case.contact = merge_value(sides.map(|it| it.case.as_ref()?.contact));
         // Issued invoices remain valid, regardless of which side's payments are used.
         let invoices = sides.map(|it| it.case.as_ref().map_or(&[][..], |case| &case.invoices));
-        case.invoices = pick(invoices).to_vec();
+        case.invoices = merge_value(invoices).to_vec();
     }
+    // Each ticket keeps its highest reissue count, so that no replaced code becomes valid again.
     for (place, generation) in &recorded.generations {
         let newest = merged.generations.entry(*place).or_default();
         *newest = (*newest).max(*generation);
     }
+    // Each ticket gets the door scans of both sides, except those that any side has undone.
     for (place, later) in &recorded.tickets {
         let tickets = sides.map(|it| it.tickets.get(place));
-        let mut ticket = pick(tickets).cloned().unwrap_or_default();
-        ticket.holder = pick(tickets.map(|ticket| ticket?.holder));
-        ticket.recipient = pick(tickets.map(|ticket| ticket?.recipient));
+        let mut ticket = merge_value(tickets).cloned().unwrap_or_default();
+        ticket.holder = merge_value(tickets.map(|ticket| ticket?.holder));
+        ticket.recipient = merge_value(tickets.map(|ticket| ticket?.recipient));
         ticket.is_given |= later.is_given;
         for scan in &later.scans {
             let mut scans = ticket.scans.iter();
@@ -282,10 +298,11 @@ fn merge_record(sides: [&Record; 3], takes_money: bool, is_ahead: bool) -> Recor
         }
         merged.tickets.insert(*place, ticket);
     }
+    // A ticket that has left the order loses its resale offer and its wristband or card (`medium`).
     let mut tickets = std::mem::take(&mut merged.tickets);
     for (_, ticket) in tickets
         .iter_mut()
-        .filter(|(place, _)| merged.has_lost(**place))
+        .filter(|(place, _)| merged.has_lost_ticket(**place))
     {
         (ticket.offer, ticket.medium) = (None, String::new());
     }
@@ -294,12 +311,13 @@ fn merge_record(sides: [&Record; 3], takes_money: bool, is_ahead: bool) -> Recor
 
 /// Returns the recorded postings that the ledger lacks, and the reversal of money that is no longer unmatched.
 fn missing_postings(recorded: &Record, current: &Record) -> Vec<(usize, Posting)> {
-    let mut postings = recorded.postings_beyond(current);
+    let mut postings = recorded.postings_missing_from(current);
     if current.is_early_report_of(recorded) {
-        for (_, mut posting) in current.postings_beyond(recorded) {
+        for (_, mut posting) in current.postings_missing_from(recorded) {
             Arc::make_mut(&mut posting.legs)
                 .iter_mut()
                 .for_each(|leg| leg.amount = leg.amount.wrapping_neg());
+            // The highest ledger number sorts the reversal after all recorded postings.
             postings.push((usize::MAX, posting));
         }
     }

@@ -1,16 +1,17 @@
-//! Splits an event's state into one [`Record`] per order, and compares the three versions of a record in a merge.
+//! Splits an event's state into one [`Record`] per order, and compares the three versions of a record in a merge: at
+//! the restore point (`base`), at the end of the backup (`recorded`), and now (`current`).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use domain::after_sale::{Case, Rebooked, TicketRecord};
+use domain::after_sale::{Case, RebookDecision, TicketRecord};
 use domain::hold::Hold;
 use domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
 use domain::ledger::{Account, Posting};
 use domain::order::{Order, OrderState};
 use domain::outcome::{SeatRun, SeatRuns};
-use domain::price::{Price, Word};
-use domain::season::{PURCHASE, Season};
+use domain::price::{Price, ShortString};
+use domain::season::{PURCHASE_ROUND, Season};
 use domain::state::SaleState;
 use domain::{Charge, ChargeDisposition, Payment, Stage};
 use sha2::{Digest as _, Sha256};
@@ -18,10 +19,10 @@ use sha2::{Digest as _, Sha256};
 /// The pseudo-order that holds the ledger postings without an order.
 pub const TRANSFERS: OrderId = OrderId(0);
 
-/// Marks the number of a price list or an envelope that only the recorded state has.
+/// Marks the number of a price list or an envelope (encrypted personal data) that only the recorded state has.
 pub const FOREIGN: u32 = 1 << 31;
 
-/// The ID of a placeholder is this plus its number.
+/// The ID of a placeholder is this plus its number. The bits are the version and variant of a UUIDv8.
 const PLACEHOLDER: u128 = 8 << 76 | 2 << 62;
 const PLACEHOLDER_REFERENCE: &[u8] = b"unused number after a restore";
 
@@ -59,13 +60,13 @@ pub struct Versions<'a> {
     pub recorded: Version<'a>,
     pub current: Version<'a>,
     /// The current ledger's providers, followed by those that only the recorded one has.
-    pub providers: Vec<Word>,
+    pub providers: Vec<ShortString>,
 }
 
 impl<'a> Versions<'a> {
     pub fn new(base: &'a SaleState, recorded: &'a SaleState, current: &'a SaleState) -> Self {
         let providers_of = |state: &'a SaleState| state.office.iter().flat_map(|it| &it.providers);
-        let mut providers: Vec<Word> = providers_of(current).copied().collect();
+        let mut providers: Vec<ShortString> = providers_of(current).copied().collect();
         let numbers = providers_of(recorded).map(|name| index_or_push(&mut providers, name));
         let numbers: Vec<u32> = numbers.collect();
         let lists = recorded.prices.lists.iter().zip(&current.prices.lists);
@@ -76,9 +77,11 @@ impl<'a> Versions<'a> {
 
         let [base, mut recorded, current] = [base, recorded, current].map(|state| Version {
             state,
-            records: split(state),
+            records: records_by_order(state),
             empty: Record::default(),
         });
+        // Mark the price lists (numbered from 1) and envelopes that the current state lacks, and renumber the
+        // providers.
         for record in recorded.records.values_mut() {
             for price in record.prices_mut() {
                 if is_shared.get((price.version as usize).wrapping_sub(1)) != Some(&true) {
@@ -143,7 +146,7 @@ pub fn index_or_push<T: PartialEq + Clone>(list: &mut Vec<T>, item: &T) -> u32 {
 }
 
 /// Merges one value: the recorded one, unless it has changed since the restore.
-pub fn pick<T: PartialEq>([base, recorded, current]: [T; 3]) -> T {
+pub fn merge_value<T: PartialEq>([base, recorded, current]: [T; 3]) -> T {
     if current == base { recorded } else { current }
 }
 
@@ -153,7 +156,7 @@ pub fn holds(state: &SaleState) -> BTreeMap<HoldId, PricedHold> {
     state.holds.iter().map(priced).collect()
 }
 
-pub fn split(state: &SaleState) -> Records {
+pub fn records_by_order(state: &SaleState) -> Records {
     let (mut records, holds) = (Records::new(), holds(state));
     let orders = (0..).zip(&state.orders);
     for (number, order) in orders.filter(|(_, it)| !is_placeholder(it)) {
@@ -172,7 +175,7 @@ pub fn split(state: &SaleState) -> Records {
     for (id, season) in &state.seasons {
         let record = records.entry(*id).or_default();
         record.season = Some(season.clone());
-        if season.is_pinned() && season.round == PURCHASE {
+        if season.is_pinned() && season.round == PURCHASE_ROUND {
             record.hold = holds.get(&season.terms.hold).cloned();
         }
     }
@@ -187,6 +190,7 @@ pub fn split(state: &SaleState) -> Records {
     for (id, case) in &after_sale.cases {
         records.entry(OrderId(*id)).or_default().case = Some(case.clone());
     }
+    // A ticket's key is its order's number, followed by 16 bits for its position in the order.
     for (key, ticket) in &after_sale.stubs {
         if let Some(order) = state.orders.get((key >> 16) as usize) {
             let record = records.entry(order.id).or_default();
@@ -238,23 +242,23 @@ impl Record {
     }
 
     /// Returns whether the ticket at this position no longer belongs to the order.
-    pub fn has_lost(&self, place: u16) -> bool {
+    pub fn has_lost_ticket(&self, place: u16) -> bool {
         self.is_cancelled() || self.case.iter().any(|case| case.gone.contains(&place))
     }
 
     pub fn has_lost_more_than(&self, other: &Record) -> bool {
         let mut returned = self.case.iter().flat_map(|case| &case.gone);
         (self.is_cancelled() && !other.is_cancelled())
-            || returned.any(|place| !other.has_lost(*place))
+            || returned.any(|place| !other.has_lost_ticket(*place))
     }
 
     /// Returns the exchanges for tickets of other events that the other record lacks.
-    pub fn rebooked_beyond(&self, other: &Record) -> Vec<Rebooked> {
-        let lacks = |it: &Rebooked| other.rebooked().all(|known| known.order != it.order);
+    pub fn rebookings_missing_from(&self, other: &Record) -> Vec<RebookDecision> {
+        let lacks = |it: &RebookDecision| other.rebooked().all(|known| known.order != it.order);
         self.rebooked().filter(lacks).collect()
     }
 
-    fn rebooked(&self) -> impl Iterator<Item = Rebooked> {
+    fn rebooked(&self) -> impl Iterator<Item = RebookDecision> {
         let decisions = self.case.iter().flat_map(|case| &case.rebooked);
         decisions.copied().filter(|it| it.reversal.is_some())
     }
@@ -263,12 +267,12 @@ impl Record {
     pub fn is_ahead_of(&self, other: &Record) -> bool {
         (self.order.is_some() && other.order.is_none())
             || self.has_lost_more_than(other)
-            || !self.rebooked_beyond(other).is_empty()
-            || !self.postings_beyond(other).is_empty()
+            || !self.rebookings_missing_from(other).is_empty()
+            || !self.postings_missing_from(other).is_empty()
     }
 
     /// Returns the postings that the other record lacks, whatever their times.
-    pub fn postings_beyond(&self, other: &Record) -> Vec<(usize, Posting)> {
+    pub fn postings_missing_from(&self, other: &Record) -> Vec<(usize, Posting)> {
         let key = |posting: &Posting| {
             let legs = posting.legs.iter();
             let legs = legs.map(|leg| (leg.account, leg.currency, leg.amount));

@@ -11,9 +11,9 @@ use domain::outcome::SeatRun;
 use domain::state::SaleState;
 use domain::{Purpose, SectionPlanes};
 
-use super::KEPT_FOR;
+use super::LOST_ORDER_PURPOSE;
 use super::record::{PricedHold, Record, Versions};
-use crate::rewind::occupied;
+use crate::rewind::occupied_seats;
 
 /// Planes in which both held and sold places count as sold.
 pub struct Occupancy(Vec<SectionPlanes>);
@@ -36,7 +36,7 @@ impl Occupancy {
         }
         let purposes = versions.current.state.purposes.iter();
         for run in purposes
-            .filter(|it| it.name.starts_with(KEPT_FOR))
+            .filter(|it| it.name.starts_with(LOST_ORDER_PURPOSE))
             .flat_map(|it| &it.seats)
         {
             if let Seated { blocked, .. } = &mut planes[usize::from(run.section)] {
@@ -109,6 +109,7 @@ pub fn rebuild_planes(state: &mut SaleState) {
             for (word, bit) in bits(&run) {
                 blocked[word] |= bit & !(held[word] | sold[word]);
             }
+            // Only a seat that was blocked before, and no longer is, loses its purpose.
             let remaining = (run.first..)
                 .zip(bits(&run))
                 .filter(|(_, (word, bit))| (blocked[*word] | !before[*word]) & bit != 0);
@@ -127,9 +128,9 @@ pub fn rebuild_planes(state: &mut SaleState) {
 
 /// Blocks the available seats that were blocked as occupied between `base` and `recorded`.
 pub fn block_occupied(state: &mut SaleState, base: &SaleState, recorded: &SaleState) {
-    let mut all = occupied(state);
+    let mut all = occupied_seats(state);
     let old_count = all.len();
-    for &(section, seat) in occupied(recorded).difference(&occupied(base)) {
+    for &(section, seat) in occupied_seats(recorded).difference(&occupied_seats(base)) {
         let (word, bit) = bit_of(seat);
         if let Seated {
             held,

@@ -1,5 +1,7 @@
 //! Maintains the backup of the groups that this node leads: requests snapshots to repair damage, merges small chunks,
 //! and enforces retention.
+//!
+//! A *chunk* is an object with a range of log entries. The *claim* proves that the store still belongs to this cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -63,7 +65,7 @@ pub fn run(shared: &Shared) {
 fn prune(shared: &Shared) -> anyhow::Result<()> {
     let claim = shared.claim()?;
     let backup = Backup::of(shared.store.clone())?;
-    shared.confirm(&claim)?;
+    shared.verify_claim(&claim)?;
     let deleted = retention::enforce(&backup, shared.now_ms().saturating_sub(shared.keep_ms))?;
     if deleted > 0 {
         tracing::info!(target: LOG_TARGET, deleted, "deleted expired backup objects");
@@ -86,6 +88,7 @@ fn run_pass(
     for &group in led_groups {
         let state = groups.entry(group).or_default();
         let result = read_history(store, group, &heads).and_then(|mut history| {
+            // Leave the damaged chunks out of the history, and forget those that no longer exist.
             (state.damaged).retain(|(object, damage)| history.exclude(*object, damage.clone()));
             if repairs.contains(&group) || history.needs_snapshot() {
                 tracing::error!(
@@ -117,6 +120,7 @@ impl GroupState {
         Ok(())
     }
 
+    /// Deletes the chunks that have been contained in a merged one for more than `GRACE_PASSES`.
     fn delete_contained(
         &mut self,
         shared: &Shared,
@@ -145,7 +149,7 @@ impl GroupState {
             let read = crate::read_ahead::read_chunk(&shared.store, group, *chunk);
             read.inspect_err(|error| self.record_damage(error))?;
         }
-        shared.confirm(&shared.claim()?)?;
+        shared.verify_claim(&shared.claim()?)?;
         let names = Vec::from_iter(due.iter().map(|chunk| Object::Chunk(*chunk).name(group)));
         shared.store.delete_all(&names)
     }

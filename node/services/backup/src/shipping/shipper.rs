@@ -2,6 +2,9 @@
 //!
 //! The only state is a cursor, which can be recovered from the store. Two leaders may overlap, because they write the
 //! same entries. At most one chunk is held in memory, however long the store is unavailable.
+//!
+//! A [`Mark`] states that everything acknowledged before a time is at or before a log index. A *proof* is a new mark
+//! that the leader gets from a Raft read barrier. The [`Claim`] shows that the store belongs to this cluster.
 
 use std::sync::Arc;
 use std::thread::JoinHandle;
@@ -16,7 +19,7 @@ use proto::log::v1::{BackupChunk, BackupDigest, BackupEntry, BackupMark};
 
 use super::{Shared, lock};
 use crate::claim::Claim;
-use crate::layout::{self, Base, Chunk, Damage, Mark, Object};
+use crate::layout::{self, BaseSnapshot, Chunk, Damage, Mark, Object};
 use crate::read_ahead::read_chunk;
 use crate::reader::read_heads;
 use crate::{History, format_time};
@@ -36,7 +39,7 @@ pub struct Shipper {
     group: GroupId,
     cursor: Option<Cursor>,
     /// The snapshot upload in progress. Log shipping does not wait for it.
-    upload: Option<JoinHandle<anyhow::Result<Base>>>,
+    upload: Option<JoinHandle<anyhow::Result<BaseSnapshot>>>,
 }
 
 /// The progress of the group's backup.
@@ -48,7 +51,7 @@ struct Cursor {
     /// The monotonic time of `as_of_ms`, if this process has proved it.
     proved_at: Option<Instant>,
     /// The newest snapshot, or else the beginning of the log.
-    base: Base,
+    base: BaseSnapshot,
     bytes_since_base: u64,
     /// The index that a requested snapshot must include.
     requested: Option<u64>,
@@ -65,7 +68,7 @@ impl Shipper {
     }
 
     /// Ships the committed entries. A leader also proves that nothing else has been acknowledged.
-    pub fn round(&mut self, is_leader: bool) -> anyhow::Result<()> {
+    pub fn ship_committed(&mut self, is_leader: bool) -> anyhow::Result<()> {
         let claim = self.shared.claim()?;
         let mut cursor = match self.cursor.take() {
             Some(cursor) => cursor,
@@ -125,6 +128,7 @@ impl Shipper {
             match history.chunks.first() {
                 _ if from == 0 => return Ok(history),
                 Some((chunk, _)) if chunk.first < end => {
+                    // A dummy chunk stands for the entries that were not listed, so that they do not look like a hole.
                     let earlier = Chunk {
                         first: 0,
                         last: chunk.first - 1,
@@ -148,7 +152,7 @@ impl Shipper {
         }
         let start = history.starts().pop();
         let next = start.map_or(0, |start| start.end);
-        let beginning = Base {
+        let beginning = BaseSnapshot {
             index: 0,
             at_ms: claim.started_ms(),
         };
@@ -175,7 +179,9 @@ impl Shipper {
             LogPiece::Nothing if proof.is_none_or(|proof| proof.index >= newest.last) => {
                 return Ok(false);
             }
+            // This node is the leader, yet its log ends before the backup's.
             LogPiece::Nothing => false,
+            // The entry can no longer be compared, so it is assumed to match.
             LogPiece::Purged => true,
             LogPiece::Entries {
                 entries, last_term, ..
@@ -331,7 +337,10 @@ impl Shipper {
     }
 
     fn read(&self, from: u64, bytes_max: usize) -> anyhow::Result<LogPiece> {
-        let read = self.shared.cluster.committed(self.group, from, bytes_max);
+        let read = self
+            .shared
+            .cluster
+            .read_committed(self.group, from, bytes_max);
         Ok(self.shared.runtime.block_on(read)?)
     }
 
@@ -348,7 +357,7 @@ fn put_base(
     claim: &Claim,
     group: GroupId,
     min_index: u64,
-) -> anyhow::Result<Base> {
+) -> anyhow::Result<BaseSnapshot> {
     let _only_one_in_memory = lock(&shared.uploading);
     let read = shared.cluster.snapshot_file(group);
     let newest = shared.runtime.block_on(read)?;
@@ -356,7 +365,7 @@ fn put_base(
     let (index, file) =
         newest.with_context(|| format!("no snapshot includes entry {min_index} yet"))?;
     let (at_ms, length) = (shared.now_ms(), file.len() as u64);
-    let base = Base { index, at_ms };
+    let base = BaseSnapshot { index, at_ms };
     let name = Object::Base(base).name(group);
     shared.put(claim, &name, file.into())?;
     shared.metrics.written.inc_by(length);

@@ -17,7 +17,7 @@ use proto::log::v1::part::Body;
 
 use super::*;
 use crate::carry_over::prepare;
-use crate::cut::Cut;
+use crate::cut::RestoreState;
 
 pub const EVENT: u64 = 7;
 /// The event is created at this time and sells order 1 then.
@@ -30,10 +30,11 @@ pub const LATER_MS: u64 = START_MS + 2_000;
 pub const COMPLETE_MS: u64 = START_MS + 3_000;
 
 impl Fixture {
-    /// Returns a backup in which the event sells twice in group 1, and group 2 has nothing. `changes` follow in the map, and
-    /// the `steps` of a move in group 1.
-    pub fn selling(changes: Vec<(u64, Change)>, steps: Vec<(u64, Step)>) -> Fixture {
-        let (fixture, level) = (Fixture::new(), || cluster::level::write(2).unwrap());
+    /// Returns a backup in which the event sells twice in group 1, and group 2 has no event. The timed `changes` are
+    /// appended to the cluster map's log, and the `steps` of a move to group 1's. Without them, the next free log
+    /// indexes of groups 0, 1 and 2 are 6, 7 and 1.
+    pub fn backup_with_sales(changes: Vec<(u64, Change)>, steps: Vec<(u64, Step)>) -> Fixture {
+        let (fixture, level) = (Fixture::new(), || cluster::level::to_proto(2).unwrap());
         let node = log::PutNode {
             node_id: 1,
             peer_address: "127.0.0.1:0".into(),
@@ -172,6 +173,7 @@ pub fn creation() -> Body {
     })
 }
 
+/// Returns a batch with one command. Its idempotency key is a UUIDv7 made of `at_ms` and `number`.
 pub fn command(at_ms: u64, number: u128, command: Command<'_>) -> (u64, Body) {
     let request = Request {
         partner: PartnerId(1),
@@ -186,6 +188,7 @@ pub fn command(at_ms: u64, number: u128, command: Command<'_>) -> (u64, Body) {
     (at_ms, Body::Commands(log::Commands { count: 1, records }))
 }
 
+/// Returns the hold and the confirmation that buy one seat. The hold, order and buyer all have this ID.
 pub fn purchase(at_ms: u64, id: u128) -> [(u64, Body); 2] {
     let (hold, order) = (HoldId(id), OrderId(id));
     let request = PlaceHold {
@@ -215,13 +218,14 @@ pub fn purchase(at_ms: u64, id: u128) -> [(u64, Body); 2] {
     ]
 }
 
-pub fn at(at_ms: u64) -> restore::Options {
+pub fn restore_options_at(at_ms: u64) -> restore::Options {
     restore::Options {
         at_ms: Some(at_ms),
         ..Default::default()
     }
 }
 
+/// Returns the step that stops an event in its old group for a move. `came_by: 0` means that it has not moved before.
 pub fn fence() -> Step {
     Step::Fence(log::FenceSale { came_by: 0 })
 }
@@ -236,17 +240,20 @@ fn assert_only_later_order(lines: &[Line]) {
 async fn event_in_transit_between_groups_is_not_treated_as_deleted() {
     let discard = Step::Discard(log::DiscardCopy {});
     let steps = vec![(COMPLETE_MS + 1, fence()), (COMPLETE_MS + 2, discard)];
-    let fixture = Fixture::selling(Vec::new(), steps);
-    let restored = fixture.restore(&at(POINT_MS)).await.unwrap();
+    let fixture = Fixture::backup_with_sales(Vec::new(), steps);
+    let restored = fixture
+        .restore(&restore_options_at(POINT_MS))
+        .await
+        .unwrap();
     assert_eq!((restored.orders(), restored.gap.channels.len()), (1, 1));
     assert_only_later_order(&restored.gap.channels[0].lines);
 }
 
 #[tokio::test]
 async fn copy_from_the_last_move_is_the_later_state() {
-    let fixture = Fixture::selling(Vec::new(), Vec::new());
+    let fixture = Fixture::backup_with_sales(Vec::new(), Vec::new());
     for (stale, newest) in [(1, 2), (2, 1)] {
-        let mut cut = Cut::at(&fixture.backup(), POINT_MS).await.unwrap();
+        let mut cut = RestoreState::at(&fixture.backup(), POINT_MS).await.unwrap();
         let mut moved = cut.later_groups[&1].clone();
         // The log of its new group is shorter than that of its old one.
         moved.sales[0].applied_index = sale_index(1, 1);
@@ -257,7 +264,7 @@ async fn copy_from_the_last_move_is_the_later_state() {
 
 #[test]
 fn drill_passes_while_an_event_is_fenced_for_a_move() {
-    let fixture = Fixture::selling(Vec::new(), vec![(LATER_MS, fence())]);
+    let fixture = Fixture::backup_with_sales(Vec::new(), vec![(LATER_MS, fence())]);
     fixture.drill(u64::MAX).unwrap();
     let bytes = fixture.store.read(layout::DRILL).unwrap();
     let drill: log::BackupDrill = layout::decode(layout::DRILL, &bytes).unwrap();
@@ -266,6 +273,8 @@ fn drill_passes_while_an_event_is_fenced_for_a_move() {
 
 #[tokio::test]
 async fn feature_flag_keeps_later_reductions_but_not_increases() {
+    // The log calls a feature flag a *release*. `buckets` is its share of buyers, and `returned` the reason for a
+    // rollback.
     let put = |name: &str, buckets| log::PutRelease {
         name: name.into(),
         seed: vec![7; 16].into(),
@@ -293,7 +302,7 @@ async fn feature_flag_keeps_later_reductions_but_not_increases() {
     let mut changes: Vec<_> = names
         .map(|name| (START_MS, Change::PutRelease(put(name, 500))))
         .collect();
-    let initial = Fixture::selling(changes.clone(), Vec::new())
+    let initial = Fixture::backup_with_sales(changes.clone(), Vec::new())
         .backup()
         .map()
         .unwrap()
@@ -303,11 +312,11 @@ async fn feature_flag_keeps_later_reductions_but_not_increases() {
         let change = Change::PutRelease(log::PutRelease { revision, ..put });
         changes.push((LATER_MS, change));
     }
-    let fixture = Fixture::selling(changes, Vec::new());
+    let fixture = Fixture::backup_with_sales(changes, Vec::new());
     let after_hole = Change::PutRelease(rolled_back("behind a hole"));
     fixture.log(ROOT_GROUP, 100, [map_entry((LATER_MS, after_hole))]);
 
-    let mut cut = Cut::at(&fixture.backup(), POINT_MS).await.unwrap();
+    let mut cut = RestoreState::at(&fixture.backup(), POINT_MS).await.unwrap();
     assert_eq!(cut.map.releases, initial);
     let notes = prepare(&mut cut).unwrap().notes;
     let flags = cut.map.releases.values();
@@ -328,9 +337,12 @@ async fn feature_flag_keeps_later_reductions_but_not_increases() {
 
 #[tokio::test]
 async fn hole_after_the_restore_point_is_reported() {
-    let fixture = Fixture::selling(Vec::new(), Vec::new());
+    let fixture = Fixture::backup_with_sales(Vec::new(), Vec::new());
     fixture.log(1, 100, purchase(COMPLETE_MS, 3).map(sale_entry));
-    let restored = fixture.restore(&at(POINT_MS)).await.unwrap();
+    let restored = fixture
+        .restore(&restore_options_at(POINT_MS))
+        .await
+        .unwrap();
     assert!(restored.to_string().contains("are NOT in gap.json"));
 }
 
@@ -349,13 +361,17 @@ async fn unfenced_copy_lists_manual_steps_for_the_running_cluster() {
         (START_MS, Change::PutKey(key)),
         (LATER_MS, Change::RevokeKey(revocation)),
     ];
-    let fixture = Fixture::selling(changes, Vec::new());
+    let fixture = Fixture::backup_with_sales(changes, Vec::new());
     let later = [
         command(LATER_MS, 90, Command::SetTicketSecret { secret: [7; 32] }),
         command(LATER_MS, 91, domain::command::Service::CancelEvent.into()),
     ];
     fixture.log(1, 7, later.map(sale_entry));
-    let output = fixture.restore(&at(POINT_MS)).await.unwrap().to_string();
+    let output = fixture
+        .restore(&restore_options_at(POINT_MS))
+        .await
+        .unwrap()
+        .to_string();
     for step in [
         "pause event 7 now",
         "test a ticket code of event 7",
@@ -383,13 +399,17 @@ async fn user_who_changed_the_password_later_is_kept() {
     let changes = vec![
         (
             START_MS,
-            Change::RaiseLevel(cluster::level::write(3).unwrap()),
+            Change::RaiseLevel(cluster::level::to_proto(3).unwrap()),
         ),
         (START_MS, Change::PutKey(user("old"))),
         (LATER_MS, Change::ReplaceKey(replace)),
     ];
-    let fixture = Fixture::selling(changes, Vec::new());
-    let output = fixture.restore(&at(POINT_MS)).await.unwrap().to_string();
+    let fixture = Fixture::backup_with_sales(changes, Vec::new());
+    let output = fixture
+        .restore(&restore_options_at(POINT_MS))
+        .await
+        .unwrap()
+        .to_string();
     assert!(output.contains(" 0 keys revoked"), "{output}");
     assert!(output.contains("check the roles of anna"), "{output}");
 }

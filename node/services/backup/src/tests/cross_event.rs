@@ -1,4 +1,8 @@
 //! Tests restores of exchanges and imports across three events, with each log truncated at every step.
+//!
+//! An array such as `[3, 2, 0]` gives the number of steps of each event's log that reached the backup. An exchange
+//! (*rebooking*) has four steps: the new event holds a seat and begins, the old event decides, and the new event
+//! finishes.
 
 use std::sync::Arc;
 
@@ -16,7 +20,7 @@ use proto::log::v1::part::Body;
 use super::Fixture;
 use super::carry_over::{START_MS, command, creation, purchase};
 use crate::converge;
-use crate::cut::{Cut, unpack};
+use crate::cut::{RestoreState, unpack};
 use crate::reapply::{Choices, Recording};
 
 /// The log entries of each event. An event has the ID of its group.
@@ -27,7 +31,7 @@ fn truncated_backup(logs: &Logs, ends: [usize; 3]) -> Fixture {
     let fixture = Fixture::new();
     fixture.log(0, 0, [bytes::Bytes::new()]);
     for ((group, log), end) in (1_u32..).zip(logs).zip(ends) {
-        let level = Body::RaiseLevel(cluster::level::write(3).unwrap());
+        let level = Body::RaiseLevel(cluster::level::to_proto(3).unwrap());
         let opening = [
             (START_MS, level),
             (START_MS, creation()),
@@ -50,15 +54,21 @@ fn truncated_backup(logs: &Logs, ends: [usize; 3]) -> Fixture {
     fixture
 }
 
-async fn latest(logs: &Logs, ends: [usize; 3], complete_ms: u64) -> (Cut, String) {
+/// Restores the truncated logs. `groups` has the states as replayed, and `later_groups` has them after unfinished work
+/// is settled. Also returns the notes for the operator.
+async fn restore_truncated(
+    logs: &Logs,
+    ends: [usize; 3],
+    complete_ms: u64,
+) -> (RestoreState, String) {
     let fixture = truncated_backup(logs, ends);
-    let mut cut = Cut::latest(&fixture.backup()).await.unwrap();
-    let notes = converge::sales(&fixture.backup(), complete_ms, &mut cut.later_groups);
+    let mut cut = RestoreState::latest(&fixture.backup()).await.unwrap();
+    let notes = converge::settle_sales(&fixture.backup(), complete_ms, &mut cut.later_groups);
     (cut, notes.unwrap().join("\n"))
 }
 
 /// Returns the paid orders, and checks that nothing is left under way.
-fn paid<'a>(groups: impl Iterator<Item = &'a log::GroupSnapshot>) -> Vec<u128> {
+fn paid_orders<'a>(groups: impl Iterator<Item = &'a log::GroupSnapshot>) -> Vec<u128> {
     let mut paid = Vec::new();
     for sale in groups.map(sale) {
         assert!(
@@ -76,8 +86,13 @@ fn sale(group: &log::GroupSnapshot) -> Sale {
     unpack(&group.sales[0]).unwrap()
 }
 
-/// Order 1 of event 1 becomes order 2 of event 2, and then order 3 of event 3. The steps are an hour apart.
-fn chain() -> Logs {
+/// Order 1 of event 1 is exchanged for order 2 of event 2, and that for order 3 of event 3. The steps are an hour
+/// apart:
+///
+/// - Event 1: hold, confirm, decide.
+/// - Event 2: hold, begin, finish, decide.
+/// - Event 3: hold, begin, finish.
+fn exchange_chain() -> Logs {
     let mut logs = [purchase(START_MS, 1).to_vec(), Vec::new(), Vec::new()];
     for old in [1_u8, 2] {
         let (new, at) = (old + 1, |step: u64| hour(3 * u64::from(old) + step));
@@ -137,23 +152,27 @@ fn hour(number: u64) -> u64 {
 
 #[tokio::test]
 async fn buyer_has_one_ticket_or_is_listed_wherever_the_logs_end() {
-    let logs = chain();
+    let logs = exchange_chain();
     let ends = [2, 3].map(|a| [1, 2, 3, 4].map(|b| [1, 2, 3].map(|c| [a, b, c])));
     for ends @ [first, second, third] in ends.into_iter().flatten().flatten() {
         let lost = logs.iter().zip(ends).filter_map(|(log, end)| log.get(end));
         let complete_ms = lost.map(|step| step.0).min().unwrap_or(hour(9));
-        let (cut, notes) = latest(&logs, ends, complete_ms).await;
-        let paid = paid(cut.later_groups.values());
+        let (cut, notes) = restore_truncated(&logs, ends, complete_ms).await;
+        let paid = paid_orders(cut.later_groups.values());
         let is_listed = |order| notes.contains(&id_text(order));
         let is_right = match ends {
+            // Event 2 has no record of either exchange, so the halves in the other events are listed for the operator.
             [_, 1, _] => {
                 paid.contains(&1) == (first == 2)
                     && paid.contains(&3) == (third == 3)
                     && is_listed(1) == (first == 3)
                     && is_listed(3) == (third > 1)
             }
+            // Event 2 gave up its order, but event 3 has no record of the exchange.
             [_, 4, 1] => paid.is_empty() && is_listed(2) && is_listed(3),
+            // Neither event has a record of the second exchange.
             [_, _, 1] => paid == [2],
+            // Both exchanges can be completed.
             _ => paid == [3] && notes.is_empty() == ((first, second) == (3, 4)),
         };
         assert!(is_right, "{ends:?} leaves {paid:?}: {notes}");
@@ -162,12 +181,15 @@ async fn buyer_has_one_ticket_or_is_listed_wherever_the_logs_end() {
 
 #[tokio::test]
 async fn exchange_at_the_restore_point_ends_as_it_did_and_can_be_reinstated() {
-    let (mut cut, _) = latest(&chain(), WHOLE_CHAIN, hour(9)).await;
+    let (mut cut, _) = restore_truncated(&exchange_chain(), WHOLE_CHAIN, hour(9)).await;
     for point in [[2, 2, 0], [3, 2, 0]] {
-        let base = latest(&chain(), point, hour(9)).await.0.groups;
+        let base = restore_truncated(&exchange_chain(), point, hour(9))
+            .await
+            .0
+            .groups;
         cut.groups.clone_from(&base);
-        converge::point(&mut cut).unwrap();
-        assert_eq!(paid(cut.groups.values()), [2]);
+        converge::settle_restore_point(&mut cut).unwrap();
+        assert_eq!(paid_orders(cut.groups.values()), [2]);
         for group in 1..=3_u32 {
             let [base, last, current] =
                 [&base, &cut.later_groups, &cut.groups].map(|it| sale(&it[&group]).export());
@@ -182,14 +204,16 @@ async fn exchange_at_the_restore_point_ends_as_it_did_and_can_be_reinstated() {
 
 #[tokio::test]
 async fn skipped_or_conflicting_half_of_an_exchange_blocks_the_other() {
-    let old_event =
-        async |logs, ends| sale(&latest(&logs, ends, hour(9)).await.0.groups[&1]).export();
-    let base = old_event(chain(), [2, 0, 0]).await;
-    let recorded = old_event(chain(), WHOLE_CHAIN).await;
-    let mut logs = chain();
+    let old_event = async |logs, ends| {
+        sale(&restore_truncated(&logs, ends, hour(9)).await.0.groups[&1]).export()
+    };
+    let base = old_event(exchange_chain(), [2, 0, 0]).await;
+    let recorded = old_event(exchange_chain(), WHOLE_CHAIN).await;
+    let mut logs = exchange_chain();
     logs[0][2] = command(hour(9), 5, Command::CancelOrder { order: OrderId(1) });
     let refunded = old_event(logs, [3, 0, 0]).await;
     let recording = Recording::new(base.clone(), recorded.clone()).unwrap();
+    // Order 9 does not exist, so skipping it skips nothing.
     for (current, skipped, refused) in [
         (&base, 1, vec![2]),
         (&base, 2, vec![1]),
@@ -206,7 +230,8 @@ async fn skipped_or_conflicting_half_of_an_exchange_blocks_the_other() {
     }
 }
 
-/// Imports one order into each of the events 1 and 2.
+/// Returns logs that each import one order in four steps: begin, stage, decide and apply. Event 1 coordinates, and the
+/// test uses only events 1 and 2.
 fn import() -> Logs {
     [1, 2, 3].map(|event: u64| {
         let order = Box::new(ImportedOrder {
@@ -239,7 +264,7 @@ fn import() -> Logs {
 async fn import_is_completed_undone_or_listed_wherever_the_logs_end() {
     let logs = import();
     for ends in (0..=4).flat_map(|home| (0..=4).map(move |other| [home, other, 0])) {
-        let (cut, notes) = latest(&logs, ends, START_MS).await;
+        let (cut, notes) = restore_truncated(&logs, ends, START_MS).await;
         let mut staged = vec![1_u128, 2];
         staged.retain(|id| ends[*id as usize - 1] >= 2);
         assert!(
@@ -248,13 +273,13 @@ async fn import_is_completed_undone_or_listed_wherever_the_logs_end() {
         );
         let is_committed = ends.iter().any(|end| *end >= 3);
         let expected = if is_committed { staged } else { Vec::new() };
-        assert_eq!(paid(cut.later_groups.values()), expected, "{ends:?}");
+        assert_eq!(paid_orders(cut.later_groups.values()), expected, "{ends:?}");
     }
-    let (mut cut, notes) = latest(&logs, [4, 4, 0], hour(2)).await;
+    let (mut cut, notes) = restore_truncated(&logs, [4, 4, 0], hour(2)).await;
     assert_eq!(notes, "");
     for (point, expected) in [([2, 2, 0], vec![]), ([3, 2, 0], vec![1, 2])] {
-        cut.groups = latest(&logs, point, START_MS).await.0.groups;
-        converge::point(&mut cut).unwrap();
-        assert_eq!(paid(cut.groups.values()), expected);
+        cut.groups = restore_truncated(&logs, point, START_MS).await.0.groups;
+        converge::settle_restore_point(&mut cut).unwrap();
+        assert_eq!(paid_orders(cut.groups.values()), expected);
     }
 }

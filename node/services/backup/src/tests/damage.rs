@@ -1,12 +1,13 @@
 //! Tests that damage affects only the restore points that need the damaged object, and that a wrong clock adds none.
 
-use super::carry_over::{COMPLETE_MS, POINT_MS, at, purchase, sale_entry};
+use super::carry_over::{COMPLETE_MS, POINT_MS, purchase, restore_options_at, sale_entry};
 use super::*;
 
 /// Returns a backup with a third order in a chunk of its own, and that chunk's name.
 fn with_a_late_order() -> (Fixture, String) {
-    let fixture = Fixture::selling(Vec::new(), Vec::new());
+    let fixture = Fixture::backup_with_sales(Vec::new(), Vec::new());
     let late_ms = COMPLETE_MS + 500;
+    // Group 1's log continues at index 7.
     let name = fixture.log_until(1, 7, late_ms, purchase(late_ms, 3).map(sale_entry));
     (fixture, name)
 }
@@ -23,7 +24,10 @@ async fn restore_point_before_the_damage_stays_usable() {
         let result = fixture.restore(&Default::default()).await;
         assert_fails(result.as_ref(), &late);
         assert_fails(result, "With --at");
-        let restored = fixture.restore(&at(POINT_MS)).await.unwrap();
+        let restored = fixture
+            .restore(&restore_options_at(POINT_MS))
+            .await
+            .unwrap();
         assert!(restored.to_string().contains(&format!("skipped: {late}")));
         assert_eq!(restored.orders(), 1);
     }
@@ -60,11 +64,13 @@ fn drill_fails_above_the_loss_limit_and_requests_repairs() {
 #[test]
 fn clock_that_was_ahead_extends_no_span() {
     let fixture = Fixture::new();
-    fixture.chunk(0, 1, 100, "a");
-    fixture.chunk(2, 3, now_ms() + 7_200_000, "a");
+    // The arguments are a chunk's first and last index, and the time until which it claims to be complete. A time in
+    // the future is ignored, and otherwise the last chunk's time counts, even if it is lower.
+    fixture.put_chunk(0, 1, 100, "a");
+    fixture.put_chunk(2, 3, now_ms() + 7_200_000, "a");
     assert_eq!(fixture.spans(), [(0, 100)]);
-    fixture.chunk(4, 5, 9_000, "a");
-    fixture.chunk(6, 7, 300, "a");
+    fixture.put_chunk(4, 5, 9_000, "a");
+    fixture.put_chunk(6, 7, 300, "a");
     assert_eq!(fixture.spans(), [(0, 300)]);
 }
 

@@ -16,7 +16,7 @@ use super::*;
 const CHUNKS: u64 = 43_200;
 
 fn day_of_sales() -> Fixture {
-    let fixture = Fixture::selling(Vec::new(), Vec::new());
+    let fixture = Fixture::backup_with_sales(Vec::new(), Vec::new());
     let Body::CreateSale(mut create) = creation() else {
         unreachable!()
     };
@@ -25,7 +25,7 @@ fn day_of_sales() -> Fixture {
         category: 0,
     }];
     create.venue = Some(venue::to_proto(&Venue { sections }));
-    let level = Body::RaiseLevel(cluster::level::write(2).unwrap());
+    let level = Body::RaiseLevel(cluster::level::to_proto(2).unwrap());
     let opening = [
         (START_MS, level),
         (START_MS, Body::CreateSale(create)),

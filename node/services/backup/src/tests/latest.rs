@@ -1,4 +1,7 @@
 //! Tests restoring the latest state from logs that end at different times.
+//!
+//! A season ticket is bought and cancelled by two-phase commit, which its first event coordinates. `next_season_step`
+//! returns the coordinator's next step, whose `asks` are commands for the other events. Partner 0 is the system itself.
 
 use cluster::map::{Assignment, Move, MoveStage};
 use domain::Sale;
@@ -6,20 +9,25 @@ use domain::command::{Command, PaymentReference, Service};
 use domain::ids::{HoldId, OrderId, PartnerId, SaleId};
 use domain::order::OrderState;
 use domain::outcome::Outcome;
-use domain::season::{Standing, StepReply};
+use domain::season::{SeasonStatus, StepReply};
 use proto::log::v1 as log;
 
 use super::carry_over::{COMPLETE_MS, EVENT, LATER_MS, POINT_MS, fence, purchase, sale_entry};
 use super::*;
 use crate::carry_over::{apply, prepare};
-use crate::cut::{Cut, unpack};
+use crate::cut::{RestoreState, unpack};
 
 #[tokio::test]
 async fn newest_copy_of_a_moved_event_wins_regardless_of_the_map() {
-    let fixture = Fixture::selling(Vec::new(), vec![(LATER_MS, fence())]);
-    let older = Cut::at(&fixture.backup(), POINT_MS).await.unwrap().groups[&1].clone();
-    let mut cut = Cut::latest(&fixture.backup()).await.unwrap();
+    let fixture = Fixture::backup_with_sales(Vec::new(), vec![(LATER_MS, fence())]);
+    let older = RestoreState::at(&fixture.backup(), POINT_MS)
+        .await
+        .unwrap()
+        .groups[&1]
+        .clone();
+    let mut cut = RestoreState::latest(&fixture.backup()).await.unwrap();
     let mut arrived = cut.groups[&1].clone();
+    // The copy in group 2 arrived by move number 1, and is not fenced for another move.
     (arrived.moved[0].came_by, arrived.moved[0].fenced_by) = (1, 0);
     cut.later_groups = [(1, older), (2, arrived)].into();
     let (from, to, stage) = (1, 2, MoveStage::Copying);
@@ -30,14 +38,15 @@ async fn newest_copy_of_a_moved_event_wins_regardless_of_the_map() {
         moving,
         ..Assignment::default()
     };
+    // The map's assignments (`stays`) still show the event being copied from group 1 to group 2.
     cut.map
         .stays
         .insert(EVENT, assignment(1, 0, Some(Move { from, to, stage })));
 
-    converge::sales(&fixture.backup(), COMPLETE_MS, &mut cut.later_groups).unwrap();
+    converge::settle_sales(&fixture.backup(), COMPLETE_MS, &mut cut.later_groups).unwrap();
     cut.groups.clone_from(&cut.later_groups);
     let report = prepare(&mut cut).unwrap();
-    converge::map(&mut cut);
+    converge::settle_map(&mut cut);
     assert_eq!((report.orders[&EVENT], report.gap.len()), (2, 0));
     assert_eq!(cut.map.assignment(EVENT), Some(assignment(2, 1, None)));
     assert_eq!(cut.map.sales[&EVENT].group, 2);
@@ -66,7 +75,7 @@ fn season_histories(without_hold: Sale, with_hold: Sale) -> [Vec<Sale>; 3] {
     };
     for command in [buy, Service::CancelSeason { order: ORDER }] {
         send(&mut histories, SaleId(1), SHOP, command);
-        while let Some(step) = histories[0].last().unwrap().season_errand(ORDER) {
+        while let Some(step) = histories[0].last().unwrap().next_season_step(ORDER) {
             for (event, request) in step.asks.clone() {
                 send(&mut histories, event, PartnerId(0), request);
             }
@@ -80,7 +89,7 @@ fn season_histories(without_hold: Sale, with_hold: Sale) -> [Vec<Sale>; 3] {
 /// Runs the remaining two-phase commit steps, as the restored cluster's leaders would.
 fn run_coordinator(sales: &mut [Sale]) {
     for _ in 0..4 {
-        let Some(step) = sales[0].season_errand(ORDER) else {
+        let Some(step) = sales[0].next_season_step(ORDER) else {
             return;
         };
         let send = |(event, command): &(SaleId, Service)| {
@@ -99,9 +108,16 @@ fn run_coordinator(sales: &mut [Sale]) {
 
 #[tokio::test]
 async fn season_ticket_is_in_all_events_or_none_wherever_the_logs_end() {
-    let fixture = Fixture::selling(Vec::new(), Vec::new());
+    let fixture = Fixture::backup_with_sales(Vec::new(), Vec::new());
     let sale_now = async || {
-        unpack(&Cut::latest(&fixture.backup()).await.unwrap().groups[&1].sales[0]).unwrap()
+        unpack(
+            &RestoreState::latest(&fixture.backup())
+                .await
+                .unwrap()
+                .groups[&1]
+                .sales[0],
+        )
+        .unwrap()
     };
     let without_hold = sale_now().await;
     let [hold, _] = purchase(COMPLETE_MS, 9);
@@ -109,9 +125,10 @@ async fn season_ticket_is_in_all_events_or_none_wherever_the_logs_end() {
     let histories = season_histories(without_hold, sale_now().await);
     let status = |sale: &Sale| {
         sale.season(ORDER)
-            .map_or(Standing::Unsold, |season| season.standing)
+            .map_or(SeasonStatus::Unsold, |season| season.standing)
     };
 
+    // Restore every combination of the three events' states.
     let backup = fixture.backup();
     let [first, second, third] = &histories;
     let ends = first.iter().flat_map(|a| {
@@ -129,13 +146,13 @@ async fn season_ticket_is_in_all_events_or_none_wherever_the_logs_end() {
                     chapters,
                     ..Default::default()
                 }],
-                log_level: cluster::level::write(2),
+                log_level: cluster::level::to_proto(2),
                 ..Default::default()
             };
             (sale_id as u32, state)
         };
         let mut groups = (1..).zip(ends).map(group).collect();
-        let notes = converge::sales(&backup, u64::MAX, &mut groups).unwrap();
+        let notes = converge::settle_sales(&backup, u64::MAX, &mut groups).unwrap();
         let mut sales: Vec<Sale> = groups
             .values()
             .map(|state| unpack(&state.sales[0]).unwrap())
@@ -148,15 +165,16 @@ async fn season_ticket_is_in_all_events_or_none_wherever_the_logs_end() {
         };
         let paid = sales.iter().filter(is_paid).count();
         assert!(paid == 0 || paid == 3, "{paid} parts of {case}");
-        let is_settled = |sale: &Sale| sale.season(ORDER).is_none_or(|it| it.is_at_rest());
+        let is_settled = |sale: &Sale| sale.season(ORDER).is_none_or(|it| it.is_idle());
         assert!(sales.iter().all(is_settled), "{case}");
+        // A cancellation in any log must win. A sale must be completed if every event still has its seats.
         let any_was = |expected| ends.iter().any(|sale| status(sale) == expected);
         let is_cancelling = ends
             .iter()
             .any(|sale| sale.season(ORDER).is_some_and(|it| it.round > 0));
-        if any_was(Standing::Cancelled) {
+        if any_was(SeasonStatus::Cancelled) {
             assert_eq!(paid, 0, "{case}");
-        } else if any_was(Standing::Sold) && !is_cancelling {
+        } else if any_was(SeasonStatus::Sold) && !is_cancelling {
             let has_seats =
                 |sale: &&Sale| sale.season(ORDER).is_some() || sale.hold(HoldId(9)).is_some();
             let can_be_sold = ends[0].season(ORDER).is_some() && ends.iter().all(has_seats);

@@ -19,18 +19,20 @@ fn entries(fixture: &Fixture) -> Vec<String> {
 #[tokio::test]
 async fn merged_chunks_have_the_same_entries_and_times() {
     let fixture = Fixture::new();
+    // Each chunk has two entries, and is dated one millisecond after the previous one.
     let names: Vec<String> = (0..500)
-        .map(|n| fixture.chunk(2 * n, 2 * n + 1, 100 + n, "a"))
+        .map(|n| fixture.put_chunk(2 * n, 2 * n + 1, 100 + n, "a"))
         .collect();
     // A second leader has repeated some entries.
-    fixture.chunk(11, 14, 106, "a");
-    fixture.base(99, 150).await;
+    fixture.put_chunk(11, 14, 106, "a");
+    fixture.put_snapshot(99, 150).await;
     let (before, spans) = (entries(&fixture), fixture.spans());
 
     assert_eq!(merge_all(&fixture), 2);
     assert_eq!(merge_all(&fixture), 0);
     let outer = fixture.backup().history(0).unwrap().outer_chunks();
     let ranges = Vec::from_iter(outer.iter().map(|(chunk, _)| (chunk.first, chunk.last)));
+    // The first merged chunk ends at the snapshot, and the newest chunks stay unmerged.
     assert_eq!(ranges[..3], [(0, 99), (100, 399), (400, 401)]);
     fixture.store.delete_all(&names[..200]).unwrap();
     assert_eq!((entries(&fixture), fixture.spans()), (before, spans));
@@ -39,7 +41,7 @@ async fn merged_chunks_have_the_same_entries_and_times() {
 #[test]
 fn originals_stand_in_for_a_damaged_merged_chunk() {
     let fixture = Fixture::new();
-    (0..400).for_each(|n| drop(fixture.chunk(n, n, 100 + n, "a")));
+    (0..400).for_each(|n| drop(fixture.put_chunk(n, n, 100 + n, "a")));
     merge_all(&fixture);
     let mut backup = fixture.backup();
     let (merged, _) = backup.history(0).unwrap().outer_chunks()[0];

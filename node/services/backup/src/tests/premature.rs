@@ -1,4 +1,7 @@
 //! Tests restores of a backup in which personal data expired, on time or too early.
+//!
+//! An *envelope* is one encrypted personal record, and `vault().held()` counts those that are not erased.
+//! `Fixture::backup_with_sales` writes logs for groups 0, 1 and 2, which continue at indexes 6, 7 and 1.
 
 use std::sync::Arc;
 
@@ -9,11 +12,12 @@ use domain::vault::Envelope;
 use proto::log::v1::part::Body;
 
 use super::carry_over::{
-    COMPLETE_MS, EVENT, LATER_MS, POINT_MS, START_MS, at, command, purchase, sale_entry,
+    COMPLETE_MS, EVENT, LATER_MS, POINT_MS, START_MS, command, purchase, restore_options_at,
+    sale_entry,
 };
 use super::*;
 use crate::carry_over::prepare;
-use crate::cut::{Cut, unpack};
+use crate::cut::{RestoreState, unpack};
 
 const YEAR_MS: u64 = 365 * 86_400_000;
 
@@ -33,7 +37,7 @@ fn with_contacts(rest: Vec<(u64, Body)>) -> Fixture {
         };
         command(at_ms, 10, describe.into())
     });
-    let fixture = Fixture::selling(Vec::new(), Vec::new());
+    let fixture = Fixture::backup_with_sales(Vec::new(), Vec::new());
     fixture.log(1, 7, contacts.into_iter().chain(rest).map(sale_entry));
     fixture
 }
@@ -49,7 +53,12 @@ fn erasure(number: u32) -> (u64, Body) {
 }
 
 /// Returns the restored event, and the state that `orders reinstate` gets.
-async fn finish(fixture: &Fixture, mut cut: Cut, at_ms: Option<u64>, starts_ms: u64) -> [Sale; 2] {
+async fn finish_restore(
+    fixture: &Fixture,
+    mut cut: RestoreState,
+    at_ms: Option<u64>,
+    starts_ms: u64,
+) -> [Sale; 2] {
     cut.map.sales.get_mut(&EVENT).unwrap().starts_at_ms = starts_ms as i64;
     crate::premature::undo(&fixture.backup(), &mut cut, at_ms)
         .await
@@ -61,6 +70,7 @@ async fn finish(fixture: &Fixture, mut cut: Cut, at_ms: Option<u64>, starts_ms: 
 #[tokio::test]
 async fn only_requested_and_due_erasures_are_repeated() {
     let (now_ms, future_ms) = (now_ms(), now_ms() + 2 * YEAR_MS);
+    // `remaining` is the number of contacts at the restore point and at the end of the backup.
     for (case, rest, starts_ms, remaining) in [
         ("wrong clock", vec![expiry(future_ms)], now_ms, [1, 2]),
         ("wrong date", vec![expiry(now_ms)], now_ms, [1, 2]),
@@ -73,23 +83,27 @@ async fn only_requested_and_due_erasures_are_repeated() {
         ),
     ] {
         let fixture = with_contacts(rest);
-        let cut = Cut::at(&fixture.backup(), LATER_MS).await.unwrap();
-        let sales = finish(&fixture, cut, Some(LATER_MS), starts_ms).await;
+        let cut = RestoreState::at(&fixture.backup(), LATER_MS).await.unwrap();
+        let sales = finish_restore(&fixture, cut, Some(LATER_MS), starts_ms).await;
         assert!(
             sales.iter().all(|it| it.now_ms() <= crate::now_ms()),
             "{case}"
         );
-        assert_eq!(sales.map(|it| it.vault().held()), remaining, "{case}");
+        assert_eq!(sales.map(|it| it.vault().live_count()), remaining, "{case}");
     }
 }
 
 #[tokio::test]
 async fn expiry_in_a_hole_is_undone_unless_a_request_may_be_hidden_there() {
     for (hidden, remaining) in [(None, 1), (Some(erasure(1)), 0)] {
+        // The states come from the complete log, but the log that is searched lacks the expiry and any erasure.
         let complete = with_contacts(hidden.into_iter().chain([expiry(now_ms())]).collect());
-        let cut = Cut::at(&complete.backup(), LATER_MS).await.unwrap();
-        let [sale, _] = finish(&with_contacts(Vec::new()), cut, Some(LATER_MS), now_ms()).await;
-        assert_eq!(sale.vault().held(), remaining);
+        let cut = RestoreState::at(&complete.backup(), LATER_MS)
+            .await
+            .unwrap();
+        let [sale, _] =
+            finish_restore(&with_contacts(Vec::new()), cut, Some(LATER_MS), now_ms()).await;
+        assert_eq!(sale.vault().live_count(), remaining);
     }
 }
 
@@ -97,17 +111,17 @@ async fn expiry_in_a_hole_is_undone_unless_a_request_may_be_hidden_there() {
 async fn latest_state_gets_its_time_contacts_and_holds_back() {
     let ([hold, _], future_ms) = (purchase(now_ms(), 3), now_ms() + 2 * YEAR_MS);
     let fixture = with_contacts(vec![hold, expiry(future_ms)]);
-    let cut = Cut::latest(&fixture.backup()).await.unwrap();
-    let [sale, _] = finish(&fixture, cut, None, now_ms()).await;
+    let cut = RestoreState::latest(&fixture.backup()).await.unwrap();
+    let [sale, _] = finish_restore(&fixture, cut, None, now_ms()).await;
     assert!(sale.now_ms() <= now_ms() && sale.hold(HoldId(3)).is_some());
-    assert_eq!(sale.vault().held(), 2);
+    assert_eq!(sale.vault().live_count(), 2);
     assert!(domain::invariants::check(&sale).is_empty());
 }
 
 #[tokio::test]
 async fn idle_period_before_a_clock_jump_can_be_restored() {
-    let fixture = Fixture::selling(Vec::new(), Vec::new());
-    let point = at(COMPLETE_MS + 60_000);
+    let fixture = Fixture::backup_with_sales(Vec::new(), Vec::new());
+    let point = restore_options_at(COMPLETE_MS + 60_000);
     assert!(fixture.restore(&point).await.is_err());
     for (group, index) in [(0, 6), (1, 7), (2, 1)] {
         fixture.log_until(group, index, now_ms() + YEAR_MS, [Bytes::new()]);
@@ -117,13 +131,16 @@ async fn idle_period_before_a_clock_jump_can_be_restored() {
 
 #[tokio::test]
 async fn point_in_provisional_time_excludes_later_orders() {
-    let fixture = Fixture::selling(Vec::new(), Vec::new());
+    let fixture = Fixture::backup_with_sales(Vec::new(), Vec::new());
+    // The log's clock ran a year behind, until `SkipGap` moved it to the confirmed time.
     let (since_ms, to_ms) = (START_MS, COMPLETE_MS + YEAR_MS);
-    let raise = Body::RaiseLevel(cluster::level::write(cluster::level::HIGHEST).unwrap());
+    let raise = Body::RaiseLevel(cluster::level::to_proto(cluster::level::HIGHEST).unwrap());
     let skip = command(COMPLETE_MS, 13, Service::SkipGap { since_ms, to_ms }.into());
     fixture.log_until(1, 7, to_ms, [(COMPLETE_MS, raise), skip].map(sale_entry));
     fixture.log_until(0, 6, to_ms, [Bytes::new()]);
     fixture.log_until(2, 1, to_ms, [Bytes::new()]);
-    let restored = fixture.restore(&at(POINT_MS + YEAR_MS)).await;
+    let restored = fixture
+        .restore(&restore_options_at(POINT_MS + YEAR_MS))
+        .await;
     assert_eq!(restored.unwrap().orders(), 1);
 }

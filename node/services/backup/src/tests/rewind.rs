@@ -17,26 +17,27 @@ use proto::log::v1::map_change::Change;
 use super::carry_over::{COMPLETE_MS, EVENT, POINT_MS, START_MS, purchase, sale_entry};
 use super::*;
 use crate::carry_over::{apply, prepare};
-use crate::cut::{Cut, unpack};
+use crate::cut::{RestoreState, unpack};
 
-/// A cut at the newest log level, whose two states a test changes.
-struct Scenario(Cut);
+/// The cluster's states at the restore point and at the end of the backup, at the newest log level. A test changes
+/// them, and then restores.
+struct Scenario(RestoreState);
 
 impl Scenario {
     async fn new() -> Scenario {
-        let level = cluster::level::write(cluster::level::HIGHEST);
+        let level = cluster::level::to_proto(cluster::level::HIGHEST);
         let raise = (START_MS, Change::RaiseLevel(level.clone().unwrap()));
-        let fixture = Fixture::selling(vec![raise], Vec::new());
-        let mut cut = Cut::at(&fixture.backup(), POINT_MS).await.unwrap();
+        let fixture = Fixture::backup_with_sales(vec![raise], Vec::new());
+        let mut cut = RestoreState::at(&fixture.backup(), POINT_MS).await.unwrap();
         for group in cut.groups.values_mut().chain(cut.later_groups.values_mut()) {
             group.log_level.clone_from(&level);
         }
         let mut case = Scenario(cut);
-        case.edit(0..2, |sale| sale.raise_level(cluster::level::HIGHEST));
+        case.edit(BEFORE, |sale| sale.raise_level(cluster::level::HIGHEST));
         case
     }
 
-    /// Side 0 is the restore point, and side 1 the end of the backup.
+    /// Edits the event in the selected states. Side 0 is the restore point, and side 1 the end of the backup.
     fn edit(&mut self, sides: std::ops::Range<usize>, edit: impl Fn(&mut Sale)) {
         for groups in &mut [&mut self.0.groups, &mut self.0.later_groups][sides] {
             let stored = &mut groups.get_mut(&1).unwrap().sales[0];
@@ -53,9 +54,9 @@ impl Scenario {
         });
     }
 
-    fn change(&mut self, sides: std::ops::Range<usize>, change: Change) {
+    fn change_map(&mut self, sides: std::ops::Range<usize>, change_map: Change) {
         for map in &mut [&mut self.0.map, &mut self.0.later_map][sides] {
-            map.apply(&change).unwrap();
+            map.apply(&change_map).unwrap();
         }
     }
 
@@ -72,13 +73,17 @@ impl Scenario {
 /// A change before the restore point is in both states, and a later one only in the second.
 const BEFORE: std::ops::Range<usize> = 0..2;
 const LATER: std::ops::Range<usize> = 1..2;
+/// A change that was made before the restore point, and reverted later.
+const AT_POINT_ONLY: std::ops::Range<usize> = 0..1;
 
 #[tokio::test]
 async fn unfinished_season_ticket_keeps_its_recorded_part_and_later_order_numbers() {
-    let fixture = Fixture::selling(Vec::new(), Vec::new());
+    // At the end of the backup, event 1 has begun to sell a season ticket, and `EVENT` has only prepared (pinned) its
+    // part.
+    let fixture = Fixture::backup_with_sales(Vec::new(), Vec::new());
     let [hold, _] = purchase(COMPLETE_MS, 9);
     fixture.log(1, 7, [sale_entry(hold)]);
-    let latest = Cut::latest(&fixture.backup()).await.unwrap();
+    let latest = RestoreState::latest(&fixture.backup()).await.unwrap();
     let mut first = unpack(&latest.groups[&1].sales[0]).unwrap();
     let mut other = first.clone();
     let buy = Service::BuySeason {
@@ -89,7 +94,7 @@ async fn unfinished_season_ticket_keeps_its_recorded_part_and_later_order_number
     };
     let outcome = apply(&mut first, PartnerId(1), buy.into());
     assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
-    for (_, pin) in first.season_errand(OrderId(9)).unwrap().asks {
+    for (_, pin) in first.next_season_step(OrderId(9)).unwrap().asks {
         apply(&mut other, PartnerId(0), pin.into());
     }
     other.raise_level(cluster::level::HIGHEST);
@@ -101,6 +106,7 @@ async fn unfinished_season_ticket_keeps_its_recorded_part_and_later_order_number
         ..actors::codec::snapshot::write(&first.export(), 2)
     }];
 
+    // Placeholders reserve the numbers of the later orders, until the recording brings those orders back.
     let report = prepare(&mut cut).unwrap();
     let [restored, last] =
         [&cut.groups, &cut.later_groups].map(|it| unpack(&it[&1].sales[0]).unwrap().export());
@@ -180,11 +186,11 @@ async fn scheduled_opening_that_was_removed_later_does_not_happen() {
             sale_opens_at_ms: Some(opens_ms),
             ..Default::default()
         };
-        case.send(0..1, Service::SetSchedule { schedule }.into());
+        case.send(AT_POINT_ONLY, Service::SetSchedule { schedule }.into());
         let entry = case.0.map.sales.get_mut(&EVENT).unwrap();
         entry.details.sale_opens_at_ms = opens_ms as i64;
         if is_draft {
-            case.change(LATER, draft());
+            case.change_map(LATER, draft());
         }
         let (sale, notes) = case.restore();
         assert_eq!(sale.phase(), phase, "{notes}");
@@ -196,18 +202,18 @@ async fn scheduled_opening_that_was_removed_later_does_not_happen() {
 #[tokio::test]
 async fn later_event_keeps_its_series_listing_and_accounts() {
     let mut case = Scenario::new().await;
-    case.change(0..1, removal());
+    case.change_map(AT_POINT_ONLY, removal());
     case.0.groups.get_mut(&1).unwrap().sales.clear();
     let (sale_id, names) = (EVENT, vec!["other".into()]);
-    case.change(LATER, draft());
+    case.change_map(LATER, draft());
     let member = log::PutSeriesMember {
         sale_id,
         series_id: 1,
         ..Default::default()
     };
-    case.change(LATER, Change::PutSeriesMember(member));
+    case.change_map(LATER, Change::PutSeriesMember(member));
     let accounts = log::BindPaymentAccounts { sale_id, names };
-    case.change(LATER, Change::BindPaymentAccounts(accounts));
+    case.change_map(LATER, Change::BindPaymentAccounts(accounts));
     assert_eq!(case.restore().0.phase(), Phase::Paused);
     assert_eq!(case.0.map, case.0.later_map);
 }
@@ -215,7 +221,7 @@ async fn later_event_keeps_its_series_listing_and_accounts() {
 #[tokio::test]
 async fn deleted_event_comes_back_as_a_paused_draft() {
     let mut case = Scenario::new().await;
-    case.change(LATER, removal());
+    case.change_map(LATER, removal());
     case.0.later_groups.clear();
     assert_eq!(case.restore().0.phase(), Phase::Paused);
     assert!(case.0.map.listings[&EVENT].0.is_draft);
@@ -243,15 +249,15 @@ async fn tills_and_sign_on_are_kept_and_profiles_are_listed() {
         })
     };
     let mut case = Scenario::new().await;
-    case.change(BEFORE, till(log::TillAction::Open));
-    case.change(BEFORE, provider("old"));
-    case.change(LATER, till(log::TillAction::Close));
-    case.change(LATER, provider("new"));
+    case.change_map(BEFORE, till(log::TillAction::Open));
+    case.change_map(BEFORE, provider("old"));
+    case.change_map(LATER, till(log::TillAction::Close));
+    case.change_map(LATER, provider("new"));
     let profile = log::PutProfile {
         name: "Opera".into(),
         ..Default::default()
     };
-    case.change(LATER, Change::PutProfile(profile));
+    case.change_map(LATER, Change::PutProfile(profile));
     let (sale, notes) = case.restore();
     assert_eq!(sale.phase(), Phase::Open, "{notes}");
     assert!(notes.contains("undone: profile"), "{notes}");
@@ -273,7 +279,7 @@ async fn event_does_not_return_to_test_mode() {
         (state.rules.test_mode, state.gate.secret) = (true, Some([1; 32]));
         *sale = Sale::restore(state).unwrap();
     });
-    case.change(0..1, mode(true));
+    case.change_map(AT_POINT_ONLY, mode(true));
     case.send(LATER, Service::LeaveTestMode { secret: [2; 32] }.into());
     let (sale, _) = case.restore();
     assert_eq!(sale.counts().orders, 0);
@@ -296,12 +302,16 @@ async fn longer_retention_is_kept_and_a_shorter_one_is_undone() {
 
 #[tokio::test]
 async fn orders_after_an_upgrade_are_recorded() {
-    use super::carry_over::{LATER_MS, at, sale_entry};
-    let level = || cluster::level::write(cluster::level::HIGHEST).unwrap();
-    let fixture = Fixture::selling(vec![(LATER_MS, Change::RaiseLevel(level()))], Vec::new());
+    use super::carry_over::{LATER_MS, restore_options_at, sale_entry};
+    let level = || cluster::level::to_proto(cluster::level::HIGHEST).unwrap();
+    let fixture =
+        Fixture::backup_with_sales(vec![(LATER_MS, Change::RaiseLevel(level()))], Vec::new());
     let raise = log::part::Body::RaiseLevel(level());
     fixture.log(1, 7, [sale_entry((LATER_MS, raise))]);
-    let restored = fixture.restore(&at(POINT_MS)).await.unwrap();
+    let restored = fixture
+        .restore(&restore_options_at(POINT_MS))
+        .await
+        .unwrap();
     assert_eq!(restored.gap.recordings.len(), 1);
     assert!(restored.to_string().contains("kept: log level"));
 }

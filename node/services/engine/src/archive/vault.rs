@@ -8,27 +8,33 @@ use domain::stored::Stored as _;
 use domain::vault::{Tag, Tags, Vault};
 use proto::cluster::v1::{FindEnvelopesRequest, FindEnvelopesResponse};
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::VaultSummary as VaultNote;
+
 /// One page of search results, or `None` if the leader is unreachable or the sale is frozen.
 pub(crate) type Page = Option<Result<FindEnvelopesResponse, Rejection>>;
 
 /// Enough of an archived vault to answer the searches that would find nothing.
-pub struct VaultNote {
+pub struct VaultSummary {
+    /// The master key ID that all envelopes carry, or `None` if the vault is empty.
     pub(crate) master: Option<u64>,
     /// The number of envelopes encrypted under each master key.
     pub(crate) by_key: Vec<(u64, u32)>,
+    /// Whether the vault has ever stored an envelope.
     has_taken_any: bool,
+    /// Whether any name is tagged only as it was typed, without a normalised (folded) tag.
     has_unfolded: bool,
     /// The low bits of all search tags, sorted. Tags are keyed hashes, so collisions are rare.
     tags: Box<[u32]>,
 }
 
-impl VaultNote {
-    pub fn of(vault: &Vault) -> VaultNote {
+impl VaultSummary {
+    pub fn of(vault: &Vault) -> VaultSummary {
         let tags: BTreeSet<u32> = vault.tags().map(|tag| tag as u32).collect();
-        VaultNote {
+        VaultSummary {
             master: vault.master(),
-            by_key: Vec::from_iter(vault.by_key().clone()),
-            has_taken_any: vault.taken() > 0,
+            by_key: Vec::from_iter(vault.counts_by_master_key().clone()),
+            has_taken_any: vault.total_stored() > 0,
             has_unfolded: vault.tagged(Tags::UNFOLDED, 0).next().is_some(),
             tags: tags.into_iter().collect(),
         }
@@ -41,6 +47,8 @@ impl VaultNote {
         }
         let may_find = match Tag::from_bytes(&request.tag) {
             Some(tag) => self.tags.binary_search(&(tag as u32)).is_ok(),
+            // Without a tag, the request is for the envelope numbered `from`. `u32::MAX` asks for none, and only checks
+            // the key.
             None => request.from != u32::MAX && self.master.is_some(),
         };
         (!may_find).then(|| {
@@ -65,9 +73,9 @@ mod tests {
             ..Default::default()
         };
         for has_unfolded in [false, true] {
-            let note = VaultNote {
+            let note = VaultSummary {
                 has_unfolded,
-                ..VaultNote::of(&Vault::default())
+                ..VaultSummary::of(&Vault::default())
             };
             assert_eq!(
                 note.answer(&request).unwrap().unwrap().is_skipped,

@@ -23,6 +23,7 @@ pub(super) fn add(response: &mut SearchEventsResponse, hits: &[Hit]) {
     });
 }
 
+/// Counts the hits for each value, most frequent first. `value_of` also returns a currency's decimal places, or 0.
 fn count(hits: &[Hit], value_of: fn(&Hit) -> Option<(&str, u32)>) -> Vec<Facet> {
     let mut facets: BTreeMap<String, Facet> = BTreeMap::new();
     for hit in hits {
@@ -35,6 +36,7 @@ fn count(hits: &[Hit], value_of: fn(&Hit) -> Option<(&str, u32)>) -> Vec<Facet> 
             ..Facet::default()
         });
         facet.events += 1;
+        // Keep the first translation of the value that is found for each language.
         for text in hit.0.listing.iter().flat_map(|listing| &listing.texts) {
             if facet
                 .names

@@ -169,6 +169,8 @@ impl Search {
             && !(self.only_live && entry.test_mode)
     }
 
+    /// Matches `place` against the city, venue and stops, and `words` against those and the event's name, kind and
+    /// texts. Translations count too.
     pub fn matches_words(&self, entry: &EventEntry, summary: Option<&SaleSummary>) -> bool {
         let listing = entry.listing.as_deref();
         let (kind, city) = listing.map_or(("", ""), |listing| (&listing.kind, &listing.city));
@@ -203,6 +205,8 @@ impl Search {
         self.words.matches(names)
     }
 
+    /// Checks that the event is not over, if that is required, and that it overlaps the requested days in its own time
+    /// zone.
     pub fn matches_days(&self, entry: &EventEntry, summary: Option<&SaleSummary>) -> bool {
         let starts_ms = entry.starts_at_ms;
         if starts_ms == 0 {
@@ -223,6 +227,7 @@ impl Search {
             })
     }
 
+    /// Applies the filters on price and sale phase. The sort orders `Hot` and `Upcoming` also act as filters.
     pub fn matches_summary(&self, summary: Option<&SaleSummary>) -> bool {
         let is_affordable = self.price.as_ref().is_none_or(|(currency, range)| {
             let prices = summary.and_then(|summary| summary.prices.as_ref());

@@ -1,4 +1,7 @@
 //! Tests the node's clock against system clocks that are off by a given number of milliseconds.
+//!
+//! The time is *provisional* after a jump that no second source has confirmed. A [`ClockCheckpoint`] is the checkpoint that the
+//! previous run saved. `observe_caller_time` reports the time on a caller's clock.
 
 use ClockState::{Confirmed, Disagrees, Provisional, Starting};
 
@@ -24,8 +27,9 @@ struct Node {
 }
 
 impl Node {
-    /// Starts a node whose log ends at `START_MS`. Its own clock is the first.
-    async fn start(mark: Option<Mark>, offsets: &[i64]) -> Node {
+    /// Starts a node whose log ends at `START_MS`. `offsets` has the error of each reachable voter's clock, its own
+    /// first.
+    async fn start(mark: Option<ClockCheckpoint>, offsets: &[i64]) -> Node {
         let system = Arc::new(System(START_MS.saturating_add_signed(offsets[0]).into()));
         let clock = NodeClock::new(Arc::clone(&system) as _);
         if let Some(mark) = mark {
@@ -33,6 +37,7 @@ impl Node {
         }
         assert_eq!(clock.status().state, Starting);
         let readings = Readings {
+            // Rounded up to an odd number, so two offsets mean that a third voter is unreachable.
             voters: offsets.len() | 1,
             log_ms: Some(START_MS),
             ..Readings::default()
@@ -51,7 +56,7 @@ impl Node {
         (START_MS + self.started.elapsed().as_millis() as u64).saturating_add_signed(offset)
     }
 
-    /// Returns the state afterwards, and the offset of the confirmed time.
+    /// Feeds the clock one reading per second. Returns the state afterwards, and the offset of the confirmed time.
     async fn run(&mut self, seconds: u64, offsets: &[i64]) -> (ClockState, i64) {
         for second in 0..=seconds {
             tokio::time::advance(Duration::from_secs(second.min(1))).await;
@@ -65,7 +70,7 @@ impl Node {
     }
 }
 
-const MARK: Option<Mark> = Some(Mark {
+const MARK: Option<ClockCheckpoint> = Some(ClockCheckpoint {
     confirmed_ms: START_MS,
     provisional_since_ms: None,
 });
@@ -79,7 +84,7 @@ async fn wrong_clock_at_boot_leaves_no_trace() {
         (MARK, -20_000 * DAY),
     ] {
         let first = Node::start(mark, &[wrong]).await;
-        let mut node = Node::start(first.clock.mark(), &[wrong]).await;
+        let mut node = Node::start(first.clock.checkpoint(), &[wrong]).await;
         assert_eq!(node.run(100, &[wrong]).await, (Provisional, 0));
         assert_eq!(WallClock::now_ms(&node.clock), node.at(wrong.max(0)));
         assert_eq!(node.clock.may_be_slow(), wrong < 0);
@@ -94,7 +99,7 @@ async fn long_downtime_is_confirmed_by_a_second_source() {
     for source in ["operator", "kernel", "standby"] {
         let mut node = Node::start(MARK, &[gap]).await;
         assert!(!node.clock.confirm(node.at(gap - HOUR)));
-        node.clock.hear_caller(node.at(gap + HOUR));
+        node.clock.observe_caller_time(node.at(gap + HOUR));
         assert_eq!(node.run(5, &[gap]).await, (Provisional, 0));
         match source {
             "operator" => assert!(node.clock.confirm(node.at(gap - 50_000))),
@@ -102,6 +107,7 @@ async fn long_downtime_is_confirmed_by_a_second_source() {
             _ => node.readings.others_ms = vec![node.at(gap)],
         }
         assert_eq!(node.run(0, &[gap]).await, (Confirmed, gap), "{source}");
+        // The gap applies only to timestamps from the provisional period.
         let ends = [START_MS, START_MS + 1, node.at(DAY)]
             .map(|ms| node.clock.gap_after(ms).map(|it| it.to_ms));
         assert_eq!(ends, [None, Some(node.at(gap)), None]);
@@ -115,10 +121,10 @@ async fn correction_in_either_direction_needs_no_restart() {
         assert_eq!(node.run(99, &[HOUR / 6]).await, (Provisional, 0));
         assert_eq!(node.run(20, &[-HOUR / 6]).await, (Confirmed, -HOUR / 6));
         node.clock
-            .compare_events(&[(1, node.at(0)), (2, node.at(-HOUR / 6))]);
+            .update_events_ahead(&[(1, node.at(0)), (2, node.at(-HOUR / 6))]);
         assert_eq!(node.clock.events_ahead(), [1]);
         node.run(0, &[jump]).await;
-        node.clock.hear_caller(node.at(jump));
+        node.clock.observe_caller_time(node.at(jump));
         assert_eq!(node.run(100, &[jump]).await, (Provisional, -HOUR / 6));
         node.readings.is_synchronised = true;
         assert_eq!(node.run(0, &[jump]).await, (Confirmed, jump));
@@ -148,7 +154,7 @@ async fn running_cluster_follows_only_a_lasting_jump_of_all_clocks() {
         (Provisional, DAY)
     );
     assert_eq!(node.run(99, &[9 * DAY; 2]).await, (Provisional, DAY));
-    let restarted = Node::start(node.clock.mark(), &[9 * DAY; 2]).await;
+    let restarted = Node::start(node.clock.checkpoint(), &[9 * DAY; 2]).await;
     assert_eq!(restarted.clock.status().state, Provisional);
     assert_eq!(node.run(0, &[DAY; 3]).await, (Confirmed, DAY));
     assert_eq!(node.run(20, &[2 * DAY; 3]).await, (Confirmed, 2 * DAY));
@@ -158,7 +164,7 @@ async fn running_cluster_follows_only_a_lasting_jump_of_all_clocks() {
 async fn log_that_is_ahead_does_not_advance_the_clock() {
     let mut node = Node::start(None, &[-9 * DAY]).await;
     assert_eq!(node.run(30, &[-9 * DAY]).await, (Provisional, -9 * DAY));
-    assert_eq!(node.clock.mark(), None);
+    assert_eq!(node.clock.checkpoint(), None);
     assert_eq!(node.run(0, &[DAY]).await, (Provisional, -30_000));
     assert_eq!(node.run(0, &[0]).await, (Confirmed, 0));
 }
@@ -166,18 +172,19 @@ async fn log_that_is_ahead_does_not_advance_the_clock() {
 #[tokio::test(start_paused = true)]
 async fn caller_moves_the_time_without_confirming_it() {
     let mut node = Node::start(MARK, &[DAY]).await;
+    // A caller is ignored while an event is scheduled within the gap.
     node.readings.schedule_ms = vec![node.at(HOUR)];
     node.run(0, &[DAY]).await;
-    node.clock.hear_caller(node.at(DAY));
+    node.clock.observe_caller_time(node.at(DAY));
     node.readings.schedule_ms = vec![node.at(-HOUR), node.at(2 * DAY)];
     assert_eq!(node.run(0, &[DAY]).await, (Provisional, 0));
-    node.clock.hear_caller(node.at(DAY));
+    node.clock.observe_caller_time(node.at(DAY));
     assert_eq!(node.run(99, &[DAY]).await, (Provisional, DAY));
-    assert_eq!(node.clock.mark().unwrap().confirmed_ms, node.at(0));
+    assert_eq!(node.clock.checkpoint().unwrap().confirmed_ms, node.at(0));
     assert_eq!(node.run(0, &[0]).await, (Confirmed, 0));
 }
 
 #[test]
 fn kernel_does_not_confirm_a_wrong_time() {
-    assert!(!kernel::confirms(1_000));
+    assert!(!kernel::is_synchronised_at(1_000));
 }

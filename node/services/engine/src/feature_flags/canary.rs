@@ -1,22 +1,23 @@
 //! Decides when to roll a feature flag back: when its buyers do worse than the others for two windows in a row.
 
-use onsale_api::feature_flags::Side;
+use onsale_api::feature_flags::CohortCounts;
 
 /// A window stays open until both sides have this many calls.
 const CALLS_MIN: u64 = 200;
 /// A difference is significant if it exceeds this many standard errors.
 const SIGMAS: f64 = 3.0;
+/// The number of consecutive bad windows that cause a rollback.
 const STRIKES: u32 = 2;
 
 /// Compares the two sides of a flag. Index 0 counts calls with the flag off, and index 1 with it on.
 #[derive(Default)]
 pub struct Canary {
-    current: [Side; 2],
+    current: [CohortCounts; 2],
     /// The numbers of waiting-room challenges issued and solved.
     challenged: u64,
     solved: u64,
     strikes: u32,
-    pub last: Option<[Side; 2]>,
+    pub last: Option<[CohortCounts; 2]>,
     /// The reason to roll the flag back. Once set, it is never cleared.
     pub finding: Option<String>,
 }
@@ -42,7 +43,7 @@ impl Canary {
     }
 
     /// Closes and returns the window if both sides have enough calls. `tolerance` is in percentage points.
-    pub fn evaluate(&mut self, tolerance: u32) -> Option<[Side; 2]> {
+    pub fn evaluate(&mut self, tolerance: u32) -> Option<[CohortCounts; 2]> {
         let [off, mut on] = self.current;
         on.calls += self.challenged.max(self.solved);
         on.failed += self.challenged.saturating_sub(self.solved);

@@ -4,22 +4,22 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use actors::calls::{Answers, Calls};
+use actors::calls::{AnswerReceiver, Calls};
 use actors::codec::record::{self, Records};
 use bytes::Bytes;
-use cluster::map::RELEASES_MAX;
+use cluster::map::FEATURE_FLAGS_MAX;
 use domain::ids::SaleId;
 use onsale_api::feature_flags::Behaviour;
 use tokio::time::Instant;
 
 use super::{Buyer, FeatureFlag, FeatureFlags};
-use crate::answers::{Ending, heads};
+use crate::answers::{CallOutcome, iter_packed};
 
 /// The latency objective for holds.
 const SLOW: Duration = Duration::from_millis(250);
 
 /// Whether each flag is on for a hold, or `None` if the flag does not apply.
-type FlagStates = [Option<bool>; RELEASES_MAX];
+type FlagStates = [Option<bool>; FEATURE_FLAGS_MAX];
 
 impl FeatureFlags {
     pub fn apply_to_holds(&self, event: SaleId, calls: &mut Calls) {
@@ -35,13 +35,14 @@ impl FeatureFlags {
             let mut states = FlagStates::default();
             for (state, flag) in states.iter_mut().zip(flags.iter()) {
                 *state = match flag.behaviour {
+                    // The flag replaces only the default hold time, which a TTL of 0 requests.
                     Behaviour::HoldTime if ttl_s == 0 => flag.is_on(&buyer),
                     Behaviour::Shop => flag.is_on(&buyer),
                     Behaviour::HoldTime | Behaviour::JoinChallenge => None,
                 };
                 if flag.behaviour == Behaviour::HoldTime && *state == Some(true) {
                     let records = changed.get_or_insert_with(|| calls.records.to_vec());
-                    record::give_ttl(&mut records[range.clone()], flag.put.value);
+                    record::set_default_ttl(&mut records[range.clone()], flag.put.value);
                 }
             }
             if states != FlagStates::default() {
@@ -80,15 +81,15 @@ struct Observer {
     flags: Arc<Vec<Arc<FeatureFlag>>>,
     holds: HashMap<u32, FlagStates>,
     started: Instant,
-    answers: Arc<dyn Answers>,
+    answers: Arc<dyn AnswerReceiver>,
 }
 
-impl Answers for Observer {
+impl AnswerReceiver for Observer {
     fn answer(&self, packed: Bytes, count: u32) {
         let is_slow = self.started.elapsed() > SLOW;
-        let outcomes = heads(&packed).filter_map(|head| {
+        let outcomes = iter_packed(&packed).filter_map(|head| {
             let states = self.holds.get(&head.call_id)?;
-            Some((states, head.ending != Ending::Done))
+            Some((states, head.ending != CallOutcome::Done))
         });
         let outcomes: Vec<(&FlagStates, bool)> = outcomes.collect();
         for (index, flag) in self.flags.iter().enumerate() {

@@ -4,12 +4,12 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use domain::waiting_room::pace::{Ceilings, LoadSample, Pace as Controller};
+use domain::waiting_room::pace::{AdmissionLimits, AdmissionPacer as Controller, LoadSample};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 
 use super::curve::{SOLD_OUT, Sample};
-use super::{Curve, Forecaster, Model, Outlook, Pace, Smoothing};
+use super::{Curve, Forecaster, Model, Outlook, RecentRateForecaster, Smoothing};
 
 const SALES_PER_SCENARIO: u64 = 12;
 /// The percentages of seats taken at which a forecast is made.
@@ -82,7 +82,7 @@ impl Hall {
     }
 
     /// Holds seats for one party, and returns their number.
-    fn serve(&mut self, now_s: u64, rng: &mut Random) -> u64 {
+    fn place_hold(&mut self, now_s: u64, rng: &mut Random) -> u64 {
         let seats = rng.party_size().min(self.free);
         if seats == 0 {
             return 0;
@@ -136,11 +136,13 @@ fn with_waiting_room(seed: u64) -> Replay {
     let mut rng = Random::new(seed);
     let throughput = rng.between(5.0, 60.0);
     let shows_up = rng.between(0.3, 0.95);
-    let mut controller = Controller::new(Ceilings::default());
+    let mut controller = Controller::new(AdmissionLimits::default());
     // For each second: the admission times of the visitors who arrive, and the number of unused passes that expire.
     let mut arrivals: BTreeMap<u64, Vec<u64>> = BTreeMap::new();
     let mut expiries: BTreeMap<u64, u64> = BTreeMap::new();
     let (mut queue, mut used) = (VecDeque::new(), Vec::new());
+    // The controller's input. `at_the_desk` counts admitted visitors who have not used their pass yet, and `released`
+    // all who were ever admitted.
     let mut load = LoadSample {
         waiting: u64::from(u32::MAX),
         ..LoadSample::default()
@@ -155,13 +157,14 @@ fn with_waiting_room(seed: u64) -> Replay {
         {
             served += 1;
             load.at_the_desk -= 1;
-            let seats = hall.serve(now_s, rng);
+            let seats = hall.place_hold(now_s, rng);
             if seats > 0 {
                 load.uses += 1;
                 load.tickets += seats;
                 used.push(since_ms);
             }
         }
+        // Ask the controller how many to admit. `busy` is the utilisation in thousandths.
         let released = controller.sample(&LoadSample {
             at_ms: now_s * 1000,
             free: hall.free,
@@ -193,6 +196,7 @@ fn rush(seed: u64) -> Replay {
     let crowd = rng.between(1.5, 6.0);
     let mut waiting = 0_u64;
     replay(&mut rng, move |now_s, hall, rng| {
+        // `crowd` is the demand relative to the capacity, and a party takes 2.5 seats on average.
         let peak = crowd * hall.capacity as f64 / 2.5 / half_life_s;
         // A small constant demand remains.
         let rate = peak * 0.5_f64.powf(now_s as f64 / half_life_s) + peak / 50.0;
@@ -200,7 +204,7 @@ fn rush(seed: u64) -> Replay {
         let served = waiting.min(rng.poisson(throughput));
         waiting -= served;
         for _ in 0..served {
-            hall.serve(now_s, rng);
+            hall.place_hold(now_s, rng);
         }
     })
 }
@@ -216,7 +220,7 @@ fn trickle(seed: u64) -> Replay {
         let hour = 1.0 - 0.85 * (std::f64::consts::TAU * day).cos();
         let rate = hall.capacity as f64 / 2.2 / days / DAY_S * hour * (1.0 - decay).powf(day);
         for _ in 0..rng.poisson(rate) {
-            hall.serve(now_s, rng);
+            hall.place_hold(now_s, rng);
         }
     })
 }
@@ -235,7 +239,7 @@ fn predict(forecaster: &dyn Forecaster, sale: &Replay, percent: u32) -> Option<P
         .position(|sample| sample.taken * 100 >= sample.capacity * percent)?;
     for (at_s, sample) in sale.iter().enumerate().take(checkpoint + 1) {
         if at_s % 2 == 0 || at_s == checkpoint {
-            curve.note(*sample);
+            curve.add_sample(*sample);
         }
     }
     Some(Prediction {
@@ -250,6 +254,7 @@ struct Score {
     error: f64,
     /// The fraction of prediction intervals that contain the actual time.
     covered: f64,
+    /// The fraction of forecasts that used smoothing, rather than falling back to the recent rate.
     smoothed: f64,
 }
 
@@ -290,9 +295,9 @@ const SCENARIOS: [Scenario; 3] = [
 
 const FORECASTERS: [(&str, &dyn Forecaster); 3] = [
     ("smoothing", &Smoothing::DEFAULT),
-    ("pace", &Pace::DEFAULT),
+    ("pace", &RecentRateForecaster::DEFAULT),
     // Extrapolates the rate of the last step.
-    ("last rate", &Pace { part: usize::MAX }),
+    ("last rate", &RecentRateForecaster { part: usize::MAX }),
 ];
 
 #[test]
@@ -336,7 +341,7 @@ fn degenerate_curves_get_a_simple_forecast_or_none() {
         let mut curve = Curve::default();
         for point in 0..points {
             let taken = taken(point);
-            curve.note(Sample {
+            curve.add_sample(Sample {
                 at_ms: u64::from(point) * 2000,
                 sold: taken,
                 taken,

@@ -33,7 +33,7 @@ pub struct Curve {
 
 impl Curve {
     /// Adds a sample, in chronological order. The curve starts at the last sample before any seat was taken.
-    pub fn note(&mut self, now: Sample) {
+    pub fn add_sample(&mut self, now: Sample) {
         let last = self.last.replace(now);
         if self.taken.is_empty() {
             if now.taken == 0 {
@@ -111,6 +111,11 @@ impl Curve {
         let last_ms = self.start_ms + self.step_ms * points.saturating_sub(1);
         self.last().at_ms.saturating_sub(last_ms) as f64 / 1000.0
     }
+
+    #[deprecated = "renamed to `add_sample`"]
+    pub fn note(&mut self, now: Sample) {
+        self.add_sample(now)
+    }
 }
 
 #[cfg(test)]
@@ -130,11 +135,11 @@ mod tests {
     fn a_curve_begins_before_the_first_seat_is_taken() {
         let mut curve = Curve::default();
         for second in 0..100 {
-            curve.note(sample(second * 1000, 0));
+            curve.add_sample(sample(second * 1000, 0));
         }
         assert!(curve.is_empty());
-        curve.note(sample(100_000, 4));
-        curve.note(sample(102_000, 8));
+        curve.add_sample(sample(100_000, 4));
+        curve.add_sample(sample(102_000, 8));
         assert_eq!(curve.taken(), [0.0, 6.0], "at seconds 99 and 101");
         assert_eq!(curve.sold(), [0.0, 3.0]);
         assert_eq!(curve.since_last_point_s(), 1.0);
@@ -144,7 +149,7 @@ mod tests {
     fn a_long_sale_is_kept_in_few_points() {
         let mut curve = Curve::default();
         for second in 0..1_000_000_u32 {
-            curve.note(sample(u64::from(second) * 1000, second));
+            curve.add_sample(sample(u64::from(second) * 1000, second));
         }
         assert!((POINTS_MAX / 2..=POINTS_MAX).contains(&curve.taken().len()));
         let step_s = curve.step_s();
@@ -159,8 +164,8 @@ mod tests {
     #[test]
     fn gap_between_samples_is_interpolated() {
         let mut curve = Curve::default();
-        curve.note(sample(0, 1));
-        curve.note(sample(1_000_000_000, 1_000_001));
+        curve.add_sample(sample(0, 1));
+        curve.add_sample(sample(1_000_000_000, 1_000_001));
         assert!(curve.taken().len() <= POINTS_MAX && curve.taken().is_sorted());
         assert!(curve.since_last_point_s() < curve.step_s());
     }

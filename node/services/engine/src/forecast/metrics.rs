@@ -5,8 +5,8 @@ use std::time::Duration;
 use actors::size::Size;
 use prometheus::{Counter, Gauge, GaugeVec, IntCounter, IntGauge, IntGaugeVec, Opts, Registry};
 
-use super::store::{AHEAD, State};
-use super::{Band, Model};
+use super::store::{LOOK_AHEADS, State};
+use super::{Model, PredictionInterval};
 
 const BOUNDS: [&str; 3] = ["low", "likely", "high"];
 const NO_MODEL: &str = "none";
@@ -22,7 +22,7 @@ pub struct ForecastMetrics {
 struct SizeGauges {
     size: Size,
     beyond_horizon: IntGauge,
-    /// In the order of `AHEAD`.
+    /// In the order of `LOOK_AHEADS`.
     sold: [[Gauge; 3]; 2],
     sold_by_close: [Gauge; 3],
     sell_out: [Gauge; 3],
@@ -32,10 +32,10 @@ struct SizeGauges {
 #[derive(Clone, Copy, Debug, PartialEq)]
 struct Totals {
     beyond_horizon: i64,
-    sold: [Band<f64>; 2],
-    sold_by_close: Band<f64>,
+    sold: [PredictionInterval<f64>; 2],
+    sold_by_close: PredictionInterval<f64>,
     /// The latest forecast sell-out, or NaN if there is none.
-    sell_out: Band<f64>,
+    sell_out: PredictionInterval<f64>,
 }
 
 impl Totals {
@@ -43,8 +43,8 @@ impl Totals {
         let mut totals = Totals {
             beyond_horizon: 0,
             sold: Default::default(),
-            sold_by_close: Band::default(),
-            sell_out: Band {
+            sold_by_close: PredictionInterval::default(),
+            sell_out: PredictionInterval {
                 low: f64::NAN,
                 likely: f64::NAN,
                 high: f64::NAN,
@@ -52,9 +52,10 @@ impl Totals {
         };
         for state in states.iter().filter(|state| state.size == size) {
             let now = f64::from(state.now.sold);
-            let add = |sum: &mut Band<f64>, forecast: Option<Band<f64>>| {
+            let add = |sum: &mut PredictionInterval<f64>,
+                       forecast: Option<PredictionInterval<f64>>| {
                 // A sale without a forecast contributes its current count.
-                let band = forecast.unwrap_or(Band {
+                let band = forecast.unwrap_or(PredictionInterval {
                     low: now,
                     likely: now,
                     high: now,
@@ -143,7 +144,7 @@ impl ForecastMetrics {
             by_size: Size::ALL.map(|size| SizeGauges {
                 size,
                 beyond_horizon: beyond_horizon.with_label_values(&[size.name()]),
-                sold: AHEAD.map(|(_, ahead)| {
+                sold: LOOK_AHEADS.map(|(_, ahead)| {
                     BOUNDS.map(|bound| sold.with_label_values(&[size.name(), ahead, bound]))
                 }),
                 sold_by_close: BOUNDS
@@ -185,7 +186,7 @@ impl ForecastMetrics {
     }
 }
 
-fn set(gauges: &[Gauge; 3], band: Band<f64>) {
+fn set(gauges: &[Gauge; 3], band: PredictionInterval<f64>) {
     for (gauge, value) in gauges.iter().zip([band.low, band.likely, band.high]) {
         gauge.set(value);
     }
@@ -199,7 +200,7 @@ mod tests {
     use crate::forecast::{Outlook, Sample};
 
     fn state(sold: u32, sell_out_s: Option<f64>) -> State {
-        let band = Band {
+        let band = PredictionInterval {
             low: 90.0,
             likely: 95.0,
             high: 100.0,
@@ -215,7 +216,7 @@ mod tests {
             },
             outlook: sell_out_s.map(|likely| Outlook {
                 model: Model::Pace,
-                sell_out_s: Band {
+                sell_out_s: PredictionInterval {
                     low: Some(likely / 2.0),
                     likely: Some(likely),
                     high: None,

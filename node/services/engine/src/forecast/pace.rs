@@ -1,6 +1,6 @@
 //! A simple forecaster that extrapolates the recent sales rate. It is the fallback and baseline for smoothing.
 
-use super::{Band, Curve, Forecaster, Model, Outlook};
+use super::{Curve, Forecaster, Model, Outlook, PredictionInterval};
 
 /// The forecast horizon, as a multiple of the length of the history.
 pub(super) const HORIZON: f64 = 20.0;
@@ -9,13 +9,13 @@ const SPREAD: f64 = 2.0;
 
 /// Extrapolates the rate over the last part of the curve.
 #[derive(Clone, Copy, Debug)]
-pub struct Pace {
+pub struct RecentRateForecaster {
     /// The rate is measured over the last `1 / part` of the curve, and over at least one step.
     pub part: usize,
 }
 
-impl Pace {
-    pub const DEFAULT: Pace = Pace { part: 3 };
+impl RecentRateForecaster {
+    pub const DEFAULT: RecentRateForecaster = RecentRateForecaster { part: 3 };
 
     /// Returns the recent rate in seats per second.
     fn rate(&self, points: &[f64], step_s: f64) -> Option<f64> {
@@ -26,7 +26,7 @@ impl Pace {
     }
 }
 
-impl Forecaster for Pace {
+impl Forecaster for RecentRateForecaster {
     fn forecast(&self, curve: &Curve, at_s: &[f64]) -> Option<Outlook> {
         let step_s = curve.step_s();
         let taking = self.rate(curve.taken(), step_s)?;
@@ -44,7 +44,7 @@ impl Forecaster for Pace {
             let is_far = seconds > horizon_s;
             let likely = at(selling);
             // A sale that sells out within the horizon stays sold out beyond it.
-            (!is_far || likely >= capacity).then(|| Band {
+            (!is_far || likely >= capacity).then(|| PredictionInterval {
                 low: at(selling / SPREAD),
                 likely,
                 high: if is_far {
@@ -56,7 +56,7 @@ impl Forecaster for Pace {
         };
         Some(Outlook {
             model: Model::Pace,
-            sell_out_s: Band {
+            sell_out_s: PredictionInterval {
                 low: sell_out(taking * SPREAD),
                 likely: sell_out(taking),
                 high: sell_out(taking / SPREAD),

@@ -6,12 +6,17 @@ mod proposals;
 
 use onsale_api::forecast::Category;
 
-use super::{Band, SOLD_OUT, State};
+use super::{PredictionInterval, SOLD_OUT, State};
 
-pub use self::proposals::{Proposal, Proposals, Undecided};
+pub use self::proposals::{Proposal, ProposalNotFound, Proposals};
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::Reason as Why;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{
+    OneStepPricer as OneStep, PricingInputs as Prospect, ProposalNotFound as Undecided,
+};
 
 /// A sale that will sell out within this fraction of its remaining time is underpriced.
 const EARLY: f64 = 0.5;
@@ -72,24 +77,24 @@ pub enum NoProposal {
 pub trait Pricer: Send + Sync {
     fn propose(
         &self,
-        prospect: &Prospect,
+        prospect: &PricingInputs,
         categories: &[Category],
     ) -> Result<(Reason, Vec<Suggestion>), NoProposal>;
 }
 
 /// The parts of a forecast that a proposal is based on.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Prospect {
+pub struct PricingInputs {
     pub capacity: f64,
     pub closes_in_s: f64,
-    pub sell_out_s: Band<Option<f64>>,
-    pub sold_by_close: Band<f64>,
+    pub sell_out_s: PredictionInterval<Option<f64>>,
+    pub sold_by_close: PredictionInterval<f64>,
 }
 
-impl Prospect {
-    pub fn of(state: &State) -> Result<Prospect, NoProposal> {
+impl PricingInputs {
+    pub fn of(state: &State) -> Result<PricingInputs, NoProposal> {
         let outlook = state.outlook.as_ref().ok_or(NoProposal::NoOutlook)?;
-        Ok(Prospect {
+        Ok(PricingInputs {
             capacity: f64::from(state.now.capacity),
             closes_in_s: state.closes_in_s.ok_or(NoProposal::NoClosing)?,
             sell_out_s: outlook.sell_out_s,
@@ -100,12 +105,12 @@ impl Prospect {
 
 /// Moves every category by one step, because the forecast does not distinguish categories.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct OneStep;
+pub struct OneStepPricer;
 
-impl Pricer for OneStep {
+impl Pricer for OneStepPricer {
     fn propose(
         &self,
-        prospect: &Prospect,
+        prospect: &PricingInputs,
         categories: &[Category],
     ) -> Result<(Reason, Vec<Suggestion>), NoProposal> {
         if let Some(unusable) = categories.iter().find(|category| !is_usable(category)) {
@@ -125,9 +130,9 @@ impl Pricer for OneStep {
     }
 }
 
-impl Prospect {
+impl PricingInputs {
     fn assess(&self) -> Result<Reason, NoProposal> {
-        let Band { low, high, .. } = self.sell_out_s;
+        let PredictionInterval { low, high, .. } = self.sell_out_s;
         if let (Some(low), Some(high)) = (low, high)
             && high <= EARLY * self.closes_in_s
         {
@@ -183,11 +188,11 @@ mod tests {
         }
     }
 
-    fn prospect(sell_out_s: [Option<f64>; 3], sold_by_close: [f64; 3]) -> Prospect {
-        fn band<T: Copy>([low, likely, high]: [T; 3]) -> Band<T> {
-            Band { low, likely, high }
+    fn prospect(sell_out_s: [Option<f64>; 3], sold_by_close: [f64; 3]) -> PricingInputs {
+        fn band<T: Copy>([low, likely, high]: [T; 3]) -> PredictionInterval<T> {
+            PredictionInterval { low, likely, high }
         }
-        Prospect {
+        PricingInputs {
             capacity: 1_000.0,
             closes_in_s: 86_400.0,
             sell_out_s: band(sell_out_s),
@@ -198,20 +203,20 @@ mod tests {
     #[test]
     fn a_sale_that_sells_out_early_costs_a_step_more() {
         let early = prospect([Some(500.0), Some(800.0), Some(1_200.0)], [1_000.0; 3]);
-        let (reason, suggestions) = OneStep
+        let (reason, suggestions) = OneStepPricer
             .propose(&early, &[category(6_000), category(12_000)])
             .unwrap();
         assert_eq!((reason, suggestions.len()), (Reason::SellsOutEarly, 1));
         assert_eq!(suggestions[0].proposed, 6_500);
         assert!((suggestions[0].break_even - 500.0 / 6_500.0).abs() < 1e-9);
-        let capped = OneStep.propose(&early, &[category(12_000)]);
+        let capped = OneStepPricer.propose(&early, &[category(12_000)]);
         assert_eq!(capped.unwrap_err(), NoProposal::NoStepLeft);
     }
 
     #[test]
     fn a_sale_that_will_not_sell_out_costs_a_step_less() {
         let slow = prospect([None; 3], [500.0, 550.0, 600.0]);
-        let (reason, suggestions) = OneStep.propose(&slow, &[category(4_200)]).unwrap();
+        let (reason, suggestions) = OneStepPricer.propose(&slow, &[category(4_200)]).unwrap();
         assert_eq!(
             (reason, suggestions[0].proposed),
             (Reason::WillNotSellOut, 4_000)
@@ -221,8 +226,11 @@ mod tests {
     #[test]
     fn uncertain_or_on_course_sale_gets_no_proposal() {
         let wide = prospect([Some(500.0), Some(900.0), Some(9_000.0)], [1_000.0; 3]);
-        let error =
-            |prospect: &Prospect| OneStep.propose(prospect, &[category(6_000)]).unwrap_err();
+        let error = |prospect: &PricingInputs| {
+            OneStepPricer
+                .propose(prospect, &[category(6_000)])
+                .unwrap_err()
+        };
         assert_eq!(error(&wide), NoProposal::TooUncertain);
         assert_eq!(
             error(&prospect([None; 3], [300.0, 500.0, 900.0])),
@@ -243,7 +251,7 @@ mod tests {
             step in any::<i64>(),
         ) {
             let category = Category { name: "any".into(), price, floor, cap, step };
-            match OneStep.propose(&prospect(times, sold), &[category]) {
+            match OneStepPricer.propose(&prospect(times, sold), &[category]) {
                 Ok((_, suggestions)) => for Suggestion { category, proposed, .. } in suggestions {
                     prop_assert!((floor..=cap).contains(&proposed));
                     prop_assert!(proposed != category.price);
@@ -263,7 +271,7 @@ mod tests {
             price in 4_000..12_000_i64,
         ) {
             let wide = prospect([Some(10.0), Some(40.0), None], [low, low, low + more]);
-            let answer = OneStep.propose(&wide, &[category(price)]);
+            let answer = OneStepPricer.propose(&wide, &[category(price)]);
             prop_assert_eq!(answer.unwrap_err(), NoProposal::TooUncertain);
         }
     }

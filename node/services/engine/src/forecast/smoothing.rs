@@ -1,10 +1,10 @@
 //! The default forecaster, which applies Holt's exponential smoothing to a sale's curve. The bounds of the sell-out
 //! time are where the bounds of the projection reach capacity. With too little data or an implausible result, it falls
-//! back to [`Pace`].
+//! back to [`RecentRateForecaster`].
 
 use super::holt::{Factors, Smoothed};
-use super::pace::{HORIZON, Pace};
-use super::{Band, Curve, Forecaster, Model, Outlook};
+use super::pace::{HORIZON, RecentRateForecaster};
+use super::{Curve, Forecaster, Model, Outlook, PredictionInterval};
 
 const POINTS_MIN: usize = 12;
 /// Standard deviations from the median to the 10th and 90th percentiles. Independent errors would need only 1.28, but
@@ -17,17 +17,17 @@ const FACTORS: Factors = Factors {
 };
 /// The minimum ratio between a bound and the median, because a smooth curve understates the uncertainty.
 const SPREAD: f64 = 1.25;
-/// The sell-out time may differ from that of `Pace` by at most this factor, because early growth is explosive.
+/// The sell-out time may differ from that of `RecentRateForecaster` by at most this factor, because early growth is explosive.
 const RATIO_MAX: f64 = 4.0;
 
 #[derive(Clone, Copy, Debug)]
 pub struct Smoothing {
-    simple: Pace,
+    simple: RecentRateForecaster,
 }
 
 impl Smoothing {
     pub const DEFAULT: Smoothing = Smoothing {
-        simple: Pace::DEFAULT,
+        simple: RecentRateForecaster::DEFAULT,
     };
 }
 
@@ -61,7 +61,7 @@ fn smooth(curve: &Curve, at_s: &[f64]) -> Option<Outlook> {
     let at_least = |bound: f64| likely.map_or(bound, |likely| bound.max(likely * SPREAD));
     Some(Outlook {
         model: Model::Smoothing,
-        sell_out_s: Band {
+        sell_out_s: PredictionInterval {
             low: taken.high.reaches(goal).map(at_most),
             likely,
             high: taken.low.reaches(goal).map(at_least),
@@ -107,14 +107,14 @@ impl Projection {
         })
     }
 
-    fn at(&self, seconds: f64) -> Option<Band<f64>> {
+    fn at(&self, seconds: f64) -> Option<PredictionInterval<f64>> {
         let likely = self.likely.at(seconds)?;
         let (now, capacity) = (self.likely.now, self.likely.capacity);
         let growth = likely - now;
         // Beyond the horizon, sold seats stay sold, and cannot exceed the capacity.
         let low = self.low.at(seconds).or(self.low.seats.last().copied())?;
         let high = self.high.at(seconds).unwrap_or(capacity);
-        Some(Band {
+        Some(PredictionInterval {
             low: low.min(now + growth / SPREAD),
             likely,
             high: high.max((now + growth * SPREAD).min(capacity)),
@@ -162,6 +162,7 @@ impl Path {
         let at = self.seats.iter().position(|seats| *seats >= goal)?;
         let before = at.checked_sub(1).and_then(|at| self.seats.get(at));
         let (from, to) = (before.copied().unwrap_or(self.now), self.seats[at]);
+        // Interpolate within the step in which the goal is crossed.
         let part = if to > from {
             (goal - from) / (to - from)
         } else {
@@ -170,6 +171,7 @@ impl Path {
         Some((self.first_s + (at as f64 - 1.0 + part) * self.step_s).max(0.0))
     }
 
+    /// Returns the interpolated count at `seconds` after the last sample.
     fn at(&self, seconds: f64) -> Option<f64> {
         let steps = (seconds - self.first_s) / self.step_s;
         if steps < 0.0 {

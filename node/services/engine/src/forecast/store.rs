@@ -12,13 +12,13 @@ use domain::rejection::Phase;
 use tokio::time::Instant;
 
 use super::curve::Sample;
-use super::{Band, Curve, Outlook};
+use super::{Curve, Outlook, PredictionInterval};
 
 /// A forecast is recomputed at this age.
 const REFRESH_MS: u64 = 5_000;
 
 /// The look-ahead times of the sold-seats metric, in seconds, with their labels.
-pub const AHEAD: [(f64, &str); 2] = [(60.0, "1m"), (600.0, "10m")];
+pub const LOOK_AHEADS: [(f64, &str); 2] = [(60.0, "1m"), (600.0, "10m")];
 
 pub struct ForecastStore {
     started: Instant,
@@ -59,7 +59,7 @@ pub struct State {
     pub age_s: f64,
     pub closes_in_s: Option<f64>,
     /// The seats sold by the closing time, if that is known and within the horizon.
-    pub sold_by_close: Option<Band<f64>>,
+    pub sold_by_close: Option<PredictionInterval<f64>>,
 }
 
 impl State {
@@ -87,12 +87,12 @@ impl ForecastStore {
     }
 
     /// Drops every sale that is not in `led`.
-    pub fn keep(&self, led: &BTreeSet<SaleId>) {
+    pub fn retain_sales(&self, led: &BTreeSet<SaleId>) {
         self.entries().retain(|sale, _| led.contains(sale));
     }
 
     /// Adds a sample to the sale's curve.
-    pub fn note(&self, sale: SaleId, stats: &SaleStats) {
+    pub fn add_sample(&self, sale: SaleId, stats: &SaleStats) {
         let counts = &stats.counts;
         let taken = counts.held.saturating_add(counts.sold);
         let sample = Sample {
@@ -110,7 +110,7 @@ impl ForecastStore {
             latest: None,
         });
         (entry.phase, entry.now) = (stats.phase, sample);
-        entry.curve.note(sample);
+        entry.curve.add_sample(sample);
         if stats.phase == Phase::Closed || sample.sold == sample.capacity {
             (entry.curve, entry.latest) = (Curve::default(), None);
         }
@@ -139,6 +139,7 @@ impl ForecastStore {
 
     /// Stores a forecast, which must have been made for `target_times(closes_in_s)`.
     pub fn publish(&self, sale: SaleId, outlook: Option<Outlook>, closes_in_s: Option<f64>) {
+        // `due` takes the time 0 to mean that there has been no forecast.
         let now_ms = self.now_ms().max(1);
         if let Some(entry) = self.entries().get_mut(&sale)
             // The sale may have ended meanwhile.
@@ -173,6 +174,16 @@ impl ForecastStore {
     pub fn tell(&self, sale: SaleId, outlook: Option<Outlook>, closes_in_s: Option<f64>) {
         self.publish(sale, outlook, closes_in_s)
     }
+
+    #[deprecated = "renamed to `retain_sales`"]
+    pub fn keep(&self, led: &BTreeSet<SaleId>) {
+        self.retain_sales(led)
+    }
+
+    #[deprecated = "renamed to `add_sample`"]
+    pub fn note(&self, sale: SaleId, stats: &SaleStats) {
+        self.add_sample(sale, stats)
+    }
 }
 
 impl Entry {
@@ -196,9 +207,9 @@ impl Entry {
     }
 }
 
-/// Returns the times to forecast: those in `AHEAD`, then the closing time if it is known.
+/// Returns the times to forecast: those in `LOOK_AHEADS`, then the closing time if it is known.
 pub fn target_times(closes_in_s: Option<f64>) -> Vec<f64> {
-    let ahead = AHEAD.iter().map(|(seconds, _)| *seconds);
+    let ahead = LOOK_AHEADS.iter().map(|(seconds, _)| *seconds);
     ahead.chain(closes_in_s).collect()
 }
 
@@ -230,7 +241,7 @@ mod tests {
 
     async fn sell(store: &ForecastStore, sale: SaleId, rounds: u32) {
         for round in 0..rounds {
-            store.note(sale, &stats(round * 20, Phase::Open));
+            store.add_sample(sale, &stats(round * 20, Phase::Open));
             tokio::time::advance(Duration::from_secs(2)).await;
         }
     }
@@ -269,12 +280,12 @@ mod tests {
             sell(&store, SaleId(sale), 20).await;
         }
         assert_eq!(store.due(3).len(), 3, "no more than are asked for");
-        store.note(SaleId(1), &stats(5_000, Phase::Open));
-        store.note(SaleId(2), &stats(400, Phase::Closed));
-        store.note(SaleId(3), &stats(400, Phase::Paused));
+        store.add_sample(SaleId(1), &stats(5_000, Phase::Open));
+        store.add_sample(SaleId(2), &stats(400, Phase::Closed));
+        store.add_sample(SaleId(3), &stats(400, Phase::Paused));
         let due: Vec<SaleId> = store.due(9).iter().map(|due| due.sale).collect();
         assert_eq!(due, [SaleId(0)]);
-        store.keep(&BTreeSet::from([SaleId(1)]));
+        store.retain_sales(&BTreeSet::from([SaleId(1)]));
         assert!(store.state(SaleId(0)).is_none());
         let sold_out = store.state(SaleId(1)).unwrap();
         assert!(!sold_out.is_selling() && sold_out.outlook.is_none());

@@ -18,12 +18,12 @@ const FORECASTS_PER_TICK: usize = 10;
 const SALES_PER_TICK: usize = 250;
 
 /// Looks up when sales close.
-pub struct Closing {
+pub struct ClosingTimes {
     pub cluster: Cluster,
     pub wall: Arc<dyn WallClock>,
 }
 
-impl Closing {
+impl ClosingTimes {
     /// A sale closes when its event starts. Returns `None` if the start is unknown or has passed.
     fn seconds_left(&self, sale: SaleId) -> Option<f64> {
         let starts_at_ms = self.cluster.map().sales.get(&sale.0)?.starts_at_ms;
@@ -34,10 +34,10 @@ impl Closing {
 }
 
 /// Refreshes forecasts and their metrics until shutdown.
-pub async fn work(
+pub async fn refresh_forecasts(
     store: Arc<ForecastStore>,
     forecaster: Box<dyn Forecaster>,
-    closing: Closing,
+    closing: ClosingTimes,
     metrics: ForecastMetrics,
 ) {
     loop {

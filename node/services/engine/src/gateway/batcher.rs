@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use actors::calls::{Answers, Calls};
+use actors::calls::{AnswerReceiver, Calls};
 use actors::codec::answer::{self, Answer};
 use bytes::Bytes;
 use domain::ids::SaleId;
@@ -26,6 +26,7 @@ pub struct Batcher {
     gateway: Gateway,
     runtime: Handle,
     timeout: Duration,
+    /// Each sale's batch that still accepts commands.
     open: Mutex<BTreeMap<SaleId, mpsc::Sender<Queued>>>,
 }
 
@@ -41,12 +42,13 @@ impl Batcher {
     }
 
     /// Submits one command record and returns its answer. May be called on any runtime.
-    pub async fn decide(&self, sale: SaleId, record: Bytes) -> Answer {
+    pub async fn execute(&self, sale: SaleId, record: Bytes) -> Answer {
         let (reply, answer) = oneshot::channel();
         self.add(sale, (record, reply));
         answer.await.unwrap_or(Answer::Unknown)
     }
 
+    /// Adds a command to the sale's open batch, or starts a new batch with a task that submits it.
     fn add(&self, sale: SaleId, call: Queued) {
         let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(Ok(permit)) = open.get(&sale).map(mpsc::Sender::try_reserve) {
@@ -64,7 +66,7 @@ impl Batcher {
             let mut calls = vec![call];
             while others.recv_many(&mut calls, BATCH_COMMANDS).await > 0 {}
             let (records, replies): (Vec<_>, Vec<_>) = calls.into_iter().unzip();
-            let task = async move { gateway.decide_all(sale, &records, deadline).await };
+            let task = async move { gateway.execute_all(sale, &records, deadline).await };
             let answers = runtime.spawn(task).await.unwrap_or_default();
             for (reply, answer) in replies.into_iter().zip(answers) {
                 // The caller may have given up.
@@ -72,11 +74,16 @@ impl Batcher {
             }
         });
     }
+
+    #[deprecated = "renamed to `execute`"]
+    pub async fn decide(&self, sale: SaleId, record: Bytes) -> Answer {
+        self.execute(sale, record).await
+    }
 }
 
 impl Gateway {
     /// Submits records as one batch, and returns their answers in the same order.
-    pub async fn decide_all(
+    pub async fn execute_all(
         &self,
         sale: SaleId,
         records: &[Bytes],
@@ -103,12 +110,22 @@ impl Gateway {
         }
         answers
     }
+
+    #[deprecated = "renamed to `execute_all`"]
+    pub async fn decide_all(
+        &self,
+        sale: SaleId,
+        records: &[Bytes],
+        deadline: Instant,
+    ) -> Vec<Answer> {
+        self.execute_all(sale, records, deadline).await
+    }
 }
 
 /// Forwards packed answers. The channel is large enough even if they arrive one by one.
 struct AnswerSink(mpsc::Sender<Bytes>);
 
-impl Answers for AnswerSink {
+impl AnswerReceiver for AnswerSink {
     fn answer(&self, packed: Bytes, _count: u32) {
         // The caller may have given up.
         let _ = self.0.try_send(packed);

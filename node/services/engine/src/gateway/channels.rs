@@ -3,7 +3,7 @@
 
 use std::sync::OnceLock;
 
-use domain::command::Load;
+use domain::command::MetricCategory;
 use domain::ids::ChannelId;
 use prometheus::{IntCounter, IntCounterVec, Registry, register_int_counter_vec_with_registry};
 
@@ -41,9 +41,9 @@ impl ChannelCalls {
 
     pub fn count(&self, channel: ChannelId, tally: &Tally) {
         let counts = [
-            tally.count(Load::Hold, Outcome::Done),
+            tally.count(MetricCategory::Hold, Outcome::Done),
             tally.for_outcome(Outcome::Rejected),
-            tally.count(Load::Checkout, Outcome::Done),
+            tally.count(MetricCategory::Checkout, Outcome::Done),
         ];
         if counts == [0; 3] {
             return;
@@ -73,17 +73,17 @@ fn counters(calls: &IntCounterVec, channel: &str) -> [IntCounter; 3] {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::answers::Ending;
+    use crate::answers::CallOutcome;
 
     #[test]
     fn number_of_series_is_bounded() {
         let registry = Registry::new();
         let calls = ChannelCalls::new(&registry).unwrap();
         let mut tally = Tally::default();
-        tally.add(Load::Hold, Ending::Done);
-        tally.add(Load::Hold, Ending::Rejected);
-        tally.add(Load::Checkout, Ending::Done);
-        tally.add(Load::Checkout, Ending::Unknown);
+        tally.add(MetricCategory::Hold, CallOutcome::Done);
+        tally.add(MetricCategory::Hold, CallOutcome::Rejected);
+        tally.add(MetricCategory::Checkout, CallOutcome::Done);
+        tally.add(MetricCategory::Checkout, CallOutcome::Unknown);
         for channel in (0..1000).chain([7, 7]) {
             calls.count(ChannelId(channel), &tally);
         }

@@ -5,27 +5,27 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use actors::calls::CallIds;
 use actors::codec::record::{self, Records};
-use domain::command::{CommandKind, Load};
+use domain::command::{CommandKind, MetricCategory};
 
-use crate::answers::Ending;
+use crate::answers::CallOutcome;
 
 /// Returns the class of a command record.
-fn load_of(record: &[u8]) -> Load {
+fn load_of(record: &[u8]) -> MetricCategory {
     let kind = CommandKind::from_number(record::kind_number(record));
-    kind.map_or(Load::Other, |kind| kind.about().load)
+    kind.map_or(MetricCategory::Other, |kind| kind.about().load)
 }
 
 /// The classes of a batch's commands, in call order.
 pub struct Commands {
-    /// In the order of `Load::ALL`.
+    /// In the order of `MetricCategory::ALL`.
     counts: [u32; 4],
     classes: Classes,
 }
 
 enum Classes {
-    Uniform(Load),
+    Uniform(MetricCategory),
     /// Each call's class, and the index at which the next search starts. Answers mostly arrive in call order.
-    Mixed(Box<[Load]>, AtomicUsize),
+    Mixed(Box<[MetricCategory]>, AtomicUsize),
 }
 
 impl Commands {
@@ -33,7 +33,7 @@ impl Commands {
         let mut counts = [0; 4];
         let mut commands = Records::new(records).map(load_of);
         let Some(first) = commands.next() else {
-            let classes = Classes::Uniform(Load::Other);
+            let classes = Classes::Uniform(MetricCategory::Other);
             return Commands { counts, classes };
         };
         let (mut run_len, mut next) = (1, commands.next());
@@ -58,13 +58,13 @@ impl Commands {
         }
     }
 
-    /// Returns the number of calls in each class, in the order of `Load::ALL`.
+    /// Returns the number of calls in each class, in the order of `MetricCategory::ALL`.
     pub fn counts(&self) -> [u32; 4] {
         self.counts
     }
 
     /// Returns the class of one call. `call_ids` must be those of the batch.
-    pub fn find(&self, call_ids: &CallIds, call_id: u32) -> Load {
+    pub fn find(&self, call_ids: &CallIds, call_id: u32) -> MetricCategory {
         let (mixed, next) = match &self.classes {
             Classes::Uniform(command) => return *command,
             Classes::Mixed(mixed, next) => (mixed, next),
@@ -72,7 +72,7 @@ impl Commands {
         let from = next.load(Ordering::Relaxed);
         let mut indexes = (from..mixed.len()).chain(0..from.min(mixed.len()));
         let index = indexes.find(|index| call_ids.get(*index) == Some(call_id));
-        index.map_or(Load::Other, |index| {
+        index.map_or(MetricCategory::Other, |index| {
             next.store(index + 1, Ordering::Relaxed);
             mixed[index]
         })
@@ -108,20 +108,20 @@ pub struct Tally {
 }
 
 impl Tally {
-    pub fn add(&mut self, command: Load, ending: Ending) {
+    pub fn add(&mut self, command: MetricCategory, ending: CallOutcome) {
         let outcome = match ending {
-            Ending::Done => Outcome::Done,
-            Ending::Rejected | Ending::KeyExpired => Outcome::Rejected,
-            Ending::Failed(_) | Ending::Unknown => Outcome::Undecided,
+            CallOutcome::Done => Outcome::Done,
+            CallOutcome::Rejected | CallOutcome::KeyExpired => Outcome::Rejected,
+            CallOutcome::Failed(_) | CallOutcome::Unknown => Outcome::Undecided,
         };
         self.answers[command as usize][outcome as usize] += 1;
     }
 
-    pub fn count(&self, command: Load, outcome: Outcome) -> u32 {
+    pub fn count(&self, command: MetricCategory, outcome: Outcome) -> u32 {
         self.answers[command as usize][outcome as usize]
     }
 
-    pub fn for_command(&self, command: Load) -> u32 {
+    pub fn for_command(&self, command: MetricCategory) -> u32 {
         self.answers[command as usize].iter().sum()
     }
 
@@ -157,8 +157,14 @@ mod tests {
     fn uniform_batch_needs_no_call_ids() {
         let commands = Commands::new(&records(&[CommandKind::ConfirmHold; 3]), 3);
         assert_eq!(commands.counts(), [0, 3, 0, 0]);
-        assert!(matches!(commands.classes, Classes::Uniform(Load::Checkout)));
-        assert_eq!(commands.find(&CallIds::default(), 7), Load::Checkout);
+        assert!(matches!(
+            commands.classes,
+            Classes::Uniform(MetricCategory::Checkout)
+        ));
+        assert_eq!(
+            commands.find(&CallIds::default(), 7),
+            MetricCategory::Checkout
+        );
     }
 
     #[test]
@@ -174,12 +180,12 @@ mod tests {
         assert_eq!(commands.counts(), [2, 1, 1, 1]);
         let ids: CallIds = [50, 51, 52, 53, 54].into_iter().collect();
         for (call_id, command) in [
-            (52, Load::Join),
-            (53, Load::Checkout),
-            (50, Load::Hold),
-            (54, Load::Other),
-            (51, Load::Hold),
-            (99, Load::Other),
+            (52, MetricCategory::Join),
+            (53, MetricCategory::Checkout),
+            (50, MetricCategory::Hold),
+            (54, MetricCategory::Other),
+            (51, MetricCategory::Hold),
+            (99, MetricCategory::Other),
         ] {
             assert_eq!(commands.find(&ids, call_id), command, "{call_id}");
         }

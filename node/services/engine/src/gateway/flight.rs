@@ -13,27 +13,27 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use actors::calls::{Answers, CallIds, Calls};
+use actors::calls::{AnswerReceiver, CallIds, Calls};
 use actors::codec::answer;
 use actors::codec::record::{self, Records};
 use bytes::{Bytes, BytesMut};
 use cluster::types::NodeId;
-use domain::command::Load;
+use domain::command::MetricCategory;
 use domain::ids::{ChannelId, SaleId};
 use onsale_auth::bugs::{Bug, planted};
 use tokio::time::Instant;
 
 use super::Gateway;
 use super::commands::{Commands, Outcome, Tally};
-use super::metrics::{Entry, Full};
+use super::metrics::{BusyCause, EntryPoint};
 use super::slow::SlowBatch;
-use crate::answers::{BUSY, Ending, Head, NO_LEADER, heads};
-use crate::trace::{CallSpan, Leg};
+use crate::answers::{BUSY, CallOutcome, NO_LEADER, PackedAnswer, iter_packed};
+use crate::trace::{AttemptSpan, CallSpan};
 
 const BACKOFF_MIN: Duration = Duration::from_millis(20);
 const BACKOFF_MAX: Duration = Duration::from_millis(250);
 
-pub struct Flight {
+pub struct InFlightBatch {
     gateway: Gateway,
     sale: SaleId,
     records: Buffer,
@@ -46,12 +46,12 @@ pub struct Flight {
     deadline: Instant,
     /// When the gateway accepted the calls, before the first attempt.
     started: Instant,
-    answers: Arc<dyn Answers>,
+    answers: Arc<dyn AnswerReceiver>,
     attempt: u32,
     /// Whether an earlier attempt may still be applied.
     uncertain: bool,
     /// The trace spans of this attempt, if the calls are traced.
-    span: Option<Box<Leg>>,
+    span: Option<Box<AttemptSpan>>,
 }
 
 /// Records that count towards the gateway's bytes in flight until they are dropped.
@@ -80,6 +80,7 @@ impl Drop for Buffer {
 
 /// What to do with one answer.
 enum Verdict {
+    /// Forward the answer to the caller unchanged.
     Pass,
     /// The answer covers only this attempt, so the caller gets "unknown".
     Unknown,
@@ -88,13 +89,13 @@ enum Verdict {
     },
 }
 
-impl Flight {
-    pub fn first(
+impl InFlightBatch {
+    pub fn first_attempt(
         gateway: Gateway,
         sale: SaleId,
         calls: Calls,
         parent: Option<Arc<CallSpan>>,
-    ) -> Arc<Flight> {
+    ) -> Arc<InFlightBatch> {
         let Calls {
             records,
             call_ids,
@@ -102,12 +103,12 @@ impl Flight {
             answers,
             trace: _,
         } = calls;
-        let span = parent.and_then(|call| call.leg(sale.0, call_ids.len(), 0));
+        let span = parent.and_then(|call| call.start_attempt(sale.0, call_ids.len(), 0));
         let channel = match gateway.entry {
-            Entry::Operator => None,
-            Entry::Unary | Entry::Session => channel(&records),
+            EntryPoint::Operator => None,
+            EntryPoint::Unary | EntryPoint::Session => channel(&records),
         };
-        Arc::new(Flight {
+        Arc::new(InFlightBatch {
             commands: Commands::new(&records, call_ids.len()),
             channel,
             link_full: AtomicBool::new(false),
@@ -132,7 +133,7 @@ impl Flight {
         self.call_ids.len()
     }
 
-    /// Returns the number of calls in each class, in the order of `Load::ALL`.
+    /// Returns the number of calls in each class, in the order of `MetricCategory::ALL`.
     pub fn counts(&self) -> [u32; 4] {
         self.commands.counts()
     }
@@ -163,22 +164,23 @@ impl Flight {
         (BACKOFF_MIN * (1 << self.attempt.min(8))).min(BACKOFF_MAX)
     }
 
-    fn verdict(&self, ending: Ending, time_left: bool) -> Verdict {
+    fn verdict(&self, ending: CallOutcome, time_left: bool) -> Verdict {
         match ending {
-            Ending::Failed(_) if planted(Bug::DoubtForgotten) && !time_left => Verdict::Pass,
-            Ending::Failed(NO_LEADER) if time_left => Verdict::Retry {
+            // `planted` enables a deliberate bug, only in mutation tests.
+            CallOutcome::Failed(_) if planted(Bug::DoubtForgotten) && !time_left => Verdict::Pass,
+            CallOutcome::Failed(NO_LEADER) if time_left => Verdict::Retry {
                 uncertain: self.uncertain,
             },
-            Ending::Failed(BUSY) if self.uncertain && time_left => {
+            CallOutcome::Failed(BUSY) if self.uncertain && time_left => {
                 Verdict::Retry { uncertain: true }
             }
-            Ending::Unknown if time_left => Verdict::Retry { uncertain: true },
-            Ending::Failed(_) | Ending::KeyExpired if self.uncertain => Verdict::Unknown,
-            Ending::Done
-            | Ending::Rejected
-            | Ending::Failed(_)
-            | Ending::KeyExpired
-            | Ending::Unknown => Verdict::Pass,
+            CallOutcome::Unknown if time_left => Verdict::Retry { uncertain: true },
+            CallOutcome::Failed(_) | CallOutcome::KeyExpired if self.uncertain => Verdict::Unknown,
+            CallOutcome::Done
+            | CallOutcome::Rejected
+            | CallOutcome::Failed(_)
+            | CallOutcome::KeyExpired
+            | CallOutcome::Unknown => Verdict::Pass,
         }
     }
 
@@ -191,11 +193,11 @@ impl Flight {
         }
         let (mut passed, mut passed_count) = (Vec::new(), 0);
         let mut retries: HashMap<u32, bool> = HashMap::new();
-        for Head {
+        for PackedAnswer {
             call_id,
             ending,
             bytes,
-        } in heads(packed)
+        } in iter_packed(packed)
         {
             match self.verdict(ending, time_left) {
                 // Calls that share an ID cannot be distinguished, so they are not retried.
@@ -213,11 +215,12 @@ impl Flight {
         }
         if passed_count > 0 {
             let mut tally = Tally::default();
-            for head in heads(&passed) {
-                tally.add(self.command(head.call_id), head.ending);
+            for head in iter_packed(&passed) {
+                tally.add(self.command_class(head.call_id), head.ending);
             }
             self.deliver(passed.into(), passed_count, &tally);
         }
+        // A flight is uncertain as a whole, so certain and uncertain calls are retried separately.
         for uncertain in [false, true] {
             self.retry(uncertain, |call_id| {
                 retries.get(&call_id) == Some(&uncertain)
@@ -244,7 +247,7 @@ impl Flight {
         }
         self.gateway.inner.metrics.observe_retry(call_ids.len());
         let call = self.span.as_ref().map(|span| Arc::clone(span.call()));
-        let mut flight = Flight {
+        let mut flight = InFlightBatch {
             gateway: self.gateway.clone(),
             sale: self.sale,
             commands: Commands::new(&records, call_ids.len()),
@@ -265,27 +268,27 @@ impl Flight {
             tokio::time::sleep(backoff).await;
             flight.span = call.and_then(|call| {
                 let (event, calls) = (flight.sale.0, flight.count());
-                call.leg(event, calls, flight.attempt)
+                call.start_attempt(event, calls, flight.attempt)
             });
             flight.gateway.clone().dispatch(Arc::new(flight));
         });
     }
 
-    fn command(&self, call_id: u32) -> Load {
+    fn command_class(&self, call_id: u32) -> MetricCategory {
         self.commands.find(&self.call_ids, call_id)
     }
 
     /// Records why calls were undecided. Most batches have a single reason, so equal runs are counted together.
     fn count_undecided(&self, packed: &[u8]) {
-        let mut run: Option<(Load, Option<u16>)> = None;
+        let mut run: Option<(MetricCategory, Option<u16>)> = None;
         let mut calls = 0;
-        for head in heads(packed) {
+        for head in iter_packed(packed) {
             let failure = match head.ending {
-                Ending::Done | Ending::Rejected | Ending::KeyExpired => continue,
-                Ending::Failed(reason) => Some(reason),
-                Ending::Unknown => None,
+                CallOutcome::Done | CallOutcome::Rejected | CallOutcome::KeyExpired => continue,
+                CallOutcome::Failed(reason) => Some(reason),
+                CallOutcome::Unknown => None,
             };
-            let current = (self.command(head.call_id), failure);
+            let current = (self.command_class(head.call_id), failure);
             if let Some(before) = run.replace(current)
                 && before != current
             {
@@ -299,18 +302,18 @@ impl Flight {
         }
     }
 
-    fn record_run(&self, (command, failure): (Load, Option<u16>), calls: u32) {
+    fn record_run(&self, (command, failure): (MetricCategory, Option<u16>), calls: u32) {
         let metrics = &self.gateway.inner.metrics;
         metrics.observe_undecided(self.gateway.entry, command, failure, calls);
         // Every BUSY that the caller gets counts, including one from a remote leader.
         if failure == Some(BUSY) {
             let full = if self.link_full.load(Ordering::Relaxed) {
-                Full::Link
+                BusyCause::Link
             } else {
-                Full::Owner
+                BusyCause::Owner
             };
             metrics.observe_busy(full, calls as usize);
-            if command == Load::Checkout && self.attempt == 0 {
+            if command == MetricCategory::Checkout && self.attempt == 0 {
                 self.gateway.inner.checkouts.observe_refusals(calls);
             }
         }
@@ -322,12 +325,15 @@ impl Flight {
         }
         let took = self.started.elapsed();
         self.gateway.finish(self.channel, count, tally, took);
-        let (inner, checkouts) = (&self.gateway.inner, tally.for_command(Load::Checkout));
+        let (inner, checkouts) = (
+            &self.gateway.inner,
+            tally.for_command(MetricCategory::Checkout),
+        );
         if checkouts > 0 && self.attempt == 0 {
             let is_slow = took > inner.config.slow_checkout;
             inner.checkouts.observe_answers(checkouts, is_slow);
         }
-        if self.gateway.entry == Entry::Session && inner.slow.is_slow(took) {
+        if self.gateway.entry == EntryPoint::Session && inner.slow.is_slow(took) {
             let span = self.span.as_ref();
             inner.slow.log(SlowBatch {
                 event: self.sale.0,
@@ -347,16 +353,16 @@ fn channel(records: &[u8]) -> Option<ChannelId> {
     Some(header.channel)
 }
 
-impl Answers for Flight {
+impl AnswerReceiver for InFlightBatch {
     fn answer(&self, packed: Bytes, count: u32) {
         if let Some(span) = &self.span {
             span.answered();
         }
         // Assume that time is left. Only the slow path needs to check the deadline.
         let (mut all_pass, mut tally) = (true, Tally::default());
-        for head in heads(&packed) {
+        for head in iter_packed(&packed) {
             all_pass &= matches!(self.verdict(head.ending, true), Verdict::Pass);
-            tally.add(self.command(head.call_id), head.ending);
+            tally.add(self.command_class(head.call_id), head.ending);
         }
         if all_pass {
             self.deliver(packed, count, &tally);

@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use actors::calls::{Answers, CallIds, Calls};
+use actors::calls::{AnswerReceiver, CallIds, Calls};
 use actors::codec::record::Records;
 use bytes::Bytes;
 use domain::ids::SaleId;
@@ -24,8 +24,8 @@ use tonic::{Request, Response, Status, Streaming};
 
 use super::directory::{Directory, Route};
 use super::link::FRAME_BYTES_MAX;
-use crate::answers::failed;
-use crate::trace::{Tracer, Visit};
+use crate::answers::pack_failures;
+use crate::trace::{ForwardedSpan, Tracer};
 
 const ANSWERS_PER_FRAME: usize = 256;
 
@@ -118,9 +118,9 @@ impl Forwarded {
         if Records::new(&records).count() != count {
             return Err(mismatch());
         }
-        let span = Visit::begin(&self.tracer, &trace, sale_id, count).map(Box::new);
+        let span = ForwardedSpan::begin(&self.tracer, &trace, sale_id, count).map(Box::new);
         let refuse = |call_ids: &CallIds, reason, retry_after_ms| {
-            let (packed, count) = failed(call_ids, reason, retry_after_ms);
+            let (packed, count) = pack_failures(call_ids, reason, retry_after_ms);
             Ok(Some(ForwardAnswers {
                 batch_id,
                 packed,
@@ -200,10 +200,10 @@ struct Batch {
     batch_id: u64,
     sender: mpsc::Sender<ForwardAnswers>,
     /// This node's trace spans, if the peer traces these calls.
-    span: Option<Box<Visit>>,
+    span: Option<Box<ForwardedSpan>>,
 }
 
-impl Answers for Batch {
+impl AnswerReceiver for Batch {
     fn answer(&self, packed: Bytes, count: u32) {
         if let Some(span) = &self.span {
             span.answered();

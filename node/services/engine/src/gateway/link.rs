@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use actors::calls::{Answers, CallIds, Calls};
+use actors::calls::{AnswerReceiver, CallIds, Calls};
 use actors::trace::Stage;
 use arc_swap::ArcSwap;
 use bytes::Bytes;
@@ -24,7 +24,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::Streaming;
 
 use super::directory::Directory;
-use crate::answers::{failed, heads, unknown};
+use crate::answers::{iter_packed, pack_failures, pack_unknown};
 use crate::trace::context;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
@@ -110,6 +110,7 @@ impl Link {
     }
 }
 
+/// Runs one link: opens a stream whenever calls are waiting, and uses it until it fails.
 async fn run(
     directory: Arc<dyn Directory>,
     node: NodeId,
@@ -204,13 +205,13 @@ fn fail_overdue(
 
 fn fail_unsent(calls: &Calls, reason: FailureReason, outstanding: &AtomicUsize) {
     outstanding.fetch_sub(calls.call_ids.len(), Ordering::Relaxed);
-    let (packed, count) = failed(&calls.call_ids, reason, 0);
+    let (packed, count) = pack_failures(&calls.call_ids, reason, 0);
     calls.answers.answer(packed, count);
 }
 
 /// A batch that was sent and is not fully answered.
 struct Pending {
-    answers: Arc<dyn Answers>,
+    answers: Arc<dyn AnswerReceiver>,
     /// The calls that are still unanswered.
     call_ids: CallIds,
     expires_at: Instant,
@@ -238,7 +239,7 @@ impl Stream<'_> {
             tokio::select! {
                 response = responses.message() => match response {
                     Ok(Some(ForwardResponse { answers })) => {
-                        answers.into_iter().for_each(|answers| self.settle(answers));
+                        answers.into_iter().for_each(|answers| self.deliver_answers(answers));
                     }
                     Ok(None) | Err(_) => break,
                 },
@@ -298,13 +299,13 @@ impl Stream<'_> {
         if timeout_ms == 0 {
             self.outstanding
                 .fetch_sub(call_ids.len(), Ordering::Relaxed);
-            let (packed, count) = failed(&call_ids, FailureReason::DeadlinePassed, 0);
+            let (packed, count) = pack_failures(&call_ids, FailureReason::DeadlinePassed, 0);
             answers.answer(packed, count);
             return None;
         }
         let packed_ids = call_ids.bytes().clone();
         let trace = trace.map_or_else(Bytes::new, |traced| {
-            traced.reach(Stage::Sent);
+            traced.record_stage(Stage::Sent);
             context::pack(traced.context())
         });
         self.last_batch_id += 1;
@@ -326,7 +327,7 @@ impl Stream<'_> {
         })
     }
 
-    fn settle(&mut self, answers: ForwardAnswers) {
+    fn deliver_answers(&mut self, answers: ForwardAnswers) {
         let ForwardAnswers {
             batch_id,
             packed,
@@ -372,10 +373,11 @@ impl Stream<'_> {
         } = pending;
         self.outstanding
             .fetch_sub(call_ids.len(), Ordering::Relaxed);
+        // `planted` enables a deliberate bug, only in mutation tests.
         let (packed, count) = if planted(Bug::SentIsNeverSent) {
-            failed(&call_ids, FailureReason::NoLeader, 0)
+            pack_failures(&call_ids, FailureReason::NoLeader, 0)
         } else {
-            unknown(&call_ids)
+            pack_unknown(&call_ids)
         };
         answers.answer(packed, count);
     }
@@ -386,7 +388,7 @@ impl Pending {
     fn remove_answered(&mut self, packed: &[u8]) {
         let mut open: Vec<Option<u32>> = self.call_ids.iter().map(Some).collect();
         let mut at = 0;
-        for head in heads(packed) {
+        for head in iter_packed(packed) {
             let found = (at..open.len())
                 .chain(0..at)
                 .find(|index| open[*index] == Some(head.call_id));
@@ -405,7 +407,7 @@ mod tests {
 
     struct Discard;
 
-    impl Answers for Discard {
+    impl AnswerReceiver for Discard {
         fn answer(&self, _: bytes::Bytes, _: u32) {}
     }
 
@@ -420,11 +422,11 @@ mod tests {
             call_ids: ids(&[5, 6, 7, 6, 8]),
             expires_at: Instant::now(),
         };
-        pending.remove_answered(&unknown(&ids(&[7, 6])).0);
+        pending.remove_answered(&pack_unknown(&ids(&[7, 6])).0);
         assert_eq!(pending.call_ids, ids(&[5, 6, 8]));
-        pending.remove_answered(&unknown(&ids(&[99, 8, 5])).0);
+        pending.remove_answered(&pack_unknown(&ids(&[99, 8, 5])).0);
         assert_eq!(pending.call_ids, ids(&[6]));
-        pending.remove_answered(&unknown(&ids(&[6])).0);
+        pending.remove_answered(&pack_unknown(&ids(&[6])).0);
         assert!(pending.call_ids.is_empty());
     }
 }

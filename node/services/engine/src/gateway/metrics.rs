@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use domain::command::Load;
+use domain::command::MetricCategory;
 use domain::ids::ChannelId;
 use prometheus::{
     IntCounter, IntGauge, Registry, register_int_counter_vec_with_registry,
@@ -15,7 +15,7 @@ use super::histogram::BatchHistogram;
 
 /// The entry point through which calls reached the gateway.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Entry {
+pub enum EntryPoint {
     /// Unary gRPC calls.
     Unary,
     /// A partner's session stream.
@@ -24,12 +24,12 @@ pub enum Entry {
     Operator,
 }
 
-impl Entry {
+impl EntryPoint {
     fn label(self) -> &'static str {
         match self {
-            Entry::Unary => "unary",
-            Entry::Session => "session",
-            Entry::Operator => "operator",
+            EntryPoint::Unary => "unary",
+            EntryPoint::Session => "session",
+            EntryPoint::Operator => "operator",
         }
     }
 }
@@ -49,7 +49,7 @@ const ENDINGS: [&str; 9] = [
 
 /// The limit that caused a BUSY answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Full {
+pub enum BusyCause {
     /// The node's limit on calls in flight.
     Calls,
     /// The node's limit on bytes in flight.
@@ -60,46 +60,51 @@ pub enum Full {
     Owner,
 }
 
-impl Full {
-    const ALL: [Full; 4] = [Full::Calls, Full::Bytes, Full::Link, Full::Owner];
+impl BusyCause {
+    const ALL: [BusyCause; 4] = [
+        BusyCause::Calls,
+        BusyCause::Bytes,
+        BusyCause::Link,
+        BusyCause::Owner,
+    ];
 
     fn label(self) -> &'static str {
         match self {
-            Full::Calls => "node_calls",
-            Full::Bytes => "node_bytes",
-            Full::Link => "link",
-            Full::Owner => "owner_queue",
+            BusyCause::Calls => "node_calls",
+            BusyCause::Bytes => "node_bytes",
+            BusyCause::Link => "link",
+            BusyCause::Owner => "owner_queue",
         }
     }
 }
 
 /// The label pairs that have a series. All operators' commands share the last one.
-const SERIES: [(Entry, Load); 9] = [
-    (Entry::Unary, Load::Hold),
-    (Entry::Unary, Load::Checkout),
-    (Entry::Unary, Load::Join),
-    (Entry::Unary, Load::Other),
-    (Entry::Session, Load::Hold),
-    (Entry::Session, Load::Checkout),
-    (Entry::Session, Load::Join),
-    (Entry::Session, Load::Other),
-    (Entry::Operator, Load::Other),
+const SERIES: [(EntryPoint, MetricCategory); 9] = [
+    (EntryPoint::Unary, MetricCategory::Hold),
+    (EntryPoint::Unary, MetricCategory::Checkout),
+    (EntryPoint::Unary, MetricCategory::Join),
+    (EntryPoint::Unary, MetricCategory::Other),
+    (EntryPoint::Session, MetricCategory::Hold),
+    (EntryPoint::Session, MetricCategory::Checkout),
+    (EntryPoint::Session, MetricCategory::Join),
+    (EntryPoint::Session, MetricCategory::Other),
+    (EntryPoint::Operator, MetricCategory::Other),
 ];
 
 /// Returns an index into `SERIES`.
-fn series_index(entry: Entry, command: Load) -> usize {
-    let commands = Load::ALL.len();
+fn series_index(entry: EntryPoint, command: MetricCategory) -> usize {
+    let commands = MetricCategory::ALL.len();
     match entry {
-        Entry::Unary => command as usize,
-        Entry::Session => commands + command as usize,
-        Entry::Operator => 2 * commands,
+        EntryPoint::Unary => command as usize,
+        EntryPoint::Session => commands + command as usize,
+        EntryPoint::Operator => 2 * commands,
     }
 }
 
 pub struct GatewayMetrics {
     local: Destination,
     remote: Destination,
-    /// In the order of `Full::ALL`.
+    /// In the order of `BusyCause::ALL`.
     busy_calls: [IntCounter; 4],
     retried_calls: IntCounter,
     in_flight: IntGauge,
@@ -114,7 +119,7 @@ pub struct GatewayMetrics {
 
 struct Destination {
     batches: IntCounter,
-    /// In the order of `Load::ALL`.
+    /// In the order of `MetricCategory::ALL`.
     calls: [IntCounter; 4],
 }
 
@@ -146,7 +151,8 @@ impl GatewayMetrics {
         )?;
         let to = |owner: &str| Destination {
             batches: batches.with_label_values(&[owner]),
-            calls: Load::ALL.map(|command| calls.with_label_values(&[owner, command.label()])),
+            calls: MetricCategory::ALL
+                .map(|command| calls.with_label_values(&[owner, command.label()])),
         };
         let answered = register_int_counter_vec_with_registry!(
             "onsale_gateway_answered_calls_total",
@@ -177,7 +183,7 @@ impl GatewayMetrics {
         Ok(GatewayMetrics {
             local: to("here"),
             remote: to("there"),
-            busy_calls: Full::ALL.map(|full| busy.with_label_values(&[full.label()])),
+            busy_calls: BusyCause::ALL.map(|full| busy.with_label_values(&[full.label()])),
             retried_calls: register_int_counter_with_registry!(
                 "onsale_gateway_repeated_calls_total",
                 "Calls retried because there was no leader or the outcome was unknown.",
@@ -209,13 +215,13 @@ impl GatewayMetrics {
     /// Records the answers to one batch. `channel` is `None` for operators' calls.
     pub(super) fn observe_answers(
         &self,
-        entry: Entry,
+        entry: EntryPoint,
         channel: Option<ChannelId>,
         tally: &Tally,
         took: Duration,
     ) {
         let mut total = 0;
-        for command in Load::ALL {
+        for command in MetricCategory::ALL {
             let calls = tally.for_command(command);
             if calls == 0 {
                 continue;
@@ -239,8 +245,8 @@ impl GatewayMetrics {
     /// `failure` is the number of a `FailureReason`, or `None` if the outcome is unknown.
     pub(super) fn observe_undecided(
         &self,
-        entry: Entry,
-        command: Load,
+        entry: EntryPoint,
+        command: MetricCategory,
         failure: Option<u16>,
         calls: u32,
     ) {
@@ -250,7 +256,7 @@ impl GatewayMetrics {
         }
     }
 
-    /// `calls` is in the order of `Load::ALL`.
+    /// `calls` is in the order of `MetricCategory::ALL`.
     pub(super) fn observe_local(&self, calls: [u32; 4]) {
         self.local.count(calls);
     }
@@ -259,7 +265,7 @@ impl GatewayMetrics {
         self.remote.count(calls);
     }
 
-    pub(super) fn observe_busy(&self, full: Full, calls: usize) {
+    pub(super) fn observe_busy(&self, full: BusyCause, calls: usize) {
         self.busy_calls[full as usize].inc_by(calls as u64);
     }
 
@@ -279,7 +285,10 @@ mod tests {
         for (at, (entry, command)) in SERIES.into_iter().enumerate() {
             assert_eq!(series_index(entry, command), at);
         }
-        assert_eq!(series_index(Entry::Operator, Load::Hold), SERIES.len() - 1);
+        assert_eq!(
+            series_index(EntryPoint::Operator, MetricCategory::Hold),
+            SERIES.len() - 1
+        );
     }
 
     #[test]

@@ -41,7 +41,7 @@ impl SlowBatches {
 
     pub fn log(&self, batch: SlowBatch) {
         let mut throttle = self.throttle.lock().unwrap_or_else(PoisonError::into_inner);
-        let Some(left_out) = throttle.pass(LINES_PER_SECOND, Instant::now()) else {
+        let Some(left_out) = throttle.try_acquire(LINES_PER_SECOND, Instant::now()) else {
             return;
         };
         drop(throttle);

@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 use std::sync::Mutex;
 use std::time::Duration;
 
-use actors::calls::Answers;
+use actors::calls::AnswerReceiver;
 use actors::codec::answer::{self, Answer};
 use actors::codec::record::{self, Records};
 use bytes::Bytes;
@@ -100,7 +100,7 @@ impl Directory for Script {
 struct Caller(mpsc::UnboundedSender<(u32, Answer)>);
 type Inbox = mpsc::UnboundedReceiver<(u32, Answer)>;
 
-impl Answers for Caller {
+impl AnswerReceiver for Caller {
     fn answer(&self, packed: Bytes, count: u32) {
         let answers: Vec<_> = answer::decode(&packed).collect();
         assert_eq!(answers.len(), count as usize);
@@ -147,7 +147,7 @@ fn enqueue(gateway: &Gateway, ids: &[u32], wait: Duration) -> Inbox {
 /// Submits a batch and returns its answers, sorted by call ID.
 async fn send(gateway: &Gateway, ids: &[u32], wait: Duration) -> Vec<(u32, Answer)> {
     let all = send_concurrently(gateway, ids, wait).await;
-    assert_eq!(gateway.calls_under_way(), 0);
+    assert_eq!(gateway.calls_in_flight(), 0);
     all
 }
 
@@ -326,13 +326,13 @@ async fn calls_over_the_count_limit_are_busy() {
     assert_eq!(refused.recv().await, Some((5, busy)));
     let by_calls = "onsale_gateway_busy_calls_total{bound=\"node_calls\"}";
     assert_eq!(metric(&registry, by_calls), 2.0);
-    assert_eq!(gateway.calls_under_way(), 3);
-    assert!(gateway.is_crowded(), "more than half");
+    assert_eq!(gateway.calls_in_flight(), 3);
+    assert!(gateway.is_over_half_full(), "more than half");
     let calls = script.unanswered.lock().unwrap().pop().unwrap();
-    let (packed, count) = failed(&calls.call_ids, FailureReason::Busy, 1);
+    let (packed, count) = pack_failures(&calls.call_ids, FailureReason::Busy, 1);
     calls.answers.answer(packed, count);
-    assert_eq!(gateway.calls_under_way(), 0);
-    assert!(!gateway.is_crowded());
+    assert_eq!(gateway.calls_in_flight(), 0);
+    assert!(!gateway.is_over_half_full());
 }
 
 #[tokio::test(start_paused = true)]
@@ -356,7 +356,7 @@ async fn calls_over_the_byte_limit_are_busy() {
 
     let mut waiting = submit(2);
     assert_eq!(gateway.bytes_in_flight(), record_len);
-    assert!(gateway.is_crowded(), "more than half");
+    assert!(gateway.is_over_half_full(), "more than half");
     let busy = Answer::Failed {
         reason: FailureReason::Busy,
         retry_after_ms: 50,
@@ -365,7 +365,7 @@ async fn calls_over_the_byte_limit_are_busy() {
     let by_bytes = "onsale_gateway_busy_calls_total{bound=\"node_bytes\"}";
     assert_eq!(metric(&registry, by_bytes), 1.0);
     let calls = script.unanswered.lock().unwrap().pop().unwrap();
-    let (packed, count) = failed(&calls.call_ids, FailureReason::SaleFrozen, 0);
+    let (packed, count) = pack_failures(&calls.call_ids, FailureReason::SaleFrozen, 0);
     calls.answers.answer(packed, count);
     drop(calls);
     assert!(waiting.recv().await.is_some());
@@ -396,7 +396,9 @@ async fn calls_are_counted_by_command_when_answered_out_of_order() {
     }
     let (mut calls, mut answers) = batch(&[1, 2, 3, 4], WAIT);
     calls.records = records.into();
-    gateway.entered_by(Entry::Session).submit(SALE, calls);
+    gateway
+        .with_entry_point(EntryPoint::Session)
+        .submit(SALE, calls);
     let calls = script.unanswered.lock().unwrap().pop().unwrap();
     let failed = Answer::Failed {
         reason: FailureReason::SaleFrozen,
@@ -446,7 +448,7 @@ async fn each_attempt_of_a_traced_call_is_a_span() {
         Step::Answers(vec![done()]),
     ]);
     let (tracer, recorder) = tracer(1.0, 100);
-    let call = tracer.call("place_hold", None, || None);
+    let call = tracer.start_call("place_hold", None, || None);
     let (calls, mut answers) = batch(&[1], WAIT);
     gateway(&script).submit_traced(SALE, calls, call);
     assert_eq!(answers.recv().await, Some((1, done())));
@@ -468,6 +470,7 @@ async fn each_attempt_of_a_traced_call_is_a_span() {
 
 #[tokio::test(start_paused = true)]
 async fn simultaneous_commands_share_a_batch_and_get_their_own_answers() {
+    // The retry delay carries the command's key, which makes every answer distinct.
     let answer = |retry_after_ms| Answer::Failed {
         reason: FailureReason::Busy,
         retry_after_ms,
@@ -482,7 +485,7 @@ async fn simultaneous_commands_share_a_batch_and_get_their_own_answers() {
     for keys in batches.clone() {
         let mut calls: Vec<_> = keys
             .clone()
-            .map(|key| Box::pin(batcher.decide(SALE, records(&[key]))))
+            .map(|key| Box::pin(batcher.execute(SALE, records(&[key]))))
             .collect();
         for call in &mut calls {
             assert!(futures::poll!(call).is_pending());

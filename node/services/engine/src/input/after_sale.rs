@@ -1,10 +1,12 @@
-//! Converts `AfterSaleService` requests to commands. A *deal* is an exchange, a resale or a purchase with a voucher.
+//! Converts `AfterSaleService` requests to commands. A *deal* is an exchange, a resale or a purchase with a voucher. A
+//! *place* is a ticket's position in its order. `unsealed` validates a request's personal data, and returns a
+//! placeholder for its encrypted form.
 
 use domain::TicketNumber;
 use domain::after_sale::{Deal, TEXT_MAX, voucher_key};
 use domain::command::{Command, MakeDeal, Payer, PaymentReference, Service};
 use domain::ids::{BuyerId, HoldId, OrderId};
-use domain::price::{TICKETS_MAX, Word};
+use domain::price::{ShortString, TICKETS_MAX};
 use proto::channel::v1 as pb;
 use proto::channel::v1::make_deal_request::Deal as DealKind;
 use proto::channel::v1::{
@@ -13,12 +15,12 @@ use proto::channel::v1::{
 };
 use tickets::TicketId;
 
-use super::{Lists, Personal as _, ToRecord, Violations};
+use super::{CommandBuffers, HasPersonalData as _, ToRecord, Violations};
 
 impl Violations {
     /// Converts a ticket's one-based position in its order to an index.
-    pub fn place(&mut self, field: &str, place: u32) -> u16 {
-        let index = u16::try_from(place)
+    pub fn ticket_index(&mut self, field: &str, ticket_index: u32) -> u16 {
+        let index = u16::try_from(ticket_index)
             .ok()
             .and_then(|place| place.checked_sub(1));
         if index.is_none() {
@@ -46,7 +48,7 @@ impl Violations {
     }
 
     fn typed_ticket(&mut self, field: &str, event_id: u64, text: &str) -> TicketNumber {
-        TicketId::read_typed(event_id, text).unwrap_or_else(|_| {
+        TicketId::parse_display_number(event_id, text).unwrap_or_else(|_| {
             self.add(
                 field,
                 "must be a ticket number of this event, such as 1042-3",
@@ -70,7 +72,9 @@ impl Violations {
         (hold_field, hold_id): (&str, &[u8]),
     ) -> (Deal, Option<u128>, u128) {
         let (hold, buyer) = match request {
-            Some(DealKind::Resale(resale)) => (None, self.padded("resale.buyer", &resale.buyer)),
+            Some(DealKind::Resale(resale)) => {
+                (None, self.padded_key("resale.buyer", &resale.buyer))
+            }
             Some(DealKind::Exchange(old)) if !old.seats.is_empty() => {
                 if !hold_id.is_empty() {
                     self.add(
@@ -124,7 +128,7 @@ impl Violations {
     }
 
     /// Reads one trimmed line of text.
-    pub fn line(&mut self, field: &str, text: &str) -> String {
+    pub fn text_line(&mut self, field: &str, text: &str) -> String {
         let text = text.trim();
         if text.len() > TEXT_MAX || text.contains(units::text::is_forbidden) {
             self.add(
@@ -133,6 +137,16 @@ impl Violations {
             );
         }
         text.to_owned()
+    }
+
+    #[deprecated = "renamed to `ticket_index`"]
+    pub fn place(&mut self, field: &str, ticket_index: u32) -> u16 {
+        self.ticket_index(field, ticket_index)
+    }
+
+    #[deprecated = "renamed to `text_line`"]
+    pub fn line(&mut self, field: &str, text: &str) -> String {
+        self.text_line(field, text)
     }
 }
 
@@ -152,7 +166,7 @@ macro_rules! order_request {
                 &'a self,
                 _: u128,
                 $check: &mut Violations,
-                _: &'a mut Lists,
+                _: &'a mut CommandBuffers,
             ) -> Command<'a> {
                 let ($request, $order) = (self, OrderId($check.uuid("order_id", &self.order_id)));
                 Command::from($service)
@@ -171,40 +185,40 @@ order_request!(ReturnTicketsRequest, |request, check, order| {
 order_request!(GiveTicketRequest, |request, check, order| {
     Service::GiveTicket {
         order,
-        place: check.place("place", request.place),
+        place: check.ticket_index("place", request.place),
         holder: request.unsealed(check),
     }
 });
 order_request!(OfferTicketRequest, |request, check, order| {
     Service::OfferTicket {
         order,
-        place: check.place("place", request.place),
+        place: check.ticket_index("place", request.place),
         price: request.price,
     }
 });
 order_request!(DescribeTicketRequest, |request, check, order| {
     Service::DescribeTicket {
         order,
-        place: check.place("place", request.place),
+        place: check.ticket_index("place", request.place),
         holder: request.unsealed(check),
         medium: request
             .medium
             .as_ref()
-            .map(|text| check.line("medium", text)),
+            .map(|text| check.text_line("medium", text)),
         by_staff: false,
     }
 });
 order_request!(JoinGroupRequest, |request, check, order| {
     Service::JoinGroup {
         order,
-        name: check.line("group", &request.group),
+        name: check.text_line("group", &request.group),
     }
 });
 order_request!(DescribeOrderRequest, |request, check, order| {
     Service::DescribeOrder {
         order,
         contact: request.unsealed(check),
-        referral: prices::lower(&check.line("referral", &request.referral)),
+        referral: prices::lowercase_non_ascii(&check.text_line("referral", &request.referral)),
     }
 });
 
@@ -217,8 +231,13 @@ impl ToRecord for AskReminderRequest {
         None
     }
 
-    fn command<'a>(&'a self, _: u128, check: &mut Violations, _: &'a mut Lists) -> Command<'a> {
-        let contact = self.unsealed(check).unwrap_or_default();
+    fn command<'a>(
+        &'a self,
+        _: u128,
+        violations: &mut Violations,
+        _: &'a mut CommandBuffers,
+    ) -> Command<'a> {
+        let contact = self.unsealed(violations).unwrap_or_default();
         Command::from(Service::AskReminder { contact })
     }
 }
@@ -243,24 +262,31 @@ impl ToRecord for MakeDealRequest {
         )
     }
 
-    fn command<'a>(&'a self, key: u128, check: &mut Violations, _: &'a mut Lists) -> Command<'a> {
+    fn command<'a>(
+        &'a self,
+        key: u128,
+        violations: &mut Violations,
+        _: &'a mut CommandBuffers,
+    ) -> Command<'a> {
         let new = self.order.clone().unwrap_or_default();
-        let order = OrderId(check.uuid_or("order.order_id", &new.order_id, key));
-        let (deal, hold, buyer) = check.deal(
+        let order = OrderId(violations.uuid_or("order.order_id", &new.order_id, key));
+        let (deal, hold, buyer) = violations.deal(
             self.deal.as_ref(),
             new.event_id,
             ("order.hold_id", &new.hold_id),
         );
         let reference =
             PaymentReference::new(self.payment_reference.as_bytes()).unwrap_or_else(|| {
-                check.add("payment_reference", "must be at most 255 bytes");
+                violations.add("payment_reference", "must be at most 255 bytes");
                 PaymentReference::default()
             });
-        let provider = Word::new(&new.provider).unwrap_or_default();
+        let provider = ShortString::new(&new.provider).unwrap_or_default();
+        // With a payment reference, the partner has collected the money. Otherwise a provider does, within the quoted
+        // amounts if the request has any.
         let is_quoted = self.total_max.is_some() || self.refund_least != 0;
         let payer = if !self.payment_reference.is_empty() {
             if is_quoted {
-                check.add(
+                violations.add(
                     "payment_reference",
                     "cannot be combined with total_max or refund_least: use collected_most",
                 );

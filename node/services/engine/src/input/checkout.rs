@@ -1,7 +1,7 @@
 //! Validates the contact and ticket holders sent with a payment. They reach the sale in a separate command.
 
 use domain::after_sale::Deal;
-use domain::check_in::folded;
+use domain::check_in::normalize_name;
 use domain::command::{Command, Service};
 use domain::ids::{HoldId, OrderId};
 use domain::stored::Stored as _;
@@ -9,7 +9,7 @@ use domain::vault::CHECKOUT_HOLDERS_MAX;
 use onsale_api::privacy::Person;
 use proto::channel::v1 as pb;
 
-use super::{Lists, Refused, ToRecord, Violations};
+use super::{CommandBuffers, Refused, ToRecord, Violations};
 
 /// Leaves room for the header in a record of 64 KiB.
 const BODY_BYTES_MAX: usize = 60_000;
@@ -37,18 +37,23 @@ impl Checkout {
         if contact.is_none() && holders.is_empty() {
             return Ok(None);
         }
-        let (mut check, mut lists) = (Violations::default(), Lists::default());
+        let (mut violations, mut lists) = (Violations::default(), CommandBuffers::default());
         let key = request.key().unwrap_or_default();
-        let command = request.command(check.key("idempotency_key", key), &mut check, &mut lists);
+        let command = request.command(
+            violations.key("idempotency_key", key),
+            &mut violations,
+            &mut lists,
+        );
         let checkout = purchase(&command).map(|(order, hold, tickets)| Checkout {
             key: second_key(key),
             order,
             hold,
-            contact: contact.map(|contact| check.contact(&format!("{prefix}contact"), contact)),
-            holders: check.holders(&format!("{prefix}holders"), holders, tickets),
+            contact: contact
+                .map(|contact| violations.contact(&format!("{prefix}contact"), contact)),
+            holders: violations.holders(&format!("{prefix}holders"), holders, tickets),
             group: 0,
         });
-        check.finish(checkout)
+        violations.finish(checkout)
     }
 }
 
@@ -76,6 +81,8 @@ fn purchase(command: &Command<'_>) -> Option<(OrderId, Option<HoldId>, u32)> {
 }
 
 impl Violations {
+    /// Reads the ticket holders, each with its ticket's index in the order. A `place` of 0 means the holder's position
+    /// in the list.
     pub fn holders(
         &mut self,
         field: &str,
@@ -97,7 +104,7 @@ impl Violations {
             } else {
                 holder.place
             };
-            let place = self.place(&field("place"), position);
+            let place = self.ticket_index(&field("place"), position);
             if position > tickets || holders.iter().any(|(taken, _)| *taken == place) {
                 self.add(
                     &field("place"),
@@ -105,12 +112,12 @@ impl Violations {
                 );
             }
             let person = Person {
-                name: self.line(&field("name"), &holder.name),
-                document: self.line(&field("document"), &holder.document),
-                subject: self.line(&field("subject"), &holder.subject),
+                name: self.text_line(&field("name"), &holder.name),
+                document: self.text_line(&field("document"), &holder.document),
+                subject: self.text_line(&field("subject"), &holder.subject),
                 ..Person::default()
             };
-            if folded(&person.name).is_empty() {
+            if normalize_name(&person.name).is_empty() {
                 self.add(&field("name"), "must be a name");
             }
             holders.push((place, person));
@@ -129,13 +136,13 @@ pub fn second_key(key: &[u8]) -> Vec<u8> {
 }
 
 /// A command whose personal data is already encrypted.
-pub struct Prepared {
+pub struct EncryptedCommand {
     pub event_id: u64,
     pub key: Option<Vec<u8>>,
     pub service: Service,
 }
 
-impl ToRecord for Prepared {
+impl ToRecord for EncryptedCommand {
     fn event_id(&self) -> u64 {
         self.event_id
     }
@@ -144,9 +151,14 @@ impl ToRecord for Prepared {
         self.key.as_deref()
     }
 
-    fn command<'a>(&'a self, _: u128, check: &mut Violations, _: &'a mut Lists) -> Command<'a> {
+    fn command<'a>(
+        &'a self,
+        _: u128,
+        violations: &mut Violations,
+        _: &'a mut CommandBuffers,
+    ) -> Command<'a> {
         if self.service.to_bytes().len() > BODY_BYTES_MAX {
-            check.add(
+            violations.add(
                 "holders",
                 "are too long for one call. Name some of them with DescribeTicket",
             );

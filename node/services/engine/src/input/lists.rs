@@ -4,7 +4,7 @@ use actors::codec::command::options::{CODES_MAX, TYPES_MAX};
 use actors::codec::command::place_hold::{LINES_MAX, SEATS_MAX, SECTIONS_MAX};
 use domain::command::{CategoryChoice, HoldLine};
 use domain::ids::SeatRef;
-use domain::price::{PurchaseOptions, TicketChoice, Word};
+use domain::price::{PurchaseOptions, ShortString, TicketChoice};
 use proto::channel::v1::hold_line::Line;
 use proto::channel::v1::{
     BestAvailable, ChosenSeats, GeneralAdmission, PlaceHoldRequest, TicketCount, Trip,
@@ -14,14 +14,14 @@ use super::Violations;
 
 /// Storage for the lists that a command borrows.
 #[derive(Default)]
-pub struct Lists {
+pub struct CommandBuffers {
     pub(super) lines: Vec<HoldLine>,
     pub(super) seats: Vec<SeatRef>,
     pub(super) sections: Vec<u16>,
     pub(super) options: PurchaseOptions,
 }
 
-impl Lists {
+impl CommandBuffers {
     /// Reads the lines of a hold.
     pub(super) fn read(
         &mut self,
@@ -38,10 +38,12 @@ impl Lists {
         for (index, line) in lines.iter().enumerate() {
             let field = format!("lines[{index}]");
             match &line.line {
-                Some(Line::Seats(seats)) => self.chosen(&field, seats, violations),
-                Some(Line::BestAvailable(best)) => self.best(&field, best, violations),
+                Some(Line::Seats(seats)) => self.read_chosen_seats(&field, seats, violations),
+                Some(Line::BestAvailable(best)) => {
+                    self.read_best_available(&field, best, violations)
+                }
                 Some(Line::GeneralAdmission(general)) => {
-                    self.general(&field, *general, violations);
+                    self.read_general_admission(&field, *general, violations);
                 }
                 None => violations.add(&field, "must specify which seats to hold"),
             }
@@ -72,7 +74,7 @@ impl Lists {
             let tickets: u32 = types.iter().map(|it| u32::from(it.count)).sum();
             if tickets == 0 {
                 self.options.tickets.push(TicketChoice {
-                    kind: Word::default(),
+                    kind: ShortString::default(),
                     count: seats,
                 });
             } else if tickets != u32::from(seats) {
@@ -99,8 +101,13 @@ impl Lists {
         self.options != PurchaseOptions::default()
     }
 
-    fn chosen(&mut self, field: &str, chosen: &ChosenSeats, violations: &mut Violations) {
-        let ChosenSeats { seats } = chosen;
+    fn read_chosen_seats(
+        &mut self,
+        field: &str,
+        read_chosen_seats: &ChosenSeats,
+        violations: &mut Violations,
+    ) {
+        let ChosenSeats { seats } = read_chosen_seats;
         let field = format!("{field}.seats");
         if seats.is_empty() || self.seats.len() + seats.len() > SEATS_MAX {
             violations.add(
@@ -119,7 +126,12 @@ impl Lists {
         });
     }
 
-    fn best(&mut self, field: &str, best: &BestAvailable, violations: &mut Violations) {
+    fn read_best_available(
+        &mut self,
+        field: &str,
+        read_best_available: &BestAvailable,
+        violations: &mut Violations,
+    ) {
         let BestAvailable {
             quantity,
             category,
@@ -127,7 +139,7 @@ impl Lists {
             sections,
             accessible,
             allow_split,
-        } = best;
+        } = read_best_available;
         let quantity = violations.quantity(&format!("{field}.quantity"), *quantity);
         let category = match category.map(u16::try_from) {
             None => CategoryChoice::Any,
@@ -161,8 +173,13 @@ impl Lists {
         });
     }
 
-    fn general(&mut self, field: &str, general: GeneralAdmission, violations: &mut Violations) {
-        let GeneralAdmission { section, quantity } = general;
+    fn read_general_admission(
+        &mut self,
+        field: &str,
+        read_general_admission: GeneralAdmission,
+        violations: &mut Violations,
+    ) {
+        let GeneralAdmission { section, quantity } = read_general_admission;
         let section = violations.section(&format!("{field}.section"), section);
         let quantity = violations.quantity(&format!("{field}.quantity"), quantity);
         self.lines.push(HoldLine::General { section, quantity });
@@ -206,11 +223,17 @@ pub fn read_buyer(
 }
 
 /// Reads the stops of a trip.
-pub fn read_trip(trip: Option<&Trip>, violations: &mut Violations) -> Option<(Word, Word)> {
+pub fn read_trip(
+    trip: Option<&Trip>,
+    violations: &mut Violations,
+) -> Option<(ShortString, ShortString)> {
     let mut stop = |field: &str, name: &str| {
-        Word::new(name).unwrap_or_else(|| {
-            violations.add(field, format!("must be at most {} bytes", Word::LEN_MAX));
-            Word::default()
+        ShortString::new(name).unwrap_or_else(|| {
+            violations.add(
+                field,
+                format!("must be at most {} bytes", ShortString::LEN_MAX),
+            );
+            ShortString::default()
         })
     };
     trip.map(|trip| {
@@ -221,10 +244,13 @@ pub fn read_trip(trip: Option<&Trip>, violations: &mut Violations) -> Option<(Wo
     })
 }
 
-/// Price lists store non-ASCII letters in lower case, so input is folded too. See `prices::lower`.
-fn word(field: &str, text: &str, violations: &mut Violations) -> Word {
-    Word::new(&prices::lower(text)).unwrap_or_else(|| {
-        violations.add(field, format!("must be at most {} bytes", Word::LEN_MAX));
-        Word::default()
+/// Price lists store non-ASCII letters in lower case, so input is folded too. See `prices::lowercase_non_ascii`.
+fn word(field: &str, text: &str, violations: &mut Violations) -> ShortString {
+    ShortString::new(&prices::lowercase_non_ascii(text)).unwrap_or_else(|| {
+        violations.add(
+            field,
+            format!("must be at most {} bytes", ShortString::LEN_MAX),
+        );
+        ShortString::default()
     })
 }

@@ -1,9 +1,9 @@
 //! Validates the personal data in partners' requests. A request's own command holds a blank *envelope* (encrypted
-//! record), which every sale rejects, and [`Sealed`] swaps in the real one. Plain text therefore cannot reach the log.
+//! record), which every sale rejects, and [`WithEnvelope`] swaps in the real one. Plain text therefore cannot reach the log.
 
 use std::sync::Arc;
 
-use domain::check_in::folded;
+use domain::check_in::normalize_name;
 use domain::command::Command;
 use domain::vault::Envelope;
 use onsale_api::privacy::Person;
@@ -12,23 +12,23 @@ use proto::channel::v1::{
     AskReminderRequest, DescribeOrderRequest, DescribeTicketRequest, GiveTicketRequest,
 };
 
-use super::{Lists, ToRecord, Violations};
+use super::{CommandBuffers, ToRecord, Violations};
 
 /// A request that may contain personal data.
-pub trait Personal: ToRecord {
-    /// Reads the person, and adds each invalid field to `check`.
-    fn person(&self, check: &mut Violations) -> Option<Person>;
+pub trait HasPersonalData: ToRecord {
+    /// Reads the person, and adds each invalid field to `violations`.
+    fn person(&self, violations: &mut Violations) -> Option<Person>;
 
     /// Validates the person, and returns a blank envelope as a placeholder.
-    fn unsealed(&self, check: &mut Violations) -> Option<Arc<Envelope>> {
-        self.person(check).map(|_| Arc::default())
+    fn unsealed(&self, violations: &mut Violations) -> Option<Arc<Envelope>> {
+        self.person(violations).map(|_| Arc::default())
     }
 }
 
 /// A request together with its encrypted personal data.
-pub struct Sealed<M>(pub M, pub Option<Arc<Envelope>>);
+pub struct WithEnvelope<M>(pub M, pub Option<Arc<Envelope>>);
 
-impl<M: Personal> ToRecord for Sealed<M> {
+impl<M: HasPersonalData> ToRecord for WithEnvelope<M> {
     fn event_id(&self) -> u64 {
         self.0.event_id()
     }
@@ -40,10 +40,10 @@ impl<M: Personal> ToRecord for Sealed<M> {
     fn command<'a>(
         &'a self,
         key: u128,
-        check: &mut Violations,
-        lists: &'a mut Lists,
+        violations: &mut Violations,
+        lists: &'a mut CommandBuffers,
     ) -> Command<'a> {
-        let mut command = self.0.command(key, check, lists);
+        let mut command = self.0.command(key, violations, lists);
         if let Command::Service(service) = &mut command
             && let Some((blank, sealed)) = service.envelope_mut().zip(self.1.as_ref())
         {
@@ -105,7 +105,7 @@ impl Violations {
             vat_number,
         } = contact;
         let joined = |address: &str| address.lines().collect::<Vec<_>>().join(", ");
-        let mut line = |name: &str, text: &str| self.line(&format!("{field}.{name}"), text);
+        let mut line = |name: &str, text: &str| self.text_line(&format!("{field}.{name}"), text);
         Person {
             subject: line("subject", subject),
             name: line("name", name),
@@ -122,7 +122,7 @@ impl Violations {
     }
 
     /// Reads a contact whose only purpose is to be notified.
-    pub fn reachable(&mut self, field: &str, contact: &pb::Contact) -> Person {
+    pub fn notification_contact(&mut self, field: &str, contact: &pb::Contact) -> Person {
         let person = self.contact_texts(field, contact);
         self.add_errors(field, &person, |name| {
             name == "phone" && !person.mail.is_empty()
@@ -139,16 +139,21 @@ impl Violations {
 
     fn holder(&mut self, name: &str, document: &str, subject: &str) -> Option<Person> {
         let person = Person {
-            name: self.line("holder", name),
-            document: self.line("document", document),
-            subject: self.line("subject", subject),
+            name: self.text_line("holder", name),
+            document: self.text_line("document", document),
+            subject: self.text_line("subject", subject),
             ..Person::default()
         };
         let is_present = person != Person::default();
-        if is_present && folded(&person.name).is_empty() {
+        if is_present && normalize_name(&person.name).is_empty() {
             self.add("holder", "must be a name");
         }
         is_present.then_some(person)
+    }
+
+    #[deprecated = "renamed to `notification_contact`"]
+    pub fn reachable(&mut self, field: &str, contact: &pb::Contact) -> Person {
+        self.notification_contact(field, contact)
     }
 }
 
@@ -160,30 +165,31 @@ fn is_private_address(address: &str) -> bool {
         && units::email::to_ascii(&format!("{address}.example")).is_ok()
 }
 
-impl Personal for GiveTicketRequest {
-    fn person(&self, check: &mut Violations) -> Option<Person> {
-        check.holder(&self.holder, &self.document, &self.subject)
+impl HasPersonalData for GiveTicketRequest {
+    fn person(&self, violations: &mut Violations) -> Option<Person> {
+        violations.holder(&self.holder, &self.document, &self.subject)
     }
 }
 
-impl Personal for DescribeTicketRequest {
-    fn person(&self, check: &mut Violations) -> Option<Person> {
-        check.holder(self.holder(), &self.document, &self.subject)
+impl HasPersonalData for DescribeTicketRequest {
+    fn person(&self, violations: &mut Violations) -> Option<Person> {
+        violations.holder(self.holder(), &self.document, &self.subject)
     }
 }
 
-impl Personal for DescribeOrderRequest {
-    fn person(&self, check: &mut Violations) -> Option<Person> {
+impl HasPersonalData for DescribeOrderRequest {
+    fn person(&self, violations: &mut Violations) -> Option<Person> {
         self.contact
             .as_ref()
-            .map(|contact| check.lenient_contact("contact", contact))
+            .map(|contact| violations.lenient_contact("contact", contact))
     }
 }
 
-impl Personal for AskReminderRequest {
-    fn person(&self, check: &mut Violations) -> Option<Person> {
-        let person = check.lenient_contact("contact", &self.contact.clone().unwrap_or_default());
-        Some(check.require_address("contact", person))
+impl HasPersonalData for AskReminderRequest {
+    fn person(&self, violations: &mut Violations) -> Option<Person> {
+        let person =
+            violations.lenient_contact("contact", &self.contact.clone().unwrap_or_default());
+        Some(violations.require_address("contact", person))
     }
 }
 
@@ -212,13 +218,13 @@ mod tests {
                 contact: Some(contact),
                 ..Default::default()
             };
-            let mut check = Violations::default();
-            let person = request.person(&mut check).unwrap();
+            let mut violations = Violations::default();
+            let person = request.person(&mut violations).unwrap();
             assert_eq!(
                 [person.name, person.mail, person.phone],
                 ["Ada", mail, phone]
             );
-            assert_eq!(check.0.is_empty(), is_accepted, "{mail}, {phone}");
+            assert_eq!(violations.0.is_empty(), is_accepted, "{mail}, {phone}");
         }
     }
 }

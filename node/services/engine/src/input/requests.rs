@@ -4,7 +4,7 @@ use actors::codec::command::place_hold::SEATS_MAX;
 use domain::command::{ChangeHold, Command, PaymentReference, PlaceHold};
 use domain::ids::{BuyerId, HoldId, OrderId};
 use domain::outcome::{SeatRun, SeatRuns};
-use domain::price::Word;
+use domain::price::ShortString;
 use onsale_auth::captcha::TOKEN_BYTES_MAX;
 use proto::channel::v1::{
     CancelOrderRequest, ChangeHoldRequest, ConfirmHoldRequest, ExtendHoldRequest, JoinRequest,
@@ -12,7 +12,7 @@ use proto::channel::v1::{
     StartPaymentRequest,
 };
 
-use super::{Lists, ToRecord, Violations};
+use super::{CommandBuffers, ToRecord, Violations};
 
 const PROOF_MAX: usize = 32;
 
@@ -28,13 +28,13 @@ impl ToRecord for PlaceHoldRequest {
     fn command<'a>(
         &'a self,
         key: u128,
-        check: &mut Violations,
-        lists: &'a mut Lists,
+        violations: &mut Violations,
+        lists: &'a mut CommandBuffers,
     ) -> Command<'a> {
-        let hold = HoldId(check.uuid_or("hold_id", &self.hold_id, key));
-        let buyer = BuyerId(check.padded("buyer", &self.buyer));
-        lists.read(&self.lines, check);
-        let has_options = lists.read_options(self, check);
+        let hold = HoldId(violations.uuid_or("hold_id", &self.hold_id, key));
+        let buyer = BuyerId(violations.padded_key("buyer", &self.buyer));
+        lists.read(&self.lines, violations);
+        let has_options = lists.read_options(self, violations);
         Command::PlaceHold(PlaceHold {
             token: None,
             wishes: has_options.then_some(&lists.options),
@@ -61,12 +61,17 @@ impl ToRecord for ChangeHoldRequest {
         Some(&self.idempotency_key)
     }
 
-    fn command<'a>(&'a self, _: u128, check: &mut Violations, lists: &'a mut Lists) -> Command<'a> {
-        let hold = HoldId(check.uuid("hold_id", &self.hold_id));
+    fn command<'a>(
+        &'a self,
+        _: u128,
+        violations: &mut Violations,
+        lists: &'a mut CommandBuffers,
+    ) -> Command<'a> {
+        let hold = HoldId(violations.uuid("hold_id", &self.hold_id));
         if !self.lines.is_empty() {
-            lists.read(&self.lines, check);
+            lists.read(&self.lines, violations);
         } else if !self.codes.is_empty() || !self.member.is_empty() || self.trip.is_some() {
-            check.add("lines", "must list the hold's tickets if codes, member or trip is set. GetHold returns them");
+            violations.add("lines", "must list the hold's tickets if codes, member or trip is set. GetHold returns them");
         }
         let contents = PlaceHoldRequest {
             lines: self.lines.clone(),
@@ -76,7 +81,7 @@ impl ToRecord for ChangeHoldRequest {
             trip: self.trip.clone(),
             ..PlaceHoldRequest::default()
         };
-        lists.read_options(&contents, check);
+        lists.read_options(&contents, violations);
         Command::ChangeHold(ChangeHold {
             hold,
             lines: &lists.lines,
@@ -97,9 +102,14 @@ impl ToRecord for ExtendHoldRequest {
         Some(&self.idempotency_key)
     }
 
-    fn command<'a>(&'a self, _: u128, check: &mut Violations, _: &'a mut Lists) -> Command<'a> {
+    fn command<'a>(
+        &'a self,
+        _: u128,
+        violations: &mut Violations,
+        _: &'a mut CommandBuffers,
+    ) -> Command<'a> {
         Command::ExtendHold {
-            hold: HoldId(check.uuid("hold_id", &self.hold_id)),
+            hold: HoldId(violations.uuid("hold_id", &self.hold_id)),
             ttl_ms: self.ttl_s.saturating_mul(1000),
         }
     }
@@ -114,8 +124,13 @@ impl ToRecord for ReleaseHoldRequest {
         Some(&self.idempotency_key)
     }
 
-    fn command<'a>(&'a self, _: u128, check: &mut Violations, _: &'a mut Lists) -> Command<'a> {
-        let hold = HoldId(check.uuid("hold_id", &self.hold_id));
+    fn command<'a>(
+        &'a self,
+        _: u128,
+        violations: &mut Violations,
+        _: &'a mut CommandBuffers,
+    ) -> Command<'a> {
+        let hold = HoldId(violations.uuid("hold_id", &self.hold_id));
         Command::ReleaseHold { hold }
     }
 }
@@ -129,11 +144,16 @@ impl ToRecord for ReleaseSeatsRequest {
         Some(&self.idempotency_key)
     }
 
-    fn command<'a>(&'a self, _: u128, check: &mut Violations, _: &'a mut Lists) -> Command<'a> {
-        let hold = HoldId(check.uuid("hold_id", &self.hold_id));
+    fn command<'a>(
+        &'a self,
+        _: u128,
+        violations: &mut Violations,
+        _: &'a mut CommandBuffers,
+    ) -> Command<'a> {
+        let hold = HoldId(violations.uuid("hold_id", &self.hold_id));
         if self.seats.is_empty() || self.seats.len() > SEATS_MAX {
             let len = self.seats.len();
-            check.add(
+            violations.add(
                 "seats",
                 format!("must have 1 to {SEATS_MAX} seat runs, but has {len}"),
             );
@@ -141,7 +161,7 @@ impl ToRecord for ReleaseSeatsRequest {
         }
         let runs: Vec<SeatRun> = (self.seats.iter())
             .map(|run| SeatRun {
-                section: check.section("seats.section", run.section),
+                section: violations.section("seats.section", run.section),
                 count: u16::try_from(run.count).unwrap_or(u16::MAX),
                 first: run.first,
             })
@@ -160,13 +180,18 @@ impl ToRecord for ConfirmHoldRequest {
         Some(&self.idempotency_key)
     }
 
-    fn command<'a>(&'a self, key: u128, check: &mut Violations, _: &'a mut Lists) -> Command<'a> {
-        let hold = HoldId(check.uuid("hold_id", &self.hold_id));
-        let order = OrderId(check.uuid_or("order_id", &self.order_id, key));
+    fn command<'a>(
+        &'a self,
+        key: u128,
+        violations: &mut Violations,
+        _: &'a mut CommandBuffers,
+    ) -> Command<'a> {
+        let hold = HoldId(violations.uuid("hold_id", &self.hold_id));
+        let order = OrderId(violations.uuid_or("order_id", &self.order_id, key));
         let payment = PaymentReference::new(self.payment_reference.as_bytes());
         if (payment.as_ref()).is_none_or(|payment| payment.as_bytes().is_empty()) {
             let max = PaymentReference::LEN_MAX;
-            check.add("payment_reference", format!("must be 1 to {max} bytes"));
+            violations.add("payment_reference", format!("must be 1 to {max} bytes"));
         }
         Command::ConfirmHold {
             hold,
@@ -185,12 +210,17 @@ impl ToRecord for StartPaymentRequest {
         Some(&self.idempotency_key)
     }
 
-    fn command<'a>(&'a self, key: u128, check: &mut Violations, _: &'a mut Lists) -> Command<'a> {
-        let hold = HoldId(check.uuid("hold_id", &self.hold_id));
-        let order = OrderId(check.uuid_or("order_id", &self.order_id, key));
-        let provider = Word::new(&self.provider).unwrap_or_else(|| {
-            check.add("provider", "is too long");
-            Word::default()
+    fn command<'a>(
+        &'a self,
+        key: u128,
+        violations: &mut Violations,
+        _: &'a mut CommandBuffers,
+    ) -> Command<'a> {
+        let hold = HoldId(violations.uuid("hold_id", &self.hold_id));
+        let order = OrderId(violations.uuid_or("order_id", &self.order_id, key));
+        let provider = ShortString::new(&self.provider).unwrap_or_else(|| {
+            violations.add("provider", "is too long");
+            ShortString::default()
         });
         Command::StartPayment {
             hold,
@@ -209,8 +239,13 @@ impl ToRecord for CancelOrderRequest {
         Some(&self.idempotency_key)
     }
 
-    fn command<'a>(&'a self, _: u128, check: &mut Violations, _: &'a mut Lists) -> Command<'a> {
-        let order = OrderId(check.uuid("order_id", &self.order_id));
+    fn command<'a>(
+        &'a self,
+        _: u128,
+        violations: &mut Violations,
+        _: &'a mut CommandBuffers,
+    ) -> Command<'a> {
+        let order = OrderId(violations.uuid("order_id", &self.order_id));
         Command::CancelOrder { order }
     }
 }
@@ -224,9 +259,14 @@ impl ToRecord for ReissueTicketRequest {
         Some(&self.idempotency_key)
     }
 
-    fn command<'a>(&'a self, _: u128, check: &mut Violations, _: &'a mut Lists) -> Command<'a> {
-        let order = OrderId(check.uuid("order_id", &self.order_id));
-        let place = check.place("place", self.place);
+    fn command<'a>(
+        &'a self,
+        _: u128,
+        violations: &mut Violations,
+        _: &'a mut CommandBuffers,
+    ) -> Command<'a> {
+        let order = OrderId(violations.uuid("order_id", &self.order_id));
+        let place = violations.ticket_index("place", self.place);
         Command::ReissueTicket { order, place }
     }
 }
@@ -240,24 +280,29 @@ impl ToRecord for JoinRequest {
         None
     }
 
-    fn command<'a>(&'a self, _: u128, check: &mut Violations, _: &'a mut Lists) -> Command<'a> {
-        let visitor = check.visitor("visitor", &self.visitor);
-        check.padded("address_hash", &self.address_hash);
-        check.padded("device_hash", &self.device_hash);
+    fn command<'a>(
+        &'a self,
+        _: u128,
+        violations: &mut Violations,
+        _: &'a mut CommandBuffers,
+    ) -> Command<'a> {
+        let visitor = violations.visitor("visitor", &self.visitor);
+        violations.padded_key("address_hash", &self.address_hash);
+        violations.padded_key("device_hash", &self.device_hash);
         if self.proof_of_work.len() > PROOF_MAX {
-            check.add(
+            violations.add(
                 "proof_of_work",
                 format!("must be at most {PROOF_MAX} bytes"),
             );
         }
         if self.captcha_token.len() > TOKEN_BYTES_MAX {
             let message = format!("must be at most {TOKEN_BYTES_MAX} bytes");
-            check.add("captcha_token", message);
+            violations.add("captcha_token", message);
         }
         Command::JoinRoom {
             visitor,
-            class: check.byte("priority_class", self.priority_class),
-            party: check.byte("party_size", self.party_size.max(1)),
+            class: violations.byte("priority_class", self.priority_class),
+            party: violations.byte("party_size", self.party_size.max(1)),
         }
     }
 }
@@ -271,8 +316,13 @@ impl ToRecord for LeaveRequest {
         None
     }
 
-    fn command<'a>(&'a self, _: u128, check: &mut Violations, _: &'a mut Lists) -> Command<'a> {
-        let visitor = check.visitor("visitor", &self.visitor);
+    fn command<'a>(
+        &'a self,
+        _: u128,
+        violations: &mut Violations,
+        _: &'a mut CommandBuffers,
+    ) -> Command<'a> {
+        let visitor = violations.visitor("visitor", &self.visitor);
         Command::LeaveRoom { visitor }
     }
 }

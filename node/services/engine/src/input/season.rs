@@ -2,13 +2,13 @@
 
 use domain::command::{Command, PaymentReference, Service};
 use domain::ids::{HoldId, OrderId, SaleId};
-use domain::price::Word;
+use domain::price::ShortString;
 use domain::season::EVENTS_MAX;
 use proto::channel::v1::{
     CancelSeasonRequest, ConfirmSeasonRequest, StartPaymentRequest, StartSeasonPaymentRequest,
 };
 
-use super::{Lists, ToRecord, Violations};
+use super::{CommandBuffers, ToRecord, Violations};
 
 impl Violations {
     /// Returns the events of a season ticket, starting with `first`.
@@ -64,7 +64,12 @@ impl ToRecord for ConfirmSeasonRequest {
         Some(&self.idempotency_key)
     }
 
-    fn command<'a>(&'a self, key: u128, check: &mut Violations, _: &'a mut Lists) -> Command<'a> {
+    fn command<'a>(
+        &'a self,
+        key: u128,
+        violations: &mut Violations,
+        _: &'a mut CommandBuffers,
+    ) -> Command<'a> {
         let payment = PaymentReference::new(self.payment_reference.as_bytes());
         let payment = payment.filter(|payment| !payment.as_bytes().is_empty());
         if payment.is_none() {
@@ -72,12 +77,12 @@ impl ToRecord for ConfirmSeasonRequest {
                 "must be 1 to {} bytes. To pay through a provider, call StartSeasonPayment",
                 PaymentReference::LEN_MAX
             );
-            check.add("payment_reference", message);
+            violations.add("payment_reference", message);
         }
         Command::from(Service::BuySeason {
-            hold: HoldId(check.uuid("hold_id", &self.hold_id)),
-            order: OrderId(check.uuid_or("order_id", &self.order_id, key)),
-            events: check.events(self.event_id, &self.other_event_ids),
+            hold: HoldId(violations.uuid("hold_id", &self.hold_id)),
+            order: OrderId(violations.uuid_or("order_id", &self.order_id, key)),
+            events: violations.events(self.event_id, &self.other_event_ids),
             payment: payment.unwrap_or_default(),
         })
     }
@@ -93,17 +98,22 @@ impl ToRecord for StartSeasonPaymentRequest {
         Some(payment.map_or(&[], |payment| &payment.idempotency_key))
     }
 
-    fn command<'a>(&'a self, key: u128, check: &mut Violations, _: &'a mut Lists) -> Command<'a> {
+    fn command<'a>(
+        &'a self,
+        key: u128,
+        violations: &mut Violations,
+        _: &'a mut CommandBuffers,
+    ) -> Command<'a> {
         let missing = StartPaymentRequest::default();
         let payment = self.payment.as_ref().unwrap_or(&missing);
-        let provider = Word::new(&payment.provider).unwrap_or_else(|| {
-            check.add("payment.provider", "is too long");
-            Word::default()
+        let provider = ShortString::new(&payment.provider).unwrap_or_else(|| {
+            violations.add("payment.provider", "is too long");
+            ShortString::default()
         });
         Command::from(Service::PaySeason {
-            hold: HoldId(check.uuid("payment.hold_id", &payment.hold_id)),
-            order: OrderId(check.uuid_or("payment.order_id", &payment.order_id, key)),
-            parts: check.parts(self),
+            hold: HoldId(violations.uuid("payment.hold_id", &payment.hold_id)),
+            order: OrderId(violations.uuid_or("payment.order_id", &payment.order_id, key)),
+            parts: violations.parts(self),
             provider,
         })
     }
@@ -118,8 +128,13 @@ impl ToRecord for CancelSeasonRequest {
         Some(&self.idempotency_key)
     }
 
-    fn command<'a>(&'a self, _: u128, check: &mut Violations, _: &'a mut Lists) -> Command<'a> {
-        let order = OrderId(check.uuid("order_id", &self.order_id));
+    fn command<'a>(
+        &'a self,
+        _: u128,
+        violations: &mut Violations,
+        _: &'a mut CommandBuffers,
+    ) -> Command<'a> {
+        let order = OrderId(violations.uuid("order_id", &self.order_id));
         Command::from(Service::CancelSeason { order })
     }
 }

@@ -12,7 +12,7 @@ use proto::channel::v1::{
 
 use super::*;
 
-const STAMP: Stamp = Stamp {
+const STAMP: CallerIdentity = CallerIdentity {
     partner: PartnerId(7),
     channel: ChannelId(3),
 };

@@ -53,7 +53,8 @@ impl Certificates {
                 .with_label_values(&[validity.certificate])
                 .set(validity.ends_s as f64 - now_s);
         }
-        self.unusable.set(self.tls.fault().is_some().into());
+        self.unusable
+            .set(self.tls.last_reload_error().is_some().into());
         let refused = self.tls.refused();
         self.refused
             .inc_by(refused.saturating_sub(self.refused.get()));

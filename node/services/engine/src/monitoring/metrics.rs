@@ -14,7 +14,7 @@ use actors::size::Size;
 use cluster::types::GroupId;
 use domain::ids::ChannelId;
 use domain::rejection::Phase;
-use domain::waiting_room::Census;
+use domain::waiting_room::VisitorCounts;
 use prometheus::{
     IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry,
     register_int_gauge_with_registry,
@@ -23,14 +23,14 @@ use prometheus::{
 use self::sales::{SaleGauges, SaleMetrics, SaleTotals};
 use self::waiting_room::{RoomGauges, RoomMetrics, RoomTotals};
 use super::channels::ChannelMetrics;
-use super::stalls::HeldUp;
+use super::stalls::AdmissionBlocker;
 
-pub use self::waiting_room::Pace;
+pub use self::waiting_room::AdmissionRates;
 
 const PHASES: [&str; 3] = ["open", "paused", "closed"];
 
 /// The metric handles for the sales that this node leads.
-pub struct LedMetrics {
+pub struct LeaderMetrics {
     after_sale: after_sale::AfterSaleMetrics,
     silent: IntGauge,
     oversold: IntGauge,
@@ -42,7 +42,7 @@ pub struct LedMetrics {
     messages_max: IntGauge,
     overdue_rounds: IntGauge,
     stalled: IntGauge,
-    /// In the order of `HeldUp::ALL`.
+    /// In the order of `AdmissionBlocker::ALL`.
     held_up: [IntGauge; 3],
     phase_changes: [IntCounter; 3],
     by_size: [SizeMetrics; 3],
@@ -61,7 +61,8 @@ pub struct Totals {
     /// Sales that this node leads, but that did not respond in time.
     pub silent: u64,
     pub oversold: u64,
-    pub office: after_sale::OfficeTotals,
+    /// The after-sale totals.
+    pub office: after_sale::AfterSaleTotals,
     pub queued: u64,
     pub queued_most: u64,
     /// The largest backlog of log entries of any sale in each group.
@@ -71,41 +72,41 @@ pub struct Totals {
     /// Admission rounds that are waiting for the previous one to finish.
     pub looks_due: u64,
     pub stalled: u64,
-    /// Waiting rooms that cannot admit visitors, in the order of `HeldUp::ALL`.
+    /// Waiting rooms that cannot admit visitors, in the order of `AdmissionBlocker::ALL`.
     pub held_up: [u64; 3],
     /// The sales that opened, paused and closed since the previous round.
     pub phase_changes: [u64; 3],
     /// In the order of `Size::ALL`. Payments for unknown events count towards the smallest size.
-    pub by_size: [OfSizeTotals; 3],
+    pub by_size: [SizeClassTotals; 3],
     pub channel_seats: BTreeMap<ChannelId, u64>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct OfSizeTotals {
+pub struct SizeClassTotals {
     pub sales: SaleTotals,
     pub rooms: RoomTotals,
 }
 
 /// A sale's state when this node last polled it as its leader.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Before {
+pub struct PreviousPoll {
     pub phase: Phase,
     /// The waiting room's counts, which are zero if there was no waiting room.
-    pub census: Census,
+    pub census: VisitorCounts,
 }
 
-impl Before {
-    pub fn new(stats: &SaleStats) -> Before {
+impl PreviousPoll {
+    pub fn new(stats: &SaleStats) -> PreviousPoll {
         let room = stats.room.as_ref();
-        Before {
+        PreviousPoll {
             phase: stats.phase,
-            census: room.map_or_else(Census::default, |room| room.census),
+            census: room.map_or_else(VisitorCounts::default, |room| room.census),
         }
     }
 }
 
 impl Totals {
-    pub fn add(&mut self, stats: &SaleStats, before: Option<&Before>, pace: Pace) {
+    pub fn add(&mut self, stats: &SaleStats, before: Option<&PreviousPoll>, pace: AdmissionRates) {
         self.office.add(&stats.office);
         self.oversold += stats.oversold_seats;
         for (channel, seats) in &stats.channel_seats {
@@ -128,6 +129,7 @@ impl Totals {
     /// Counts payments received for unknown events.
     pub fn add_unmatched(&mut self, count: usize) {
         if let Some(small) = self.by_size.first_mut() {
+            // Index 2 is the payment state "unmatched".
             small.sales.payments[2] += count as u64;
         }
     }
@@ -143,8 +145,8 @@ impl Totals {
     }
 }
 
-impl LedMetrics {
-    pub fn new(registry: &Registry) -> prometheus::Result<LedMetrics> {
+impl LeaderMetrics {
+    pub fn new(registry: &Registry) -> prometheus::Result<LeaderMetrics> {
         let gauge =
             |name: &str, help: &str| register_int_gauge_with_registry!(name, help, registry);
         let phase_changes = IntCounterVec::new(
@@ -175,7 +177,7 @@ impl LedMetrics {
             &["why"],
         )?;
         let (sales, rooms) = (SaleGauges::new(registry)?, RoomGauges::new(registry)?);
-        Ok(LedMetrics {
+        Ok(LeaderMetrics {
             after_sale: after_sale::AfterSaleMetrics::new(registry)?,
             silent: gauge(
                 "onsale_sale_silent",
@@ -212,7 +214,8 @@ impl LedMetrics {
                  admission intervals at the target rate, although visitors are waiting and \
                  seats are available.",
             )?,
-            held_up: HeldUp::ALL.map(|reason| held_up.with_label_values(&[reason.name()])),
+            held_up: AdmissionBlocker::ALL
+                .map(|reason| held_up.with_label_values(&[reason.name()])),
             phase_changes: PHASES.map(|phase| phase_changes.with_label_values(&[phase])),
             by_size: Size::ALL.map(|size| SizeMetrics {
                 sales: sales.for_size(size),

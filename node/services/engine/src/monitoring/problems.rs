@@ -7,7 +7,7 @@ use std::time::Duration;
 use domain::ids::SaleId;
 use tokio::time::Instant;
 
-use super::stalls::HeldUp;
+use super::stalls::AdmissionBlocker;
 
 const LOG_TARGET: &str = "onsale::observe::trouble";
 
@@ -26,7 +26,7 @@ pub enum Problem {
     Silent,
     /// The waiting room should be admitting visitors, but is not.
     Stalled,
-    HeldUp(HeldUp),
+    HeldUp(AdmissionBlocker),
     /// The waiting room admits nobody while the node sheds status polls.
     Halted,
 }
@@ -39,9 +39,9 @@ impl Problem {
             Problem::Silent => "silent",
             Problem::Stalled => "room_stalled",
             Problem::Halted => "room_halted_by_shedding",
-            Problem::HeldUp(HeldUp::AwaitsBeacon) => "room_awaits_beacon",
-            Problem::HeldUp(HeldUp::Paused) => "room_paused",
-            Problem::HeldUp(HeldUp::SaleNotOpen) => "sale_not_open",
+            Problem::HeldUp(AdmissionBlocker::AwaitsBeacon) => "room_awaits_beacon",
+            Problem::HeldUp(AdmissionBlocker::Paused) => "room_paused",
+            Problem::HeldUp(AdmissionBlocker::SaleNotOpen) => "sale_not_open",
         }
     }
 }

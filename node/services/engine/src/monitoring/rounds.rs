@@ -15,7 +15,7 @@ use domain::ids::SaleId;
 use futures::StreamExt as _;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::metrics::{Before, LedMetrics, Pace, Totals};
+use super::metrics::{AdmissionRates, LeaderMetrics, PreviousPoll, Totals};
 use super::problems::{Problem, ProblemLog};
 use super::stalls::{Controller, RoomStatus};
 use crate::forecast::ForecastStore;
@@ -43,34 +43,34 @@ pub struct Source {
 #[derive(Default)]
 struct LastRound {
     /// The statistics of the sales that this node led.
-    led: BTreeMap<SaleId, Box<StatsReading>>,
+    readings: BTreeMap<SaleId, Box<StatsReading>>,
     rooms: BTreeMap<SaleId, RoomStatus>,
     /// The sorted IDs of all local sales, or `None` if the node had not caught up yet.
     local: Option<Vec<SaleId>>,
 }
 
 /// Polls until shutdown.
-pub async fn poll(source: Source, mut metrics: LedMetrics) {
+pub async fn poll(source: Source, mut metrics: LeaderMetrics) {
     let mut last = LastRound::default();
     let mut problems = ProblemLog::default();
     loop {
         // Read before the round, so that a leadership change during it triggers another.
-        let led = led_groups(&source);
-        let (totals, led_count, current) = round(&source, &led, &mut last).await;
+        let groups = led_groups(&source);
+        let (totals, led_count, current) = poll_once(&source, &groups, &mut last).await;
         metrics.update(&totals);
         problems.report(&current, Instant::now());
         let led_count = u32::try_from(led_count).unwrap_or(u32::MAX);
         let pause = PAUSE.max(PAUSE_PER_SALE.saturating_mul(led_count));
-        wait(&source, &led, pause).await;
+        wait(&source, &groups, pause).await;
     }
 }
 
 /// Ends early if leadership changes, because a sale would otherwise be counted by two nodes.
-async fn wait(source: &Source, led: &BTreeSet<GroupId>, pause: Duration) {
+async fn wait(source: &Source, groups: &BTreeSet<GroupId>, pause: Duration) {
     let until = Instant::now() + pause;
     loop {
         sleep(LEADERS_EVERY.min(pause)).await;
-        if Instant::now() >= until || led_groups(source) != *led {
+        if Instant::now() >= until || led_groups(source) != *groups {
             return;
         }
     }
@@ -85,7 +85,7 @@ fn led_groups(source: &Source) -> BTreeSet<GroupId> {
 }
 
 /// Returns the totals, the number of sales that this node leads, and their problems.
-async fn round(
+async fn poll_once(
     source: &Source,
     groups: &BTreeSet<GroupId>,
     last: &mut LastRound,
@@ -94,8 +94,9 @@ async fn round(
     let mut problems = BTreeSet::new();
     // Sales that a restarted node is still loading must not count as new.
     let is_caught_up = source.cluster.ready();
-    let (mut led, mut local) = (Vec::new(), Vec::new());
+    let (mut led_sales, mut local) = (Vec::new(), Vec::new());
     let (mut unchanged, mut changed, now_ms) = (Vec::new(), Vec::new(), source.sales.latest_ms());
+    // Sum the queues of all local sales, and decide which of those that this node leads must be read again.
     for sale in source.sales.all() {
         let queued = sale.queued_commands() as u64;
         totals.queued += queued;
@@ -104,12 +105,13 @@ async fn round(
         *unapplied = sale.unapplied_entries().max(*unapplied);
         let messages = sale.queued_messages() as u64;
         totals.messages_most = totals.messages_most.max(messages);
-        totals.looks_due += sale.flow().looks_due();
+        // `flow` is the state of the sale's admission controller, and `looks_due` counts its overdue rounds.
+        totals.looks_due += sale.admission_rates().pending_ticks();
         local.push(sale.id());
         if groups.contains(&sale.group()) {
-            led.push(sale.id());
-            let cached = last.led.remove(&sale.id());
-            let before = cached.as_ref().map(|it| Before::new(&it.stats));
+            led_sales.push(sale.id());
+            let cached = last.readings.remove(&sale.id());
+            let before = cached.as_ref().map(|it| PreviousPoll::new(&it.stats));
             // A sale with a backlog may be stuck, so it is always read.
             match cached.filter(|it| queued + messages == 0 && it.is_current(&sale, now_ms)) {
                 Some(cached) => unchanged.push((Ok(cached), sale, before)),
@@ -117,16 +119,19 @@ async fn round(
             }
         }
     }
+    // Payments for unknown events (`strays`) are in the cluster map, so only the root group's leader counts them.
     if source.cluster.leader(ROOT_GROUP) == Some(source.cluster.node_id()) {
         totals.add_unmatched(source.cluster.map().strays.len());
     }
-    let led_count = led.len();
-    source.book.keep(&led.into_iter().collect());
+    let led_count = led_sales.len();
+    // Drop the forecasts of sales that this node no longer leads.
+    source.book.retain_sales(&led_sales.into_iter().collect());
     let fresh = futures::stream::iter(changed)
         .map(|(sale, before)| async move { (read_stats(&sale).await, sale, before) })
         .buffer_unordered(CONCURRENT_READS);
     let mut answers = futures::stream::iter(unchanged).chain(fresh);
     let (mut readings, mut rooms) = (Vec::with_capacity(led_count), BTreeMap::new());
+    // Add each sale's statistics to the totals and to its forecast, and detect its problems.
     while let Some((reading, sale, before)) = answers.next().await {
         let reading = match reading {
             Ok(reading) => reading,
@@ -136,10 +141,10 @@ async fn round(
                 continue;
             }
         };
-        let (id, flow, now) = (sale.id(), sale.flow(), Instant::now());
+        let (id, flow, now) = (sale.id(), sale.admission_rates(), Instant::now());
         let stats = &reading.stats;
-        let wait_ms = |room| source.waits.of_newcomer_ms(id, now, room);
-        let pace = Pace {
+        let wait_ms = |room| source.waits.newcomer_wait_ms(id, now, room);
+        let pace = AdmissionRates {
             target: flow.target_per_1000_s(),
             capacity: flow.capacity_per_1000_s().unwrap_or(0),
             wait_ms: stats.room.as_ref().and_then(wait_ms),
@@ -150,7 +155,7 @@ async fn round(
         }
         if let Some(room) = &stats.room {
             let control = Controller {
-                is_on: flow.is_steered(),
+                is_on: flow.is_controller_running(),
                 is_halted: flow.is_halted(),
                 target: flow.target_per_1000_s(),
             };
@@ -162,7 +167,7 @@ async fn round(
             if status.is_halted {
                 problems.insert((id, Problem::Halted));
             }
-            if let Some(reason) = status.held_up {
+            if let Some(reason) = status.blocker {
                 totals.held_up[reason as usize] += 1;
                 problems.insert((id, Problem::HeldUp(reason)));
             }
@@ -173,11 +178,11 @@ async fn round(
             // The sale was created since the last round, not taken over from another leader.
             totals.count_phase(stats.phase);
         }
-        source.book.note(id, stats);
+        source.book.add_sample(id, stats);
         readings.push((id, reading));
     }
     *last = LastRound {
-        led: readings.into_iter().collect(),
+        readings: readings.into_iter().collect(),
         rooms,
         local: is_caught_up.then_some(local),
     };

@@ -26,34 +26,41 @@ pub struct Controller {
 
 /// The reason that a room admits nobody after its opening time, although seats are available.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum HeldUp {
+pub enum AdmissionBlocker {
+    /// The public random value for shuffling the visitors has not arrived.
     AwaitsBeacon,
     Paused,
     /// The room is open, but its sale has not opened or is paused.
     SaleNotOpen,
 }
 
-impl HeldUp {
-    pub const ALL: [HeldUp; 3] = [HeldUp::AwaitsBeacon, HeldUp::Paused, HeldUp::SaleNotOpen];
+impl AdmissionBlocker {
+    pub const ALL: [AdmissionBlocker; 3] = [
+        AdmissionBlocker::AwaitsBeacon,
+        AdmissionBlocker::Paused,
+        AdmissionBlocker::SaleNotOpen,
+    ];
 
     pub fn name(self) -> &'static str {
         match self {
-            HeldUp::AwaitsBeacon => "awaits_beacon",
-            HeldUp::Paused => "paused",
-            HeldUp::SaleNotOpen => "sale_not_open",
+            AdmissionBlocker::AwaitsBeacon => "awaits_beacon",
+            AdmissionBlocker::Paused => "paused",
+            AdmissionBlocker::SaleNotOpen => "sale_not_open",
         }
     }
 
-    fn detect(room: &RoomView) -> Option<HeldUp> {
+    fn detect(room: &RoomView) -> Option<AdmissionBlocker> {
         if room.census.waiting == 0 || room.free == 0 {
             return None;
         }
         match (room.phase, room.sale_phase) {
             (RoomPhase::Gathering, _) | (_, Phase::Closed) => None,
-            (RoomPhase::AwaitsBeacon, _) => Some(HeldUp::AwaitsBeacon),
-            (RoomPhase::Open, _) if room.is_paused => Some(HeldUp::Paused),
+            (RoomPhase::AwaitsBeacon, _) => Some(AdmissionBlocker::AwaitsBeacon),
+            (RoomPhase::Open, _) if room.is_paused => Some(AdmissionBlocker::Paused),
             (RoomPhase::Open, Phase::Open) => None,
-            (RoomPhase::Open, Phase::Announced | Phase::Paused) => Some(HeldUp::SaleNotOpen),
+            (RoomPhase::Open, Phase::Announced | Phase::Paused) => {
+                Some(AdmissionBlocker::SaleNotOpen)
+            }
         }
     }
 }
@@ -61,11 +68,12 @@ impl HeldUp {
 /// A room's state as of the last polling round.
 #[derive(Clone, Copy, Debug)]
 pub struct RoomStatus {
+    /// The number of visitors who were ever admitted.
     released: u64,
     /// Since when the room has failed to admit anyone.
     since: Option<Instant>,
     grace: Duration,
-    pub held_up: Option<HeldUp>,
+    pub blocker: Option<AdmissionBlocker>,
     /// Whether only load shedding prevents admissions.
     pub is_halted: bool,
 }
@@ -87,7 +95,7 @@ impl RoomStatus {
             since: (is_due && !control.is_halted).then_some(since.unwrap_or(now)),
             is_halted: is_due && control.is_halted,
             grace: grace(control.target),
-            held_up: HeldUp::detect(room),
+            blocker: AdmissionBlocker::detect(room),
         }
     }
 
@@ -101,10 +109,12 @@ impl RoomStatus {
 fn should_admit(room: &RoomView, control: Controller) -> bool {
     // A target of zero is intended if admitted visitors could take all remaining seats. If it is caused by the limit on
     // admitted visitors, it counts as a stall.
+    // `at_the_desk` counts the admitted visitors who have not used their pass yet.
     let may_take = room.census.at_the_desk * u64::from(room.pass_tickets);
     let is_expected = control.target > 0 || !control.is_on || may_take < u64::from(room.free);
+    // `finds_enough` means that the available seats suffice for at least one waiting party.
     let finds_seats = room.free > 0 && room.finds_enough;
-    room.lets_in() && !room.is_paused && room.census.waiting > 0 && finds_seats && is_expected
+    room.is_admitting() && !room.is_paused && room.census.waiting > 0 && finds_seats && is_expected
 }
 
 fn grace(target_per_1000_s: u64) -> Duration {
@@ -115,7 +125,7 @@ fn grace(target_per_1000_s: u64) -> Duration {
 
 #[cfg(test)]
 mod tests {
-    use domain::waiting_room::Census;
+    use domain::waiting_room::VisitorCounts;
 
     use super::*;
     use crate::example::open_room;
@@ -129,11 +139,11 @@ mod tests {
     fn room(waiting: u64, admitted: u64, free: u32) -> RoomView {
         RoomView {
             pass_tickets: 1,
-            census: Census {
+            census: VisitorCounts {
                 waiting,
                 released: 10,
                 at_the_desk: admitted,
-                ..Census::default()
+                ..VisitorCounts::default()
             },
             free,
             ..open_room()
@@ -215,15 +225,18 @@ mod tests {
         let cause = |phase, sale_phase, is_paused, free| {
             let mut room = room(9, 0, free);
             (room.phase, room.sale_phase, room.is_paused) = (phase, sale_phase, is_paused);
-            HeldUp::detect(&room)
+            AdmissionBlocker::detect(&room)
         };
         assert_eq!(cause(Open, Phase::Open, false, 5), None);
         assert_eq!(cause(Gathering, Phase::Announced, true, 5), None, "not yet");
-        let beacon = Some(HeldUp::AwaitsBeacon);
+        let beacon = Some(AdmissionBlocker::AwaitsBeacon);
         assert_eq!(cause(AwaitsBeacon, Phase::Open, false, 5), beacon);
         assert_eq!(cause(AwaitsBeacon, Phase::Open, true, 5), beacon);
-        assert_eq!(cause(Open, Phase::Open, true, 5), Some(HeldUp::Paused));
-        let not_open = Some(HeldUp::SaleNotOpen);
+        assert_eq!(
+            cause(Open, Phase::Open, true, 5),
+            Some(AdmissionBlocker::Paused)
+        );
+        let not_open = Some(AdmissionBlocker::SaleNotOpen);
         assert_eq!(cause(Open, Phase::Announced, false, 5), not_open);
         assert_eq!(cause(Open, Phase::Paused, false, 5), not_open);
         assert_eq!(cause(Open, Phase::Closed, true, 5), None, "it is over");

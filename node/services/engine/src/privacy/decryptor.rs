@@ -6,18 +6,18 @@ use domain::rejection::Rejection;
 use domain::vault::Envelope;
 use onsale_api::privacy::Person;
 
-use super::MasterFile;
+use super::MasterKeyFile;
 
 #[derive(Clone)]
 pub struct Decryptor {
-    file: Arc<MasterFile>,
+    file: Arc<MasterKeyFile>,
     event_id: u64,
     is_masked: bool,
 }
 
 impl Decryptor {
     /// Creates a decryptor that does not mask its output.
-    pub fn clear(file: Arc<MasterFile>, event_id: u64) -> Decryptor {
+    pub fn unmasked(file: Arc<MasterKeyFile>, event_id: u64) -> Decryptor {
         Decryptor {
             file,
             event_id,
@@ -34,18 +34,28 @@ impl Decryptor {
     }
 
     /// Decrypts an envelope. Without one, returns an empty person and needs no master key.
-    pub fn open(&self, envelope: Option<&Arc<Envelope>>) -> Result<Person, Rejection> {
+    pub fn decrypt(&self, envelope: Option<&Arc<Envelope>>) -> Result<Person, Rejection> {
         let Some(envelope) = envelope else {
             return Ok(Person::default());
         };
         let person = Person {
             document: String::new(),
-            ..self.file.open()?.open(self.event_id, envelope)?
+            ..self.file.open()?.decrypt_person(self.event_id, envelope)?
         };
         Ok(if self.is_masked {
             person.masked()
         } else {
             person
         })
+    }
+
+    #[deprecated = "renamed to `unmasked`"]
+    pub fn clear(file: Arc<MasterKeyFile>, event_id: u64) -> Decryptor {
+        Self::unmasked(file, event_id)
+    }
+
+    #[deprecated = "renamed to `decrypt`"]
+    pub fn open(&self, envelope: Option<&Arc<Envelope>>) -> Result<Person, Rejection> {
+        self.decrypt(envelope)
     }
 }

@@ -5,23 +5,23 @@
 use onsale_auth::secret::random;
 use proto::log::v1::Keyring;
 
-use super::master::{Key, Master};
+use super::master::{Key, MasterKeys};
 
 const CONTEXT: &str = "keyring";
 
 #[doc(hidden)]
-impl Master {
+impl MasterKeys {
     /// Opens a keyring with the keys of a file. Without a keyring, the file's first key is the current one.
-    pub fn unlock(secrets: &[[u8; 32]], keyring: Option<&Keyring>) -> Option<Master> {
+    pub fn unlock(secrets: &[[u8; 32]], keyring: Option<&Keyring>) -> Option<MasterKeys> {
         let spare: Vec<Key> = secrets.iter().map(Key::new).collect();
-        let mut master = Master::new(secrets.first()?);
+        let mut master = MasterKeys::new(secrets.first()?);
         if let Some(keyring) = keyring {
             let current = spare
                 .iter()
                 .find(|key| keyring.key_ids.last() == Some(&key.id))?;
             let content = current.decrypt(CONTEXT, &keyring.encrypted_keys)?;
             let (link_key, retired) = content.as_chunks::<32>().0.split_first()?;
-            master = Master::new(retired.first().unwrap_or(&current.secret));
+            master = MasterKeys::new(retired.first().unwrap_or(&current.secret));
             master.keys = retired
                 .iter()
                 .chain([&current.secret])
@@ -38,7 +38,7 @@ impl Master {
     }
 
     /// Makes another key of the file the current one. Returns `None` if the file lacks it, or it was used before.
-    pub fn rotated(&self, key_id: u64) -> Option<Master> {
+    pub fn rotated(&self, key_id: u64) -> Option<MasterKeys> {
         if self.keys.iter().any(|key| key.id == key_id) {
             return None;
         }
@@ -48,14 +48,14 @@ impl Master {
         next.with_new_keyring()
     }
 
-    pub fn with_links_revoked(&self) -> Option<Master> {
+    pub fn with_links_revoked(&self) -> Option<MasterKeys> {
         let mut next = self.clone();
         next.link_key = random().ok()?;
         next.keyring.link_revocations += 1;
         next.with_new_keyring()
     }
 
-    fn with_new_keyring(mut self) -> Option<Master> {
+    fn with_new_keyring(mut self) -> Option<MasterKeys> {
         let (current, retired) = self.keys.split_last()?;
         let mut content = self.link_key.to_vec();
         content.extend(retired.iter().flat_map(|key| key.secret));
@@ -75,43 +75,43 @@ mod tests {
     use super::*;
 
     /// Rotates the key, and returns the state of a node whose file holds only the new one.
-    fn rotate(from: &Master, to: u8) -> Master {
+    fn rotate(from: &MasterKeys, to: u8) -> MasterKeys {
         let mut both = from.clone();
         both.spare = vec![Key::new(&[to; 32])];
         let rotated = both.rotated(both.spare[0].id).unwrap();
-        Master::unlock(&[[to; 32]], Some(rotated.keyring())).unwrap()
+        MasterKeys::unlock(&[[to; 32]], Some(rotated.keyring())).unwrap()
     }
 
     #[test]
     fn rotation_keeps_tags_and_locks_retired_keys_out() {
-        let first = Master::new(&[1; 32]);
+        let first = MasterKeys::new(&[1; 32]);
         let second = rotate(&first, 2);
         let third = rotate(&second, 3);
         let ada = Person {
             name: "Ada".into(),
             ..Person::default()
         };
-        let new = third.seal(5, PartnerId(1), &ada).unwrap();
+        let new = third.encrypt_person(5, PartnerId(1), &ada).unwrap();
         for retired in [&first, &second] {
-            let mut old = retired.seal(5, PartnerId(1), &ada).unwrap();
+            let mut old = retired.encrypt_person(5, PartnerId(1), &ada).unwrap();
             assert_eq!(
                 (old.master, old.print, &old.tags),
                 (new.master, new.print, &new.tags)
             );
             old.key = third.rewrap(5, &old).unwrap();
             for envelope in [&old, &new] {
-                assert!(third.open(5, envelope) == Ok(ada.clone()));
-                assert!(retired.open(5, envelope) == Err(Rejection::OtherMasterKey));
+                assert!(third.decrypt_person(5, envelope) == Ok(ada.clone()));
+                assert!(retired.decrypt_person(5, envelope) == Err(Rejection::OtherMasterKey));
             }
         }
-        assert!(Master::unlock(&[[1; 32], [2; 32]], Some(third.keyring())).is_none());
-        let all = Master::unlock(&[[1; 32], [3; 32]], Some(third.keyring())).unwrap();
+        assert!(MasterKeys::unlock(&[[1; 32], [2; 32]], Some(third.keyring())).is_none());
+        let all = MasterKeys::unlock(&[[1; 32], [3; 32]], Some(third.keyring())).unwrap();
         assert!(all.rotated(first.id()).is_none());
     }
 
     #[test]
     fn credentials_change_only_when_links_are_revoked() {
-        let first = Master::new(&[1; 32]);
+        let first = MasterKeys::new(&[1; 32]);
         let (derived, second) = (first.derive("a", &[]), rotate(&first, 2));
         assert_eq!(second.derive_revocable("a", &[]), derived);
         let revoked = second.with_links_revoked().unwrap();

@@ -13,7 +13,7 @@ use std::sync::Arc;
 use domain::ids::PartnerId;
 use domain::rejection::Rejection;
 use domain::vault::{Envelope, Tag, Tags, WORDS_MAX};
-use onsale_api::privacy::{Field, Person, spelling};
+use onsale_api::privacy::{Field, Person, normalize};
 use onsale_auth::secret::random;
 use proto::log::v1::Keyring;
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
@@ -27,7 +27,7 @@ const FIXED_NONCE: [u8; NONCE_LEN] = [0; NONCE_LEN];
 
 /// The cluster's master keys.
 #[derive(Clone)]
-pub struct Master {
+pub struct MasterKeys {
     /// The retired keys, oldest first, and then the current one.
     pub(super) keys: Vec<Key>,
     /// Other keys from the file. A node may see data under a new key before its map has the rotation.
@@ -101,10 +101,10 @@ fn cipher(key: &[u8]) -> Option<LessSafeKey> {
         .map(LessSafeKey::new)
 }
 
-impl Master {
-    pub fn new(secret: &[u8; 32]) -> Master {
+impl MasterKeys {
+    pub fn new(secret: &[u8; 32]) -> MasterKeys {
         let key = Key::new(secret);
-        Master {
+        MasterKeys {
             link_key: key.deriving,
             keys: vec![key],
             spare: Vec::new(),
@@ -143,7 +143,7 @@ impl Master {
         self.keys.iter().rev().chain(&self.spare)
     }
 
-    pub fn seal(
+    pub fn encrypt_person(
         &self,
         event_id: u64,
         partner: PartnerId,
@@ -165,7 +165,7 @@ impl Master {
         sealed().ok_or(Rejection::NotSealed)
     }
 
-    pub fn open(&self, event_id: u64, envelope: &Envelope) -> Result<Person, Rejection> {
+    pub fn decrypt_person(&self, event_id: u64, envelope: &Envelope) -> Result<Person, Rejection> {
         let key = self.unwrap_key(event_id, envelope)?;
         let plain =
             cipher(&key).and_then(|it| decrypt(&it, FIXED_NONCE, event_id, &envelope.sealed));
@@ -205,13 +205,13 @@ impl Master {
     pub fn tag(&self, event_id: u64, field: Field, text: &str) -> Tag {
         let (label, form) = match field {
             Field::Subject(partner) => (&*format!("subject {}", partner.0), text.trim().into()),
-            Field::Name => ("name", spelling::bare(text)),
-            Field::Mail => ("mail", spelling::mail(text)),
-            Field::Phone => ("phone", spelling::phone(text)),
-            Field::PhoneTail => ("phone tail", spelling::phone_tail(text)),
-            Field::Address => ("address", spelling::bare(text)),
-            Field::Document => ("document", spelling::bare(text)),
-            Field::Word => ("word", spelling::bare(text)),
+            Field::Name => ("name", normalize::fold_text(text)),
+            Field::Mail => ("mail", normalize::mail(text)),
+            Field::Phone => ("phone", normalize::phone(text)),
+            Field::PhoneTail => ("phone tail", normalize::phone_tail(text)),
+            Field::Address => ("address", normalize::fold_text(text)),
+            Field::Document => ("document", normalize::fold_text(text)),
+            Field::Word => ("word", normalize::fold_text(text)),
         };
         if form.is_empty() {
             return 0;
@@ -221,7 +221,7 @@ impl Master {
 
     /// Returns the tags of a text's first words.
     pub fn word_tags(&self, event_id: u64, text: &str) -> Vec<Tag> {
-        let words = spelling::words(text).take(WORDS_MAX - 1);
+        let words = normalize::words(text).take(WORDS_MAX - 1);
         words
             .map(|word| self.tag(event_id, Field::Word, &word))
             .collect()
@@ -233,7 +233,7 @@ impl Master {
         if matches!(field, Field::Subject(_)) {
             return vec![self.tag(event_id, field, text)];
         }
-        let encodings = units::text::encodings(text).into_iter();
+        let encodings = units::text::normal_forms(text).into_iter();
         encodings
             .map(|text| self.tag(event_id, field, &text))
             .collect()
@@ -276,7 +276,7 @@ impl Master {
             invoice_to: match tag(Field::Address, &person.invoice_to) {
                 0 => 0,
                 address => {
-                    let breaks = spelling::number_breaks(&person.invoice_to);
+                    let breaks = normalize::digit_separator_positions(&person.invoice_to);
                     let breaks = self.tag(event_id, Field::Word, &breaks);
                     address ^ tag(Field::Document, &person.vat_number) ^ breaks
                 }
@@ -294,9 +294,24 @@ impl Master {
         let hash = hash.sign();
         u128::from_le_bytes(std::array::from_fn(|at| hash.as_ref()[at]))
     }
+
+    #[deprecated = "renamed to `encrypt_person`"]
+    pub fn seal(
+        &self,
+        event_id: u64,
+        partner: PartnerId,
+        person: &Person,
+    ) -> Result<Envelope, Rejection> {
+        self.encrypt_person(event_id, partner, person)
+    }
+
+    #[deprecated = "renamed to `decrypt_person`"]
+    pub fn open(&self, event_id: u64, envelope: &Envelope) -> Result<Person, Rejection> {
+        self.decrypt_person(event_id, envelope)
+    }
 }
 
-impl fmt::Debug for Master {
+impl fmt::Debug for MasterKeys {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Master")
             .field("id", &self.id())
@@ -316,7 +331,7 @@ mod tests {
                     invoice_to: address.into(),
                     ..Person::default()
                 };
-                Master::new(&[1; 32])
+                MasterKeys::new(&[1; 32])
                     .tags(5, PartnerId(1), &person)
                     .invoice_to
             });
@@ -326,24 +341,25 @@ mod tests {
 
     #[test]
     fn envelope_is_bound_to_its_content_event_and_master_key() {
-        let (master, shop) = (Master::new(&[1; 32]), PartnerId(1));
+        let (master, shop) = (MasterKeys::new(&[1; 32]), PartnerId(1));
         let ada = Person {
             subject: "7".into(),
             name: "Ada Byron".into(),
             ..Person::default()
         };
-        let [first, second] = [(); 2].map(|()| master.seal(5, shop, &ada).unwrap());
-        assert!(master.open(5, &first) == Ok(ada.clone()));
+        let [first, second] = [(); 2].map(|()| master.encrypt_person(5, shop, &ada).unwrap());
+        assert!(master.decrypt_person(5, &first) == Ok(ada.clone()));
         assert!(first.key != second.key && first.sealed != second.sealed);
         assert_eq!((first.print, &first.tags), (second.print, &second.tags));
         assert_eq!(first.tags.name, master.tag(5, Field::Name, " ada  BYRON"));
 
-        let other_shop = master.seal(5, PartnerId(2), &ada).unwrap();
+        let other_shop = master.encrypt_person(5, PartnerId(2), &ada).unwrap();
         assert_ne!(first.tags.subject, other_shop.tags.subject);
         assert_ne!(first.tags.name, master.tag(6, Field::Name, &ada.name));
-        let refusal = |master: &Master, event, envelope| master.open(event, envelope).err();
+        let refusal =
+            |master: &MasterKeys, event, envelope| master.decrypt_person(event, envelope).err();
         assert_eq!(
-            refusal(&Master::new(&[2; 32]), 5, &first),
+            refusal(&MasterKeys::new(&[2; 32]), 5, &first),
             Some(Rejection::OtherMasterKey)
         );
         assert_eq!(refusal(&master, 6, &first), Some(Rejection::NotSealed));

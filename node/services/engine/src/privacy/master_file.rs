@@ -15,7 +15,7 @@ use onsale_auth::secret::random;
 use prost::Message as _;
 use proto::log::v1::Keyring;
 
-use super::{Master, PrivacyConfig};
+use super::{MasterKeys, PrivacyConfig};
 
 const LOG_TARGET: &str = "onsale::privacy::master_file";
 
@@ -25,7 +25,7 @@ const KEYRING_COPY: &str = "keyring";
 
 /// The default value represents a node without a master key.
 #[derive(Debug, Default)]
-pub struct MasterFile {
+pub struct MasterKeyFile {
     path: PathBuf,
     may_create: bool,
     keyring_copy: PathBuf,
@@ -41,7 +41,7 @@ pub struct MasterFile {
 struct KeyCache {
     keyring: Option<Keyring>,
     /// The last keys that worked. They stay in use even if they are removed from the file.
-    master: Option<Arc<Master>>,
+    master: Option<Arc<MasterKeys>>,
 }
 
 impl KeyCache {
@@ -49,7 +49,7 @@ impl KeyCache {
         self.keyring.as_ref().map_or(0, |keyring| keyring.revision)
     }
 
-    fn unlock(&mut self, file: &[[u8; 32]]) -> Option<Arc<Master>> {
+    fn unlock(&mut self, file: &[[u8; 32]]) -> Option<Arc<MasterKeys>> {
         let used = self.master.iter().flat_map(|master| master.all_keys());
         let mut secrets = Vec::new();
         for secret in used.map(|key| &key.secret).chain(file) {
@@ -57,16 +57,19 @@ impl KeyCache {
                 secrets.push(*secret);
             }
         }
-        self.master = Some(Arc::new(Master::unlock(&secrets, self.keyring.as_ref())?));
+        self.master = Some(Arc::new(MasterKeys::unlock(
+            &secrets,
+            self.keyring.as_ref(),
+        )?));
         self.master.clone()
     }
 }
 
-impl MasterFile {
+impl MasterKeyFile {
     /// `is_shared` means that all nodes run on this machine. Only then is a missing file created.
     pub fn new(config: &PrivacyConfig, data_dir: &Path, is_shared: bool) -> anyhow::Result<Self> {
         let data_dir = data_dir.canonicalize()?;
-        let path = MasterFile::locate(config, &data_dir);
+        let path = MasterKeyFile::locate(config, &data_dir);
         let is_inside = path
             .canonicalize()
             .is_ok_and(|it| it.starts_with(&data_dir));
@@ -74,11 +77,11 @@ impl MasterFile {
             !is_inside,
             "privacy.master_key must be outside node.data_dir"
         );
-        Ok(MasterFile {
+        Ok(MasterKeyFile {
             path,
             keyring_copy: data_dir.join(KEYRING_COPY),
             may_create: is_shared && !config.has_key_path(),
-            ..MasterFile::default()
+            ..MasterKeyFile::default()
         })
     }
 
@@ -111,12 +114,12 @@ impl MasterFile {
     }
 
     /// Returns the key, or logs why there is none.
-    pub fn open(&self) -> Result<Arc<Master>, Rejection> {
+    pub fn open(&self) -> Result<Arc<MasterKeys>, Rejection> {
         self.read().map_err(|error| self.refuse(&error))
     }
 
     /// Like `open`, but first creates the file if that is allowed.
-    pub(crate) fn open_or_create(&self) -> Result<Arc<Master>, Rejection> {
+    pub(crate) fn open_or_create(&self) -> Result<Arc<MasterKeys>, Rejection> {
         let is_first = {
             let cache = self.cache();
             cache.keyring.is_none() && cache.master.is_none()
@@ -127,14 +130,14 @@ impl MasterFile {
         self.open()
     }
 
-    pub(crate) fn read(&self) -> anyhow::Result<Arc<Master>> {
+    pub(crate) fn read(&self) -> anyhow::Result<Arc<MasterKeys>> {
         let mut cache = self.cache();
         if let Some(master) = &cache.master
             && master.keyring.revision == cache.revision()
         {
             return Ok(Arc::clone(master));
         }
-        let file = MasterFile::read_keys(&self.path);
+        let file = MasterKeyFile::read_keys(&self.path);
         if let Some(master) = cache.unlock(file.as_deref().unwrap_or_default()) {
             return Ok(master);
         }
@@ -147,8 +150,8 @@ impl MasterFile {
     }
 
     /// Reads the file again. Returns the IDs in it, and the keys that the node uses or would use.
-    pub(crate) fn reload(&self) -> (anyhow::Result<Vec<u64>>, Option<Arc<Master>>) {
-        let file = MasterFile::read_keys(&self.path);
+    pub(crate) fn reload(&self) -> (anyhow::Result<Vec<u64>>, Option<Arc<MasterKeys>>) {
+        let file = MasterKeyFile::read_keys(&self.path);
         let mut cache = self.cache();
         let is_unused = cache.master.is_none();
         let master = cache.unlock(file.as_deref().unwrap_or_default());
@@ -156,7 +159,7 @@ impl MasterFile {
         if is_unused {
             cache.master = None;
         }
-        let ids = file.map(|file| file.iter().map(|it| Master::new(it).id()).collect());
+        let ids = file.map(|file| file.iter().map(|it| MasterKeys::new(it).id()).collect());
         (ids, master)
     }
 
@@ -181,7 +184,7 @@ impl MasterFile {
 
     /// Works like `open` outside a running node.
     #[doc(hidden)]
-    pub fn open_offline(&self) -> anyhow::Result<Arc<Master>> {
+    pub fn open_offline(&self) -> anyhow::Result<Arc<MasterKeys>> {
         if self.keyring_copy.try_exists()? {
             self.set_keyring(&Keyring::decode(&fs::read(&self.keyring_copy)?[..])?);
         }
@@ -252,9 +255,9 @@ mod tests {
                 master_key: master_key.into(),
                 ..PrivacyConfig::default()
             };
-            MasterFile::new(&config, &data, is_shared)
+            MasterKeyFile::new(&config, &data, is_shared)
         };
-        let id = |file: anyhow::Result<MasterFile>| Ok(file.unwrap().open_or_create()?.id());
+        let id = |file: anyhow::Result<MasterKeyFile>| Ok(file.unwrap().open_or_create()?.id());
         let unset = Path::new("");
         assert_eq!(id(file(unset, false)), Err(Rejection::NoMasterKey));
         assert_eq!(id(file(&key, true)), Err(Rejection::NoMasterKey));

@@ -6,11 +6,13 @@ use domain::vault::{Envelope, Tag};
 use onsale_api::privacy::Field;
 use units::text::person::{self, Terms};
 
-use super::master::Master;
+use super::master::MasterKeys;
 
 /// A query for one event. It matches encrypted records (envelopes) by their keyed hashes (tags) where it can.
+///
+/// Hits on the tag of a folded whole name, and envelopes without folded tags, are decrypted and compared.
 pub struct PersonSearch {
-    master: Arc<Master>,
+    master: Arc<MasterKeys>,
     event_id: u64,
     text: String,
     terms: Terms,
@@ -24,7 +26,7 @@ pub struct PersonSearch {
 }
 
 impl PersonSearch {
-    pub fn new(master: Arc<Master>, event_id: u64, text: &str) -> PersonSearch {
+    pub fn new(master: Arc<MasterKeys>, event_id: u64, text: &str) -> PersonSearch {
         let terms = Terms::new(text);
         PersonSearch {
             name: master.tag(event_id, Field::Name, text),
@@ -44,7 +46,7 @@ impl PersonSearch {
         self.text.contains(char::is_alphabetic) && !self.text.contains(char::is_numeric)
     }
 
-    pub fn finds(&self, envelope: &Envelope) -> bool {
+    pub fn matches(&self, envelope: &Envelope) -> bool {
         let tags = &envelope.tags;
         let has = |tag| tags.words.contains(tag);
         if has(&self.phone)
@@ -59,12 +61,17 @@ impl PersonSearch {
         is_candidate
             && self
                 .master
-                .open(self.event_id, envelope)
+                .decrypt_person(self.event_id, envelope)
                 .is_ok_and(|stored| {
                     self.terms
                         .are_in(&Vec::from_iter(stored.terms().into_all()))
                         || person::same(&self.text, &stored.name)
                 })
+    }
+
+    #[deprecated = "renamed to `matches`"]
+    pub fn finds(&self, envelope: &Envelope) -> bool {
+        self.matches(envelope)
     }
 }
 
@@ -77,7 +84,7 @@ mod tests {
 
     #[test]
     fn envelopes_with_and_without_folded_tags_are_found_alike() {
-        let master = Arc::new(Master::new(&[1; 32]));
+        let master = Arc::new(MasterKeys::new(&[1; 32]));
         for (name, same, other) in [
             ("Zoë Ann Groß", "gross zoe", "zoe klein"),
             ("Jörg D’Arcy", "DARCY JOERG", "jurg"),
@@ -89,14 +96,15 @@ mod tests {
                 name: name.into(),
                 ..Person::default()
             };
-            let new = master.seal(5, PartnerId(1), &person).unwrap();
+            let new = master.encrypt_person(5, PartnerId(1), &person).unwrap();
             let mut old = new.clone();
             old.tags.words = master.word_tags(5, name);
             assert!(old.tags.is_unfolded());
             let is_retained = |tag: &Tag| new.tags.words.contains(tag);
             assert!(old.tags.words.iter().all(is_retained));
             for envelope in [new, old] {
-                let finds = |text| PersonSearch::new(Arc::clone(&master), 5, text).finds(&envelope);
+                let finds =
+                    |text| PersonSearch::new(Arc::clone(&master), 5, text).matches(&envelope);
                 assert_eq!(
                     [name, same, other].map(finds),
                     [true, true, false],

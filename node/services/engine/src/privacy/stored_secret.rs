@@ -5,11 +5,11 @@ use onsale_auth::secret::random;
 use proto::log::v1::ReplaceSecret;
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 
-use super::master::{Key, Master, derive};
+use super::master::{Key, MasterKeys, derive};
 
 const SALT_BYTES: usize = 32;
 
-impl Master {
+impl MasterKeys {
     /// Encrypts a secret. It can be decrypted only with the same `context`.
     pub fn encrypt_secret(&self, context: &str, secret: &str) -> Option<Vec<u8>> {
         self.current().encrypt(context, secret.into())
@@ -71,11 +71,14 @@ mod tests {
 
     #[test]
     fn secret_needs_its_master_key_and_context() {
-        let master = Master::new(&[1; 32]);
+        let master = MasterKeys::new(&[1; 32]);
         let encrypted = master.encrypt_secret("a", "密码").unwrap();
         assert_ne!(encrypted, master.encrypt_secret("a", "密码").unwrap());
         assert_eq!(master.decrypt_secret("a", &encrypted).unwrap(), "密码");
         assert_eq!(master.decrypt_secret("b", &encrypted), None);
-        assert_eq!(Master::new(&[2; 32]).decrypt_secret("a", &encrypted), None);
+        assert_eq!(
+            MasterKeys::new(&[2; 32]).decrypt_secret("a", &encrypted),
+            None
+        );
     }
 }

@@ -12,10 +12,13 @@ use proto::cluster::v1::{FindEnvelopesRequest, FindEnvelopesResponse, FoundEnvel
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::SearchFailure;
-use crate::archive::ArchiveNote;
+use crate::archive::ArchiveSummary;
 use crate::archive::vault::Page;
 use crate::routing::peer::is_rejected_with;
-use crate::routing::{Owner, Router};
+use crate::routing::{LeaderLocation, Router};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::fetch_local as here;
 
 const PAGE_SIZE: usize = 500;
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
@@ -28,9 +31,10 @@ pub(super) async fn fetch(
 ) -> Result<FindEnvelopesResponse, SearchFailure> {
     let attempts = async {
         loop {
+            // `keeper` locates the event's leader.
             let page = match router.keeper(SaleId(request.event_id)) {
-                Owner::Here => here(router, request.clone()).await,
-                Owner::There(channel) => match VaultServiceClient::new(channel)
+                LeaderLocation::Here => fetch_local(router, request.clone()).await,
+                LeaderLocation::There(channel) => match VaultServiceClient::new(channel)
                     .find_envelopes(request.clone())
                     .await
                 {
@@ -38,7 +42,7 @@ pub(super) async fn fetch(
                     Err(status) => is_rejected_with(&status, Rejection::OtherMasterKey)
                         .then_some(Err(Rejection::OtherMasterKey)),
                 },
-                Owner::Nobody => None,
+                LeaderLocation::Nobody => None,
             };
             match page {
                 Some(page) => return page,
@@ -51,25 +55,26 @@ pub(super) async fn fetch(
 }
 
 /// Reads a page from the local replica, after confirming that this node is still the leader.
-pub async fn here(router: &dyn Router, request: FindEnvelopesRequest) -> Page {
+pub async fn fetch_local(router: &dyn Router, request: FindEnvelopesRequest) -> Page {
     let id = SaleId(request.event_id);
     let starts_at_ms = router.event(id)?.starts_at_ms.try_into().unwrap_or(0);
     let replica = router.replica(id)?;
-    replica.prove().await.ok()?;
+    replica.read_barrier().await.ok()?;
     let query = request.clone();
-    let note = move |note: &ArchiveNote| note.vault.answer(&query);
+    let note = move |note: &ArchiveSummary| note.vault.answer(&query);
     replica
-        .read_or_note(move |sale, _| page(sale, &request, starts_at_ms), note)
+        .read_or_cached(move |sale, _| page(sale, &request, starts_at_ms), note)
         .await
         .ok()
 }
 
+/// Returns the records with the request's search tag, from number `from` on. Without a tag, returns only record `from`.
 fn page(
     sale: &Sale,
     request: &FindEnvelopesRequest,
     starts_at_ms: u64,
 ) -> Result<FindEnvelopesResponse, Rejection> {
-    let (vault, ends_ms) = (sale.vault(), sale.ends_ms(starts_at_ms));
+    let (vault, ends_ms) = (sale.vault(), sale.retention_starts_ms(starts_at_ms));
     vault.check_master(request.master)?;
     let mut numbers: Vec<u32> = match Tag::from_bytes(&request.tag) {
         Some(tag) => vault
@@ -93,13 +98,13 @@ fn page(
                 .of(record.origin.purpose())
                 .statement
                 .clone(),
-            until_ms: vault.until_ms(record, ends_ms),
+            until_ms: vault.retained_until_ms(record, ends_ms),
         })
     });
     Ok(FindEnvelopesResponse {
         envelopes: found.collect(),
         next,
-        has_taken_any: vault.taken() > 0,
+        has_taken_any: vault.total_stored() > 0,
         is_skipped: false,
     })
 }

@@ -22,7 +22,8 @@ const CERTIFICATES: &str = "certificates";
 /// Endpoints beyond this number share one limit.
 const ENDPOINTS_MAX: usize = 64;
 
-/// The fraction of a limit that each priority may fill.
+/// The fraction of a limit that each priority may fill. Like all arrays of three here, it is indexed by [`Priority`],
+/// whose number is called its *rank*.
 const FILL: [f64; 3] = [1.0, 0.95, 0.6];
 /// The fraction of a limit that each priority is guaranteed.
 const FLOOR: f64 = 0.04;
@@ -321,6 +322,8 @@ impl Budget {
         if rank != Priority::Buyer as usize {
             left *= limit.slowdown.factor(now);
         }
+        // Subtract what higher priorities use. Peers that are saturated at this priority share the rest equally, and
+        // the others keep what they use.
         left -= limit.rates[..rank]
             .iter()
             .map(|rate| rate.at(now))
@@ -353,6 +356,7 @@ pub(super) fn endpoint(method: &str, url: &str) -> String {
     let is_id = |part: &str| {
         part.len() > 32 || part.contains(|it: char| it.is_ascii_digit() || it.is_ascii_uppercase())
     };
+    // The first three parts are the scheme, an empty string and the host.
     let words = address
         .split('/')
         .skip(3)

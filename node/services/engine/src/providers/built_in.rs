@@ -3,18 +3,21 @@
 
 use domain::command::{Command, PaymentReference};
 use domain::ids::OrderId;
-use domain::price::Word;
+use domain::price::ShortString;
 use domain::sale::PaymentTask;
 use domain::{ChargeName, Money};
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{close_command as close, pay_command as pay};
+
 pub const NAME: &str = domain::Payment::TEST_PROVIDER;
 
-fn provider() -> Word {
-    Word::new(NAME).unwrap_or_default()
+fn provider() -> ShortString {
+    ShortString::new(NAME).unwrap_or_default()
 }
 
 /// Records that the buyer paid. The reference is derived from the order, so paying twice creates one charge.
-pub fn pay(order: OrderId, money: Money) -> Command<'static> {
+pub fn pay_command(order: OrderId, money: Money) -> Command<'static> {
     let reference = PaymentReference::new(format!("test-{:032x}", order.0).as_bytes());
     let reference = reference.expect("a reference can have 37 bytes");
     Command::RecordCharge {
@@ -29,18 +32,19 @@ pub fn pay(order: OrderId, money: Money) -> Command<'static> {
 }
 
 /// Records that the buyer gave up.
-pub fn close(order: OrderId) -> Command<'static> {
+pub fn close_command(order: OrderId) -> Command<'static> {
     Command::ClosePayment {
         order,
         provider: provider(),
     }
 }
 
-/// Returns the outcome of a step that the payment worker has due.
+/// Returns the commands that complete a payment worker's task. `Ask` polls a payment, and closes it once its time is
+/// over.
 pub(super) fn settle(due: &PaymentTask) -> Vec<Command<'static>> {
     match due {
         PaymentTask::Ask { is_over: false, .. } => Vec::new(),
-        PaymentTask::Ask { order, .. } => vec![close(*order)],
+        PaymentTask::Ask { order, .. } => vec![close_command(*order)],
         PaymentTask::Refund {
             order,
             reference,

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use outbound::Destination;
-use payments::account::{Account, Secret, Shop};
+use payments::account::{Account, AccountContext, Secret};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -58,7 +58,7 @@ pub struct StoredParts {
 }
 
 impl ProviderConfig {
-    pub(super) fn open_account(&self, shop: Shop) -> Result<Arc<dyn Account>, String> {
+    pub(super) fn open_account(&self, shop: AccountContext) -> Result<Arc<dyn Account>, String> {
         let account = self.account.as_ref().ok_or("a sandbox has no account")?;
         let Some(stored) = &self.stored else {
             return account.open(shop);

@@ -2,14 +2,17 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use payments::account::Terms;
+use payments::account::PaymentTerms;
 use sha2::{Digest as _, Sha256};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{content_security_policy as policy, qr_code as code};
 
 const SUBMIT: &str = "document.forms[0].submit()";
 const FOLLOW: &str = "location.replace(document.links[0].href)";
 
 /// Returns the content security policy of these pages.
-pub fn policy() -> String {
+pub fn content_security_policy() -> String {
     let [submit, follow] = [SUBMIT, FOLLOW].map(|script| STANDARD.encode(Sha256::digest(script)));
     format!(
         "default-src 'none'; style-src 'unsafe-inline'; script-src 'sha256-{submit}' 'sha256-{follow}'; \
@@ -59,16 +62,17 @@ pub fn form(url: &str, fields: &[(String, String)]) -> String {
 }
 
 /// Renders a QR code to scan in WeChat.
-pub fn code(title: &str, terms: &Terms, code: &str, back: &str) -> String {
-    let price = prices::Currency::of(&terms.currency).map(|currency| currency.show(terms.amount));
-    let svg = tickets::svg(code).unwrap_or_default();
+pub fn qr_code(title: &str, terms: &PaymentTerms, qr_code: &str, back: &str) -> String {
+    let price = prices::Currency::from_code(&terms.currency)
+        .map(|currency| currency.format_amount(terms.amount));
+    let svg = tickets::svg(qr_code).unwrap_or_default();
     document(&format!(
         "<h1>{} {}</h1><p>{}</p><div role=\"img\" aria-label=\"QR\" data-code=\"{}\">{}</div>\
          <p>请用微信扫码支付 · Scan with WeChat to pay</p><p><a href=\"{}\">返回商店 · Back to the shop</a></p>",
         price.unwrap_or_default(),
         escaped(&terms.currency),
         escaped(title),
-        escaped(code),
+        escaped(qr_code),
         &svg[svg.find("<svg").unwrap_or(0)..],
         escaped(back),
     ))

@@ -1,13 +1,16 @@
 //! An async wrapper around an account at a real payment provider. It loads the keys once, and runs each *step* (a
 //! blocking operation of one or more requests) on a bounded number of threads.
+//!
+//! [`PaymentTerms`] identify one payment, with its amount and currency. The [`Budget`] keeps requests within the provider's
+//! rate limit.
 
 use std::sync::{Arc, OnceLock};
 
 use onsale_auth::breaker::Breaker;
 use payments::account::wire::Message;
 use payments::account::{
-    Account, AccountConfig, Date, Failure, NextAction, Purchase, RefundRequest, Shop, Terms,
-    WebhookEvent,
+    Account, AccountConfig, AccountContext, Date, Failure, NextAction, PaymentTerms, Purchase,
+    RefundRequest, WebhookEvent,
 };
 use payments::link::Link;
 use payments::sandbox::PaymentStatus;
@@ -19,13 +22,14 @@ use super::budget::{Budget, Priority};
 use super::failures::FailedStarts;
 use super::wire::{Https, WAIT_MAX, exhausted, is_up, run_step};
 
-/// The maximum concurrent steps at each priority. Webhooks have their own limit, because anyone can send one.
+/// The maximum concurrent steps at each priority: buyer, bulk and poll. Webhooks have their own limit, because anyone
+/// can send one.
 const STEPS_MAX: [usize; 3] = [64, 32, 8];
 const WEBHOOKS_MAX: usize = 32;
 /// Apart from waiting for the budget, a step may take as long as this many requests.
 const REQUESTS_PER_STEP: u32 = 6;
 
-pub struct Real {
+pub struct LiveAccount {
     config: ProviderConfig,
     settings: AccountConfig,
     account: OnceLock<Result<Arc<dyn Account>, String>>,
@@ -37,22 +41,22 @@ pub struct Real {
     breaker: Breaker,
 }
 
-impl PartialEq for Real {
-    fn eq(&self, other: &Real) -> bool {
+impl PartialEq for LiveAccount {
+    fn eq(&self, other: &LiveAccount) -> bool {
         self.config == other.config
     }
 }
 
-impl Eq for Real {}
+impl Eq for LiveAccount {}
 
-impl Real {
+impl LiveAccount {
     /// Returns `None` for a sandbox.
     pub(super) fn new(
         config: &ProviderConfig,
         breaker: &Breaker,
         budget: &Arc<Budget>,
-    ) -> Option<Real> {
-        Some(Real {
+    ) -> Option<LiveAccount> {
+        Some(LiveAccount {
             settings: config.account.clone()?,
             config: config.clone(),
             account: OnceLock::new(),
@@ -71,12 +75,13 @@ impl Real {
     /// Returns the kind of the account, if it takes this currency.
     pub fn kind_for(&self, currency: &str) -> Option<&'static str> {
         self.settings
-            .takes_currency(currency)
+            .supports_currency(currency)
             .then(|| self.settings.kind())
     }
 
-    pub fn takes(&self, terms: &Terms) -> bool {
-        self.settings.takes(terms)
+    /// Returns whether the account accepts this payment.
+    pub fn accepts(&self, terms: &PaymentTerms) -> bool {
+        self.settings.supports(terms)
     }
 
     /// Returns the public base URL of this provider's routes.
@@ -85,21 +90,23 @@ impl Real {
         format!("{}/payments/{name}", page.trim_end_matches('/'))
     }
 
-    pub fn seal(&self, link: &Link) -> String {
-        link.seal(self.config.secret.as_bytes())
+    /// Signs a payment link, and encodes it for a URL.
+    pub fn sign_link(&self, link: &Link) -> String {
+        link.sign(self.config.secret.as_bytes())
     }
 
-    pub fn unseal(&self, text: &str) -> Option<Link> {
-        Link::open(text, self.config.secret.as_bytes())
+    /// Verifies and decodes the result of [`LiveAccount::seal`].
+    pub fn verify_link(&self, text: &str) -> Option<Link> {
+        Link::verify(text, self.config.secret.as_bytes())
     }
 
     /// Returns the URL that forwards a buyer to the provider.
-    pub fn page(&self, link: &Link) -> String {
-        format!("{}/page/{}", self.base(), self.seal(link))
+    pub fn checkout_url(&self, link: &Link) -> String {
+        format!("{}/page/{}", self.base(), self.sign_link(link))
     }
 
     /// Returns the URL to which the provider sends the buyer back.
-    pub fn back(&self, terms: &Terms) -> String {
+    pub fn back(&self, terms: &PaymentTerms) -> String {
         return_url(&self.base(), &self.config.secret, terms)
     }
 
@@ -116,9 +123,10 @@ impl Real {
                 Arc::clone(&self.budget),
             );
             let (base, secret) = (self.base(), self.config.secret.clone());
-            self.config.open_account(Shop {
+            self.config.open_account(AccountContext {
                 wire: Box::new(wire.map_err(|error| error.to_string())?),
                 title: self.title().to_owned(),
+                // The webhook URL, and the URL to which buyers return.
                 news: format!("{base}/news"),
                 back: Box::new(move |terms| return_url(&base, &secret, terms)),
             })
@@ -126,14 +134,15 @@ impl Real {
         self.account.get_or_init(open).clone()
     }
 
-    pub async fn begin(&self, terms: Terms, until_s: u64) -> Result<NextAction, Failure> {
+    /// Starts a payment that expires at the Unix time `until_s`, and returns what the buyer must do next.
+    pub async fn begin(&self, terms: PaymentTerms, until_s: u64) -> Result<NextAction, Failure> {
         self.begin_for(terms, until_s, Purchase::default()).await
     }
 
-    /// Like [`Real::begin`], but also describes the purchase to the provider.
+    /// Like [`LiveAccount::begin`], but also describes the purchase to the provider.
     pub async fn begin_for(
         &self,
-        terms: Terms,
+        terms: PaymentTerms,
         until_s: u64,
         purchase: Purchase,
     ) -> Result<NextAction, Failure> {
@@ -150,13 +159,13 @@ impl Real {
     }
 
     /// Polls a payment's status.
-    pub async fn ask(&self, terms: Terms) -> Result<PaymentStatus, Failure> {
+    pub async fn poll_status(&self, terms: PaymentTerms) -> Result<PaymentStatus, Failure> {
         self.step(Priority::Poll, move |account| account.ask(&terms))
             .await
     }
 
     /// Polls despite the circuit breaker, because the buyer has just returned and polling may capture the money.
-    pub async fn ask_after_buyer(&self, terms: Terms) -> Result<PaymentStatus, Failure> {
+    pub async fn poll_after_return(&self, terms: PaymentTerms) -> Result<PaymentStatus, Failure> {
         self.run_urgent(move |account| account.ask(&terms)).await
     }
 
@@ -183,11 +192,11 @@ impl Real {
     }
 
     /// Closes a payment while its buyer waits.
-    pub async fn close_for_buyer(&self, terms: Terms) -> Result<PaymentStatus, Failure> {
+    pub async fn close_for_buyer(&self, terms: PaymentTerms) -> Result<PaymentStatus, Failure> {
         self.run_urgent(move |account| account.close(&terms)).await
     }
 
-    pub async fn close(&self, terms: Terms) -> Result<PaymentStatus, Failure> {
+    pub async fn close(&self, terms: PaymentTerms) -> Result<PaymentStatus, Failure> {
         self.step(Priority::Bulk, move |account| account.close(&terms))
             .await
     }
@@ -221,6 +230,7 @@ impl Real {
         self.run(priority, slots, &self.breaker, step).await
     }
 
+    /// Runs a step for a caller who is waiting, even if the circuit breaker is open.
     async fn run_urgent<T: Send + 'static>(
         &self,
         step: impl FnOnce(&dyn Account) -> Result<T, Failure> + Send + 'static,
@@ -254,7 +264,7 @@ impl Real {
             let (result, last) = run_step(priority, deadline, || step(&*account));
             // A step that made no request reveals nothing about the provider's health.
             if let Some(last) = last {
-                permit.settle(last.status.is_some_and(is_up));
+                permit.record_outcome(last.status.is_some_and(is_up));
                 // Some providers report their rate limit in the body.
                 if let Err(failure @ Failure::Limited(_)) = &result
                     && last.status != Some(429)
@@ -278,8 +288,41 @@ impl Real {
     ) -> Result<(WebhookEvent, (u16, &'static str)), Failure> {
         self.parse_webhook(webhook).await
     }
+
+    #[deprecated = "renamed to `accepts`"]
+    pub fn takes(&self, terms: &PaymentTerms) -> bool {
+        self.accepts(terms)
+    }
+
+    #[deprecated = "renamed to `sign_link`"]
+    pub fn seal(&self, link: &Link) -> String {
+        self.sign_link(link)
+    }
+
+    #[deprecated = "renamed to `verify_link`"]
+    pub fn unseal(&self, text: &str) -> Option<Link> {
+        self.verify_link(text)
+    }
+
+    #[deprecated = "renamed to `checkout_url`"]
+    pub fn page(&self, link: &Link) -> String {
+        self.checkout_url(link)
+    }
+
+    #[deprecated = "renamed to `poll_status`"]
+    pub async fn ask(&self, terms: PaymentTerms) -> Result<PaymentStatus, Failure> {
+        self.poll_status(terms).await
+    }
+
+    #[deprecated = "renamed to `poll_after_return`"]
+    pub async fn ask_after_buyer(&self, terms: PaymentTerms) -> Result<PaymentStatus, Failure> {
+        self.poll_after_return(terms).await
+    }
 }
 
-fn return_url(base: &str, secret: &str, terms: &Terms) -> String {
-    format!("{base}/back/{}", Link::bare(terms).seal(secret.as_bytes()))
+fn return_url(base: &str, secret: &str, terms: &PaymentTerms) -> String {
+    format!(
+        "{base}/back/{}",
+        Link::for_return(terms).sign(secret.as_bytes())
+    )
 }

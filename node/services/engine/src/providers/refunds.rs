@@ -3,8 +3,11 @@
 //! A refund's number is its idempotency key. If a restore loses a refund, the sale reuses its number, and the provider
 //! reports the lost refund as if it were retried. That amount counts towards the new refund, because requesting the
 //! full amount under a new number would refund the same tickets twice.
+//!
+//! [`Charge`] is the provider's view of a charge, and `domain::Charge` is the sale's record of it. In that record,
+//! `lot` is how the money is used, `parts` are the partial refunds, and `failed` is the next refund number.
 
-use actors::payment_worker::Terms;
+use actors::payment_worker::PaymentLookup;
 use domain::after_sale::TEXT_MAX;
 use domain::command::{Command, Service};
 use domain::ids::OrderId;
@@ -18,23 +21,23 @@ use super::{Provider, ProviderClient, Reply};
 const LOG_TARGET: &str = "onsale::providers::refunds";
 
 /// Returns the command that stops a refund which the provider will never make. It is empty for other steps.
-pub fn stop(due: &PaymentTask, reason: &str) -> Vec<Command<'static>> {
-    refusal_for(due, reason, true)
+pub fn stop_commands(task: &PaymentTask, reason: &str) -> Vec<Command<'static>> {
+    refusal_for(task, reason, true)
 }
 
 /// Returns the command that notes why a refund has to wait.
-pub fn delay(due: &PaymentTask, reason: &str) -> Vec<Command<'static>> {
-    refusal_for(due, reason, false)
+pub fn delay_commands(task: &PaymentTask, reason: &str) -> Vec<Command<'static>> {
+    refusal_for(task, reason, false)
 }
 
-fn refusal_for(due: &PaymentTask, reason: &str, is_final: bool) -> Vec<Command<'static>> {
+fn refusal_for(task: &PaymentTask, reason: &str, is_final: bool) -> Vec<Command<'static>> {
     let PaymentTask::Refund {
         order,
         provider,
         reference,
         number,
         ..
-    } = due.clone()
+    } = task.clone()
     else {
         return Vec::new();
     };
@@ -45,6 +48,7 @@ fn refusal_for(due: &PaymentTask, reason: &str, is_final: bool) -> Vec<Command<'
     vec![refusal(order, charge, number, reason, is_final)]
 }
 
+/// Builds the command for a provider's refusal. `message` has the form `REASON` or `REASON (request ID ID)`.
 fn refusal(
     order: OrderId,
     charge: ChargeName,
@@ -115,6 +119,7 @@ impl Provider {
             let amount = self
                 .units
                 .from_provider(&charge.currency, outside.amount.min(charge.amount));
+            // `overlaps_dispute` means that the provider may also report this money as a lost dispute.
             let kind = match (outside.overlaps_dispute, outside.is_reversal) {
                 (true, true) => OutsideKind::Reversal,
                 (true, false) => OutsideKind::Unspecified,
@@ -124,6 +129,7 @@ impl Provider {
                 reference: outside.id.clone(),
                 amount: amount.filter(|amount| *amount > 0)?,
                 kind,
+                // Winning the dispute undoes a reversal.
                 has_failed: outside.state == RefundState::Failed
                     || kind == OutsideKind::Reversal && is_won,
             };
@@ -141,10 +147,11 @@ impl Provider {
     /// `payment` may come from a replica that lags, because the amount under a number never changes.
     pub fn check_refunds(&self, status: &mut PaymentStatus, payment: Option<&Payment>) {
         for charge in &mut status.charges {
+            // Find the sale's record of the charge. Its `provider_of` is the provider that collected it.
             let recorded = payment.and_then(|payment| {
                 payment.charges.iter().find(|it| {
                     it.reference.as_bytes() == charge.id.as_bytes()
-                        && payment.taker(it) == self.name
+                        && payment.provider_of(it) == self.name
                 })
             });
             self.check_charge(charge, recorded);
@@ -152,25 +159,26 @@ impl Provider {
     }
 
     fn check_charge(&self, charge: &mut Charge, recorded: Option<&domain::Charge>) {
+        // The amount requested under a refund number. The provider may have executed even a withdrawn request.
         let owed = |number| {
             let part = recorded?
-                .parts()
+                .partial_refunds()
                 .iter()
-                .chain(&recorded?.outside().withdrawn)
+                .chain(&recorded?.outside_refunds().withdrawn)
                 .find(|part| part.number == number)?;
             self.units
                 .to_provider(recorded?.money.currency(), part.amount)
         };
-        keep_paid(charge, |refund| {
+        drop_unconfirmed_refunds(charge, |refund| {
             owed(refund.number).is_some_and(|owed| refund.amount >= owed)
         });
 
         // The remainder of a full refund was paid under later numbers. If one of those fails, the refund has failed.
         if let Some(recorded) = recorded.filter(|recorded| {
             recorded.lot == ChargeDisposition::Refunded
-                && recorded.parts().is_empty()
-                && recorded.outside().withdrawn.is_empty()
-        }) && !is_repaid(charge)
+                && recorded.partial_refunds().is_empty()
+                && recorded.outside_refunds().withdrawn.is_empty()
+        }) && !is_fully_refunded(charge)
             && charge
                 .refunds
                 .iter()
@@ -191,8 +199,8 @@ impl ProviderClient {
         &self,
         provider: &Provider,
         payment: PaymentId,
-        due: &PaymentTask,
-        terms: Terms,
+        task: &PaymentTask,
+        terms: PaymentLookup,
         charge: &Charge,
     ) -> Option<u16> {
         let PaymentTask::Refund {
@@ -201,7 +209,7 @@ impl ProviderClient {
             money,
             is_part,
             ..
-        } = due
+        } = task
         else {
             return None;
         };
@@ -216,10 +224,10 @@ impl ProviderClient {
         if paid == owed || paid == 0 {
             return Some(*number);
         }
-        let mut is_covered = paid > owed || is_repaid(charge);
+        let mut is_covered = paid > owed || is_fully_refunded(charge);
         if !is_covered && !is_part {
             let rest = owed.checked_sub(paid)?;
-            let top_up = self.pay_rest(provider, payment, due.clone(), terms, rest);
+            let top_up = self.pay_rest(provider, payment, task.clone(), terms, rest);
             is_covered = top_up.await.is_some();
         }
         let advice = if is_covered {
@@ -244,8 +252,8 @@ impl ProviderClient {
         &self,
         provider: &Provider,
         payment: PaymentId,
-        mut due: PaymentTask,
-        terms: Terms,
+        mut task: PaymentTask,
+        terms: PaymentLookup,
         mut rest: i64,
     ) -> Option<()> {
         while rest > 0 {
@@ -255,7 +263,7 @@ impl ProviderClient {
                 money,
                 is_part,
                 ..
-            } = &mut due
+            } = &mut task
             else {
                 return None;
             };
@@ -263,7 +271,7 @@ impl ProviderClient {
             (*number, *money, *is_part) =
                 (number.checked_add(1)?, Money { amount, ..*money }, true);
             let (reference, number) = (reference.clone(), *number);
-            let Reply::Status(status) = self.call(provider, payment, &due, terms).await? else {
+            let Reply::Status(status) = self.call(provider, payment, &task, terms).await? else {
                 return None;
             };
             let charge = status
@@ -277,8 +285,8 @@ impl ProviderClient {
 }
 
 /// Removes the completed refunds that `is_paid` does not confirm, unless the whole charge has been refunded.
-pub(super) fn keep_paid(charge: &mut Charge, is_paid: impl Fn(&Refund) -> bool) {
-    if !is_repaid(charge) {
+pub(super) fn drop_unconfirmed_refunds(charge: &mut Charge, is_paid: impl Fn(&Refund) -> bool) {
+    if !is_fully_refunded(charge) {
         charge
             .refunds
             .retain(|it| it.state != RefundState::Done || is_paid(it));
@@ -292,11 +300,12 @@ fn completed(charge: &Charge) -> impl Iterator<Item = &Refund> {
         .filter(|it| it.state == RefundState::Done)
 }
 
+/// Returns the amount of the completed refund with this number.
 fn paid_under(charge: &Charge, number: u16) -> Option<i64> {
     Some(completed(charge).find(|it| it.number == number)?.amount)
 }
 
-fn is_repaid(charge: &Charge) -> bool {
+fn is_fully_refunded(charge: &Charge) -> bool {
     completed(charge)
         .map(|it| it.amount)
         .fold(0, i64::saturating_add)

@@ -1,5 +1,9 @@
 //! The registry of payment accounts, and the rules for which of them an event may use. An account is either
 //! *configured* in the node's file, or *stored* in the cluster map.
+//!
+//! A configured account without an organiser is *shared* by all organisers. A *platform* is the operator's Stripe
+//! Connect account, which takes no payments itself but holds the keys of the accounts connected to it. To *open* an
+//! account is to load its keys and build its [`Provider`].
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
@@ -13,7 +17,7 @@ use proto::log::v1::PutPaymentAccount;
 use tokio::time::Instant;
 
 use super::{PaymentConfig, Provider, stored};
-use crate::privacy::Master;
+use crate::privacy::MasterKeys;
 use crate::routing::{ClusterRouter, Router as _};
 
 const LOG_TARGET: &str = "onsale::providers";
@@ -39,10 +43,11 @@ pub struct Providers {
 struct Opened {
     account: Arc<PutPaymentAccount>,
     platform: Option<Arc<PutPaymentAccount>>,
+    /// How often signed links had been revoked. Each revocation changes the secret of payment links.
     link_revocations: u32,
     /// `None` if it could not be opened.
     provider: Option<Arc<Provider>>,
-    at: Instant,
+    opened_at: Instant,
 }
 
 impl From<&PaymentConfig> for Providers {
@@ -54,10 +59,10 @@ impl From<&PaymentConfig> for Providers {
 
 impl Providers {
     /// Creates a registry whose providers use the node's circuit breakers.
-    pub fn behind(config: &PaymentConfig, breakers: &Breakers) -> Providers {
+    pub fn with_breakers(config: &PaymentConfig, breakers: &Breakers) -> Providers {
         Providers {
             breakers: breakers.clone(),
-            ..Providers::new(config, |name| breakers.of(Kind::Payment, name))
+            ..Providers::new(config, |name| breakers.get_or_create(Kind::Payment, name))
         }
     }
 
@@ -159,6 +164,7 @@ impl Providers {
         let configured = self
             .visible(map)
             .filter(|(_, owner)| owner.map_or(with_shared, |owner| owner == organiser));
+        // Switching a platform off also disables its connected accounts.
         let own = map.payment_accounts_of(organiser).filter(|it| {
             it.is_active
                 && it.kind != stored::PLATFORM
@@ -198,9 +204,11 @@ impl Providers {
         match (map.payment_accounts.get(name), organiser) {
             (Some(account), _) if account.kind == stored::PLATFORM => false,
             (Some(account), Some(organiser)) => account.organiser == organiser,
+            // The event is unknown, so the payment would join the cluster's unmatched payments (`strays`).
             (Some(_), None) => {
                 map.strays.keys().filter(|id| id.provider == name).count() < UNMATCHED_MAX
             }
+            // The account is a configured one.
             (None, _) => self.visible(&map).any(|(other, owner)| {
                 other == name && (owner.is_none() || organiser.is_none() || owner == organiser)
             }),
@@ -213,14 +221,14 @@ impl Providers {
         let organiser = map.sales.get(&sale.0).map_or("", |sale| &sale.organiser);
         let kind = match map.payment_accounts.get(provider.name.as_str()) {
             Some(account) => Some(account.kind.as_str()),
-            None => provider.real().map(|real| real.kind()),
+            None => provider.live_account().map(|real| real.kind()),
         };
         let stored = map
             .payment_accounts_of(organiser)
             .filter(|it| Some(it.kind.as_str()) == kind)
             .count();
         let is_configured = self.configured.iter().any(|(other, _)| {
-            other.real().map(|real| real.kind()) == kind && self.may_collect(other, sale)
+            other.live_account().map(|real| real.kind()) == kind && self.may_collect(other, sale)
         });
         stored + usize::from(is_configured) > 1
     }
@@ -239,12 +247,15 @@ impl Providers {
     pub fn open_stored(
         &self,
         account: &PutPaymentAccount,
-        master: &Master,
+        master: &MasterKeys,
     ) -> Result<Provider, String> {
         let config = stored::config(account, &self.map(), master, &self.allow_private)?;
         stored::check_addresses(account, &self.allow_private)?;
         let provider = Provider::new(&config, Breaker::default());
-        provider.real().map(|real| real.account()).transpose()?;
+        provider
+            .live_account()
+            .map(|real| real.account())
+            .transpose()?;
         Ok(provider)
     }
 
@@ -274,11 +285,12 @@ impl Providers {
         let platform = map.payment_accounts.get(&account.platform).cloned();
         let link_revocations = map.keyring.as_ref().map_or(0, |it| it.link_revocations);
         let mut opened = self.opened.lock().unwrap_or_else(PoisonError::into_inner);
+        // Reuse the cached result if nothing that it was built from has changed. A failure is cached only briefly.
         if let Some(cached) = opened
             .get(&account.name)
             .filter(|it| it.account == *account && it.platform == platform)
             .filter(|it| it.link_revocations == link_revocations)
-            .filter(|it| it.provider.is_some() || it.at.elapsed() < RETRY_AFTER)
+            .filter(|it| it.provider.is_some() || it.opened_at.elapsed() < RETRY_AFTER)
         {
             return cached.provider.clone();
         }
@@ -289,7 +301,7 @@ impl Providers {
             .inspect_err(|error| {
                 tracing::error!(target: LOG_TARGET, provider = account.name, why = error, "this node cannot use a payment account");
             })
-            .map(|config| Arc::new(Provider::new(&config, self.breakers.of(Kind::Payment, &account.name))))
+            .map(|config| Arc::new(Provider::new(&config, self.breakers.get_or_create(Kind::Payment, &account.name))))
             .ok();
         opened.retain(|name, _| map.payment_accounts.contains_key(name));
         opened.insert(
@@ -299,10 +311,15 @@ impl Providers {
                 platform,
                 link_revocations,
                 provider: provider.clone(),
-                at: Instant::now(),
+                opened_at: Instant::now(),
             },
         );
         provider
+    }
+
+    #[deprecated = "renamed to `with_breakers`"]
+    pub fn behind(config: &PaymentConfig, breakers: &Breakers) -> Providers {
+        Self::with_breakers(config, breakers)
     }
 }
 

@@ -10,7 +10,7 @@ use proto::log::v1::PutPaymentAccount;
 use serde_json::json;
 
 use super::config::{ProviderConfig, StoredParts};
-use crate::privacy::Master;
+use crate::privacy::MasterKeys;
 
 /// The operator's Stripe Connect platform. It takes no payments itself.
 pub const PLATFORM: &str = "stripe_platform";
@@ -84,12 +84,12 @@ pub(crate) fn context(account: &PutPaymentAccount) -> String {
 pub fn encrypt(
     account: &PutPaymentAccount,
     secrets: &Settings,
-    master: &Master,
+    master: &MasterKeys,
 ) -> Option<Vec<u8>> {
     master.encrypt_secret(&context(account), &json!(secrets).to_string())
 }
 
-pub fn decrypt(account: &PutPaymentAccount, master: &Master) -> Option<Settings> {
+pub fn decrypt(account: &PutPaymentAccount, master: &MasterKeys) -> Option<Settings> {
     serde_json::from_str(&master.decrypt_secret(&context(account), &account.encrypted_secrets)?)
         .ok()
 }
@@ -118,13 +118,15 @@ pub(super) fn check_addresses(
         .try_for_each(|(name, url)| guard.check(url).map_err(|error| format!("{name}: {error}")))
 }
 
-/// An error starts with the field's name, and never quotes a value.
+/// Builds the JSON that a configuration file would have for this account, and parses it. An error starts with the
+/// field's name, and never quotes a value.
 pub(super) fn config(
     account: &PutPaymentAccount,
     map: &Map,
-    master: &Master,
+    master: &MasterKeys,
     allow_private: &[String],
 ) -> Result<ProviderConfig, String> {
+    // `source` supplies the addresses and secrets. For a connected account, that is its platform.
     let (mut value, mut source) = (json!({}), account);
     if account.kind == CONNECTED {
         let platform = map
@@ -134,7 +136,7 @@ pub(super) fn config(
         source = platform
             .ok_or("platform: must name a Stripe Connect platform. Add one first")?
             .as_ref();
-        value["connect"] = connect(&settings(account))?;
+        value["connect"] = connect_settings(&settings(account))?;
     }
     value["kind"] = json!(if source.kind == PLATFORM {
         "stripe"
@@ -151,6 +153,7 @@ pub(super) fn config(
     let mut keys = BTreeMap::new();
     for (name, mut text) in settings(source).into_iter().chain(secrets) {
         let name = name.as_str();
+        // The configuration expects a file path here. Use the field's name as the path, and keep the key in `keys`.
         if KEYS.contains(&name) {
             keys.insert(
                 name.to_owned(),
@@ -158,6 +161,7 @@ pub(super) fn config(
             );
         }
         match name {
+            // WeChat Pay's two fields become one entry in a map from key ID to path.
             "wechatpay_key" => {}
             "wechatpay_key_id" => value["wechatpay_keys"][text.as_str()] = json!("wechatpay_key"),
             _ if fields(&source.kind).contains(&(name, Field::Flag)) => {
@@ -186,7 +190,7 @@ pub(super) fn config(
     })
 }
 
-fn connect(settings: &Settings) -> Result<serde_json::Value, &'static str> {
+fn connect_settings(settings: &Settings) -> Result<serde_json::Value, &'static str> {
     let text = |name: &str| settings.get(name).map_or("0", String::as_str);
     if !text("account_id").starts_with("acct_") {
         return Err("account_id: must begin with acct_");

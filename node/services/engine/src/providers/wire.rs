@@ -128,6 +128,7 @@ impl Transport for Https {
         let endpoint = budget::endpoint(request.method, &request.url);
         let mut pauses = RETRY_AFTER_MS.map(Duration::from_millis).into_iter();
         loop {
+            // Background requests wait for the backlog to shrink before they reserve a slot.
             while let Some(at) = self.budget.backlog(&endpoint, priority, Instant::now())
                 && at < deadline
             {
@@ -138,6 +139,7 @@ impl Transport for Https {
                 .reserve(&endpoint, priority, Instant::now(), deadline);
             sleep(slot.map_err(|_| exhausted())? - Instant::now());
             if !self.budget.spend(&endpoint, priority, Instant::now()) {
+                // The provider asked for a pause after the slot was reserved.
                 continue;
             }
             let response = self.exchange(request);

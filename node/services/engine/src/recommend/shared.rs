@@ -34,7 +34,7 @@ impl AlsoBought {
 
     /// Returns the related events, closest first. Returns `None` if that takes too long, but training continues for the
     /// next caller. `scope` is as in [`Recommendations::within`].
-    pub async fn with(
+    pub async fn related_events(
         self: Arc<Self>,
         event: SaleId,
         scope: (String, Option<BTreeSet<SaleId>>),
@@ -52,5 +52,14 @@ impl AlsoBought {
         let answer = tokio::time::timeout(WAIT_MAX, task).await;
         let answer = answer.ok()?.ok()??;
         Some(answer.recommendations.iter().map(|it| it.event).collect())
+    }
+
+    #[deprecated = "renamed to `related_events`"]
+    pub async fn with(
+        self: Arc<Self>,
+        event: SaleId,
+        scope: (String, Option<BTreeSet<SaleId>>),
+    ) -> Option<Vec<SaleId>> {
+        self.related_events(event, scope).await
     }
 }

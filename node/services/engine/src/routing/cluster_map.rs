@@ -16,17 +16,17 @@ use onsale_auth::role::{Role, Roles};
 use onsale_auth::{KeyRecord, Keys, PartnerRecord};
 use tokio::sync::watch;
 
-use super::{EventEntry, Owner, Router};
+use super::{EventEntry, LeaderLocation, Router};
 use crate::clock::NodeClock;
 use crate::gateway::{Directory, PeerChannel, Route, boxed};
-use crate::privacy::MasterFile;
+use crate::privacy::MasterKeyFile;
 use crate::recommend::AlsoBought;
 use crate::shops::Shops;
 
 /// The router of a node. It is created before the cluster starts, because the peer listener needs it.
 pub struct ClusterRouter {
     pub sales: Arc<Sales>,
-    master: Arc<MasterFile>,
+    master: Arc<MasterKeyFile>,
     shops: Shops,
     cluster: OnceLock<Cluster>,
     clock: OnceLock<Arc<NodeClock>>,
@@ -57,7 +57,7 @@ impl ClusterRouter {
     }
 
     /// Sets the master key file, with which personal data is encrypted.
-    pub fn sealing_with(self, master: Arc<MasterFile>) -> ClusterRouter {
+    pub fn with_master_key(self, master: Arc<MasterKeyFile>) -> ClusterRouter {
         ClusterRouter { master, ..self }
     }
 
@@ -99,7 +99,7 @@ impl ClusterRouter {
     }
 
     /// Returns the local replica, unless the map has the sale in another group because one of the two lags a move.
-    pub fn placed(&self, sale: SaleId) -> Option<SaleHandle> {
+    pub fn assigned_replica(&self, sale: SaleId) -> Option<SaleHandle> {
         let listed = self
             .map()
             .and_then(|map| Some(map.sales.get(&sale.0)?.group));
@@ -118,15 +118,26 @@ impl ClusterRouter {
             .and_then(|map| Some(map.sales.get(&sale.0)?.state));
         state == Some(SaleState::Reserved)
     }
+
+    #[deprecated = "renamed to `with_master_key`"]
+    pub fn sealing_with(self, master: Arc<MasterKeyFile>) -> ClusterRouter {
+        self.with_master_key(master)
+    }
+
+    #[deprecated = "renamed to `assigned_replica`"]
+    pub fn placed(&self, sale: SaleId) -> Option<SaleHandle> {
+        self.assigned_replica(sale)
+    }
 }
 
 impl Directory for ClusterRouter {
+    /// Submits the calls if this node leads the sale. Otherwise returns them, with their destination or the obstacle.
     fn route(&self, sale: SaleId, calls: Calls) -> Route {
         match self.leader(sale) {
             None => Route::UnknownSale(calls),
             Some(Leader::Nobody) => Route::NoLeader(calls),
             Some(Leader::There(node)) => Route::Node(node, calls),
-            Some(Leader::Here) => match self.placed(sale) {
+            Some(Leader::Here) => match self.assigned_replica(sale) {
                 Some(handle) => match handle.submit(calls) {
                     Ok(()) => Route::Taken,
                     Err(calls) => Route::Full(calls),
@@ -163,7 +174,7 @@ impl Router for ClusterRouter {
     }
 
     fn replica(&self, sale: SaleId) -> Option<SaleHandle> {
-        self.placed(sale)
+        self.assigned_replica(sale)
     }
 
     fn has_caught_up(&self, replica: &SaleHandle) -> bool {
@@ -171,18 +182,19 @@ impl Router for ClusterRouter {
         cluster.is_some_and(|cluster| cluster.has_caught_up(replica.group()))
     }
 
-    fn keeper(&self, sale: SaleId) -> Owner {
+    /// Locates the sale's leader.
+    fn keeper(&self, sale: SaleId) -> LeaderLocation {
         match self.leader(sale) {
-            Some(Leader::Here) => Owner::Here,
+            Some(Leader::Here) => LeaderLocation::Here,
             Some(Leader::There(node)) => match Directory::peer(self, node) {
-                Some(channel) => Owner::There(channel),
-                None => Owner::Nobody,
+                Some(channel) => LeaderLocation::There(channel),
+                None => LeaderLocation::Nobody,
             },
-            Some(Leader::Nobody) | None => Owner::Nobody,
+            Some(Leader::Nobody) | None => LeaderLocation::Nobody,
         }
     }
 
-    fn master_file(&self) -> Arc<MasterFile> {
+    fn master_file(&self) -> Arc<MasterKeyFile> {
         if let Some(map) = self.map()
             && let Some(keyring) = &map.keyring
         {
@@ -248,10 +260,11 @@ impl ClusterRouter {
 }
 
 impl Keys for ClusterRouter {
+    /// Returns whether this node's copy of the API keys is current enough to authenticate callers.
     fn are_known(&self) -> bool {
         // The result is cached once it is true, because the check is too slow for every call.
         if !self.has_joined.load(Ordering::Relaxed) {
-            let has_joined = self.cluster.get().is_some_and(Cluster::takes_part);
+            let has_joined = self.cluster.get().is_some_and(Cluster::is_member);
             self.has_joined.fetch_or(has_joined, Ordering::Relaxed);
         }
         self.has_joined.load(Ordering::Relaxed) && !self.is_removed()
@@ -275,6 +288,7 @@ impl Keys for ClusterRouter {
             hash: key.hash.clone(),
             password: None,
         };
+        // A key without access settings has one of the two basic roles, and no restrictions.
         let Some(access) = &key.access else {
             return Some(base(if key.operator {
                 Role::Operator.into()
@@ -329,8 +343,9 @@ impl PassKeys for ClusterRouter {
         .collect()
     }
 
+    /// Returns the partner's public key whose waiting-room tokens this event accepts.
     fn trust(&self, event: SaleId, partner: PartnerId) -> Option<Trust> {
-        let cluster::map::Trust { key, purpose } =
+        let cluster::map::TrustedKey { key, purpose } =
             *self.map()?.trusts.get(&(event.0, partner.0))?;
         let purpose = match purpose {
             TrustPurpose::Room => Purpose::Room,

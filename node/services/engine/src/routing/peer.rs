@@ -3,7 +3,7 @@
 use domain::ids::{ChannelId, PartnerId, SaleId};
 use domain::rejection::Rejection;
 use onsale_api::rejection;
-use onsale_auth::{Bound, Caller};
+use onsale_auth::{Caller, OrganiserScope};
 use proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
 use proto::channel::v1::{Event, GetEventRequest};
 use tokio::time::Instant;
@@ -16,44 +16,51 @@ use crate::gateway::PeerChannel;
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::peer_request as passed_on;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{READER_HEADER as READER, ReaderIdentity as Reader};
+
 /// The identity behind a read, which determines what it may see.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Reader {
+pub struct ReaderIdentity {
     pub partner: PartnerId,
     pub channel: ChannelId,
     /// The organisers whose events the reader may see.
-    pub bound: Bound,
+    pub bound: OrganiserScope,
 }
 
-impl Reader {
+impl ReaderIdentity {
     /// Returns the reader that stands for staff between nodes. It sees the tickets of all channels.
-    pub fn staff() -> Reader {
-        Reader {
+    pub fn staff() -> ReaderIdentity {
+        ReaderIdentity {
             partner: PartnerId(0),
             channel: ChannelId(0),
-            bound: Bound::default(),
+            bound: OrganiserScope::default(),
         }
     }
 
-    pub fn of(caller: &Caller) -> Reader {
-        Reader {
+    pub fn of(caller: &Caller) -> ReaderIdentity {
+        ReaderIdentity {
             partner: caller.partner,
             channel: caller.channel,
-            bound: caller.bound(),
+            bound: caller.organiser_scope(),
         }
     }
 }
 
 /// The metadata key that identifies the partner for which a peer reads.
-pub const READER: &str = "x-onsale-reader";
+pub const READER_HEADER: &str = "x-onsale-reader";
 
 /// Builds a request for a peer, with the reader's identity and the remaining time.
-pub fn peer_request<T>(message: T, reader: Reader, deadline: Option<Instant>) -> Request<T> {
+pub fn peer_request<T>(
+    message: T,
+    reader: ReaderIdentity,
+    deadline: Option<Instant>,
+) -> Request<T> {
     let mut request = Request::new(message);
     // `bound` is not sent, because this node has already checked that the reader may see the event.
     let identity = format!("{}/{}", reader.partner.0, reader.channel.0);
     if let Ok(value) = MetadataValue::try_from(identity) {
-        request.metadata_mut().insert(READER, value);
+        request.metadata_mut().insert(READER_HEADER, value);
     }
     if let Some(deadline) = deadline {
         request.set_timeout(deadline.duration_since(Instant::now()));
@@ -65,10 +72,10 @@ pub fn peer_request<T>(message: T, reader: Reader, deadline: Option<Instant>) ->
 pub async fn event_at_peer(
     channel: PeerChannel,
     sale: SaleId,
-    reader: Option<Reader>,
+    reader: Option<ReaderIdentity>,
     deadline: Instant,
 ) -> Option<Event> {
-    let reader = reader.unwrap_or_else(Reader::staff);
+    let reader = reader.unwrap_or_else(ReaderIdentity::staff);
     let request = self::peer_request(GetEventRequest { event_id: sale.0 }, reader, Some(deadline));
     let mut client = CatalogueServiceClient::new(channel);
     client.get_event(request).await.ok()?.into_inner().event

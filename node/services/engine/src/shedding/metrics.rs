@@ -1,7 +1,7 @@
 //! Metrics for load shedding and circuit breakers.
 
 use onsale_api::shedding::Class;
-use onsale_auth::breaker::{Breakers, Kind, Standing};
+use onsale_auth::breaker::{BreakerState, Breakers, Kind};
 use prometheus::{
     IntCounter, IntGauge, Registry, register_int_counter_vec_with_registry,
     register_int_gauge_vec_with_registry,
@@ -66,7 +66,7 @@ impl ShedMetrics {
     pub(super) fn observe_breakers(&self, breakers: &Breakers) {
         let (mut open, mut deferred) = ([0; Kind::ALL.len()], [0; Kind::ALL.len()]);
         for (kind, breaker) in breakers.all().into_values() {
-            open[kind as usize] += i64::from(breaker.standing() != Standing::Closed);
+            open[kind as usize] += i64::from(breaker.current_state() != BreakerState::Closed);
             deferred[kind as usize] += breaker.deferred();
         }
         for (at, counter) in self.deferred.iter().enumerate() {

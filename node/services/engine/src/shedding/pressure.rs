@@ -1,5 +1,8 @@
 //! Decides how many classes of calls to shed automatically, from a load sample that `watch` takes twice a second.
 //!
+//! The *depth* is the number of classes shed, in this order: browsing, watching, polls (the three kinds of read),
+//! holds, payments.
+//!
 //! The node is overloaded if checkouts hit a full queue, or are slow while it is busy. Slowness alone does not count,
 //! because shedding would not fix it. Reads are refused entirely. Holds and payments are only *rationed* to a number of
 //! calls in flight, because refusing them all would stop sales.
@@ -17,7 +20,7 @@ const CHECKOUTS_MIN: u64 = 10;
 const BAD_PERCENT: u64 = 10;
 const CALM_PERCENT: u64 = 2;
 /// The consecutive bad evaluations needed to shed more, and the consecutive calm samples needed to shed less.
-const STRIKES: u32 = 2;
+const BAD_EVALUATIONS: u32 = 2;
 const CALM_SAMPLES: u32 = 10;
 /// The lowest in-flight limit for a rationed class.
 const LIMIT_MIN: usize = 256;
@@ -40,8 +43,8 @@ pub struct Pressure {
     limit: usize,
     /// Checkouts accumulated until there are enough to evaluate.
     pending: Checkouts,
-    strikes: u32,
-    calm: u32,
+    bad_streak: u32,
+    calm_streak: u32,
 }
 
 impl Pressure {
@@ -51,8 +54,8 @@ impl Pressure {
             depth: 0,
             limit: 0,
             pending: Checkouts::default(),
-            strikes: 0,
-            calm: 0,
+            bad_streak: 0,
+            calm_streak: 0,
         }
     }
 
@@ -75,17 +78,17 @@ impl Pressure {
         if !self.config.automatic {
             return;
         }
-        self.calm = self.calm.saturating_add(1);
+        self.calm_streak = self.calm_streak.saturating_add(1);
         if self.is_loaded(load) {
             self.evaluate(load);
         } else if load.checkouts.answered > 0 {
-            (self.strikes, self.pending) = (0, Checkouts::default());
+            (self.bad_streak, self.pending) = (0, Checkouts::default());
         }
-        if self.strikes >= STRIKES {
-            self.strikes = 0;
+        if self.bad_streak >= BAD_EVALUATIONS {
+            self.bad_streak = 0;
             self.tighten(load);
-        } else if self.calm >= CALM_SAMPLES {
-            (self.calm, self.strikes, self.pending) = (0, 0, Checkouts::default());
+        } else if self.calm_streak >= CALM_SAMPLES {
+            (self.calm_streak, self.bad_streak, self.pending) = (0, 0, Checkouts::default());
             self.loosen(load);
         }
     }
@@ -117,17 +120,17 @@ impl Pressure {
         } = std::mem::take(&mut self.pending);
         let exceeds = |percent: u64| (slow + refused) * 100 > answered * percent;
         if exceeds(CALM_PERCENT) {
-            self.calm = 0;
+            self.calm_streak = 0;
         }
-        self.strikes = if exceeds(BAD_PERCENT) {
-            self.strikes + 1
+        self.bad_streak = if exceeds(BAD_PERCENT) {
+            self.bad_streak + 1
         } else {
             0
         };
     }
 
     /// Returns whether commands, not reads, cause the load, so that rationing them would help.
-    fn is_crowded(&self, load: &Sample) -> bool {
+    fn is_loaded_by_commands(&self, load: &Sample) -> bool {
         let min = if self.is_rationing() {
             self.limit / 2
         } else {
@@ -136,8 +139,10 @@ impl Pressure {
         load.checkouts.refused > 0 || load.in_flight >= min
     }
 
+    /// Sheds one more class, or first halves the limit of the rationed class until it reaches `LIMIT_MIN`.
     fn tighten(&mut self, load: &Sample) {
-        if self.depth >= Class::Polls.depth() && !self.is_crowded(load) {
+        // All reads are already shed, and rationing commands would not help.
+        if self.depth >= Class::Polls.depth() && !self.is_loaded_by_commands(load) {
             return;
         }
         if self.is_rationing() && self.limit > LIMIT_MIN {
@@ -179,7 +184,8 @@ mod tests {
         }
     }
 
-    fn after(pressure: &mut Pressure, samples: u32, load: Sample) -> u8 {
+    /// Feeds the same sample `samples` times, and returns the resulting depth.
+    fn depth_after(pressure: &mut Pressure, samples: u32, load: Sample) -> u8 {
         (0..samples).for_each(|_| pressure.update(&load));
         pressure.depth()
     }
@@ -193,18 +199,25 @@ mod tests {
         let slow_bench = load(4_096, 100, [500, 500, 0]);
         let fast = load(60_000, 50_000, [50_000, 1_000, 0]);
         for load in [load(64, 20, [30, 30, 0]), slow_bench, fast] {
-            assert_eq!(after(&mut fresh(), 100, load), 0, "{load:?}");
+            assert_eq!(depth_after(&mut fresh(), 100, load), 0, "{load:?}");
         }
         let mut pressure = fresh();
         for _ in 0..50 {
-            after(&mut pressure, 1, load(60_000, 0, [900, 900, 0]));
-            assert_eq!(after(&mut pressure, 1, fast), 0, "only one bad sample");
+            depth_after(&mut pressure, 1, load(60_000, 0, [900, 900, 0]));
+            assert_eq!(
+                depth_after(&mut pressure, 1, fast),
+                0,
+                "only one bad sample"
+            );
         }
         let mut off = Pressure::new(SheddingConfig {
             automatic: false,
             ..SheddingConfig::default()
         });
-        assert_eq!(after(&mut off, 100, load(60_000, 0, [900, 900, 0])), 0);
+        assert_eq!(
+            depth_after(&mut off, 100, load(60_000, 0, [900, 900, 0])),
+            0
+        );
     }
 
     #[test]
@@ -214,23 +227,28 @@ mod tests {
             load(8_192, 0, [100, 11, 0]),
             load(5, 501, [100, 11, 0]),
         ] {
-            assert_eq!(after(&mut fresh(), 2, load), 1, "{load:?}");
+            assert_eq!(depth_after(&mut fresh(), 2, load), 1, "{load:?}");
         }
         let slow_disk = load(5, 5_000, [100, 100, 0]);
-        assert_eq!(after(&mut fresh(), 100, slow_disk), 3, "holds go on");
+        assert_eq!(depth_after(&mut fresh(), 100, slow_disk), 3, "holds go on");
+        // Idle samples do not interrupt a streak of bad evaluations.
         let mut pressure = fresh();
-        after(&mut pressure, 1, load(1_000, 0, [100, 0, 100]));
-        after(&mut pressure, 3, load(0, 0, [0, 0, 0]));
-        assert_eq!(after(&mut pressure, 1, load(1_000, 0, [100, 0, 100])), 1);
+        depth_after(&mut pressure, 1, load(1_000, 0, [100, 0, 100]));
+        depth_after(&mut pressure, 3, load(0, 0, [0, 0, 0]));
+        assert_eq!(
+            depth_after(&mut pressure, 1, load(1_000, 0, [100, 0, 100])),
+            1
+        );
+        // Sparse checkouts accumulate until there are enough to evaluate.
         let few_checkouts = load(5, 5_000, [2, 2, 0]);
-        assert_eq!(after(&mut fresh(), 10, few_checkouts), 1);
+        assert_eq!(depth_after(&mut fresh(), 10, few_checkouts), 1);
     }
 
     #[test]
     fn classes_are_shed_in_order_and_holds_are_rationed_before_payments() {
         let (mut pressure, bad) = (fresh(), load(2_048, 0, [100, 0, 50]));
         let steps = [(); 8].map(|()| {
-            let depth = after(&mut pressure, STRIKES, bad);
+            let depth = depth_after(&mut pressure, BAD_EVALUATIONS, bad);
             (depth, pressure.blocked(), pressure.limit())
         });
         let reads = [(1, 1, 0), (2, 2, 0), (3, 3, 0)];
@@ -247,20 +265,27 @@ mod tests {
     #[test]
     fn classes_come_back_one_by_one_and_only_after_calm() {
         let mut pressure = fresh();
-        assert_eq!(after(&mut pressure, 8, load(2_048, 0, [100, 0, 50])), 4);
-        assert_eq!(after(&mut pressure, 50, load(1_000, 0, [100, 0, 5])), 4);
+        assert_eq!(
+            depth_after(&mut pressure, 8, load(2_048, 0, [100, 0, 50])),
+            4
+        );
+        assert_eq!(
+            depth_after(&mut pressure, 50, load(1_000, 0, [100, 0, 5])),
+            4
+        );
+        // While holds are still being refused, their limit grows by half and the depth is unchanged.
         let backlog = Sample {
             shed: [0, 0, 0, 9_000, 0],
             ..load(1_024, 0, [100, 0, 0])
         };
-        assert_eq!(after(&mut pressure, CALM_SAMPLES, backlog), 4);
+        assert_eq!(depth_after(&mut pressure, CALM_SAMPLES, backlog), 4);
         assert_eq!(pressure.limit(), 1_536);
         // Shed calls without any checkout must not keep the node shedding.
         let only_reads = Sample {
             shed: [9_000, 0, 0, 0, 0],
             ..load(0, 0, [0, 0, 0])
         };
-        let depths = [(); 5].map(|()| after(&mut pressure, CALM_SAMPLES, only_reads));
+        let depths = [(); 5].map(|()| depth_after(&mut pressure, CALM_SAMPLES, only_reads));
         assert_eq!(depths, [3, 2, 1, 0, 0]);
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
-use actors::admission::Halt;
+use actors::admission::HaltSwitch;
 use cluster::Cluster;
 use cluster::components::WallClock;
 use onsale_api::shedding::Class;
@@ -23,7 +23,7 @@ pub struct Watch {
     pub config: SheddingConfig,
     pub shedder: Arc<Shedder>,
     pub breakers: Breakers,
-    pub admission: Halt,
+    pub admission: HaltSwitch,
     pub cluster: Cluster,
     pub wall: Arc<dyn WallClock>,
     pub metrics: ShedMetrics,
@@ -48,12 +48,14 @@ impl Watch {
                 .set(manual.max(pressure.depth()) >= Class::Polls.depth());
             let depths = (manual, pressure.depth());
             if std::mem::replace(&mut logged, depths) != depths {
-                let name = |depth: u8| Class::at(depth.into()).map_or("nothing", Class::name);
+                let name =
+                    |depth: u8| Class::from_depth(depth.into()).map_or("nothing", Class::name);
                 let (by_hand, by_pressure) = (name(depths.0), name(depths.1));
                 tracing::warn!(target: LOG_TARGET, by_hand, by_pressure, "the load-shedding level changed");
             }
             self.metrics.observe_depths(depths.0, depths.1);
             self.metrics.observe_breakers(&self.breakers);
+            // Wait for the next sample or a change of the map. The channel closes at shutdown.
             if let Ok(Err(_)) = timeout_at(sampled_at + SAMPLE_EVERY, versions.changed()).await {
                 return;
             }
@@ -67,7 +69,7 @@ impl Watch {
         Sample {
             elapsed,
             checkouts: shedder.gateway.take_checkouts(),
-            in_flight: shedder.gateway.calls_under_way(),
+            in_flight: shedder.gateway.calls_in_flight(),
             reads: shedder.reads.swap(0, Relaxed),
             shed,
         }
@@ -77,10 +79,11 @@ impl Watch {
     fn apply_overrides(&self) -> u8 {
         let (map, now_ms) = (self.cluster.map(), self.wall.confirmed_ms());
         for (name, (_, breaker)) in self.breakers.all() {
-            breaker.follow(map.brakes.get(&name), now_ms);
+            breaker.apply_override(map.brakes.get(&name), now_ms);
         }
+        // Overrides are keyed by circuit breaker. The empty name holds the override for load shedding.
         let manual = map.brakes.get("").filter(|manual| now_ms < manual.until_ms);
-        let last = manual.and_then(|manual| Class::at(manual.classes));
+        let last = manual.and_then(|manual| Class::from_depth(manual.classes));
         last.map_or(0, Class::depth)
     }
 }

@@ -8,15 +8,16 @@ use super::span::{Sink, TracePart};
 
 pub const LOG_TARGET: &str = "onsale::trace";
 
-pub struct Lines;
+pub struct LogSink;
 
-impl Sink for Lines {
+impl Sink for LogSink {
     fn tell(&self, part: TracePart, metrics: &TraceMetrics) {
         metrics.observe_exported(part.spans.len());
         let Some(root) = part.spans.first() else {
             return;
         };
         let micros = |from_ns: u64, to_ns: u64| to_ns.saturating_sub(from_ns) / 1000;
+        // Each child span is written as `name@offset+duration`, in microseconds.
         let mut stages = String::new();
         for span in &part.spans[1..] {
             let offset = micros(root.from_ns, span.from_ns);

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use actors::trace::{Stage, Traced};
+use actors::trace::{CallTrace, Stage};
 use futures::future::BoxFuture;
 use tokio::time::Instant;
 
@@ -69,10 +69,15 @@ impl Anchor {
 /// Returns the name of the interval that starts at a stage.
 fn interval_name(stage: Stage) -> &'static str {
     match stage {
+        // In transit to the leader's node, or being handled there.
         Stage::Sent => "away",
+        // Waiting in the sale's next batch.
         Stage::Taken => "collect",
+        // Waiting for a proof of leadership, in order to be refused without a log entry.
         Stage::SetAside => "prove",
+        // Being replicated.
         Stage::Proposed => "log",
+        // Being applied.
         Stage::Committed => "decide",
         Stage::Answered => "reply",
     }
@@ -80,14 +85,14 @@ fn interval_name(stage: Stage) -> &'static str {
 
 /// Returns the name, start and end of each interval between the stages reached. `first` names the initial one.
 pub(super) fn intervals(
-    traced: &Traced,
+    traced: &CallTrace,
     first: &'static str,
     ended: Instant,
 ) -> Vec<(&'static str, Instant, Instant)> {
     let mut reached: Vec<(Instant, &'static str)> = Stage::ALL
         .into_iter()
         .filter(|stage| *stage != Stage::Answered)
-        .filter_map(|stage| Some((traced.reached(stage)?, interval_name(stage))))
+        .filter_map(|stage| Some((traced.reached_at(stage)?, interval_name(stage))))
         .collect();
     // If a batch was split, one part may have been proposed after another was committed.
     reached.sort();
@@ -103,7 +108,7 @@ pub(super) fn intervals(
 
 /// Builds the span of a sale's work on a batch, with a child for each stage.
 pub(super) struct SaleSpan<'a> {
-    pub traced: &'a Traced,
+    pub traced: &'a CallTrace,
     pub id: u64,
     pub parent_id: u64,
     pub kind: Kind,

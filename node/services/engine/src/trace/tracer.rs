@@ -15,7 +15,7 @@ use tokio::time::{Instant, timeout};
 
 use self::call::CallSpan;
 use super::context::{self, Parent};
-use super::lines::Lines;
+use super::lines::LogSink;
 use super::metrics::TraceMetrics;
 use super::span::{Anchor, Sink, TracePart};
 use crate::throttle::Throttle;
@@ -45,7 +45,7 @@ impl From<&super::TraceConfig> for Settings {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("must be a number from 0 to 1")]
-pub struct NotARatio;
+pub struct InvalidRatio;
 
 /// Cheap to clone.
 #[derive(Clone)]
@@ -119,9 +119,9 @@ impl Tracer {
         f64::from_bits(self.inner.ratio.load(Ordering::Relaxed))
     }
 
-    pub fn set_ratio(&self, ratio: f64) -> Result<(), NotARatio> {
+    pub fn set_ratio(&self, ratio: f64) -> Result<(), InvalidRatio> {
         if !(0.0..=1.0).contains(&ratio) {
-            return Err(NotARatio);
+            return Err(InvalidRatio);
         }
         let inner = &self.inner;
         inner.ratio.store(ratio.to_bits(), Ordering::Relaxed);
@@ -132,18 +132,18 @@ impl Tracer {
     }
 
     /// Starts a span for a call with these trace headers, or returns `None` if the call is not traced.
-    pub fn call<'a>(
+    pub fn start_call<'a>(
         &self,
         name: &'static str,
         parent: Option<&str>,
         state: impl FnOnce() -> Option<&'a str>,
     ) -> Option<Arc<CallSpan>> {
-        self.call_of(name, parent, state, || true)
+        self.start_authenticated_call(name, parent, state, || true)
     }
 
     /// Like [`Tracer::call`], but only for authenticated callers. `is_authenticated` runs only if the call would be
     /// traced, and before it counts against the rate limit.
-    pub fn call_of<'a>(
+    pub fn start_authenticated_call<'a>(
         &self,
         name: &'static str,
         parent: Option<&str>,
@@ -188,7 +188,9 @@ impl Tracer {
         context: impl FnOnce() -> Context,
     ) -> Option<Arc<CallSpan>> {
         let inner = &self.inner;
-        let permit = self.throttle().pass(inner.calls_per_s, Instant::now());
+        let permit = self
+            .throttle()
+            .try_acquire(inner.calls_per_s, Instant::now());
         if permit.is_none() {
             inner.metrics.observe_over_limit();
             return None;
@@ -253,6 +255,7 @@ impl Tracer {
         self.inner.node_id
     }
 
+    /// Counts a traced batch that another node forwarded here.
     pub(super) fn observe_visit(&self) {
         self.inner.metrics.observe_visit();
     }
@@ -264,8 +267,29 @@ impl Tracer {
     pub(super) fn export(&self, part: TracePart) {
         match self.inner.sink.get() {
             Some(sink) => sink.tell(part, &self.inner.metrics),
-            None => Lines.tell(part, &self.inner.metrics),
+            None => LogSink.tell(part, &self.inner.metrics),
         }
+    }
+
+    #[deprecated = "renamed to `start_call`"]
+    pub fn call<'a>(
+        &self,
+        name: &'static str,
+        parent: Option<&str>,
+        state: impl FnOnce() -> Option<&'a str>,
+    ) -> Option<Arc<CallSpan>> {
+        self.start_call(name, parent, state)
+    }
+
+    #[deprecated = "renamed to `start_authenticated_call`"]
+    pub fn call_of<'a>(
+        &self,
+        name: &'static str,
+        parent: Option<&str>,
+        state: impl FnOnce() -> Option<&'a str>,
+        is_authenticated: impl FnOnce() -> bool,
+    ) -> Option<Arc<CallSpan>> {
+        self.start_authenticated_call(name, parent, state, is_authenticated)
     }
 }
 
@@ -280,7 +304,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn zero_ratio_traces_only_calls_that_request_it() {
         let (tracer, sink) = tracer(0.0, 1000);
-        let call = |parent| tracer.call("place_hold", parent, || Some("vendor=1"));
+        let call = |parent| tracer.start_call("place_hold", parent, || Some("vendor=1"));
         assert!(call(None).is_none());
         assert!(call(Some(UNSAMPLED)).is_none());
         assert!(call(Some("nonsense")).is_none());
@@ -301,7 +325,7 @@ mod tests {
     async fn sampling_follows_the_current_ratio() {
         let (tracer, _) = tracer(0.25, u32::MAX);
         let sampled = |parent| {
-            let traced = (0..4000).filter(|_| tracer.call("x", parent, || None).is_some());
+            let traced = (0..4000).filter(|_| tracer.start_call("x", parent, || None).is_some());
             traced.count()
         };
         assert!((800..1200).contains(&sampled(None)));
@@ -311,7 +335,7 @@ mod tests {
         tracer.set_ratio(0.0).unwrap();
         assert_eq!(sampled(None), 0);
         for wrong in [-0.1, 1.1, f64::NAN, f64::INFINITY] {
-            assert_eq!(tracer.set_ratio(wrong), Err(NotARatio));
+            assert_eq!(tracer.set_ratio(wrong), Err(InvalidRatio));
         }
         assert_eq!(tracer.ratio(), 0.0);
     }
@@ -319,7 +343,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn requested_traces_are_rate_limited() {
         let (tracer, sink) = tracer(0.0, 5);
-        let call = || tracer.call("x", Some(SAMPLED), || None);
+        let call = || tracer.start_call("x", Some(SAMPLED), || None);
         assert_eq!((0..50).filter(|_| call().is_some()).count(), 5);
         tokio::time::advance(std::time::Duration::from_secs(1)).await;
         // A discarded span does not count against the limit.
@@ -332,7 +356,7 @@ mod tests {
     async fn attempts_traced_per_message_are_bounded() {
         let (tracer, sink) = tracer(1.0, 100);
         let call = tracer.message("session_message", None).unwrap();
-        let legs = (0..1000).filter_map(|event| call.leg(event, 1, 0));
+        let legs = (0..1000).filter_map(|event| call.start_attempt(event, 1, 0));
         assert_eq!(legs.count(), 16, "this also bounds other nodes' spans");
         drop(call);
         assert!(sink.parts()[0].spans.len() <= 65);

@@ -2,30 +2,35 @@
 
 use std::sync::Arc;
 
-use actors::trace::{Stage, Traced};
+use actors::trace::{CallTrace, Stage};
 use tokio::time::Instant;
 
 use super::context;
 use super::span::{Anchor, Kind, SaleSpan, TracePart};
 use super::tracer::Tracer;
 
-pub struct Visit {
+pub struct ForwardedSpan {
     tracer: Tracer,
-    traced: Arc<Traced>,
+    traced: Arc<CallTrace>,
     anchor: Anchor,
     event: u64,
     calls: usize,
 }
 
-impl Visit {
+impl ForwardedSpan {
     /// Returns `None` if the forwarding node does not trace these calls.
-    pub fn begin(tracer: &Tracer, packed: &[u8], event: u64, calls: usize) -> Option<Visit> {
+    pub fn begin(
+        tracer: &Tracer,
+        packed: &[u8],
+        event: u64,
+        calls: usize,
+    ) -> Option<ForwardedSpan> {
         if packed.is_empty() {
             return None;
         }
-        let traced = Arc::new(Traced::begin(context::unpack(packed)?));
+        let traced = Arc::new(CallTrace::begin(context::unpack(packed)?));
         tracer.observe_visit();
-        Some(Visit {
+        Some(ForwardedSpan {
             anchor: tracer.anchor(),
             tracer: tracer.clone(),
             traced,
@@ -34,18 +39,18 @@ impl Visit {
         })
     }
 
-    pub fn traced(&self) -> Arc<Traced> {
+    pub fn traced(&self) -> Arc<CallTrace> {
         Arc::clone(&self.traced)
     }
 
     pub fn answered(&self) {
-        self.traced.reach(Stage::Answered);
+        self.traced.record_stage(Stage::Answered);
     }
 }
 
-impl Drop for Visit {
+impl Drop for ForwardedSpan {
     fn drop(&mut self) {
-        let answered = self.traced.reached(Stage::Answered);
+        let answered = self.traced.reached_at(Stage::Answered);
         let context = self.traced.context();
         let mut spans = Vec::new();
         SaleSpan {

@@ -7,6 +7,9 @@ use std::time::Duration;
 use domain::ids::SaleId;
 use tokio::time::Instant;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::AdmissionRate as Flow;
+
 const SAMPLE_EVERY: Duration = Duration::from_secs(1);
 /// The mean rate is measured over this period.
 const WINDOW: Duration = Duration::from_secs(60);
@@ -15,13 +18,13 @@ const INTERVAL: Duration = Duration::from_secs(10);
 
 /// An admission rate, in visitors per second.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Flow {
+pub struct AdmissionRate {
     pub mean: f64,
     /// The rate in the slowest ten seconds.
     pub slow: f64,
 }
 
-impl Flow {
+impl AdmissionRate {
     /// Returns the expected and pessimistic times to admit `ahead` visitors, or `None` if the rate is zero.
     pub fn wait_ms(self, ahead: u32) -> Option<(u64, u64)> {
         let wait = |per_s: f64| Some((f64::from(ahead) / per_s * 1000.0) as u64);
@@ -49,7 +52,7 @@ struct Samples(VecDeque<(Instant, u64)>);
 
 impl Forecasts {
     /// Records the total number of admissions so far, and returns the admission rate.
-    pub fn look(&self, sale: SaleId, now: Instant, released: u64) -> Option<Flow> {
+    pub fn look(&self, sale: SaleId, now: Instant, released: u64) -> Option<AdmissionRate> {
         let mut sales = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let samples = sales.entry(sale).or_default();
         samples.push(now, released);
@@ -84,7 +87,7 @@ impl Samples {
             .is_some_and(|(last, _)| now.duration_since(*last) < WINDOW)
     }
 
-    fn flow(&self) -> Option<Flow> {
+    fn flow(&self) -> Option<AdmissionRate> {
         let (first, last) = (self.0.front()?, self.0.back()?);
         let mean = per_s(first, last)?;
         let mut slow = mean;
@@ -95,7 +98,7 @@ impl Samples {
                 begin = sample;
             }
         }
-        Some(Flow { mean, slow })
+        Some(AdmissionRate { mean, slow })
     }
 }
 

@@ -1,7 +1,10 @@
-//! Tests which visitors are sampled, and how their waits are measured.
+//! Tests how `WaitTimes` samples waiting-room visitors, and compares the wait quoted to them with their actual wait.
+//!
+//! `sample_visitor` picks a visitor, and `follow` starts tracking them. A `Place` is the queue position that a visitor is shown,
+//! and a `QueueState` is their state. The fixture's `quote` and `poll` take the time in seconds, then the visitor's ID.
 
 use domain::ids::PartnerId;
-use domain::waiting_room::{Census, RoomPhase};
+use domain::waiting_room::{RoomPhase, VisitorCounts};
 use prometheus::proto::Metric;
 
 use super::*;
@@ -9,19 +12,19 @@ use crate::example::open_room;
 
 const SALE: SaleId = SaleId(1);
 
-fn room(waiting: u64, released: u64) -> RoomView {
+fn room(waiting: u64, admitted: u64) -> RoomView {
     RoomView {
-        census: Census {
-            joined: waiting + released,
+        census: VisitorCounts {
+            joined: waiting + admitted,
             waiting,
-            released,
-            ..Census::default()
+            released: admitted,
+            ..VisitorCounts::default()
         },
         ..open_room()
     }
 }
 
-fn waits_for(seconds: u64) -> Place {
+fn quoted_wait(seconds: u64) -> Place {
     Place {
         phase: VisitorPhase::Waiting.into(),
         wait_ms: Some(seconds * 1000),
@@ -30,7 +33,7 @@ fn waits_for(seconds: u64) -> Place {
     }
 }
 
-fn status(turn: Turn) -> Option<Status> {
+fn status(turn: QueueState) -> Option<Status> {
     Some(Status {
         number: 5,
         partner: PartnerId(1),
@@ -64,17 +67,17 @@ impl Fixture {
     /// Quotes a wait to a visitor, and returns whether they are now tracked.
     fn quote(&self, second: u64, visitor: u128, place: &Place) -> bool {
         let (visitors, now) = ([(VisitorId(visitor), PartnerId(1))], self.at(second));
-        let before = self.count();
-        if let Some((at, picked)) = self.waits.draw(SALE, now, &visitors) {
+        let before = self.tracked_count();
+        if let Some((at, picked)) = self.waits.sample_visitor(SALE, now, &visitors) {
             assert_eq!((at, picked), (0, visitors[0]));
             self.waits.follow(SALE, picked, now, place);
         }
-        self.count() > before
+        self.tracked_count() > before
     }
 
     /// Reports a tracked visitor's status, as a poll of the sale would.
-    fn poll(&self, second: u64, visitor: u128, room: RoomView, turn: Turn) {
-        let places = Places {
+    fn poll(&self, second: u64, visitor: u128, room: RoomView, turn: QueueState) {
+        let places = QueuePositions {
             room,
             statuses: vec![status(turn)],
         };
@@ -82,7 +85,7 @@ impl Fixture {
         self.waits.update(SALE, self.at(second), &visitors, &places);
     }
 
-    fn count(&self) -> usize {
+    fn tracked_count(&self) -> usize {
         let tracked = self.waits.lock();
         let sum: usize = tracked.sales.values().map(|it| it.quotes.len()).sum();
         assert_eq!(sum, tracked.total);
@@ -112,12 +115,12 @@ impl Fixture {
     }
 }
 
-const ADMITTED: Turn = Turn::Admitted {
-    // Admitted ten seconds before the room's current time.
+const ADMITTED: QueueState = QueueState::Admitted {
+    // The room's time, minus the ten seconds since the admission, plus the lifetime of a pass.
     ends_ms: 1_000_000 - 10_000 + 600_000,
     tickets_left: 4,
 };
-const WAITING: Turn = Turn::Waiting {
+const WAITING: QueueState = QueueState::Waiting {
     place: 9,
     ahead: 9,
     before: 9,
@@ -127,18 +130,18 @@ const WAITING: Turn = Turn::Waiting {
 #[test]
 fn wait_is_measured_from_the_quote_to_the_admission_in_log_time() {
     let node = Fixture::new();
-    assert!(node.quote(0, 7, &waits_for(100)));
+    assert!(node.quote(0, 7, &quoted_wait(100)));
     node.poll(60, 7, room(9, 9), WAITING);
-    assert_eq!(node.count(), 1, "still waits");
+    assert_eq!(node.tracked_count(), 1, "still waits");
     // The poll comes 10 s after the admission, so the actual wait was 150 s.
     node.poll(160, 7, room(9, 9), ADMITTED);
-    assert_eq!(node.count(), 0);
+    assert_eq!(node.tracked_count(), 0);
     assert_eq!(node.histogram("onsale_queue_wait_error_seconds"), (1, 50.0));
     assert_eq!(node.histogram("onsale_queue_wait_ratio"), (1, 1.5));
     assert_eq!(node.counter("onsale_queue_waits_beyond_p90_total"), [0.0]);
 
-    assert!(node.quote(200, 8, &waits_for(20)));
-    node.poll(250, 8, room(9, 9), Turn::Served);
+    assert!(node.quote(200, 8, &quoted_wait(20)));
+    node.poll(250, 8, room(9, 9), QueueState::Served);
     assert_eq!(node.histogram("onsale_queue_wait_error_seconds"), (2, 80.0));
     assert_eq!(node.histogram("onsale_queue_wait_ratio"), (2, 4.0));
     assert_eq!(node.counter("onsale_queue_waits_beyond_p90_total"), [1.0]);
@@ -148,17 +151,17 @@ fn wait_is_measured_from_the_quote_to_the_admission_in_log_time() {
 fn wait_without_an_admission_is_counted_but_not_measured() {
     let node = Fixture::new();
     for visitor in 0..4 {
-        assert!(node.quote(10 * visitor, visitor.into(), &waits_for(20)));
+        assert!(node.quote(10 * visitor, visitor.into(), &quoted_wait(20)));
     }
-    node.poll(50, 0, room(9, 9), Turn::Left);
-    node.poll(50, 1, room(9, 9), Turn::Removed { reason: 3 });
-    node.poll(50, 2, room(9, 9), Turn::Expired);
+    node.poll(50, 0, room(9, 9), QueueState::Left);
+    node.poll(50, 1, room(9, 9), QueueState::Removed { reason: 3 });
+    node.poll(50, 2, room(9, 9), QueueState::Expired);
     let closed = RoomView {
         sale_phase: Phase::Closed,
         ..room(9, 9)
     };
     node.poll(50, 3, closed, WAITING);
-    assert_eq!(node.count(), 0);
+    assert_eq!(node.tracked_count(), 0);
     // The labels sort as `in_vain`, `left`, `let_in`.
     let outcomes = node.counter("onsale_queue_waits_followed_total");
     assert_eq!(outcomes, [1.0, 2.0, 0.0]);
@@ -168,10 +171,10 @@ fn wait_without_an_admission_is_counted_but_not_measured() {
 #[test]
 fn long_waits_are_sampled_less_often_and_memory_is_bounded() {
     let node = Fixture::new();
-    assert!(!node.quote(0, 1, &waits_for(4)), "too short");
+    assert!(!node.quote(0, 1, &quoted_wait(4)), "too short");
     let hopeless = Place {
         out_of_reach: true,
-        ..waits_for(100)
+        ..quoted_wait(100)
     };
     assert!(!node.quote(0, 1, &hopeless));
     let admitted = Place {
@@ -182,27 +185,31 @@ fn long_waits_are_sampled_less_often_and_memory_is_bounded() {
 
     // Each second a new visitor is quoted an hour, so about one in 112 is sampled.
     let hour = 3_600;
-    let tracked = (0..hour).filter(|at| node.quote(*at, (*at).into(), &waits_for(hour)));
+    let tracked = (0..hour).filter(|at| node.quote(*at, (*at).into(), &quoted_wait(hour)));
     assert_eq!(tracked.count(), 32);
     // They wait longer than quoted, so the sample grows to its limit.
     for at in hour..10 * hour {
-        node.quote(at, at.into(), &waits_for(hour));
+        node.quote(at, at.into(), &quoted_wait(hour));
     }
-    assert_eq!(node.count(), PER_SALE_MAX);
-    assert!(!node.quote(10 * hour, 0, &waits_for(hour)), "enough");
+    assert_eq!(node.tracked_count(), PER_SALE_MAX);
+    assert!(
+        !node.quote(10 * hour, 0, &quoted_wait(hour)),
+        "the sample is full"
+    );
 
+    // Many sales together reach the node's limit.
     for sale in 2..200 {
         for at in 0..70 {
             let (now, visitors) = (node.at(at), [(VisitorId(at.into()), PartnerId(1))]);
-            if let Some((_, picked)) = node.waits.draw(SaleId(sale), now, &visitors) {
-                let place = waits_for(30);
+            if let Some((_, picked)) = node.waits.sample_visitor(SaleId(sale), now, &visitors) {
+                let place = quoted_wait(30);
                 node.waits.follow(SaleId(sale), picked, now, &place);
             }
         }
     }
-    assert_eq!(node.count(), TOTAL_MAX);
+    assert_eq!(node.tracked_count(), TOTAL_MAX);
     node.waits.forget(SALE);
-    assert_eq!(node.count(), TOTAL_MAX - PER_SALE_MAX);
+    assert_eq!(node.tracked_count(), TOTAL_MAX - PER_SALE_MAX);
 }
 
 #[test]
@@ -213,17 +220,20 @@ fn visitors_are_sampled_uniformly() {
         .collect();
     let mut picks = [0; 10];
     for at in 0..1_000 {
-        let (at, _) = node.waits.draw(SALE, node.at(at), &visitors).unwrap();
+        let (at, _) = node
+            .waits
+            .sample_visitor(SALE, node.at(at), &visitors)
+            .unwrap();
         picks[at] += 1;
     }
     assert!(picks.iter().all(|it| (60..140).contains(it)), "{picks:?}");
-    assert_eq!(node.waits.draw(SALE, node.at(0), &[]), None);
+    assert_eq!(node.waits.sample_visitor(SALE, node.at(0), &[]), None);
 }
 
 #[test]
 fn a_newcomer_waits_behind_all_who_wait() {
     let node = Fixture::new();
-    let wait = |second, room: &RoomView| node.waits.of_newcomer_ms(SALE, node.at(second), room);
+    let wait = |second, room: &RoomView| node.waits.newcomer_wait_ms(SALE, node.at(second), room);
     assert_eq!(wait(0, &room(600, 0)), None, "no pace is known");
     assert_eq!(wait(10, &room(500, 100)), Some(50_000));
     let paused = RoomView {

@@ -46,7 +46,9 @@ pub(super) fn open(config: &WalletConfig) -> anyhow::Result<Identity> {
             "Apple passes cannot be signed after {expires}. Renew wallet.apple_certificate or wallet.apple_intermediate"
         );
     }
-    if !identity.names(&config.apple_pass_type_id) || !identity.names(&config.apple_team_id) {
+    if !identity.subject_contains(&config.apple_pass_type_id)
+        || !identity.subject_contains(&config.apple_team_id)
+    {
         tracing::warn!(
             target: LOG_TARGET,
             "phones will reject Apple passes, because wallet.apple_certificate was issued for other IDs. Check \

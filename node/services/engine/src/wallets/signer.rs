@@ -39,7 +39,7 @@ struct Program {
 
 /// The reason why there is no signature.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Unsigned {
+pub enum SignError {
     Busy,
     /// The cause is in the log.
     Failed,
@@ -77,9 +77,9 @@ impl Signer {
     }
 
     /// Returns the detached signature of a manifest. Dropping the future kills the program.
-    pub async fn sign(&self, manifest: &[u8]) -> Result<Vec<u8>, Unsigned> {
-        let _call = self.calls.try_acquire().map_err(|_| Unsigned::Busy)?;
-        let _running = self.running.acquire().await.map_err(|_| Unsigned::Busy)?;
+    pub async fn sign(&self, manifest: &[u8]) -> Result<Vec<u8>, SignError> {
+        let _call = self.calls.try_acquire().map_err(|_| SignError::Busy)?;
+        let _running = self.running.acquire().await.map_err(|_| SignError::Busy)?;
         let (key, signed) = match &self.method {
             Method::InProcess(identity) => (
                 "apple_certificate",
@@ -95,7 +95,7 @@ impl Signer {
         };
         signed.map_err(|error| {
             tracing::warn!(target: LOG_TARGET, why = format!("{error:#}"), "wallet.{key} failed to sign a pass");
-            Unsigned::Failed
+            SignError::Failed
         })
     }
 }

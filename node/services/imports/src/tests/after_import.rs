@@ -1,4 +1,7 @@
 //! Tests refunds, exchanges and repeated imports of imported tickets and vouchers.
+//!
+//! The [`Theatre`] has three events, indexed from 0. Its `import` returns the numbers of `(new, existing)` entries, and
+//! `counts` returns each event's `[sold, held, blocked]` seats. Row numbers in errors count the heading as row 1.
 
 use domain::after_sale::{Deal, voucher_key};
 use domain::command::{MakeDeal, Payer};
@@ -28,6 +31,7 @@ async fn imported_order_posts_only_its_refund_as_a_debt() {
     let ticket = sale
         .ticket(sale.imported_ticket(barcode_key("09002")).unwrap())
         .unwrap();
+    // Seat B2 follows the ten seats of row A. Leading zeros in a barcode do not matter.
     assert_eq!(ticket.place.seat, 11);
 
     let refund = Service::ReturnTickets {
@@ -49,11 +53,12 @@ async fn imported_order_posts_only_its_refund_as_a_debt() {
     let file = format!("{ORDERS}K8,9003,B,3,5,\n");
     assert_eq!(theatre.import(kind("orders"), &file).await, Some((1, 2)));
     assert_eq!(
-        (theatre.counts()[0], theatre.sale(0).vault().held()),
+        (theatre.counts()[0], theatre.sale(0).vault().live_count()),
         ([2, 0, 0], 0)
     );
+    // A file can neither add a ticket to an imported order, nor move a barcode to another order.
     let file = format!("{ORDERS}K7,9004,B,4,5,\nK9,9003,B,5,5,\n");
-    let (report, _) = theatre.check(kind("orders"), file);
+    let (report, _) = theatre.preview(kind("orders"), file);
     assert_eq!(
         Vec::from_iter(report.errors.iter().map(|it| it.row)),
         [4, 5]
@@ -103,7 +108,8 @@ async fn season_ticket_divides_its_price_and_is_cancelled_as_one() {
     let totals = sales.map(|sale| sale.price_of_order(order).unwrap().price.total);
     assert_eq!(totals, [3_333, 3_333, 3_334]);
     theatre.apply(0, Service::CancelSeason { order });
-    while let Some(step) = theatre.sale(0).season_errand(order) {
+    // Run the coordinator's pending steps, which cancel the order in the other events.
+    while let Some(step) = theatre.sale(0).next_season_step(order) {
         assert!(actors::season_coordinator::take_step(&theatre, &step, START_MS).await);
     }
     assert_eq!(theatre.counts(), [[0; 3]; 3]);
@@ -115,6 +121,7 @@ async fn guests_get_house_seats_or_best_unlisted_seats() {
     let house = "Section,Row,Seat,Reason\nCircle,A,,Press\n";
     let guests =
         "Name,+1,Section,Row,Seat\nAda,yes,Stalls,,\nBo,,Stalls,A,1-10\nCy,1,Circle,A,\"1, 3\"\n";
+    // The second pass finds that everything exists.
     for (house_counts, guest_counts) in [((4, 0), (14, 0)), ((0, 4), (0, 14))] {
         assert_eq!(
             theatre.import(kind("house-seats"), house).await,
@@ -131,6 +138,7 @@ async fn guests_get_house_seats_or_best_unlisted_seats() {
 #[tokio::test]
 async fn open_vouchers_are_charged_to_the_organiser_once() {
     let theatre = Theatre::new();
+    // The columns are code, value, balance and expiry. The second voucher is spent, and the third has expired.
     let file = "Gutschein;Wert;Restwert;Gültig bis\nGIFT-0001;50;12,50 €;31.12.2027\nGIFT-0002;50;0;\nGIFT-0003;50;50;1.1.2026\n";
     for counts in [(1, 0), (0, 1)] {
         assert_eq!(theatre.import(kind("vouchers"), file).await, Some(counts));
@@ -167,7 +175,7 @@ async fn rows_edited_since_their_import_are_reported() {
     let theatre = Theatre::new();
     theatre.import(kind("orders"), ORDERS).await.unwrap();
     theatre.import(kind("guests"), "Name\nBo\n").await.unwrap();
-    let (report, _) = theatre.check(kind("orders"), ORDERS.replace("B,1", "B,9"));
+    let (report, _) = theatre.preview(kind("orders"), ORDERS.replace("B,1", "B,9"));
     assert_eq!(Vec::from_iter(report.errors.iter().map(|it| it.row)), [3]);
     for (name, file) in [
         ("guests", "Name,Email\nBo,bo@example.org\n"),
@@ -176,7 +184,7 @@ async fn rows_edited_since_their_import_are_reported() {
             "Order,Barcode,Seat,Date\nK7,9001,B1,2027-03-01\nK7,9002,B2,2027-03-02\n",
         ),
     ] {
-        let (report, _) = theatre.check(kind(name), file);
+        let (report, _) = theatre.preview(kind(name), file);
         assert!(
             report.notes.concat().contains("Possible duplicates"),
             "{report:?}"

@@ -1,4 +1,8 @@
 //! Tests that an import is atomic, whichever of its commands is interrupted.
+//!
+//! An `interruption` is a command's index and a hook that runs before that command. If the hook returns true, the
+//! importing node crashes. `import` returns the numbers of `(new, existing)` entries, or `None` on failure, and
+//! `counts` returns the `[sold, held, blocked]` seats of each of the three events.
 
 use std::collections::BTreeSet;
 
@@ -41,6 +45,7 @@ async fn import_is_atomic_when_its_node_crashes() {
 
 #[tokio::test]
 async fn seat_goes_to_either_a_buyer_or_the_whole_import() {
+    /// Tries to hold seat A2, which the file also lists, in the last event.
     fn buy(state: &mut State) -> bool {
         let hold = PlaceHold {
             hold: HoldId(9),
@@ -86,6 +91,7 @@ async fn staged_orders_cannot_be_released_or_reset() {
         false
     }
     let theatre = Theatre::new();
+    // Interrupt after the decision, but before its three announcements.
     theatre.with(|state| state.interruption = Some((COMMANDS - 3, interfere)));
     assert_eq!(
         theatre.import(kind("season-tickets"), SEASON).await,
@@ -119,6 +125,7 @@ async fn cancellation_reaches_orders_that_were_still_staged() {
         .import(kind("season-tickets"), SEASON)
         .await
         .unwrap();
+    // A cancelled event's orders are cancelled by a later sweep.
     assert!(theatre.sale(1).is_sweep_due(START_MS));
     theatre.apply(1, Service::SweepOrders);
     assert_eq!(theatre.counts(), [[2, 0, 0], [0; 3], [2, 0, 0]]);

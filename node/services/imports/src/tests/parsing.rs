@@ -13,7 +13,7 @@ fn items(
     query: Value,
     file: impl AsRef<[u8]>,
 ) -> Vec<(u64, Item, Option<String>)> {
-    let (report, changes) = theatre.check(query, &file);
+    let (report, changes) = theatre.preview(query, &file);
     assert!(
         report.errors.is_empty(),
         "{:?} in {}",
@@ -63,6 +63,7 @@ fn layouts_encodings_and_spellings_give_the_same_order() {
     let plain =
         "Barcode,Date,Section,Row,Seat,Price,Name\n004711,2027-03-02,Stalls,B,7,19.99,Zoë Groß\n";
     let expected = items(&theatre, kind("orders"), plain);
+    // The date selects the second event.
     assert_eq!(Vec::from_iter(expected.iter().map(|it| it.0)), [2]);
     let files: [Vec<u8>; 7] = [
         b"Verkauf;;\r\n\r\nStrichcode;Datum;Reihe;Platz;Preis (EUR);Vorname;Nachname\r\n;;\r\n'004711;2.3.27;b;07;19,99 \x80;Zo\xeb;Gro\xdf\r\nSumme;;;;19,99\r\n".into(),
@@ -124,7 +125,7 @@ fn every_invalid_row_is_reported_with_its_cause() {
     let theatre = Theatre::new();
     let lines = rows.map(|row| row.0).join("\n");
     let file = format!("Barcode,Date,Seat,Price,Status,Email\n{lines}");
-    let (report, _) = theatre.check(kind("orders"), file);
+    let (report, _) = theatre.preview(kind("orders"), file);
     assert_eq!(report.error_count, rows.len() - 1, "{:?}", report.errors);
     for error in &report.errors {
         assert!(
@@ -154,7 +155,7 @@ fn every_invalid_row_is_reported_with_its_cause() {
             "column with the balances",
         ),
     ] {
-        let (report, _) = theatre.check(kind(name), file);
+        let (report, _) = theatre.preview(kind(name), file);
         let problem = report.must_be_clean().unwrap_err();
         assert!(problem.detail.contains(cause), "{}", problem.detail);
     }
@@ -163,7 +164,7 @@ fn every_invalid_row_is_reported_with_its_cause() {
 #[test]
 fn guests_who_declined_get_no_tickets() {
     let file = "Name,RSVP\nAda,Yes\nBo,no\nCy,Cancelled\nDi,\nEd,maybe\n";
-    let (report, _) = Theatre::new().check(kind("guests"), file);
+    let (report, _) = Theatre::new().preview(kind("guests"), file);
     assert_eq!(
         (report.added, report.error_count, report.errors[0].row),
         (2, 1, 6)
@@ -191,7 +192,7 @@ fn costly_assumptions_are_noted() {
         ),
         ("house-seats", "Row,From,To\nB,1,4\n".into(), "whole row"),
     ] {
-        let (report, _) = theatre.check(kind(name), file);
+        let (report, _) = theatre.preview(kind(name), file);
         assert!(report.notes.concat().contains(note), "{report:?}");
     }
 }

@@ -24,7 +24,7 @@ pub const START_MS: u64 = 1_700_000_000_000;
 #[derive(Clone, Default)]
 pub struct MockSales {
     by_id: Arc<Mutex<BTreeMap<u64, ModelSale>>>,
-    pub is_rushed: Arc<AtomicBool>,
+    pub is_under_load: Arc<AtomicBool>,
 }
 
 /// A sale, and the rows that the index should have for it.
@@ -85,6 +85,7 @@ impl ModelSale {
         let request = Request {
             partner: PartnerId(partner.into()),
             channel: ChannelId(1),
+            // As in a UUIDv7, the top 48 bits are the time.
             key: IdempotencyKey(u128::from(at_ms) << 80 | self.last_key),
             hash: self.last_key as u64,
             command,
@@ -99,6 +100,7 @@ impl ModelSale {
 
     pub fn act(&mut self, id: SaleId, act: Action) -> Vec<Change> {
         let now = self.sale.now_ms();
+        // Returns the hold, order and partner of row `n`, wrapping around. Missing IDs are replaced by unknown ones.
         let nth = |rows: &[Row], n: usize| {
             let row = rows.get(n % rows.len().max(1));
             row.map_or((HoldId(1), OrderId(1), 0), |row| {
@@ -306,7 +308,7 @@ fn matches(query: &Query, row: &Row) -> bool {
 #[async_trait]
 impl Source for MockSales {
     fn is_rushed(&self) -> bool {
-        self.is_rushed.load(Ordering::Relaxed)
+        self.is_under_load.load(Ordering::Relaxed)
     }
 
     fn sales(&self) -> Option<Vec<SaleId>> {

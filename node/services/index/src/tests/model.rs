@@ -53,6 +53,7 @@ fn query() -> impl Strategy<Value = Query> {
             partner: partner.map(PartnerId),
             buyer: buyer.map(BuyerId),
             states,
+            // The mock's hold IDs are multiples of 256, and an order's ID is the same or one more.
             id: id.map(|(hold, order)| (hold << 8) + order),
             from_ms,
             to_ms,

@@ -1,4 +1,7 @@
 //! Drives the index worker tick by tick, to test its pacing and when it rebuilds a sale or discards its store.
+//!
+//! There are 20 ticks in a second. `harness.act` changes a sale and sends the changes to the index's feed, whereas
+//! `sales.act` bypasses the feed, as if they were lost. A sale's *watermark* records how far it is indexed.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -120,13 +123,13 @@ async fn index_reports_lag_under_load_and_then_catches_up() {
     let sales = MockSales::with(&[1]);
     let harness = Harness::in_memory(&sales);
     harness.ticks(3).await;
-    sales.is_rushed.store(true, Ordering::Relaxed);
+    sales.is_under_load.store(true, Ordering::Relaxed);
     harness.act(1, HOLD).await;
     harness.act(1, Action::Release(0)).await;
     harness.ticks(200).await;
     let page = harness.holds().await;
     assert_eq!((page.rows.len(), page.sales_missing), (0, 1));
-    sales.is_rushed.store(false, Ordering::Relaxed);
+    sales.is_under_load.store(false, Ordering::Relaxed);
     assert_eq!(harness.holds().await.sales_missing, 1);
     harness.ticks(5).await;
     harness.assert_in_sync().await;
@@ -190,6 +193,7 @@ async fn busy_sale_is_written_less_often() {
     }
     harness.ticks(2).await;
     harness.act(2, HOLD).await;
+    // The burst pauses writing for four ticks, so the next hold does not appear at once.
     for (ticks, rows) in [(2, 0), (2, 1)] {
         harness.ticks(ticks).await;
         let query = Query {
@@ -360,6 +364,7 @@ async fn incompatible_or_corrupt_store_is_discarded() {
 
     let mut store = SledOpener::new(&path, 4).open().unwrap();
     let mut batch = Batch::default();
+    // The key `f` holds the format version.
     batch.put(b"f".to_vec(), b"another".to_vec());
     store.apply(batch).unwrap();
     drop(store);

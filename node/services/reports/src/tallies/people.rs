@@ -41,6 +41,7 @@ impl Tally for Funnel {
     fn rows(&mut self, event: &EventFacts) -> Vec<Row> {
         let mut stages = Vec::new();
         if let Some(room) = &event.census {
+            // `released` counts all admitted visitors, and `at_the_desk` those whose pass is still unused.
             let unused = room.at_the_desk + room.expired;
             stages.push(("joined", room.joined));
             stages.push(("admitted", room.released));
@@ -84,6 +85,7 @@ impl Tally for Entries {
             let mut has_entered = false;
             for scan in scans {
                 let from_ms = event.zone.local(scan.at_ms as i64).floor(15 * MINUTE_MS);
+                // The index into the counts: 0 for a first entry, 1 for a re-entry, and 2 for an exit.
                 let kind = if scan.is_exit {
                     2
                 } else {
@@ -96,7 +98,7 @@ impl Tally for Entries {
 
     fn rows(&mut self, event: &EventFacts) -> Vec<Row> {
         let rows = self.0.iter().map(|((from_ms, gate), counts)| {
-            let mut row = vec![event.moment(*from_ms), Cell::text(gate)];
+            let mut row = vec![event.timestamp(*from_ms), Cell::text(gate)];
             row.extend(counts.map(Cell::count));
             row
         });
@@ -163,7 +165,8 @@ impl Tally for ReturningBuyers {
         if !facts.is_paid() || order.buyer.0 == 0 {
             return;
         }
-        // Two shops may have the same customer numbers.
+        // Two shops may have the same customer numbers. If they share their buyers, one placeholder stands for all
+        // shops.
         let partner = if event.shares_buyers {
             PartnerId(u32::MAX)
         } else {

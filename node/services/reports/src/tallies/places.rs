@@ -113,9 +113,9 @@ impl Tally for Prices {
 /// The data for a heat map, by section and row (`None` for a standing area). Each entry has the number of tickets whose
 /// first place is there, and for each sold place, the seconds between the event's first order and its sale.
 #[derive(Default)]
-pub struct Heat(BTreeMap<(usize, Option<usize>), (u64, Vec<u32>)>);
+pub struct HeatMap(BTreeMap<(usize, Option<usize>), (u64, Vec<u32>)>);
 
-impl Tally for Heat {
+impl Tally for HeatMap {
     fn columns(&self) -> &'static [Column] {
         const {
             &[

@@ -32,7 +32,7 @@ fn order(at: &str, tickets: u16, (partner, buyer): (u32, u128)) -> OrderFacts {
         partner: PartnerId(partner),
         channel: ChannelId(1),
         payment: PaymentReference::new(b"cash").unwrap(),
-        placed_at_ms: timestamp::read(at).unwrap() as u64,
+        placed_at_ms: timestamp::parse(at).unwrap() as u64,
         seats: Default::default(),
         state: OrderState::Paid,
     };
@@ -56,7 +56,7 @@ fn order(at: &str, tickets: u16, (partner, buyer): (u32, u128)) -> OrderFacts {
 
 fn in_shanghai() -> EventFacts {
     EventFacts {
-        starts_at_ms: timestamp::read("2027-02-01T19:30+08:00").unwrap(),
+        starts_at_ms: timestamp::parse("2027-02-01T19:30+08:00").unwrap(),
         zone: Zone::find("Asia/Shanghai").unwrap(),
         sellable: 10,
         ..EventFacts::default()
@@ -80,6 +80,7 @@ fn day_ends_at_local_midnight() {
         ("2027-01-06T01:00Z", 3),
     ]
     .map(|(at, tickets)| order(at, tickets, (1, 1)));
+    // The columns are the day, its tickets, and the running total.
     let days = report(&mut Sales::by(Some(Step::Day)), &orders, &[0, 2, 6]);
     assert_eq!(
         days,
@@ -94,8 +95,9 @@ fn day_ends_at_local_midnight() {
 fn pace_includes_empty_weeks_and_counts_late_sales_in_week_zero() {
     let orders = [("2027-01-12", 1), ("2027-01-31", 2), ("2027-02-02", 1)]
         .map(|(at, tickets)| order(at, tickets, (1, 1)));
+    // The columns are the weeks before the event, the tickets, and the share sold so far.
     assert_eq!(
-        report(&mut Pace::default(), &orders, &[2, 3, 5]),
+        report(&mut WeeklySales::default(), &orders, &[2, 3, 5]),
         json!([[2, 1, 0.1], [1, 0, 0.1], [0, 3, 0.4]])
     );
 }
@@ -104,22 +106,26 @@ fn pace_includes_empty_weeks_and_counts_late_sales_in_week_zero() {
 fn same_customer_number_at_two_shops_is_two_buyers() {
     let mut buyers = ReturningBuyers::new([7; 32]);
     let purchase = |buyer| order("2027-01-12", 2, buyer);
+    // Each pair is (shop, customer number). Customer 0 is anonymous.
     let first_event = [(1, 1001), (1, 1002), (1, 1003), (1, 1003), (1, 0)];
     report(&mut buyers, &first_event.map(purchase), &[]);
     let second_event = [(1, 1001), (2, 1002), (1, 1001), (1, 0)];
     report(&mut buyers, &second_event.map(purchase), &[]);
     let rows = buyers.into_rows();
     assert_eq!(rows.len(), 1);
+    // Only customer 1001 came back, with two events, three orders and six tickets.
     assert_eq!(rows[0][1..], [2, 3, 6].map(Cell::Count));
 }
 
 #[test]
 fn unsold_lease_seats_are_not_refunds() {
+    // A lease is an order that assigns seats to an offline box office.
     let shrunk = |is_lease| OrderFacts {
         issued: 3,
         is_lease,
         ..order("2027-01-12", 1, (1, 1))
     };
+    // The columns are the tickets issued and the tickets returned.
     let rows = report(&mut Refunds::default(), &[true, false].map(shrunk), &[1, 2]);
     assert_eq!(rows, json!([[3, 2]]));
 }

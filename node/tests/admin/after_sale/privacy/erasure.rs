@@ -1,5 +1,9 @@
 //! After an erasure, no file on any node contains the person's data. A node *scrubs* erased data from its disk by
 //! writing new snapshots and purging its log.
+//!
+//! A [`Footprint`] searches the nodes' files for a person's plain text and for the keys that decrypt it. Each `sell`
+//! stores two encrypted entries: the buyer's contact and the ticket's holder. Node IDs are node indexes plus 1, and an
+//! event that is *resting* has been archived to a file.
 
 use super::*;
 
@@ -10,7 +14,7 @@ fn erasure_covers_snapshots_restarts_and_an_offline_follower() {
     let second = new_event("Tosca", "Hall", 600, &plan);
     let second = sale.local.api().open_event(&second).unwrap().event_id;
     let (events, dir) = ([sale.event, second], sale.local.folder().to_owned());
-    let key = sale.local.api().partner("Other shop").unwrap().key;
+    let key = sale.local.api().create_partner("Other shop").unwrap().key;
     let other_shop = sale.client(&key, sale.event);
     sale.sell(&other_shop, sale.event, &BOB);
     let order = sale.sell(&sale.shop, sale.event, &ADA);
@@ -18,6 +22,7 @@ fn erasure_covers_snapshots_restarts_and_an_offline_follower() {
     sale.until_scrubbed(&sale.ctl("privacy erase --mail nobody@example.org")["erasure"]);
     let key = sale.ctl("keys add --partner 1")["key"].take();
     sale.sell(&sale.client(key.as_str().unwrap(), second), second, &ADA);
+    // First prove that the search finds the data while it exists.
     let [ada, bob] = [ADA, BOB].map(|it| Footprint::collect(&dir, &events, it.name));
     assert!(ada.envelope_count() >= 4);
     assert_eq!(ada.texts_in(&dir), [].into());
@@ -35,6 +40,7 @@ fn erasure_covers_snapshots_restarts_and_an_offline_follower() {
     assert_eq!(ada.texts_in(&dir).len(), 1, "the search finds texts");
     std::fs::remove_file(dir.join("export.json")).unwrap();
 
+    // Erase Ada while one node is down. The receipt lists that node as pending until it returns.
     sale.local.kill(2);
     let person = Some(pb::Person {
         known_by: Some(pb::person::KnownBy::Subject(ADA.subject.into())),
@@ -59,21 +65,23 @@ fn erasure_covers_snapshots_restarts_and_an_offline_follower() {
     sale.until_scrubbed(&json!({ "receipt": receipt }));
     ada.assert_absent_from(&dir);
 
+    // After a full restart, Ada is still erased. Bob, who has the same customer ID at another shop, is not.
     (0..3).for_each(|node| sale.local.kill(node));
     (0..2).for_each(|node| sale.local.restart(node).unwrap());
     sale.restart(2);
     sale.until_scrubbed(&json!({ "receipt": receipt }));
     let export = pb::ExportSubjectRequest { person };
-    let remaining = |shop: &Counter| {
+    let remaining = |shop: &TicketClient| {
         let response = shop.call(export.clone(), |node, request| async {
             Client::new(node).export_subject(request).await
         });
-        sale.wait(response).entries.len()
+        sale.block_on(response).entries.len()
     };
     assert_eq!((remaining(&sale.shop), remaining(&other_shop)), (0, 2));
     ada.assert_absent_from(&dir);
     assert!(!bob.keys_in(&dir).is_empty());
-    let ticket = sale.wait(sale.shop.tickets(&order)).remove(0);
+    // The ticket has lost its holder's name, but the gate has no reason to refuse it.
+    let ticket = sale.block_on(sale.shop.tickets(&order)).remove(0);
     assert_eq!(
         (&*ticket.holder, &*sale.redeem("code", &ticket.code)),
         ("", "")
@@ -82,6 +90,7 @@ fn erasure_covers_snapshots_restarts_and_an_offline_follower() {
 
 #[test]
 fn erasures_share_a_scrub_that_survives_restarts_and_replicates() {
+    // After the first scrub, the long pause delays the next one until a node restarts.
     let mut sale = open(|config| config.privacy.scrub_pause_s = 3_600);
     let dir = sale.local.folder().to_owned();
     sale.sell(&sale.shop, sale.event, &ADA);
@@ -163,6 +172,7 @@ fn erasure_covers_the_former_group_of_a_moved_event() {
     sale.sell(&sale.shop, sale.event, &ADA);
     let ada = Footprint::collect(&dir, &[sale.event], ADA.name);
     api.checkpoint().unwrap();
+    // The other of the two sale groups, 1 and 2.
     let to = 3 - api.event(sale.event).unwrap().group;
     assert_eq!(
         sale.ctl(&format!("events move EVENT --to {to}"))["to_group"],
@@ -222,7 +232,7 @@ fn archived_event_supports_reads_and_erasure() {
         0
     );
     await_archived();
-    assert_eq!(sale.wait(sale.shop.tickets(&order)).len(), 1);
+    assert_eq!(sale.block_on(sale.shop.tickets(&order)).len(), 1);
     await_archived();
     let erased = sale.ctl("privacy erase --document c01x-00t47");
     assert_eq!(erased["erased"], 2);

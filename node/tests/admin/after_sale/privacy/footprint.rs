@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use domain::stored::Stored as _;
 use domain::vault::Envelope;
-use onsale_engine::privacy::Master;
+use onsale_engine::privacy::MasterKeys;
 use ring::{aead, hmac};
 
 /// The byte strings that belong to one person and must not survive an erasure.
@@ -24,27 +24,29 @@ impl Footprint {
         let digits = std::fs::read_to_string(dir.join("master.key")).unwrap();
         let secret =
             std::array::from_fn(|at| u8::from_str_radix(&digits[2 * at..][..2], 16).unwrap());
-        let master = Master::new(&secret);
+        let master = MasterKeys::new(&secret);
         let (mut texts, mut keys, mut derived) =
             (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
         // Another person's phone number may end in the same digits, so hashes that others share are excluded.
         let mut shared = BTreeSet::new();
         for (_, bytes) in contents(dir) {
+            // An encoded envelope starts with the master key's ID, so try to decode one at each occurrence.
             let id = master.id().to_le_bytes();
             for envelope in
                 match_offsets(&bytes, &id).filter_map(|at| Envelope::take(&mut &bytes[at..]))
             {
-                let decrypted = events
-                    .iter()
-                    .find_map(|event| Some((*event, master.open(*event, &envelope).ok()?)));
+                let decrypted = events.iter().find_map(|event| {
+                    Some((*event, master.decrypt_person(*event, &envelope).ok()?))
+                });
                 let Some((event, person)) = decrypted.filter(|(_, person)| person.name == name)
                 else {
                     shared.extend(envelope.tags.words.iter().map(|tag| tag.to_bytes()));
                     continue;
                 };
-                let fields = person.given::<Vec<_>>().into_iter();
+                let fields = person.non_empty_fields::<Vec<_>>().into_iter();
                 texts.extend(fields.map(|(_, text)| text.into_bytes()));
                 keys.extend([unwrap_key(&secret, event, &envelope.key), envelope.key]);
+                // `tags` are the search hashes, `print` is the hash of the contents, and `sealed` is the ciphertext.
                 let tags = envelope.tags.all().chain([envelope.print]);
                 derived.extend(tags.map(|tag| tag.to_bytes()).chain([envelope.sealed]));
             }
@@ -128,6 +130,8 @@ fn contents(dir: &Path) -> Vec<(PathBuf, Vec<u8>)> {
         };
         match path.extension().and_then(|it| it.to_str()) {
             Some("snap") => {
+                // A snapshot has a 46-byte header with the metadata's length at offset 14, then metadata and compressed
+                // state.
                 let meta_len = u32::from_le_bytes(bytes[14..18].try_into().unwrap()) as usize;
                 all.push((
                     path.clone(),
@@ -135,6 +139,7 @@ fn contents(dir: &Path) -> Vec<(PathBuf, Vec<u8>)> {
                 ));
             }
             Some("wal") => {
+                // Each 512-byte sector ends with a 4-byte trailer. Unused sectors are all zeros.
                 let used: Vec<_> = bytes
                     .chunks(512)
                     .filter(|sector| *sector != [0; 512])

@@ -8,6 +8,7 @@ use super::*;
 fn rotation_requires_every_node_and_makes_the_old_key_unnecessary() {
     let mut sale = open(|_| {});
     sale.sell(&sale.shop, sale.event, &ADA);
+    // Give the last node a key file of its own.
     let [shared, own] = ["master.key", "own.key"].map(|name| sale.local.folder().join(name));
     let (old, new) = (fs::read_to_string(&shared).unwrap(), "ab".repeat(32));
     fs::write(&own, &old).unwrap();
@@ -16,6 +17,7 @@ fn rotation_requires_every_node_and_makes_the_old_key_unnecessary() {
     sale.local.reconfigure(2, set_key).unwrap();
     sale.restart(2);
 
+    // A rotation needs both keys, on separate lines, in every node's file.
     fs::write(&shared, format!("{}{new}", old.trim())).unwrap();
     let refusal = sale.run(0, "ctl master-key rotate", "").stderr;
     assert!(String::from_utf8_lossy(&refusal).contains("digits on each line"));
@@ -31,6 +33,7 @@ fn rotation_requires_every_node_and_makes_the_old_key_unnecessary() {
     assert_eq!(rotated["retired_key_ids"].as_array().unwrap().len(), 1);
     sale.sell(&sale.shop, sale.event, &BOB);
 
+    // Afterwards, the old key alone is useless, and the new one alone reads data from before and after.
     sale.local.kill(2);
     fs::write(&own, &old).unwrap();
     sale.restart(2);

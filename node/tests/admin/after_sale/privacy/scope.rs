@@ -25,7 +25,8 @@ impl TestSale {
 fn partner_export_includes_replaced_entries_but_not_staff_entries() {
     use pb::person::KnownBy::{Document, Entry, Subject};
     let sale = open(|_| {});
-    let order = sale.wait(sale.shop.buy(2)).order_id;
+    let order = sale.block_on(sale.shop.buy(2)).order_id;
+    // The partner names the first ticket's holder twice, and staff name the second's. `subject` is a customer ID.
     for customer in [
         Customer {
             subject: "",
@@ -64,9 +65,10 @@ fn no_second_master_key_is_generated_while_an_event_is_unreadable() {
     sale.client(key, sale.event);
     let [first, last] = [0, 2].map(|node| {
         let address = [sale.local.nodes()[node].partner_address.clone()];
-        sale.wait(async { Counter::new(&address, key, sale.event, 3) })
+        sale.block_on(async { TicketClient::new(&address, key, sale.event, 3) })
     });
     let order = sale.sell(&first, sale.event, &ADA);
+    // Without a majority, the last node cannot check whether the event has data under the lost key.
     (0..2).for_each(|node| sale.local.kill(node));
     let file = sale.local.folder().join("master.key");
     std::fs::remove_file(&file).unwrap();
@@ -96,6 +98,7 @@ fn box_office_customer_ids_are_scoped_to_their_organiser() {
         });
         let _: Value = api.post(event, "counter/orders", &order).unwrap();
     }
+    // Partner 0 is the box office. Customer 17 is a different person at each organiser, so the ID alone is refused.
     let subject = json!({ "partner_id": 0, "subject": "17" });
     let search = || sale.call_ok("POST /v1/subjects/search", subject.clone())["entries"].take();
     assert_eq!(search().as_array().unwrap().len(), 2);

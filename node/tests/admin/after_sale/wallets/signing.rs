@@ -4,7 +4,7 @@ use std::net::TcpListener;
 use std::time::Duration;
 
 use mocks::http::{Request, respond};
-use tickets::wallet::{Face, apple, google};
+use tickets::wallet::{PassContent, apple, google};
 
 use super::*;
 use crate::providers::keys::{CA, MERCHANT, PROVIDER};
@@ -20,12 +20,13 @@ async fn certificate_signs_only_with_its_key_and_issuer_until_it_expires() {
         };
         Wallets::open(&config).map(|wallets| wallets.signer.unwrap())
     };
+    // The numbers are years of expiry: 2049 and 2020.
     let (key, issuer) = (MERCHANT.private_pem(), CA.certificate("authority", 49, &CA));
     let [valid, expired] = [49, 20].map(|year| MERCHANT.certificate("pass", year, &CA));
     let signer = open(&[&issuer, &key, &valid]).unwrap();
     assert!(apple::is_signature(&signer.sign(b"{}").await.unwrap()));
     let signer = open(&[&expired, &issuer, &key]).unwrap();
-    assert_eq!(signer.sign(b"{}").await, Err(Unsigned::Failed));
+    assert_eq!(signer.sign(b"{}").await, Err(SignError::Failed));
     for (opened, setting) in [
         (open(&["text"]), "apple_certificate"),
         (open(&[&valid, &issuer]), "apple_key"),
@@ -55,6 +56,7 @@ fn google_mock(listener: &TcpListener, statuses: &[u16]) -> Vec<String> {
 fn stored_google_pass_has_a_short_link() {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
+    // The responses are for: the token; a new class and object; both again, as conflicts, and the update; a refusal.
     let mock =
         std::thread::spawn(move || google_mock(&listener, &[200, 200, 200, 409, 409, 200, 403]));
     let file = tempfile::NamedTempFile::new().unwrap();
@@ -67,10 +69,10 @@ fn stored_google_pass_has_a_short_link() {
     };
     let wallets = Wallets::open(&config).unwrap();
     let (api, account) = (wallets.google_api.unwrap(), wallets.account.unwrap());
-    let face = Face {
+    let face = PassContent {
         event: "Aida ".repeat(200),
         rotating_pattern: "1-2".into(),
-        ..Face::default()
+        ..PassContent::default()
     };
     let pass = google::Pass::new(&face, "33");
     let stored = [0, 1, 2].map(|now_s| api.store(&account, &pass, now_s, Duration::from_secs(60)));

@@ -9,7 +9,7 @@ use anyhow::{Context as _, bail};
 
 use super::http::{Connection, Response};
 use crate::local::process::Process;
-use crate::local::{Local, READY_WITHIN, ports, secret};
+use crate::local::{LocalCluster, READY_WITHIN, ports, secret};
 
 pub struct Server {
     pub address: String,
@@ -25,7 +25,7 @@ impl Server {
     /// Starts `onsale shop`, and also returns the address of its metrics.
     pub async fn shop(
         executable: &Path,
-        local: &Local,
+        local: &LocalCluster,
         key: &str,
     ) -> anyhow::Result<(Server, String)> {
         let (mut server, metrics) = Server::new()?;
@@ -109,7 +109,8 @@ impl Server {
 
     /// Returns a server without processes, and a second available address.
     fn new() -> anyhow::Result<(Server, String)> {
-        let [address, second, _] = ports::free(|_| false)?.map(|port| format!("127.0.0.1:{port}"));
+        let [address, second, _] =
+            ports::reserve(|_| false)?.map(|port| format!("127.0.0.1:{port}"));
         Ok((
             Server {
                 address,
@@ -136,7 +137,7 @@ impl Server {
         let mut process = Process::run(executable, &arguments, &log)
             .with_context(|| format!("cannot start {}", executable.display()))?;
         while Connection::open(&self.address).await.is_err() {
-            if process.ended()?.is_some() || start.elapsed() > READY_WITHIN {
+            if process.try_wait()?.is_some() || start.elapsed() > READY_WITHIN {
                 bail!(
                     "{} did not start: {}",
                     executable.display(),

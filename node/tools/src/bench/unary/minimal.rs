@@ -21,6 +21,7 @@ pub const CALLS_MAX: u32 = 256;
 const HEAD_BYTES: usize = 9;
 const WINDOW: u32 = 1 << 20;
 
+// Frame types.
 const DATA: u8 = 0;
 const HEADERS: u8 = 1;
 const RESET: u8 = 3;
@@ -29,12 +30,13 @@ const PING: u8 = 6;
 const GO_AWAY: u8 = 7;
 const WINDOW_UPDATE: u8 = 8;
 
+// Frame flags.
 const END_STREAM: u8 = 1;
 const ACK: u8 = 1;
 const END_HEADERS: u8 = 4;
 
-/// One connection, which makes progress while [`Minimal::run`] is polled.
-pub struct Minimal {
+/// One connection, which makes progress while [`MinimalClient::run`] is polled.
+pub struct MinimalClient {
     address: String,
     authorization: Vec<u8>,
     state: RefCell<State>,
@@ -50,13 +52,13 @@ struct State {
     window_used: u32,
 }
 
-impl Minimal {
-    pub fn new(address: &str, authorization: &[u8]) -> Minimal {
+impl MinimalClient {
+    pub fn new(address: &str, authorization: &[u8]) -> MinimalClient {
         let mut state = State::default();
         state.output.put_slice(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
         state.send(SETTINGS, 0, 0, |_| ());
         state.send(WINDOW_UPDATE, 0, 0, |out| out.put_u32(WINDOW));
-        Minimal {
+        MinimalClient {
             address: address.to_owned(),
             authorization: authorization.to_vec(),
             state: RefCell::new(state),
@@ -69,6 +71,7 @@ impl Minimal {
         let (respond, response) = oneshot::channel();
         {
             let mut state = self.state.borrow_mut();
+            // A client's streams have odd IDs.
             let stream = state.started * 2 + 1;
             state.started += 1;
             state.calls.insert(stream, (BytesMut::new(), respond));
@@ -76,6 +79,7 @@ impl Minimal {
                 self.headers(PARTNER_METHODS[R::METHOD].path, stream == 1, out);
             });
             state.send(DATA, END_STREAM, stream, |out| {
+                // A gRPC message has a five-byte prefix: a compression flag and the length.
                 out.put_u8(0);
                 out.put_u32(request.encoded_len() as u32);
                 request.encode(out).expect("a vector grows");
@@ -88,12 +92,14 @@ impl Minimal {
     /// Like tonic, sends the path and the key with every call, and indexes the other fields.
     fn headers(&self, path: &str, is_first: bool, out: &mut Vec<u8>) {
         out.put_slice(b"\x83\x86"); // POST, http
+        // The HPACK prefixes name `:path` (04), `:authority` (41), `content-type` (5f) and `authorization` (0f 08).
         field(b"\x04", path.as_bytes(), out);
         if is_first {
             field(b"\x41", self.address.as_bytes(), out);
             field(b"\x5f", b"application/grpc", out);
             field(b"\x40\x02te", b"trailers", out);
         } else {
+            // Refer to the three fields that the first call added to the dynamic table.
             out.put_slice(b"\xc0\xbf\xbe");
         }
         field(b"\x0f\x08", &self.authorization, out);
@@ -179,10 +185,11 @@ mod tests {
 
     #[test]
     fn call_succeeds_only_with_a_message_and_trailers() {
-        let client = Minimal::new("node", b"Bearer key");
+        let client = MinimalClient::new("node", b"Bearer key");
         let mut calls = [(); 4].map(|()| Box::pin(client.call(ConfirmHoldRequest::default())));
         let mut poll = || calls.each_mut().map(|call| call.as_mut().now_or_never());
         assert_eq!(poll(), [None, None, None, None]);
+        // Stream 1 gets a message and trailers, 3 only trailers, 5 is reset, and 7 still awaits its trailers.
         let mut node = State::default();
         for stream in [1, 5, 7] {
             node.send(DATA, 0, stream, |out| out.put_slice(&[0; 5]));

@@ -37,7 +37,7 @@ pub struct StoredOrder {
 }
 
 #[derive(Debug, thiserror::Error)]
-pub enum Unreadable {
+pub enum DumpError {
     #[error("cannot decode the snapshot of node {node}: {source}")]
     Envelope {
         node: u64,
@@ -53,16 +53,16 @@ pub enum Unreadable {
     Prices { node: u64 },
 }
 
-pub fn read(node: u64, bytes: &[u8]) -> Result<Replica, Unreadable> {
+pub fn read(node: u64, bytes: &[u8]) -> Result<Replica, DumpError> {
     let snapshot =
-        SaleSnapshot::decode(bytes).map_err(|source| Unreadable::Envelope { node, source })?;
+        SaleSnapshot::decode(bytes).map_err(|source| DumpError::Envelope { node, source })?;
     if let Some(frozen) = snapshot.frozen {
-        return Err(Unreadable::Frozen {
+        return Err(DumpError::Frozen {
             node,
             why: frozen.why,
         });
     }
-    let contents = snapshot.contents.ok_or(Unreadable::Empty { node })?;
+    let contents = snapshot.contents.ok_or(DumpError::Empty { node })?;
     let ones = |plane: &[u8]| -> u64 { plane.iter().map(|b| u64::from(b.count_ones())).sum() };
     let sold_in_planes = contents
         .planes
@@ -76,7 +76,7 @@ pub fn read(node: u64, bytes: &[u8]) -> Result<Replica, Unreadable> {
     let mut orders = Vec::new();
     while reader.at < reader.bytes.len() {
         let at = reader.at;
-        let order = reader.order().ok_or(Unreadable::Orders { node, at })?;
+        let order = reader.order().ok_or(DumpError::Orders { node, at })?;
         orders.push(order);
     }
     let prices = snapshot
@@ -86,7 +86,7 @@ pub fn read(node: u64, bytes: &[u8]) -> Result<Replica, Unreadable> {
     if let Some(prices) = prices {
         let totals = PricesChapter::decode(prices.body.clone()).ok();
         let totals = totals.and_then(|prices| read_totals(&prices.of_orders));
-        let totals = totals.ok_or(Unreadable::Prices { node })?;
+        let totals = totals.ok_or(DumpError::Prices { node })?;
         for order in &mut orders {
             order.total = totals.get(&order.order).copied();
         }

@@ -1,12 +1,16 @@
-//! Tests that the audit detects each kind of violation.
+//! Tests that the demo's audit, which compares confirmed orders with replicas' snapshots, detects each kind of
+//! violation.
+//!
+//! In the sample venue, section 0 has 16 seats, and section 1 has five standing places.
 
 use bytes::Bytes;
 use prost::Message as _;
 use proto::log::v1::{FrozenSale, SaleContents, SaleSnapshot, SectionPlanes};
 
-use super::dump::Unreadable;
+use super::dump::DumpError;
 use super::*;
 
+/// Returns `count` consecutive seats, starting at `first`.
 fn run(section: u16, first: u32, count: u16) -> Run {
     Run {
         section,
@@ -22,8 +26,10 @@ fn confirmed(order: u8, seats: &[Run]) -> ConfirmedOrder {
     }
 }
 
-fn packed(order: u8, state: u8, seats: &[Run]) -> Vec<u8> {
+/// Encodes an order as a snapshot stores it. `state` is 1 for paid, and 2 for cancelled.
+fn encode_order(order: u8, state: u8, seats: &[Run]) -> Vec<u8> {
     let mut bytes = vec![order; 16];
+    // The hold and buyer IDs, the partner and channel, the time, the state, and a payment reference with its length.
     bytes.extend([0xbb; 32]);
     bytes.extend([1, 0, 0, 0, 2, 0]);
     bytes.extend(1_700_000_000_000u64.to_le_bytes());
@@ -38,6 +44,7 @@ fn packed(order: u8, state: u8, seats: &[Run]) -> Vec<u8> {
     bytes
 }
 
+/// `sold` is the bitmap ("plane") of the sold seats in section 0.
 fn snapshot_of(orders: &[Vec<u8>], sold: &[u8], standing_sold: u32) -> SaleSnapshot {
     SaleSnapshot {
         sale_id: 1,
@@ -80,9 +87,9 @@ fn valid_sale() -> (Vec<ConfirmedOrder>, SaleSnapshot) {
         confirmed(2, &[run(0, 8, 2)]),
     ];
     let stored = [
-        packed(1, 1, &[run(0, 0, 3), run(1, 0, 1)]),
-        packed(2, 1, &[run(0, 9, 1), run(0, 8, 1)]),
-        packed(3, 2, &[run(0, 0, 1)]),
+        encode_order(1, 1, &[run(0, 0, 3), run(1, 0, 1)]),
+        encode_order(2, 1, &[run(0, 9, 1), run(0, 8, 1)]),
+        encode_order(3, 2, &[run(0, 0, 1)]),
     ];
     (orders, snapshot_of(&stored, &[0b111, 0b11], 1))
 }
@@ -96,6 +103,7 @@ fn valid_sale_passes() {
     assert_eq!(findings.faults, Vec::<String>::new());
     assert_eq!((findings.oversold, findings.lost_orders), (0, 0));
     assert!(findings.replicas_agree);
+    // `untold_orders` counts stored orders that were never confirmed to a buyer.
     assert_eq!((findings.seats_sold, findings.untold_orders), (6, 0));
     assert_eq!((findings.applied_index, findings.digest), (40, 0xd16e57));
 }
@@ -105,8 +113,8 @@ fn a_seat_sold_twice_is_found() {
     let (mut orders, snapshot) = valid_sale();
     let valid = replica(1, &snapshot);
     let twice = [
-        packed(1, 1, &[run(0, 0, 3), run(1, 0, 1)]),
-        packed(2, 1, &[run(0, 2, 1)]),
+        encode_order(1, 1, &[run(0, 0, 3), run(1, 0, 1)]),
+        encode_order(2, 1, &[run(0, 2, 1)]),
     ];
     let broken = replica(2, &snapshot_of(&twice, &[0b111, 0], 1));
     let findings = audit(&orders[..1], &[valid.clone(), broken], &standing());
@@ -142,8 +150,8 @@ fn lost_and_changed_orders_are_found() {
     let (orders, snapshot) = valid_sale();
     let valid = replica(1, &snapshot);
     let other_seats = [
-        packed(1, 1, &[run(0, 4, 3), run(1, 0, 1)]),
-        packed(2, 2, &[run(0, 8, 2)]),
+        encode_order(1, 1, &[run(0, 4, 3), run(1, 0, 1)]),
+        encode_order(2, 2, &[run(0, 8, 2)]),
     ];
     let broken = replica(2, &snapshot_of(&other_seats, &[0b111_0000, 0], 1));
     let findings = audit(&orders, &[valid, broken], &standing());
@@ -182,20 +190,20 @@ fn replicas_that_differ_are_found() {
 #[test]
 fn unreadable_snapshot_is_an_error() {
     let (_, snapshot) = valid_sale();
-    assert!(matches!(read(1, b"\xff"), Err(Unreadable::Envelope { .. })));
-    assert!(matches!(read(1, b""), Err(Unreadable::Empty { node: 1 })));
+    assert!(matches!(read(1, b"\xff"), Err(DumpError::Envelope { .. })));
+    assert!(matches!(read(1, b""), Err(DumpError::Empty { node: 1 })));
     let mut cut = snapshot.clone();
     let orders = &mut cut.contents.as_mut().unwrap().orders;
     *orders = orders.slice(..orders.len() - 1);
     assert!(matches!(
         read(1, &cut.encode_to_vec()),
-        Err(Unreadable::Orders { node: 1, .. })
+        Err(DumpError::Orders { node: 1, .. })
     ));
     let mut frozen = snapshot;
     frozen.frozen = Some(FrozenSale::default());
     assert!(matches!(
         read(1, &frozen.encode_to_vec()),
-        Err(Unreadable::Frozen { .. })
+        Err(DumpError::Frozen { .. })
     ));
 }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::Scenario;
 use crate::demo::audit::{self, Findings, Replica};
 use crate::demo::report::{Admissions, Revenue};
-use crate::demo::takings::{self, Takings};
+use crate::demo::takings::{self, PaymentAudit};
 use crate::demo::{HOLD_TTL_S, after_sale, queue};
 use crate::load::call::Id;
 use crate::local::api::{self, Api};
@@ -24,7 +24,7 @@ impl Scenario {
         // The last expiries and leader changes may still be replicating.
         for _ in 0..60 {
             let (api, nodes, event) = (self.api.clone(), nodes.clone(), self.sale.event);
-            let replicas = api::unblock(move || read_all(&api, &nodes, event)).await?;
+            let replicas = api::run_blocking(move || read_all(&api, &nodes, event)).await?;
             let first = replicas.first().map(|replica| replica.applied_index);
             if replicas
                 .iter()
@@ -42,31 +42,35 @@ impl Scenario {
     pub(super) async fn audit(&self) -> anyhow::Result<(Findings, u64, Revenue)> {
         let replicas = self.replicas().await?;
         let standing: BTreeMap<u16, u32> = self.sale.offer.standing.iter().copied().collect();
-        let confirmed = std::mem::take(&mut self.sale.ledger.stats().orders);
+        let confirmed = std::mem::take(&mut self.sale.record.stats().orders);
         let mut findings = audit::audit(&confirmed, &replicas, &standing);
-        self.sale.ledger.stats().orders = confirmed;
-        let uncounted = self.sale.ledger.stats().uncounted.clone();
+        self.sale.record.stats().orders = confirmed;
+        // The sections of multi-day passes and add-ons do not count towards the sell-out.
+        let uncounted = self.sale.record.stats().uncounted.clone();
         let runs = replicas[0].orders.iter().flat_map(|order| &order.seats);
         let excluded = runs.filter(|run| uncounted.contains(&run.section));
         findings.seats_sold -= excluded.map(|run| u64::from(run.count)).sum::<u64>();
-        let by_tickets = |with_additions| -> Vec<Replica> {
+        // Such a pass or a train journey occupies several places. This reduces each ticket to one.
+        let by_tickets = |with_add_ons| -> Vec<Replica> {
             let convert = |replica: &Replica| match &self.sale.kinds {
-                Some(kinds) => kinds.by_tickets(replica, with_additions),
+                Some(kinds) => kinds.by_tickets(replica, with_add_ons),
                 None => replica.clone(),
             };
             replicas.iter().map(convert).collect()
         };
         let spent_twice = audit::passes_spent_twice(&by_tickets(false), queue::PASS_TICKETS);
+        // Compare each replica's orders with the price list and the provider's statement, and keep the worst result. An
+        // `error` is a discrepancy in minor units.
         let checked = replicas.iter().map(|replica| self.prices.check(replica));
         let (revenue, error) = checked.max_by_key(|(_, error)| *error).unwrap_or_default();
         let (api, event) = (self.api.clone(), self.sale.event);
-        let earnings = api::unblock(move || api.earnings(event)).await?;
+        let earnings = api::run_blocking(move || api.earnings(event)).await?;
         let statement = self.cluster.provider.statement()?;
         let hold_ttl_ms = u64::from(HOLD_TTL_S) * 1_000;
         let compared = (by_tickets(true).into_iter())
             .map(|replica| takings::compare(&replica, &statement, hold_ttl_ms));
         let mismatches =
-            |takings: &Takings| takings.paid_without_ticket + takings.ticket_without_payment;
+            |takings: &PaymentAudit| takings.paid_without_ticket + takings.ticket_without_payment;
         eprintln!("  Refunding some tickets and checking in at two gates ...");
         let mut results = after_sale::run(
             &self.cluster,
@@ -74,6 +78,7 @@ impl Scenario {
             self.sale.kinds.is_some(),
         )
         .await?;
+        // After the refunds and exchanges, the replicas must still agree and the money must still add up.
         let later = self.replicas().await?;
         findings.replicas_agree &= later
             .iter()
@@ -101,7 +106,7 @@ impl Scenario {
     /// Checks the waiting room's published evidence against the joins that were acknowledged.
     pub(super) async fn audit_room(&self, joined: Vec<Id>) -> anyhow::Result<Admissions> {
         let (api, event) = (self.api.clone(), self.sale.event);
-        let file = api::unblock(move || api.evidence(event)).await?;
+        let file = api::run_blocking(move || api.evidence(event)).await?;
         queue::audit(&file, &joined)
     }
 }

@@ -1,5 +1,7 @@
 //! Simulates the buyers of season tickets. Most pay, at the provider or at the shop. Some first abandon a hold, lose
 //! one event's hold before they pay, submit twice, or cancel.
+//!
+//! A season ticket has the same seats in several events, and is sold only if its hold in each of them is still valid.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -16,7 +18,7 @@ use tokio::time::{Instant, sleep};
 
 use super::shop::Shop;
 use crate::demo::HOLD_TTL_S;
-use crate::demo::ledger::{ConfirmedOrder, Ledger};
+use crate::demo::ledger::{BuyerRecord, ConfirmedOrder};
 use crate::demo::queue::Admitted;
 use crate::load::Run;
 use crate::load::call::Id;
@@ -27,14 +29,14 @@ const CONCURRENCY: usize = 8;
 const PARTY_MAX: u8 = 4;
 pub const PARTY_MEAN: f64 = (1 + PARTY_MAX) as f64 / 2.0;
 /// The share of buyers who pay the shop instead of the provider.
-const AT_THE_SHOP: f64 = 0.25;
+const SHOP_PAYMENT_SHARE: f64 = 0.25;
 /// Holds of buyers who walk away are short.
 const WALK_AWAY_TTL_S: u32 = 1;
 const PAUSE: Duration = Duration::from_millis(200);
 
 type Seat = (u16, u32);
 
-/// Outcomes that the `Ledger` of confirmed orders does not record.
+/// Outcomes that the `BuyerRecord` of confirmed orders does not include.
 #[derive(Clone, Debug, Default)]
 pub struct Tally {
     /// The total that each order's buyer was quoted, in minor units.
@@ -44,11 +46,11 @@ pub struct Tally {
     /// The codes that cancelled season tickets had, by event.
     pub void_codes: BTreeMap<u64, Vec<String>>,
     pub walked_away: u64,
-    pub pressed_twice: u64,
+    pub submitted_twice: u64,
 }
 
 pub struct Crowd {
-    pub ledger: Ledger,
+    pub record: BuyerRecord,
     pub shop: Shop,
     seats: Vec<Seat>,
     permits: Semaphore,
@@ -92,7 +94,7 @@ fn seats_of(runs: &[Run]) -> impl Iterator<Item = Seat> {
 impl Crowd {
     pub fn new(shop: Shop, seats: Vec<Seat>) -> anyhow::Result<Crowd> {
         Ok(Crowd {
-            ledger: Ledger::new()?,
+            record: BuyerRecord::new()?,
             shop,
             seats,
             permits: Semaphore::new(CONCURRENCY),
@@ -107,7 +109,7 @@ impl Crowd {
     }
 
     pub fn sold(&self) -> u64 {
-        self.ledger.stats().seats_sold
+        self.record.stats().seats_sold
     }
 
     /// Pauses the buyers once `sold` seats are sold.
@@ -120,7 +122,11 @@ impl Crowd {
     }
 
     /// Simulates an admitted visitor until the party has its seats, its pass expires, or the season is sold out.
-    pub async fn serve(self: Arc<Self>, visitor: Admitted, mut rng: StdRng) -> anyhow::Result<()> {
+    pub async fn run_visitor(
+        self: Arc<Self>,
+        visitor: Admitted,
+        mut rng: StdRng,
+    ) -> anyhow::Result<()> {
         // Late buyers always complete their purchase, so that the end of the sale does not drag on.
         let is_late = self.sold() > self.for_sale() * 9 / 10;
         let mut profile = match rng.random_range(if is_late { 3 } else { 0 }..12) {
@@ -158,7 +164,9 @@ impl Crowd {
                 }
                 Err(_) => continue,
             };
-            self.ledger.stats().held(start.elapsed(), Instant::now());
+            self.record
+                .stats()
+                .record_hold(start.elapsed(), Instant::now());
             let seats = runs(&held.seats);
             self.paying().extend(seats_of(&seats));
             let has_ticket = self.buy(hold, &held, profile, permit, &mut rng).await?;
@@ -178,13 +186,14 @@ impl Crowd {
     /// Requests either the best available seats or specific unsold ones. Returns `None` if all are sold or held.
     fn choose_seats(&self, quantity: u32, rng: &mut StdRng) -> Option<Line> {
         let mut taken = self.paying().clone();
-        let stats = self.ledger.stats();
+        let stats = self.record.stats();
         taken.extend(stats.orders.iter().flat_map(|it| seats_of(&it.seats)));
         let available = self.seats.iter().filter(|seat| !taken.contains(seat));
         let available: Vec<&Seat> = available.collect();
         if available.is_empty() {
             return None;
         }
+        // Once only a fifth of the seats remain, always pick specific ones, because few are still adjacent.
         if available.len() > self.seats.len() / 5 && rng.random_bool(0.5) {
             return Some(Line::BestAvailable(pb::BestAvailable {
                 quantity,
@@ -220,23 +229,24 @@ impl Crowd {
         }
         let order = shop.id();
         let event = shop.events[rng.random_range(0..shop.events.len())];
-        let lose = async {
+        let maybe_lose_hold = async {
             if profile == Profile::LosesAHold {
                 let _released = shop.release_in(event, hold).await?;
             }
             anyhow::Ok(())
         };
-        let is_bought = if rng.random_bool(AT_THE_SHOP) {
-            lose.await?;
+        let is_bought = if rng.random_bool(SHOP_PAYMENT_SHARE) {
+            maybe_lose_hold.await?;
             self.pay_the_shop(hold, held, order, profile).await?
         } else {
-            let leave = async {
+            let leave_shop = async {
                 drop(permit);
-                lose.await
+                maybe_lose_hold.await
             };
-            self.pay_the_provider(held, order, profile, leave).await?
+            self.pay_the_provider(held, order, profile, leave_shop)
+                .await?
         };
-        self.tally().pressed_twice += u64::from(profile == Profile::PressesTwice);
+        self.tally().submitted_twice += u64::from(profile == Profile::PressesTwice);
         if !is_bought {
             self.tally().refused.insert(order);
             let _released = shop.release(hold).await?;
@@ -252,9 +262,9 @@ impl Crowd {
         }
         let seats = runs(&held.seats);
         self.tally().totals.insert(order, held.total);
-        self.ledger
+        self.record
             .stats()
-            .sold(ConfirmedOrder { order, seats }, Instant::now());
+            .record_order(ConfirmedOrder { order, seats }, Instant::now());
         Ok(true)
     }
 
@@ -309,7 +319,7 @@ impl Crowd {
         }
         meanwhile.await?;
         if !payment.url.is_empty() {
-            api::unblock(move || provider::press(&payment.url)).await?;
+            api::run_blocking(move || provider::pay_on_page(&payment.url)).await?;
         }
         loop {
             sleep(PAUSE).await;

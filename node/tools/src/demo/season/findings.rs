@@ -1,4 +1,6 @@
 //! Audits a season: runs the demo's audit on each event, and then checks that every order is the same in all events.
+//!
+//! A season ticket is stored as one order in each event, all with the same ID. These orders are its *parts*.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,6 +16,7 @@ use crate::demo::report::Admissions;
 use crate::load::Run;
 use crate::load::call::Id;
 
+/// The results. The field names are the JSON keys.
 #[derive(Debug, Default, Serialize)]
 pub struct Findings {
     pub events: usize,
@@ -26,7 +29,9 @@ pub struct Findings {
     pub season_tickets: usize,
     pub refused: usize,
     pub cancelled: usize,
+    /// Holds that were abandoned.
     pub walked_away: u64,
+    /// Purchases that were submitted twice.
     pub pressed_twice: u64,
     pub oversold: u64,
     pub lost_orders: u64,
@@ -65,7 +70,7 @@ impl Findings {
             refused: tally.refused.len(),
             cancelled: tally.cancelled.len(),
             walked_away: tally.walked_away,
-            pressed_twice: tally.pressed_twice,
+            pressed_twice: tally.submitted_twice,
             ..Findings::default()
         };
         for (event, replicas) in events.iter().zip(replicas) {
@@ -163,6 +168,7 @@ impl Findings {
         };
         self.partly_sold = parts.values().filter(|parts| !is_consistent(parts)).count();
 
+        // A rejected order must not exist anywhere, and a cancelled one must be cancelled everywhere.
         let exists = |order: &&Id| parts.contains_key(*order);
         let is_cancelled = |order: &Id| {
             let parts = parts.get(order);
@@ -277,6 +283,7 @@ mod tests {
             first: 0,
         }];
         let order = [1; 16];
+        // Builds an event's only replica. With `None`, it lacks the order.
         let event = |cancelled: Option<bool>| {
             let stored = cancelled.map(|cancelled| StoredOrder {
                 order,

@@ -16,9 +16,9 @@ use crate::demo::after_sale::{self, AfterSale};
 use crate::demo::audit::{Replica, StoredOrder};
 use crate::demo::{HOLD_TTL_S, scenario, takings};
 use crate::load::call::Id;
-use crate::local::Local;
+use crate::local::LocalCluster;
 use crate::local::api::Api;
-use crate::local::provider::{Row, Running};
+use crate::local::provider::{Row, RunningProvider};
 
 /// The number of season tickets to scan. The organiser refunds one part of every second one.
 const SAMPLE: usize = 12;
@@ -45,8 +45,8 @@ pub struct Settlement {
 impl Settlement {
     /// `replicas` has each event's replicas at the sell-out, when no payment is pending.
     pub async fn run(
-        local: &Local,
-        provider: &Running,
+        local: &LocalCluster,
+        provider: &RunningProvider,
         crowd: &Crowd,
         replicas: &[Vec<Replica>],
     ) -> anyhow::Result<Settlement> {
@@ -103,7 +103,7 @@ impl Settlement {
     /// Refunds some parts, then scans a sample and all cancelled season tickets at each event.
     async fn check_in(
         &mut self,
-        local: &Local,
+        local: &LocalCluster,
         crowd: &Crowd,
         first: &Replica,
     ) -> anyhow::Result<()> {
@@ -121,6 +121,7 @@ impl Settlement {
                     "event {event} has issued {} tickets for {seats} seats",
                     issued.len()
                 );
+                // Every second sampled season ticket is refunded in one event, and the events take turns.
                 let is_valid = index % (2 * events.len()) != 2 * event_index;
                 if !is_valid {
                     let route =
@@ -153,6 +154,8 @@ impl Settlement {
                 let accounts = balances.iter().filter(|(name, _)| name.starts_with(kind));
                 accounts.map(|(_, amount)| amount).sum()
             };
+            // Each must be 0. The ledger balances; the partner's account shows what the shop collected; the provider's
+            // account and `seasons` (transfers between the events) show the rest; and the earnings are the sum of both.
             let differences = [
                 balances.values().sum(),
                 balance("partner:") - sales(true),
@@ -177,6 +180,7 @@ fn active_orders(replica: &Replica) -> impl Iterator<Item = &StoredOrder> {
 pub async fn settle(api: &Api, events: &[u64]) -> anyhow::Result<()> {
     let deadline = Instant::now() + TIMEOUT;
     loop {
+        // The `seasons` accounts sum to 0 once both sides have recorded every transfer between the events.
         let mut in_transit = 0;
         for event in events {
             in_transit += after_sale::balances(api, *event)?

@@ -21,9 +21,9 @@ use tonic::{Response, Status};
 use crate::demo::queue::Admitted;
 use crate::load::call::Id;
 use crate::load::connect::{self, Bearer, MachineClock};
-use crate::load::keys::Keys;
+use crate::load::keys::IdGenerator;
 use crate::load::unary::{Verdict, classify};
-use crate::local::Local;
+use crate::local::LocalCluster;
 
 /// The payment reference for money that the shop has collected itself.
 pub const COLLECTED: &str = "collected";
@@ -41,7 +41,7 @@ pub struct Shop {
     pub events: Vec<u64>,
     nodes: Vec<Node>,
     next_node: AtomicUsize,
-    keys: Mutex<Keys>,
+    keys: Mutex<IdGenerator>,
 }
 
 fn bytes(id: Id) -> Bytes {
@@ -49,7 +49,12 @@ fn bytes(id: Id) -> Bytes {
 }
 
 impl Shop {
-    pub fn new(local: &Local, key: &str, events: Vec<u64>, seed: u64) -> anyhow::Result<Shop> {
+    pub fn new(
+        local: &LocalCluster,
+        key: &str,
+        events: Vec<u64>,
+        seed: u64,
+    ) -> anyhow::Result<Shop> {
         let (net, bearer) = (local.net()?, Bearer::new(key)?);
         let nodes = local.partner_addresses().into_iter().map(|address| {
             let channel = connect::connect_lazily(&net, &address)?;
@@ -60,14 +65,14 @@ impl Shop {
             events,
             nodes: nodes.collect::<anyhow::Result<_>>()?,
             next_node: AtomicUsize::new(0),
-            keys: Mutex::new(Keys::new(seed, &wall)),
+            keys: Mutex::new(IdGenerator::new(seed, &wall)),
         })
     }
 
     pub fn id(&self) -> Id {
         let mut keys = self.keys.lock().unwrap_or_else(PoisonError::into_inner);
         keys.tick(Instant::now());
-        keys.make()
+        keys.next_id()
     }
 
     /// `hold` is both the hold ID and the idempotency key.

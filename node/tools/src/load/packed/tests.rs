@@ -2,7 +2,7 @@
 
 use super::*;
 
-const HEAD: Head = Head {
+const HEAD: CallHeader = CallHeader {
     call_id: 0x0102_0304,
     event: 0x1112_1314_1516_1718,
     key: [0xaa; 16],
@@ -50,6 +50,7 @@ fn hold_encodes_every_kind_of_line() {
     };
     let mut body = vec![1; 16];
     body.extend([2; 16]);
+    // The TTL and the number of lines. Each following row is one line, and starts with its kind.
     body.extend([0x0b, 0x0a, 0, 0, 4]);
     body.extend([1, 2, 0, 3, 0, 2, 0, 1, 0, 4, 0, 5, 0, 0, 0]);
     body.extend([2, 4, 0, 2, 0, 5, 2, 7, 0, 8, 1]);
@@ -106,6 +107,8 @@ fn shortcuts_write_the_same_bytes() {
     assert_eq!(short.count(), 0);
 }
 
+/// Encodes an answer to call 9 at revision 100 and log index 200. `status` is 0 for done, 1 for rejected, 2 for failed
+/// and 3 for unknown.
 fn answer(status: u8, retry: u8, body: &[u8]) -> Vec<u8> {
     let mut bytes = (24 + body.len() as u16).to_le_bytes().to_vec();
     bytes.extend([status, retry]);

@@ -2,9 +2,9 @@
 //! rather than logged.
 
 use super::escape;
-use crate::replay::formatting::{duration, grouped, money};
+use crate::replay::formatting::{duration, format_count, money};
 use crate::replay::study::Study;
-use crate::replay::table::letter;
+use crate::replay::table::column_label;
 use crate::replay::tally::Metrics;
 
 const LEFT: f64 = 38.0;
@@ -17,7 +17,7 @@ pub fn draw(study: &Study) -> String {
     if study.scenarios.len() < 2 {
         return String::new();
     }
-    let mut charts = chart(study, "Seats sold", grouped, |it| {
+    let mut charts = chart(study, "Seats sold", format_count, |it| {
         (it.all.seats_sold, it.all.seats_sold_assumed)
     });
     if let Some(code) = &study.scenarios[0].result.currency {
@@ -27,8 +27,10 @@ pub fn draw(study: &Study) -> String {
             (all.money.unsigned_abs(), all.money_assumed.unsigned_abs())
         });
     }
-    charts += &chart(study, "Holds expired", grouped, |it| (it.holds_lapsed, 0));
-    charts += &chart(study, "Buyers turned away", grouped, |it| {
+    charts += &chart(study, "Holds expired", format_count, |it| {
+        (it.holds_lapsed, 0)
+    });
+    charts += &chart(study, "Buyers turned away", format_count, |it| {
         (it.all.turned_away, it.all.turned_away_assumed)
     });
     charts += &chart(study, "Wait, median", duration, |it| {
@@ -44,7 +46,7 @@ pub fn draw(study: &Study) -> String {
         .take(CHANNELS_MAX)
     {
         let title = format!("Seats sold by {}", study.channel_name(*channel));
-        charts += &chart(study, &title, grouped, |it| {
+        charts += &chart(study, &title, format_count, |it| {
             let share = it.channels.get(channel);
             share.map_or((0, 0), |it| (it.seats_sold, it.seats_sold_assumed))
         });
@@ -73,7 +75,7 @@ fn chart(
              <rect class=\"bar n{number}\" x=\"{LEFT}\" y=\"{y}\" width=\"{logged:.1}\" height=\"19\"/>\
              <rect class=\"bar assumed n{number}\" x=\"{:.1}\" y=\"{y}\" width=\"{:.1}\" height=\"19\"/>\
              <text x=\"{:.1}\" y=\"{y}\" dy=\"14\">{}</text>",
-            letter(number),
+            column_label(number),
             LEFT + logged,
             length(*assumed),
             LEFT + length(*all) + 6.0,

@@ -1,7 +1,7 @@
 //! Draws line charts of the sale over time, with one line for the real sale and one for each scenario.
 
 use super::label_html;
-use crate::replay::formatting::{duration, grouped};
+use crate::replay::formatting::{duration, format_count};
 use crate::replay::study::Study;
 use crate::replay::tally::{Point, SaleResult};
 
@@ -16,7 +16,7 @@ const STEPS_S: [u64; 16] = [
 ];
 
 /// Returns the length of the rush: the time from the opening until sales reached 99% of their peak.
-pub fn rush_ms(result: &SaleResult) -> u64 {
+pub fn main_selling_ms(result: &SaleResult) -> u64 {
     let max = result.timeline.iter().map(|point| point.sold).max();
     let max = u64::from(max.unwrap_or(0));
     let mut timeline = result.timeline.iter();
@@ -29,7 +29,11 @@ pub fn rush_ms(result: &SaleResult) -> u64 {
 
 /// Returns the charts' time range. It covers the longest rush, but not the weeks of returns that may follow.
 pub fn span_ms(study: &Study) -> u64 {
-    let longest = study.scenarios.iter().map(|it| rush_ms(&it.result)).max();
+    let longest = study
+        .scenarios
+        .iter()
+        .map(|it| main_selling_ms(&it.result))
+        .max();
     (longest.unwrap_or(0) * 11 / 10).max(1_000)
 }
 
@@ -43,7 +47,7 @@ pub fn draw(study: &Study, span_ms: u64) -> String {
         charts += &chart(study, "Visitors admitted", span_ms, |point| point.admitted);
     }
     // A much slower scenario squeezes the real sale into a corner, so add a close-up.
-    let real_ms = (rush_ms(&study.scenarios[0].result) * 3 / 2).max(1_000);
+    let real_ms = (main_selling_ms(&study.scenarios[0].result) * 3 / 2).max(1_000);
     if real_ms * 2 < span_ms {
         let title = format!("Seats sold in the first {}", duration(real_ms));
         charts += &chart(study, &title, real_ms, sold);
@@ -66,7 +70,7 @@ fn chart(study: &Study, title: &str, span_ms: u64, metric: impl Fn(&Point) -> u6
     let x = |part: u64, whole: u64| LEFT + WIDTH * part as f64 / whole as f64;
     let mut svg = String::new();
     for value in (0..=top).step_by(step as usize) {
-        let (y, label) = (y(value), grouped(value));
+        let (y, label) = (y(value), format_count(value));
         svg += &format!("<path class=\"grid\" d=\"M{LEFT} {y:.1}h{WIDTH}\"/>");
         svg += &format!("<text x=\"54\" y=\"{y:.1}\" dy=\"4\" text-anchor=\"end\">{label}</text>");
     }
@@ -108,6 +112,7 @@ fn round_step(max: u64) -> u64 {
 /// Returns a round time step that covers `span_ms` in at most `steps` steps.
 pub fn time_step_ms(span_ms: u64, steps: u64) -> u64 {
     let min_s = span_ms.div_ceil(steps * 1_000);
+    // Beyond the listed steps, use whole days.
     let round = STEPS_S.into_iter().find(|step_s| *step_s >= min_s);
     round.unwrap_or(min_s.next_multiple_of(86_400)) * 1_000
 }

@@ -2,7 +2,7 @@
 
 use domain::venue::{SeatPlan, SectionPlan, Venue};
 
-use super::curves::{rush_ms, time_step_ms};
+use super::curves::{main_selling_ms, time_step_ms};
 use super::label_html;
 use crate::replay::formatting::duration;
 use crate::replay::study::Study;
@@ -33,7 +33,7 @@ pub fn draw(study: &Study, venue: &Venue) -> String {
     if width + height == 0 {
         return String::new();
     }
-    let step_ms = time_step_ms(rush_ms(&study.scenarios[0].result), STEPS as u64);
+    let step_ms = time_step_ms(main_selling_ms(&study.scenarios[0].result), STEPS as u64);
     let size = dot_size(&dots);
     let view = format!("-{size} -{size} {} {}", width + 2 * size, height + 2 * size);
     let charts = study.scenarios.iter().enumerate().map(|(number, scenario)| {

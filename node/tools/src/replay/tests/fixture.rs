@@ -1,5 +1,7 @@
 //! Generates the log of a sale from a seed. The simulated fans react to their responses, so the same seed with other
 //! parameters shows what would really have happened.
+//!
+//! With a waiting room, `AdmissionPacer` decides how many visitors to admit (*release*), as on a real leader.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
@@ -14,9 +16,9 @@ use cluster::map::{SaleEntry, SaleState};
 use domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request};
 use domain::ids::*;
 use domain::outcome::Outcome;
-use domain::price::Word;
+use domain::price::ShortString;
 use domain::rules::SaleRules;
-use domain::waiting_room::pace::{Ceilings, LoadSample, Pace};
+use domain::waiting_room::pace::{AdmissionLimits, AdmissionPacer, LoadSample};
 use domain::waiting_room::shuffle::Seed;
 use domain::waiting_room::{LaneRules, Plan};
 use domain::{ChargeName, PriceList, Sale, Stage};
@@ -86,10 +88,11 @@ pub struct Fixture {
     now_ms: u64,
     fans: Vec<Fan>,
     queue: BinaryHeap<Reverse<(u64, Action)>>,
-    pace: Pace,
+    pace: AdmissionPacer,
     /// The fans in the order in which they joined.
     joined: Vec<usize>,
     admitted_ms: BTreeMap<usize, u64>,
+    /// The admission times of the fans who placed a hold since the last tick.
     used: Vec<u64>,
     /// The number of holds placed, and of tickets in them.
     uses: (u64, u64),
@@ -134,9 +137,9 @@ impl Fixture {
             hold_ttl_ms: params.hold_ttl_s * 1000,
             ..SaleRules::default()
         };
-        let ceilings = Ceilings {
+        let ceilings = AdmissionLimits {
             per_minute: params.per_minute,
-            ..Ceilings::default()
+            ..AdmissionLimits::default()
         };
         let mut fixture = Fixture {
             params,
@@ -146,7 +149,7 @@ impl Fixture {
             now_ms: LOBBY_AT_MS,
             fans: Vec::new(),
             queue: BinaryHeap::from([Reverse((OPEN_AT_MS, Action::Tick))]),
-            pace: Pace::new(ceilings),
+            pace: AdmissionPacer::new(ceilings),
             joined: Vec::new(),
             admitted_ms: BTreeMap::new(),
             used: Vec::new(),
@@ -158,9 +161,10 @@ impl Fixture {
             rules: Some(rules::to_proto(&rules)),
             hash_seed: params.seed,
         });
+        // The group also has another event, which the replay must ignore. It runs version (level) 2 of the log's rules.
         fixture.write(EVENT + 1, create.clone());
         fixture.write(EVENT, create);
-        fixture.write(0, Body::RaiseLevel(cluster::level::write(2).unwrap()));
+        fixture.write(0, Body::RaiseLevel(cluster::level::to_proto(2).unwrap()));
         fixture.sale.raise_level(2);
         if let Some(euros) = params.price {
             let source = price_file(params.seats, euros);
@@ -280,7 +284,7 @@ impl Fixture {
             _ if uses_provider => Command::StartPayment {
                 hold,
                 order,
-                provider: Word::new("sandbox").unwrap(),
+                provider: ShortString::new("sandbox").unwrap(),
             },
             _ => Command::ConfirmHold {
                 hold,
@@ -295,6 +299,7 @@ impl Fixture {
         if is_done && (16..20).contains(&fan.roll) {
             self.schedule(60_000, Action::Cancel(number));
         }
+        // A fifth of the fans whose first hold expired try once more, and pay quickly.
         if !is_done && fan.holds == 1 && fan.roll >= 80 {
             self.fans[number].paying_ms = 5_000;
             self.schedule(4_000, Action::Hold(number));
@@ -331,12 +336,13 @@ impl Fixture {
         let free = self.sale.counts().free;
         let mut is_active = !self.queue.is_empty() || self.sale.counts().holds > 0;
         if let Some(room) = self.sale.room() {
-            let (census, has_seats) = (room.census(), room.may_let_in(free));
+            let (census, has_seats) = (room.visitor_counts(), room.can_admit(free));
             is_active |= has_seats && census.waiting > 0;
             let up_to = self.pace.sample(&LoadSample {
                 at_ms: self.now_ms,
                 waiting: census.waiting,
                 released: census.released,
+                // The number of admitted visitors with an unused pass.
                 at_the_desk: census.at_the_desk,
                 used: &std::mem::take(&mut self.used),
                 uses: self.uses.0,
@@ -346,7 +352,7 @@ impl Fixture {
                 hold_p99_ms: 20,
                 pass_life_ms: PASS_LIFE_MS,
                 pass_tickets: PASS_TICKETS,
-                let_in_lately: room.let_in_lately(self.now_ms),
+                let_in_lately: room.recently_admitted(self.now_ms),
             });
             if up_to > census.released {
                 self.as_operator(Command::ReleaseVisitors { up_to });
@@ -359,7 +365,7 @@ impl Fixture {
     }
 
     fn on_admitted(&mut self, first: usize) {
-        let released = self.sale.room().unwrap().released()[first..].to_vec();
+        let released = self.sale.room().unwrap().admitted_visitors()[first..].to_vec();
         for number in released {
             let fan = self.joined[number as usize];
             self.admitted_ms.insert(fan, self.now_ms);
@@ -377,7 +383,8 @@ impl Fixture {
         self.send(self.fans[fan].shop, command)
     }
 
-    /// Applies and logs a command, and returns whether it succeeded. Some of the shops' calls are logged twice.
+    /// Applies and logs a command, and returns whether it succeeded. Shop 0 is the operator. Some of the shops' calls
+    /// are logged twice, like retries.
     fn send(&mut self, shop: u16, command: Command<'_>) -> bool {
         let number = self.entries.len();
         let request = Request {
@@ -390,7 +397,10 @@ impl Fixture {
         let (mut bytes, mut scratch) = (Vec::new(), Scratch::default());
         record::encode(&request, &mut bytes).unwrap();
         let request = record::decode(&bytes, &mut scratch).unwrap();
-        if self.sale.free_to_admit() == 0 && self.sale.hopeless(&request, self.now_ms).is_some() {
+        // Like a real leader, reject a request that cannot succeed after the sell-out without logging it.
+        if self.sale.available_admissions() == 0
+            && self.sale.early_rejection(&request, self.now_ms).is_some()
+        {
             self.unlogged += 1;
             return false;
         }

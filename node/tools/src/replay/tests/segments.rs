@@ -1,4 +1,7 @@
 //! Tests of logs that are not in one piece, because the backup begins with a snapshot or the event was moved.
+//!
+//! A move between Raft groups has a number. It *fences* the sale in the source, so that commands have no effect, copies
+//! it, *opens* it in the target, and *discards* the source's copy. An aborted move *lifts* the fence.
 
 use bytes::Bytes;
 use cluster::machine::Committed;
@@ -66,7 +69,8 @@ impl Group {
         self.backup = (Some(self.replica.snapshot().unwrap()), Vec::new());
     }
 
-    /// Fences the sale and copies it to another group, without committing the move.
+    /// Fences the sale and copies it to another group, without committing the move `number`. `came_by` is the number of
+    /// the move that brought the sale to this group, or 0.
     fn copy_to(&mut self, to: &mut Group, number: u32, came_by: u32) {
         let digest = Some(self.replica.sale_digest(EVENT).unwrap());
         let mut head = pb::GroupSnapshot::decode(self.replica.snapshot().unwrap()).unwrap();
@@ -132,8 +136,10 @@ fn a_backup_may_begin_with_a_snapshot_from_before_the_first_visitor() {
 fn moving_an_event_does_not_change_its_replay() {
     let fixture = fixture();
     let (entries, unmoved) = (&fixture.entries, fixture.source());
+    // The three moves happen after 60%, 70% and 80% of the log.
     let [a, b, c] = [6, 7, 8].map(|tenths| entries.len() * tenths / 10);
     let [mut first, mut idle, mut third] = [1, 2, 3].map(Group::new);
+    // Entry 2 raises the log's version, which all groups need.
     for group in [&mut idle, &mut third] {
         group.append(&entries[2..3]);
     }
@@ -157,6 +163,7 @@ fn moving_an_event_does_not_change_its_replay() {
     third.append(&entries[b..c]);
     try_study(&read(3, &[&first, &idle, &third]).unwrap(), &[]).unwrap();
 
+    // The third move brings the sale back.
     third.copy_to(&mut first, 3, 2);
     first.step(3, Step::Open(pb::OpenArrival {}));
     third.step(3, Step::Discard(pb::DiscardCopy {}));
@@ -165,6 +172,7 @@ fn moving_an_event_does_not_change_its_replay() {
     assert_eq!(moved.proof.commands, unmoved.proof.commands);
     assert_eq!(results(&moved), results(&unmoved));
 
+    // Compaction drops the middle part of the history.
     third.compact();
     assert_fails(
         read(1, &[&first, &idle, &third]),

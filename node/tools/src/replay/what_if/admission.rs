@@ -1,15 +1,19 @@
-//! Admits visitors in a scenario: either as recorded in the log, or with `Pace`, the real leader's admission
+//! Admits visitors in a scenario: either as recorded in the log, or with `AdmissionPacer`, the real leader's admission
 //! controller.
+//!
+//! The waiting room calls admitting a visitor *releasing*. An admitted visitor gets a *pass* for a number of tickets,
+//! and is *at the desk* while it is unused. The room's `census` counts its visitors, and its `ceilings` are the
+//! operator's limits.
 
 use domain::command::{Command, Request};
 use domain::ids::VisitorId;
 use domain::outcome::Done;
 use domain::rejection::Phase;
-use domain::waiting_room::pace::{Ceilings, LoadSample, Pace};
-use domain::waiting_room::{Turn, WaitingRoom};
+use domain::waiting_room::pace::{AdmissionLimits, AdmissionPacer, LoadSample};
+use domain::waiting_room::{QueueState, WaitingRoom};
 
 use super::{Admission, OVERTIME_MS, Simulation};
-use crate::replay::ids::internal;
+use crate::replay::ids::internal_request;
 use crate::replay::intentions::Person;
 
 /// The admission actor's interval.
@@ -23,7 +27,7 @@ const TOLERANCE_ONE_IN: u64 = 10;
 pub struct Admitter<'a> {
     admission: Admission<'a>,
     /// Runs even while admission follows the log, so that its estimates are ready when it takes over.
-    pace: Option<Pace>,
+    pace: Option<AdmissionPacer>,
     last_tick_ms: u64,
     /// Maps the waiting room's visitor numbers to people.
     visitors: Vec<usize>,
@@ -35,7 +39,8 @@ pub struct Admitter<'a> {
     /// The number of passes used so far. `tickets` counts the tickets held with them.
     uses: u64,
     tickets: u64,
-    pub free: Vec<(u64, u32)>,
+    /// The timeline of available seats, as pairs of a time and a count. It is recorded only with `Admission::Recorded`.
+    pub availability: Vec<(u64, u32)>,
 }
 
 impl<'a> Admitter<'a> {
@@ -50,7 +55,7 @@ impl<'a> Admitter<'a> {
             used: Vec::new(),
             uses: 0,
             tickets: 0,
-            free: Vec::new(),
+            availability: Vec::new(),
         }
     }
 
@@ -67,23 +72,26 @@ impl Simulation<'_> {
     pub(super) fn join(&mut self, person: usize, request: Request<'_>) {
         let channel = request.channel;
         self.apply(request);
-        let joined = self.sale.room().map_or(0, |room| room.census().joined);
+        let joined = self
+            .sale
+            .room()
+            .map_or(0, |room| room.visitor_counts().joined);
         if joined > self.admitter.visitors.len() as u64 {
             self.admitter.visitors.push(person);
             self.tally.on_join(&self.sale, person, channel);
         }
     }
 
-    pub(super) fn release_as_recorded(&mut self, request: Request<'_>) {
+    pub(super) fn admit_as_recorded(&mut self, request: Request<'_>) {
         if !self.admitter.is_simulated() {
-            self.release(request);
+            self.admit(request);
         }
     }
 
-    fn release(&mut self, request: Request<'_>) {
+    fn admit(&mut self, request: Request<'_>) {
         self.apply(request);
         while let Some(room) = self.sale.room()
-            && let Some(number) = room.released().get(self.admitter.released)
+            && let Some(number) = room.admitted_visitors().get(self.admitter.released)
         {
             let person = self.admitter.visitors[*number as usize];
             self.admitter.released += 1;
@@ -110,17 +118,22 @@ impl Simulation<'_> {
         let room = self.sale.room()?;
         let is_open = self.sale.phase() == Phase::Open && room.is_open() && !room.is_paused();
         let (free, later) = self.sale.tickets_left(self.now_ms);
-        let has_seats = later > 0 || room.may_let_in(free);
-        (is_open && room.census().waiting > 0 && has_seats).then_some(room)
+        let has_seats = later > 0 || room.can_admit(free);
+        (is_open && room.visitor_counts().waiting > 0 && has_seats).then_some(room)
     }
 
     /// Ends a time step: compares availability with the real sale, and admits visitors if a tick is due.
     pub(super) fn update_admission(&mut self) {
-        let (now_ms, free) = (self.now_ms, self.sale.free_to_admit());
+        let (now_ms, free) = (self.now_ms, self.sale.available_admissions());
         let admitter = &mut self.admitter;
         match admitter.admission {
-            Admission::Recorded if admitter.free.last().is_none_or(|last| last.1 != free) => {
-                admitter.free.push((now_ms, free));
+            Admission::Recorded
+                if admitter
+                    .availability
+                    .last()
+                    .is_none_or(|last| last.1 != free) =>
+            {
+                admitter.availability.push((now_ms, free));
             }
             Admission::WhileSimilar(real) => {
                 let before = real.partition_point(|(at_ms, _)| *at_ms <= now_ms);
@@ -137,11 +150,12 @@ impl Simulation<'_> {
         self.admitter.last_tick_ms = now_ms;
         let up_to = self.admission_target();
         if self.admitter.is_simulated() {
+            // Record for the report when admission was first simulated.
             let opened_ms = self.sale.room().map_or(0, |room| room.plan().open_at_ms);
             let after_ms = now_ms.saturating_sub(opened_ms);
             self.guesses.steered_from_ms.get_or_insert(after_ms);
             if up_to > self.admitter.released as u64 {
-                self.release(internal(Command::ReleaseVisitors { up_to }));
+                self.admit(internal_request(Command::ReleaseVisitors { up_to }));
             }
             self.guesses.was_cut_off =
                 self.next_tick_ms().is_none() && self.active_room().is_some();
@@ -153,17 +167,19 @@ impl Simulation<'_> {
         let Some(room) = self.sale.room() else {
             return 0;
         };
-        let (plan, census) = (room.plan(), room.census());
+        let (plan, census) = (room.plan(), room.visitor_counts());
         // The log does not record the nodes' load, so use the real peak rate as their capacity.
         let real = [plan.ceilings.per_minute, self.inputs.intent.peak_per_minute];
         let real = real.into_iter().flatten().min();
-        let ceilings = Ceilings {
+        let ceilings = AdmissionLimits {
             per_minute: self.settings.per_minute.or(real),
             ..plan.ceilings
         };
         let (free, _) = self.sale.tickets_left(self.now_ms);
         let admitter = &mut self.admitter;
-        let pace = admitter.pace.get_or_insert_with(|| Pace::new(ceilings));
+        let pace = admitter
+            .pace
+            .get_or_insert_with(|| AdmissionPacer::new(ceilings));
         pace.set_ceilings(ceilings);
         let up_to = pace.sample(&LoadSample {
             at_ms: self.now_ms,
@@ -173,16 +189,12 @@ impl Simulation<'_> {
             used: &admitter.used,
             uses: admitter.uses,
             tickets: admitter.tickets,
-            free: if room.may_let_in(free) {
-                free.into()
-            } else {
-                0
-            },
+            free: if room.can_admit(free) { free.into() } else { 0 },
             busy: BUSY,
             hold_p99_ms: HOLD_P99_MS,
             pass_life_ms: plan.pass_life_ms,
             pass_tickets: plan.pass_tickets,
-            let_in_lately: room.let_in_lately(self.now_ms),
+            let_in_lately: room.recently_admitted(self.now_ms),
         });
         admitter.used.clear();
         up_to
@@ -192,7 +204,7 @@ impl Simulation<'_> {
     pub(super) fn count_pass(&mut self, person: &Person, done: &Done) {
         let Some(room) = self.sale.room() else { return };
         let status = room.status(VisitorId(person.buyer.0), person.partner);
-        let Some(Turn::Admitted {
+        let Some(QueueState::Admitted {
             ends_ms,
             tickets_left,
         }) = status.map(|status| status.turn)
@@ -201,6 +213,7 @@ impl Simulation<'_> {
         };
         let (tickets, plan) = (self.sale.counted_tickets(&done.seats), room.plan());
         self.admitter.tickets += u64::from(tickets);
+        // If this hold accounts for all the tickets spent from the pass, it is the first use.
         if u32::from(tickets_left) + tickets == u32::from(plan.pass_tickets) {
             self.admitter.uses += 1;
             let admitted_ms = ends_ms - u64::from(plan.pass_life_ms);

@@ -1,5 +1,8 @@
 //! Simulates the steps after a hold: paying, giving up and returning tickets. Each step keeps its original delay after
 //! the hold. A buyer without recorded steps copies those of a similar buyer, the *stand-in*.
+//!
+//! A *task* is a purchase in the simulated scenario, and its *template* is the recorded purchase whose steps it
+//! follows. A `grant` is the hold that a recorded purchase got. `guesses` counts the assumptions made, for the report.
 
 use actors::codec::command::Scratch;
 use domain::command::{Command, Payer, PaymentReference, Request, Service};
@@ -11,7 +14,7 @@ use domain::{ChargeName, Stage};
 
 use super::Simulation;
 use super::schedule::{Due, UNRECORDED};
-use crate::replay::ids::{internal, order_of};
+use crate::replay::ids::{internal_request, order_of};
 use crate::replay::intentions::Step;
 
 impl Simulation<'_> {
@@ -55,6 +58,7 @@ impl Simulation<'_> {
         let Some(mut request) = inputs.log.lines[time.line].request(scratch) else {
             return;
         };
+        // A recorded purchase and its own task have the same index, so this step belongs to a stand-in.
         if template != task {
             let person = &inputs.intent.people[state.person];
             (request.partner, request.channel) = (person.partner, person.channel);
@@ -72,17 +76,20 @@ impl Simulation<'_> {
             Step::Confirm | Step::StartPayment { was_awaited: true } => {
                 self.apply(request);
             }
+            // The log has no outcome for this payment. If it starts here, assume that it succeeds after the median
+            // time.
             Step::StartPayment { was_awaited: false } => {
                 let is_started = matches!(self.apply(request), Outcome::Done(_));
                 if is_started && self.sale.payment(order).is_some() {
                     self.guesses.payments_never_begun += 1;
                     self.tally.assume(hold);
-                    let at_ms = self.now_ms + inputs.intent.paying_ms;
+                    let at_ms = self.now_ms + inputs.intent.median_payment_ms;
                     self.schedule.add(at_ms, UNRECORDED, Due::Pay { order });
                 }
             }
         }
         self.tally.on_payment(hold);
+        // The buyer is too late only in this scenario, so the log does not show how they react.
         if self.tally.is_lost(hold) && grant.late_ms.is_none() {
             self.retry_after_expiry(task);
         }
@@ -108,7 +115,7 @@ impl Simulation<'_> {
                 provider: payment.provider,
                 reference: PaymentReference::new(b"assumed").unwrap_or_default(),
             });
-            self.apply(internal(Command::RecordCharge {
+            self.apply(internal_request(Command::RecordCharge {
                 order,
                 charge,
                 money: payment.money,
@@ -129,6 +136,7 @@ impl Simulation<'_> {
         }
     }
 
+    /// Returns the last `wanted` places of a hold.
     fn last_seats(&self, hold: HoldId, mut wanted: u32) -> SeatRuns {
         let held = self
             .sale
@@ -178,6 +186,7 @@ fn retarget(command: &mut Command<'_>, to: HoldId) -> bool {
         *hold = to;
     }
     if let Some(order) = order {
+        // Mix in the hold's ID, so that each copy gets its own order ID, which is the same in all of its steps.
         order.0 ^= to.0.wrapping_mul(0x9E37_79B9_7F4A_7C15_F39C_C060_5CED_C835);
     }
     true
@@ -190,9 +199,9 @@ fn agree_to_any_price(command: &mut Command<'_>) {
     };
     match &mut **service {
         Service::ReturnTickets { refund_least, .. } => *refund_least = 0,
-        Service::MakeDeal { ask: place } => match &mut place.payer {
+        Service::MakeDeal { ask: deal } => match &mut deal.payer {
             Payer::Partner { most, .. } => *most = i64::MAX,
-            &mut Payer::Quoted { provider, .. } => place.payer = Payer::Provider { provider },
+            &mut Payer::Quoted { provider, .. } => deal.payer = Payer::Provider { provider },
             Payer::Provider { .. } => {}
         },
         _ => {}

@@ -1,5 +1,8 @@
 //! Simulates requests for seats. People repeat what they did in the real sale. If the log does not show that, they copy
 //! a *stand-in*: a similar person whose behaviour is known.
+//!
+//! A recorded *purchase* has `tries` (requests for seats), and a `grant` if the last one got a hold. A request's
+//! `wishes` are its purchase options, such as a price limit. `guesses` counts the assumptions made, for the report.
 
 use actors::codec::command::Scratch;
 use domain::command::{Command, PlaceHold, Request};
@@ -10,7 +13,7 @@ use domain::price::PurchaseOptions;
 use super::Simulation;
 use super::schedule::{Due, UNRECORDED};
 use super::seats::Fallback;
-use crate::replay::ids::internal;
+use crate::replay::ids::internal_request;
 use crate::replay::intentions::{Intentions, Person};
 use crate::replay::tally::Cause;
 
@@ -56,9 +59,9 @@ fn new_hold(task: usize) -> HoldId {
 
 impl Simulation<'_> {
     /// Schedules all actions of a visitor who has just been admitted.
-    pub(super) fn on_admitted(&mut self, number: usize) {
+    pub(super) fn on_admitted(&mut self, person_index: usize) {
         let intent = self.inputs.intent;
-        let person = &intent.people[number];
+        let person = &intent.people[person_index];
         let has_no_trace = person.purchases.is_empty() && person.left_at.is_none();
         // A no-show after the sell-out reveals nothing about what the visitor would have done earlier.
         let is_unknown = |at_ms: u64| {
@@ -79,14 +82,14 @@ impl Simulation<'_> {
         } else {
             self.guesses.visitors_never_let_in += 1;
         }
-        let stand_in = self.inputs.stand_ins.visitor(number, person);
+        let stand_in = self.inputs.stand_ins.visitor(person_index, person);
         let Some(stand_in) = stand_in.map(|stand_in| &intent.people[stand_in]) else {
             return;
         };
         match logged_ms {
-            None => self.imitate(number, stand_in),
+            None => self.imitate(person_index, stand_in),
             Some(admitted_ms) if has_no_trace => {
-                self.plan_unlogged_request(number, admitted_ms, stand_in);
+                self.plan_unlogged_request(person_index, admitted_ms, stand_in);
             }
             Some(_) => {}
         }
@@ -127,7 +130,7 @@ impl Simulation<'_> {
     /// A buyer who misses the deadline only in the scenario copies one who missed it in the real sale, at most once.
     pub(super) fn retry_after_expiry(&mut self, task: usize) {
         let person = self.tasks[task].person;
-        if let Some((late_ms, purchase)) = self.inputs.stand_ins.latecomer(person)
+        if let Some((late_ms, purchase)) = self.inputs.stand_ins.late_payer(person)
             && self.retried.insert(person)
         {
             self.guesses.buyers_who_come_back += 1;
@@ -160,6 +163,7 @@ impl Simulation<'_> {
         }
     }
 
+    /// Repeats request `number` of a task's purchase, and schedules the checkout or a retry.
     pub(super) fn try_for_seats(&mut self, task: usize, number: usize, scratch: &mut Scratch) {
         let inputs = self.inputs;
         self.settle_previous(task);
@@ -185,11 +189,13 @@ impl Simulation<'_> {
         let place = PlaceHold {
             hold: state.hold,
             buyer: person.buyer,
+            // If the scenario sets a hold time, a TTL of 0 selects it.
             ttl_ms: self.settings.hold_ttl_ms.map_or(recorded.ttl_ms, |_| 0),
             wishes: options.as_ref(),
             ..recorded
         };
         let (buyer, is_assumed) = (state.person, state.is_copied);
+        // The limit still applies to seats of another category, unless the scenario changes the prices.
         let agreed = recorded.wishes.filter(|_| self.settings.prices.is_none());
         let (outcome, is_substitute) = self.hold(&request, place, was_granted, agreed);
         let (sale, tally, channel) = (&self.sale, &mut self.tally, request.channel);
@@ -228,7 +234,7 @@ impl Simulation<'_> {
             self.apply(Request {
                 partner: held.partner,
                 channel: held.channel,
-                ..internal(Command::ReleaseHold { hold })
+                ..internal_request(Command::ReleaseHold { hold })
             });
         }
     }

@@ -13,10 +13,8 @@ pub const UNRECORDED: usize = usize::MAX;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Due {
     /// Makes request `number` of the task's purchase.
-    Try {
-        task: usize,
-        number: usize,
-    },
+    /// A task is one person's purchase in the simulation.
+    Try { task: usize, number: usize },
     /// Applies step `number` of the recorded purchase `template` to the task's hold.
     Step {
         task: usize,
@@ -24,12 +22,9 @@ pub enum Due {
         number: usize,
     },
     /// Completes a payment that could not start in the real sale.
-    Pay {
-        order: OrderId,
-    },
-    Leave {
-        line: usize,
-    },
+    Pay { order: OrderId },
+    /// Gives up a waiting-room pass, by repeating the command in this line of the log.
+    Leave { line: usize },
 }
 
 #[derive(Default)]

@@ -45,7 +45,7 @@ impl Fallback {
     /// Returns the seats to request instead, or `None` if this fallback does not apply.
     pub fn substitute(self, sale: &Sale, hold: &PlaceHold<'_>) -> Option<Substitute> {
         let quantity = hold.lines.iter().map(places).fold(0, u16::saturating_add);
-        if sale.free_to_admit() < u32::from(quantity) {
+        if sale.available_admissions() < u32::from(quantity) {
             return None;
         }
         // With special ticket kinds, another section may be another day, another train or a car park.
@@ -64,6 +64,7 @@ impl Fallback {
         let needs_access = |line: &HoldLine| matches!(line, HoldLine::BestAvailable { accessible, .. } if *accessible);
         match self {
             Fallback::SameCategory => {
+                // This applies only if the buyer picked every seat of the hold.
                 let first = hold.seats.first();
                 let first = first.filter(|_| hold.seats.len() == usize::from(quantity))?;
                 let sections = Vec::from_iter((!is_plain).then_some(first.section));
@@ -97,6 +98,8 @@ fn category(sale: &Sale, seat: SeatRef) -> Option<u16> {
     seats.nth(seat.seat as usize).map(|plan| plan.category)
 }
 
+/// Picks the first `wanted` available places. A section's `planes` are its seat bitmaps, or its counters if it has no
+/// seats.
 fn leftovers(sale: &Sale, mut wanted: u16) -> Substitute {
     let mut result = Substitute::default();
     for section in 0..=u16::MAX {

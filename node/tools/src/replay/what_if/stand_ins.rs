@@ -14,7 +14,7 @@ pub struct StandIns {
     /// Purchases that got a hold, by channel.
     holders: BTreeMap<Option<ChannelId>, Vec<usize>>,
     /// For each buyer who tried to pay too late: the time, and the purchase with which they retried, if any.
-    latecomers: Vec<(u64, Option<usize>)>,
+    late_payers: Vec<(u64, Option<usize>)>,
 }
 
 impl StandIns {
@@ -38,22 +38,22 @@ impl StandIns {
             .clone()
             .filter_map(|(number, purchase)| Some((purchase.retry_of?, number)));
         let retries: BTreeMap<usize, usize> = retries.collect();
-        let latecomers = purchases.filter_map(|(number, purchase)| {
+        let late_payers = purchases.filter_map(|(number, purchase)| {
             let late_ms = purchase.grant.as_ref()?.late_ms?;
             let is_later = |retry: &usize| intent.purchases[*retry].tries[0].at_ms >= late_ms;
             Some((late_ms, retries.get(&number).copied().filter(is_later)))
         });
-        stand_ins.latecomers = latecomers.collect();
+        stand_ins.late_payers = late_payers.collect();
         stand_ins
     }
 
     /// Picks a stand-in for a late payer. Returns when it was late and its retry, or `None` if it gave up.
-    pub fn latecomer(&self, number: usize) -> Option<(u64, usize)> {
-        if self.latecomers.is_empty() {
+    pub fn late_payer(&self, number: usize) -> Option<(u64, usize)> {
+        if self.late_payers.is_empty() {
             return None;
         }
         // Square the number, so that this pick is independent of the stand-in that made the buyer late.
-        let (late_ms, retry) = pick(&self.latecomers, number.wrapping_mul(number));
+        let (late_ms, retry) = pick(&self.late_payers, number.wrapping_mul(number));
         Some((late_ms, retry?))
     }
 

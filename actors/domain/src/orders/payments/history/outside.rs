@@ -2,12 +2,16 @@
 //!
 //! Such money is an *advance* to the buyer until it is *offset* against a refund that the sale owes. That refund is
 //! then not requested from the provider.
+//!
+//! A charge's `lot` says how it is used: it pays for the order, is owed back, was refunded, or is unmatched.
+//! `Charge::later` is the history of refunds and disputes, and `Charge::failed` is the next refund number. A charge is
+//! *lost* if its dispute was lost. A *stopped* refund is no longer retried, and waits for staff.
 
 use super::{Charge, ChargeDisposition, Dispute, DisputeStage, Refund};
 use crate::price::sum;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Outside {
+pub struct OutsideRefunds {
     /// The refunds made at the provider, each with the log time at which it was recorded.
     pub refunds: Vec<(u64, OutsideRefund)>,
     /// The refunds that staff paid from other funds, each with its log time.
@@ -43,11 +47,11 @@ pub enum OutsideKind {
     Recorded,
 }
 
-stored!(Outside: refunds manual withdrawn offset of_dispute reinstated);
+stored!(OutsideRefunds: refunds manual withdrawn offset of_dispute reinstated);
 stored!(OutsideRefund: reference amount kind has_failed);
 stored!(OutsideKind: 1 Refund, 2 Reversal, 3 Unspecified, 4 Recorded);
 
-static NONE: Outside = Outside {
+static NONE: OutsideRefunds = OutsideRefunds {
     refunds: Vec::new(),
     manual: Vec::new(),
     withdrawn: Vec::new(),
@@ -56,7 +60,7 @@ static NONE: Outside = Outside {
     reinstated: 0,
 };
 
-impl Outside {
+impl OutsideRefunds {
     /// Returns the sum of the outside refunds that the provider itself has reported.
     pub fn reported(&self) -> i64 {
         let reported = self
@@ -72,12 +76,12 @@ impl Outside {
 }
 
 impl Charge {
-    pub fn outside(&self) -> &Outside {
+    pub fn outside_refunds(&self) -> &OutsideRefunds {
         let outside = self.later.as_ref().and_then(|it| it.outside.as_deref());
         outside.unwrap_or(&NONE)
     }
 
-    pub(crate) fn outside_mut(&mut self) -> &mut Outside {
+    pub(crate) fn outside_refunds_mut(&mut self) -> &mut OutsideRefunds {
         let history = self.later.get_or_insert_default();
         history.outside.get_or_insert_default()
     }
@@ -87,38 +91,47 @@ impl Charge {
         let Some(dispute) = self.dispute().filter(|it| it.stage != DisputeStage::Won) else {
             return 0;
         };
-        let refunds = self.outside().effective();
+        let refunds = self.outside_refunds().effective();
         let unspecified = refunds.filter(|it| it.kind == OutsideKind::Unspecified);
         let total = sum(unspecified.map(|it| it.amount));
-        let same = self.outside().effective().filter(|it| match it.kind {
-            OutsideKind::Reversal => true,
-            OutsideKind::Unspecified => {
-                self.is_lost() && [it.amount, total].contains(&dispute.amount)
-            }
-            OutsideKind::Refund | OutsideKind::Recorded => false,
-        });
+        // A reversal is always the dispute's money. Unspecified refunds are if one of them, or their sum, equals a lost
+        // dispute.
+        let same = self
+            .outside_refunds()
+            .effective()
+            .filter(|it| match it.kind {
+                OutsideKind::Reversal => true,
+                OutsideKind::Unspecified => {
+                    self.is_lost() && [it.amount, total].contains(&dispute.amount)
+                }
+                OutsideKind::Refund | OutsideKind::Recorded => false,
+            });
         sum(same.map(|it| it.amount)).min(dispute.amount)
     }
 
     /// Returns the part of the outside refunds that the dispute has counted first.
     fn counted_by_dispute(&self) -> i64 {
-        self.overlap().saturating_sub(self.outside().of_dispute)
+        self.overlap()
+            .saturating_sub(self.outside_refunds().of_dispute)
     }
 
     /// Returns the disputed amount, less what is counted as a refund.
     pub fn disputed(&self) -> i64 {
-        self.dispute()
-            .map_or(0, |it| it.amount.saturating_sub(self.outside().of_dispute))
+        self.dispute().map_or(0, |it| {
+            it.amount.saturating_sub(self.outside_refunds().of_dispute)
+        })
     }
 
+    /// Stores a dispute, without counting money twice that is also reported as a refund. Winning it undoes its
+    /// reversals.
     pub(super) fn set_dispute(&mut self, dispute: Dispute) {
         let counted = self.counted_by_dispute();
         self.later.get_or_insert_default().dispute = Some(dispute);
-        if self.outside().refunds.is_empty() {
+        if self.outside_refunds().refunds.is_empty() {
             return;
         }
         let overlap = self.overlap();
-        let outside = self.outside_mut();
+        let outside = self.outside_refunds_mut();
         outside.of_dispute = overlap.saturating_sub(counted.max(0)).max(0);
         if dispute.stage == DisputeStage::Won {
             for (_, refund) in &mut outside.refunds {
@@ -128,7 +141,7 @@ impl Charge {
     }
 
     pub(super) fn refunded_outside(&self) -> i64 {
-        let outside = self.outside();
+        let outside = self.outside_refunds();
         let executed = outside.withdrawn.iter().filter(|it| it.is_done);
         let late = executed.map(|it| it.amount);
         sum(outside.effective().map(|it| it.amount).chain(late))
@@ -137,12 +150,16 @@ impl Charge {
 
     /// Returns the part of `refunded` that did not go through the provider.
     pub fn refunded_manually(&self) -> i64 {
-        sum(self.outside().manual.iter().map(|(_, it)| it.amount))
+        sum(self
+            .outside_refunds()
+            .manual
+            .iter()
+            .map(|(_, it)| it.amount))
     }
 
     /// Returns the refunds that were settled without asking the provider.
     pub(super) fn settled_otherwise(&self) -> i64 {
-        self.outside()
+        self.outside_refunds()
             .offset
             .saturating_add(self.refunded_manually())
     }
@@ -151,7 +168,7 @@ impl Charge {
     /// refund has failed.
     pub(crate) fn advance(&self) -> i64 {
         self.refunded_outside()
-            .saturating_sub(self.outside().offset)
+            .saturating_sub(self.outside_refunds().offset)
     }
 
     /// Returns the unrefunded amount of an unmatched charge.
@@ -168,7 +185,7 @@ impl Charge {
         if covered <= 0 {
             return amount;
         }
-        let outside = self.outside_mut();
+        let outside = self.outside_refunds_mut();
         outside.offset = outside.offset.saturating_add(covered);
         amount.saturating_sub(covered)
     }
@@ -178,7 +195,7 @@ impl Charge {
         self.failed = self.failed.max(refund.number.saturating_add(1));
         self.take_stop(refund.number);
         self.remove_part(refund.number);
-        self.outside_mut().withdrawn.push(refund);
+        self.outside_refunds_mut().withdrawn.push(refund);
     }
 
     /// Removes a partial refund, so that stale webhooks about it are ignored.
@@ -191,7 +208,7 @@ impl Charge {
     pub(crate) fn record_outside(&mut self, refund: &OutsideRefund, at_ms: u64) -> bool {
         let is_recorded = |it: &OutsideRefund| it.kind == OutsideKind::Recorded;
         let counted = self.counted_by_dispute();
-        let all = &mut self.outside_mut().refunds;
+        let all = &mut self.outside_refunds_mut().refunds;
         let index = all
             .iter()
             .position(|(_, it)| !it.reference.is_empty() && it.reference == refund.reference);
@@ -210,6 +227,7 @@ impl Charge {
             all.push((at_ms, refund.clone()));
             return !refund.has_failed;
         };
+        // The reference is known, so merge the update into its entry.
         let before = existing.clone();
         if is_recorded(existing) && !is_recorded(refund) {
             existing.clone_from(refund);
@@ -221,7 +239,7 @@ impl Charge {
         let has_changed = *existing != before;
         // It was counted as a refund before it turned out to be the money of an open dispute.
         if self.is_disputed() && !refund.has_failed {
-            self.outside_mut().of_dispute = self.overlap().saturating_sub(counted);
+            self.outside_refunds_mut().of_dispute = self.overlap().saturating_sub(counted);
         }
         has_changed
     }
@@ -233,34 +251,42 @@ impl Charge {
     pub(crate) fn offset_owed(&mut self, is_last_resort: bool, at_ms: u64) {
         let advance = self.advance();
         if advance < 0 {
-            self.outside_mut().offset = self.refunded_outside();
+            // An outside refund has failed after it was offset. Owe that money again, and leave it to staff.
+            self.outside_refunds_mut().offset = self.refunded_outside();
             let reason = "a refund that was made outside Onsale has failed or was undone";
             let lost = if self.is_lost() { self.disputed() } else { 0 };
             let spent = sum([lost, self.settled(), self.owed()]);
             let left = self.money.amount.saturating_sub(spent);
-            self.owe_stopped(advance.saturating_neg().min(left), reason, at_ms);
+            self.add_stopped_refund(advance.saturating_neg().min(left), reason, at_ms);
         }
+        // An unmatched charge that was fully refunded outside needs no review. The loop below settles it.
         if self.lot == ChargeDisposition::Unmatched && advance >= self.money.amount {
             self.lot = ChargeDisposition::Owed;
         }
-        let room =
+        let refundable =
             sum([self.money.amount, self.refunded_manually()]).saturating_sub(self.refunded());
         let is_all = is_last_resort || advance == self.owed();
         let mut owed = Vec::from_iter(self.refunds().filter(|it| !it.is_done));
+        // Visit exact matches first, then stopped refunds, then the newest.
         owed.sort_by_key(|it| (it.amount == advance, self.is_stopped(it), it.number));
         for refund in owed.into_iter().rev() {
             let may_replace = is_all
                 || self.is_stopped(&refund)
-                || refund.amount > room
+                || refund.amount > refundable
                 || refund.amount == advance;
             if may_replace && self.advance() > 0 {
                 // A refund that was refused for being too large can go ahead now.
                 let stop = self
                     .take_stop(refund.number)
-                    .filter(|_| refund.amount <= room || self.refunded_manually() > 0);
+                    .filter(|_| refund.amount <= refundable || self.refunded_manually() > 0);
                 let rest = self.offset(refund.amount);
                 self.replace(refund, rest, stop, at_ms);
             }
         }
+    }
+
+    #[deprecated = "renamed to `outside_refunds`"]
+    pub fn outside(&self) -> &OutsideRefunds {
+        self.outside_refunds()
     }
 }

@@ -1,5 +1,8 @@
 //! Tracks refunds that a provider has refused, from log level 3 on. A *stopped* refund is no longer retried: it stays
 //! owed and waits for staff.
+//!
+//! `Charge::later` is the history of refunds and disputes, and `Charge::failed` is the next refund number. A charge's
+//! `lot` says how it is used: it pays for the order, is owed back, was refunded, or is unmatched.
 
 use super::{Charge, ChargeDisposition, OutsideRefund, Refund};
 
@@ -44,7 +47,7 @@ impl Charge {
     }
 
     /// Returns the owed refunds that are no longer tried.
-    pub fn stopped(&self) -> impl Iterator<Item = (Refund, &RefundStop)> {
+    pub fn stopped_refunds(&self) -> impl Iterator<Item = (Refund, &RefundStop)> {
         self.refused().filter(|(_, stop)| !stop.is_temporary)
     }
 
@@ -77,6 +80,8 @@ impl Charge {
         let history = self.later.get_or_insert_default();
         history.failures = history.failures.saturating_add(1);
         let is_temporary = history.failures < FAILURES_MAX;
+        // Move the reason to the refund's new number. A failure without a reason is recorded only if it stops the
+        // refund.
         let last = self.refunds().map(|it| it.number).max();
         if let Some(number) = last.filter(|_| !is_temporary || stop.is_some()) {
             let stop = stop.unwrap_or_else(|| RefundStop {
@@ -93,9 +98,9 @@ impl Charge {
         }
     }
 
-    pub(super) fn owe_stopped(&mut self, amount: i64, reason: &str, at_ms: u64) {
+    pub(super) fn add_stopped_refund(&mut self, amount: i64, reason: &str, at_ms: u64) {
         let number = self.failed;
-        self.owe_part(amount, at_ms);
+        self.schedule_partial_refund(amount, at_ms);
         self.stop(RefundStop {
             number,
             reason: reason.into(),
@@ -114,7 +119,7 @@ impl Charge {
     ) {
         self.withdraw(refund);
         let number = self.failed;
-        self.owe_part(amount, at_ms);
+        self.schedule_partial_refund(amount, at_ms);
         if let Some(stop) = stop {
             self.stop(RefundStop { number, ..stop });
         }
@@ -123,7 +128,7 @@ impl Charge {
     /// Retries the stopped refunds. After a final refusal this needs a new number, or the provider would replay the
     /// refusal.
     pub(crate) fn retry(&mut self, at_ms: u64) {
-        for refund in Vec::from_iter(self.stopped().map(|(refund, _)| refund)) {
+        for refund in Vec::from_iter(self.stopped_refunds().map(|(refund, _)| refund)) {
             let stop = self.take_stop(refund.number);
             if !stop.is_some_and(|stop| stop.has_timed_out) {
                 self.replace(refund, refund.amount, None, at_ms);
@@ -156,6 +161,11 @@ impl Charge {
                 left = left.saturating_sub(refund.amount);
             }
         }
-        self.outside_mut().manual.push((at_ms, paid));
+        self.outside_refunds_mut().manual.push((at_ms, paid));
+    }
+
+    #[deprecated = "renamed to `stopped_refunds`"]
+    pub fn stopped(&self) -> impl Iterator<Item = (Refund, &RefundStop)> {
+        self.stopped_refunds()
     }
 }

@@ -2,12 +2,12 @@
 
 use serde_json::{Value, json};
 
-use super::{Paypal, error_reason, issue, link, parse, to_paypal};
+use super::{Paypal, error_code, error_reason, link, parse, to_paypal};
 use crate::PaymentId;
 use crate::account::cache::Cache;
 use crate::account::text::{id, items, missing, string};
 use crate::account::wire::Request;
-use crate::account::{Failure, Purchase, Terms, refused, unpaid};
+use crate::account::{Failure, PaymentTerms, Purchase, refused, unpaid};
 use crate::sandbox::PaymentStatus;
 
 pub const PATH: &str = "/v2/checkout/orders";
@@ -26,7 +26,7 @@ impl Paypal {
     /// Fetches the payment's order, and creates it if necessary. The inner error is a permanent refusal.
     pub(super) fn order(
         &self,
-        terms: &Terms,
+        terms: &PaymentTerms,
         purchase: &Purchase,
     ) -> Result<Result<Value, String>, Failure> {
         let order_id = match self.orders.ids.get(terms.id) {
@@ -41,8 +41,8 @@ impl Paypal {
         Ok(order.ok_or_else(|| "the order has expired at PayPal".to_owned()))
     }
 
-    fn create(&self, terms: &Terms, purchase: &Purchase) -> Result<String, Failure> {
-        let return_url = (self.shop.back)(terms);
+    fn create(&self, terms: &PaymentTerms, purchase: &Purchase) -> Result<String, Failure> {
+        let return_url = (self.context.back)(terms);
         let mut wallet = json!({ "experience_context": {
             "return_url": return_url,
             "cancel_url": return_url,
@@ -64,19 +64,19 @@ impl Paypal {
         let response = self.post(PATH, &format!("order-{}", terms.id), &body)?;
         // A duplicate means that an order exists, which may be paid.
         let is_final =
-            matches!(response.status, 400 | 422) && !issue(&response).starts_with("DUPLICATE");
+            matches!(response.status, 400 | 422) && !error_code(&response).starts_with("DUPLICATE");
         if is_final {
             return Err(Failure::Refused(error_reason(&response)));
         }
         Ok(id(&parse(response).map_err(Failure::inconclusive)?["id"])?.to_owned())
     }
 
-    fn purchase_unit(&self, terms: &Terms, purchase: &Purchase) -> Result<Value, Failure> {
+    fn purchase_unit(&self, terms: &PaymentTerms, purchase: &Purchase) -> Result<Value, Failure> {
         let mut unit = json!({
             "custom_id": terms.id.to_string(),
             // PayPal captures an invoice only once, even after its request ID has expired.
             "invoice_id": terms.id.to_string(),
-            "description": purchase.summary(&self.shop.title, DESCRIPTION_BYTES_MAX),
+            "description": purchase.summary(&self.context.title, DESCRIPTION_BYTES_MAX),
             "amount": to_paypal(terms.amount, &terms.currency)?,
         });
         if let Some(text) = purchase.statement_text() {
@@ -89,10 +89,11 @@ impl Paypal {
     pub(super) fn describe(
         &self,
         order: &Value,
-        terms: &Terms,
+        terms: &PaymentTerms,
         purchase: &Purchase,
     ) -> Result<(), Failure> {
-        if purchase.event.is_empty() || order["purchase_units"][0]["description"] != self.shop.title
+        if purchase.event.is_empty()
+            || order["purchase_units"][0]["description"] != self.context.title
         {
             return Ok(());
         }
@@ -128,7 +129,10 @@ impl Paypal {
             return self.order_status(payment, &order);
         }
         let error = response.message.json();
-        match (issue(&response).as_str(), page(&error).or(page(&order))) {
+        match (
+            error_code(&response).as_str(),
+            page(&error).or(page(&order)),
+        ) {
             (
                 "PAYER_ACTION_REQUIRED"
                 | "REDIRECT_PAYER_FOR_ALTERNATE_FUNDING"
@@ -160,6 +164,7 @@ impl Paypal {
         // An order has at most one capture that is not declined.
         let best = statuses.max_by_key(|it| (it.charges.len(), it.is_processing));
         match (best, string(&order["status"])) {
+            // A declined capture is final only in a completed order. Otherwise the order's own status decides.
             (Some(mut best), status) if status == "COMPLETED" || best.refusal.is_none() => {
                 for charge in &mut best.charges {
                     self.add_refunds(charge, order)?;

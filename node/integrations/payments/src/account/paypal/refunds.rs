@@ -39,6 +39,8 @@ impl Paypal {
         Ok(())
     }
 
+    /// Adds a refund, or a reversal (money that PayPal took back itself), to a charge. One that Onsale did not request
+    /// goes into `charge.outside`.
     pub(super) fn add_refund(
         &self,
         charge: &mut Charge,
@@ -50,6 +52,7 @@ impl Paypal {
         }
         let (signed, _) = from_paypal(&refund["amount"])?;
         let (amount, is_reversal) = (signed.saturating_abs(), is_reversal || signed < 0);
+        // Infer from dates and amounts whether this is the same money as a dispute, so that it is not counted twice.
         let overlaps_dispute = match self.latest_dispute(&charge.id) {
             Ok(None) => is_reversal,
             Ok(Some(case)) => {
@@ -59,11 +62,13 @@ impl Paypal {
                     let elapsed = seconds(&refund["create_time"])? - seconds(&case[field])?;
                     Some(elapsed.div_euclid(86_400))
                 };
-                let is_later = days_after("update_time") > Some(0);
+                let is_after_last_update = days_after("update_time") > Some(0);
                 match dispute.state {
-                    DisputeState::Won | DisputeState::Lost if is_later => false,
+                    // It came at least a day after the decision, so it is separate money.
+                    DisputeState::Won | DisputeState::Lost if is_after_last_update => false,
                     // The dispute already accounts for the reversal, and restores the money if it is won.
                     _ if is_reversal => return Ok(()),
+                    // It was made before the dispute was opened.
                     _ if days_after("create_time").is_some_and(i64::is_negative) => false,
                     DisputeState::Open => true,
                     DisputeState::Won => false,
@@ -131,7 +136,7 @@ pub fn parse_dispute(case: &Value) -> Result<Dispute, Failure> {
             .map(|it| it.0.saturating_abs())
     };
     // Sums the fees or the settlements that the seller has paid, if PayPal lists them.
-    let paid = |is_fee: bool| {
+    let paid_by_seller = |is_fee: bool| {
         (items(&case["money_movements"]).iter())
             .filter(|it| it["affected_party"] == "SELLER")
             .filter(|it| match string(&it["reason"]) {
@@ -143,8 +148,9 @@ pub fn parse_dispute(case: &Value) -> Result<Dispute, Failure> {
             })
             .reduce(i64::saturating_add)
     };
-    let lost = amount_of(&case["dispute_outcome"]["amount_refunded"]).or(paid(false));
+    let lost = amount_of(&case["dispute_outcome"]["amount_refunded"]).or(paid_by_seller(false));
     let (state, amount) = match (dispute_state(case), lost) {
+        // A lost dispute that took none of the payment from the seller counts as won.
         (DisputeState::Lost, Some(..=0)) => (DisputeState::Won, claimed),
         (DisputeState::Lost, Some(lost)) => (DisputeState::Lost, lost),
         (state, _) => (state, claimed),
@@ -152,7 +158,7 @@ pub fn parse_dispute(case: &Value) -> Result<Dispute, Failure> {
     Ok(Dispute {
         state,
         amount,
-        fee: paid(true).unwrap_or(0).max(0),
+        fee: paid_by_seller(true).unwrap_or(0).max(0),
     })
 }
 

@@ -56,6 +56,8 @@ fn add(rows: &mut Rows, entry: &Value) -> Result<(), Failure> {
         return Ok(());
     }
     let (amount, currency) = from_paypal(&entry["transaction_amount"])?;
+    // PayPal's event codes: T00xx is a payment, T1107 a refund, T1106 a reversal, T1201 a chargeback, and T1202 a
+    // reversed chargeback. A positive amount is money that the merchant receives.
     let kind = match string(&entry["transaction_event_code"]) {
         "T1107" if amount > 0 => "refund_failed",
         "T1107" => "refund",

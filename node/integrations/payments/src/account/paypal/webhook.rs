@@ -13,6 +13,7 @@ use crate::signature::{VerifyError, is_rsa_key};
 
 const CERTIFICATES_MAX: usize = 16;
 
+/// Verifies and interprets a webhook. `WebhookEvent::Stands` carries the current status of a payment.
 pub fn handle(paypal: &Paypal, webhook: &Message) -> Result<WebhookEvent, Failure> {
     let headers = Headers {
         id: webhook.header("paypal-transmission-id"),
@@ -54,7 +55,7 @@ fn certificate(paypal: &Paypal, url: &str) -> Result<String, Failure> {
         return Ok(cached.clone());
     }
     let url = format!("{}/v1/notifications/certs/{name}", paypal.api);
-    let response = paypal.shop.wire.send(&Request::get(url))?;
+    let response = paypal.context.wire.send(&Request::get(url))?;
     match response.status {
         200 => {}
         400 | 404 => return Err(VerifyError::Key.into()),

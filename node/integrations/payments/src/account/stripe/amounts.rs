@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::account::text::{decimal, missing};
-use crate::account::{Failure, Terms};
+use crate::account::text::{format_hundredths, missing};
+use crate::account::{Failure, PaymentTerms};
 
 /// A connected account of a Stripe Connect platform. Charges are made directly on that account, with the platform's key.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -21,7 +21,7 @@ pub struct Connect {
 
 impl Connect {
     /// Returns the platform's fee, rounded down to an amount that Stripe accepts. It never exceeds the payment.
-    pub fn fee(&self, terms: &Terms) -> i64 {
+    pub fn fee(&self, terms: &PaymentTerms) -> i64 {
         let share = terms.amount.saturating_mul(self.fee_basis_points.into()) / 10_000;
         let fee = share
             .saturating_add(self.fee_fixed)
@@ -50,7 +50,7 @@ pub fn chargeable(amount: i64, currency: &str) -> Result<i64, Failure> {
         let minimum = if currency == "JPY" {
             minimum.to_string()
         } else {
-            decimal(minimum)
+            format_hundredths(minimum)
         };
         return Err(Failure::Refused(format!(
             "amount_too_small: Stripe's minimum is {minimum} {currency}"

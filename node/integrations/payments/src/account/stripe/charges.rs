@@ -1,4 +1,6 @@
 //! Reads the status of a Stripe payment: its charges, with their refunds and disputes.
+//!
+//! An *outside refund* is one that Onsale did not request, such as one made in the dashboard of the provider.
 
 use serde_json::Value;
 
@@ -37,6 +39,7 @@ impl Stripe {
         for intent in items(&results["data"]) {
             let mut status = self.intent_status(payment, intent)?;
             charges.append(&mut status.charges);
+            // If no intent has a charge, one that is still processing takes precedence over those that failed.
             if !fallback.is_processing {
                 fallback = status;
             }
@@ -136,6 +139,7 @@ pub fn add_refund(charge: &mut Charge, json: &Value) -> Result<(), Failure> {
         return Ok(());
     };
     let at = charge.refunds.partition_point(|it| it.number < number);
+    // Keep the reason of the failed refund with the highest number, which is the latest.
     if state == RefundState::Failed && charge.refunds[at..].iter().all(|it| it.state != state) {
         let code = json["failure_reason"]
             .as_str()

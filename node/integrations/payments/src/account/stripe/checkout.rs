@@ -1,7 +1,7 @@
 //! The parameters of a Checkout Session.
 
 use super::{Stripe, chargeable, to_stripe};
-use crate::account::{Failure, Purchase, Terms};
+use crate::account::{Failure, PaymentTerms, Purchase};
 
 pub type Fields = Vec<(String, String)>;
 
@@ -14,11 +14,15 @@ const LOCALES: &str = "bg cs da de el en en-GB es es-419 et fi fil fr fr-CA hr h
     pt-BR ro ru sk sl sv th tr vi zh zh-HK zh-TW";
 const NAME_BYTES_MAX: usize = 250;
 
-pub fn fields(stripe: &Stripe, terms: &Terms, purchase: &Purchase) -> Result<Fields, Failure> {
-    let (payment, return_url) = (terms.id.to_string(), (stripe.shop.back)(terms));
+pub fn fields(
+    stripe: &Stripe,
+    terms: &PaymentTerms,
+    purchase: &Purchase,
+) -> Result<Fields, Failure> {
+    let (payment, return_url) = (terms.id.to_string(), (stripe.context.back)(terms));
     let amount = chargeable(terms.amount, &terms.currency)?.to_string();
     let currency = terms.currency.to_ascii_lowercase();
-    let name = purchase.summary(&stripe.shop.title, NAME_BYTES_MAX);
+    let name = purchase.summary(&stripe.context.title, NAME_BYTES_MAX);
     let mut fields = Fields::new();
     let mut add = |name: &str, value: &str| fields.push((name.to_owned(), value.to_owned()));
     add("mode", "payment");
@@ -66,6 +70,7 @@ pub fn omit(fields: &mut Fields, rejected: &str) -> bool {
     let before = fields.len();
     fields.retain(|(name, _)| !name.contains(part));
     let is_changed = fields.len() < before;
+    // Slow methods can no longer be excluded, so offer only cards.
     if is_changed && part == EXCLUDED {
         fields.push(("payment_method_types[0]".into(), "card".into()));
     }

@@ -8,10 +8,10 @@ use std::sync::Mutex;
 
 use serde_json::Value;
 
-use super::{KEYS_MAX, Stripe, checkout, is_mismatch, is_replay, parse, payment_id};
+use super::{KEYS_MAX, Stripe, checkout, is_key_conflict, is_replay, parse, payment_id};
 use crate::account::cache::{Cache, lock};
 use crate::account::text::{id, missing, query, string};
-use crate::account::{Failure, Purchase, Terms};
+use crate::account::{Failure, PaymentTerms, Purchase};
 
 pub const PATH: &str = "/v1/checkout/sessions";
 /// Our clock may be this far ahead of Stripe's.
@@ -32,19 +32,21 @@ pub struct Sessions {
 /// The progress through the list, which all lookups share.
 #[derive(Default)]
 struct Listing {
-    /// The number of passes that have begun.
-    begun: u64,
-    finished: Pass,
-    current: Option<Pass>,
+    /// The number of scans that have started.
+    scans_started: u64,
+    /// The latest complete scan.
+    finished: Scan,
+    current: Option<Scan>,
 }
 
 /// One scan from the newest session back to `stop_s`. Afterwards all sessions from `from_s` to `until_s` are cached.
 #[derive(Default)]
-struct Pass {
+struct Scan {
     number: u64,
     from_s: u64,
     until_s: u64,
     stop_s: u64,
+    /// The pagination cursor: the ID of the last session that was read.
     after: Option<String>,
 }
 
@@ -58,30 +60,36 @@ impl Sessions {
 
 impl Stripe {
     /// Reads the payment's session, if this node knows its ID.
-    pub(super) fn cached_session(&self, terms: &Terms) -> Result<Option<Value>, Failure> {
+    pub(super) fn cached_session(&self, terms: &PaymentTerms) -> Result<Option<Value>, Failure> {
         let id = self.sessions.ids.get(terms.id);
         id.map(|id| self.get(&format!("{PATH}/{id}"))).transpose()
     }
 
     /// Reads the payment's session, if it has one.
-    pub(super) fn find_session(&self, terms: &Terms) -> Result<Option<Value>, Failure> {
+    pub(super) fn find_session(&self, terms: &PaymentTerms) -> Result<Option<Value>, Failure> {
         self.look_up(terms, &self.sessions.listing)
     }
 
-    fn look_up(&self, terms: &Terms, listing: &Mutex<Listing>) -> Result<Option<Value>, Failure> {
+    fn look_up(
+        &self,
+        terms: &PaymentTerms,
+        listing: &Mutex<Listing>,
+    ) -> Result<Option<Value>, Failure> {
         let since_s = terms.started_s.saturating_sub(SKEW_S);
-        let mut earlier = None;
+        let mut scans_before_lookup = None;
         for _ in 0..PAGES_MAX {
             if let Some(session) = self.cached_session(terms)? {
                 return Ok(Some(session));
             }
             let mut listing = lock(listing);
+            // Another lookup may have found the session while this one waited for the lock.
             if self.sessions.ids.get(terms.id).is_some() {
                 continue;
             }
-            // Only a pass that began after this lookup can prove that there is no session.
-            let earlier = *earlier.get_or_insert(listing.begun);
-            if listing.finished.number > earlier && listing.finished.from_s <= since_s {
+            // Only a scan that started after this lookup, and reaches back to the payment's start, proves that there is
+            // no session.
+            let scans_before_lookup = *scans_before_lookup.get_or_insert(listing.scans_started);
+            if listing.finished.number > scans_before_lookup && listing.finished.from_s <= since_s {
                 return Ok(None);
             }
             self.read_page(&mut listing, since_s)?;
@@ -91,22 +99,25 @@ impl Stripe {
         ))
     }
 
+    /// Caches the next page of the current scan. If none is running, it starts one that reaches back to `since_s`.
     fn read_page(&self, listing: &mut Listing, since_s: u64) -> Result<(), Failure> {
         let Listing {
-            begun,
+            scans_started: begun,
             finished,
             current,
         } = listing;
-        let pass = current.get_or_insert_with(|| {
+        let scan = current.get_or_insert_with(|| {
             *begun += 1;
-            let continues = (finished.from_s..finished.until_s + GAP_MAX_S).contains(&since_s);
-            let (from_s, stop_s) = if continues {
+            // If the cached period includes `since_s` or ends shortly before it, read only the newer sessions.
+            let extends_last_scan =
+                (finished.from_s..finished.until_s + GAP_MAX_S).contains(&since_s);
+            let (from_s, stop_s) = if extends_last_scan {
                 (finished.from_s, finished.until_s)
             } else {
                 (since_s, since_s)
             };
-            let until_s = stop_s.max(self.shop.wire.now_s().saturating_sub(SKEW_S));
-            Pass {
+            let until_s = stop_s.max(self.context.wire.now_s().saturating_sub(SKEW_S));
+            Scan {
                 number: *begun,
                 from_s,
                 until_s,
@@ -115,10 +126,10 @@ impl Stripe {
             }
         });
         let params = [
-            ("created[gte]", pass.stop_s.to_string()),
+            ("created[gte]", scan.stop_s.to_string()),
             ("limit", "100".to_owned()),
         ];
-        let after = pass.after.clone().map(|id| ("starting_after", id));
+        let after = scan.after.clone().map(|id| ("starting_after", id));
         let page = self.get(&format!(
             "{PATH}?{}",
             query(params.into_iter().chain(after))
@@ -127,10 +138,10 @@ impl Stripe {
         for session in sessions {
             self.sessions.remember(session);
             let created_s = session["created"].as_u64().unwrap_or(0);
-            pass.until_s = pass.until_s.max(created_s.saturating_sub(OVERLAP_S));
+            scan.until_s = scan.until_s.max(created_s.saturating_sub(OVERLAP_S));
         }
         match sessions.last().filter(|_| page["has_more"] == true) {
-            Some(last) => pass.after = Some(id(&last["id"])?.to_owned()),
+            Some(last) => scan.after = Some(id(&last["id"])?.to_owned()),
             None => *finished = current.take().unwrap_or_default(),
         }
         Ok(())
@@ -139,7 +150,7 @@ impl Stripe {
     /// Fetches the payment's session, and creates it if necessary. The inner error is a permanent refusal.
     pub(super) fn create_session(
         &self,
-        terms: &Terms,
+        terms: &PaymentTerms,
         purchase: &Purchase,
     ) -> Result<Result<Value, String>, Failure> {
         let mut fields = match checkout::fields(self, terms, purchase) {
@@ -151,8 +162,8 @@ impl Stripe {
             let idempotency_key = format!("session-{}-{key}", terms.id);
             let response = self.post(PATH, &idempotency_key, query(fields.clone()))?;
             let (status, is_replay) = (response.status, is_replay(&response));
-            let is_mismatch = is_mismatch(&response);
-            if is_mismatch {
+            let has_key_conflict = is_key_conflict(&response);
+            if has_key_conflict {
                 // The first request had a different description. A separate scan avoids waiting for the pollers.
                 let lookup = self.look_up(terms, &Mutex::default());
                 if let Some(session) = lookup.map_err(Failure::inconclusive)? {
@@ -160,10 +171,11 @@ impl Stripe {
                 }
             }
             // Stripe also stores failures under their key. No page exists, so every node moves to the next key.
-            if is_mismatch || (is_replay && status >= 500) {
+            if has_key_conflict || (is_replay && status >= 500) {
                 key += 1;
                 continue;
             }
+            // If Stripe rejected an optional parameter, retry without it.
             if status == 400
                 && checkout::omit(
                     &mut fields,
@@ -178,6 +190,7 @@ impl Stripe {
             };
             let id = id(&session["id"])?;
             self.sessions.ids.put(terms.id, id);
+            // A replayed response shows the session as it was created, so fetch its current state.
             if is_replay {
                 return self.get(&format!("{PATH}/{id}")).map(Ok);
             }

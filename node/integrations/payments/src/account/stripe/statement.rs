@@ -30,6 +30,8 @@ pub fn fetch(stripe: &Stripe, day: Date) -> Result<Vec<u8>, Failure> {
         };
         let (source, currency) = (&entry["source"], currency(entry));
         let number = source["metadata"]["number"].as_str();
+        // A refund is `CHARGE/NUMBER`, with Stripe's refund ID if Onsale did not number it. Other rows use the charge's
+        // ID.
         let id = match (source["charge"].as_str(), number) {
             (Some(charge), Some(number)) => format!("{charge}/{number}"),
             (Some(charge), None) if source["object"] == "refund" && kind != "charge_failed" => {

@@ -1,4 +1,6 @@
 //! Tests that valid packed calls become the right records, regardless of what else is in the message.
+//!
+//! `Splitter::packed(bytes, 100, 50)` accepts up to 100 calls, and refuses the rest with a retry delay of 50 ms.
 
 use actors::codec::answer::{self, Answer};
 use actors::codec::command::Scratch;
@@ -11,11 +13,12 @@ use proptest::prelude::*;
 
 use super::*;
 
-const STAMP: Stamp = Stamp {
+const STAMP: CallerIdentity = CallerIdentity {
     partner: PartnerId(7),
     channel: ChannelId(3),
 };
 
+/// Packs a call: length, kind, a reserved byte, call ID, event ID, idempotency key and body.
 fn call(kind: CommandKind, call_id: u32, sale: u64, body: &[u8]) -> Vec<u8> {
     let mut call = Vec::new();
     call.extend(((CALL_HEADER_LEN + body.len()) as u16).to_le_bytes());
@@ -27,6 +30,7 @@ fn call(kind: CommandKind, call_id: u32, sale: u64, body: &[u8]) -> Vec<u8> {
     call
 }
 
+/// Packs a valid `ReleaseHold`, which is 48 bytes long.
 fn release(call_id: u32, sale: u64) -> Vec<u8> {
     call(CommandKind::ReleaseHold, call_id, sale, &[9; 16])
 }
@@ -53,10 +57,10 @@ fn calls_are_grouped_by_sale_in_order() {
         let packed: Vec<u8> = (0..60)
             .flat_map(|call_id| release(call_id, u64::from(call_id) % sales))
             .collect();
-        assert_eq!(splitter.packed(&packed, 100, 50), Ok(60));
+        assert_eq!(splitter.collect_packed(&packed, 100, 50), Ok(60));
         assert_eq!(refusals(&mut splitter), []);
         let mut count = 0;
-        for ForSale {
+        for SaleBatch {
             sale,
             records,
             call_ids,
@@ -93,15 +97,16 @@ fn scattered_messages_merge_except_a_truncated_one() {
     };
     let mut splitter = Splitter::new(STAMP, Arc::new(NoPassKeys));
     for sales in [20, 20, 30] {
-        splitter.packed(&message(sales), 100, 50).unwrap();
+        splitter.collect_packed(&message(sales), 100, 50).unwrap();
         assert!(splitter.is_scattered());
     }
+    // Drop the third message, which leaves two calls for each of 20 sales.
     splitter.truncate(40);
-    let counts = |it: &ForSale| (it.call_ids.len(), Records::new(&it.records).count());
+    let counts = |it: &SaleBatch| (it.call_ids.len(), Records::new(&it.records).count());
     let accepted: Vec<_> = splitter.take_sales().iter().map(counts).collect();
     assert_eq!(accepted, [(2, 2); 20]);
     for message in [message(1).repeat(100), message(20)] {
-        splitter.packed(&message, 100, 50).unwrap();
+        splitter.collect_packed(&message, 100, 50).unwrap();
         assert!(!splitter.is_scattered(), "one sale has a batch already");
     }
 }
@@ -113,6 +118,7 @@ fn malformed_call_is_refused_without_affecting_others() {
     reserved[3] = 1;
     let mut unknown = release(8, 1);
     unknown[2] = 0;
+    // Calls 2 to 8 have a forbidden or unknown kind, a nonzero reserved byte, or an invalid body.
     let packed = [
         release(1, 1),
         call(CommandKind::OpenSale, 2, 1, &[]),
@@ -125,7 +131,7 @@ fn malformed_call_is_refused_without_affecting_others() {
         release(9, 1),
     ]
     .concat();
-    assert_eq!(splitter.packed(&packed, 100, 50), Ok(2));
+    assert_eq!(splitter.collect_packed(&packed, 100, 50), Ok(2));
     let expected: Vec<_> = (2..=8).map(|id| (id, FailureReason::BadRequest)).collect();
     assert_eq!(refusals(&mut splitter), expected);
     let sales = splitter.take_sales();
@@ -162,7 +168,7 @@ fn undecodable_call_never_reaches_a_sale() {
     let mut body = vec![9; *BODY_LENS.start()];
     body[36] = 1;
     let packed = [call(CommandKind::PlaceHold, 1, 1, &body), release(2, 1)].concat();
-    assert_eq!(splitter.packed(&packed, 100, 50), Ok(1));
+    assert_eq!(splitter.collect_packed(&packed, 100, 50), Ok(1));
     assert_eq!(refusals(&mut splitter), [(1, FailureReason::BadRequest)]);
     assert!(splitter.take_sales()[0].call_ids.iter().eq([2]));
 }
@@ -172,19 +178,23 @@ fn invalid_length_is_refused_and_ends_the_message() {
     for length in [0_u16, 31, 49, u16::MAX] {
         let mut splitter = Splitter::new(STAMP, Arc::new(NoPassKeys));
         let mut packed = [release(1, 1), release(2, 1)].concat();
+        // Overwrite the length of the second call.
         packed[48..50].copy_from_slice(&length.to_le_bytes());
-        assert_eq!(splitter.packed(&packed, 100, 50), Ok(1));
+        assert_eq!(splitter.collect_packed(&packed, 100, 50), Ok(1));
         assert_eq!(refusals(&mut splitter), [(2, FailureReason::BadRequest)]);
     }
     let mut splitter = Splitter::new(STAMP, Arc::new(NoPassKeys));
-    assert_eq!(splitter.packed(&release(1, 1)[..7], 100, 50), Err(CutOff));
+    assert_eq!(
+        splitter.collect_packed(&release(1, 1)[..7], 100, 50),
+        Err(TruncatedCall)
+    );
 }
 
 #[test]
 fn calls_beyond_capacity_are_busy() {
     let mut splitter = Splitter::new(STAMP, Arc::new(NoPassKeys));
     let packed: Vec<u8> = (0..5).flat_map(|call_id| release(call_id, 1)).collect();
-    assert_eq!(splitter.packed(&packed, 3, 50), Ok(3));
+    assert_eq!(splitter.collect_packed(&packed, 3, 50), Ok(3));
     assert_eq!(
         refusals(&mut splitter),
         [(3, FailureReason::Busy), (4, FailureReason::Busy)]
@@ -198,7 +208,7 @@ proptest! {
         capacity in 0..8_usize,
     ) {
         let mut splitter = Splitter::new(STAMP, Arc::new(NoPassKeys));
-        let accepted = splitter.packed(&bytes, capacity, 50).unwrap_or(0);
+        let accepted = splitter.collect_packed(&bytes, capacity, 50).unwrap_or(0);
         prop_assert!(accepted <= capacity);
         let is_intact = splitter.take_sales().iter().all(|split| {
             Records::new(&split.records).count() == split.call_ids.len()
@@ -213,7 +223,7 @@ proptest! {
         let mut packed: Vec<u8> = (0..4).flat_map(|call_id| release(call_id, 1)).collect();
         packed[at] = to;
         let mut splitter = Splitter::new(STAMP, Arc::new(NoPassKeys));
-        let Ok(accepted) = splitter.packed(&packed, 100, 50) else { return Ok(()) };
+        let Ok(accepted) = splitter.collect_packed(&packed, 100, 50) else { return Ok(()) };
         let records: usize = splitter
             .take_sales()
             .iter()

@@ -98,6 +98,7 @@ pub fn find(
     best
 }
 
+/// Returns a bitmap of the seats that are held, sold or blocked on any date.
 fn taken_on_any(states: &[&api::SectionSeats]) -> Vec<u8> {
     let mut taken = Vec::new();
     for bitmap in states
@@ -113,6 +114,8 @@ fn taken_on_any(states: &[&api::SectionSeats]) -> Vec<u8> {
     taken
 }
 
+/// Returns whether the seats are adjacent, in one category and with a clear view. A wheelchair party needs exactly one
+/// wheelchair seat, and others get no wheelchair or companion seat.
 fn is_suitable(run: &[api::Seat], wheelchair: bool) -> bool {
     let is_together = run
         .windows(2)
@@ -147,6 +150,7 @@ mod tests {
             }],
             ..Default::default()
         };
+        // Seat 0 is sold on the first date, and seat 2 on the second.
         let dates = [0b001_u8, 0b100].map(|sold| {
             let sections = vec![api::SectionSeats {
                 sold: vec![sold].into(),

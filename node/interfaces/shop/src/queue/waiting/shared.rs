@@ -7,7 +7,7 @@ use std::sync::OnceLock;
 use prost::Message as _;
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::{Visit, position_panel, show};
+use super::{QueuedVisitor, position_panel, show};
 use crate::cache::{Cache, Value};
 use crate::context::Request;
 use crate::prelude::*;
@@ -27,8 +27,9 @@ impl Default for Templates {
 }
 
 /// Returns `None` if the visitor needs a page of their own.
-pub(super) async fn page(cx: &Context, visit: &Visit) -> Option<Response> {
+pub(super) async fn page(cx: &Context, visit: &QueuedVisitor) -> Option<Response> {
     let entry = &visit.entry;
+    // A page can be shared only if its position is an estimate, and it shows no attendee names or notices.
     let is_ordinary = visit.place.is_none()
         && visit.phase() == api::VisitorPhase::Waiting
         && entry.guests.is_empty()
@@ -48,12 +49,13 @@ pub(super) async fn page(cx: &Context, visit: &Visit) -> Option<Response> {
     } = *entry;
     let language = cx.language().code();
     let room = xxh3_64(&visit.overview.room.encode_to_vec());
+    // A template's gaps have fixed sizes, so the lengths of the values are part of the key.
     let key = format!("{event_id} {lane} {party} {has_contact} {language} {room} {lengths:?}");
     let templates = cx.state::<Templates>();
     let cached = match templates.0.fresh(&key) {
         Some(cached) => cached,
         None => {
-            let model = Visit {
+            let dummy = QueuedVisitor {
                 entry: Entry {
                     event_id,
                     lane,
@@ -68,7 +70,7 @@ pub(super) async fn page(cx: &Context, visit: &Visit) -> Option<Response> {
             };
             templates
                 .0
-                .get(&key, TTL, Box::pin(render(cx, model, lengths)))
+                .get(&key, TTL, Box::pin(render(cx, dummy, lengths)))
                 .await
         }
     };
@@ -79,7 +81,7 @@ pub(super) async fn page(cx: &Context, visit: &Visit) -> Option<Response> {
 }
 
 /// Returns the values that differ between the pages of one template, exactly as they appear in the HTML.
-fn personal_values(cx: &Context, visit: &Visit) -> Vec<String> {
+fn personal_values(cx: &Context, visit: &QueuedVisitor) -> Vec<String> {
     let mut values = vec![
         cx.param("token").to_owned(),
         visit.form_key(cx).0.clone(),
@@ -97,16 +99,20 @@ fn personal_values(cx: &Context, visit: &Visit) -> Vec<String> {
     values
 }
 
-async fn render(cx: &Context, model: Visit, lengths: Vec<usize>) -> Result<(Value, usize), Error> {
+async fn render(
+    cx: &Context,
+    dummy: QueuedVisitor,
+    lengths: Vec<usize>,
+) -> Result<(Value, usize), Error> {
     let request = Request {
-        uri: cx.url(model.entry.path(cx)).parse().unwrap_or_default(),
-        params: vec![("token", model.entry.token(cx))],
+        uri: cx.url(dummy.entry.path(cx)).parse().unwrap_or_default(),
+        params: vec![("token", dummy.entry.token(cx))],
         language: cx.language(),
         ..Request::default()
     };
     let cx = Context::new(Shop::clone(cx), request);
-    let response = show(&cx, &model, None).await?;
-    let values = personal_values(&cx, &model);
+    let response = show(&cx, &dummy, None).await?;
+    let values = personal_values(&cx, &dummy);
     let placeholders: Vec<_> = values
         .iter()
         .map(|value| value.trim_end())

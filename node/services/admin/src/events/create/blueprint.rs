@@ -14,7 +14,7 @@ use plan::{Options, StageChoice};
 use prost::Message as _;
 use xxhash_rust::xxh3::Xxh3;
 
-use crate::refusals::{floors_problem, internal};
+use crate::refusals::{internal, minimum_quotas_problem};
 
 /// An upper bound on the size of the log entry apart from its layout, venue and rules.
 const ENTRY_OVERHEAD: usize = 256;
@@ -52,7 +52,7 @@ impl Blueprint {
         } else {
             plain
         };
-        if let Some(problem) = floors_problem(&event.rules, capacity(&imported.venue)) {
+        if let Some(problem) = minimum_quotas_problem(&event.rules, capacity(&imported.venue)) {
             return Err(problem);
         }
         let hash_seed = hash_seed(event, &etag, &imported.venue, &imported.blocked);

@@ -24,7 +24,7 @@ fn list(source: &str) -> List {
 
 fn is_allowed(old: &str, new: &str) -> bool {
     assert_ne!(old, new);
-    compare(&["BANK".into()], Some(&list(old)), &list(new)).is_ok()
+    check_funded_rules(&["BANK".into()], Some(&list(old)), &list(new)).is_ok()
 }
 
 /// Checks whether each edit is allowed with a budget, and without one.

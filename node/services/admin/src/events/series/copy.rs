@@ -15,16 +15,16 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::RECORD_SEATS_MAX;
 use onsale_api::responses::{EventSummary, PlanFile};
 use onsale_api::time_zone::Zone;
-use onsale_backup::reapply::KEPT_FOR;
+use onsale_backup::reapply::LOST_ORDER_PURPOSE;
 use proto::log::v1::map_change::Change;
 use proto::log::v1::{PutListing, PutSeriesMember};
 
 use crate::Admin;
 use crate::events::create::sale_id;
-use crate::refusals::map_failed;
+use crate::refusals::map_change_failed;
 
 /// The event that new performances are copied from.
-pub struct Original {
+pub struct SourceEvent {
     pub series_id: u64,
     pub starts_at_ms: i64,
     pub zone: Zone,
@@ -42,10 +42,10 @@ pub struct Original {
 
 impl Admin {
     /// Reads an event at its leader, and refuses one that cannot be repeated.
-    pub async fn original(&self, caller: &Operator, event_id: u64) -> Answer<Original> {
+    pub async fn original(&self, caller: &Operator, event_id: u64) -> Answer<SourceEvent> {
         self.require_feature(Feature::Series)?;
         self.require_created(event_id).await?;
-        self.must_be_set_up(event_id)?;
+        self.require_set_up(event_id)?;
         let replica = self.fresh_replica(event_id).await?;
         let read = self.read(&replica, |sale, _| {
             let privacy = Arc::new(sale.vault().terms().clone());
@@ -81,7 +81,7 @@ impl Admin {
             .await
             .map_err(|failure| self.read_failed(failure))?;
         let series_id = self.map().series_of(event_id).unwrap_or(event_id);
-        Ok(Original {
+        Ok(SourceEvent {
             series_id,
             starts_at_ms,
             zone: event.zone,
@@ -97,7 +97,7 @@ impl Admin {
     }
 
     /// Returns the start from which a recurrence rule counts. Moving one performance must not move the other dates.
-    pub fn rule_start_ms(&self, original: &Original) -> i64 {
+    pub fn rule_start_ms(&self, original: &SourceEvent) -> i64 {
         let (map, event_id) = (self.map(), original.summary.entry.event_id);
         let has_others = map.series_members(original.series_id).count() > 1;
         let own = map
@@ -137,11 +137,11 @@ impl Admin {
     pub async fn plan_performance(
         &self,
         caller: &Operator,
-        original: &Original,
+        original: &SourceEvent,
         start_ms: i64,
         key: IdempotencyKey,
     ) -> Answer<PutSeriesMember> {
-        let Original { series_id, .. } = *original;
+        let SourceEvent { series_id, .. } = *original;
         if let Some(existing) = self.find_performance(caller, series_id, start_ms)? {
             return Ok(existing);
         }
@@ -169,20 +169,20 @@ impl Admin {
                 let existing = self.find_performance(caller, series_id, start_ms)?;
                 Ok(existing.ok_or_else(|| Problem::new(Reason::Busy, reason))?)
             }
-            Err(failure) => Err(map_failed(failure)),
+            Err(failure) => Err(map_change_failed(failure)),
         }
     }
 
     /// Returns the start of an event whose own creation has finished, or 0 if it has none.
-    pub fn start_if_created(&self, event_id: u64) -> Option<i64> {
-        let entry = self.entry(event_id).ok()?;
+    pub fn created_event_start_ms(&self, event_id: u64) -> Option<i64> {
+        let entry = self.event_entry(event_id).ok()?;
         (entry.state != SaleState::Reserved).then_some(entry.starts_at_ms)
     }
 
     /// Copies the settings that have no dates. Any node can do this.
     pub async fn copy_settings(
         &self,
-        original: &Original,
+        original: &SourceEvent,
         sale_id: u64,
         key: impl Fn() -> IdempotencyKey,
     ) -> Answer<()> {
@@ -197,7 +197,7 @@ impl Admin {
         }
         let terms = Arc::clone(&original.privacy);
         let note = original.summary.note.as_str();
-        self.serve(sale_id, key(), Service::SetPrivacy { terms })
+        self.run_service(sale_id, key(), Service::SetPrivacy { terms })
             .await?;
         if !note.is_empty() {
             self.command(sale_id, key(), Command::SetNote { note })
@@ -226,6 +226,11 @@ impl Admin {
         member.creation_key.clear();
         self.change_map(Change::PutSeriesMember(member)).await
     }
+
+    #[deprecated = "renamed to `created_event_start_ms`"]
+    pub fn start_if_created(&self, event_id: u64) -> Option<i64> {
+        self.created_event_start_ms(event_id)
+    }
 }
 
 /// Groups the blocked seats by purpose, without those that are kept for one of the original's buyers.
@@ -251,7 +256,8 @@ fn blocked(seats: &SeatsView, purposes: Vec<Purpose>) -> Vec<(Option<String>, Ve
         for seat in &seats {
             unnamed.remove(seat);
         }
-        if !name.starts_with(KEPT_FOR) {
+        // This prefix marks seats that are blocked for a particular buyer after a restore.
+        if !name.starts_with(LOST_ORDER_PURPOSE) {
             groups.push((Some(name), seats));
         }
     }

@@ -1,12 +1,15 @@
 //! Builds Onsale's side of a reconciliation: for each order, the movements of money that a statement should show, and
 //! the number of tickets that they pay for.
+//!
+//! In a [`Movement`], `theirs` is the collector's own ID for it, and a negative amount is money paid back. A charge's
+//! `provider_of` is the provider that collected it, and an order's `case` is its record of refunds and exchanges.
 
 use std::collections::HashMap;
 
-use domain::after_sale::Source;
+use domain::after_sale::FundSource;
 use domain::ids::{OrderId, PartnerId};
 use domain::ledger::{Account, Ledger};
-use domain::season::Standing;
+use domain::season::SeasonStatus;
 use domain::{ChargeDisposition, DisputeStage, Payment, Sale};
 use payments::PaymentId;
 use statements::{Kind, Movement, Order};
@@ -42,11 +45,12 @@ impl Collector {
     /// Returns the upper bound of the indexes for `order_at`.
     pub fn count(&self, sale: &Sale) -> u32 {
         match self {
-            Collector::Provider(_) => sale.payment_places(),
+            Collector::Provider(_) => sale.payment_slot_count(),
             Collector::Partner(_) => sale.orders_placed(),
         }
     }
 
+    /// Returns the order at `index`, or `None` if this collector moved no money for it.
     pub fn order_at(
         &self,
         (event, sale): (u64, &Sale),
@@ -65,7 +69,7 @@ impl Collector {
                 let reference = payment.transfer().map(|it| it.reference.clone());
                 let reference = reference.unwrap_or_else(|| id.to_string());
                 let movements = provider_movements(payment, name, times, sale.now_ms());
-                (order, Source::Payment { order }, reference, movements)
+                (order, FundSource::Payment { order }, reference, movements)
             }
             Collector::Partner(partner) => {
                 let order = sale.order(sale.nth_order(index)?)?;
@@ -74,7 +78,7 @@ impl Collector {
                 }
                 let reference = String::from_utf8_lossy(order.payment.as_bytes()).into_owned();
                 let movements = partner_movements(sale, order.id)?;
-                (order.id, Source::Partner, reference, movements)
+                (order.id, FundSource::Partner, reference, movements)
             }
         };
         // After an exchange, the money pays for the tickets of the new orders.
@@ -89,6 +93,8 @@ impl Collector {
         let amounts = movements.iter().map(|movement| movement.amount);
         let net = amounts.fold(0, i64::saturating_add);
         let pays_for_tickets = !funded.is_empty() || parts > 0;
+        // Money that was deliberately kept gets a refund of zero, so that it is not reported as a payment without
+        // tickets.
         if net > 0 && !pays_for_tickets && !has_refund && is_retained(sale, id) {
             movements.push(Movement {
                 kind: Kind::Refund,
@@ -99,7 +105,7 @@ impl Collector {
             });
         }
         // After an exchange, a partner also refunds money that it collected under the old order's reference.
-        let is_paid_elsewhere = source == Source::Partner && net <= 0;
+        let is_paid_elsewhere = source == FundSource::Partner && net <= 0;
         (!movements.is_empty()).then(|| Order {
             reference,
             tickets: if has_charge {
@@ -123,11 +129,13 @@ fn is_retained(sale: &Sale, order: OrderId) -> bool {
 fn season_parts(sale: &Sale, order: OrderId) -> usize {
     let sold = sale
         .season(order)
-        .filter(|it| it.standing == Standing::Sold);
+        .filter(|it| it.standing == SeasonStatus::Sold);
+    // `kept` has each event's share of the payment that has not been refunded.
     let shares = sold.into_iter().flat_map(|season| &season.kept);
     shares.filter(|(_, amount)| *amount > 0).count()
 }
 
+/// Lists a payment's charges, refunds and disputes at one provider.
 fn provider_movements(
     payment: &Payment,
     provider: &str,
@@ -136,8 +144,9 @@ fn provider_movements(
 ) -> Vec<Movement> {
     let mut movements = Vec::new();
     let charges = payment.charges.iter();
-    for charge in charges.filter(|charge| payment.taker(charge).is(provider)) {
+    for charge in charges.filter(|charge| payment.provider_of(charge).is(provider)) {
         let id = String::from_utf8_lossy(charge.reference.as_bytes());
+        // Dates a completed movement by the last unused ledger entry with the same net amount.
         let mut add = |kind, their_id: String, amount: i64, fee: Option<i64>, is_done: bool| {
             let net = amount.wrapping_sub(fee.unwrap_or(0));
             let posted = times.iter().rposition(|(it, _)| *it == net && is_done);
@@ -169,7 +178,8 @@ fn provider_movements(
             let amount = refund.amount.wrapping_neg();
             add(Kind::Refund, id, amount, None, refund.is_done);
         }
-        let outside = charge.outside();
+        // `outside` records the money that moved other than through Onsale's own refund requests.
+        let outside = charge.outside_refunds();
         if outside.reinstated > 0 {
             let amount = outside.reinstated;
             add(Kind::DisputeWon, id.to_string(), amount, None, true);
@@ -179,9 +189,9 @@ fn provider_movements(
             add(Kind::Refund, id, -refund.amount, None, true);
         }
         // Only the bank's own statement shows what staff paid by hand.
-        let sign = i64::from(provider == Payment::BANK_TRANSFER);
+        let manual_factor = i64::from(provider == Payment::BANK_TRANSFER);
         let manual = outside.manual.iter();
-        let manual = manual.map(|(at_ms, it)| (*at_ms, it, it.amount * sign));
+        let manual = manual.map(|(at_ms, it)| (*at_ms, it, it.amount * manual_factor));
         let reported = outside.refunds.iter().filter(|(_, it)| !it.has_failed);
         let reported = reported.map(|(at_ms, it)| (*at_ms, it, it.amount));
         for (at_ms, refund, amount) in reported.chain(manual) {
@@ -248,7 +258,7 @@ fn describe_slow_payment(payment: &Payment, movements: &mut Vec<Movement>) {
 fn partner_movements(sale: &Sale, order: OrderId) -> Option<Vec<Movement>> {
     let currency = &sale.price_of_order(order)?.by.list.currency;
     let movements = sale
-        .at_partner(order)
+        .partner_cash_flows(order)
         .into_iter()
         .map(|(at_ms, amount)| Movement {
             kind: if amount < 0 {

@@ -44,8 +44,9 @@ pub struct BindAccounts {
 }
 
 pub async fn show(admin: &Admin, event_id: u64, caller: &Operator) -> Answer<EventAccounts> {
-    let usage = read(admin, event_id, |_| false, |sale, _| count(sale)).await?;
-    let organiser = admin.entry(event_id)?.organiser;
+    // `|_| false` leaves an archived event unread.
+    let usage = read(admin, event_id, |_| false, |sale, _| usage_by_account(sale)).await?;
+    let organiser = admin.event_entry(event_id)?.organiser;
     let accounts = admin.providers().of_event(SaleId(event_id));
     Ok(EventAccounts {
         accounts: accounts.iter().map(|it| it.name.as_str().into()).collect(),
@@ -62,7 +63,7 @@ pub async fn bind(
     request: BindAccounts,
     caller: &Operator,
 ) -> Answer<()> {
-    let organiser = admin.entry(event_id)?.organiser;
+    let organiser = admin.event_entry(event_id)?.organiser;
     let allowed = available(admin, event_id, &organiser, caller);
     let mut names: Vec<String> = Vec::new();
     for input in &request.accounts {
@@ -121,11 +122,12 @@ pub(super) async fn usage(
         .cloned()
         .collect();
     let (results, unavailable) = caller
-        .each(&events, "payment-accounts", |event_id| {
+        .query_each_event(&events, "payment-accounts", |event_id| {
             show(admin, event_id, &caller.by).boxed()
         })
         .await?;
     let usages = || results.iter().filter_map(|it| it.usage.get(&account.name));
+    // `strays` holds the unmatched payments for events that no longer exist.
     let unmatched = map
         .strays
         .keys()
@@ -139,16 +141,17 @@ pub(super) async fn usage(
     })
 }
 
-fn count(sale: &Sale) -> BTreeMap<String, AccountUsage> {
+fn usage_by_account(sale: &Sale) -> BTreeMap<String, AccountUsage> {
     let mut usage: BTreeMap<String, AccountUsage> = BTreeMap::new();
-    for payment in (0..sale.payment_places()).filter_map(|index| sale.payment_at(index)) {
+    for payment in (0..sale.payment_slot_count()).filter_map(|index| sale.payment_at(index)) {
         if payment.is_open {
             let name = payment.provider.as_str().to_owned();
             usage.entry(name).or_default().unfinished_payments += 1;
         }
+        // A charge counts for the provider that collected it (its `provider_of`). `lot` says what the money is for.
         for charge in &payment.charges {
             let usage = usage
-                .entry(payment.taker(charge).as_str().to_owned())
+                .entry(payment.provider_of(charge).as_str().to_owned())
                 .or_default();
             if charge.owed() > 0 || charge.lot == ChargeDisposition::Unmatched {
                 usage.unfinished_payments += 1;

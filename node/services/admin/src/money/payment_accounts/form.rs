@@ -6,14 +6,14 @@ use domain::Payment;
 use onsale_api::operation::Operator;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::{requests, team};
-use onsale_engine::privacy::Master;
+use onsale_engine::privacy::MasterKeys;
 use onsale_engine::providers::stored::{self, Field, Settings};
 use proto::log::v1::PutPaymentAccount;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::{is_operator, must_manage};
+use super::{check_can_manage, is_operator};
 use crate::Admin;
 use crate::refusals::internal;
 
@@ -56,7 +56,7 @@ impl PaymentAccountForm {
         admin: &Admin,
         name: &str,
         caller: &Operator,
-        master: &Master,
+        master: &MasterKeys,
     ) -> Result<PutPaymentAccount, Problem> {
         let (name, map) = (name.to_ascii_lowercase(), admin.map());
         let organiser = crate::organiser(self.organiser, caller)?;
@@ -77,12 +77,12 @@ impl PaymentAccountForm {
                 kind.unwrap_or_default(),
             )?,
         };
-        must_manage(admin, &account.kind, caller)?;
+        check_can_manage(admin, &account.kind, caller)?;
         account.revision += 1;
         account.is_active = self.is_active.unwrap_or(account.is_active);
         account.requests_per_s = self.requests_per_s.or(account.requests_per_s);
         if let Some(label) = self.label {
-            requests::text("label", label.trim(), false)?;
+            requests::validate_text("label", label.trim(), false)?;
             account.label = label.trim().to_owned();
         }
         if let Some(url) = self.public_url.filter(|url| !url.trim().is_empty()) {
@@ -94,6 +94,7 @@ impl PaymentAccountForm {
         let addresses = stored::addresses(&account);
         let (settings, entered) = merge(&account, self.settings)?;
         account.settings = json!(settings).to_string();
+        // API addresses are trusted only if an operator entered them.
         if stored::addresses(&account) != addresses {
             account.is_trusted = is_operator(caller);
         }
@@ -202,7 +203,7 @@ fn merge(
                 return invalid("must be a URL without credentials, query or fragment");
             }
             _ => {
-                requests::text(&name, &text, true)?;
+                requests::validate_text(&name, &text, true)?;
                 settings.insert(name, text)
             }
         };

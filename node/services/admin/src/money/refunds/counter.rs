@@ -95,7 +95,7 @@ fn payment_method(sale: &Sale, order: OrderId) -> Option<PaymentMethod> {
     (!is_credit).then(|| paid.tender.method.into())
 }
 
-pub(crate) fn must_be_upgraded(admin: &Admin) -> Result<(), Problem> {
+pub(crate) fn require_upgraded(admin: &Admin) -> Result<(), Problem> {
     admin.require_level(CommandKind::RefundAtCounter.about().level)
 }
 
@@ -109,7 +109,7 @@ pub(crate) fn check_override(
             "overriding the event policy requires the permission money:refund. Ask a manager";
         return Err(Problem::new(Reason::Forbidden, detail).with("right", Right::Refund));
     }
-    requests::text("reason", reason, is_overridden)
+    requests::validate_text("reason", reason, is_overridden)
 }
 
 pub(crate) fn tender(
@@ -145,7 +145,7 @@ pub(crate) fn reword(refusal: impl Into<Refusal>, not_allowed: &str) -> Refusal 
         "TICKET_USED" => message!("refund.used"),
         _ => return problem.into(),
     };
-    problem.because(reason).into()
+    problem.with_explanation(reason).into()
 }
 
 impl RefundTerms {
@@ -164,8 +164,11 @@ pub async fn quote(
     order: OrderId,
     request: CounterRefund,
 ) -> Answer<CounterQuote> {
-    must_be_upgraded(admin)?;
-    let (places, terms) = (requests::places("places", &request.places)?, request.terms);
+    require_upgraded(admin)?;
+    let (places, terms) = (
+        requests::ticket_indexes("places", &request.places)?,
+        request.terms,
+    );
     let quote = admin.query(event_id, move |sale, now_ms| {
         let quote = sale.quote_counter_refund(order, &places, terms.into(), now_ms)?;
         Ok::<_, Rejection>(CounterQuote::new(sale, order, quote))
@@ -183,7 +186,7 @@ pub async fn refund(
     request: CounterRefund,
 ) -> Answer<Applied> {
     check_override(caller, request.terms == RefundTerms::Full, &request.reason)?;
-    let places = requests::places("places", &request.places)?;
+    let places = requests::ticket_indexes("places", &request.places)?;
     let note = notes::encrypt(admin, event_id, &request.reason).await?;
     admin.add_house_box_office(caller).await?;
     let refund = Box::new(command::CounterRefund {

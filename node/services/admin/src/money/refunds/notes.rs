@@ -10,7 +10,10 @@ use onsale_api::operation::Answer;
 use onsale_api::privacy::Person;
 use onsale_api::responses::Applied;
 
-use crate::{Admin, retry_with, step_key};
+use crate::{Admin, retry_with_same_key, step};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::refund_with_note as explained;
 
 /// Returns `None` for an empty note.
 pub(crate) async fn encrypt(
@@ -26,10 +29,14 @@ pub(crate) async fn encrypt(
     if person.note.is_empty() {
         return Ok(None);
     }
-    admin.seal(event_id, PartnerId(0), &person).await.map(Some)
+    // A staff note belongs to no partner, which ID 0 stands for.
+    admin
+        .encrypt_person(event_id, PartnerId(0), &person)
+        .await
+        .map(Some)
 }
 
-/// Replaces or removes a note, and has every node scrub the old text from its files.
+/// Replaces or removes the note of the order's refund at `index`, and has every node purge the old text from disk.
 pub async fn edit(
     admin: &Admin,
     event_id: u64,
@@ -40,19 +47,20 @@ pub async fn edit(
     let note = encrypt(admin, event_id, note).await?;
     let index = Some(index);
     let command = Service::NoteReversal { order, index, note };
-    let applied = admin.serve(event_id, key, command).await?;
-    let scrub = Service::EraseEnvelopes {
+    let applied = admin.run_service(event_id, key, command).await?;
+    // An erasure of no entries only triggers the purge.
+    let purge = Service::EraseEnvelopes {
         numbers: Vec::new(),
     };
     admin
-        .serve(event_id, IdempotencyKey(0), scrub)
+        .run_service(event_id, IdempotencyKey(0), purge)
         .await
-        .map_err(retry_with(key))?;
+        .map_err(retry_with_same_key(key))?;
     Ok(applied)
 }
 
 /// Makes a refund whose command has no note, and then stores its reason. The refund stands even if that fails.
-pub async fn explained(
+pub async fn refund_with_note(
     admin: &Admin,
     (event_id, order): (u64, OrderId),
     key: IdempotencyKey,
@@ -71,7 +79,7 @@ pub async fn explained(
                 note,
             };
             admin
-                .serve(event_id, step_key(key, 1), command)
+                .run_service(event_id, step(key, 1), command)
                 .await
                 .is_ok()
         }

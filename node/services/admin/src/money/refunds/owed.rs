@@ -1,4 +1,7 @@
-//! Lists the refunds that buyers have yet to collect at the counter, and pays them out.
+//! Lists the refunds that buyers have yet to collect at the box office's counter, and pays them out.
+//!
+//! Money that no payment provider collected cannot be refunded automatically. The sale records it as a *debt* of the
+//! partner (the seller) that took it, until a clerk pays the buyer.
 
 use std::sync::Arc;
 
@@ -8,7 +11,7 @@ use domain::command::Service;
 use domain::ids::{IdempotencyKey, OrderId, PartnerId};
 use domain::rejection::Rejection;
 use domain::till::counter_of;
-use domain::vault::{Envelope, Reading};
+use domain::vault::{DisclosureKind, Envelope};
 use futures::FutureExt as _;
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::Problem;
@@ -22,6 +25,9 @@ use crate::money::currency;
 use crate::money::till::events::{Caller, TillEvent, read};
 use crate::money::till::{PaymentMethod, tender};
 use crate::{Admin, seller};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::list_all as of_all;
 
 const LISTED_MAX: usize = 1_000;
 
@@ -64,11 +70,12 @@ pub struct PayOutRefund {
     method: PaymentMethod,
 }
 
-pub async fn of_all(caller: &Caller) -> Answer<RefundsOwed> {
+/// Lists the refunds owed in all of the caller's events, asking each event's leader.
+pub async fn list_all(caller: &Caller) -> Answer<RefundsOwed> {
     let (admin, user) = (&*caller.admin, &caller.by);
-    let events = admin.events_known_to(user);
+    let events = admin.events_visible_to(user);
     let (mut events, unavailable) = caller
-        .each(&events, "refunds-owed", move |id| {
+        .query_each_event(&events, "refunds-owed", move |id| {
             of_event(admin, user, id).boxed()
         })
         .await?;
@@ -79,35 +86,41 @@ pub async fn of_all(caller: &Caller) -> Answer<RefundsOwed> {
     })
 }
 
+/// Lists the refunds that the caller can pay out in one event.
 pub async fn of_event(admin: &Admin, caller: &Operator, event_id: u64) -> Answer<EventRefundsOwed> {
-    let (own, scope) = (seller(caller).0, admin.order_scope(caller));
+    let (own_partner, scope) = (seller(caller).0, admin.order_scope(caller));
     let select = move |sale: &Sale, _: u64| {
-        let is_confined = scope.is_some_and(|scope| scope.is_confined(sale));
-        list(sale, |order, partner| {
-            let is_at_counter = counter_of(partner) == PartnerId(0)
+        let sees_only_own_orders = scope.is_some_and(|scope| scope.is_confined(sale));
+        collect_refunds(sale, |order, partner| {
+            // The counter refunds the orders that the venue's own counter (partner 0) sold, that were imported, for
+            // which another partner's counter collected money, or whose money passed through a till.
+            let is_refunded_at_counter = counter_of(partner) == PartnerId(0)
                 || sale.is_imported(order)
-                || sale.taken_elsewhere(order) > 0
+                || sale.collected_by_other_counters(order) > 0
                 || sale.till_entries(order).next().is_some();
-            partner == own || (is_at_counter && !is_confined && sale.lease(order).is_err())
+            // Clerks always see their own partner's debts. They see other counter refunds unless they are limited to
+            // their own orders, but never another partner's lease (seats assigned to it for offline sale).
+            partner == own_partner
+                || (is_refunded_at_counter && !sees_only_own_orders && sale.lease(order).is_err())
         })
     };
-    // An event is not archived while it owes refunds.
+    // An event is not archived while it owes refunds, so `|_| false` skips an archived one.
     let (mut owed, contacts) = read(admin, event_id, |_| false, select).await?;
     owed.event = TillEvent::load(admin, event_id)?;
     let is_masked = !caller.role.may(Right::ReadPersonal);
     let decryptor = admin.decryptor(event_id).masked_if(is_masked);
     if !decryptor.is_masked() && contacts.iter().any(Option::is_some) {
-        admin.audit_read(event_id, Reading::List).await?;
+        admin.audit_read(event_id, DisclosureKind::List).await?;
     }
     for (refund, contact) in owed.refunds.iter_mut().zip(contacts) {
         // The amounts matter even on a node that cannot decrypt the names.
-        refund.name = decryptor.open(contact.as_ref()).unwrap_or_default().name;
+        refund.name = decryptor.decrypt(contact.as_ref()).unwrap_or_default().name;
     }
     Ok(owed)
 }
 
-/// Returns the refunds with the contact of each.
-fn list(
+/// Totals the debts that `is_wanted` selects. Also returns the encrypted contact of each listed refund, in order.
+fn collect_refunds(
     sale: &Sale,
     is_wanted: impl Fn(OrderId, PartnerId) -> bool,
 ) -> (EventRefundsOwed, Vec<Option<Arc<Envelope>>>) {
@@ -120,7 +133,7 @@ fn list(
             owed.count += 1;
             owed.total += debt.amount;
             if contacts.len() < LISTED_MAX
-                && let Some(refund) = refund(sale, order)
+                && let Some(refund) = describe_refund(sale, order)
             {
                 owed.refunds.push(refund);
                 contacts.push(sale.contact(order).cloned());
@@ -130,7 +143,8 @@ fn list(
     (owed, contacts)
 }
 
-fn refund(sale: &Sale, order: OrderId) -> Option<RefundOwed> {
+fn describe_refund(sale: &Sale, order: OrderId) -> Option<RefundOwed> {
+    // Take the method from the order's last payment at a till, or else guess it from the payment reference.
     let method = match sale.till_entries(order).rfind(|entry| entry.amount > 0) {
         Some(entry) => entry.tender.method.into(),
         None => PaymentMethod::of_reference(&String::from_utf8_lossy(
@@ -146,13 +160,15 @@ fn refund(sale: &Sale, order: OrderId) -> Option<RefundOwed> {
     })
 }
 
+/// Returns the refund that is owed for one order.
 pub async fn of_order(admin: &Admin, event_id: u64, order: OrderId) -> Answer<RefundOwed> {
     let found = admin
-        .query(event_id, move |sale, _| refund(sale, order))
+        .query(event_id, move |sale, _| describe_refund(sale, order))
         .await?;
     Ok(found.ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?)
 }
 
+/// Records that the caller has paid an order's refund to the buyer.
 pub async fn pay_out(
     caller: &Caller,
     key: IdempotencyKey,
@@ -173,7 +189,8 @@ pub async fn pay_out(
         amount,
         tender,
     };
-    let mut result = admin.serve(event_id, key, command).await;
+    let mut result = admin.run_service(event_id, key, command).await;
+    // The amount must equal the debt, so a mismatch usually means that a colleague has just paid it.
     if let Err(Refusal::Problem(problem)) = &mut result
         && problem.reason == Problem::rejected(Rejection::AmountNotAllowed { most: 0 }).reason
     {

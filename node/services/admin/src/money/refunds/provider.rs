@@ -63,12 +63,13 @@ pub async fn retry(
     let payment = payment(admin, event_id, order).await?;
     let (charge, _) = select_charge(&payment, request.charge.as_deref())?;
     let retry = Service::RetryRefund { order, charge };
-    let answer = admin.serve(event_id, key, retry).await;
+    let answer = admin.run_service(event_id, key, retry).await;
     explain(answer, |_| {
         "no refund of this charge has stopped. It is paid, or is still being tried".into()
     })
 }
 
+/// Records a refund that staff made by bank transfer or in the provider's dashboard.
 pub async fn record(
     admin: &Admin,
     event_id: u64,
@@ -77,7 +78,7 @@ pub async fn record(
     request: ManualRefund,
 ) -> Answer<responses::Applied> {
     let reference = request.reference.trim();
-    requests::text("reference", reference, false)?;
+    requests::validate_text("reference", reference, false)?;
     if request.amount.is_some_and(|amount| amount <= 0) {
         return Err(Problem::bad_request(format!("amount: {}", message!("money.positive"))).into());
     }
@@ -85,7 +86,7 @@ pub async fn record(
     let unmatched = admin.unmatched_payments(Some(event_id)).payments;
     if unmatched.iter().any(|it| it.order_id == order_id) {
         return admin
-            .close_stray(event_id, order.0, request.charge.as_deref(), request.amount)
+            .mark_unmatched_refunded(event_id, order.0, request.charge.as_deref(), request.amount)
             .await;
     }
     let payment = payment(admin, event_id, order).await?;
@@ -100,15 +101,15 @@ pub async fn record(
         force: request.force,
     };
     explain(admin.command(event_id, key, record.into()).await, |max| {
-        let outside = charge.outside();
+        let outside = charge.outside_refunds();
         let mut recorded = outside.manual.iter().chain(&outside.refunds);
         if !reference.is_empty() && recorded.any(|(_, it)| it.reference == reference) {
             message!("payments.reference").into()
-        } else if at_provider && !request.force && charge.outside().reported() > 0 {
+        } else if at_provider && !request.force && charge.outside_refunds().reported() > 0 {
             format!(
                 "the provider has already reported refunds of {} for this charge, and they are counted. If yours is a \
                  further one, repeat with force",
-                format_amount(charge.outside().reported(), charge.money.currency())
+                format_amount(charge.outside_refunds().reported(), charge.money.currency())
             )
         } else if !at_provider && max < charge.owed() {
             message!("payments.twice").into()
@@ -120,6 +121,7 @@ pub async fn record(
     })
 }
 
+/// Finds the charge with this reference. Without one, there must be only one charge, or only one with a refund.
 fn select_charge<'a>(
     payment: &'a Payment,
     reference: Option<&str>,
@@ -145,7 +147,7 @@ fn select_charge<'a>(
         .max_by_key(|it| it.owed())
         .ok_or_else(|| Problem::rejected(Rejection::UnknownPayment))?;
     let name = ChargeName {
-        provider: payment.taker(charge),
+        provider: payment.provider_of(charge),
         reference: charge.reference.clone(),
     };
     Ok((name, charge))

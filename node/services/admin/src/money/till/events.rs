@@ -8,8 +8,8 @@ use domain::Sale;
 use futures::future::{BoxFuture, join_all};
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::Problem;
-use onsale_engine::archive::ArchiveNote;
-use onsale_engine::forward::Forward;
+use onsale_engine::archive::ArchiveSummary;
+use onsale_engine::forward::HttpForwarder;
 use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -23,7 +23,7 @@ const REMOTE_TIMEOUT: Duration = Duration::from_secs(10);
 pub struct Caller {
     pub admin: Arc<Admin>,
     pub by: Operator,
-    pub forward: Forward,
+    pub forward: HttpForwarder,
     pub credentials: (String, String),
 }
 
@@ -38,12 +38,12 @@ pub struct TillEvent {
 
 impl TillEvent {
     pub(crate) fn load(admin: &Admin, event_id: u64) -> Result<TillEvent, Problem> {
-        let entry = admin.entry(event_id)?;
+        let entry = admin.event_entry(event_id)?;
         let start_ms = entry.starts_at_ms;
         Ok(TillEvent {
             event_id,
             name: entry.name,
-            starts_at_local: (start_ms != 0).then(|| admin.zone(event_id).show(start_ms)),
+            starts_at_local: (start_ms != 0).then(|| admin.zone(event_id).format_time(start_ms)),
             test_mode: entry.test_mode,
         })
     }
@@ -52,7 +52,7 @@ impl TillEvent {
 impl Caller {
     /// Calls `local` for each event, or requests `/v1/events/{id}/{route}` from its leader if that is another node.
     /// Returns the results, and the events that are unavailable.
-    pub async fn each<'a, T: DeserializeOwned>(
+    pub async fn query_each_event<'a, T: DeserializeOwned>(
         &self,
         events: &[SaleEntry],
         route: &str,
@@ -90,8 +90,18 @@ impl Caller {
         let path = format!("/v1/events/{}/{route}", event.sale_id);
         Ok(self
             .forward
-            .ask(&address, &path, self.credentials.clone(), REMOTE_TIMEOUT)
+            .get_json(&address, &path, self.credentials.clone(), REMOTE_TIMEOUT)
             .await)
+    }
+
+    #[deprecated = "renamed to `query_each_event`"]
+    pub async fn each<'a, T: DeserializeOwned>(
+        &self,
+        events: &[SaleEntry],
+        route: &str,
+        local: impl Fn(u64) -> BoxFuture<'a, Answer<T>>,
+    ) -> Result<(Vec<T>, Vec<TillEvent>), Problem> {
+        self.query_each_event(events, route, local).await
     }
 }
 
@@ -99,11 +109,11 @@ impl Caller {
 pub async fn read<T: Default + Send + 'static>(
     admin: &Admin,
     event_id: u64,
-    is_relevant: impl FnOnce(&ArchiveNote) -> bool + Send + 'static,
+    is_relevant: impl FnOnce(&ArchiveSummary) -> bool + Send + 'static,
     read: impl FnOnce(&Sale, u64) -> T + Send + 'static,
 ) -> Answer<T> {
-    let if_archived = move |note: &ArchiveNote| (!is_relevant(note)).then(T::default);
+    let if_archived = move |note: &ArchiveSummary| (!is_relevant(note)).then(T::default);
     let replica = admin.fresh_replica(event_id).await?;
-    let result = replica.read_or_note(read, if_archived).await;
+    let result = replica.read_or_cached(read, if_archived).await;
     result.map_err(|failure| admin.read_failed(failure))
 }

@@ -1,6 +1,6 @@
 //! Opens, joins, reports on and closes cash sessions.
 
-use cluster::map::Tills;
+use cluster::map::CashSessions;
 use domain::ids::IdempotencyKey;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
@@ -127,7 +127,7 @@ pub fn list(admin: &Admin, caller: &Operator, query: &TillQuery) -> Answer<TillL
         .rev()
         .filter(|till| is_visible(till, caller));
     let (open, mut closed): (Vec<&Till>, Vec<&Till>) =
-        visible.partition(|till| Tills::closing(till).is_none());
+        visible.partition(|till| CashSessions::closing(till).is_none());
     closed.retain(|till| first.as_ref().is_none_or(|first| till.id <= *first));
     Ok(TillList {
         current: current(&map, caller).map(|till| till.id.clone()),
@@ -142,7 +142,7 @@ pub fn list(admin: &Admin, caller: &Operator, query: &TillQuery) -> Answer<TillL
 }
 
 pub async fn open(caller: &Caller, key: IdempotencyKey, body: OpenTill) -> Answer<TillSession> {
-    requests::text("name", &body.name, false)?;
+    requests::validate_text("name", &body.name, false)?;
     let currency = body.currency.trim().to_uppercase();
     if units::currency::exponent(&currency).is_none() {
         return Err(Problem::bad_request("currency: must be an ISO 4217 code, such as EUR").into());
@@ -176,7 +176,7 @@ pub async fn move_cash(
     body: MoveCash,
 ) -> Answer<TillSession> {
     let till = find(&caller.admin, &caller.by, id)?;
-    requests::text("note", &body.note, true)?;
+    requests::validate_text("note", &body.note, true)?;
     let (amount, note) = (in_range("amount", body.amount, -AMOUNT_MAX)?, body.note);
     if amount == 0 {
         return Err(Problem::bad_request(message!("till.zero")).into());
@@ -193,10 +193,10 @@ pub async fn close(
     body: CloseTill,
 ) -> Answer<TillSession> {
     let till = find(&caller.admin, &caller.by, id)?;
-    requests::text("note", &body.note, false)?;
+    requests::validate_text("note", &body.note, false)?;
     let (amount, note) = (in_range("counted", body.counted, 0)?, body.note);
     let report = report(caller, id).await?;
-    let (expected, is_open) = (report.expected, Tills::closing(&till).is_none());
+    let (expected, is_open) = (report.expected, CashSessions::closing(&till).is_none());
     if is_open
         && !body.allow_incomplete
         && let Some(event) = report.unavailable.first()
@@ -299,7 +299,7 @@ fn view(admin: &Admin, till: &Till) -> TillSession {
         test_mode: till.test_mode,
         opening: till.steps.first().map(record).unwrap_or_default(),
         movements: movements.map(record).collect(),
-        closing: Tills::closing(till).map(record),
-        difference: Tills::closing(till).map(|step| step.amount - step.expected),
+        closing: CashSessions::closing(till).map(record),
+        difference: CashSessions::closing(till).map(|step| step.amount - step.expected),
     }
 }

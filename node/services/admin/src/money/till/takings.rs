@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use cluster::map::Tills;
+use cluster::map::CashSessions;
 use domain::Sale;
 use domain::ids::{OrderId, PartnerId};
 use domain::ledger::{Account, Cause};
@@ -16,7 +16,7 @@ use onsale_api::requests;
 use onsale_api::text::{id_text, time_text};
 use onsale_api::time_zone::Zone;
 use onsale_auth::role::Right;
-use onsale_engine::archive::ArchiveNote;
+use onsale_engine::archive::ArchiveSummary;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -112,10 +112,11 @@ impl TakingsQuery {
     }
 }
 
+/// Returns the takings of all of the caller's events, asking each event's leader.
 pub async fn of_all(caller: &Caller, query: &TakingsQuery) -> Answer<Takings> {
     let (admin, user) = (&*caller.admin, &caller.by);
     query.period().at(&Zone::default())?;
-    let mut events = admin.events_known_to(user);
+    let mut events = admin.events_visible_to(user);
     if let Some(id) = query.session()? {
         let till = find(admin, user, id)?;
         events.retain(|event| covers(&till, &event.organiser));
@@ -123,7 +124,7 @@ pub async fn of_all(caller: &Caller, query: &TakingsQuery) -> Answer<Takings> {
     let params = serde_urlencoded::to_string(query).expect("the query has only strings");
     let route = format!("takings?{params}");
     let (mut events, unavailable) = caller
-        .each(&events, &route, move |id| {
+        .query_each_event(&events, &route, move |id| {
             of_event(admin, user, id, query).boxed()
         })
         .await?;
@@ -134,6 +135,7 @@ pub async fn of_all(caller: &Caller, query: &TakingsQuery) -> Answer<Takings> {
     })
 }
 
+/// Returns the takings of one event.
 pub async fn of_event(
     admin: &Admin,
     caller: &Operator,
@@ -146,8 +148,8 @@ pub async fn of_event(
         let till = find(admin, caller, id)?;
         let opened_ms = till.steps.first().map_or(0, |step| step.at_ms);
         from_ms = opened_ms.saturating_sub(SLACK_MS);
-        until_ms =
-            Tills::closing(&till).map_or(u64::MAX, |step| step.at_ms.saturating_add(SLACK_MS));
+        until_ms = CashSessions::closing(&till)
+            .map_or(u64::MAX, |step| step.at_ms.saturating_add(SLACK_MS));
     }
     let clerk =
         (session.is_none() && !caller.role.may(Right::ReadMoney)).then(|| caller.key_id.clone());
@@ -157,7 +159,8 @@ pub async fn of_event(
             && session.is_none_or(|id| id == entry.tender.session)
             && clerk.as_ref().is_none_or(|id| *id == entry.tender.clerk)
     };
-    let is_relevant = move |note: &ArchiveNote| {
+    // An archived event is loaded only if its till entries overlap the period or session.
+    let is_relevant = move |note: &ArchiveSummary| {
         note.till_period_ms
             .is_some_and(|(first, last)| from_ms <= last && first < until_ms)
     };
@@ -226,6 +229,7 @@ fn payment(sale: &Sale, entry: &TillEntry) -> TillPayment {
     }
 }
 
+/// Explains the difference between these entries and the ledger balance of the counters that made them.
 fn reconcile(sale: &Sale, entries: &[&TillEntry]) -> TillReconciliation {
     if entries.is_empty() {
         return TillReconciliation::default();

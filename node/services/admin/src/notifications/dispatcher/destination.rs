@@ -11,7 +11,7 @@ use onsale_api::privacy::Person;
 use onsale_auth::breaker::Breaker;
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::routing::ClusterRouter;
-use post::{Adapter, Carries, DestinationConfig, Notification, Undelivered};
+use post::{Adapter, DeliveryError, DestinationConfig, Notification, PayloadKind};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::time::{Instant, sleep_until};
 
@@ -103,17 +103,19 @@ impl Destination {
         }
     }
 
+    /// Waits for a connection and the rate limit, reads the message, and sends it on a thread of its own.
     async fn start(
         self: Arc<Self>,
         event: Arc<EventState>,
         job: Job,
-    ) -> Result<AttemptResult, Undelivered> {
+    ) -> Result<AttemptResult, DeliveryError> {
         let connection = Arc::clone(&self.connections).acquire_owned().await;
         self.throttle().await;
         let (carries, partner, resets) = (self.config.carries, event.partner, event.resets);
         let threads = Arc::clone(&event.rendering.threads);
-        let renderer = match carries {
-            Carries::Mail => threads.acquire_owned().await.ok(),
+        // `carries` is the kind of message that the destination takes. Only emails are costly to render.
+        let render_permit = match carries {
+            PayloadKind::Mail => threads.acquire_owned().await.ok(),
             _ => None,
         };
         // Reading only now lets a correction or an erasure apply to a message that has waited.
@@ -128,13 +130,13 @@ impl Destination {
         let (sender, receiver) = oneshot::channel();
         let thread = std::thread::Builder::new().name("notification".into());
         let send = move || {
-            let result = self.send(&event, draft, job.previous, renderer);
+            let result = self.send(&event, draft, job.previous, render_permit);
             drop(connection);
             let _abandoned = sender.send(result);
         };
         thread.spawn(send).map_err(unavailable)?;
         let panicked = |_| {
-            Undelivered::Refused("the message could not be rendered; see the node's log".into())
+            DeliveryError::Refused("the message could not be rendered; see the node's log".into())
         };
         receiver.await.map_err(panicked)?
     }
@@ -144,34 +146,37 @@ impl Destination {
         event: &EventState,
         mut draft: Draft,
         previous: u32,
-        renderer: Option<OwnedSemaphorePermit>,
-    ) -> Result<AttemptResult, Undelivered> {
+        render_permit: Option<OwnedSemaphorePermit>,
+    ) -> Result<AttemptResult, DeliveryError> {
         draft.has_stable_id |= event.follows_takeover;
         let niceness = event.rendering.niceness;
-        if renderer.is_some() {
+        if render_permit.is_some() {
             priority::lower(niceness);
         }
         let context = event.context.as_ref().map_err(unavailable)?;
         let result = draft.decrypt(&event.decryptor);
-        result.map_err(|reason| unavailable(onsale_api::rejection::sentence(reason)))?;
+        result.map_err(|reason| unavailable(onsale_api::rejection::explanation(reason)))?;
         draft.renew_link(event.own_shop.as_ref(), &event.router, context.event_id);
         let render = || draft.render(context, &self.config, previous);
         // Emails without an order, such as "your turn", are cheap and urgent.
-        let message = if renderer.is_some() && niceness == priority::IDLE && draft.order().is_some()
-        {
-            priority::when_idle(render).map_err(unavailable)?
-        } else {
-            render()
-        };
-        drop(renderer);
+        let message =
+            if render_permit.is_some() && niceness == priority::IDLE && draft.order().is_some() {
+                priority::when_idle(render).map_err(unavailable)?
+            } else {
+                render()
+            };
+        drop(render_permit);
         let receipt = self.adapter.deliver(&message).map_err(|mut error| {
             let cause = cause_of(&mut error);
             *cause = without_addresses(&draft.to.redact(cause));
             error
         })?;
         self.metrics.count_attempt(self.config.carries, None);
-        let has_receipt = matches!(self.config.carries, Carries::Paper | Carries::Invoices)
-            && !receipt.reference.is_empty();
+        // Printing and invoicing services return a reference, which is stored with the order.
+        let has_receipt = matches!(
+            self.config.carries,
+            PayloadKind::Paper | PayloadKind::Invoices
+        ) && !receipt.reference.is_empty();
         let record = draft
             .order()
             .filter(|_| has_receipt)
@@ -188,7 +193,7 @@ impl Destination {
         &self,
         message: Notification,
         to: &Person,
-    ) -> Result<(), Undelivered> {
+    ) -> Result<(), DeliveryError> {
         let _connection = self.connections.acquire().await;
         self.throttle().await;
         let permit = self
@@ -198,7 +203,7 @@ impl Destination {
         let adapter = Arc::clone(&self.adapter);
         let result = tokio::task::spawn_blocking(move || adapter.deliver(&message)).await;
         let mut result = result.map_err(unavailable)?.map(drop);
-        permit.settle(!matches!(result, Err(Undelivered::Later { .. })));
+        permit.record_outcome(!matches!(result, Err(DeliveryError::Later { .. })));
         self.metrics
             .count_attempt(self.config.carries, result.as_ref().err());
         if let Err(error) = &mut result {
@@ -246,17 +251,17 @@ impl Destination {
     }
 }
 
-fn unavailable(reason: impl ToString) -> Undelivered {
-    Undelivered::Later {
+fn unavailable(reason: impl ToString) -> DeliveryError {
+    DeliveryError::Later {
         why: reason.to_string(),
         after: None,
     }
 }
 
-fn cause_of(error: &mut Undelivered) -> &mut String {
-    let (Undelivered::Refused(reason)
-    | Undelivered::Deferred { why: reason, .. }
-    | Undelivered::Later { why: reason, .. }) = error;
+fn cause_of(error: &mut DeliveryError) -> &mut String {
+    let (DeliveryError::Refused(reason)
+    | DeliveryError::Deferred { why: reason, .. }
+    | DeliveryError::Later { why: reason, .. }) = error;
     reason
 }
 

@@ -1,5 +1,6 @@
 //! Provides destinations for the mail servers that are stored in the cluster map. Each is opened on first use, and
-//! again after a change.
+//! again after a change. The shared server is stored under an empty organiser name, and a server is *trusted* if an
+//! operator set it up.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -51,9 +52,10 @@ impl Dispatcher {
         {
             return Ok(Arc::clone(destination));
         }
+        // Evict the destinations whose settings have changed or were removed.
         cache.retain(|owner, (old, _)| self.stored_server(owner).as_ref() == Some(&*old));
         // It gets its own breaker, so that its failures affect neither other organisers nor corrected settings.
-        let breaker = Breakers::default().of(Kind::Post, STORED_SERVER);
+        let breaker = Breakers::default().get_or_create(Kind::Post, STORED_SERVER);
         let adapter = self.open_server(&server)?;
         let destination = Arc::new(Destination::new(adapter, breaker, self.metrics.clone()));
         cache.insert(server.organiser.clone(), (server, Arc::clone(&destination)));
@@ -96,11 +98,14 @@ impl Dispatcher {
         let configured = self.destinations.values();
         stored
             .chain(configured.map(|it| (it.config.name.clone(), it)))
-            .filter(|(_, it)| it.config.carries == post::Carries::Mail && it.breaker.failures() > 1)
+            .filter(|(_, it)| {
+                it.config.carries == post::PayloadKind::Mail && it.breaker.failures() > 1
+            })
             .map(|(name, _)| name)
             .collect()
     }
 
+    /// Returns the adapter for an email to staff. A privileged link is never sent through an untrusted server.
     pub(crate) fn staff_adapter(
         &self,
         organiser: &str,

@@ -1,6 +1,6 @@
 //! Counts the attempts to deliver notifications.
 
-use post::{Carries, Undelivered};
+use post::{DeliveryError, PayloadKind};
 use prometheus::{IntCounterVec, Opts, Registry};
 
 #[derive(Clone)]
@@ -24,17 +24,17 @@ impl DeliveryMetrics {
         registry.register(Box::new(self.0.clone()))
     }
 
-    pub fn count_attempt(&self, carries: Carries, error: Option<&Undelivered>) {
+    pub fn count_attempt(&self, carries: PayloadKind, error: Option<&DeliveryError>) {
         let kind = match carries {
-            Carries::Mail => "email",
-            Carries::Sms => "sms",
+            PayloadKind::Mail => "email",
+            PayloadKind::Sms => "sms",
             _ => "webhook",
         };
         let outcome = match error {
             None => "delivered",
-            Some(Undelivered::Deferred { .. }) => "deferred",
-            Some(Undelivered::Refused(_)) => "refused",
-            Some(Undelivered::Later { .. }) => "unavailable",
+            Some(DeliveryError::Deferred { .. }) => "deferred",
+            Some(DeliveryError::Refused(_)) => "refused",
+            Some(DeliveryError::Later { .. }) => "unavailable",
         };
         self.0.with_label_values(&[kind, outcome]).inc();
     }

@@ -9,10 +9,10 @@
 use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 
-use domain::after_sale::{Position, RETRYING_MAX, UndeliveredMessage};
+use domain::after_sale::{OutboxCursor, RETRYING_MAX, UndeliveredMessage};
 use domain::command::Attempts;
 use domain::ids::OrderId;
-use post::Undelivered;
+use post::DeliveryError;
 
 /// The most new messages in the queue, and the most listed ones in a progress record. Both together fit into 64 KiB.
 pub const BATCH_MAX: usize = 128;
@@ -23,11 +23,11 @@ const BACKOFF_MS_MAX: u64 = 300_000;
 const ATTEMPTS_MAX: u32 = 300;
 const PROBES_MAX: u32 = 4;
 /// How many recipients in a row may fail ambiguously before the destination is suspected.
-const SUSPECTS_MAX: u32 = 3;
+const AMBIGUOUS_FAILURES_MAX: u32 = 3;
 
 /// How readily a message may overtake an earlier one of another order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Overtaking {
+pub enum Reordering {
     /// The receiver needs strict order, or the log level cannot store a retry list.
     Never,
     /// Only after repeated failures, because the receiver may rely on `previous`.
@@ -39,7 +39,7 @@ pub enum Outcome {
     Delivered,
     /// There is nothing to send any more, for example after an erasure.
     Obsolete,
-    Undelivered(Undelivered),
+    Undelivered(DeliveryError),
 }
 
 /// One attempt to send a message.
@@ -53,7 +53,7 @@ pub struct Job {
 }
 
 pub struct Queue {
-    overtaking: Overtaking,
+    overtaking: Reordering,
     connections: usize,
     items: BTreeMap<u32, Item>,
     /// The destination's position as recorded in the sale.
@@ -75,6 +75,7 @@ pub struct Queue {
 struct Item {
     message: UndeliveredMessage,
     state: State,
+    /// Whether it has changed since progress was last recorded.
     is_changed: bool,
     is_superseded: bool,
     is_delivered: bool,
@@ -92,6 +93,7 @@ enum State {
     Failed,
 }
 
+/// A period in which the destination seems to be down. Sending pauses, for twice as long each time.
 #[derive(Default)]
 struct Outage {
     pauses: u32,
@@ -102,10 +104,10 @@ struct Outage {
 }
 
 impl Queue {
-    pub fn new(position: &Position, overtaking: Overtaking, connections: usize) -> Queue {
+    pub fn new(position: &OutboxCursor, overtaking: Reordering, connections: usize) -> Queue {
         Queue {
             overtaking,
-            connections: if overtaking == Overtaking::Never {
+            connections: if overtaking == Reordering::Never {
                 1
             } else {
                 connections
@@ -151,6 +153,7 @@ impl Queue {
     pub(super) fn sync_retries(&mut self, retrying: Vec<UndeliveredMessage>) {
         let is_busy = |item: &Item| item.is_changed || item.state == State::Sending;
         let before = self.items.len();
+        // Forget the messages that have left the sale's list, unless they are new, in flight or not yet recorded.
         self.items.retain(|sequence, item| {
             *sequence > self.recorded
                 || is_busy(item)
@@ -162,6 +165,7 @@ impl Queue {
         for message in retrying {
             let item = self.items.entry(message.sequence).or_default();
             if !is_busy(item) {
+                // A sequence number of 0 means that the item was just created, because staff have asked for a resend.
                 is_edited |= item.message.due_ms != message.due_ms || item.message.sequence == 0;
                 item.message = message;
             }
@@ -212,6 +216,7 @@ impl Queue {
             return None;
         }
         let pause = self.outage.as_ref().filter(|it| now_ms < it.until_ms);
+        // During a pause, send only probes: the untried message with the fewest failures, while probes are left.
         let item = match pause {
             None => self.ready(now_ms).next()?,
             Some(pause) if pause.tried.len() > pause.probes as usize => return None,
@@ -235,7 +240,7 @@ impl Queue {
     /// Ends an attempt. Returns whether the destination works, if the attempt shows that.
     pub fn finish(&mut self, job: Job, outcome: Outcome, now_ms: u64) -> Option<bool> {
         self.sending -= 1;
-        let is_free = self.overtaking == Overtaking::Free;
+        let is_free = self.overtaking == Reordering::Free;
         let item = self.item(job);
         item.state = State::Waiting;
         match outcome {
@@ -253,11 +258,11 @@ impl Queue {
                 return None;
             }
             // A receiver may refuse a probe only because it is out of order.
-            Outcome::Undelivered(Undelivered::Refused(reason)) if is_free || !job.is_probe => {
+            Outcome::Undelivered(DeliveryError::Refused(reason)) if is_free || !job.is_probe => {
                 item.defer(reason, now_ms);
                 item.end(State::Failed);
             }
-            Outcome::Undelivered(Undelivered::Deferred { why: reason, after }) if is_free => {
+            Outcome::Undelivered(DeliveryError::Deferred { why: reason, after }) if is_free => {
                 item.defer(
                     reason,
                     now_ms + after.unwrap_or_default().as_millis() as u64,
@@ -268,6 +273,8 @@ impl Queue {
             }
             Outcome::Undelivered(error) => return self.finish_ambiguous(job, error, now_ms),
         }
+        // The destination works, so any outage is over. The earlier messages that failed during it were at fault
+        // themselves, and get their own backoff.
         self.responses += 1;
         self.suspects = 0;
         if self.outage.take().is_some() {
@@ -282,11 +289,11 @@ impl Queue {
     }
 
     /// Handles a failure that may be the message's or the destination's.
-    fn finish_ambiguous(&mut self, job: Job, error: Undelivered, now_ms: u64) -> Option<bool> {
+    fn finish_ambiguous(&mut self, job: Job, error: DeliveryError, now_ms: u64) -> Option<bool> {
         let (reason, after, suggests_message) = match error {
-            Undelivered::Refused(reason) => (reason, None, true),
-            Undelivered::Deferred { why: reason, after } => (reason, after, true),
-            Undelivered::Later { why: reason, after } => {
+            DeliveryError::Refused(reason) => (reason, None, true),
+            DeliveryError::Deferred { why: reason, after } => (reason, after, true),
+            DeliveryError::Later { why: reason, after } => {
                 (reason.clone(), after, reason.starts_with("HTTP 500"))
             }
         };
@@ -300,10 +307,11 @@ impl Queue {
             .items
             .values()
             .any(|item| item.message.attempts > 0 && item.is_open());
-        let suspects_recipient = self.overtaking == Overtaking::Free
-            && self.suspects < SUSPECTS_MAX
+        let suspects_recipient = self.overtaking == Reordering::Free
+            && self.suspects < AMBIGUOUS_FAILURES_MAX
             && reason.starts_with("SMTP recipient");
         let item = self.item(job);
+        // Blame the message if the destination has answered others meanwhile, or if it was blamed before.
         if others_succeed || item.message.attempts > 0 {
             item.defer(reason, now_ms);
             return None;
@@ -313,20 +321,23 @@ impl Queue {
             self.suspects += 1;
             return None;
         }
+        // Otherwise suspect the destination, and start a pause unless one is under way.
         (item.failures, item.error) = (item.failures + 1, reason);
         let failures = item.failures;
         let outage = self.outage.get_or_insert_default();
         if job.is_probe || now_ms < outage.until_ms {
             return None;
         }
+        // A probe overtakes this message. A receiver that may rely on the order is probed only if the order is already
+        // broken, or after repeated failures, and never if it has asked for a delay.
         outage.probes = match self.overtaking {
-            Overtaking::Free => PROBES_MAX,
-            Overtaking::Never => 0,
-            Overtaking::LastResort if after.is_some() => 0,
-            Overtaking::LastResort if is_out_of_order || suggests_message && failures >= 3 => {
+            Reordering::Free => PROBES_MAX,
+            Reordering::Never => 0,
+            Reordering::LastResort if after.is_some() => 0,
+            Reordering::LastResort if is_out_of_order || suggests_message && failures >= 3 => {
                 PROBES_MAX
             }
-            Overtaking::LastResort => u32::from(failures >= 6),
+            Reordering::LastResort => u32::from(failures >= 6),
         };
         outage.until_ms = now_ms + backoff_ms(PAUSE_MS_MIN, outage.pauses);
         (outage.pauses, outage.tried) = (outage.pauses + 1, vec![job.sequence]);
@@ -353,6 +364,8 @@ impl Queue {
         let mut listed = 0;
         self.items.retain(|&sequence, item| {
             let is_listed = sequence <= from;
+            // Leave for later the messages beyond the new position, and the listed ones that are unchanged or do not
+            // fit into this record. Report the others, and keep only those that are still to be sent.
             if sequence > next || is_listed && (!item.is_changed || listed == BATCH_MAX) {
                 return true;
             }

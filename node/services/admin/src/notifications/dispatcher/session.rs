@@ -4,22 +4,22 @@ use std::collections::HashSet;
 use std::sync::{Arc, LazyLock};
 
 use actors::SaleHandle;
-use actors::outbox_worker::{record, record_with_key};
+use actors::outbox_worker::{propose, propose_with_key};
 use anyhow::{Context as _, ensure};
 use domain::Feature;
 use domain::Sale;
-use domain::after_sale::{OutboxTopic, Position, UndeliveredMessage};
+use domain::after_sale::{OutboxCursor, OutboxTopic, UndeliveredMessage};
 use domain::command::{Attempts, Command, Delivery, Service};
 use domain::ids::{IdempotencyKey, OrderId, PartnerId};
-use onsale_auth::breaker::{Permit, Standing};
+use onsale_auth::breaker::{BreakerState, Permit};
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::routing::Router as _;
-use post::Carries;
+use post::PayloadKind;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until, timeout_at};
 
 use super::destination::{AttemptResult, Destination, EventState, MakeContext, is_webhook};
-use super::queue::{Job, Overtaking, Queue};
+use super::queue::{Job, Queue, Reordering};
 use super::{CHANNELS, Dispatcher, RECORD_EVERY, serves};
 use crate::notifications::messages::{Draft, RenderContext, SaleFacts};
 
@@ -31,8 +31,8 @@ pub struct Session<'a> {
     destination: &'a Arc<Destination>,
     sale: &'a SaleHandle,
     /// The sale's count of test resets, and its log level. The session ends if either changes.
-    resets: u32,
-    level: u32,
+    reset_count: u32,
+    log_level: u32,
     queue: Queue,
     attempts: JoinSet<(Job, Option<Permit>, AttemptResult)>,
     receipts: Vec<Service>,
@@ -57,7 +57,7 @@ impl<'a> Session<'a> {
         dispatcher: &'a Dispatcher,
         destination: &'a Arc<Destination>,
         sale: &'a SaleHandle,
-        from: &Position,
+        from: &OutboxCursor,
         is_outdated: impl Fn() -> bool + Send,
     ) -> anyhow::Result<()> {
         let read = sale.read(|sale| {
@@ -75,8 +75,8 @@ impl<'a> Session<'a> {
             dispatcher,
             destination,
             sale,
-            resets,
-            level,
+            reset_count: resets,
+            log_level: level,
             queue: Queue::new(from, overtaking, connections),
             attempts: JoinSet::new(),
             receipts: Vec::new(),
@@ -95,13 +95,14 @@ impl<'a> Session<'a> {
         Ok(())
     }
 
+    /// Reads the outbox into the queue. Returns `None` if the sale was reset or upgraded, or its position was moved.
     async fn refill(&mut self) -> anyhow::Result<Option<Arc<EventState>>> {
         const STOPPING: &str = "the node is shutting down";
         const NO_EVENT: &str = "the event is not in the cluster map";
         let (config, event_id) = (&self.destination.config, self.sale.id().0);
         let router = self.dispatcher.router.upgrade().context(STOPPING)?;
         let map = router.map().context(STOPPING)?;
-        let decryptor = Decryptor::clear(router.master_file(), event_id);
+        let decryptor = Decryptor::unmasked(router.master_file(), event_id);
         let event = map.sales.get(&event_id).context(NO_EVENT)?;
         ensure!(
             serves(config, &event.organiser),
@@ -117,7 +118,7 @@ impl<'a> Session<'a> {
         };
 
         let (name, carries) = (config.name.clone(), config.carries);
-        let expected = (self.resets, self.level, self.queue.recorded());
+        let expected = (self.reset_count, self.log_level, self.queue.recorded());
         let (first, capacity) = (self.queue.scanned(), self.queue.capacity());
         let read = self.sale.read_now(move |sale, now_ms| {
             let position = sale.position(&name)?;
@@ -147,7 +148,7 @@ impl<'a> Session<'a> {
         });
         Ok(Some(Arc::new(EventState {
             sale: self.sale.clone(),
-            resets: self.resets,
+            resets: self.reset_count,
             follows_takeover: router.cluster().is_some_and(|it| it.takeover_term() > 0),
             partner,
             decryptor,
@@ -165,6 +166,7 @@ impl<'a> Session<'a> {
             if !is_ending {
                 self.start_attempts(event);
             }
+            // Refill early if a connection is idle while the outbox has more entries.
             if !is_ending && self.is_behind && self.queue.is_starved(self.now_ms()) {
                 return Ok(());
             }
@@ -175,7 +177,7 @@ impl<'a> Session<'a> {
             let (job, permit, (outcome, receipt)) = joined?;
             let works = self.queue.finish(job, outcome, self.now_ms());
             if let Some((permit, works)) = permit.zip(works) {
-                permit.settle(works);
+                permit.record_outcome(works);
             }
             self.receipts.extend(receipt);
         }
@@ -185,8 +187,11 @@ impl<'a> Session<'a> {
         let breaker = &self.destination.breaker;
         while let Some(job) = self.queue.next(self.now_ms()) {
             let permit = breaker.admit().ok();
-            // The message that a probe tests may itself have opened the breaker.
-            if permit.is_none() && (!job.is_probe || breaker.standing() == Standing::HeldOpen) {
+            // A probe may bypass an open breaker, because one bad message may have opened it, unless an operator holds
+            // it open.
+            if permit.is_none()
+                && (!job.is_probe || breaker.current_state() == BreakerState::HeldOpen)
+            {
                 return self.destination.record_open_breaker();
             }
             self.queue.begin(job);
@@ -203,8 +208,8 @@ impl<'a> Session<'a> {
         let Some(progress) = self.queue.take_progress() else {
             return Ok(());
         };
-        let (destination, resets) = (self.destination.config.name.clone(), self.resets);
-        let service = if !Feature::RetryLists.is_active_at(self.level) {
+        let (destination, resets) = (self.destination.config.name.clone(), self.reset_count);
+        let service = if !Feature::RetryLists.is_active_at(self.log_level) {
             let delivery = Delivery {
                 destination,
                 trials: resets,
@@ -236,9 +241,10 @@ impl<'a> Session<'a> {
 async fn make_ticket_secret(sale: &SaleHandle) -> anyhow::Result<()> {
     let now_ms = sale.read_now(|_, now_ms| now_ms).await?;
     let unique = u64::from_le_bytes(onsale_auth::secret::random()?);
+    // The layout of a UUIDv7: a timestamp, the version, and random bits.
     let key = IdempotencyKey(u128::from(now_ms) << 80 | 7 << 76 | u128::from(unique));
     let secret = onsale_auth::secret::random()?;
-    record_with_key(sale, key, Command::SetTicketSecret { secret }).await;
+    propose_with_key(sale, key, Command::SetTicketSecret { secret }).await;
     let is_set = sale.read(|sale| sale.ticket_secret().is_some()).await?;
     ensure!(
         is_set,
@@ -249,8 +255,9 @@ async fn make_ticket_secret(sale: &SaleHandle) -> anyhow::Result<()> {
 
 /// Submits an idempotent command. It keeps retrying while the sale is busy, because giving up would resend messages.
 async fn record_with_retries(sale: &SaleHandle, command: Command<'static>) -> anyhow::Result<()> {
+    // This retries for about a minute.
     for _ in 0..240 {
-        if record(sale, command.clone()).await {
+        if propose(sale, command.clone()).await {
             return Ok(());
         }
         tokio::time::sleep(RECORD_EVERY).await;
@@ -261,8 +268,8 @@ async fn record_with_retries(sale: &SaleHandle, command: Command<'static>) -> an
 impl Scan {
     fn read(
         sale: &Sale,
-        position: &Position,
-        carries: Carries,
+        position: &OutboxCursor,
+        carries: PayloadKind,
         partner: Option<PartnerId>,
         first: u32,
         capacity: usize,
@@ -271,6 +278,7 @@ impl Scan {
         let messages = numbers.by_ref().filter_map(|number| {
             let draft = Draft::read(sale, number, carries, partner)?;
             let entry = sale.outbox_entry(number)?;
+            // Find the message's order, because the messages of one order must not overtake each other.
             let order = match entry.what {
                 OutboxTopic::Posting => sale.ledger().posting(entry.subject).map(|it| it.order),
                 topic if topic.is_for_guest() && !topic.is_for_visitor() => {
@@ -285,7 +293,7 @@ impl Scan {
         // A buyer's new contact gets its own confirmation, which replaces an undelivered one.
         let is_confirmation = |sequence: u32| {
             let topic = sale.outbox_entry(sequence - 1).map(|entry| entry.what);
-            matches!(carries, Carries::Mail | Carries::Sms)
+            matches!(carries, PayloadKind::Mail | PayloadKind::Sms)
                 && matches!(topic, Some(OutboxTopic::Addressed { .. }))
         };
         let confirmations = messages
@@ -307,15 +315,15 @@ impl Scan {
 
 /// Release 0.2 promised webhooks in strict order. That holds for its events, which are those without a default email,
 /// and for any destination that asks for one connection.
-fn overtaking(config: &post::DestinationConfig, level: u32, is_older_event: bool) -> Overtaking {
+fn overtaking(config: &post::DestinationConfig, level: u32, is_older_event: bool) -> Reordering {
     if !Feature::RetryLists.is_active_at(level) {
-        Overtaking::Never
+        Reordering::Never
     } else if !is_webhook(config) {
-        Overtaking::Free
+        Reordering::Free
     } else if config.connections.map_or(is_older_event, |it| it == 1) {
-        Overtaking::Never
+        Reordering::Never
     } else {
-        Overtaking::LastResort
+        Reordering::LastResort
     }
 }
 
@@ -326,10 +334,10 @@ mod tests {
     #[test]
     fn webhooks_keep_strict_order_for_older_events_and_on_request() {
         for (connections, is_older_event, expected) in [
-            (None, true, Overtaking::Never),
-            (Some(1), false, Overtaking::Never),
-            (None, false, Overtaking::LastResort),
-            (Some(4), true, Overtaking::LastResort),
+            (None, true, Reordering::Never),
+            (Some(1), false, Reordering::Never),
+            (None, false, Reordering::LastResort),
+            (Some(4), true, Reordering::LastResort),
         ] {
             let config = post::DestinationConfig {
                 to: "https://shop.example/hook".into(),

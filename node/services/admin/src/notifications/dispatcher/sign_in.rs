@@ -4,14 +4,14 @@ use std::collections::VecDeque;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use domain::after_sale::key_of;
+use domain::after_sale::hash_key;
 use domain::ids::{IdempotencyKey, PartnerId};
-use onsale_api::privacy::spelling;
+use onsale_api::privacy::normalize;
 use onsale_auth::RateLimit;
-use onsale_auth::breaker::Standing;
+use onsale_auth::breaker::BreakerState;
 use onsale_engine::notifier::{NotQueued, Notifications, SignInEmail};
 use onsale_engine::profile::Profile;
-use post::{About, Carries, Details, Notice, Notification, Organiser, Undelivered};
+use post::{DeliveryError, Details, Notice, NoticeKind, Notification, Organiser, PayloadKind};
 use tokio::sync::Semaphore;
 
 use super::{Dispatcher, NO_SERVER};
@@ -51,7 +51,7 @@ impl Notifications for Dispatcher {
         if recent.contains(&(email.partner, email.key)) {
             return Ok(());
         }
-        if let Standing::Open | Standing::HeldOpen = destination.breaker.standing() {
+        if let BreakerState::Open | BreakerState::HeldOpen = destination.breaker.current_state() {
             return Err(NotQueued::Busy);
         }
         let slot = Arc::clone(waiting).try_acquire_owned();
@@ -69,7 +69,7 @@ impl Notifications for Dispatcher {
             for pause_s in PAUSES_S {
                 tokio::time::sleep(Duration::from_secs(pause_s)).await;
                 let result = destination.send_directly(message.clone(), &email.to).await;
-                if matches!(result, Ok(()) | Err(Undelivered::Refused(_))) {
+                if matches!(result, Ok(()) | Err(DeliveryError::Refused(_))) {
                     break;
                 }
             }
@@ -85,11 +85,11 @@ impl Notifications for Dispatcher {
         }
         listed
             .iter()
-            .any(|name| self.kind(name) == Some(Carries::Mail))
+            .any(|name| self.kind(name) == Some(PayloadKind::Mail))
     }
 
     fn carries_paper(&self, destination: &str) -> bool {
-        self.kind(destination) == Some(Carries::Paper)
+        self.kind(destination) == Some(PayloadKind::Paper)
     }
 }
 
@@ -122,7 +122,7 @@ impl Dispatcher {
                 language: to.language.clone(),
                 event: String::new(),
                 order: String::new(),
-                about: About::SignIn {
+                about: NoticeKind::SignIn {
                     code: email.code.clone(),
                 },
                 details,
@@ -135,10 +135,10 @@ impl Dispatcher {
 /// Returns the same rate-limit key for all aliases of an address, which many servers deliver to one inbox.
 fn mailbox(address: &str) -> u128 {
     let address = units::email::to_ascii(address)
-        .map_or_else(|_| address.to_owned(), |it| spelling::mail(&it));
+        .map_or_else(|_| address.to_owned(), |it| normalize::mail(&it));
     let (name, host) = address.rsplit_once('@').unwrap_or_default();
     let name = name.split('+').next().unwrap_or_default();
-    key_of(format!("{}@{host}", name.replace('.', "")))
+    hash_key(format!("{}@{host}", name.replace('.', "")))
 }
 
 #[cfg(test)]

@@ -1,17 +1,20 @@
 //! Reads the facts for one email or SMS from a sale. Times are Unix milliseconds, and amounts are in minor units.
+//!
+//! In a sale, an order's `case` is its record of refunds and exchanges, `fate` is the event's status, and `ways` are
+//! the entry rules. A *slow payment* is a bank transfer or direct debit that has no order yet.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use domain::after_sale::{
-    CodeChange, EventStatus, GroupStage, OutboxEntry, OutboxTopic, Reversal, Source,
+    CodeChange, EventStatus, FundSource, GroupStage, OutboxEntry, OutboxTopic, Reversal,
 };
 use domain::ids::OrderId;
 use domain::order::Order;
 use domain::outcome::SeatRuns;
 use domain::policy::RefundTier;
 use domain::rejection::{Phase, Rejection};
-use domain::sale::HoldNow;
+use domain::sale::HoldLookup;
 use domain::till::{Method, Purpose};
 use domain::vault::Envelope;
 use domain::{Sale, Ticket, TicketNumber};
@@ -34,6 +37,7 @@ pub struct Facts {
     /// `None` unless the recipient is the buyer.
     pub purchase: Option<Purchase>,
     pub tickets: Vec<TicketFacts>,
+    /// The stage of the group booking that the order belongs to, if any.
     pub group: Option<GroupStage>,
     pub is_rotating_only: bool,
     pub is_bank_transfer: bool,
@@ -81,6 +85,7 @@ pub struct Purchase {
     pub refund_until_ms: Option<u64>,
 }
 
+/// The price breakdown of an order.
 #[derive(Clone, Default)]
 pub struct Bill {
     pub currency: String,
@@ -153,10 +158,10 @@ impl Facts {
         let order = || sale.order(sale.nth_order(entry.subject)?);
         let status = sale.after_sale_header().fate;
         let slow = sale.slow_payment_of(entry);
-        let hold = match slow.map(|payment| sale.hold_now(payment.hold)) {
-            Some(HoldNow::Held(hold)) => Some(hold),
+        let hold = match slow.map(|payment| sale.look_up_hold(payment.hold)) {
+            Some(HoldLookup::Held(hold)) => Some(hold),
             // The buyer has paid in the meantime, perhaps in another way.
-            Some(HoldNow::Ordered(_)) => return None,
+            Some(HoldLookup::Ordered(_)) => return None,
             _ => None,
         };
         let ticket = |place| TicketNumber {
@@ -214,6 +219,7 @@ impl Facts {
         if let Some(hold) = &hold {
             facts.own_starts_ms = own_starts_of(sale, &hold.seats);
         }
+        // Slow payments, reminders and messages to waiting visitors have no order.
         if slow.is_none() && entry.what != OutboxTopic::Reminder && !entry.what.is_for_visitor() {
             facts.add_order(sale, entry, &order()?, place)?;
         }
@@ -222,7 +228,7 @@ impl Facts {
 
     pub(crate) fn decrypt(&mut self, decryptor: &Decryptor) -> Result<(), Rejection> {
         for ticket in &mut self.tickets {
-            ticket.holder = decryptor.open(ticket.encrypted_holder.as_ref())?.name;
+            ticket.holder = decryptor.decrypt(ticket.encrypted_holder.as_ref())?.name;
         }
         Ok(())
     }
@@ -253,6 +259,7 @@ impl Facts {
             .any(|(section, _)| slots.iter().any(|slot| slot.section == *section));
         let count = tickets.len();
         if self.occasion.has_codes() {
+            // Withhold the codes of tickets that are offered for resale, and do not show a buyer those they gave away.
             tickets.retain(|item| {
                 let record = sale.ticket_record(item.ticket.number);
                 record.is_none_or(|record| record.offer.is_none() && !(is_buyer && record.is_given))
@@ -278,7 +285,9 @@ impl Facts {
                 _ => None,
             },
         });
-        self.group = sale.gathering(order.id).map(|gathering| gathering.stage);
+        self.group = sale
+            .group_membership(order.id)
+            .map(|gathering| gathering.stage);
         self.is_rotating_only = sale.is_rotating_only(order.id);
         self.is_bank_transfer = sale
             .payment(order.id)
@@ -328,8 +337,11 @@ fn tickets_of(sale: &Sale, order: OrderId) -> Vec<TicketFacts> {
                     priced.and_then(|priced| priced.by.list.types.get(usize::from(ticket.kind?)));
                 let mut names = kind.map(|kind| kind.names.clone()).unwrap_or_default();
                 names.extend(kind.map(|kind| (String::new(), kind.id.clone())));
-                let entry_ms =
-                    entry_periods(sale, ticket.place.section, Some(sale.bearer(&ticket).kind));
+                let entry_ms = entry_periods(
+                    sale,
+                    ticket.place.section,
+                    Some(sale.ticket_class(&ticket).kind),
+                );
                 let own_start_ms = own_start_ms(sale, ticket.place.section, &entry_ms);
                 let mut passes = sale.policy().inventory.passes.iter();
                 Arc::new(Terms {
@@ -364,7 +376,11 @@ fn entry_periods(sale: &Sale, section: u16, kind: Option<&str>) -> BTreeSet<(u64
 /// Returns the start times of seats that have no tickets.
 fn own_starts_of(sale: &Sale, seats: &SeatRuns) -> BTreeSet<(u16, u64)> {
     // Only the first leg of a trip has a start of its own.
-    let first_legs = sale.inventory().line.as_ref().map(|_| sale.heads(seats));
+    let first_legs = sale
+        .inventory()
+        .line
+        .as_ref()
+        .map(|_| sale.primary_places(seats));
     let runs = first_legs.as_ref().unwrap_or(seats).as_slice();
     let start = |section| {
         let periods = entry_periods(sale, section, None);
@@ -374,6 +390,7 @@ fn own_starts_of(sale: &Sale, seats: &SeatRuns) -> BTreeSet<(u16, u64)> {
     sections.into_iter().filter_map(start).collect()
 }
 
+/// Returns the start of a section's time slot or trip, or else its first entry time if that is after its start.
 fn own_start_ms(sale: &Sale, section: u16, entry_ms: &BTreeSet<(u64, u64)>) -> Option<u64> {
     let slots = &sale.policy().inventory.slots;
     let slot = slots.iter().find(|slot| slot.section == section);
@@ -395,7 +412,7 @@ fn bill(sale: &Sale, order: &Order, tickets: &[TicketFacts]) -> Option<Bill> {
             .or_default() += 1;
     }
     let funds = sale.funds(order.id).into_iter();
-    let vouchers = funds.filter(|fund| matches!(fund.source, Source::Voucher { .. }));
+    let vouchers = funds.filter(|fund| matches!(fund.source, FundSource::Voucher { .. }));
     let occasion = purchase_occasion(sale, order);
     let is_exchange = matches!(occasion, Occasion::Issued(IssueReason::Exchange));
     let charged = match sale.payment(order.id) {

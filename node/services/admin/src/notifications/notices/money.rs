@@ -63,6 +63,7 @@ impl Writer<'_> {
         lines
     }
 
+    /// Describes the refund terms: once if all tickets share them, or else for each ticket type and date.
     pub(super) fn refund_terms(&self) -> Vec<String> {
         let bill = self.bill().filter(|bill| bill.total > 0);
         let (Some(purchase), Some(bill)) = (&self.facts.purchase, bill) else {

@@ -1,17 +1,17 @@
 //! Writes the messages about a slow payment: a bank transfer or a pending debit, which has no order yet.
 
-use domain::after_sale::SlowStage;
+use domain::after_sale::SlowPaymentStage;
 use domain::ids::OrderId;
 use domain::policy::BankAccount;
 use domain::{Money, Payment};
 use onsale_api::ledger::format_amount;
-use post::About;
+use post::NoticeKind;
 
 use super::Writer;
 
 #[derive(Clone)]
 pub struct SlowPayment {
-    pub stage: SlowStage,
+    pub stage: SlowPaymentStage,
     pub order: OrderId,
     /// The amount that is still to be paid.
     pub due: Money,
@@ -24,7 +24,7 @@ pub struct SlowPayment {
 impl SlowPayment {
     pub fn new(
         payment: &Payment,
-        stage: SlowStage,
+        stage: SlowPaymentStage,
         at_ms: u64,
         held_until_ms: Option<u64>,
     ) -> SlowPayment {
@@ -35,7 +35,7 @@ impl SlowPayment {
             order: payment.order,
             due,
             // An instalment may be recorded in the grace period, when the deadline has passed.
-            until_ms: if stage == SlowStage::Failed || payment.slow_deadline_ms() < at_ms {
+            until_ms: if stage == SlowPaymentStage::Failed || payment.slow_deadline_ms() < at_ms {
                 held_until_ms
             } else {
                 Some(payment.slow_deadline_ms())
@@ -46,8 +46,8 @@ impl SlowPayment {
 }
 
 impl Writer<'_> {
-    pub(super) fn slow_payment(&self, payment: &SlowPayment) -> About {
-        use SlowStage::{Cancelled, Failed, Lapsed, Reminder, Started, Underpaid};
+    pub(super) fn slow_payment(&self, payment: &SlowPayment) -> NoticeKind {
+        use SlowPaymentStage::{Cancelled, Failed, Lapsed, Reminder, Started, Underpaid};
         let (occasion, transfer) = match (payment.stage, &payment.transfer) {
             (Cancelled, _) => ("cancelled_unpaid", None),
             (Started, Some(transfer)) => ("transfer", Some(transfer)),
@@ -82,7 +82,7 @@ impl Writer<'_> {
             .map(|(key, value)| (self.language.text(key).to_owned(), value))
             .collect();
         let until = payment.until_ms.map(|at_ms| self.time(at_ms));
-        About::SlowPayment {
+        NoticeKind::SlowPayment {
             occasion,
             amount,
             until: until.unwrap_or_default(),

@@ -66,6 +66,7 @@ fn context() -> RenderContext {
     }
 }
 
+/// Returns the facts of order 42, with `count` adult tickets at 45.00 EUR and three refund tiers.
 fn facts(occasion: Occasion, count: u16) -> Facts {
     let names = [("en", "Adult"), ("zh", "成人票"), ("", "adult")];
     let names = names
@@ -294,7 +295,7 @@ fn email_samples_say_what_happened_and_when() {
 
 #[test]
 fn slow_payment_notices_have_bank_details_only_while_money_is_expected() {
-    use domain::after_sale::SlowStage::*;
+    use domain::after_sale::SlowPaymentStage::*;
     let account = domain::policy::BankAccount {
         holder: "Riverside <Company>".into(),
         iban: "DE89370400440532013000".into(),

@@ -43,7 +43,7 @@ impl Writer<'_> {
         NoticeTicket {
             place: context.seat_label(ticket, self.tag),
             code: code.unwrap_or_default(),
-            number: TicketId::typed(context.event_id, ticket.number, ticket.order),
+            number: TicketId::display_number(context.event_id, ticket.number, ticket.order),
             details,
             ..NoticeTicket::default()
         }

@@ -7,7 +7,7 @@ use prometheus::Registry;
 use prometheus::proto::MetricFamily;
 use proto::cluster::v1::ProblemFinding;
 
-use super::{Kind, ROUND};
+use super::{Kind, POLL_INTERVAL};
 use crate::Admin;
 
 /// The thresholds of the alerts `BackupBehind` and `BackupUndrilled`.
@@ -37,7 +37,7 @@ impl Admin {
                 .cluster
                 .update_problem_report(|report| report.findings = findings);
             previous = current;
-            tokio::time::sleep(ROUND).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
@@ -68,7 +68,7 @@ impl Admin {
         let silent = map
             .nodes
             .keys()
-            .filter(|node| cluster.takes_part() && cluster.is_silent(**node));
+            .filter(|node| cluster.is_member() && cluster.is_silent(**node));
         silent.map(u64::to_string).collect()
     }
 

@@ -15,7 +15,7 @@ use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep};
 
 use super::schedule::{Occasion, Round, Schedule};
-use super::{Findings, Kind, ROUND};
+use super::{Findings, Kind, POLL_INTERVAL};
 use crate::Admin;
 use crate::locks::lock;
 use crate::notifications::StaffEmail;
@@ -80,6 +80,7 @@ impl Admin {
                 current.emails.extend(schedule.last_email(Instant::now()));
             }
             cluster.update_problem_report(|report| report.emails.clone_from(&current.emails));
+            // Save at once after a new email, and only occasionally if just the ages have changed.
             if count(&current) != count(&saved)
                 || (current != saved && saved_at.elapsed() > SAVE_EVERY)
             {
@@ -87,7 +88,7 @@ impl Admin {
                 spawn_blocking(move || std::fs::write(file, bytes));
                 (saved, saved_at) = (current, Instant::now());
             }
-            sleep(ROUND).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 
@@ -171,14 +172,16 @@ impl Admin {
         match self.problems.recipients.get() {
             Some(Recipients::Team) => {
                 let map = self.map();
+                // Select the platform's own members who have accepted their invitation, manage nodes and still have
+                // access.
                 let operators = map.keys.values().filter(|key| {
                     member(key)
                         .is_some_and(|it| it.organiser.is_empty() && it.invited_until_ms == 0)
                         && roles_of(key).may(Right::ManageNodes)
-                        && self.authenticator().certified(&key.key_id).is_ok()
+                        && self.authenticator().identify_certified(&key.key_id).is_ok()
                 });
                 operators
-                    .map(|key| username::bare(&key.key_id).to_owned())
+                    .map(|key| username::without_suffix(&key.key_id).to_owned())
                     .filter(|name| units::email::to_ascii(name).is_ok())
                     .collect()
             }

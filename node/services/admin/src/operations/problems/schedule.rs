@@ -2,6 +2,8 @@
 //!
 //! No sender is elected. When an email is due, the nodes take turns in the order of their IDs, until gossip says that
 //! one has sent it. So a node that is down, or cannot reach the mail server, only delays the email.
+//!
+//! A problem's *subjects* are the things that it affects, such as payment accounts. Without any, it is absent.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -18,6 +20,7 @@ const URGENT_AFTER: Duration = Duration::from_secs(120);
 /// A problem is over once it has been absent for this long. The second limit bounds the emails about one that flaps.
 const OVER_AFTER: Duration = Duration::from_secs(300);
 const RECURRING_OVER_AFTER: Duration = Duration::from_secs(6 * 3_600);
+/// How long each node has to send a due email before the next node tries.
 const TURN: Duration = Duration::from_secs(60);
 const RETRY_AFTER: Duration = Duration::from_secs(120);
 
@@ -45,6 +48,7 @@ pub(super) struct Schedule {
     duration: Duration,
     seen_at: Instant,
     polled_at: Instant,
+    /// When this node may next try to send the email that is due.
     turn_at: Option<Instant>,
 }
 
@@ -74,7 +78,7 @@ impl Schedule {
         } else if now - self.seen_at >= OVER_AFTER {
             self.duration = Duration::ZERO;
         }
-        if !round.is_complete && self.is_open() {
+        if !round.is_complete && self.is_announced() {
             self.seen_at = now;
         }
         let Some(occasion) = self.due(subjects, now) else {
@@ -97,9 +101,9 @@ impl Schedule {
             } else {
                 OVER_AFTER
             };
-            let is_over = self.is_open() && age.min(now - self.seen_at) >= limit;
+            let is_over = self.is_announced() && age.min(now - self.seen_at) >= limit;
             is_over.then_some(Occasion::Resolved)
-        } else if !self.is_open() {
+        } else if !self.is_announced() {
             let limit = if self.kind.is_urgent {
                 URGENT_AFTER
             } else {
@@ -114,12 +118,14 @@ impl Schedule {
         }
     }
 
-    fn is_open(&self) -> bool {
+    /// Returns whether the last email reported the problem, rather than its resolution.
+    fn is_announced(&self) -> bool {
         !self.last.subjects.is_empty()
     }
 
     pub fn mark_sent(&mut self, occasion: Occasion, mut subjects: BTreeSet<String>, now: Instant) {
-        if !self.is_open() {
+        if !self.is_announced() {
+            // A problem that returns within a day of its resolution is flapping.
             self.last.is_recurring = self.last.sequence > 0 && now - self.sent_at < DAY;
         }
         if occasion == Occasion::Began {
@@ -159,7 +165,9 @@ mod tests {
     /// Three nodes during three days. Times are in minutes.
     struct Scenario {
         kind: Kind,
+        /// The subjects at a given minute, one for each character.
         subjects: fn(u32) -> &'static str,
+        /// Whether the node with a given rank reaches the mail server at a given minute.
         can_send: fn(u32, u32) -> bool,
         is_complete: fn(u32) -> bool,
         first_node_restarts_at: u32,
@@ -173,6 +181,7 @@ mod tests {
         first_node_restarts_at: 0,
     };
 
+    /// Runs a scenario, and returns the minute and occasion of each email that was sent.
     fn emails(scenario: Scenario) -> Vec<(u32, Occasion)> {
         let (start, mut emails) = (Instant::now(), Vec::new());
         let mut nodes = [(); 3].map(|()| Schedule::new(scenario.kind, start));

@@ -19,10 +19,10 @@ use onsale_api::requests::{Acknowledged, LostOperation};
 use onsale_api::responses::Reinstated;
 use onsale_api::text::id_text;
 use onsale_api::timestamp;
-use onsale_backup::reapply::KEPT_FOR;
+use onsale_backup::reapply::LOST_ORDER_PURPOSE;
 
 use crate::Admin;
-use crate::commands::{NO_CHANNEL, OPERATOR, step_key, to_result, too_long};
+use crate::commands::{NO_CHANNEL, OPERATOR, step, to_result, too_long};
 
 /// Seats that are blocked for one lost order.
 pub(super) struct Block {
@@ -76,7 +76,7 @@ impl Admin {
             return Ok(snapshot.report(false));
         }
         self.require_feature(Feature::BlockPurposes)?;
-        let (key, purpose) = (step_key(key, 9), purpose(lost.order));
+        let (key, purpose) = (step(key, 9), purpose(lost.order));
         let mut records = Vec::new();
         if snapshot.may_end_hold {
             let release = Command::ReleaseHold { hold: lost.hold };
@@ -117,6 +117,7 @@ impl Admin {
         event_id: u64,
         lost: &LostOperation,
     ) -> Answer<Vec<Block>> {
+        // `told` is the last state that was acknowledged to the partner. Only a sale needs seats.
         if lost.told < Acknowledged::Confirmed {
             return Ok(Vec::new());
         }
@@ -124,8 +125,9 @@ impl Admin {
         self.query(event_id, move |sale, _| {
             let (wanted, may_borrow) = (seats(sale, &lost), lost.told != Acknowledged::Confirmed);
             let purposes = sale.purposes().iter();
-            let purposes =
-                purposes.filter(|it| it.name == own || may_borrow && it.name.starts_with(KEPT_FOR));
+            let purposes = purposes.filter(|it| {
+                it.name == own || may_borrow && it.name.starts_with(LOST_ORDER_PURPOSE)
+            });
             let blocks = purposes.map(|it| Block {
                 purpose: it.name.clone(),
                 seats: seats_in(&it.seats)
@@ -156,7 +158,7 @@ impl Admin {
     }
 
     /// Runs a command that releases seats, and then restores their blocks.
-    pub(super) async fn release_into(
+    pub(super) async fn release_and_reblock(
         &self,
         event_id: u64,
         key: IdempotencyKey,
@@ -198,12 +200,8 @@ impl Admin {
         });
         if has_block.await? {
             let purpose = &purpose(order);
-            self.command(
-                event_id,
-                step_key(key, 10),
-                Command::UnblockPurpose { purpose },
-            )
-            .await?;
+            self.command(event_id, step(key, 10), Command::UnblockPurpose { purpose })
+                .await?;
         }
         Ok(())
     }
@@ -265,7 +263,7 @@ impl Snapshot {
                 && previous.seat + 1 == next.seat
         });
         let held = |until_ms: u64| {
-            let until = timestamp::show(until_ms as i64);
+            let until = timestamp::format(until_ms as i64);
             format!("in its hold only until {until}")
         };
         for run in runs {
@@ -323,6 +321,7 @@ impl SeatState {
 /// Returns the seats of an order, without standing places. A trip has its seats in each of its legs.
 fn seats(sale: &Sale, lost: &LostOperation) -> BTreeSet<SeatRef> {
     let trip = lost.wishes.as_ref().and_then(|it| sale.trip(it).ok()?);
+    // On a transport line, each coach has one section for each leg between two stops.
     let legs = |section: u16| {
         let (trip, line) = trip.zip(sale.inventory().line.as_ref())?;
         let coach = line.coaches.iter().find(|legs| legs.contains(&section))?;
@@ -351,7 +350,7 @@ fn seats_in(runs: &[SeatRun]) -> impl Iterator<Item = SeatRef> {
 }
 
 fn purpose(order: OrderId) -> String {
-    format!("{KEPT_FOR}{}", id_text(order.0))
+    format!("{LOST_ORDER_PURPOSE}{}", id_text(order.0))
 }
 
 /// Derives the idempotency key of an extra command that is sent together with the one that has `key`.

@@ -1,4 +1,5 @@
-//! Lists, for each feature of a log level, the existing events that behave differently once it is active.
+//! Lists, for each feature of a log level (a version of the replicated log's rules), the existing events that behave
+//! differently once it is active.
 
 use cluster::map::SaleEntry;
 use domain::policy::TransferPolicy;
@@ -54,32 +55,34 @@ fn effects(feature: Feature) -> Option<Vec<Effect>> {
         Schedules => vec![
             ("Unlike a new event, it does not end a day after its start. Its sale, returns and resale continue until \
               you set `ends_at`.",
-             |sale, entry| sells(sale) && lacks_end(sale, entry)),
+             |sale, entry| is_selling(sale) && lacks_end(sale, entry)),
             ("A new date or venue notifies the buyers and offers them a refund.", |sale, _| is_in_use(sale)),
         ],
         SalesGuard => vec![
             ("Some tickets can no longer be sold, because no entry rule admits them. Add them to the policy.",
-             |sale, _| sells(sale) && !sale.tickets_without_entry().is_empty()),
+             |sale, _| is_selling(sale) && !sale.tickets_without_entry().is_empty()),
             ("A ticket can no longer be sold once its time slot or entry rule has ended.",
-             |sale, _| sells(sale) && sale.policy().entry.ways.iter().any(|rule| rule.until_ms > 0)),
+             |sale, _| is_selling(sale) && sale.policy().entry.ways.iter().any(|rule| rule.until_ms > 0)),
             ("Resale needs an open sale.", |sale, _| resells(sale)),
         ],
-        MisdatedEntryStopsSales => when(|sale, entry| sells(sale) && is_misdated(sale, entry)),
+        MisdatedEntryStopsSales => when(|sale, entry| is_selling(sale) && is_misdated(sale, entry)),
         BuyersPerPartner | OldKeysStayUsable | NoSuchSeats | LatestHoldEnding | HouseBoxOffice =>
-            when(|sale, _| sells(sale)),
-        NearbySplits => when(|sale, _| sells(sale) && has_seat(sale, |_| true)),
+            when(|sale, _| is_selling(sale)),
+        NearbySplits => when(|sale, _| is_selling(sale) && has_seat(sale, |_| true)),
         CompanionSeats =>
-            when(|sale, _| sells(sale) && has_seat(sale, |seat| seat.attributes.contains(Attributes::ACCESSIBLE))),
-        HouseSeats => when(|sale, _| sells(sale) && !sale.purposes().is_empty()),
-        PassFaults | RejoiningQueue | DefaultReminders => when(|sale, _| sells(sale) && sale.room().is_some()),
+            when(|sale, _| is_selling(sale) && has_seat(sale, |seat| seat.attributes.contains(Attributes::ACCESSIBLE))),
+        // House seats are seats that are blocked for a named purpose.
+        HouseSeats => when(|sale, _| is_selling(sale) && !sale.purposes().is_empty()),
+        PassFaults | RejoiningQueue | DefaultReminders => when(|sale, _| is_selling(sale) && sale.room().is_some()),
         OrderScope => when(|sale, _| !sale.policy().sellers.is_empty()),
         AnySpelling | QuotesFindSections | AllInPrices | VoucherSales | LeaseLimits =>
-            when(|sale, _| sells(sale) && sale.price_list().is_some()),
+            when(|sale, _| is_selling(sale) && sale.price_list().is_some()),
         ChargeableAmounts => when(|sale, _| sale.price_step(None) > 1),
+        // `payment_slot_count` is the size of the sale's table of payments.
         LateMoneyIsRefunded | PaymentDescriptions | PaymentRefusals | RefundFailures | DisputeSettlement =>
-            when(|sale, _| sale.payment_places() > 0),
+            when(|sale, _| sale.payment_slot_count() > 0),
         SeasonDisputes =>
-            when(|sale, _| sale.payment_places() > 0 && sale.orders().any(|it| sale.season(it.id).is_some())),
+            when(|sale, _| sale.payment_slot_count() > 0 && sale.orders().any(|it| sale.season(it.id).is_some())),
         Reversals | NetOrderPrices | TicketRefundDeadlines | ExcusedReturns | OccupiedPlaces | ExchangesKeepTerms =>
             when(|sale, _| is_in_use(sale) && sale.price_list().is_some()),
         UnsoldLeaseTickets => when(|sale, _| !sale.after_sale_header().leases.is_empty()),
@@ -94,12 +97,12 @@ fn effects(feature: Feature) -> Option<Vec<Effect>> {
     })
 }
 
-fn sells(sale: &Sale) -> bool {
+fn is_selling(sale: &Sale) -> bool {
     sale.phase() != Phase::Closed
 }
 
 fn is_in_use(sale: &Sale) -> bool {
-    sells(sale) || sale.orders_placed() > 0
+    is_selling(sale) || sale.orders_placed() > 0
 }
 
 fn resells(sale: &Sale) -> bool {

@@ -32,7 +32,7 @@ pub struct Proposals {
     "no such proposal is pending on this node: it was already decided, has expired or was \
      replaced"
 )]
-pub struct Undecided;
+pub struct ProposalNotFound;
 
 impl Proposals {
     pub fn put(&self, sale: SaleId, proposal: Proposal) {
@@ -47,13 +47,18 @@ impl Proposals {
     }
 
     /// Removes and returns a pending proposal, so that it is decided only once.
-    pub fn decide(&self, sale: SaleId, id: u128, now_ms: u64) -> Result<Proposal, Undecided> {
+    pub fn decide(
+        &self,
+        sale: SaleId,
+        id: u128,
+        now_ms: u64,
+    ) -> Result<Proposal, ProposalNotFound> {
         let mut pending = self.pending.lock().unwrap_or_else(PoisonError::into_inner);
         let is_valid = |it: &Proposal| it.id == id && now_ms <= it.made_at_ms + TTL_MS;
         if pending.get(&sale).is_some_and(is_valid) {
-            pending.remove(&sale).ok_or(Undecided)
+            pending.remove(&sale).ok_or(ProposalNotFound)
         } else {
-            Err(Undecided)
+            Err(ProposalNotFound)
         }
     }
 }
@@ -74,11 +79,11 @@ mod tests {
         let sale = SaleId(1);
         store.put(sale, proposal(7, 1_000));
         store.put(sale, proposal(8, 2_000));
-        assert_eq!(store.decide(sale, 7, 3_000), Err(Undecided));
-        assert_eq!(store.decide(SaleId(2), 8, 3_000), Err(Undecided));
-        assert_eq!(store.decide(sale, 8, 2_001 + TTL_MS), Err(Undecided));
+        assert_eq!(store.decide(sale, 7, 3_000), Err(ProposalNotFound));
+        assert_eq!(store.decide(SaleId(2), 8, 3_000), Err(ProposalNotFound));
+        assert_eq!(store.decide(sale, 8, 2_001 + TTL_MS), Err(ProposalNotFound));
         assert!(store.decide(sale, 8, 3_000).is_ok());
-        assert_eq!(store.decide(sale, 8, 3_000), Err(Undecided));
+        assert_eq!(store.decide(sale, 8, 3_000), Err(ProposalNotFound));
         for other in 0..2_000 {
             store.put(SaleId(other), proposal(9, other));
         }

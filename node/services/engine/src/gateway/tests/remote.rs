@@ -152,5 +152,5 @@ async fn hanging_connection_fails_calls_at_their_deadlines() {
         );
     });
     futures::future::join_all(checks).await;
-    assert_eq!(gateway.calls_under_way(), 0);
+    assert_eq!(gateway.calls_in_flight(), 0);
 }

@@ -6,7 +6,7 @@ use prometheus::{IntGauge, Registry, register_int_gauge_with_registry};
 use super::{gauge, gauges, set_all};
 
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct OfficeTotals {
+pub struct AfterSaleTotals {
     tickets: [u64; 4],
     waiting: [u64; 3],
     imbalance: u64,
@@ -20,7 +20,7 @@ pub struct AfterSaleMetrics {
     outbox_lag: IntGauge,
 }
 
-impl OfficeTotals {
+impl AfterSaleTotals {
     pub fn add(&mut self, counts: &AfterSaleCounts) {
         let AfterSaleCounts {
             tally,
@@ -31,6 +31,8 @@ impl OfficeTotals {
             post_behind_ms,
         } = *counts;
         let tickets = [tally.entered, tally.returned, tally.exchanged, tally.resold];
+        // Suspicious orders, offline box offices whose final report is overdue, and notifications that failed
+        // permanently.
         let waiting = [unusual, overdue_leases, set_aside];
         let tickets = self.tickets.iter_mut().zip(tickets);
         for (sum, count) in tickets.chain(self.waiting.iter_mut().zip(waiting)) {
@@ -67,7 +69,7 @@ impl AfterSaleMetrics {
         })
     }
 
-    pub fn update(&self, totals: &OfficeTotals) {
+    pub fn update(&self, totals: &AfterSaleTotals) {
         set_all(&self.tickets, &totals.tickets);
         set_all(&self.waiting, &totals.waiting);
         self.imbalance.set(gauge(totals.imbalance));

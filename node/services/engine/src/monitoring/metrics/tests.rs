@@ -6,13 +6,15 @@ use domain::sale::Counts;
 use super::*;
 use crate::example::open_room;
 
+/// Returns an open sale's statistics. `released` counts all visitors ever admitted, and `admitted` those with an unused
+/// pass.
 fn stats(waiting: u64, released: u64, admitted: u64, free: u32) -> SaleStats {
-    let census = Census {
+    let census = VisitorCounts {
         joined: waiting + released,
         waiting,
         released,
         at_the_desk: admitted,
-        ..Census::default()
+        ..VisitorCounts::default()
     };
     SaleStats {
         phase: Phase::Open,
@@ -38,10 +40,10 @@ fn stats(waiting: u64, released: u64, admitted: u64, free: u32) -> SaleStats {
     }
 }
 
-fn pace(target: u64) -> Pace {
-    Pace {
+fn pace(target: u64) -> AdmissionRates {
+    AdmissionRates {
         target,
-        ..Pace::default()
+        ..AdmissionRates::default()
     }
 }
 
@@ -49,21 +51,22 @@ fn pace(target: u64) -> Pace {
 fn sales_and_rooms_are_added_up() {
     let mut totals = Totals::default();
     let (before, now) = (stats(90, 10, 5, 50), stats(80, 30, 5, 50));
-    let slow = Pace {
+    let slow = AdmissionRates {
         target: 4_000,
         capacity: 9_000,
         wait_ms: Some(20_000),
     };
-    totals.add(&now, Some(&Before::new(&before)), slow);
+    totals.add(&now, Some(&PreviousPoll::new(&before)), slow);
     totals.add(&stats(7, 0, 0, 1), None, pace(1_000));
     let [small, middle, large] = totals.by_size;
-    let OfSizeTotals { sales, rooms } = small;
+    let SizeClassTotals { sales, rooms } = small;
     assert_eq!(sales.sales, 2);
-    assert_eq!(sales.seats, [51, 4, 6, 0]);
-    assert_eq!(sales.orders, [6, 4]);
+    assert_eq!(sales.seats, [51, 4, 6, 0], "free, held, sold, blocked");
+    assert_eq!(sales.orders, [6, 4], "paid, cancelled");
     assert_eq!(sales.orphans, 2);
-    assert_eq!(rooms.rooms, [0, 0, 2, 0]);
-    assert_eq!(rooms.visitors, [87, 5]);
+    assert_eq!(rooms.rooms, [0, 0, 2, 0], "both rooms are open");
+    assert_eq!(rooms.visitors, [87, 5], "waiting, with an unused pass");
+    // Since the previous round, 10 visitors joined and 20 were admitted.
     assert_eq!(rooms.visitor_events, [10, 20, 0, 0, 0, 0]);
     assert_eq!((rooms.target, rooms.capacity), (5_000, 9_000));
     assert_eq!(rooms.wait_ms, Some(20_000), "the longest");
@@ -80,10 +83,10 @@ fn phase_change_is_counted_only_if_the_previous_phase_is_known() {
     closed.phase = Phase::Closed;
     totals.add(&closed, None, pace(0));
     assert_eq!(totals.phase_changes, [0; 3], "a new leader's first round");
-    let open = Before::new(&stats(0, 9, 0, 5));
+    let open = PreviousPoll::new(&stats(0, 9, 0, 5));
     totals.add(&closed, Some(&open), pace(0));
-    totals.add(&closed, Some(&Before::new(&closed)), pace(0));
-    assert_eq!(totals.phase_changes, [0, 0, 1]);
+    totals.add(&closed, Some(&PreviousPoll::new(&closed)), pace(0));
+    assert_eq!(totals.phase_changes, [0, 0, 1], "opened, paused, closed");
 }
 
 #[test]
@@ -107,7 +110,7 @@ fn events_are_grouped_by_size() {
 #[test]
 fn series_is_removed_when_its_group_leaves_the_node() {
     let registry = Registry::new();
-    let mut metrics = LedMetrics::new(&registry).unwrap();
+    let mut metrics = LeaderMetrics::new(&registry).unwrap();
     let series = || {
         let families = registry.gather();
         let name = "onsale_sale_unapplied_entries";

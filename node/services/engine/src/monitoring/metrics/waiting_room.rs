@@ -2,15 +2,18 @@
 
 use actors::sale::RoomView;
 use actors::size::Size;
-use domain::waiting_room::{Census, RoomPhase};
+use domain::waiting_room::{RoomPhase, VisitorCounts};
 use prometheus::{
     Gauge, GaugeVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry,
 };
 
 use super::{gauges, set_all};
 
+/// A room is *gathering* before it opens. It may then await the *beacon*, a public random value for its shuffle.
 const ROOM_STATES: [&str; 4] = ["gathering", "awaits_beacon", "open", "paused"];
+/// `at_the_desk` means admitted, with an unused pass.
 const VISITOR_STATES: [&str; 2] = ["waiting", "at_the_desk"];
+/// `released` means admitted, and `served` that the pass was used.
 const VISITOR_EVENTS: [&str; 6] = ["joined", "released", "served", "no_show", "left", "removed"];
 
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -30,7 +33,7 @@ pub struct RoomTotals {
 
 /// A waiting room's admission rates, which are not part of its sale's statistics.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Pace {
+pub struct AdmissionRates {
     /// The target admission rate, in visitors per 1,000 seconds.
     pub target: u64,
     pub capacity: u64,
@@ -40,8 +43,9 @@ pub struct Pace {
 
 impl RoomTotals {
     /// `before` is the census of the previous round, if this node led the sale then.
-    pub fn add(&mut self, room: &RoomView, before: Option<&Census>, pace: Pace) {
+    pub fn add(&mut self, room: &RoomView, before: Option<&VisitorCounts>, pace: AdmissionRates) {
         let census = &room.census;
+        // An index into `ROOM_STATES`.
         let state = match room.phase {
             _ if room.is_paused => 3,
             RoomPhase::Gathering => 0,
@@ -54,7 +58,7 @@ impl RoomTotals {
         self.capacity += pace.capacity;
         // `None` compares as less than any `Some`.
         self.wait_ms = self.wait_ms.max(pace.wait_ms);
-        let is_admitting = room.lets_in() && !room.is_paused && census.waiting > 0;
+        let is_admitting = room.is_admitting() && !room.is_paused && census.waiting > 0;
         // Without available seats, the controller keeps its last target but admits nobody.
         if is_admitting && room.free > 0 {
             self.target += pace.target;
@@ -68,7 +72,7 @@ impl RoomTotals {
 }
 
 /// Returns the cumulative counts in the order of `VISITOR_EVENTS`.
-fn counts(census: &Census) -> [u64; 6] {
+fn counts(census: &VisitorCounts) -> [u64; 6] {
     [
         census.joined,
         census.released,

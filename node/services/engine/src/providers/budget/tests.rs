@@ -1,4 +1,7 @@
-//! Tests the budgets of several nodes against a provider's token bucket, in simulated time.
+//! Tests the request budgets with which several nodes share a payment provider's rate limit, in simulated time.
+//!
+//! A caller `reserve`s a time slot, `spend`s it when it sends the request, and reports the HTTP status with `observe`.
+//! `Bulk` is the priority of refunds, and `"e"` is an arbitrary endpoint.
 
 use super::Priority::{Bulk, Buyer, Poll};
 use super::*;
@@ -9,6 +12,7 @@ fn stripe() -> Budget {
     Budget::new(Some("stripe"), None)
 }
 
+/// Gives each node the usage of all the others.
 fn gossip(nodes: &[Budget], now: Instant) {
     let usage: Vec<_> = nodes.iter().map(|node| node.usage("a", now)).collect();
     for (index, node) in nodes.iter().enumerate() {
@@ -16,21 +20,29 @@ fn gossip(nodes: &[Budget], now: Instant) {
     }
 }
 
+/// Simulates three nodes that call a provider whose token bucket allows `provider_limit` requests per second.
+///
 /// Each source is (node, priority, number of callers, milliseconds between a caller's requests). Returns each source's
 /// successes per second and the total number of 429s, measured for a minute after a warm-up.
-fn run<const N: usize>(allowed: f64, sources: [(usize, Priority, u32, u64); N]) -> ([f64; N], u32) {
+fn simulate<const N: usize>(
+    provider_limit: f64,
+    sources: [(usize, Priority, u32, u64); N],
+) -> ([f64; N], u32) {
     let (nodes, start) = ([stripe(), stripe(), stripe()], Instant::now());
+    // Each caller is (its source, when it next acts, whether it has reserved a slot).
     let callers =
         (0..N).flat_map(|source| (0..sources[source].2).map(move |_| (source, start, false)));
     let mut callers: Vec<_> = callers.collect();
-    let (mut tokens, mut rates, mut refused) = (allowed, [0.0; N], 0);
+    let (mut tokens, mut rates, mut refused) = (provider_limit, [0.0; N], 0);
     for ms in (0..90_000).step_by(5) {
         let now = start + Duration::from_millis(ms);
-        tokens = (tokens + allowed / 200.0).min(allowed);
+        // Refill the provider's bucket. There are 200 ticks in a second.
+        tokens = (tokens + provider_limit / 200.0).min(provider_limit);
         if ms % 1_000 == 0 {
             gossip(&nodes, now);
         }
         if ms == 30_000 {
+            // The warm-up is over.
             (rates, refused) = ([0.0; N], 0);
         }
         for (source, at, has_slot) in &mut callers {
@@ -57,16 +69,16 @@ fn run<const N: usize>(allowed: f64, sources: [(usize, Priority, u32, u64); N]) 
 
 #[test]
 fn refunds_use_most_of_the_limit_on_one_node_or_three() {
-    let ([alone], refused) = run(25.0, [(0, Bulk, 32, 150)]);
+    let ([alone], refused) = simulate(25.0, [(0, Bulk, 32, 150)]);
     assert!(alone > 23.0 && refused == 0, "{alone} {refused}");
-    let (rates, refused) = run(25.0, [0, 1, 2].map(|node| (node, Bulk, 32, 150)));
+    let (rates, refused) = simulate(25.0, [0, 1, 2].map(|node| (node, Bulk, 32, 150)));
     assert!(rates.iter().all(|rate| *rate > 7.0), "{rates:?}");
     assert_eq!(refused, 0);
 }
 
 #[test]
 fn a_node_with_little_to_do_leaves_its_share_to_the_others() {
-    let ([busy, quiet], refused) = run(25.0, [(0, Bulk, 32, 150), (1, Bulk, 1, 1_000)]);
+    let ([busy, quiet], refused) = simulate(25.0, [(0, Bulk, 32, 150), (1, Bulk, 1, 1_000)]);
     assert!(busy > 21.0 && quiet > 0.9, "{busy} {quiet}");
     assert_eq!(refused, 0);
 }
@@ -75,7 +87,7 @@ fn a_node_with_little_to_do_leaves_its_share_to_the_others() {
 fn buyers_come_before_refunds_and_refunds_before_polls_on_any_node() {
     for [a, b, c] in [[0, 0, 0], [0, 1, 2]] {
         let sources = [(a, Buyer, 1, 100), (b, Bulk, 32, 150), (c, Poll, 8, 150)];
-        let (rates, refused) = run(25.0, sources);
+        let (rates, refused) = simulate(25.0, sources);
         let [buyers, refunds, polls] = rates;
         assert!(
             buyers > 9.7 && refunds > 11.0 && (0.5..2.0).contains(&polls),
@@ -87,13 +99,13 @@ fn buyers_come_before_refunds_and_refunds_before_polls_on_any_node() {
 
 #[test]
 fn a_lower_limit_than_expected_is_found_from_429s() {
-    let ([rate], refused) = run(10.0, [(0, Bulk, 32, 150)]);
+    let ([rate], refused) = simulate(10.0, [(0, Bulk, 32, 150)]);
     assert!(rate > 8.0 && refused < 60, "{rate} {refused}");
 }
 
 #[test]
 fn buyers_get_a_higher_limit_than_expected() {
-    let ([rate], _) = run(200.0, [(0, Buyer, 10, 100)]);
+    let ([rate], _) = simulate(200.0, [(0, Buyer, 10, 100)]);
     assert!(rate > 99.0, "{rate}");
 }
 
@@ -123,12 +135,14 @@ fn waiting_rooms_share_an_account_across_nodes() {
     let (nodes, now) = ([stripe(), stripe()], Instant::now());
     let rate =
         |node: usize, event, now| nodes[node].payments_per_s(event, true, now).round() as u32;
+    // Event 9 admits nobody, so it takes no share. Before gossip, each node divides 20 per second among its own events.
     nodes[0].payments_per_s(9, false, now);
     assert_eq!([rate(0, 1, now), rate(0, 2, now)], [20, 10]);
     assert_eq!([rate(1, 3, now), rate(1, 4, now)], [20, 10]);
     gossip(&nodes, now);
     assert_eq!([rate(0, 1, now), rate(1, 3, now)], [5, 5]);
 
+    // Idle rooms lose their shares, and a 429 lowers the rate for a while.
     let later = now + ROOM_IDLE;
     gossip(&nodes, later);
     assert_eq!(rate(0, 1, later), 20);

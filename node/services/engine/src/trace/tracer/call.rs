@@ -12,7 +12,7 @@ use tokio::time::Instant;
 
 use super::Tracer;
 use crate::trace::span::{Anchor, Kind, Span, TracePart, Value};
-use crate::trace::{Leg, context};
+use crate::trace::{AttemptSpan, context};
 
 /// The maximum number of child spans exported for one call.
 const SPANS_MAX: usize = 64;
@@ -26,6 +26,7 @@ pub struct CallSpan {
     context: Context,
     pub(super) id: u64,
     pub(super) anchor: Anchor,
+    /// The number of gateway attempts (*legs*) so far.
     legs: AtomicU32,
     state: Mutex<State>,
 }
@@ -85,7 +86,7 @@ impl CallSpan {
         self.state().name = name.into();
     }
 
-    pub fn note(&self, attribute: &'static str, value: Value) {
+    pub fn set_attribute(&self, attribute: &'static str, value: Value) {
         self.state().attributes.push((attribute, value));
     }
 
@@ -103,7 +104,12 @@ impl CallSpan {
     }
 
     /// Starts a span for one gateway attempt, or returns `None` if the limit on those is reached.
-    pub fn leg(self: &Arc<Self>, event: u64, calls: usize, attempt: u32) -> Option<Box<Leg>> {
+    pub fn start_attempt(
+        self: &Arc<Self>,
+        event: u64,
+        calls: usize,
+        attempt: u32,
+    ) -> Option<Box<AttemptSpan>> {
         if self.legs.fetch_add(1, Ordering::Relaxed) >= LEGS_MAX {
             self.tracer.count_dropped(1);
             return None;
@@ -112,6 +118,7 @@ impl CallSpan {
         Some(Box::new(leg))
     }
 
+    /// Adds the spans of a finished gateway attempt, or drops them all if they would exceed `SPANS_MAX`.
     pub(super) fn add(&self, spans: Vec<Span>, answered: Instant) {
         let mut state = self.state();
         state.answered = state.answered.max(Some(answered));
@@ -124,6 +131,21 @@ impl CallSpan {
 
     fn state(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    #[deprecated = "renamed to `set_attribute`"]
+    pub fn note(&self, attribute: &'static str, value: Value) {
+        self.set_attribute(attribute, value)
+    }
+
+    #[deprecated = "renamed to `start_attempt`"]
+    pub fn leg(
+        self: &Arc<Self>,
+        event: u64,
+        calls: usize,
+        attempt: u32,
+    ) -> Option<Box<AttemptSpan>> {
+        self.start_attempt(event, calls, attempt)
     }
 }
 
@@ -171,7 +193,7 @@ tokio::task_local! {
 }
 
 /// Runs an HTTP handler with `call` as its [`current`] span, which calls to the gateway pick up.
-pub async fn within<F: Future>(call: Option<Arc<CallSpan>>, work: F) -> F::Output {
+pub async fn with_span<F: Future>(call: Option<Arc<CallSpan>>, work: F) -> F::Output {
     match call {
         Some(call) => CURRENT.scope(call, work).await,
         None => work.await,

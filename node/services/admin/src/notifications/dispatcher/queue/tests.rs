@@ -12,7 +12,8 @@ struct Simulation {
     queue: Queue,
     orders: Vec<u128>,
     now_ms: u64,
-    position: Position,
+    position: OutboxCursor,
+    /// The `(sequence, previous)` of each accepted message, in order of arrival.
     received: Vec<(u32, u32)>,
     attempts: u32,
     parallel_max: usize,
@@ -20,22 +21,23 @@ struct Simulation {
 
 impl Simulation {
     fn new(
-        overtaking: Overtaking,
+        overtaking: Reordering,
         connections: usize,
         orders: impl IntoIterator<Item = u128>,
     ) -> Simulation {
         Simulation {
-            queue: Queue::new(&Position::default(), overtaking, connections),
+            queue: Queue::new(&OutboxCursor::default(), overtaking, connections),
             orders: orders.into_iter().collect(),
             now_ms: 0,
-            position: Position::default(),
+            position: OutboxCursor::default(),
             received: Vec::new(),
             attempts: 0,
             parallel_max: 0,
         }
     }
 
-    fn advance(&mut self, duration_ms: u64, answer: impl Fn(u32) -> Option<Undelivered>) {
+    /// Runs in steps of 500 ms. `answer` gives the receiver's error for a sequence number, or `None` to accept it.
+    fn advance(&mut self, duration_ms: u64, answer: impl Fn(u32) -> Option<DeliveryError>) {
         for _ in 0..duration_ms / 500 {
             self.now_ms += 500;
             self.queue.sync_retries(self.position.retrying.clone());
@@ -53,7 +55,7 @@ impl Simulation {
     }
 
     /// Starts all the attempts that may run together, and ends them in reverse order.
-    fn send(&mut self, answer: impl Fn(u32) -> Option<Undelivered>) -> bool {
+    fn send(&mut self, answer: impl Fn(u32) -> Option<DeliveryError>) -> bool {
         let mut jobs = Vec::new();
         while let Some(job) = self.queue.next(self.now_ms) {
             self.queue.begin(job);
@@ -71,6 +73,7 @@ impl Simulation {
         !jobs.is_empty()
     }
 
+    /// Applies the queue's progress to the stored position, as the sale would.
     fn record(&mut self) {
         let Some(progress) = self.queue.take_progress() else {
             return;
@@ -97,15 +100,15 @@ impl Simulation {
     }
 }
 
-fn deferred() -> Undelivered {
-    Undelivered::Deferred {
+fn deferred() -> DeliveryError {
+    DeliveryError::Deferred {
         why: "x".repeat(CAUSE_MAX),
         after: None,
     }
 }
 
-fn unavailable() -> Undelivered {
-    Undelivered::Later {
+fn unavailable() -> DeliveryError {
+    DeliveryError::Later {
         why: "down".into(),
         after: None,
     }
@@ -113,7 +116,8 @@ fn unavailable() -> Undelivered {
 
 #[test]
 fn parallel_connections_keep_the_order_within_each_order() {
-    let mut sim = Simulation::new(Overtaking::Free, 16, (0..300).map(|n| n / 3));
+    // 16 connections, and 100 orders with three messages each.
+    let mut sim = Simulation::new(Reordering::Free, 16, (0..300).map(|n| n / 3));
     sim.advance(2_000, |_| None);
     let mut received = sim.sequences();
     received.sort_by_key(|sequence| (sequence - 1) / 3);
@@ -124,10 +128,12 @@ fn parallel_connections_keep_the_order_within_each_order() {
 #[test]
 fn bad_message_blocks_only_its_order_and_a_new_leader_retries_it() {
     for error in [deferred, unavailable] {
-        let mut sim = Simulation::new(Overtaking::Free, 16, [1; 200].into_iter().chain([2]));
+        // Order 1 has 200 messages, of which the first fails. Message 201 belongs to order 2.
+        let mut sim = Simulation::new(Reordering::Free, 16, [1; 200].into_iter().chain([2]));
         sim.advance(5_000, |sequence| (sequence == 1).then(error));
         assert_eq!(sim.sequences(), [201]);
-        sim.queue = Queue::new(&sim.position, Overtaking::Free, 16);
+        // A new leader starts from the stored position.
+        sim.queue = Queue::new(&sim.position, Reordering::Free, 16);
         sim.advance(MINUTE_MS, |_| None);
         assert_eq!(sim.sequences()[1..], Vec::from_iter(1..=200));
         assert!(sim.position.retrying.is_empty());
@@ -136,7 +142,7 @@ fn bad_message_blocks_only_its_order_and_a_new_leader_retries_it() {
 
 #[test]
 fn a_slow_attempt_is_listed_so_that_the_position_can_pass_it() {
-    let mut sim = Simulation::new(Overtaking::Free, 2, 0..300);
+    let mut sim = Simulation::new(Reordering::Free, 2, 0..300);
     sim.queue.extend(&[(1, None)], 1, 0);
     sim.queue.begin(sim.queue.next(0).unwrap());
     sim.advance(2_000, |_| None);
@@ -145,7 +151,7 @@ fn a_slow_attempt_is_listed_so_that_the_position_can_pass_it() {
 
 #[test]
 fn a_recipient_that_is_deferred_for_a_day_fails() {
-    let mut sim = Simulation::new(Overtaking::Free, 16, [1]);
+    let mut sim = Simulation::new(Reordering::Free, 16, [1]);
     sim.advance(24 * 60 * MINUTE_MS, |_| Some(deferred()));
     assert!(sim.position.failed.is_empty());
     sim.advance(60 * MINUTE_MS, |_| Some(deferred()));
@@ -155,7 +161,7 @@ fn a_recipient_that_is_deferred_for_a_day_fails() {
 
 #[test]
 fn an_exhausted_quota_pauses_the_destination_and_loses_nothing() {
-    let mut sim = Simulation::new(Overtaking::Free, 16, 0..500);
+    let mut sim = Simulation::new(Reordering::Free, 16, 0..500);
     sim.advance(30 * MINUTE_MS, |_| Some(unavailable()));
     assert!(sim.attempts < 100, "{}", sim.attempts);
     sim.advance(6 * MINUTE_MS, |_| None);
@@ -170,7 +176,7 @@ fn webhooks_stay_in_order_through_an_outage() {
         (unavailable(), 1),
         (unavailable(), 9),
     ] {
-        let mut sim = Simulation::new(Overtaking::LastResort, 1, 0..waiting);
+        let mut sim = Simulation::new(Reordering::LastResort, 1, 0..waiting);
         sim.advance(10 * MINUTE_MS, |_| Some(error.clone()));
         sim.orders = (0..10).collect();
         sim.advance(6 * MINUTE_MS, |_| None);
@@ -181,7 +187,7 @@ fn webhooks_stay_in_order_through_an_outage() {
 #[test]
 fn a_rejected_payload_is_overtaken_and_keeps_its_previous() {
     for error in [deferred, unavailable] {
-        let mut sim = Simulation::new(Overtaking::LastResort, 1, 0..2);
+        let mut sim = Simulation::new(Reordering::LastResort, 1, 0..2);
         sim.advance(10 * MINUTE_MS, |sequence| (sequence == 2).then(error));
         sim.orders.push(2);
         sim.advance(500, |sequence| (sequence == 2).then(error));
@@ -192,18 +198,18 @@ fn a_rejected_payload_is_overtaken_and_keeps_its_previous() {
 
 #[test]
 fn a_receiver_that_refuses_gaps_loses_nothing() {
-    let mut sim = Simulation::new(Overtaking::LastResort, 1, 0..3);
+    let mut sim = Simulation::new(Reordering::LastResort, 1, 0..3);
     sim.advance(MINUTE_MS, |sequence| match sequence {
         1 => Some(deferred()),
-        _ => Some(Undelivered::Refused("HTTP 409".into())),
+        _ => Some(DeliveryError::Refused("HTTP 409".into())),
     });
     sim.advance(2 * MINUTE_MS, |_| None);
     assert_eq!(sim.sequences(), [1, 2, 3]);
 }
 
 #[test]
-fn level_2_needs_no_retry_list() {
-    let mut sim = Simulation::new(Overtaking::Never, 16, [1, 2, 2, 3]);
+fn strict_order_needs_no_retry_list() {
+    let mut sim = Simulation::new(Reordering::Never, 16, [1, 2, 2, 3]);
     sim.advance(MINUTE_MS, |sequence| (sequence == 2).then(deferred));
     assert_eq!((sim.sequences(), sim.position.next), (vec![1], 1));
     assert!(sim.position.retrying.is_empty());
@@ -211,7 +217,7 @@ fn level_2_needs_no_retry_list() {
 
 #[test]
 fn a_message_that_is_superseded_in_flight_is_not_retried() {
-    let mut sim = Simulation::new(Overtaking::Free, 16, [1, 1]);
+    let mut sim = Simulation::new(Reordering::Free, 16, [1, 1]);
     sim.advance(500, |_| Some(deferred()));
     let job = sim.queue.next(MINUTE_MS).unwrap();
     sim.queue.begin(job);
@@ -223,12 +229,15 @@ fn a_message_that_is_superseded_in_flight_is_not_retried() {
 
 #[test]
 fn only_consecutive_ambiguous_recipient_errors_pause_the_destination() {
-    let denied = || Undelivered::Later {
+    let denied = || DeliveryError::Later {
         why: "SMTP recipient: 554 Relay access denied".into(),
         after: None,
     };
-    for (recipients, is_paused) in [(SUSPECTS_MAX, false), (SUSPECTS_MAX + 1, true)] {
-        let mut sim = Simulation::new(Overtaking::Free, 4, 1..=u128::from(recipients));
+    for (recipients, is_paused) in [
+        (AMBIGUOUS_FAILURES_MAX, false),
+        (AMBIGUOUS_FAILURES_MAX + 1, true),
+    ] {
+        let mut sim = Simulation::new(Reordering::Free, 4, 1..=u128::from(recipients));
         sim.advance(MINUTE_MS, |_| Some(denied()));
         assert_eq!(sim.queue.outage.is_some(), is_paused);
         sim.advance(5 * MINUTE_MS, |_| None);
@@ -238,10 +247,10 @@ fn only_consecutive_ambiguous_recipient_errors_pause_the_destination() {
 
 #[test]
 fn only_accepted_messages_are_recorded_as_delivered() {
-    let mut queue = Queue::new(&Position::default(), Overtaking::Free, 1);
+    let mut queue = Queue::new(&OutboxCursor::default(), Reordering::Free, 1);
     queue.extend(&[(1, None), (2, None), (3, None), (4, None)], 4, 0);
     queue.supersede(1);
-    let refused = Outcome::Undelivered(Undelivered::Refused("550".into()));
+    let refused = Outcome::Undelivered(DeliveryError::Refused("550".into()));
     for outcome in [Outcome::Obsolete, Outcome::Delivered, refused] {
         let job = queue.next(0).unwrap();
         queue.begin(job);

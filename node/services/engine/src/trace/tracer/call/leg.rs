@@ -3,16 +3,16 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use actors::trace::{Stage, Traced};
+use actors::trace::{CallTrace, Stage};
 use tokio::time::Instant;
 
 use super::CallSpan;
 use crate::trace::span::{Kind, SaleSpan, Span, Value, intervals};
 
-pub struct Leg {
+pub struct AttemptSpan {
     call: Arc<CallSpan>,
     id: u64,
-    traced: Arc<Traced>,
+    traced: Arc<CallTrace>,
     event: u64,
     calls: usize,
     attempt: u32,
@@ -20,10 +20,10 @@ pub struct Leg {
     to_node: AtomicU64,
 }
 
-pub(super) fn begin(call: Arc<CallSpan>, event: u64, calls: usize, attempt: u32) -> Leg {
+pub(super) fn begin(call: Arc<CallSpan>, event: u64, calls: usize, attempt: u32) -> AttemptSpan {
     let id = call.tracer.new_id();
-    Leg {
-        traced: Arc::new(Traced::begin(call.child_context(id))),
+    AttemptSpan {
+        traced: Arc::new(CallTrace::begin(call.child_context(id))),
         call,
         id,
         event,
@@ -33,28 +33,30 @@ pub(super) fn begin(call: Arc<CallSpan>, event: u64, calls: usize, attempt: u32)
     }
 }
 
-impl Leg {
+impl AttemptSpan {
     pub fn call(&self) -> &Arc<CallSpan> {
         &self.call
     }
 
     /// Returns the stage timestamps, which travel with the calls.
-    pub fn traced(&self) -> Arc<Traced> {
+    pub fn traced(&self) -> Arc<CallTrace> {
         Arc::clone(&self.traced)
     }
 
+    /// Records that the calls are forwarded to `node`.
     pub fn goes_to(&self, node: u64) {
         self.to_node.store(node, Ordering::Relaxed);
     }
 
+    /// Records that the answer has arrived.
     pub fn answered(&self) {
-        self.traced.reach(Stage::Answered);
+        self.traced.record_stage(Stage::Answered);
     }
 }
 
-impl Drop for Leg {
+impl Drop for AttemptSpan {
     fn drop(&mut self) {
-        let answered = self.traced.reached(Stage::Answered);
+        let answered = self.traced.reached_at(Stage::Answered);
         let ended = answered.unwrap_or_else(Instant::now);
         let (call, traced) = (&self.call, &self.traced);
         let (anchor, began) = (call.anchor, traced.began());
@@ -84,6 +86,8 @@ impl Drop for Leg {
             ..span("gateway", self.id, call.id, kind, ended)
         }];
         let new_id = || call.tracer.new_id();
+        // A local sale's stages become child spans. A remote sale exports its own, so only the wait for the connection
+        // to its node (`link`) is added here.
         if node == 0 {
             SaleSpan {
                 traced,
@@ -97,7 +101,7 @@ impl Drop for Leg {
             .append_to(anchor, new_id, &mut spans);
         } else if let Some((_, _, sent)) = intervals(traced, "link", ended).first() {
             spans.push(Span {
-                is_failed: traced.reached(Stage::Sent).is_none(),
+                is_failed: traced.reached_at(Stage::Sent).is_none(),
                 ..span("link", new_id(), self.id, Kind::Internal, *sent)
             });
         }

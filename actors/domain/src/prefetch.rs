@@ -1,15 +1,15 @@
 //! Prefetches memory with ordinary reads, so that cache misses overlap. This never affects a decision. See
-//! `Sale::warm`.
+//! `Sale::prefetch`.
 
 use core::hint::black_box;
 
 #[inline]
-pub(crate) fn warm_first<T: Copy>(items: &[T]) {
+pub(crate) fn prefetch_first<T: Copy>(items: &[T]) {
     black_box(items.first().copied());
 }
 
 /// The maximum number of seats that are prefetched together.
-pub(crate) const AHEAD: usize = 32;
+pub(crate) const PREFETCH_SEATS_MAX: usize = 32;
 
 /// The number of reads that `CacheLines` batches.
 const LINES_MAX: usize = 96;
@@ -24,7 +24,7 @@ pub(crate) struct CacheLines<'a> {
 impl<'a> CacheLines<'a> {
     /// Prefetches the cache lines that `collect` adds.
     #[inline]
-    pub(crate) fn warm(collect: impl FnOnce(&mut CacheLines<'a>)) {
+    pub(crate) fn prefetch(collect: impl FnOnce(&mut CacheLines<'a>)) {
         let mut lines = CacheLines {
             words: [&0; LINES_MAX],
             len: 0,

@@ -8,20 +8,20 @@ use std::sync::Arc;
 use domain::after_sale::{Deal, TEXT_MAX};
 use domain::command::{Command, CommandKind, Request, Service};
 use domain::ids::PartnerId;
-use domain::price::{Audience, List, PurchaseOptions, Word};
+use domain::price::{Audience, List, PurchaseOptions, ShortString};
 use domain::{PriceList, Sale};
 use units::text::{self, Names};
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::codec::command::Scratch;
-use crate::codec::record::{self, Records, Spelling};
+use crate::codec::record::{self, NormalizationTrailer, Records};
 
 /// The maximum number of similar codes that are compared with a typed one.
 const SIMILAR_MAX: usize = 32;
 
 /// Keeps an index of the current price list, from the first time that a name is not found as typed.
 #[derive(Default)]
-pub(crate) struct Speller(Option<Box<Index>>);
+pub(crate) struct NameNormaliser(Option<Box<Index>>);
 
 struct Index {
     prices: Arc<PriceList>,
@@ -31,9 +31,9 @@ struct Index {
     codes: Vec<(u64, u32, u32)>,
 }
 
-impl Speller {
+impl NameNormaliser {
     /// Returns the respelled records, or `None` if none changes.
-    pub fn records(
+    pub fn normalise_records(
         &mut self,
         sale: &Sale,
         records: &[u8],
@@ -58,41 +58,48 @@ impl Speller {
         let options;
         let mut request: Request<'_> = record::decode(record, scratch).ok()?;
         match &mut request.command {
+            // `wishes` holds the buyer's purchase options.
             Command::PlaceHold(hold) => {
-                options = self.options(sale, hold.wishes?)?;
+                options = self.normalise_options(sale, hold.wishes?)?;
                 hold.wishes = Some(&options);
             }
             Command::ChangeHold(change) => {
-                options = self.options(sale, change.wishes?)?;
+                options = self.normalise_options(sale, change.wishes?)?;
                 change.wishes = Some(&options);
             }
             Command::Service(service) => match &mut **service {
                 Service::HoldAtCounter { cart, .. } => {
-                    cart.options = self.options(sale, &cart.options)?
+                    cart.options = self.normalise_options(sale, &cart.options)?
                 }
                 other => respell_service(sale, request.partner, other, record)?,
             },
             _ => return None,
         }
-        record::respelled(record, &request, &[])
+        record::with_normalized_request(record, &request, &[])
     }
 
     /// Returns the respelled options, or `None` if nothing changes.
-    pub fn options(&mut self, sale: &Sale, typed: &PurchaseOptions) -> Option<PurchaseOptions> {
+    pub fn normalise_options(
+        &mut self,
+        sale: &Sale,
+        typed: &PurchaseOptions,
+    ) -> Option<PurchaseOptions> {
         let mut resolved: Option<PurchaseOptions> = None;
         let copy = || typed.clone();
+        // For a departure on a transport line, resolve the names of the trip's first and last stop.
         if let Some((line, trip)) = sale.inventory().line.as_ref().zip(typed.trip.as_ref())
             && line.trip(trip).is_none()
         {
             let stops = Names::new(&line.stops);
-            let stop = |name: Word| {
+            let stop = |name: ShortString| {
                 let found = stops.find(name.as_str());
                 found
-                    .and_then(|at| Word::new(&line.stops[at]))
+                    .and_then(|at| ShortString::new(&line.stops[at]))
                     .unwrap_or(name)
             };
             resolved.get_or_insert_with(copy).trip = Some((stop(trip.0), stop(trip.1)));
         }
+        // Resolve the ticket types, the promotion codes and the membership class.
         if let Some((_, prices)) = sale.price_list() {
             let list = &prices.list;
             for (at, ticket) in typed.tickets.iter().enumerate() {
@@ -105,7 +112,7 @@ impl Speller {
             }
             for (at, code) in typed.codes.iter().enumerate() {
                 if !code.is_empty()
-                    && !audiences(list).any(|buyers| buyers.knows(code))
+                    && !audiences(list).any(|buyers| buyers.contains_code(code))
                     && let Some(code) = self.index(&prices).code(code.as_str())
                 {
                     resolved.get_or_insert_with(copy).codes[at] = code;
@@ -144,16 +151,17 @@ impl Index {
         }
     }
 
-    fn ticket_type(&self, typed: &str) -> Option<Word> {
-        Word::new(&self.prices.list.types[self.types.find(typed)?].id)
+    fn ticket_type(&self, typed: &str) -> Option<ShortString> {
+        ShortString::new(&self.prices.list.types[self.types.find(typed)?].id)
     }
 
-    fn member(&self, typed: &str) -> Option<Word> {
-        Word::new(members(&self.prices.list).nth(self.members.find(typed)?)?)
+    fn member(&self, typed: &str) -> Option<ShortString> {
+        ShortString::new(members(&self.prices.list).nth(self.members.find(typed)?)?)
     }
 
     /// Returns a code of the price list, or else the folded form in which generated and imported codes are stored.
-    fn code(&self, typed: &str) -> Option<Word> {
+    fn code(&self, typed: &str) -> Option<ShortString> {
+        // Find the codes whose normalised hash matches, and then pick the one that was meant.
         let entries = hashes(typed).flat_map(|hash| {
             let first = self.codes.partition_point(|entry| entry.0 < hash);
             self.codes[first..]
@@ -166,9 +174,9 @@ impl Index {
         });
         let similar: Vec<&String> = similar.collect();
         if similar.is_empty() {
-            return Word::new(&text::fold(typed)).filter(|code| !code.is_empty());
+            return ShortString::new(&text::fold(typed)).filter(|code| !code.is_empty());
         }
-        Word::new(similar[Names::of_codes(&similar).find(typed)?])
+        ShortString::new(similar[Names::of_codes(&similar).find(typed)?])
     }
 }
 
@@ -177,6 +185,7 @@ impl Index {
 fn may_have_names(record: &[u8]) -> bool {
     use CommandKind::*;
     record::split(record).is_some_and(|(header, _)| match header.kind {
+        // `says_from` is the log level that the body needs. It is 0 for the basic form, which has nothing to respell.
         PlaceHold | PlaceHoldWithPass | PlaceHoldWithToken | MakeDeal => header.says_from > 0,
         kind => matches!(kind, ChangeHold | HoldAtCounter | DescribeOrder | JoinGroup),
     })
@@ -202,7 +211,8 @@ fn respell_service(
         }
         Service::JoinGroup { name, .. } => *name = group_name(sale, partner, name)?,
         Service::MakeDeal { ask: request } => {
-            let mut keys = Spelling::of(record)?.voucher_keys();
+            // The record carries a key for each possible spelling of the voucher's code. Use the one that exists.
+            let mut keys = NormalizationTrailer::of(record)?.voucher_keys();
             let key = keys.find(|key| sale.voucher(*key).is_some())?;
             request.deal = Deal::Voucher { key };
         }
@@ -211,12 +221,12 @@ fn respell_service(
     Some(())
 }
 
-/// Returns the name under which a group exists or would be founded, or `None` to keep the typed one.
+/// Returns the name under which a buyers' group exists or would be created, or `None` to keep the typed one.
 pub fn group_name(sale: &Sale, partner: PartnerId, typed: &str) -> Option<String> {
     if typed.is_ascii() {
         return None;
     }
-    let (encodings, keys) = (text::encodings(typed), text::keys(typed));
+    let (encodings, keys) = (text::normal_forms(typed), text::keys(typed));
     let mut names = encodings.iter().chain(&keys);
     let existing = names.find(|name| sale.group(partner, name, 0).is_some());
     existing
@@ -225,6 +235,7 @@ pub fn group_name(sale: &Sale, partner: PartnerId, typed: &str) -> Option<String
         .cloned()
 }
 
+/// Returns the buyer restrictions (codes and membership classes) of all ticket types and purchase limits.
 fn audiences(list: &List) -> impl Iterator<Item = &Audience> {
     let of_types = list.types.iter().map(|kind| &kind.who);
     of_types.chain(list.limits.iter().map(|limits| &limits.who))

@@ -1,7 +1,10 @@
 //! Normalises personal data before it is hashed for search, so that different spellings match. The hashes are stored,
 //! so these normal forms must not change.
 
-use domain::check_in::folded;
+use domain::check_in::normalize_name;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{digit_separator_positions as number_breaks, fold_text as bare};
 
 /// The digits at the end of a phone number that its national and its international form share.
 const TAIL_DIGITS: usize = 7;
@@ -17,13 +20,13 @@ fn half_width(text: &str) -> String {
 }
 
 /// Folds letter case, and removes whitespace and punctuation.
-pub fn bare(text: &str) -> String {
-    folded(&half_width(text))
+pub fn fold_text(text: &str) -> String {
+    normalize_name(&half_width(text))
 }
 
-/// Returns the positions at which a dash or slash separates digits. [`bare`] removes these, but house number `1-2` must
+/// Returns the positions at which a dash or slash separates digits. [`fold_text`] removes these, but house number `1-2` must
 /// differ from `12`.
-pub fn number_breaks(text: &str) -> String {
+pub fn digit_separator_positions(text: &str) -> String {
     let letters = Vec::from_iter(half_width(text).chars().filter(|letter| *letter != ' '));
     let from_digits = letters.windows(3).filter(|it| it[0].is_ascii_digit());
     let breaks = from_digits
@@ -40,7 +43,10 @@ pub fn mail(text: &str) -> String {
 pub fn words(text: &str) -> impl Iterator<Item = String> + use<> {
     let text = half_width(text);
     let words = text.split(|letter: char| letter.is_ascii() && !letter.is_ascii_alphanumeric());
-    let words: Vec<String> = words.filter(|word| !word.is_empty()).map(folded).collect();
+    let words: Vec<String> = words
+        .filter(|word| !word.is_empty())
+        .map(normalize_name)
+        .collect();
     words.into_iter()
 }
 
@@ -80,8 +86,8 @@ mod tests {
 
     #[test]
     fn only_equivalent_spellings_match() {
-        assert_eq!(bare("ｃ01 x-００t47"), bare("C01X00T47"));
-        assert_eq!(bare("ZOË\u{a0}MÜLLER"), bare("Zoë Müller"));
+        assert_eq!(fold_text("ｃ01 x-００t47"), fold_text("C01X00T47"));
+        assert_eq!(fold_text("ZOË\u{a0}MÜLLER"), fold_text("Zoë Müller"));
         assert_eq!(mail(" A.B@Example.org"), "a.b@example.org");
         let number = "+44 7700 900123";
         for same in [

@@ -7,6 +7,9 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use tokio::time::{Duration, Instant};
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::PeakLoad as Rush;
+
 /// The rate at which a rush begins: some 20,000 purchases a second.
 const CHANGES_PER_S: u128 = 80_000;
 /// The shortest time over which a rate is computed. Over no time, a single change would exceed any rate.
@@ -20,7 +23,7 @@ const RESET_AFTER: Duration = Duration::from_secs(10);
 
 /// A shared handle to a node's rush state.
 #[derive(Clone, Default)]
-pub struct Rush(Arc<Shared>);
+pub struct PeakLoad(Arc<Shared>);
 
 #[derive(Default)]
 struct Shared {
@@ -28,27 +31,27 @@ struct Shared {
     is_on: AtomicBool,
 }
 
-impl Rush {
+impl PeakLoad {
     pub fn is_on(&self) -> bool {
         self.0.is_on.load(Ordering::Relaxed)
     }
 
-    pub(crate) fn count(&self, changes: usize) {
+    pub(crate) fn record_changes(&self, changes: usize) {
         self.0.changes.fetch_add(changes as u64, Ordering::Relaxed);
     }
 }
 
 /// Starts and ends rushes, based on the number of changes between two samples.
-pub(crate) struct RushDetector {
-    rush: Rush,
+pub(crate) struct PeakLoadDetector {
+    rush: PeakLoad,
     sampled_at: Instant,
     /// The times of the current rush's first and last samples above the threshold.
     period: Option<(Instant, Instant)>,
 }
 
-impl RushDetector {
-    pub(crate) fn new(rush: Rush, now: Instant) -> RushDetector {
-        RushDetector {
+impl PeakLoadDetector {
+    pub(crate) fn new(rush: PeakLoad, now: Instant) -> PeakLoadDetector {
+        PeakLoadDetector {
             rush,
             sampled_at: now,
             period: None,
@@ -78,21 +81,23 @@ mod tests {
     #[test]
     fn few_changes_at_startup_do_not_start_a_rush() {
         for micros in [0, 900, 2_000] {
-            let (rush, now) = (Rush::default(), Instant::now());
-            let mut detector = RushDetector::new(rush.clone(), now);
-            rush.count(500);
+            let (rush, now) = (PeakLoad::default(), Instant::now());
+            let mut detector = PeakLoadDetector::new(rush.clone(), now);
+            rush.record_changes(500);
             assert!(!detector.sample(now + Duration::from_micros(micros)));
         }
     }
 
     #[test]
     fn rush_ends_after_cooldown_or_one_minute() {
-        let (rush, mut now) = (Rush::default(), Instant::now());
-        let mut detector = RushDetector::new(rush.clone(), now);
+        let (rush, mut now) = (PeakLoad::default(), Instant::now());
+        let mut detector = PeakLoadDetector::new(rush.clone(), now);
+        // Runs for `tenths` of a second with `changes` in each, and returns whether there is a rush. The threshold is
+        // 8,000.
         let mut after = |tenths: u32, changes: usize| {
             for _ in 0..tenths {
                 now += Duration::from_millis(100);
-                rush.count(changes);
+                rush.record_changes(changes);
                 detector.sample(now);
             }
             rush.is_on()
