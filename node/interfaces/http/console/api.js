@@ -46,6 +46,7 @@ export function newKey() {
  * @param {number} step 1 to 4095.
  */
 export const stepKey = (key, step) =>
+  // XORs the step into the three random hex digits after the UUID's version, so a retry derives the same key.
   key.slice(0, 15) + (parseInt(key.slice(15, 18), 16) ^ step).toString(16).padStart(3, "0") + key.slice(18);
 
 /**
@@ -68,6 +69,7 @@ export function withQuery(path, parameters) {
  * @returns {Promise<T>}
  */
 async function call(path, request) {
+  // Only writes set `method`. A write without a response may still have taken effect.
   const noResponse = request.method
     ? { reason: "UNKNOWN_OUTCOME", retry: "later" }
     : { reason: "NO_ANSWER", retry: "later" };
@@ -81,6 +83,7 @@ async function call(path, request) {
     throw request.signal?.aborted ? error : new Problem(noResponse);
   }
   const offsetMs = Date.parse(response.headers.get("date") ?? "") - Date.now();
+  // The Date header has whole seconds and arrives with a delay, so small differences are noise.
   if (Math.abs(offsetMs - aheadMs) > 3000) aheadMs = offsetMs;
   if (response.ok) return body;
   if (response.status === 401 && path !== "/v1/session") dispatchEvent(new Event("signed-out"));

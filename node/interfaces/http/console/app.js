@@ -33,11 +33,12 @@ const hasUnsavedChanges = () => guards.some((isDirty) => isDirty());
 const may = (right) =>
   !right || (Boolean(session?.rights.includes(right)) && !(right.startsWith("nodes:") && session?.organiser));
 
-function leave() {
+/** Cancels the current page's requests and closes its dialogs. Returns the abort signal for the next page. */
+function leavePage() {
   abortController.abort();
   abortController = new AbortController();
   guards = [];
-  document.querySelectorAll("dialog").forEach((open) => open.close());
+  document.querySelectorAll("dialog").forEach((element) => element.close());
   return abortController.signal;
 }
 
@@ -45,9 +46,9 @@ function leave() {
  * @param {Api["Session"] | null} known
  * @param {unknown} [error] Why there is no session.
  */
-async function start(known, error) {
+async function showSession(known, error) {
   session = null;
-  const signal = leave();
+  const signal = leavePage();
   await showBranding(known);
   if (signal.aborted) return;
   session = known;
@@ -57,13 +58,13 @@ async function start(known, error) {
     fill(
       document.body,
       h("header", {}, brand),
-      fill(main, signIn(start, error)),
+      fill(main, signIn(showSession, error)),
       h("footer", {}, preferences()),
       notices,
     );
     return;
   }
-  const signOut = () => send("DELETE", "/v1/session").then(() => start(null));
+  const signOut = () => send("DELETE", "/v1/session").then(() => showSession(null));
   fill(
     document.body,
     button(t("skip"), () => main.focus(), "skip"),
@@ -73,7 +74,7 @@ async function start(known, error) {
     fill(main),
     notices,
   );
-  open();
+  openPage();
 }
 
 /**
@@ -117,13 +118,14 @@ async function loadEvent(id, part, signal) {
   return { head, event, listing, zone, path, showPhase, href };
 }
 
-async function open() {
+async function openPage() {
   if (!session) return;
   // Links of release 0.1 contain only the event ID.
   if (/^#\d+$/.test(location.hash)) return location.replace(`#/events/${location.hash.slice(1)}`);
-  const signal = leave();
+  const signal = leavePage();
   const [address, query] = location.hash.replace(/^#\/?/, "").split("?");
   const segments = address.split("/");
+  // An address is `#/PAGE/…` or `#/events/ID/TAB/REST`. On the orders tab, `REST` is an order's ID.
   const [first, id, part = "", rest] = segments;
   const isOfEvent = first === "events" && Boolean(id);
   const route = isOfEvent
@@ -151,15 +153,16 @@ async function open() {
       may,
       params: Object.fromEntries(new URLSearchParams(query)),
       parts: segments.slice(isOfEvent ? 3 : 1),
-      reload: open,
+      reload: openPage,
       follow: (/** @type {Parameters<Page["follow"]>} */ ...all) => (followed = all),
       heading: (/** @type {Heading} */ parts) => Object.assign(head, parts),
       guard: (/** @type {() => unknown} */ isDirty) => signal.aborted || guards.push(isDirty),
     });
   } catch (error) {
-    content = [problemBox(error, open), !eventContext && first && bar(link(t("nav.home"), "#/", "button"))];
+    content = [problemBox(error, openPage), !eventContext && first && bar(link(t("nav.home"), "#/", "button"))];
   }
   if (signal.aborted) return;
+  // Subscribe to the live topics that the page asked for. An event's pages also follow the event, for its badges.
   const [topics, readers] = followed;
   const showPhase = eventContext?.showPhase;
   const event = (/** @type {Api["EventSummary"]} */ now) => {
@@ -181,20 +184,23 @@ async function open() {
 }
 
 /** Begins with an entry link, or with the session that the browser has. */
-async function enter() {
+async function authenticate() {
   const secret = /^#enter=(.*)/.exec(location.hash)?.[1];
   if (secret) history.replaceState(null, "", "#/");
-  if (ENTRY_LINK.test(location.hash)) return start(null);
+  if (ENTRY_LINK.test(location.hash)) return showSession(null);
   const known = () => get("/v1/session");
+  // If the sign-in link is refused, the browser may still have a session. Otherwise the link's error is shown.
   const entered = secret
     ? send("POST", "/v1/session", { link: secret }).catch((error) => known().catch(() => Promise.reject(error)))
     : known();
-  await entered.then(start, (error) => start(null, secret || error.reason !== "UNAUTHENTICATED" ? error : null));
+  await entered.then(showSession, (error) =>
+    showSession(null, secret || error.reason !== "UNAUTHENTICATED" ? error : null),
+  );
 }
 
 function navigate() {
   scrollTo(0, 0);
-  return ENTRY_LINK.test(location.hash) ? enter() : open();
+  return ENTRY_LINK.test(location.hash) ? authenticate() : openPage();
 }
 
 /**
@@ -217,9 +223,9 @@ addEventListener("hashchange", (event) => (hasUnsavedChanges() ? confirmLeaving(
 addEventListener("beforeunload", (event) => hasUnsavedChanges() && event.preventDefault());
 addEventListener("keydown", (event) => session && runShortcut(event, may));
 addEventListener("branding", () => showBranding(session));
-addEventListener("signed-out", () => session && start(null, new Problem({ reason: "SESSION_ENDED" })));
+addEventListener("signed-out", () => session && showSession(null, new Problem({ reason: "SESSION_ENDED" })));
 document.documentElement.lang = language;
 // Release 0.1 stored an API key here.
 localStorage.removeItem("onsale-key");
 applyTheme();
-enter();
+authenticate();

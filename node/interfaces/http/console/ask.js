@@ -44,6 +44,7 @@ function explanation({ message, reason, conflict }) {
   if (conflict.seat_name && ["SEAT_TAKEN", "SEAT_BLOCKED"].includes(reason)) {
     return h("p", {}, seatName(conflict.seat_name));
   }
+  // `detail` translates the API's sentence. A leading field name is replaced with that field's label.
   const text = detail(message).replace(/^([\w.]+):/, (all, field) =>
     has(`field.${field}`) ? `${t(`field.${field}`)}:` : all,
   );

@@ -1,11 +1,13 @@
 // Follows why an event's seats are blocked, and writes the reasons on its map.
+//
+// `Api["Kept"]` is one reason (`purpose`) with the ranges of seats (`spans`) that are blocked for it.
 
 import { get } from "./api.js";
 import { BLOCKED } from "./hall.js";
 
 /** Below this spacing in CSS pixels, there is no room between the rows. */
-const WRITTEN_FROM = 11;
-const WRITTEN_MAX = 200;
+const LABEL_SPACING_MIN = 11;
+const LABELS_MAX = 200;
 
 export class BlockReasons {
   /** @type {Api["Kept"][]} */
@@ -60,21 +62,23 @@ export class BlockReasons {
   /** Writes each reason below the middle of its seats. */
   paint() {
     const { pen, hall, canvas, theme, spacing } = this.painter;
-    if (spacing < WRITTEN_FROM) return;
+    if (spacing < LABEL_SPACING_MIN) return;
     const [step, size] = [spacing, Math.min(13, spacing * 0.3 + 5)].map((pixels) => pixels * devicePixelRatio);
     Object.assign(pen, { font: `500 ${size}px system-ui, sans-serif`, textAlign: "center", textBaseline: "middle" });
     Object.assign(pen, { fillStyle: theme.text, strokeStyle: theme.panel, lineWidth: 3, lineJoin: "round" });
-    let left = WRITTEN_MAX;
+    let labelsLeft = LABELS_MAX;
     for (const { purpose, spans } of this.all) {
       for (const { section, seat, count = 1 } of spans) {
+        // The span's two middle seats, which are the same seat if the count is odd. The label goes between them, unless
+        // they are far apart, as in different rows.
         const [a, b] = [count - 1, count].map((twice) => this.painter.at(hall.first[section] + seat + (twice >> 1)));
         const [x, y] = Math.hypot(a[0] - b[0], a[1] - b[1]) < 2 * step ? [(a[0] + b[0]) / 2, (a[1] + b[1]) / 2] : a;
         const width = Math.min(count, 8) * step;
         const letters = [...purpose];
-        const fitting = Math.floor(width / (size * 0.5));
-        if (x < 0 || y < 0 || x > canvas.width || y > canvas.height || fitting < 4) continue;
-        if (!left--) return;
-        const text = letters.length > fitting ? `${letters.slice(0, fitting - 1).join("")}…` : purpose;
+        const lettersThatFit = Math.floor(width / (size * 0.5));
+        if (x < 0 || y < 0 || x > canvas.width || y > canvas.height || lettersThatFit < 4) continue;
+        if (!labelsLeft--) return;
+        const text = letters.length > lettersThatFit ? `${letters.slice(0, lettersThatFit - 1).join("")}…` : purpose;
         const middle = y + step * 0.35 + size / 2;
         // Without the outline, each partial repaint would make the text bolder.
         pen.strokeText(text, x, middle, width);

@@ -52,7 +52,7 @@ export async function checkInForm({ path, signal, zone }, doors, onChange) {
    * @param {string} q
    * @returns {Promise<number>} The number of matches.
    */
-  async function find(q) {
+  async function showMatches(q) {
     query = q;
     const { tickets, has_more } = q
       ? await send("POST", `${path}/gate/search`, { q })
@@ -70,7 +70,7 @@ export async function checkInForm({ path, signal, zone }, doors, onChange) {
   /** A failed search must not hide the result of a scan. */
   function refresh() {
     onChange();
-    return find(query).catch(() => {
+    return showMatches(query).catch(() => {
       fill(matches);
       return 0;
     });
@@ -80,7 +80,7 @@ export async function checkInForm({ path, signal, zone }, doors, onChange) {
    * @param {string} id
    * @param {{scan_id: number, gate: string}} scan
    */
-  const undo = (id, scan) =>
+  const undoButton = (id, scan) =>
     action(
       t("checkin.undo"),
       async (key) => {
@@ -115,7 +115,7 @@ export async function checkInForm({ path, signal, zone }, doors, onChange) {
       ),
       bar(
         action(t(isInside ? "checkin.exit" : "gate.admit"), (key) => redeem(number, isInside, key), "small"),
-        last && undo(id, last),
+        last && undoButton(id, last),
       ),
     );
   }
@@ -129,6 +129,7 @@ export async function checkInForm({ path, signal, zone }, doors, onChange) {
     localStorage.setItem("onsale-gate", gate.value);
     fill(verdict);
     const kind = kindOf(text);
+    // The scan's ID comes from the idempotency key, so that a retry counts once.
     const scan = { gate: gate.value, scan_id: parseInt(key.slice(-12), 16) };
     const {
       passes,
@@ -147,9 +148,11 @@ export async function checkInForm({ path, signal, zone }, doors, onChange) {
     identity.value = "";
     ticket.value = needsDocument ? text : "";
     (needsDocument ? identity : ticket).focus();
+    // List the used ticket, so that staff can see its last scan and undo it.
     if (reason === "already_redeemed") query ||= id;
-    const listed = refresh();
-    if (kind === "name" && !id && ["invalid", "ambiguous"].includes(reason) && (await listed)) {
+    const matchCount = refresh();
+    // A name that did not identify one ticket, but has matches, asks for a choice instead of showing a refusal.
+    if (kind === "name" && !id && ["invalid", "ambiguous"].includes(reason) && (await matchCount)) {
       fill(verdict, callout("info", t("checkin.choose")));
       return;
     }
@@ -161,9 +164,10 @@ export async function checkInForm({ path, signal, zone }, doors, onChange) {
         h("strong", {}, passes ? `✓ ${t(exit ? "checkin.goodbye" : "gate.passes")}` : `✕ ${word("gate", reason)}`),
         h("p", {}, [place && seatName(place), holder].filter(Boolean).join(" · ")),
         advice && h("p", { class: "sentence" }, detail(advice)),
+        // Without its check letters, the number could be from another performance's ticket.
         passes && kind === "number" && !/\p{L}/u.test(text) && h("p", {}, t("gate.date")),
       ),
-      passes && !query && bar(undo(id, scan)),
+      passes && !query && bar(undoButton(id, scan)),
     );
   }
 
@@ -182,7 +186,7 @@ export async function checkInForm({ path, signal, zone }, doors, onChange) {
     t("checkin.find"),
     async () => {
       if (ticket.reportValidity()) {
-        fill(verdict, !(await find(ticket.value.trim())) && callout("warn", t("checkin.nobody")));
+        fill(verdict, !(await showMatches(ticket.value.trim())) && callout("warn", t("checkin.nobody")));
       }
     },
     "large",

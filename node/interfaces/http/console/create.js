@@ -26,6 +26,7 @@ export async function setUp({ event_id, plan_warnings }, key, page, steps) {
   try {
     await steps(`/v1/events/${event_id}`, () => stepKey(key, ++number));
   } catch (error) {
+    // If the step may succeed on a retry, stay on the form, which retries with the same key.
     if (isUnknownOutcome(retryError(error))) throw retryError(error);
     addEventListener("opened", () => showMessage(t("create.partly"), problemBox(error, null)), { once: true });
   }
@@ -44,7 +45,7 @@ export async function setUp({ event_id, plan_warnings }, key, page, steps) {
 }
 
 /** @param {string} key */
-async function sample(key) {
+async function createSampleEvent(key) {
   const [plan, prices] = await Promise.all(
     ["plan.json", "prices.toml"].map(async (name) => (await fetch(url(`/console/sample/${name}`))).text()),
   );
@@ -107,7 +108,7 @@ export function starts() {
  * @param {Child} label
  * @param {string} className
  */
-export const sampleButton = (label, className) => action(label, sample, className);
+export const sampleButton = (label, className) => action(label, createSampleEvent, className);
 
 /**
  * Copies the blocked seats of an event, with their reasons.
@@ -123,6 +124,8 @@ async function copyBlockedSeats(from, path, nextKey) {
   ]);
   const hall = new Hall(layout);
   hall.take(snapshot);
+  // `including_sold` also has blocked seats that the box office has since held or sold. Each copied seat is cleared in
+  // `hall.state`, which leaves the seats that are blocked without a reason.
   for (const { purpose, spans } of including_sold ?? purposes) {
     await send("POST", `${path}/block`, { purpose, seats: spans }, nextKey());
     for (const { section, seat, count } of spans) {
@@ -138,26 +141,29 @@ async function copyBlockedSeats(from, path, nextKey) {
  * @param {Page} page
  * @param {Omit<Api["CreateEventInput"], "plan">} changes
  * @param {string} key
- * @param {string} to
- * @param {Steps} more
+ * @param {string} pageToOpen
+ * @param {Steps} extraSteps
  */
-async function copyEvent({ event, path: from, listing }, changes, key, to, more) {
+async function copyEvent({ event, path: from, listing }, changes, key, pageToOpen, extraSteps) {
   const [plan, prices] = await Promise.all([get(`${from}/plan`), getUnless("NO_PRICES", `${from}/prices`)]);
   const { venue, address, organiser, rules, starts_at } = event;
   await setUp(
     await send("POST", "/v1/events", { venue, address, organiser, rules, starts_at, ...plan, ...changes }, key),
     key,
-    to,
+    pageToOpen,
     async (path, nextKey) => {
       await send("PUT", `${path}/listing`, { ...listing, draft: true }, nextKey());
       if (prices) await send("PUT", `${path}/prices`, prices.file, nextKey());
       await copyBlockedSeats(from, path, nextKey);
-      await more(path, nextKey);
+      await extraSteps(path, nextKey);
     },
   );
 }
 
-/** @param {Page} page */
+/**
+ * Opens the dialog that copies the page's event to another date.
+ * @param {Page} page
+ */
 export function copy(page) {
   const fields = [
     input(t("event.name"), "name", { required: true, value: page.event.name }),
@@ -200,6 +206,7 @@ export const rehearse = (page, className) =>
         key,
         "",
         async (path, nextKey) => {
+          // Visitors can join at once, and the sale opens in four seconds.
           const [lobby_at, opens_at] = [-60000, 4000].map((afterMs) => new Date(now() + afterMs).toISOString());
           if (Date.parse(page.event.starts_at ?? "") < now()) await send("PATCH", path, { starts_at: "" }, nextKey());
           await send("POST", `${path}/queue`, { lobby_at, opens_at, per_minute: 900, pass_life_s: 30 }, nextKey());

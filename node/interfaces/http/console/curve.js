@@ -34,11 +34,11 @@ function ceiling(value) {
 export function lineChart(title, { x, y = number, least = 2 }) {
   const plot = h("div");
   const numbers = h("div");
-  const details = h("details", { ontoggle: () => list() }, h("summary", {}, t("curve.table")), numbers);
+  const details = h("details", { ontoggle: () => updateTable() }, h("summary", {}, t("curve.table")), numbers);
   /** @type {Series[]} */
   let shown = [];
 
-  function list() {
+  function updateTable() {
     const rows = shown.flatMap(({ name, points }) =>
       downsample(points, 30).map((point) => [name, x(point[0]), y(point[1])]),
     );
@@ -58,15 +58,15 @@ export function lineChart(title, { x, y = number, least = 2 }) {
     const top = ceiling(Math.max(least, ...all.map(([, value]) => value)));
     const lowest = Math.min(...all.map(([, value]) => value));
     const bottom = lowest < 0 ? -ceiling(-lowest) : 0;
-    const height = (/** @type {number} */ value) => ((top - value) / (top - bottom)) * 100;
+    const plotY = (/** @type {number} */ value) => ((top - value) / (top - bottom)) * 100;
     const lines = shown.map(({ points }, index) => {
       const drawn = points.map(
-        (point) => `${right > left ? ((point[0] - left) / (right - left)) * 100 : 50},${height(point[1])}`,
+        (point) => `${right > left ? ((point[0] - left) / (right - left)) * 100 : 50},${plotY(point[1])}`,
       );
       return [
         shown.length === 1 &&
           drawn.length > 1 &&
-          svg("polygon", { class: "under", points: `0,${height(0)} ${drawn.join(" ")} 100,${height(0)}` }),
+          svg("polygon", { class: "under", points: `0,${plotY(0)} ${drawn.join(" ")} 100,${plotY(0)}` }),
         svg("polyline", { class: `series-${index % 6}`, points: drawn.join(" ") }),
         drawn.length > 0 &&
           svg("polyline", { class: `series-${index % 6} end`, points: `${drawn.at(-1)} ${drawn.at(-1)}` }),
@@ -108,7 +108,7 @@ export function lineChart(title, { x, y = number, least = 2 }) {
           ),
         ),
     );
-    if (!numbers.contains(document.activeElement)) list();
+    if (!numbers.contains(document.activeElement)) updateTable();
   }
   return { element: h("div", { class: "curve" }, plot, details), show };
 }

@@ -45,8 +45,9 @@ function priceRange(events) {
 }
 
 /** @param {Listed[]} events */
-function status(events) {
+function statusCell(events) {
   const open = events.filter(({ phase }) => phase === "open");
+  // A series shows its most active phase: on sale, or else announced or paused.
   const shown = open[0] ?? events.find(({ phase }) => phase === "announced" || phase === "paused") ?? events[0];
   const badges = eventBadges({
     phase: shown.phase,
@@ -95,7 +96,7 @@ function row(events) {
       [venue, listing.city].filter(Boolean).join(", "),
       h("small", {}, priceRange(events)),
     ),
-    status(events),
+    statusCell(events),
     soldCell(events),
   );
 }

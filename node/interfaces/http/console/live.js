@@ -67,6 +67,7 @@ export function follow(pageSignal, topics, readers = {}) {
     const now = Date.now();
     if (!document.hidden) visibleAt = now;
     if (now - receivedAt > STALE_MS) showStale(receivedAt);
+    // Disconnect a hidden tab, reconnect at most once a second, and drop a silent stream so that it is reopened.
     if (now - visibleAt > HIDDEN_MS) close();
     else if (!source && now - triedAt > 1000) open();
     else if (now - Math.max(receivedAt, triedAt) > GIVE_UP_MS) close();

@@ -1,4 +1,6 @@
 // The phones that are paired for an event's doors, and the dialog that pairs another.
+//
+// *Pairing* gives a phone a key to scan tickets, for certain events and doors, through a QR code.
 
 import { get, now, send, url } from "./api.js";
 import { dialog, formDialog, submit } from "./ask.js";
@@ -17,7 +19,7 @@ const doorsIn = (text) =>
     .filter(Boolean);
 
 /** @param {string} name */
-const folded = (name) =>
+const normalised = (name) =>
   name
     .normalize("NFKD")
     .toLowerCase()
@@ -47,6 +49,7 @@ function showCode({ pairing, link, qr, problem }, refresh) {
     const state = all.find((one) => one.key_id === pairing.key_id)?.status;
     if (state === "waiting") return;
     code.remove();
+    // A pairing whose code has expired is no longer listed.
     fill(status, state ? callout("good", t("pairing.done")) : callout("warn", t("pairing.expired")));
   }, 2000);
 }
@@ -57,7 +60,8 @@ function showCode({ pairing, link, qr, problem }, refresh) {
  * @param {Api["DoorEvent"][]} events
  * @param {() => Promise<Api["Pairing"][]>} refresh
  */
-function pair({ event, zone }, doors, events, refresh) {
+function openPairingDialog({ event, zone }, doors, events, refresh) {
+  // The organiser's other events, unless they ended over a day ago. The negation keeps events without a date (NaN).
   const others = events.filter(
     (one) =>
       one.event_id !== event.event_id &&
@@ -69,7 +73,7 @@ function pair({ event, zone }, doors, events, refresh) {
   /** @param {{target: HTMLInputElement}} typing */
   function oninput({ target }) {
     const unknown = doorsIn(target.value).filter(
-      (name) => doors.length && !doors.some((door) => folded(name).startsWith(folded(door))),
+      (name) => doors.length && !doors.some((door) => normalised(name).startsWith(normalised(door))),
     );
     fill(warning, unknown.length > 0 && callout("warn", t("pairing.doors.unknown", { doors: unknown.join(", ") })));
   }
@@ -126,12 +130,12 @@ function pair({ event, zone }, doors, events, refresh) {
  */
 export async function phones(page, doors) {
   const head = { title: t("pairing.title"), icon: "scan" };
-  const own = h("a", { href: "/gate", class: "button" }, t("pairing.open"));
-  if (!page.may("keys:manage")) return panel({ ...head, hint: t("pairing.ask"), actions: own });
+  const scannerLink = h("a", { href: "/gate", class: "button" }, t("pairing.open"));
+  if (!page.may("keys:manage")) return panel({ ...head, hint: t("pairing.ask"), actions: scannerLink });
   const list = h("div");
 
   /** @param {Api["Pairing"]} one */
-  const revoke = (one) =>
+  const confirmRevoke = (one) =>
     formDialog(
       t("pairing.revoke", { name: one.name }),
       h("p", {}, t("pairing.revoke.hint")),
@@ -160,21 +164,27 @@ export async function phones(page, doors) {
         ),
       ),
       badge(t(`pairing.${one.status}`), one.status === "paired" ? "good" : "warn"),
-      button(t("access.revoke"), () => revoke(one), "small"),
+      button(t("access.revoke"), () => confirmRevoke(one), "small"),
     );
 
   /** @returns {Promise<Api["Pairing"][]>} */
   async function refresh() {
     const { pairings } = await get("/v1/gate/pairings", page.signal);
-    const here = pairings.filter((one) => one.events.includes(page.event.event_id));
-    refill(list, here, () =>
-      here.length
-        ? h("ul", { class: "rows pairings" }, here.map(row))
+    const eventPairings = pairings.filter((one) => one.events.includes(page.event.event_id));
+    refill(list, eventPairings, () =>
+      eventPairings.length
+        ? h("ul", { class: "rows pairings" }, eventPairings.map(row))
         : empty("scan", t("pairing.none"), t("pairing.none.hint")),
     );
     return pairings;
   }
   const [{ events }] = await Promise.all([get("/v1/gate/device", page.signal), repeat(page.signal, 10000, refresh)]);
-  const planned = events.filter((one) => !one.cancelled);
-  return panel({ ...head, actions: [own, button(t("pairing.add"), () => pair(page, doors, planned, refresh))] }, list);
+  const notCancelled = events.filter((one) => !one.cancelled);
+  return panel(
+    {
+      ...head,
+      actions: [scannerLink, button(t("pairing.add"), () => openPairingDialog(page, doors, notCancelled, refresh))],
+    },
+    list,
+  );
 }

@@ -8,14 +8,14 @@ import { icon } from "./icons.js";
 import { repeat } from "./live.js";
 import { browserZone, language, t, timeElement } from "./text.js";
 
-/** @type {Record<string, string>} The page that makes emails possible in each state. */
-const FIXED_ON = { no_recipient: "team", no_server: "settings/mail?organiser=", failing: "settings/mail" };
+/** @type {Record<string, string>} For each reason why alert emails cannot be sent, the page that fixes it. */
+const EMAIL_SETUP_PAGES = { no_recipient: "team", no_server: "settings/mail?organiser=", failing: "settings/mail" };
 
 /**
  * @param {AbortSignal} signal
  * @returns {Promise<Api["PlatformProblems"]>}
  */
-const read = (signal) => get(`/v1/problems?language=${language}`, signal);
+const fetchProblems = (signal) => get(`/v1/problems?language=${language}`, signal);
 
 /**
  * Shows the parts between backticks as code.
@@ -64,7 +64,7 @@ const entry = ({ kind, urgent, nodes, title, cause, remedy }, may) =>
  */
 function emailNote({ state, recipients, error }, may) {
   const text = t(`problems.emails.${state}`, { to: recipients.join(", "), error: error ?? "" });
-  const page = FIXED_ON[state];
+  const page = EMAIL_SETUP_PAGES[state];
   return page
     ? callout("info", text, " ", may("keys:manage") && link(t("problems.fix"), `#/${page}`))
     : mutedText(text);
@@ -73,18 +73,18 @@ function emailNote({ state, recipients, error }, may) {
 /**
  * Returns the live list.
  * @param {Page} page
- * @param {boolean} namesRecipients Whether to mention emails that work, too.
+ * @param {boolean} alwaysShowsEmailNote Whether to show the state of alert emails even if nothing needs fixing.
  */
-export async function problemList({ signal, may }, namesRecipients) {
+export async function problemList({ signal, may }, alwaysShowsEmailNote) {
   if (!may("nodes:read")) return null;
   const list = h("section", { class: "stack live platform-problems", "aria-label": t("problems") });
-  // During an upgrade, a proxy may pass the request to a node without this route.
+  // Errors are ignored: during an upgrade, a proxy may pass the request to a node without this route.
   await repeat(signal, 4000, () =>
-    read(signal).then(
+    fetchProblems(signal).then(
       ({ problems, emails }) =>
         refill(list, [problems, emails], () => [
           problems.map((problem) => entry(problem, may)),
-          (namesRecipients || emails.state in FIXED_ON) && emailNote(emails, may),
+          (alwaysShowsEmailNote || emails.state in EMAIL_SETUP_PAGES) && emailNote(emails, may),
         ]),
       () => {},
     ),
@@ -97,10 +97,10 @@ export function problemBanner() {
   const banner = h("div", { class: "problem-banner", "aria-live": "polite" });
   const removed = new AbortController();
   repeat(removed.signal, 10000, async () => {
-    // The caller has yet to insert it in the first round.
+    // The first poll starts before the caller has inserted the banner, so yield before checking for it.
     await Promise.resolve();
     if (!banner.isConnected) return removed.abort();
-    const found = await read(removed.signal).catch(() => null);
+    const found = await fetchProblems(removed.signal).catch(() => null);
     const titles = found?.problems
       .filter(({ urgent }) => urgent)
       .map(({ title }) => title)

@@ -1,4 +1,7 @@
 // The order page's buttons that take tickets or money back: void, refund, exchange and goodwill.
+//
+// A *void* undoes a whole sale, and *goodwill* pays money back while the tickets stay valid. A `Settlement` is the part
+// of a dialog that quotes the amount and sends the request. A refund's `terms` are the event's policy, full or none.
 
 import { send } from "./api.js";
 import { action, formDialog, notify, submit } from "./ask.js";
@@ -14,7 +17,8 @@ import { minorUnits } from "./till/amount.js";
  * @param {Api["Applied"]} applied
  * @param {string} [notice]
  */
-function done({ page }, { warnings }, notice) {
+function notifyAndReload({ page }, { warnings }, notice) {
+  // A warning means that the change was made but its reason was not stored.
   notify(warnings?.length ? t("order.reason.lost") : (notice ?? t("done")));
   page.reload();
 }
@@ -29,7 +33,7 @@ const refundSettlement = (view) =>
   );
 
 /** @param {OrderView} view */
-async function voidSale(view) {
+async function openVoidDialog(view) {
   const { order, tariff } = view;
   const settlement = refundSettlement(view);
   await settlement.quote(t("refund.void"), { terms: "void" });
@@ -41,13 +45,13 @@ async function voidSale(view) {
   formDialog(
     t("refund.void"),
     [mutedText(t("refund.void.hint")), seats, settlement.element, reasonField("", false)],
-    async ({ reason }, key) => done(view, await settlement.send(reason, key), settlement.instruction),
+    async ({ reason }, key) => notifyAndReload(view, await settlement.send(reason, key), settlement.instruction),
     settlement.confirm,
   );
 }
 
 /** @param {OrderView} view */
-async function refundTickets(view) {
+async function openRefundDialog(view) {
   const { page, path } = view;
   const settlement = refundSettlement(view);
   const choice = ticketChoice(view, update);
@@ -84,13 +88,13 @@ async function refundTickets(view) {
   formDialog(
     t("refund.title"),
     [choice.element, page.may("money:refund") && termsChoice, hint, settlement.element, reason],
-    async (formData, key) => done(view, await settlement.send(formData.reason, key), settlement.instruction),
+    async (formData, key) => notifyAndReload(view, await settlement.send(formData.reason, key), settlement.instruction),
     settlement.confirm,
   );
 }
 
 /** @param {OrderView} view */
-function goodwill(view) {
+function openGoodwillDialog(view) {
   const hint = t("order.goodwill.hint", { amount: money(view.order.refundable, view.tariff) });
   formDialog(
     t("order.goodwill"),
@@ -99,7 +103,7 @@ function goodwill(view) {
       const minor = minorUnits(formData.amount, view.tariff.decimals);
       // The server says what is wrong with any other text.
       const amount = Number.isNaN(minor) ? formData.amount : plainAmount(minor, view.tariff);
-      done(view, await send("POST", `${view.path}/goodwill`, { amount, reason: formData.reason }, key));
+      notifyAndReload(view, await send("POST", `${view.path}/goodwill`, { amount, reason: formData.reason }, key));
     },
     submit(t("money.refund"), "danger"),
   );
@@ -109,6 +113,7 @@ function goodwill(view) {
 export async function refundButtons(view) {
   const { page, path, order } = view;
   const mayChange = page.may("counter:sell") && order.tickets.length > 0;
+  // The server decides whether a sale can still be voided: if not, it refuses the quote.
   const isVoidable =
     mayChange &&
     (await send("POST", `${path}/counter-refund/quote`, { terms: "void" }).then(
@@ -116,10 +121,10 @@ export async function refundButtons(view) {
       () => false,
     ));
   return [
-    isVoidable && action(t("refund.void"), () => voidSale(view)),
-    mayChange && action(t("refund.title"), () => refundTickets(view)),
+    isVoidable && action(t("refund.void"), () => openVoidDialog(view)),
+    mayChange && action(t("refund.title"), () => openRefundDialog(view)),
     mayChange && action(t("exchange.open"), async () => (await import("./refund/exchange.js")).exchange(view)),
-    page.may("money:refund") && order.refundable > 0 && button(t("order.goodwill"), () => goodwill(view)),
+    page.may("money:refund") && order.refundable > 0 && button(t("order.goodwill"), () => openGoodwillDialog(view)),
   ].filter(Boolean);
 }
 
@@ -135,7 +140,7 @@ export const reasonButton = (view, index) =>
       t("order.reason.edit"),
       reasonField(view.order.reversals?.[index]?.note, false),
       async ({ reason }, key) =>
-        done(view, await send("PUT", `${view.path}/reversals/${index}/note`, { note: reason }, key)),
+        notifyAndReload(view, await send("PUT", `${view.path}/reversals/${index}/note`, { note: reason }, key)),
       submit(t("save")),
     ),
   );

@@ -14,10 +14,11 @@ import { money, number, percent, t, time } from "./text.js";
 /** @typedef {Record<string, any>} Row A row of the accounting report. */
 
 const [DAYS, PERFORMANCES, WEEK_MS] = [28, 4, 7 * 86400000];
-/** A refresh reads every order of the events that were active. */
+/** Refreshes are rare, because the server reads every order of the events that were active. */
 const REFRESH_MS = 60000;
 
 /**
+ * Sums a column. Dropping the decimal point turns amounts such as "12.50" into minor units.
  * @param {Row[]} rows
  * @param {string} name
  */
@@ -46,11 +47,15 @@ const trend = (current, before) =>
  * @param {string} day Today.
  */
 function tiles(rows, day) {
-  const last = (/** @type {number} */ days, among = rows) => among.filter((row) => row.day > addDays(day, -days));
+  const rowsOfLastDays = (/** @type {number} */ days, among = rows) =>
+    among.filter((row) => row.day > addDays(day, -days));
   const gross = (/** @type {number} */ days) =>
-    byCurrency(rows).map((own) => h("div", {}, money(total(last(days, own), "gross"), unitOf(own[0]))));
-  const tickets = (/** @type {number} */ days) => t("revenue.tickets", { count: total(last(days), "tickets") });
-  const week = total(last(7), "tickets");
+    byCurrency(rows).map((currencyRows) =>
+      h("div", {}, money(total(rowsOfLastDays(days, currencyRows), "gross"), unitOf(currencyRows[0]))),
+    );
+  const tickets = (/** @type {number} */ days) =>
+    t("revenue.tickets", { count: total(rowsOfLastDays(days), "tickets") });
+  const week = total(rowsOfLastDays(7), "tickets");
   return stats([
     { label: t("revenue.today"), value: gross(1), hint: tickets(1), icon: "money" },
     ...[7, DAYS].map((count) => ({
@@ -62,7 +67,7 @@ function tiles(rows, day) {
     {
       label: t("revenue.rate"),
       value: number(week / 7),
-      hint: trend(week, total(last(14), "tickets") - week) || t("revenue.days", { count: 7 }),
+      hint: trend(week, total(rowsOfLastDays(14), "tickets") - week) || t("revenue.days", { count: 7 }),
       icon: "ticket",
     },
   ]);
@@ -74,12 +79,12 @@ function tiles(rows, day) {
  */
 function chart(rows, day) {
   const unit = unitOf(rows[0]);
-  const drawn = lineChart(`${t("revenue.chart")} ${unit.currency}`, {
+  const revenueChart = lineChart(`${t("revenue.chart")} ${unit.currency}`, {
     x: (at) => time(at, "UTC", "date"),
     y: (minor) => money(minor, unit),
   });
   const days = Array.from({ length: DAYS }, (_, index) => addDays(day, index + 1 - DAYS));
-  drawn.show([
+  revenueChart.show([
     {
       name: unit.currency,
       points: days.map((one) => [
@@ -91,27 +96,28 @@ function chart(rows, day) {
       ]),
     },
   ]);
-  return drawn.element;
+  return revenueChart.element;
 }
 
 /**
  * @param {Api["CatalogueEvent"]} event
  * @param {Row[]} week The last seven days, by event.
  */
-function paceOf({ event_id, name, starts_at, time_zone, seats, sold_out }, week) {
+function paceRow({ event_id, name, starts_at, time_zone, seats, sold_out }, week) {
   const tickets = total(
     week.filter((row) => row.event_id === String(event_id)),
     "tickets",
   );
   const { sold = 0, free = 0, held = 0 } = seats ?? {};
   const capacity = sold + free + held || 1;
-  const expected = (sold + (Math.max(0, tickets) * (Date.parse(starts_at ?? "") - now())) / WEEK_MS) / capacity;
+  // The share that will be sold by the start, if sales continue at the last week's rate.
+  const projectedShare = (sold + (Math.max(0, tickets) * (Date.parse(starts_at ?? "") - now())) / WEEK_MS) / capacity;
   const outlook =
     tickets <= 0
       ? t("revenue.pace.none")
-      : t(expected >= 1 ? "revenue.pace.full" : "revenue.pace.share", {
+      : t(projectedShare >= 1 ? "revenue.pace.full" : "revenue.pace.share", {
           count: tickets,
-          percent: percent(Math.ceil(expected * 100) / 100),
+          percent: percent(Math.ceil(projectedShare * 100) / 100),
         });
   return h(
     "li",
@@ -128,7 +134,7 @@ function paceOf({ event_id, name, starts_at, time_zone, seats, sold_out }, week)
 }
 
 /**
- * Shows test money only until there is a real event.
+ * Loads the figures of real events, or of test events if there are no others.
  * @param {AbortSignal} signal
  */
 async function load(signal) {
@@ -173,7 +179,7 @@ function figures({ isTest, day, next, rows, week }) {
       h(
         "ul",
         { class: "rows" },
-        next.map((event) => paceOf(event, week)),
+        next.map((event) => paceRow(event, week)),
       ),
     );
   const title = [t("revenue"), " ", isTest && badge(t("event.test"), "warn")];
@@ -186,7 +192,7 @@ function figures({ isTest, day, next, rows, week }) {
       { class: pace && "halves accounting-home" },
       panel(
         { title: t("revenue.chart"), hint: t("revenue.hint"), actions },
-        byCurrency(rows).map((own) => chart(own, day)),
+        byCurrency(rows).map((currencyRows) => chart(currencyRows, day)),
       ),
       pace,
     ),

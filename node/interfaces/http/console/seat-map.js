@@ -1,4 +1,6 @@
 // The console's seat maps: a preview of a hall, and the live map of a sale. The shop paints with the same renderer.
+//
+// Seats are indexes into the hall, and -1 means no seat. *Labels* are the names of rows and seats.
 
 import { get } from "./api.js";
 import { BlockReasons } from "./block-reasons.js";
@@ -12,7 +14,7 @@ import { money, number, t } from "./text.js";
 
 /** Labels have ten times the bytes of the positions, so a larger hall gets them when somebody points or zooms. */
 const LABELLED_AT_ONCE = 5000;
-const TAKEN = "#9aa1ac";
+const UNAVAILABLE_COLOUR = "#9aa1ac";
 /** What a plan gives a category without a colour, and the colours that replace it. */
 const COLOURLESS = "#888888";
 export const PALETTE = ["#2f7ed8", "#e07b00", "#17a074", "#c2458f", "#8a63d2", "#b39700"];
@@ -38,24 +40,24 @@ async function labelledMap(path, signal, { onpick, stateOf, onpaint }) {
     if (!capacity) return "";
     return stateOf ? `${number(capacity - hall.countsOf(section)[FREE])} / ${number(capacity)}` : number(capacity);
   });
-  const under = h("p", { class: "under", "aria-live": "polite" }, t("map.hint"));
+  const caption = h("p", { class: "under", "aria-live": "polite" }, t("map.hint"));
   /** @type {Promise<void> | undefined} */
-  let labelled;
+  let labelsRequest;
   let described = -1;
 
   function loadLabels() {
-    labelled ??= get(path, signal).then(
+    labelsRequest ??= get(path, signal).then(
       (layout) => {
         hall.label(layout.sections);
         painter.repaint();
       },
-      () => (labelled = undefined),
+      () => (labelsRequest = undefined),
     );
-    return labelled;
+    return labelsRequest;
   }
 
   /** @param {number} seat */
-  function describe(seat) {
+  function updateCaption(seat) {
     described = seat;
     if (seat >= 0 || painter.isZoomed || hall.size <= LABELLED_AT_ONCE) loadLabels();
     const labels = hall.nameOf(seat);
@@ -65,22 +67,22 @@ async function labelledMap(path, signal, { onpick, stateOf, onpaint }) {
       : [t("map.hint")];
     const text = parts.filter(Boolean).join(" · ");
     // Screen readers would repeat a text that is written again.
-    if (under.textContent !== text) fill(under, text);
+    if (caption.textContent !== text) fill(caption, text);
   }
 
   /** @param {number} seat */
   function pick(seat) {
     if (seat >= 0) onpick?.(seat);
-    describe(seat);
+    updateCaption(seat);
   }
 
-  const keys = followKeys(painter, pick, describe, loadLabels);
-  followPointers(painter, pick, describe);
+  const keys = followKeys(painter, pick, updateCaption, loadLabels);
+  followPointers(painter, pick, updateCaption);
   painter.onpaint = () => {
     onpaint?.();
-    describe(described);
+    updateCaption(described);
   };
-  describe(-1);
+  updateCaption(-1);
   const tools = h(
     "div",
     { class: "tools" },
@@ -88,7 +90,7 @@ async function labelledMap(path, signal, { onpick, stateOf, onpaint }) {
     iconButton("minus", t("map.out"), keys["-"]),
     iconButton("fit", t("map.fit"), keys[0]),
   );
-  return { element: h("div", { class: "map" }, h("div", { class: "frame" }, canvas, tools), under), hall, painter };
+  return { element: h("div", { class: "map" }, h("div", { class: "frame" }, canvas, tools), caption), hall, painter };
 }
 
 /**
@@ -144,6 +146,7 @@ export async function seatMap(page, onpick) {
     hall,
     painter,
     reasons,
+    // Handlers for the live stream: a snapshot, changes to it, and a heartbeat, which retries a failed load of reasons.
     readers: {
       /** @param {Api["Seats"]} snapshot */
       seats(snapshot) {
@@ -180,10 +183,10 @@ export function byPrice(hall, tariff) {
     const price = tariff?.prices[index]?.find((amount) => amount !== null);
     return [colours[index], tariff && price != null ? `${name} · ${money(price, tariff)}` : name];
   });
-  for (const state of STATES.slice(1)) entries.push([state, t(`seat.${state}`), TAKEN]);
+  for (const state of STATES.slice(1)) entries.push([state, t(`seat.${state}`), UNAVAILABLE_COLOUR]);
   return [
     {
-      colours: [TAKEN, ...colours],
+      colours: [UNAVAILABLE_COLOUR, ...colours],
       of: (seat) => (hall.state[seat] === FREE ? hall.category[seat] + 1 : 0),
       ofArea: (section) => (hall.countsOf(section)[FREE] ? hall.sections[section].category + 1 : 0),
     },

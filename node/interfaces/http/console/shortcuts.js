@@ -1,4 +1,6 @@
 // Keyboard shortcuts, and the dialog that lists them.
+//
+// A page's shortcut is `g`, followed by the page's key within `SECOND_KEY_MS`.
 
 import { showMessage } from "./ask.js";
 import { h } from "./dom.js";
@@ -28,28 +30,29 @@ export function showShortcuts(may) {
   );
 }
 
-let goAt = 0;
+let prefixPressedAt = 0;
 
 /**
  * @param {KeyboardEvent} event
  * @param {Page["may"]} may
  */
 export function runShortcut(event, may) {
-  const isTyped = event.target instanceof Element && event.target.closest("input, textarea, select, dialog");
-  if (isTyped || event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return;
-  const wentAt = goAt;
-  goAt = event.key === "g" ? Date.now() : 0;
+  const isInFieldOrDialog = event.target instanceof Element && event.target.closest("input, textarea, select, dialog");
+  if (isInFieldOrDialog || event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return;
+  const previousPrefixAt = prefixPressedAt;
+  prefixPressedAt = event.key === "g" ? Date.now() : 0;
   if (event.key === "/") {
+    // On a phone, the search box is in the collapsed menu, which is opened first.
     event.preventDefault();
     /** @type {HTMLElement | null} */ (document.querySelector(".sidebar > [aria-expanded=false]"))?.click();
     searchBox().select();
   } else if (event.key === "?") showShortcuts(may);
-  else if (Date.now() - wentAt < SECOND_KEY_MS) {
-    const ofEvent = /^#\/events\/\d+/.exec(location.hash)?.[0];
+  else if (Date.now() - previousPrefixAt < SECOND_KEY_MS) {
+    const eventAddress = /^#\/events\/\d+/.exec(location.hash)?.[0];
     const [page, eventPage] = [PAGES, EVENT_PAGES].map((pages) =>
       pages.find(({ key, right }) => key === event.key && may(right)),
     );
-    if (eventPage && ofEvent) location.hash = `${ofEvent}/${eventPage.part}`;
+    if (eventPage && eventAddress) location.hash = `${eventAddress}/${eventPage.part}`;
     else if (page) location.hash = `#/${page.part}`;
   }
 }

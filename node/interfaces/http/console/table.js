@@ -58,7 +58,7 @@ export const records = (report, rows = report.rows) =>
  * @param {string} name
  * @param {string} title
  */
-function account(name, title) {
+function accountName(name, title) {
   const [kind, which] = name.split(":");
   return name === "partner:0"
     ? t("account.counter")
@@ -80,7 +80,7 @@ function cell({ name, kind }, record, zone) {
   if (name === "state") return badge(word(name, value), STATE_TONES[value]);
   if (name === "stage") return word(name, value);
   if (name === "partner" && value === "house") return t("house");
-  if (name === "account") return account(value, record.name);
+  if (name === "account") return accountName(value, record.name);
   if (kind === "share") return [percent(value), meter(value)];
   if (kind === "money") return decimal(value, record.currency ?? "");
   if (kind === "moment") return timeElement(value, record.zone ?? zone);
@@ -102,15 +102,16 @@ export function reportTable(report, caption, { names, first } = {}) {
   /** @param {Record<string, any>} record */
   const cells = (record) =>
     columns.map((column) =>
-      // The report has one state for every order without tickets.
+      // The report calls every order without tickets "cancelled", even a refunded or exchanged one, so the label is
+      // broader.
       report.about.report === "orders" && column.name === "state" && record.state === "cancelled"
         ? badge(t("orders.ended"))
         : cell(column, record, report.about.zone),
     );
   const rows = records(report).map((record) => (first ? [first(record), ...cells(record).slice(1)] : cells(record)));
   const totals = cells(records(report, [report.totals])[0]);
-  const isSummed = totals.some((total) => total !== null) && !report.next_page;
-  return table(caption, headings, rows, isSummed ? [t("total"), ...totals.slice(1)] : undefined);
+  const showsTotals = totals.some((total) => total !== null) && !report.next_page;
+  return table(caption, headings, rows, showsTotals ? [t("total"), ...totals.slice(1)] : undefined);
 }
 
 /**

@@ -52,6 +52,7 @@ export const word = (kind, word) => texts[`${kind}.${word}`] ?? word;
  * @param {string} label
  */
 export function seatName(label) {
+  // A slash with a space on both sides is part of the section's name.
   const [, section, row, seat] = /^((?:[^/]|(?<= )\/(?= ))+)\/([^/]+)\/([^/:]+)$/.exec(label) ?? [];
   return seat ? t("map.seat", { section, row, seat }) : label;
 }
@@ -72,15 +73,18 @@ const formats = new Map();
  * @param {() => T} make
  * @returns {T}
  */
-const format = (key, make) => formats.get(key) ?? formats.set(key, make()).get(key);
+const cachedFormatter = (key, make) => formats.get(key) ?? formats.set(key, make()).get(key);
 
 /** @param {number} value */
 export const number = (value) =>
-  format("number", () => new Intl.NumberFormat(locale, { maximumFractionDigits: 1 })).format(value);
+  cachedFormatter("number", () => new Intl.NumberFormat(locale, { maximumFractionDigits: 1 })).format(value);
 
 /** @param {number} share */
 export const percent = (share) =>
-  format("percent", () => new Intl.NumberFormat(locale, { style: "percent", maximumFractionDigits: 1 })).format(share);
+  cachedFormatter(
+    "percent",
+    () => new Intl.NumberFormat(locale, { style: "percent", maximumFractionDigits: 1 }),
+  ).format(share);
 
 /**
  * @param {number} minor
@@ -88,7 +92,7 @@ export const percent = (share) =>
  */
 export function money(minor, { currency, decimals }) {
   const digits = { minimumFractionDigits: decimals, maximumFractionDigits: decimals };
-  const formatter = format(
+  const formatter = cachedFormatter(
     currency + decimals,
     () => new Intl.NumberFormat(locale, currency ? { style: "currency", currency, ...digits } : digits),
   );
@@ -120,7 +124,9 @@ export function duration(seconds) {
         : seconds < 172800
           ? ["hour", 3600]
           : ["day", 86400];
-  return format(unit, () => new Intl.NumberFormat(locale, { style: "unit", unit })).format(Math.round(seconds / size));
+  return cachedFormatter(unit, () => new Intl.NumberFormat(locale, { style: "unit", unit })).format(
+    Math.round(seconds / size),
+  );
 }
 
 export const browserZone = Intl.DateTimeFormat().resolvedOptions().timeZone;
@@ -149,7 +155,7 @@ const TIMES = {
  * @param {string} zone
  */
 const timeFormat = (kind, zone) =>
-  format(kind + zone, () => new Intl.DateTimeFormat(locale, { ...TIMES[kind], timeZone: zone || "UTC" }));
+  cachedFormatter(kind + zone, () => new Intl.DateTimeFormat(locale, { ...TIMES[kind], timeZone: zone || "UTC" }));
 
 /**
  * @param {string | number} at
@@ -159,7 +165,7 @@ const timeFormat = (kind, zone) =>
 export function time(at, zone, kind = "whole") {
   const date = new Date(at);
   if (kind !== "whole") return timeFormat(kind, zone).format(date);
-  // The browser's Chinese format has the zone between the date and the time.
+  // The browser's Chinese format has the zone between the date and the time, so the zone is appended by hand.
   const zoneName = timeFormat(kind, zone)
     .formatToParts(date)
     .find(({ type }) => type === "timeZoneName")?.value;
@@ -197,6 +203,7 @@ export const timeElement = (at, zone) =>
  */
 export const toLocalTime = (at, zone) =>
   new Date(at)
+    // The Swedish format is YYYY-MM-DD HH:MM:SS.
     .toLocaleString("sv-SE", { timeZone: zone || "UTC" })
     .replace(" ", "T")
     .slice(0, 16);

@@ -1,4 +1,6 @@
 // Tickets as they are shown on the screen, and a price with all its parts.
+//
+// The `tariff` is the event's price list. `ticket.drawn` is the QR code as SVG, if the ticket can be printed.
 
 import { h } from "./dom.js";
 import { inLanguage, money, seatName, t, timeElement } from "./text.js";

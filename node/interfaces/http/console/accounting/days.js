@@ -32,6 +32,7 @@ export const addDays = (day, count) => dayOf(Date.parse(day) + count * 86400000)
 export function periodDays(name, day) {
   const [length, ago] = PERIODS[name];
   const [year, month] = day.split("-").map(Number);
+  // `Date.UTC` counts months from 0, carries them into other years, and reads day 0 as the previous month's last day.
   const first = (Math.floor((month - 1) / length) - ago) * length;
   return { from: dayOf(Date.UTC(year, first, 1)), until: dayOf(Date.UTC(year, first + length, 0)) };
 }

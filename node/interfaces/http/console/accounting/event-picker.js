@@ -14,7 +14,7 @@ const boxesIn = (within) => [...within.querySelectorAll("input")];
  * @param {Api["EventEntry"][]} events One event or one series.
  * @param {number[]} chosen
  */
-function group(events, chosen) {
+function eventCheckboxes(events, chosen) {
   const dates = h(
     "div",
     {},
@@ -44,16 +44,16 @@ function group(events, chosen) {
 /**
  * @param {Api["EventEntry"][]} events
  * @param {number[]} chosen
- * @param {(filter: {events?: string, series?: number}) => void} done
+ * @param {(filter: {events?: string, series?: number}) => void} onPicked
  */
-export function pickEvents(events, chosen, done) {
+export function pickEvents(events, chosen, onPicked) {
   /** @type {Map<number, Api["EventEntry"][]>} */
   const bySeries = new Map();
   for (const event of events.toSorted((a, b) => (b.starts_at ?? "").localeCompare(a.starts_at ?? ""))) {
     const id = event.series_id ?? event.event_id;
     bySeries.set(id, [event, ...(bySeries.get(id) ?? [])]);
   }
-  const groups = [...bySeries.values()].map((members) => group(members, chosen));
+  const groups = [...bySeries.values()].map((members) => eventCheckboxes(members, chosen));
   /** @param {{target: HTMLInputElement}} event */
   const oninput = ({ target }) =>
     groups.forEach((one) => (one.hidden = !one.textContent?.toLowerCase().includes(target.value.trim().toLowerCase())));
@@ -67,12 +67,13 @@ export function pickEvents(events, chosen, done) {
     fields,
     async (formData) => {
       const ids = Object.keys(formData);
+      // If exactly one whole series is ticked, the ID of any of its events stands for it in the filter.
       const series = [...bySeries.values()].find(
         (members) => members.length === ids.length && members.every(({ event_id }) => event_id in formData),
       );
-      if (series && series.length > 1) return done({ series: series[0].event_id });
+      if (series && series.length > 1) return onPicked({ series: series[0].event_id });
       if (ids.length > CHOSEN_MAX) throw new Error(t("accounting.pick.many", { count: CHOSEN_MAX }));
-      done({ events: ids.join(",") });
+      onPicked({ events: ids.join(",") });
     },
     submit(t("accounting.show")),
   );

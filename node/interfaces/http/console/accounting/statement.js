@@ -13,9 +13,9 @@ const MONTH = new Intl.DateTimeFormat(language, { year: "numeric", month: "long"
 
 /**
  * @param {Sums} sums
- * @param {boolean} namesCurrency
+ * @param {boolean} hasSeveralCurrencies
  */
-function statement(sums, namesCurrency) {
+function statement(sums, hasSeveralCurrencies) {
   const amount = (/** @type {string} */ name) => decimal(sums[name], sums.currency);
   const label = (/** @type {string} */ name) => t(`accounting.${name}`);
   /**
@@ -24,8 +24,9 @@ function statement(sums, namesCurrency) {
    */
   const line = (text, value, className = "") =>
     h("div", { class: `line ${className}` }, h("dt", {}, text), h("dd", {}, value));
-  const always = (/** @type {string} */ name, className = "") => line(label(name), amount(name), className);
-  const ifAny = (/** @type {string} */ name) => Number(sums[name]) !== 0 && always(name);
+  const amountLine = (/** @type {string} */ name, className = "") => line(label(name), amount(name), className);
+  const lineUnlessZero = (/** @type {string} */ name) => Number(sums[name]) !== 0 && amountLine(name);
+  // Each tax rate has a column whose name starts with `tax_RATE`. Tax is deducted, so its sign is flipped.
   const taxes = Object.keys(sums)
     .filter((name) => name.startsWith("tax_") && Number(sums[name]) !== 0)
     .map((name) =>
@@ -37,7 +38,7 @@ function statement(sums, namesCurrency) {
    */
   const part = (name, ...lines) => h("div", {}, h("h3", {}, label(name)), h("dl", {}, lines));
   return [
-    !namesCurrency &&
+    !hasSeveralCurrencies &&
       stats([
         { label: label("gross"), value: amount("gross"), icon: "money" },
         { label: label("tax"), value: amount("tax"), icon: "percent" },
@@ -45,20 +46,27 @@ function statement(sums, namesCurrency) {
         { label: t("column.tickets"), value: number(sums.tickets), icon: "ticket" },
       ]),
     panel(
-      { title: namesCurrency ? t("accounting.summary.in", { currency: sums.currency }) : label("summary") },
+      { title: hasSeveralCurrencies ? t("accounting.summary.in", { currency: sums.currency }) : label("summary") },
       h(
         "div",
         { class: "accounting-statement" },
-        part("part.revenue", always("sales"), always("refunds"), always("gross", "sum"), taxes, always("net", "sum")),
+        part(
+          "part.revenue",
+          amountLine("sales"),
+          amountLine("refunds"),
+          amountLine("gross", "sum"),
+          taxes,
+          amountLine("net", "sum"),
+        ),
         part(
           "part.net",
-          always("ticket_income"),
-          always("fee_income"),
-          ifAny("commission"),
-          ifAny("platform_discounts"),
-          always("net", "sum"),
+          amountLine("ticket_income"),
+          amountLine("fee_income"),
+          lineUnlessZero("commission"),
+          lineUnlessZero("platform_discounts"),
+          amountLine("net", "sum"),
         ),
-        part("part.notes", always("discounts"), ifAny("voucher_change"), ifAny("provider_fees")),
+        part("part.notes", amountLine("discounts"), lineUnlessZero("voucher_change"), lineUnlessZero("provider_fees")),
       ),
     ),
   ];

@@ -1,4 +1,6 @@
 // Decides which of the codes in the camera's view is meant, and counts it once.
+//
+// The decoder alternates between image filters, so a code in view may be read only once in `TURNS` frames.
 
 import { TURNS } from "./decode.js";
 

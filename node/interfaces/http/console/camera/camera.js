@@ -24,29 +24,29 @@ const PROBLEMS = {
 export function watchCamera(video, { onCode, onState }) {
   const aim = new Aim();
   /**
-   * The current use of the camera. A replaced one ends at its next step.
+   * Identifies the camera's current run, from `start` to `stop`. A run ends when it sees that this has changed.
    * @type {{ track?: MediaStreamTrack }}
    */
-  let current = {};
+  let currentRun = {};
 
   /**
-   * Returns when the use is replaced or the camera is lost.
-   * @param {typeof current} use
+   * Returns when the run is stopped or the camera is lost.
+   * @param {typeof currentRun} run
    * @param {Reader} reader
    */
-  async function watch(use, reader) {
+  async function watch(run, reader) {
     const stream = await navigator.mediaDevices.getUserMedia(CONSTRAINTS);
-    const track = (use.track = stream.getVideoTracks()[0]);
-    if (use !== current) return;
+    const track = (run.track = stream.getVideoTracks()[0]);
+    if (run !== currentRun) return;
     Object.assign(video, { muted: true, playsInline: true, srcObject: stream });
-    for (let wasMuted; use === current && track.readyState === "live";) {
+    for (let wasMuted; run === currentRun && track.readyState === "live";) {
       // A phone call or another app mutes the track, and may pause the video.
       if (track.muted !== wasMuted) onState(track.muted ? "busy" : "on");
       wasMuted = track.muted;
       if (video.paused) video.play().catch(() => undefined);
       if (!track.muted && video.readyState >= video.HAVE_CURRENT_DATA && video.videoWidth) {
         const codes = await reader.read(video);
-        const text = use === current && aim.next(codes, performance.now());
+        const text = run === currentRun && aim.next(codes, performance.now());
         if (text) await Promise.resolve(text).then(onCode).catch(reportError);
       }
       await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
@@ -55,30 +55,30 @@ export function watchCamera(video, { onCode, onState }) {
 
   function stop() {
     document.removeEventListener("visibilitychange", start);
-    current.track?.stop();
-    current = {};
+    currentRun.track?.stop();
+    currentRun = {};
   }
 
   async function start() {
     stop();
     document.addEventListener("visibilitychange", start);
     if (document.hidden) return;
-    const use = current;
+    const run = currentRun;
     const reader = new Reader();
-    const problem = await watch(use, reader).catch((error) => (isSecureContext ? PROBLEMS[error.name] : "insecure"));
-    use.track?.stop();
+    const problem = await watch(run, reader).catch((error) => (isSecureContext ? PROBLEMS[error.name] : "insecure"));
+    run.track?.stop();
     reader.close();
-    if (use === current) onState(problem ?? "failed");
+    if (run === currentRun) onState(problem ?? "failed");
   }
 
   start();
   return {
     start,
     stop,
-    hasTorch: () => Boolean(Reflect.get(current.track?.getCapabilities?.() ?? {}, "torch")),
+    hasTorch: () => Boolean(Reflect.get(currentRun.track?.getCapabilities?.() ?? {}, "torch")),
     /** @param {boolean} torch */
     torch: (torch) =>
-      current.track
+      currentRun.track
         ?.applyConstraints({ advanced: [/** @type {MediaTrackConstraintSet} */ ({ torch })] })
         .catch(() => undefined),
   };

@@ -1,4 +1,7 @@
 // Finds and reads the QR codes in a video frame. It needs no browser API.
+//
+// A *module* is one square of a code, and its *version* sets their number. `corners` are the three finder patterns: top
+// left, top right and bottom left.
 
 import { findCorners, span } from "./finders.js";
 import { grids, samples } from "./grid.js";
@@ -36,6 +39,7 @@ export const TURNS = PASSES.length - 1;
  * @param {Finder[]} corners
  */
 function read(image, corners) {
+  // The centres of two finder patterns are 10 + 4 × version modules apart. The two closest versions are tried.
   const estimate = (span(corners) - 10) / 4;
   const nearest = Math.round(estimate);
   for (const version of [nearest, nearest + (estimate < nearest ? -1 : 1)].filter(
@@ -68,6 +72,7 @@ export function decode(frame, turn) {
       const text = read(image, corners);
       if (text) codes.push({ text, x: (corners[1].x + corners[2].x) / 2, y: (corners[1].y + corners[2].y) / 2 });
       else failures++;
+      // A finder pattern belongs to one code only, so a success rules out the candidates that share one.
       candidates = text ? others.filter((other) => !other.some((finder) => corners.includes(finder))) : others;
     }
     if (codes.length) break;

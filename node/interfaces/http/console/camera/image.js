@@ -32,6 +32,7 @@ export function invert({ width, height, data: source }) {
  */
 export function blur({ width, height, data: source }, radius) {
   const data = new Uint8Array(source.length);
+  // A sliding window: `columns` has each column's sum over the rows within the radius, and `sum` slides across those.
   const columns = new Int32Array(width);
   for (let y = -radius; y < height; y++) {
     if (y + radius < height) for (let x = 0, row = (y + radius) * width; x < width; x++) columns[x] += source[row + x];
@@ -62,7 +63,8 @@ export function threshold(image, radius) {
   const marks = blur(image, radius);
   const source = image.data;
   const data = marks.data;
-  // The margin keeps the noise of plain surfaces out.
+  // A pixel is dark if it is below the local mean by more than 1 + mean / 32, a margin that ignores noise on plain
+  // surfaces. `>>> 31` takes the sign bit of that difference.
   for (let at = 0; at < data.length; at++) data[at] = (source[at] + 1 + (data[at] >> 5) - data[at]) >>> 31;
   return marks;
 }

@@ -47,6 +47,7 @@ export function readSegments(data, version) {
         bytes.push(take(8));
         left--;
       } else if (mode === KANJI) {
+        // Kanji mode packs a two-byte Shift JIS character into 13 bits (ISO/IEC 18004).
         const packed = take(13);
         const offset = (Math.floor(packed / 0xc0) << 8) + (packed % 0xc0);
         const pair = offset + (offset < 0x1f00 ? 0x8140 : 0xc140);
@@ -54,6 +55,7 @@ export function readSegments(data, version) {
         fallback = "shift_jis";
         left--;
       } else {
+        // Up to three digits, or two alphanumeric characters, are packed into one number.
         const [base, count] = mode === NUMERIC ? [10, Math.min(left, 3)] : [45, Math.min(left, 2)];
         const group = take(Math.ceil(count * Math.log2(base)));
         if (group >= base ** count) return undefined;

@@ -1,4 +1,6 @@
 // The layout of a QR code (ISO/IEC 18004, model 2), and how its modules become text.
+//
+// A *module* is one square, the *version* sets the size, and the *level* is the strength of error correction.
 
 import { correct } from "./reed-solomon.js";
 import { readSegments } from "./segments.js";
@@ -36,6 +38,7 @@ const MASKS = [
 ];
 /** The 15 bits that stand for each combination of level and mask. */
 const FORMATS = Array.from({ length: 32 }, (_, format) => {
+  // Appends ten BCH check bits (generator 0x537), then applies the standard's fixed XOR mask.
   let rest = format << 10;
   for (let shift = 4; shift >= 0; shift--) if (rest >> (10 + shift)) rest ^= 0x537 << shift;
   return ((format << 10) | rest) ^ 0x5412;
@@ -65,6 +68,7 @@ export function alignmentLines(version) {
  * @param {number} y
  */
 export const hasAlignment = (version, x, y) =>
+  // Version 1 has none. In other versions, finder patterns occupy three of the corners.
   version > 1 && !(Math.min(x, y) === 6 && [6, sideOf(version) - 7].includes(Math.max(x, y)));
 
 /**
@@ -107,6 +111,8 @@ function dataModules(version) {
  */
 function readFormat(modules, side) {
   const distances = FORMATS.map((format) => {
+    // Count the wrong bits in each copy. The first surrounds the top left finder; the second is split between the
+    // others.
     let first = 0;
     let second = 0;
     for (let bit = 0; bit < 15; bit++) {
@@ -115,6 +121,7 @@ function readFormat(modules, side) {
         expected ^ modules[bit < 8 ? (bit < 6 ? bit : bit + 1) * side + 8 : 8 * side + (bit === 8 ? 7 : 14 - bit)];
       second += expected ^ modules[bit < 8 ? 9 * side - 1 - bit : (side - 15 + bit) * side + 8];
     }
+    // The worse copy only breaks ties. Up to three wrong bits can be corrected.
     return Math.min(first, second) + Math.max(first, second) / 16;
   });
   const least = Math.min(...distances);

@@ -1,5 +1,8 @@
 // Starts the door page, and chooses its screen. `docs/explanation/offline-check-in.md` describes how its parts work
 // together.
+//
+// `device.show` is the chosen event, and `device.access` lists the events and doors that the phone may scan.
+// `waiting()` returns the scans that are not uploaded yet. `link` is the state of the connection to the server.
 
 import { url } from "../api.js";
 import { button, fill, h } from "../dom.js";
@@ -8,7 +11,7 @@ import { device, hasExpired, hasStatus, loadDevice, message, pair, refreshAccess
 import { loadJournal, waiting } from "./journal.js";
 import { loadList } from "./list.js";
 import { scanner } from "./scanner.js";
-import { pairingCode, position, suggestedGate, welcome } from "./setup.js";
+import { eventAndGateScreen, pairingCode, suggestedGate, welcome } from "./setup.js";
 import { enableSound } from "./sound.js";
 import { storage } from "./storage.js";
 import { announce, endAccess, link, sync, upload } from "./sync.js";
@@ -28,13 +31,14 @@ function show(screen, notice = "") {
  * @param {string} label
  * @param {() => unknown} action
  */
-const showObstacle = (notice, label, action) =>
+const showProblem = (notice, label, action) =>
   show(() => [h("h1", {}, t("scanner.title")), button(label, action, "primary")], notice);
 
-const showPosition = (notice = "") => show(() => device.access && position(device.access, enter), notice);
+const showEventAndGate = (notice = "") =>
+  show(() => device.access && eventAndGateScreen(device.access, pairAndOpen), notice);
 
-/** A weak network may interrupt the installation, so each contact tries again. */
-const install = () =>
+/** A weak network may interrupt the installation, so each update from the server tries again. */
+const installServiceWorker = () =>
   storage.hasPage || navigator.serviceWorker?.register(url("/gate.js"), { scope: url("/gate") }).catch(() => {});
 
 const keepAwake = () => device.show && navigator.wakeLock?.request("screen").catch(() => {});
@@ -44,33 +48,36 @@ const keepAwake = () => device.show && navigator.wakeLock?.request("screen").cat
  * @param {string | null} [code]
  * @returns {Promise<void>}
  */
-async function enter(code, notice = "") {
+async function pairAndOpen(code, notice = "") {
   try {
     // The new pairing may not cover the events and doors of the waiting scans.
     if (code && waiting().length) await upload();
     if (code) await pair(code);
   } catch (error) {
+    // 401 means that the code is no longer valid, so a retry is useless. A phone that has an event keeps scanning.
     if (!hasStatus(error, 401) && !device.show) {
-      return showObstacle(message(error), t("scanner.retry"), () => enter(code));
+      return showProblem(message(error), t("scanner.retry"), () => pairAndOpen(code));
     }
     notice = hasStatus(error, 401) ? t("scanner.pair.used") : message(error);
   }
   try {
     if (!device.show) await refreshAccess();
   } catch (error) {
+    // A refusal ends the access that the phone had. A phone that never had any goes on to the welcome screen.
     if (hasStatus(error, 401, 403) && (device.key || device.access)) return endAccess();
-    if (device.key) return showObstacle(message(error), t("scanner.retry"), () => enter());
+    if (device.key) return showProblem(message(error), t("scanner.retry"), () => pairAndOpen());
   }
   if (hasExpired()) await sync();
+  // The phone's data was wiped, or another tab has taken over.
   if (storage.isClosed) return;
   const { access } = device;
-  if (!access) return show((signal) => welcome(enter, signal), notice);
+  if (!access) return show((signal) => welcome(pairAndOpen, signal), notice);
   if (!device.show && access.events.length === 1 && access.doors.length === 1) {
     await remember({ show: access.events[0], gate: suggestedGate(access) });
   }
   sync();
-  if (!device.show) return showPosition(notice);
-  show((signal) => scanner(() => showPosition(), signal), notice);
+  if (!device.show) return showEventAndGate(notice);
+  show((signal) => scanner(() => showEventAndGate(), signal), notice);
   keepAwake();
   navigator.storage?.persist?.();
 }
@@ -87,18 +94,19 @@ document.title = t("scanner.title");
 document.body.replaceChildren(main);
 show(() => h("h1", {}, t("scanner.title")));
 
-install();
-addEventListener("updated", install);
+installServiceWorker();
+addEventListener("updated", installServiceWorker);
 navigator.serviceWorker?.ready.then(() => {
   storage.hasPage = true;
   announce();
 });
-addEventListener("replaced", () => showObstacle(t("scanner.replaced"), t("scanner.resume"), () => location.reload()));
+addEventListener("replaced", () => showProblem(t("scanner.replaced"), t("scanner.resume"), () => location.reload()));
 for (const type of ["click", "touchend", "keydown"]) addEventListener(type, enableSound);
 
 await Promise.all([loadDevice(), loadList(), loadJournal()]);
+// The server cannot judge tickets until it has all of this phone's scans.
 link.isOnline = navigator.onLine && !waiting().length;
-addEventListener("hashchange", () => (storage.isClosed ? location.reload() : enter(takeCode())));
+addEventListener("hashchange", () => (storage.isClosed ? location.reload() : pairAndOpen(takeCode())));
 addEventListener("online", sync);
 addEventListener("offline", () => {
   link.isOnline = false;
@@ -111,4 +119,4 @@ document.addEventListener("visibilitychange", () => {
 });
 const notice = sessionStorage.getItem("gate-notice") ?? "";
 sessionStorage.removeItem("gate-notice");
-await enter(takeCode(), notice);
+await pairAndOpen(takeCode(), notice);

@@ -1,4 +1,7 @@
 // Reads ticket codes and numbers. `docs/reference/ticket-codes.md` defines their formats.
+//
+// A ticket's ID is `ORDER-PLACE-GENERATION-PRINT`: its order, its position in it, a counter of reissues, and a
+// fingerprint. A *static* code is signed; a *rotating* code has a one-time password. The *bundle* has the event's keys.
 
 import { sentence } from "../detail.js";
 import { verify } from "./signature.js";
@@ -6,7 +9,7 @@ import { verify } from "./signature.js";
 /** @typedef {import("./signature.js").Bytes} Bytes */
 /** @typedef {{id: string, type: number, isRotating: boolean}} Proof What a genuine code says. */
 
-/** The node's limit, and two minutes for the phone's clock. */
+/** The 60 seconds that the server allows, plus two minutes in case the phone's clock is wrong. */
 const ROTATING_AGE_MAX_S = 180;
 const ROTATING = /^([1-9]\d*-[1-9]\d*-\d+-[0-9a-f]{6})\.([^.]*)\.(\d{1,15})$/;
 const FORGED = sentence("gate.forged", "wrong performance, or the barcode is not genuine");
@@ -38,6 +41,7 @@ export function staticCode(code) {
   const text = [...code].reverse().join("");
   if (text.length > 1024 || text.length % 4 || !/^[A-Za-z0-9+/]+={0,2}$/.test(text)) return undefined;
   const bytes = fromBase64(text);
+  // The layout: version 1, the payload's length (2 bytes), the signature's length (2 bytes), payload, signature.
   const end = 5 + bytes[1] * 256 + bytes[2];
   if (bytes[0] !== 1 || bytes[3] !== 0 || bytes[4] !== 64 || bytes.length !== end + 64) return undefined;
   let at = 5;
@@ -45,6 +49,7 @@ export function staticCode(code) {
   const varint = () => (bytes[at] >= 128 ? bytes[at++] - 128 + 128 * varint() : bytes[at++]);
   /** @type {Record<number, string | number>} */
   const fields = {};
+  // The payload is protobuf. A tag has the field number above three bits of wire type, of which 2 is a string.
   while (at < end) {
     const tag = varint();
     const value = varint();
@@ -81,6 +86,7 @@ const hmac = async (hash, key, data) =>
  */
 async function password(eventKey, id, seconds) {
   const key = (await hmac("SHA-256", fromBase64(eventKey), utf8(id))).slice(0, 20);
+  // TOTP (RFC 6238) with a step of 15 seconds and 8 digits.
   const counter = new DataView(new ArrayBuffer(8));
   counter.setBigUint64(0, BigInt(seconds) / 15n);
   const hash = new DataView(await hmac("SHA-1", key, counter));

@@ -1,4 +1,7 @@
-// The phone's credentials, position and clock, and its calls of the node.
+// The phone's credentials, chosen event (`show`), gate and clock, and its requests to the server (the *node*).
+//
+// *Pairing* exchanges the code in a manager's link for an API key. An unpaired phone uses a typed key or a console
+// session. `access` lists the events and doors that the phone may scan.
 
 import { Problem, url } from "../api.js";
 import { MESSAGE_IDS, readJson } from "../detail.js";
@@ -8,7 +11,7 @@ import { read, write } from "./storage.js";
 /** @typedef {Api["DoorEvent"]} Show */
 /** @typedef {Api["DoorDevice"]} Access */
 
-/** A phone that is not paired keeps names for this long after its last contact. */
+/** A phone that is not paired keeps attendees' names for this long after it last reached the node. */
 const UNPAIRED_MS = 24 * 3600_000;
 
 export const device = {
@@ -142,6 +145,7 @@ export async function refreshAccess() {
  * @param {string} code
  */
 export async function pair(code) {
+  // Store `device.id` first, so that the request can be repeated after a reload.
   await remember({});
   const { key } = await post("/v1/gate/pair", { code, device: device.id });
   if (key !== device.key) await remember({ code, key, access: undefined, show: undefined, gate: "", isExit: false });

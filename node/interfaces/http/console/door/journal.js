@@ -35,7 +35,10 @@ export function record(changed) {
   return write("journal", (store) => changed.forEach((entry) => store.put(entry, entry.scan.scan_id)));
 }
 
-/** @param {Entry[]} uploaded */
+/**
+ * Marks entries as sent, except those that changed during the upload, for example by an undo.
+ * @param {Entry[]} uploaded
+ */
 export const markSent = (uploaded) =>
   record(
     uploaded
@@ -74,6 +77,7 @@ export function forget(old) {
  * @returns {T}
  */
 export function withOwnScans(ticket) {
+  // `print` is a fingerprint that distinguishes tickets with the same number. `generation` rises with each reissue.
   const { number, print } = ticketId(ticket.id);
   let { id, scans = [] } = ticket;
   for (const entry of journal.values()) {

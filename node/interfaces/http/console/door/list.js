@@ -1,4 +1,7 @@
 // The phone's copy of one event's tickets. It is the only place where names are stored.
+//
+// A *medium* is a wristband or card that is linked to a ticket. The *bundle* has the event's entry rules and keys.
+// Storage holds `list` under `HEAD_KEY`, which sorts first, followed by the orders in batches (*records*).
 
 import { ticketId } from "./codes.js";
 import { mediumKey, spellings } from "./fold.js";
@@ -28,39 +31,40 @@ export const list = {
 /** @type {(Order | undefined)[]} By number. */
 export const orders = [];
 /** @type {Map<string, number>} The order that each imported barcode, and each wristband or card, last belonged to. */
-const marks = new Map();
+const orderByIdentifier = new Map();
 /** @type {WeakMap<Ticket, string[]>} */
 const searchable = new WeakMap();
 /** False after a failed write: later changes must not be stored on top of the gap. */
 let isStored = true;
 
 /** @param {Order} order */
-function add(order) {
+function indexOrder(order) {
   orders[order.number] = order;
-  for (const barcode of order.returned ?? []) marks.set(barcode, order.number);
+  for (const barcode of order.returned ?? []) orderByIdentifier.set(barcode, order.number);
   for (const { barcode, medium } of order.tickets) {
-    if (barcode) marks.set(barcode, order.number);
-    if (medium) marks.set(`medium ${mediumKey(medium)}`, order.number);
+    if (barcode) orderByIdentifier.set(barcode, order.number);
+    if (medium) orderByIdentifier.set(`medium ${mediumKey(medium)}`, order.number);
   }
 }
 
 export async function loadList() {
   const [head, ...records] = await read("list");
   Object.assign(list, head);
-  for (const record of records) JSON.parse(record).forEach(add);
+  for (const record of records) JSON.parse(record).forEach(indexOrder);
 }
 
 export async function clearList() {
   Object.assign(list, { cursor: "", completeMs: 0, bundle: undefined, typeNames: undefined });
   orders.length = 0;
-  marks.clear();
+  orderByIdentifier.clear();
   isStored = await write("list", (store) => store.clear());
 }
 
 /** @param {Api["DoorUpdate"]} update */
 export async function applyUpdate({ cursor, has_more, bundle, type_names, orders: changed }) {
+  // `bundle.orders` is the event's number of orders, so any with a higher number no longer exist.
   const removed = orders.splice(bundle.orders + 1).flatMap((order) => order ?? []);
-  changed.forEach(add);
+  changed.forEach(indexOrder);
   Object.assign(list, { cursor, bundle, typeNames: type_names }, has_more ? {} : { completeMs: bundle.made_at_ms });
   isStored &&= await write("list", (store) => {
     for (const first of new Set([...changed, ...removed].map(({ number }) => number - (number % ORDERS_PER_RECORD)))) {
@@ -79,7 +83,7 @@ export function byNumber(id) {
 
 /** @param {string} key */
 export function byBarcode(key) {
-  const order = orders[marks.get(key) ?? 0];
+  const order = orders[orderByIdentifier.get(key) ?? 0];
   return (
     order?.tickets.find(({ barcode }) => barcode === key) ??
     (order?.returned?.includes(key) ? /** @type {const} */ ("returned") : undefined)
@@ -88,7 +92,7 @@ export function byBarcode(key) {
 
 /** @param {string} id */
 export const byMedium = (id) =>
-  orders[marks.get(`medium ${mediumKey(id)}`) ?? 0]?.tickets.find(
+  orders[orderByIdentifier.get(`medium ${mediumKey(id)}`) ?? 0]?.tickets.find(
     ({ medium }) => medium && mediumKey(medium) === mediumKey(id),
   );
 
@@ -102,6 +106,7 @@ export async function byName(query, isWanted) {
     .split(/\s+/)
     .map(spellings)
     .filter(([plain]) => plain);
+  // Names are padded with spaces below, so a padded term matches only a whole word.
   const words = parts.map((keys) => keys.map((key) => ` ${key} `));
   /**
    * @param {string[]} names

@@ -1,5 +1,8 @@
 // The parts of the scanning screen that follow the phone's state: connection, recent scans, people inside and
 // conflicts.
+//
+// `link` is the connection to the server, and `device.show` the chosen event. `offlineBundle()` returns its entry rules
+// (`ways`) once all tickets are downloaded. A *conflict* is an offline scan that the server would have refused.
 
 import { button, fill, h, mutedText, refill } from "../dom.js";
 import { number, t, time, word } from "../text.js";
@@ -19,20 +22,20 @@ const CONFLICTS_MAX = 50;
 const WARN_BEFORE_END_MS = 30 * 60_000;
 
 /** @param {string | number} at */
-const clock = (at) =>
+const timeText = (at) =>
   time(at, device.show?.time_zone ?? "", Math.abs(now() - new Date(at).getTime()) < 12 * 3600_000 ? "clock" : "day");
 
 /** @param {Api["Passage"]} scan */
 export const passage = ({ exit, gate, at_ms }) =>
-  t(exit ? "scanner.left" : "scanner.entered", { gate, time: clock(at_ms) });
+  t(exit ? "scanner.left" : "scanner.entered", { gate, time: timeText(at_ms) });
 
 /** @param {string} id */
 const ticketLine = (id) =>
   [listedName(id), describe(id, "", (offlineBundle() && byNumber(id)?.place) ?? "")].filter(Boolean).join(" · ");
 
-function connection() {
+function connectionText() {
   if (!link.isOnline) {
-    return offlineBundle() ? t("scanner.offline", { time: clock(list.completeMs) }) : t("scanner.connecting");
+    return offlineBundle() ? t("scanner.offline", { time: timeText(list.completeMs) }) : t("scanner.connecting");
   }
   if (offlineBundle()) return t(storage.hasPage && !storage.hasFailed ? "scanner.online" : "scanner.online.unsaved");
   return list.bundle
@@ -43,6 +46,7 @@ function connection() {
 function warnings() {
   const untilMs = device.access?.until_ms || Infinity;
   const rules = offlineBundle()?.ways ?? [];
+  // A rule without doors applies everywhere, so a gate can be wrong only if every rule names its doors.
   const doors = rules.every((rule) => rule.doors.length) ? [...new Set(rules.flatMap((rule) => rule.doors))] : [];
   const gate = gateName(device.gate, doors);
   return [
@@ -54,7 +58,7 @@ function warnings() {
     !isSecureContext && t("scanner.https"),
     storage.hasFailed && t("scanner.storage"),
     offlineBundle() && !storage.hasPage && t("scanner.uncached"),
-    untilMs - now() < WARN_BEFORE_END_MS && t("scanner.ending", { time: clock(untilMs) }),
+    untilMs - now() < WARN_BEFORE_END_MS && t("scanner.ending", { time: timeText(untilMs) }),
   ].filter(Boolean);
 }
 
@@ -67,8 +71,8 @@ const conflictRow = ({ ticket, reason, gate, at, earlier_gate, earlier_at }) =>
       "div",
       {},
       h("p", {}, t("scanner.because", { what: word("gate", reason), why: ticketLine(ticket) })),
-      earlier_at && mutedText(t("scanner.entered", { gate: earlier_gate ?? "", time: clock(earlier_at) })),
-      mutedText(t("scanner.entered", { gate, time: clock(at) })),
+      earlier_at && mutedText(t("scanner.entered", { gate: earlier_gate ?? "", time: timeText(earlier_at) })),
+      mutedText(t("scanner.entered", { gate, time: timeText(at) })),
     ),
   );
 
@@ -118,6 +122,7 @@ export function panels(onUndo, signal) {
 
   /** @param {Entry} entry */
   function recentRow(entry) {
+    // If the downloaded ticket list should have this scan but does not, another scanner has undone it.
     const listed = entry.state === "listed" && byNumber(entry.ticket);
     const isUndone = entry.isUndone || (listed && !listed.scans?.some(({ scan_id }) => scan_id === entry.scan.scan_id));
     const label = t("scanner.undo.ticket", { number: ticketId(entry.ticket).number });
@@ -138,7 +143,7 @@ export function panels(onUndo, signal) {
     status.className = link.isOnline ? "quiet online" : "quiet";
     fill(
       status,
-      connection(),
+      connectionText(),
       count > 0 && ` · ${t("scanner.waiting", { count })}`,
       found.length > 0 && h("span", { class: "warning" }, ` · ${t("scanner.conflicts", { count: found.length })}`),
     );
@@ -146,11 +151,11 @@ export function panels(onUndo, signal) {
     sound.hidden = hasSound();
 
     recent.draw(t("scanner.recent"), () => {
-      const own = entries()
+      const recentScans = entries()
         .filter(({ eventId }) => eventId === device.show?.event_id)
         .slice(-RECENT_MAX)
         .reverse();
-      return own.length ? h("ul", {}, own.map(recentRow)) : mutedText(t("scanner.recent.none"));
+      return recentScans.length ? h("ul", {}, recentScans.map(recentRow)) : mutedText(t("scanner.recent.none"));
     });
     inside.element.hidden = !report;
     inside.draw(t(link.isOnline ? "scanner.inside" : "scanner.inside.old", { count: report?.inside ?? 0 }), () => [

@@ -1,4 +1,7 @@
 // The entry rules, as `domain::check_in` applies them and in the words of `tickets::verdict`.
+//
+// `ways` are the event's rules. They are alternatives: a ticket enters if any one allows it. In a rule, 0 or an empty
+// list means no restriction.
 
 import { sentence } from "../detail.js";
 import { gateName, isAtDoor } from "./fold.js";
@@ -9,7 +12,7 @@ const WEEKDAYS = ["Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Satur
   sentence(`weekday.${day.toLowerCase()}`, day),
 );
 /** @type {Api["Kit"]["ways"]} */
-const ONCE = [
+const DEFAULT_RULES = [
   {
     types: [],
     sections: [],
@@ -27,11 +30,11 @@ const ONCE = [
 /** @param {number} ms */
 function duration(ms) {
   const seconds = Math.ceil(Math.abs(ms) / 1000);
-  const per = (/** @type {number} */ size) => String(Math.floor(seconds / size));
-  if (seconds < 120) return sentence("duration.seconds", "{count} s", { count: per(1) });
-  if (seconds < 7200) return sentence("duration.minutes", "{count} min", { count: per(60) });
-  if (seconds < 172800) return sentence("duration.hours", "{count} h", { count: per(3600) });
-  return sentence("duration.days", "{count} days", { count: per(86400) });
+  const countIn = (/** @type {number} */ size) => String(Math.floor(seconds / size));
+  if (seconds < 120) return sentence("duration.seconds", "{count} s", { count: countIn(1) });
+  if (seconds < 7200) return sentence("duration.minutes", "{count} min", { count: countIn(60) });
+  if (seconds < 172800) return sentence("duration.hours", "{count} h", { count: countIn(3600) });
+  return sentence("duration.days", "{count} days", { count: countIn(86400) });
 }
 
 /** @param {string[]} choices */
@@ -47,11 +50,12 @@ const anyOf = ([first = "", ...rest]) =>
  */
 export function refusal({ ways, offsets }, { type, section, scans = [] }, { at_ms: nowMs, gate }) {
   const doors = ways.flatMap((rule) => rule.doors);
-  const day = (/** @type {number} */ atMs) =>
+  // The number of days since 1970 at the venue. `offsets` are pairs of a start time and the UTC offset from then on.
+  const localDay = (/** @type {number} */ atMs) =>
     Math.floor((atMs + ((offsets.findLast(([from]) => from <= atMs) ?? offsets[0])?.[1] ?? 0)) / 86_400_000);
   const entries = scans.filter((scan) => !scan.exit);
   const last = entries.at(-1);
-  const today = day(nowMs);
+  const today = localDay(nowMs);
   const entered = last
     ? sentence("gate.entered", "entered at {gate}, {duration} ago", {
         gate: gateName(last.gate, doors),
@@ -59,7 +63,7 @@ export function refusal({ ways, offsets }, { type, section, scans = [] }, { at_m
       })
     : "";
 
-  const rules = (ways.length ? ways : ONCE)
+  const rules = (ways.length ? ways : DEFAULT_RULES)
     .filter((rule) => !rule.types.length || rule.types.some((known) => known.toLowerCase() === type.toLowerCase()))
     .filter((rule) => !rule.sections.length || section == null || rule.sections.includes(section));
   const obstacles = rules.map((rule) => {
@@ -69,7 +73,7 @@ export function refusal({ ways, offsets }, { type, section, scans = [] }, { at_m
      * @type {[unknown, number, string, string][]} The easiest to overcome first: whether it applies, a tie-breaker,
      *   reason and advice.
      */
-    const all = [
+    const checks = [
       [
         rule.doors.length && !rule.doors.some((door) => isAtDoor(gateName(gate, doors), door)),
         0,
@@ -98,7 +102,7 @@ export function refusal({ ways, offsets }, { type, section, scans = [] }, { at_m
         sentence("gate.inside", "{entered} and has not left", { entered }),
       ],
       [
-        rule.per_day_max && entries.filter((entry) => day(entry.at_ms) >= today).length >= rule.per_day_max,
+        rule.per_day_max && entries.filter((entry) => localDay(entry.at_ms) >= today).length >= rule.per_day_max,
         0,
         "already_redeemed",
         sentence("gate.today", "{entered}; no more entries today", { entered }),
@@ -118,8 +122,9 @@ export function refusal({ ways, offsets }, { type, section, scans = [] }, { at_m
         sentence("gate.late", "entry ended {duration} ago", { duration: duration(nowMs - rule.until_ms) }),
       ],
     ];
-    const rank = all.findLastIndex(([applies]) => applies);
-    return { rank, tie: all[rank]?.[1] ?? 0, words: rank < 0 ? undefined : [all[rank][2], all[rank][3]] };
+    // A rule is ranked by its hardest obstacle, or -1 if it has none. The rule with the lowest rank gives the answer.
+    const rank = checks.findLastIndex(([applies]) => applies);
+    return { rank, tie: checks[rank]?.[1] ?? 0, words: rank < 0 ? undefined : [checks[rank][2], checks[rank][3]] };
   });
   const [nearest] = obstacles.sort((one, other) => one.rank - other.rank || one.tie - other.tie);
   return nearest

@@ -1,4 +1,7 @@
 // Checks a ticket in. The node decides while it answers, and the phone when it does not.
+//
+// The *node* is the server. A *claim* is what the visitor presents: a code, a ticket number, or a wristband or card
+// (`medium`). `offlineBundle()` returns the event's rules only if the phone has all it needs to decide alone.
 
 import { t } from "../text.js";
 import { barcodeKey, checkLetters, claimedId, readNumber, ticketId } from "./codes.js";
@@ -60,6 +63,7 @@ export async function checkIn(claim, document) {
   const gate = device.gate;
   const exit = device.isExit;
   const subject = JSON.stringify([eventId, gate, exit, claimedId(claim.text) ?? claim.text]);
+  // A new ID has 53 random bits, the most that a JavaScript number holds exactly.
   const scan_id = unanswered.get(subject) ?? Number(crypto.getRandomValues(new BigUint64Array(1))[0] >> 11n);
   if (unanswered.set(subject, scan_id).size > UNANSWERED_MAX) unanswered.delete([...unanswered.keys()][0]);
 
@@ -72,14 +76,17 @@ export async function checkIn(claim, document) {
   if (!verdict) throw new Error(t("scanner.full"));
   if (response || verdict.passes) unanswered.delete(subject);
   if (verdict.passes) {
-    // A contact may have ended meanwhile, but the node cannot decide before it has this scan.
+    // A sync may have set `isOnline` meanwhile. The phone must keep deciding until this scan is uploaded too.
     if (!response) link.isOnline = false;
     await record([{ eventId, ticket: verdict.ticket, scan, state: response ? "sent" : "waiting", sentMs: Date.now() }]);
   }
   return { ...verdict, exit, isOffline: !response };
 }
 
-/** @param {import("./journal.js").Entry} entry */
+/**
+ * Undoes a scan. The phone counts as offline until that is uploaded, because the node still sees the ticket as used.
+ * @param {import("./journal.js").Entry} entry
+ */
 export async function undo(entry) {
   link.isOnline = false;
   await record([{ ...entry, isUndone: true, state: "waiting" }]);

@@ -1,4 +1,7 @@
 // The screens before scanning: pairing or signing in, and the choice of the event and the gate.
+//
+// *Pairing* gives the phone a key from a manager's link, which may limit it to certain *doors* (entrances). The *gate*
+// is the name recorded with this phone's scans, such as "North 2" at the door "North". A `show` is an event.
 
 import { button, field, fill, h, input, link as anchor, mutedText, select, values } from "../dom.js";
 import { language, t } from "../text.js";
@@ -38,6 +41,7 @@ function languageButton() {
 }
 
 /**
+ * Returns the first screen, on which the user scans a pairing code or types a key.
  * @param {(code?: string | null) => Promise<void>} enter Pairs if there is a code, and opens the next screen.
  * @param {AbortSignal} signal
  */
@@ -77,11 +81,12 @@ export function welcome(enter, signal) {
 }
 
 /**
- * A pairing allows only a number after the name of a door.
+ * Returns whether a phone that is limited to `doors` may use this gate name. It must be a door's name, optionally
+ * followed by a number. An empty list allows any name.
  * @param {string} gate
  * @param {string[]} doors
  */
-const isAllowed = (gate, doors) =>
+const isGateAllowed = (gate, doors) =>
   !doors.length ||
   doors.some((door) => isSameName(door, gate) || isSameName(door, gate.replace(/[ _#-]*\p{N}+$/u, "")));
 
@@ -90,26 +95,27 @@ const isAllowed = (gate, doors) =>
  * @param {import("./device.js").Access} access
  */
 export const suggestedGate = ({ name, doors, is_paired }) =>
-  is_paired && isAllowed(name, doors) && fits(name) ? name : (doors[0] ?? "");
+  is_paired && isGateAllowed(name, doors) && fitsLengthLimit(name) ? name : (doors[0] ?? "");
 
 /** @param {string} gate */
-const fits = (gate) => new TextEncoder().encode(gate).length <= GATE_BYTES_MAX;
+const fitsLengthLimit = (gate) => new TextEncoder().encode(gate).length <= GATE_BYTES_MAX;
 
-async function leave() {
+async function confirmAndWipe() {
   if (waiting().length) await sync();
   const count = waiting().length;
   if (confirm(count ? t("scanner.leave.waiting", { count }) : t("scanner.leave.ask"))) await wipe(t("scanner.wiped"));
 }
 
 /**
+ * Returns the screen for choosing the event and the gate. It suggests the event that starts closest to now.
  * @param {import("./device.js").Access} access
  * @param {() => Promise<void>} enter
  */
-export function position(access, enter) {
+export function eventAndGateScreen(access, enter) {
   const { events, doors } = access;
-  const distance = (/** @type {import("./device.js").Show} */ show) =>
+  const msFromNow = (/** @type {import("./device.js").Show} */ show) =>
     show.cancelled ? Number.MAX_VALUE : Math.abs(new Date(show.starts_at ?? 0).getTime() - now());
-  const chosen = device.show ?? [...events].sort((one, other) => distance(one) - distance(other))[0];
+  const chosen = device.show ?? [...events].sort((one, other) => msFromNow(one) - msFromNow(other))[0];
   const hint = doors.length ? t("scanner.doors", { doors: doors.join(", ") }) : t("scanner.gate.hint");
   const fields = [
     field(
@@ -133,23 +139,24 @@ export function position(access, enter) {
     ),
   ];
   /** @param {Record<string, string>} given */
-  async function start(given) {
+  async function saveChoice(given) {
     const gate = given.gate.trim().replace(/\s+/g, " ");
-    if (!fits(gate)) throw new Error(t("scanner.gate.long"));
-    if (!isAllowed(gate, doors)) throw new Error(hint);
+    if (!fitsLengthLimit(gate)) throw new Error(t("scanner.gate.long"));
+    if (!isGateAllowed(gate, doors)) throw new Error(hint);
     const show = events.find(({ event_id }) => String(event_id) === given.event);
-    const isSame = show?.event_id === device.show?.event_id;
-    if (!isSame && !link.isOnline && offlineBundle()) throw new Error(t("scanner.event.offline"));
-    if (!isSame) link.report = undefined;
-    await remember({ show, gate, isExit: isSame && device.isExit });
+    const isSameEvent = show?.event_id === device.show?.event_id;
+    // The phone stores one event's tickets, and cannot download another's while it is offline.
+    if (!isSameEvent && !link.isOnline && offlineBundle()) throw new Error(t("scanner.event.offline"));
+    if (!isSameEvent) link.report = undefined;
+    await remember({ show, gate, isExit: isSameEvent && device.isExit });
     await enter();
   }
   return [
     h("h1", {}, t("scanner.title")),
     events.length
-      ? form(fields, h("button", { class: "primary" }, t("scanner.start")), start)
+      ? form(fields, h("button", { class: "primary" }, t("scanner.start")), saveChoice)
       : h("p", {}, t("scanner.none")),
-    h("div", { class: "bar wrap" }, languageButton(), button(t("scanner.leave"), leave)),
+    h("div", { class: "bar wrap" }, languageButton(), button(t("scanner.leave"), confirmAndWipe)),
     mutedText(t("scanner.install")),
   ];
 }

@@ -8,20 +8,20 @@ const PRIME = 2n ** 255n - 19n;
 const ORDER = 2n ** 252n + 27742317777372353535851937790883648493n;
 
 /** @param {bigint} value */
-const reduce = (value) => ((value % PRIME) + PRIME) % PRIME;
+const modPrime = (value) => ((value % PRIME) + PRIME) % PRIME;
 
 /**
  * @param {bigint} base
  * @param {bigint} exponent
  */
 const power = (base, exponent) =>
-  [...exponent.toString(2)].reduce((value, bit) => reduce(value * value * (bit === "1" ? base : 1n)), 1n);
+  [...exponent.toString(2)].reduce((value, bit) => modPrime(value * value * (bit === "1" ? base : 1n)), 1n);
 
 /**
  * @param {bigint} dividend
  * @param {bigint} divisor
  */
-const divide = (dividend, divisor) => reduce(dividend * power(divisor, PRIME - 2n));
+const divide = (dividend, divisor) => modPrime(dividend * power(divisor, PRIME - 2n));
 
 /** @param {Bytes} bytes */
 const littleEndian = (bytes) => bytes.reduceRight((value, byte) => (value << 8n) | BigInt(byte), 0n);
@@ -33,13 +33,13 @@ const CURVE_D = divide(-121665n, 121666n);
  * @param {bigint} encoded
  * @returns {Point}
  */
-function point(encoded) {
+function decodePoint(encoded) {
   const y = BigInt.asUintN(255, encoded);
-  const square = divide(y * y - 1n, reduce(CURVE_D * y * y + 1n));
+  const square = divide(y * y - 1n, modPrime(CURVE_D * y * y + 1n));
   let x = power(square, (PRIME + 3n) / 8n);
-  if (reduce(x * x) !== square) x = reduce(x * power(2n, (PRIME - 1n) / 4n));
+  if (modPrime(x * x) !== square) x = modPrime(x * power(2n, (PRIME - 1n) / 4n));
   if ((x & 1n) !== encoded >> 255n) x = PRIME - x;
-  return [x, y, 1n, reduce(x * y)];
+  return [x, y, 1n, modPrime(x * y)];
 }
 
 /**
@@ -54,7 +54,7 @@ function add([x1, y1, z1, t1], [x2, y2, z2, t2]) {
   return [xTop * (z - t), yTop * (z + t), (z + t) * (z - t), xTop * yTop].map((value) => value % PRIME);
 }
 
-const BASE = point(divide(4n, 5n));
+const BASE = decodePoint(divide(4n, 5n));
 
 /**
  * @param {Bytes} key
@@ -66,7 +66,8 @@ export async function verifyByArithmetic(key, signature, payload) {
   const scalar = littleEndian(signature.subarray(32));
   const hash = await crypto.subtle.digest("SHA-512", Uint8Array.of(...commitment, ...key, ...payload));
   const challenge = littleEndian(new Uint8Array(hash)) % ORDER;
-  const negatedKey = point(littleEndian(key) ^ (1n << 255n));
+  const negatedKey = decodePoint(littleEndian(key) ^ (1n << 255n));
+  // Computes scalar × BASE − challenge × key by double-and-add. For a valid signature, that equals the commitment.
   let sum = [0n, 1n, 1n, 0n];
   for (let bit = 255n; bit >= 0n; bit--) {
     sum = add(sum, sum);

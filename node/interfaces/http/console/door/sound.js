@@ -15,7 +15,7 @@ export const hasSound = () => audio?.state === "running";
 
 export function enableSound() {
   if (hasSound()) return;
-  // An iPhone's silent switch mutes other types.
+  // An iPhone's silent switch mutes audio sessions unless their type is "playback".
   Object.assign(Reflect.get(navigator, "audioSession") ?? {}, { type: "playback" });
   audio ??= Object.assign(new AudioContext(), { onstatechange: () => dispatchEvent(new Event("changed")) });
   audio.resume().catch(() => {});

@@ -1,4 +1,6 @@
 // Shows a verdict in plain words, with its colour and sound.
+//
+// A *verdict* is the result of a scan, and a *claim* is what was scanned or typed. `device.show` is the chosen event.
 
 import { fill, h } from "../dom.js";
 import { detail, inLanguage, seatName, t, word } from "../text.js";
@@ -13,7 +15,7 @@ import { offlineBundle } from "./sync.js";
 
 /** Green ends after this, or it would greet the next visitor whose code was never read. */
 const GREEN_MS = 3000;
-/** The reasons whose advice does not speak for itself. */
+/** The refusal reasons that are shown before their advice, which would be unclear alone. */
 const LABELLED = ["already_redeemed", "blocked"];
 
 export const ready = () => t(device.isExit ? "scanner.ready.out" : "scanner.ready");
@@ -52,9 +54,11 @@ function wording({ by, text }, { passes, reason, advice, exit, isOffline }) {
   if (reason === "document_needed") return ["unknown", t("scanner.identify"), detail(advice)];
   // An exit accepts used tickets too, so it must not look or sound like an entry.
   if (passes && exit) return ["out", t("scanner.goodbye"), ""];
+  // The event requires ID documents, which only the server can check, so staff compare the name themselves.
   if (passes && isOffline && offlineBundle()?.real_names) {
     return ["unknown", t("scanner.identify"), t("scanner.compare")];
   }
+  // Without its check letters, the number could be from another performance's ticket.
   if (passes && by === "number" && !readNumber(text)?.letters) {
     return ["unknown", t("scanner.date"), t("scanner.date.hint")];
   }
@@ -80,7 +84,7 @@ export function verdictPanel(signal) {
   const ticket = h("p");
   const footer = h("small");
   const element = h("div", { id: "verdict", role: "status", "data-count": 0 }, headline, advice, name, ticket, footer);
-  let fading = 0;
+  let fadeTimer = 0;
   let shownId = "";
 
   /**
@@ -88,8 +92,8 @@ export function verdictPanel(signal) {
    * @param {string} words
    * @param {Verdict} [verdict]
    */
-  function say(tone, words, why = "", verdict = undefined) {
-    clearTimeout(fading);
+  function display(tone, words, why = "", verdict = undefined) {
+    clearTimeout(fadeTimer);
     shownId = verdict?.ticket ?? "";
     element.className = tone;
     fill(headline, words);
@@ -104,7 +108,7 @@ export function verdictPanel(signal) {
     element.dataset.count = String(Number(element.dataset.count) + 1);
     element.scrollIntoView({ block: "nearest" });
     play(tone);
-    if (tone === "yes" || tone === "out") fading = setTimeout(fade, GREEN_MS);
+    if (tone === "yes" || tone === "out") fadeTimer = setTimeout(fade, GREEN_MS);
   }
 
   function fade() {
@@ -120,13 +124,13 @@ export function verdictPanel(signal) {
    */
   function show(claim, verdict) {
     const [tone, words, why] = wording(claim, verdict);
-    say(tone, words, why, verdict);
+    display(tone, words, why, verdict);
   }
 
-  // The name may have been erased.
+  // An update of the ticket list may erase personal data, which must then leave the screen too.
   addEventListener("updated", () => name.textContent === listedName(shownId) || fill(name, listedName(shownId)), {
     signal,
   });
-  say("", ready());
-  return { element, say, show };
+  display("", ready());
+  return { element, say: display, show };
 }

@@ -1,4 +1,6 @@
 // The list of price bands: their names, colours and order, and the one to paint with.
+//
+// A *band* is a price category. Successive edits with the same `gesture` token are undone as one step.
 
 /** @import { Band } from "./drawing.js" */
 import { iconButton } from "../components.js";
@@ -54,17 +56,18 @@ export function bandList(state, fields) {
  */
 export function bandForm(state, fields) {
   const bands = () => state.drawing.bands;
-  const at = () => bands().findIndex(({ id }) => id === state.band);
+  const selectedIndex = () => bands().findIndex(({ id }) => id === state.band);
   /**
    * @param {Band[]} list
    * @param {unknown} [gesture]
    */
-  const save = (list, gesture) => state.edit({ ...state.drawing, bands: list }, gesture);
+  const setBands = (list, gesture) => state.edit({ ...state.drawing, bands: list }, gesture);
   /**
    * @param {Partial<Band>} changes
    * @param {unknown} gesture
    */
-  const change = (changes, gesture) => save(bands().with(at(), { ...bands()[at()], ...changes }), gesture);
+  const change = (changes, gesture) =>
+    setBands(bands().with(selectedIndex(), { ...bands()[selectedIndex()], ...changes }), gesture);
   /**
    * @param {string} name
    * @param {unknown} gesture
@@ -73,6 +76,7 @@ export function bandForm(state, fields) {
     if (bands().some((other) => other.id !== state.band && folded(other.name) === folded(name))) {
       return t("hall.error.band");
     }
+    // Plans encode seat properties in category names, so a band's name must not read as such a property.
     return Object.keys(readCategory(name).mark).length ? t("hall.error.reserved") : change({ name }, gesture);
   }
   function add() {
@@ -81,7 +85,7 @@ export function bandForm(state, fields) {
       t("hall.band.new", { number: bands().length + 1 }),
       bands().map((band) => band.name),
     );
-    save([
+    setBands([
       ...bands(),
       {
         id,
@@ -95,7 +99,7 @@ export function bandForm(state, fields) {
    * @param {HTMLButtonElement} element
    * @param {() => unknown} isPossible
    */
-  const when = (element, isPossible) => {
+  const enabledWhen = (element, isPossible) => {
     fields.watch(() => (element.disabled = !isPossible()));
     return element;
   };
@@ -103,16 +107,16 @@ export function bandForm(state, fields) {
    * @param {string} direction
    * @param {number} step
    */
-  const move = (direction, step) =>
-    when(
+  const moveButton = (direction, step) =>
+    enabledWhen(
       iconButton(direction, t(`hall.band.${direction}`), () =>
-        save(
+        setBands(
           bands()
-            .toSpliced(at(), 1)
-            .toSpliced(at() + step, 0, bands()[at()]),
+            .toSpliced(selectedIndex(), 1)
+            .toSpliced(selectedIndex() + step, 0, bands()[selectedIndex()]),
         ),
       ),
-      () => bands()[at() + step],
+      () => bands()[selectedIndex() + step],
     );
   return group(
     t("hall.bands"),
@@ -120,18 +124,18 @@ export function bandForm(state, fields) {
     h(
       "div",
       { class: "hall-band" },
-      fields.text(t("hall.band.name"), { get: () => bands()[at()].name, set: rename }, { required: true }),
+      fields.text(t("hall.band.name"), { get: () => bands()[selectedIndex()].name, set: rename }, { required: true }),
       fields.text(
         t("hall.colour"),
-        { get: () => bands()[at()].color, set: (color, gesture) => change({ color }, gesture) },
+        { get: () => bands()[selectedIndex()].color, set: (color, gesture) => change({ color }, gesture) },
         { type: "color" },
       ),
     ),
     bar(
-      when(button([icon("plus"), t("hall.band.add")], add, "small"), () => bands().length < BANDS_MAX),
-      move("up", -1),
-      move("down", 1),
-      when(
+      enabledWhen(button([icon("plus"), t("hall.band.add")], add, "small"), () => bands().length < BANDS_MAX),
+      moveButton("up", -1),
+      moveButton("down", 1),
+      enabledWhen(
         iconButton("trash", t("hall.band.delete"), () => state.edit(removeBand(state.drawing, state.band))),
         () => bands().length > 1,
       ),

@@ -1,4 +1,6 @@
 // Form controls that change the drawing while the user types, and follow it when it changes in other ways.
+//
+// A `gesture` is a token that groups edits into one undo step. A control gets a new one each time it is focused.
 
 import { fill, h, select } from "../dom.js";
 import { t } from "../text.js";
@@ -33,7 +35,10 @@ export class Fields {
     watcher();
   }
 
-  /** @param {() => string} text */
+  /**
+   * Returns a text node that is updated after each change.
+   * @param {() => string} text
+   */
   live(text) {
     const node = new Text();
     this.watch(() => node.data === text() || (node.data = text()));
@@ -50,24 +55,24 @@ export class Fields {
     const id = (control.id = `hall-field-${++lastId}`);
     const note = h("small", { id: `${id}-note`, "aria-live": "polite" }, hint);
     /** @param {string | void} error */
-    const explain = (error) => {
+    const showError = (error) => {
       control.ariaInvalid = error ? "true" : null;
       fill(note, error || hint);
     };
-    const show = () => {
+    const syncFromDrawing = () => {
       if (this.#typing === control || (control.value === get() && !control.ariaInvalid)) return;
       control.value = get();
-      if (control.ariaInvalid) explain();
+      if (control.ariaInvalid) showError();
     };
     let gesture = {};
     control.setAttribute("aria-describedby", note.id);
     control.addEventListener("focus", () => (gesture = {}));
     control.addEventListener("input", () => {
       this.#typing = control;
-      explain(set(control instanceof HTMLSelectElement ? control.value : control.value.trim(), gesture));
+      showError(set(control instanceof HTMLSelectElement ? control.value : control.value.trim(), gesture));
       this.#typing = undefined;
     });
-    this.watch(show);
+    this.watch(syncFromDrawing);
     return h("div", { class: "field" }, h("label", { for: id }, label), control, note);
   }
 

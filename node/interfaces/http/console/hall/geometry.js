@@ -22,7 +22,10 @@ const CIRCLE = Array.from({ length: 48 }, (_, index) => ({
  */
 export const clamp = (value, min, max) => Math.max(min, Math.min(max, value));
 
-/** @param {number} value */
+/**
+ * Rounds to two decimals. Adding 0 turns -0 into 0.
+ * @param {number} value
+ */
 export const rounded = (value) => Math.round(value * 100) / 100 + 0;
 
 /**
@@ -106,6 +109,7 @@ export const overlap = (a, b) => a.left < b.right && b.left < a.right && a.top <
  * @param {Point} point
  */
 export function encloses(outline, { x, y }) {
+  // Ray casting: a point is inside if a ray from it to the right crosses an odd number of edges.
   const crossed = outline.filter((a, index) => {
     const b = outline[(index + 1) % outline.length];
     return a.y > y !== b.y > y && x < a.x + ((b.x - a.x) * (y - a.y)) / (b.y - a.y);

@@ -52,32 +52,34 @@ function areaHandles(area) {
      * @param {number} replaced
      * @returns {Handle["drag"]}
      */
-    const put = (at, replaced) => (to) => ({
+    const dragCorner = (at, replaced) => (to) => ({
       ...area,
       corners: corners.toSpliced(at, replaced, { x: to.x / width, y: to.y / height }),
     });
+    // Each corner has a handle that moves it, and each edge has one in its middle that inserts a corner.
     return outlineOf(area).flatMap((point, index, all) => {
       const next = all[(index + 1) % all.length];
       return [
-        { kind: "corner", at: point, drag: put(index, 1) },
-        { kind: "split", at: { x: (point.x + next.x) / 2, y: (point.y + next.y) / 2 }, drag: put(index + 1, 0) },
+        { kind: "corner", at: point, drag: dragCorner(index, 1) },
+        { kind: "split", at: { x: (point.x + next.x) / 2, y: (point.y + next.y) / 2 }, drag: dragCorner(index + 1, 0) },
       ];
     });
   }
+  // `x` and `y` are ±0.5. The centre moves by half of the growth, so that the opposite corner stays in place.
   return SQUARE.map(({ x, y }) => ({
     kind: "size",
     at: { x: x * width, y: y * height },
     drag(to) {
-      const wide = clamp(Math.round(2 * x * to.x + width / 2), 5, REACH_MAX);
-      const high =
+      const newWidth = clamp(Math.round(2 * x * to.x + width / 2), 5, REACH_MAX);
+      const newHeight =
         area.kind === "picture"
-          ? rounded((wide * height) / width)
+          ? rounded((newWidth * height) / width)
           : clamp(Math.round(2 * y * to.y + height / 2), 5, REACH_MAX);
       return {
         ...area,
-        width: wide,
-        height: high,
-        ...placing(area)({ x: x * (wide - width), y: y * (high - height) }),
+        width: newWidth,
+        height: newHeight,
+        ...placing(area)({ x: x * (newWidth - width), y: y * (newHeight - height) }),
       };
     },
   }));
@@ -90,12 +92,17 @@ function areaHandles(area) {
  */
 export function handlesOf(item, margin) {
   const { frame } = layoutOf(item);
-  const place = placing(item);
-  const own = item.kind === "rows" ? rowHandles(item, margin) : isBlock(item) ? [] : areaHandles(item);
+  const toHall = placing(item);
+  const localHandles = item.kind === "rows" ? rowHandles(item, margin) : isBlock(item) ? [] : areaHandles(item);
   /** @type {Handle[]} */
-  const handles = own.map(({ kind, at, drag }) => ({ kind, at: place(at), drag: (to) => drag(toLocal(item, to)) }));
+  const handles = localHandles.map(({ kind, at, drag }) => ({
+    kind,
+    at: toHall(at),
+    drag: (to) => drag(toLocal(item, to)),
+  }));
   if (item.kind === "text") return handles;
+  // Rotation snaps to steps of 5 degrees.
   const turn = (/** @type {Point} */ to) =>
     turned([item], Math.round(facing(pivotOf([item]), to) / 5) * 5 - item.angle)[0];
-  return [...handles, { kind: "turn", at: place({ x: centreOf(frame).x, y: frame.top - margin }), drag: turn }];
+  return [...handles, { kind: "turn", at: toHall({ x: centreOf(frame).x, y: frame.top - margin }), drag: turn }];
 }

@@ -1,4 +1,7 @@
 // The panel beside the canvas. It shows the form for the selection or tool, or else the hall's contents.
+//
+// A *band* is a price category. A tool that `sweeps` acts on the seats under a drag, and `reach` says on which: those
+// touched, their whole rows, or those in a box.
 
 /** @import { State } from "./state.js" */
 import { iconButton, segmented } from "../components.js";
@@ -110,23 +113,25 @@ export function inspector(view) {
   const { state } = view;
   const element = h("section", { class: "hall-inspector", tabindex: -1, "aria-label": t("hall.inspector") });
   let fields = new Fields();
-  let shown = "";
+  let shownStructureKey = "";
   function update() {
     const { tool, items, seats, drawing } = state;
+    // The paint tool's form edits band names, so renaming must not rebuild it.
     const bands = drawing.bands.map(({ id, name }) => (tool === "paint" ? id : [id, name]));
-    const wanted = JSON.stringify([
+    const structureKey = JSON.stringify([
       tool,
       items.map(({ id, kind }) => kind + id),
+      // The form differs for no seat, one seat and several.
       Math.min(2, seats.length),
       seats[0]?.item,
       bands,
       drawing.items.length,
     ]);
     // Controls stay while only values change, so that typing and dragging keep the focus.
-    if (wanted === shown) return fields.refresh();
+    if (structureKey === shownStructureKey) return fields.refresh();
     const focused = element.contains(document.activeElement) ? document.activeElement : null;
     fields = new Fields();
-    shown = wanted;
+    shownStructureKey = structureKey;
     fill(element, header(state, fields), items.length ? itemForm(state, fields) : toolForm(state, fields)).scrollTop =
       0;
     const nameOf = (/** @type {Element} */ control) => control.ariaLabel ?? control.textContent;

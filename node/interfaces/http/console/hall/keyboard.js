@@ -1,4 +1,7 @@
 // Editing by keyboard, while the canvas has the focus.
+//
+// The `cursor` is the seat that keys act on. `stroke` returns a function that applies the current tool to seats.
+// Successive calls of `state.edit` with the same second argument are undone as one step.
 
 /** @import { Point } from "./drawing.js" */
 /** @import { State } from "./state.js" */
@@ -18,7 +21,7 @@ const ARROWS = {
   ArrowDown: { x: 0, y: 1 },
 };
 /** @type {Record<string, number>} */
-const PAGES = { PageUp: -1, PageDown: 1 };
+const PAGE_KEY_STEPS = { PageUp: -1, PageDown: 1 };
 
 /**
  * Returns the seat that a key leads to: along the row, in the next row, or in the next block.
@@ -26,6 +29,7 @@ const PAGES = { PageUp: -1, PageDown: 1 };
  * @param {string} key
  */
 function nextSeat({ drawing, cursor, tool }, key) {
+  // Removed seats are skipped, except with the eraser, which can restore them.
   const reachable = (/** @type {import("./layout.js").Seat} */ seat) =>
     !seat.removed || tool === "erase" || seat === cursor;
   const rows = drawing.items
@@ -35,9 +39,9 @@ function nextSeat({ drawing, cursor, tool }, key) {
   if (!cursor || at < 0) return rows[0]?.[0];
   const row = rows[at];
   if (key === "Home" || key === "End") return row.at(key === "Home" ? 0 : -1);
-  if (key in PAGES) {
+  if (key in PAGE_KEY_STEPS) {
     const firsts = rows.map(([first]) => first).filter((first, index, all) => first.item !== all[index - 1]?.item);
-    return firsts.at((firsts.findIndex(({ item }) => item === cursor.item) + PAGES[key]) % firsts.length);
+    return firsts.at((firsts.findIndex(({ item }) => item === cursor.item) + PAGE_KEY_STEPS[key]) % firsts.length);
   }
   const { x, y } = ARROWS[key];
   return y ? nearest(rows[at + y] ?? row, cursor) : (row[row.indexOf(cursor) + x] ?? cursor);
@@ -48,24 +52,24 @@ function nextSeat({ drawing, cursor, tool }, key) {
  * @param {View} view
  * @param {KeyboardEvent} event
  */
-function onSeats(view, { key, shiftKey, altKey }) {
+function handleSeatKey(view, { key, shiftKey, altKey }) {
   const {
     state,
     state: { cursor, tool },
   } = view;
-  const sweeps = shiftKey && TOOLS[tool].sweeps;
+  const actsOnSeveral = shiftKey && TOOLS[tool].sweeps;
   if (key in ARROWS && altKey) {
     state.edit(
       shift(state.drawing, state.seats, { x: ARROWS[key].x * 5, y: ARROWS[key].y * 5 }),
       `shift ${state.seats.map(({ item, row, column }) => [item, row, column])}`,
     );
-  } else if (key in ARROWS || key in PAGES || key === "Home" || key === "End") {
+  } else if (key in ARROWS || key in PAGE_KEY_STEPS || key === "Home" || key === "End") {
     const next = nextSeat(state, key);
     state.set({ cursor: next });
     if (next) view.reveal(boxOf([next], PITCH));
-    if (next && sweeps) stroke(state)([cursor ?? next, next]);
+    if (next && actsOnSeveral) stroke(state)([cursor ?? next, next]);
   } else if (key === "Enter" || key === " ") {
-    if (cursor) stroke(state, cursor)(sweeps ? wholeRows(state, [cursor]) : [cursor]);
+    if (cursor) stroke(state, cursor)(actsOnSeveral ? wholeRows(state, [cursor]) : [cursor]);
   } else return false;
   return true;
 }
@@ -75,7 +79,7 @@ function onSeats(view, { key, shiftKey, altKey }) {
  * @param {View} view
  * @param {KeyboardEvent} event
  */
-function onItems(view, { key, shiftKey }) {
+function handleItemKey(view, { key, shiftKey }) {
   const {
     state,
     state: { drawing, items },
@@ -93,9 +97,9 @@ function onItems(view, { key, shiftKey }) {
       `move ${ids}`,
     );
   } else if (key.toLowerCase() === "r") state.edit(replace(drawing, turned(items, shiftKey ? -15 : 15)), `turn ${ids}`);
-  else if (key in PAGES) {
+  else if (key in PAGE_KEY_STEPS) {
     const next = drawing.items.at(
-      (items.length ? drawing.items.indexOf(items[items.length - 1]) + PAGES[key] : 0) % drawing.items.length,
+      (items.length ? drawing.items.indexOf(items[items.length - 1]) + PAGE_KEY_STEPS[key] : 0) % drawing.items.length,
     );
     if (next) state.select([...items.filter((item) => shiftKey && item !== next), next]);
   } else return false;
@@ -129,7 +133,10 @@ export function followKeyboard(view) {
     const hasControl = event.ctrlKey || event.metaKey;
     const command = commands[hasControl ? `Control+${event.key.toLowerCase()}` : event.key];
     command?.();
-    if (command || (!hasControl && (["select", "pan"].includes(state.tool) ? onItems : onSeats)(view, event))) {
+    if (
+      command ||
+      (!hasControl && (["select", "pan"].includes(state.tool) ? handleItemKey : handleSeatKey)(view, event))
+    ) {
       event.preventDefault();
     }
   });

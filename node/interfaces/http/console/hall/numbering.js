@@ -2,7 +2,10 @@
 
 import { folded } from "./drawing.js";
 
-/** @type {Record<string, string>} */
+/**
+ * `clear` omits I and O, which look like digits.
+ * @type {Record<string, string>}
+ */
 const ALPHABETS = { letters: "ABCDEFGHIJKLMNOPQRSTUVWXYZ", clear: "ABCDEFGHJKLMNPQRSTUVWXYZ" };
 const ROMAN = Object.entries({
   M: 1000,
@@ -78,6 +81,8 @@ export const NUMBERINGS = {
 export function seatNumbers(numbering, count, first, left) {
   const [scheme, reversed] = numbering.split("-");
   if (reversed) return seatNumbers(scheme, count, first, count - left).reverse();
+  // `centre` and `sides` put odd numbers on the left and even ones on the right, counting outwards and inwards
+  // respectively. `all`, `odd` and `even` count from the left.
   const odd = first | 1;
   const even = first + (first & 1);
   return Array.from({ length: count }, (_, index) => {

@@ -45,7 +45,9 @@ export const totals = cached((/** @type {Item[]} */ items) => {
 function overlapping(items) {
   /** @type {Map<number, Seat[]>} The other seats, by the cell of a grid. Distant cells may share a key. */
   const cells = new Map();
-  const key = (/** @type {number} */ x, /** @type {number} */ y) => (((x >> 6) & 0x7fff) << 15) | ((y >> 6) & 0x7fff);
+  // Cells are 64 units wide: `>> 6` gives a cell's index, and `& ~63` its first coordinate.
+  const cellKey = (/** @type {number} */ x, /** @type {number} */ y) =>
+    (((x >> 6) & 0x7fff) << 15) | ((y >> 6) & 0x7fff);
   const found = [];
   for (const item of items) {
     for (const seat of layoutOf(item).seats) {
@@ -53,11 +55,11 @@ function overlapping(items) {
       let covers = false;
       for (let x = (seat.x - CLEARANCE) & ~63; x <= seat.x + CLEARANCE + 1; x += 64) {
         for (let y = (seat.y - CLEARANCE) & ~63; y <= seat.y + CLEARANCE + 1; y += 64) {
-          covers ||= cells.get(key(x, y))?.some(isNear) ?? false;
+          covers ||= cells.get(cellKey(x, y))?.some(isNear) ?? false;
         }
       }
       if (covers) found.push(seat);
-      else if (!cells.get(key(seat.x, seat.y))?.push(seat)) cells.set(key(seat.x, seat.y), [seat]);
+      else if (!cells.get(cellKey(seat.x, seat.y))?.push(seat)) cells.set(cellKey(seat.x, seat.y), [seat]);
     }
   }
   return found;
@@ -73,6 +75,7 @@ function duplicates(rows) {
   return rows.flatMap(({ label, seats }) => {
     const taken = byRow.get(folded(label)) ?? new Set();
     byRow.set(folded(label), taken);
+    // If adding a number does not grow the set, it was already taken.
     return seats.filter(({ number }) => taken.size === taken.add(number.toLowerCase()).size);
   });
 }
@@ -86,6 +89,7 @@ function loneCompanions(row) {
   const groups = [];
   row.forEach((seat, index) => {
     if (!seat.type) return;
+    // Adjacent wheelchair and companion seats form a group, which ends at an aisle or a change of price band.
     const before = row[index - 1];
     if (before?.type && !before.aisle && before.band === seat.band) groups[groups.length - 1].push(seat);
     else groups.push([seat]);
@@ -109,6 +113,7 @@ export function review(drawing) {
     {
       kind: "name",
       seats: [],
+      // The first standing area that has the name of a section or of an earlier area.
       item: drawing.items.find((item) => item.kind === "standing" && names.size === names.add(folded(item.label)).size),
     },
   ];

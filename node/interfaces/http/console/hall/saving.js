@@ -1,4 +1,7 @@
 // Loads and saves a hall, and keeps a draft of whatever is not saved.
+//
+// The *drawing* is the editor's document, and the *plan* is the seating file made from it. A *draft* is a copy in the
+// browser's storage. Version 0 means that the server does not have the hall yet.
 
 /** @import { Drawing } from "./drawing.js" */
 /** @import { Draft } from "./drafts.js" */
@@ -100,9 +103,11 @@ export class Saving {
     this.kept = hall.drawing;
     // Edits made during the request become the new draft.
     this.keep();
+    // Fires `change`, so that the editor shows the hall as saved.
     this.state.set({});
   }
 
+  /** Saves over the server's current version, even if somebody else has changed or deleted the hall. */
   async overwrite() {
     const current = await get(hallPath(this.hall.id)).catch((error) =>
       error.status === 404 ? { version: 0 } : Promise.reject(error),

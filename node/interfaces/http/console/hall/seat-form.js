@@ -17,11 +17,12 @@ import { append, deleteSelection } from "./tools.js";
  */
 export function seatForm(state, fields) {
   /**
+   * Binds a control to one property of all selected seats. It shows `mixed` if their values differ.
    * @param {"type" | "restricted" | "blocked" | "aisle" | "number"} name
    * @param {unknown} mixed
    * @returns {Binding<any>}
    */
-  const property = (name, mixed = false) => ({
+  const bindProperty = (name, mixed = false) => ({
     get: () => (state.seats.every((seat) => seat[name] === state.seats[0][name]) ? state.seats[0][name] : mixed),
     set: (value, gesture) => state.edit(mark(state.drawing, state.seats, { [name]: value }), gesture),
   });
@@ -50,7 +51,7 @@ export function seatForm(state, fields) {
     isOne &&
       pair(
         kind !== "table" && fields.text(t("hall.rowName"), rowName, { maxlength: 20 }),
-        fields.text(t("hall.seatNumber"), property("number"), { maxlength: 20 }),
+        fields.text(t("hall.seatNumber"), bindProperty("number"), { maxlength: 20 }),
       ),
     pair(
       bandField(
@@ -61,16 +62,16 @@ export function seatForm(state, fields) {
       ),
       fields.choice(
         t("hall.type"),
-        property("type", "mixed"),
+        bindProperty("type", "mixed"),
         ["", "wheelchair", "companion"].map((type) => [type, t(`hall.seat.${type || "ordinary"}`)]),
       ),
     ),
     h(
       "div",
       {},
-      fields.check(t("hall.seat.restricted"), property("restricted")),
-      fields.check(t("hall.seat.blocked"), property("blocked")),
-      kind !== "table" && fields.check(t("hall.seat.aisle"), property("aisle")),
+      fields.check(t("hall.seat.restricted"), bindProperty("restricted")),
+      fields.check(t("hall.seat.blocked"), bindProperty("blocked")),
+      kind !== "table" && fields.check(t("hall.seat.aisle"), bindProperty("aisle")),
     ),
     bar(
       isOne &&

@@ -1,4 +1,7 @@
 // Stamps discs and rings straight into pixels. Without a GPU, that is many times faster than 20,000 paths.
+//
+// A shape is a square of `side` pixels. It has an opacity mask for each of `phases` × `phases` positions within a
+// pixel.
 
 export class Stamps {
   #canvas = document.createElement("canvas");
@@ -75,7 +78,10 @@ export function ring(outer, inner = -1) {
   return { side, phases, masks };
 }
 
-/** @param {string} colour As #rrggbb. */
+/**
+ * Returns a colour as a little-endian RGBA pixel (0x00bbggrr), without its alpha.
+ * @param {string} colour As #rrggbb.
+ */
 export function packed(colour) {
   const rgb = parseInt(colour.slice(1), 16);
   return ((rgb & 0xff) << 16) | (rgb & 0xff00) | (rgb >> 16);

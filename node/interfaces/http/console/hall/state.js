@@ -95,6 +95,7 @@ export class State extends EventTarget {
   }
 
   /**
+   * Restores the newest drawing of one history stack, and pushes the current drawing onto the other.
    * @param {Drawing[]} from
    * @param {Drawing[]} to
    */
@@ -106,6 +107,7 @@ export class State extends EventTarget {
   }
 
   /**
+   * Makes a drawing current. Edits replace objects, so the selection is looked up again in the new drawing.
    * @param {Drawing} drawing
    * @param {unknown} [gesture]
    */

@@ -1,4 +1,6 @@
 // The halls that a new drawing can start from.
+//
+// A *band* is a price category. Seats are normally 25 units apart.
 
 /** @import { Drawing, Item, Rows } from "./drawing.js" */
 /** @typedef {(name: string) => string} Words Translates the name of a section or band. */
@@ -16,7 +18,7 @@ const ECONOMY = 3;
  * @param {Item[]} items
  * @returns {Drawing}
  */
-const hall = (word, items, bands = ["premium", "standard", "economy"]) => ({
+const newDrawing = (word, items, bands = ["premium", "standard", "economy"]) => ({
   format: FORMAT,
   name: "",
   bands: bands.map((name, index) => ({
@@ -30,10 +32,10 @@ const hall = (word, items, bands = ["premium", "standard", "economy"]) => ({
 /**
  * Puts a wheelchair place at both ends of some rows.
  * @param {Drawing} drawing
- * @param {number} item
+ * @param {number} item The index of the block of rows in `drawing.items`.
  * @param {number[]} rows
  */
-function accessible(drawing, item, rows) {
+function withWheelchairPlaces(drawing, item, rows) {
   return rows
     .flatMap((row) => [
       [row, 0],
@@ -52,7 +54,7 @@ function accessible(drawing, item, rows) {
  * @param {number} y
  * @param {Partial<Rows>} overrides
  */
-function around(angle, x, y, overrides) {
+function rowsFacingCentre(angle, x, y, overrides) {
   const at = placing({ x: 0, y: 0, angle })({ x, y });
   return newRows({ x: rounded(at.x), y: rounded(at.y), angle, ...overrides });
 }
@@ -60,7 +62,7 @@ function around(angle, x, y, overrides) {
 /** @type {Record<string, (word: Words) => Drawing>} */
 export const TEMPLATES = {
   theatre(word) {
-    const drawing = hall(word, [
+    const drawing = newDrawing(word, [
       newArea("stage", { label: word("stage"), width: 460, height: 90 }),
       newRows({
         section: word("stalls"),
@@ -86,11 +88,11 @@ export const TEMPLATES = {
       }),
     ]);
     const best = layoutOf(drawing.items[1]).seats.filter(({ row, column }) => row < 10 && column >= 4 && column < 18);
-    return accessible(paint(drawing, best, PREMIUM), 1, [0, 16]);
+    return withWheelchairPlaces(paint(drawing, best, PREMIUM), 1, [0, 16]);
   },
   studio: (word) =>
-    accessible(
-      hall(
+    withWheelchairPlaces(
+      newDrawing(
         word,
         [
           newArea("stage", { label: word("stage"), height: 70 }),
@@ -102,13 +104,13 @@ export const TEMPLATES = {
       [0],
     ),
   round: (word) =>
-    accessible(
-      hall(
+    withWheelchairPlaces(
+      newDrawing(
         word,
         [
           newArea("stage", { label: word("stage"), shape: "ellipse", width: 200, height: 200 }),
           ...["south", "west", "north", "east"].map((name, index) =>
-            around([0, 90, 180, -90][index], 0, 190, {
+            rowsFacingCentre([0, 90, 180, -90][index], 0, 190, {
               section: word(name),
               rows: 7,
               seats: 8,
@@ -124,7 +126,7 @@ export const TEMPLATES = {
       [0],
     ),
   cabaret: (word) =>
-    hall(
+    newDrawing(
       word,
       [
         newArea("stage", { label: word("stage"), height: 80 }),
@@ -142,8 +144,8 @@ export const TEMPLATES = {
       ["premium", "standard"],
     ),
   club: (word) =>
-    accessible(
-      hall(
+    withWheelchairPlaces(
+      newDrawing(
         word,
         [
           newArea("stage", { label: word("stage"), width: 400, height: 90 }),
@@ -156,11 +158,13 @@ export const TEMPLATES = {
       [0],
     ),
   arena(word) {
+    // Each side has 3 or 5 straight stands, 770 units apart, and a curved corner stand. `depth` is half the length of
+    // the adjacent sides. The stands are 300 units further out, which is 212 along each axis at a corner.
     const stands = [0, 90, 180, -90].flatMap((angle, side) => {
       const [count, depth] = side % 2 ? [3, 1925] : [5, 1155];
       const stand = { rows: 34, lettering: "numbers" };
       const straight = Array.from({ length: count }, (_, index) =>
-        around(angle, ((count - 1) / 2 - index) * 770, depth + 300, {
+        rowsFacingCentre(angle, ((count - 1) / 2 - index) * 770, depth + 300, {
           ...stand,
           seats: 28,
           band: side % 2 ? STANDARD : PREMIUM,
@@ -175,10 +179,10 @@ export const TEMPLATES = {
         band: ECONOMY,
         angle: angle === 180 ? -135 : angle + 45,
       };
-      return [...straight, around(angle, -count * 385 - 212, depth + 212, corner)];
+      return [...straight, rowsFacingCentre(angle, -count * 385 - 212, depth + 212, corner)];
     });
-    return accessible(
-      hall(word, [
+    return withWheelchairPlaces(
+      newDrawing(word, [
         newArea("stage", { label: word("pitch"), width: 3600, height: 2200 }),
         ...stands.map((stand, index) => ({ ...stand, section: `${word("block")} ${index + 1}` })),
       ]),
@@ -186,5 +190,5 @@ export const TEMPLATES = {
       [0, 33],
     );
   },
-  empty: (word) => hall(word, [newArea("stage", { label: word("stage"), height: 80 })], ["standard"]),
+  empty: (word) => newDrawing(word, [newArea("stage", { label: word("stage"), height: 80 })], ["standard"]),
 };

@@ -30,6 +30,7 @@ const NEW_ITEMS = {
   rows: (state) => newRows(nextSection(state)),
   curve: (state) => newRows({ ...nextSection(state), seats: 16, curve: 45, growLeft: 0.5, growRight: 0.5 }),
   table({ drawing, band }) {
+    // A new table copies the last one, without the changes to its single seats (`marks`).
     const last = drawing.items.findLast((item) => item.kind === "table");
     return newTable({ section: t("hall.word.tables"), band, ...last, id: 0, marks: {} });
   },
@@ -78,6 +79,7 @@ export function addButtons(view) {
   /** @param {string} name */
   function insert(name) {
     const { drawing } = state;
+    // A hall has only one stage and one background picture, so an existing one is selected instead.
     const present = ["stage", "picture"].includes(name) && drawing.items.find(({ kind }) => kind === name);
     if (present) state.select([present]);
     else if (name === "picture") return file.click();

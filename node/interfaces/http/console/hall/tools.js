@@ -37,6 +37,7 @@ export function stroke(state, first) {
   const isInverse = Boolean(first && (state.tool === "erase" ? first.removed : state.seats.includes(first)));
   /** @param {Seat[]} given */
   return function apply(given) {
+    // `apply` passes itself to `state.edit` as the token that groups these edits into one undo step.
     const { drawing, tool } = state;
     const places = state.reach === "row" ? wholeRows(state, given) : resolve(drawing.items, given);
     const seats = places.filter(({ removed }) => !removed);

@@ -96,14 +96,15 @@ export class View {
    * @param {Box} box
    */
   reveal(box) {
-    const seen = this.visible();
-    if (cornersOf(box).every((corner) => contains(seen, corner))) return;
+    const viewport = this.visible();
+    if (cornersOf(box).every((corner) => contains(viewport, corner))) return;
     if (this.#isFitted) return this.fit();
-    const needed = (/** @type {number} */ low, /** @type {number} */ high) =>
+    // Any shift between the two arguments shows as much of the box as fits. The one closest to 0 is chosen.
+    const shortestPan = (/** @type {number} */ low, /** @type {number} */ high) =>
       clamp(0, Math.min(low, high), Math.max(low, high)) * this.scale;
     this.pan(
-      needed(seen.left - box.left, seen.right - box.right),
-      needed(seen.top - box.top, seen.bottom - box.bottom),
+      shortestPan(viewport.left - box.left, viewport.right - box.right),
+      shortestPan(viewport.top - box.top, viewport.bottom - box.bottom),
     );
   }
 

@@ -12,11 +12,11 @@ import { decimal, detail, nameWithDate, number, t } from "../text.js";
  * @param {number} column
  * @returns {string}
  */
-const letters = (column) =>
-  column ? letters(Math.floor((column - 1) / 26)) + String.fromCharCode(65 + ((column - 1) % 26)) : "";
+const columnLetters = (column) =>
+  column ? columnLetters(Math.floor((column - 1) / 26)) + String.fromCharCode(65 + ((column - 1) % 26)) : "";
 
 /** @param {Event} event */
-const control = (event) => /** @type {HTMLInputElement} */ (event.target);
+const inputOf = (event) => /** @type {HTMLInputElement} */ (event.target);
 
 /**
  * @param {Api["ImportReport"]} report
@@ -24,11 +24,15 @@ const control = (event) => /** @type {HTMLInputElement} */ (event.target);
  */
 export function findings(report, kind) {
   const { errors, error_count: count } = report;
+  // Row 0 means that the error concerns the whole file.
   if (errors[0]?.row === 0) return callout("warn", h("p", { class: "sentence" }, detail(errors[0].message)));
   /** @param {Api["ImportError"]} error */
   const item = (error) => {
     const column = report.fields.find(({ name }) => name === error.field)?.column;
-    const place = t(column ? "import.cell" : "import.row", { row: String(error.row), column: letters(column ?? 0) });
+    const place = t(column ? "import.cell" : "import.row", {
+      row: String(error.row),
+      column: columnLetters(column ?? 0),
+    });
     return h(
       "li",
       {},
@@ -82,10 +86,10 @@ export function options(report, kind, query, change) {
   const choice = (name, all, chosen, changes) =>
     field(
       t(`import.option.${name}`),
-      select({ name, onchange: (/** @type {Event} */ event) => change(changes(control(event).value)) }, all, chosen),
+      select({ name, onchange: (/** @type {Event} */ event) => change(changes(inputOf(event).value)) }, all, chosen),
     );
   /** @param {string} name */
-  const flag = (name) =>
+  const checkbox = (name) =>
     h(
       "label",
       { class: "check" },
@@ -93,11 +97,12 @@ export function options(report, kind, query, change) {
         type: "checkbox",
         name,
         checked: Boolean(query[name]),
-        onchange: (/** @type {Event} */ event) => change({ [name]: control(event).checked }),
+        onchange: (/** @type {Event} */ event) => change({ [name]: inputOf(event).checked }),
       }),
       t(`import.option.${name}`),
     );
   const unset = ["", t("import.unset")];
+  // The discount rules and ticket types to which imported promo codes can be attached.
   const targets = report.code_targets;
   const last = Math.max(report.header_row, 20);
   const target = targets.findIndex(({ option, id }) => targets.length === 1 || query[option] === id);
@@ -106,7 +111,7 @@ export function options(report, kind, query, change) {
     row ? t("import.row", { row }) : t("import.no_header"),
   ]);
   return [
-    report.performances.length > 1 && performances(report.performances, change),
+    report.performances.length > 1 && performanceChoice(report.performances, change),
     h(
       "div",
       { class: "import-options" },
@@ -132,10 +137,10 @@ export function options(report, kind, query, change) {
         ),
       choice("header_row", headers, report.header_row, (header_row) => ({ header_row, columns: null })),
     ),
-    report.has_other_dates && flag("skip_other_dates"),
+    report.has_other_dates && checkbox("skip_other_dates"),
     kind !== "season-tickets" &&
       report.fields.some(({ name, column }) => name === "email" && column) &&
-      flag("send_tickets"),
+      checkbox("send_tickets"),
   ];
 }
 
@@ -143,8 +148,8 @@ export function options(report, kind, query, change) {
  * @param {Api["ImportPerformance"][]} all
  * @param {Change} change
  */
-function performances(all, change) {
-  // An empty value would select the default.
+function performanceChoice(all, change) {
+  // The trailing comma keeps the value from being empty, which the server would read as its default selection.
   const changed = () => change({ events: `${boxes.filter((box) => box.checked).map((box) => box.value)},` });
   /** @type {HTMLInputElement[]} */
   const boxes = all.map(({ event_id, is_selected }) =>
@@ -158,7 +163,7 @@ function performances(all, change) {
   );
   /** @param {Event} event */
   const toggle = (event) => {
-    boxes.forEach((box) => (box.checked = control(event).checked));
+    boxes.forEach((box) => (box.checked = inputOf(event).checked));
     changed();
   };
   return h(
@@ -187,14 +192,16 @@ function performances(all, change) {
  */
 export function mapping({ columns, fields, sample_rows }, change) {
   const names = [["", t("import.ignore")], ...fields.map(({ name }) => [name, t(`import.field.${name}`)])];
-  const titles = columns.map((column) => column.heading || t("import.column", { column: letters(column.number) }));
+  const titles = columns.map(
+    (column) => column.heading || t("import.column", { column: columnLetters(column.number) }),
+  );
   /** @type {HTMLSelectElement[]} */
   const choices = columns.map((column, index) =>
     select(
       {
         name: `column-${column.number}`,
         "aria-label": t("import.column.as", { column: titles[index] }),
-        onchange: () => chosen(choices[index]),
+        onchange: () => onFieldChosen(choices[index]),
       },
       names,
       fields.find((one) => one.column === column.number)?.name ?? "",
@@ -202,7 +209,8 @@ export function mapping({ columns, fields, sample_rows }, change) {
   );
 
   /** @param {HTMLSelectElement} changed */
-  function chosen(changed) {
+  function onFieldChosen(changed) {
+    // A field comes from one column only. The mapping is sent as `FIELD:COLUMN` pairs, with 0 for no column.
     for (const other of choices) if (other !== changed && other.value === changed.value) other.value = "";
     change({
       columns: fields

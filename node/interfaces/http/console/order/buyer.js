@@ -11,16 +11,19 @@ import { t } from "../text.js";
  * Skips a date of a season ticket that was cancelled or that the clerk cannot see.
  * @param {{reason: string}} error
  */
-const unlessGone = (error) =>
+const ignoreIfGone = (error) =>
   ["ORDER_CANCELLED", "UNKNOWN_ORDER", "UNKNOWN_EVENT"].includes(error.reason) ? null : Promise.reject(error);
 
 /** @param {OrderView} view */
-async function edit({ page, path, order }) {
+async function openContactDialog({ page, path, order }) {
   /** @param {number} id */
-  const contactIn = (id) => /** @type {const} */ (`/v1/events/${id}/orders/${order.order_id}/contact`);
-  const { details, is_sending, season_event_ids: known } = await get(`${path}/contact`);
-  const season =
-    known.length === 1 ? ((await get(contactIn(known[0])).catch(unlessGone))?.season_event_ids ?? []) : known;
+  const contactPath = (id) => /** @type {const} */ (`/v1/events/${id}/orders/${order.order_id}/contact`);
+  const { details, is_sending, season_event_ids: linkedEventIds } = await get(`${path}/contact`);
+  // A season ticket has an order in each of its events. The first event lists them all; the others list only the first.
+  const seasonEventIds =
+    linkedEventIds.length === 1
+      ? ((await get(contactPath(linkedEventIds[0])).catch(ignoreIfGone))?.season_event_ids ?? [])
+      : linkedEventIds;
   const languages = {
     [details.language ?? ""]: details.language ?? "",
     "": t("buyer.language.default"),
@@ -59,20 +62,20 @@ async function edit({ page, path, order }) {
         ),
       ),
       is_sending ? mutedText(t("buyer.edit.hint")) : callout("warn", t("buyer.no_email")),
-      season.length > 0 && mutedText(t("buyer.season")),
+      seasonEventIds.length > 0 && mutedText(t("buyer.season")),
     ],
     async ({ name, email, phone, language, postal_address, billing_address, vat_number }, key) => {
-      // This date is last, so that a correction that was interrupted still looks undone. Repeating one sends nothing
-      // twice.
-      const others = season.filter((id) => id !== page.event.event_id);
+      // The page's event is saved last, so after an interruption the page shows the old details and the clerk tries
+      // again. Repeating a correction sends no message twice.
+      const others = seasonEventIds.filter((id) => id !== page.event.event_id);
       for (const [index, id] of [...others, page.event.event_id].entries()) {
         const saved = send(
           "PATCH",
-          contactIn(id),
+          contactPath(id),
           { name, email, phone, language, postal_address, billing_address, vat_number },
           key,
         );
-        await (index < others.length ? saved.catch(unlessGone) : saved).catch(index > 0 ? rethrowPartial : null);
+        await (index < others.length ? saved.catch(ignoreIfGone) : saved).catch(index > 0 ? rethrowPartial : null);
       }
       notify(t("saved"));
       page.reload();
@@ -126,7 +129,7 @@ export function buyer(view, { name, mail }) {
     page.may("orders:manage") &&
       order.tickets.length > 0 &&
       bar(
-        action([icon("edit"), t("buyer.edit")], () => edit(view)),
+        action([icon("edit"), t("buyer.edit")], () => openContactDialog(view)),
         action([icon("mail"), t("buyer.resend")], resend),
       ),
     page.may("personal:manage") && mail && privacyButtons(page, mail),

@@ -1,4 +1,6 @@
 // Prints tickets, receipts and other sheets without the page around them, on A4 or on an 80 mm roll.
+//
+// A *slip* is one ticket or receipt, and the *sheet* is the temporary element that holds the slips of a print job.
 
 import { get } from "../api.js";
 import { action } from "../ask.js";
@@ -29,7 +31,7 @@ async function printSlips(slips) {
   );
   removeSheet();
   document.body.append(sheet);
-  // CSS has no page of automatic length.
+  // CSS has no page of automatic length, so the longest slip is measured. At least 81 mm keeps the page in portrait.
   const length = Math.ceil(Math.max(...slips.map((slip) => slip.offsetHeight)) * MM_PER_PX) + 10;
   const rule = paper() === "roll" ? `size: 80mm ${Math.max(length, 81)}mm; margin: 0` : "size: A4; margin: 12mm";
   const [styles] = document.styleSheets;
@@ -56,6 +58,7 @@ export async function printTickets(page, orderId, only) {
     get(`${page.path}/orders/${orderId}/tickets`),
     get(`${page.path}/orders/${orderId}/receipt`),
   ]);
+  // `drawn` is the ticket's QR code as SVG. A ticket without one cannot be printed.
   const tickets = order.tickets.filter(({ drawn, number }) => drawn && (!only || number === only));
   if (!tickets.length) throw new Error(t("order.unprintable"));
   await printSlips(tickets.map((ticket) => ticketSlip(page, receipt, ticket)));

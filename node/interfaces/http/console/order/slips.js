@@ -10,7 +10,10 @@ import { line, qrCode } from "../tickets.js";
 /** @param {Api["ReceiptLine"]} item */
 const nameOf = ({ kind, names }) => inLanguage(names) || names[""] || word("receipt.line", kind);
 
-/** @param {number} ppm */
+/**
+ * Formats a tax rate in parts per million as a percentage.
+ * @param {number} ppm
+ */
 const rate = (ppm) => `${ppm / 10000}%`;
 
 /**

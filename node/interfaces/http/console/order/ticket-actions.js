@@ -1,4 +1,6 @@
 // What a clerk can do with one ticket, apart from refunding or exchanging it.
+//
+// A ticket's `number` is `ORDER-POSITION`, `drawn` is its QR code, and a *medium* is a wristband or card linked to it.
 
 import { send } from "../api.js";
 import { action, formDialog, notify } from "../ask.js";
@@ -18,7 +20,7 @@ export function ticketActions({ page, path, order }, ticket) {
    * @param {() => Child} fields
    * @param {(given: Record<string, string>, key: string) => Promise<unknown>} write
    */
-  const change = (label, fields, write) =>
+  const dialogButton = (label, fields, write) =>
     button(
       label,
       () =>
@@ -34,7 +36,7 @@ export function ticketActions({ page, path, order }, ticket) {
       "small",
     );
   /** @param {string} [hint] */
-  const attendee = (hint) => [
+  const attendeeFields = (hint) => [
     input(t("column.holder"), "holder", { required: true }, hint),
     input(t("gate.document"), "document", {}, t("order.document.hint")),
   ];
@@ -43,26 +45,26 @@ export function ticketActions({ page, path, order }, ticket) {
       order.tickets.length > 1 &&
       action(t("print"), () => printTickets(page, order.order_id, ticket.number), "small"),
     !ticket.holder &&
-      change(
+      dialogButton(
         t("order.name"),
-        () => attendee(t("order.name.hint")),
+        () => attendeeFields(t("order.name.hint")),
         ({ holder, document }, key) => send("PUT", `${ticketPath}/holder`, { holder, document }, key),
       ),
-    change(
+    dialogButton(
       t("order.reissue"),
       () => mutedText(t("order.reissue.hint")),
       (_, key) => send("POST", `${ticketPath}/reissue`, undefined, key),
     ),
-    change(
+    dialogButton(
       t("order.transfer"),
       () => [
-        attendee(),
+        attendeeFields(),
         input(t("column.mail"), "email", { required: true, inputmode: "email", autocapitalize: "off" }),
         mutedText(t("order.transfer.hint")),
       ],
       ({ holder, document, email }, key) => send("POST", `${ticketPath}/transfer`, { holder, document, email }, key),
     ),
-    change(
+    dialogButton(
       t("order.medium"),
       () => input(t("field.medium"), "medium", {}, t("order.medium.hint")),
       ({ medium }, key) => send("PUT", `${ticketPath}/medium`, { medium }, key),

@@ -1,4 +1,6 @@
 // An order's timeline: who did what, and which messages went out.
+//
+// A *reversal* takes tickets or money back, as in a refund or an exchange. `step.by` names the staff member who acted.
 
 import { get } from "../api.js";
 import { problemBox } from "../ask.js";
@@ -32,7 +34,8 @@ function describe(view, step, seller) {
     );
   const reversal = step.reversal != null && order.reversals?.[step.reversal];
   if (reversal) {
-    // An exchange by staff always links to its new order, so their other requests are refunds.
+    // The reason "requested" covers refunds and exchanges. An exchange by staff has `exchange` set and gets its own
+    // title below, so any other request by staff is a refund.
     const isRefund = step.by && reversal.reason === "requested";
     const title =
       step.detail === "void"

@@ -16,7 +16,7 @@ const ROLES = ["scanner", "organiser", "partner", "box-office", "auditor", "sre"
  * @param {Api["PartnerView"][]} partners
  * @param {string[]} organisers
  */
-function create({ session, reload }, partners, organisers) {
+function openNewKeyDialog({ session, reload }, partners, organisers) {
   const roles = session.role === "operator" ? ROLES : ["scanner", "organiser"];
   const role = select(
     { name: "role", onchange: updateFields },
@@ -54,7 +54,7 @@ function create({ session, reload }, partners, organisers) {
       key,
     );
     const warnings = created.warnings?.map((warning) => callout("warn", detail(warning)));
-    // This is shown even if the page cannot be reloaded: there is no second chance.
+    // The server reveals the secret only once. `opened` fires even if the reload fails, so the secret is always shown.
     addEventListener(
       "opened",
       () =>
@@ -83,13 +83,14 @@ export async function open(page) {
     return reload();
   };
   /** @param {string} id */
-  const revoke = (id) =>
+  const confirmRevoke = (id) =>
     formDialog(
       t("access.revoke"),
       mutedText(t(id === session.key_id ? "access.revoke.own" : "access.revoke.hint")),
       (_, key) => send("DELETE", `/v1/keys/${encodeURIComponent(id)}`, undefined, key).then(done),
       submit(`${t("access.revoke")} ${id}`, "danger"),
     );
+  // Users with a password (`logs_in`) belong on the Team page, except those with the partner role.
   const rows = keys
     .filter(({ logs_in, role }) => !logs_in || role === "partner")
     .map(({ key_id, holder, role, organiser, partner_id, until }) => [
@@ -99,7 +100,7 @@ export async function open(page) {
       partners.find((partner) => partner.partner_id === partner_id)?.name,
       timeElement(until, browserZone),
       (session.role === "operator" || team.grantable_roles.includes(role)) &&
-        button(t("access.revoke"), () => revoke(key_id), "small"),
+        button(t("access.revoke"), () => confirmRevoke(key_id), "small"),
     ]);
   const addPartner = () =>
     formDialog(t("access.partner"), input(t("column.name"), "name", { required: true }), ({ name }, key) =>
@@ -109,7 +110,7 @@ export async function open(page) {
     subtitle: t("apikeys.subtitle"),
     actions:
       may("keys:manage") &&
-      button([icon("plus"), t("access.key")], () => create(page, partners, team.organisers), "primary"),
+      button([icon("plus"), t("access.key")], () => openNewKeyDialog(page, partners, team.organisers), "primary"),
   });
   return [
     panel(

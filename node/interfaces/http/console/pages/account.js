@@ -11,14 +11,15 @@ import { t, word } from "../text.js";
 
 /** @param {Page} page */
 export function open({ session, may, reload }) {
+  // A user's key ID is the username, which may be followed by a suffix after `~`.
   const username = session.key_id.split("~")[0];
-  const current = input(t("password.current"), "password", {
+  const currentPasswordField = input(t("password.current"), "password", {
     type: "password",
     required: true,
     autocomplete: "current-password",
   });
-  const change = form(
-    [current, newPassword(username)],
+  const passwordForm = form(
+    [currentPasswordField, newPassword(username)],
     submit(t("password.change")),
     async ({ password, new_password }) => {
       await send("POST", "/v1/password", { password, new_password, name: `${session.organiser ?? ""}/${username}` });
@@ -48,7 +49,7 @@ export function open({ session, may, reload }) {
     panel(
       { title: t("password"), icon: "lock", hint: session.has_password && t("password.change.hint") },
       session.has_password
-        ? change
+        ? passwordForm
         : mutedText(
             t("password.none"),
             may("keys:manage") && !username.includes("@") && [" ", link(t("password.none.invite"), "#/team")],

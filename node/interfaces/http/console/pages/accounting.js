@@ -23,12 +23,15 @@ const DAY = { type: "date", min: "1970-01-01", max: "9998-12-31" };
  */
 function viewOf(params, all) {
   const { events, series, organiser, basis, by = "event" } = params;
+  // The `series` parameter is the ID of any event of the series.
   const seriesId = all.find(({ event_id }) => String(event_id) === series)?.series_id;
   const ids = (events ?? series ?? "").split(",");
   const named = all.filter(
     (event) => ids.includes(String(event.event_id)) || (seriesId && event.series_id === seriesId),
   );
+  // Test money and real money are never mixed. The default is real, unless there are only test events to report on.
   const isTest = params.mode ? params.mode === "test" : (named.length ? named : all).every((event) => event.test_mode);
+  // An empty period means custom dates. The default is all time for chosen events, and otherwise this year.
   const period = params.period ?? (params.from || params.until ? "" : named.length ? "all" : "year");
   const { from, until } = Object.hasOwn(PERIODS, period) ? periodDays(period, today()) : params;
   const isOffered = (/** @type {Api["EventEntry"]} */ event) =>
@@ -69,25 +72,26 @@ function periodLabel({ from, until, filter }) {
  * @param {View} view
  * @param {() => unknown} reload
  */
-function filters({ all, offered, chosen, isTest, period, from, until, href, filter }, reload) {
+function filterCard({ all, offered, chosen, isTest, period, from, until, href, filter }, reload) {
   const organisers = [...new Set(all.map((event) => event.organiser).filter(Boolean))].sort();
   const mode = isTest ? "test" : "real";
   /** @param {Record<string, unknown>} [changes] */
-  function show(changes) {
+  function applyFilters(changes) {
     const formData = values(form);
+    // A named period, such as "month", stays in the address unless the user has edited its dates.
     const keepsPeriod = period && formData.from === (from ?? "") && formData.until === (until ?? "");
     const days = keepsPeriod ? { from: "", until: "" } : { period: formData.from || formData.until ? "" : "all" };
     const address = href({ ...formData, ...days, ...changes });
     if (address === location.hash) reload();
     else location.hash = address;
   }
-  const anyEvents = { events: "", series: "" };
-  const onchange = () => show(anyEvents);
+  const noEventFilter = { events: "", series: "" };
+  const onchange = () => applyFilters(noEventFilter);
   const pick = () =>
     pickEvents(
       offered,
       chosen.map(({ event_id }) => event_id),
-      (picked) => show({ ...anyEvents, ...picked }),
+      (picked) => applyFilters({ ...noEventFilter, ...picked }),
     );
   const form = h(
     "form",
@@ -95,7 +99,7 @@ function filters({ all, offered, chosen, isTest, period, from, until, href, filt
       class: "accounting-filters",
       onsubmit: (/** @type {Event} */ event) => {
         event.preventDefault();
-        show();
+        applyFilters();
       },
     },
     input(t("from"), "from", { ...DAY, value: from }),
@@ -147,6 +151,7 @@ async function results(page, view) {
   const { from, until, isTest, filter, href } = view;
   if (from && until && until < from) throw new Error(t("accounting.reversed"));
   const events = filter.events && view.chosen.length ? view.chosen.map(({ event_id }) => event_id) : filter.events;
+  // The form's last day is inclusive, but the API's `until` is exclusive.
   const query = { ...filter, events, from, until: until && addDays(until, 1), test_mode: isTest || null };
   const report = await get(withQuery(PATH, query), page.signal);
   const scope = `${eventsLabel(view)} · ${periodLabel(view)}`;
@@ -188,7 +193,8 @@ export async function open(page) {
   if (!events.length) return empty("chart", t("accounting.empty"), t("accounting.empty.hint"));
   const view = viewOf(
     page.params,
+    // A "reserved" event is one whose creation did not finish.
     events.filter(({ state }) => state !== "reserved"),
   );
-  return [filters(view, page.reload), await results(page, view).catch((error) => problemBox(error, page.reload))];
+  return [filterCard(view, page.reload), await results(page, view).catch((error) => problemBox(error, page.reload))];
 }

@@ -10,18 +10,21 @@ const SHOWN_MAX = 20000;
 /** @typedef {Record<string, any>} Part A part of the document. */
 
 /**
+ * Follows a `$ref`, or the first alternative of an `anyOf`. The outer description takes precedence.
  * @param {Part} document
  * @param {Part} part
  * @returns {Part}
  */
-function resolved(document, part) {
+function resolveSchema(document, part) {
   const inner = part.$ref
     ? part.$ref
         .split("/")
         .slice(1)
         .reduce((/** @type {Part} */ at, /** @type {string} */ key) => at[key], document)
     : part.anyOf?.[0];
-  return inner ? { ...resolved(document, inner), ...(part.description && { description: part.description }) } : part;
+  return inner
+    ? { ...resolveSchema(document, inner), ...(part.description && { description: part.description }) }
+    : part;
 }
 
 /**
@@ -29,7 +32,7 @@ function resolved(document, part) {
  * @param {Part} parts
  * @returns {[string, Part][]}
  */
-const current = (parts) => Object.entries(parts).filter(([, part]) => !part.deprecated);
+const withoutDeprecated = (parts) => Object.entries(parts).filter(([, part]) => !part.deprecated);
 
 /**
  * Lists a schema's fields; nested objects expand on demand.
@@ -38,13 +41,13 @@ const current = (parts) => Object.entries(parts).filter(([, part]) => !part.depr
  * @returns {Child}
  */
 function outline(document, given) {
-  const schema = resolved(document, given);
+  const schema = resolveSchema(document, given);
   return h(
     "ul",
     { class: "schema", lang: "en" },
-    current(schema.properties ?? {}).map(([name, part]) => {
-      const one = resolved(document, /** @type {Part} */ (part));
-      const inner = one.items ? resolved(document, one.items) : one;
+    withoutDeprecated(schema.properties ?? {}).map(([name, part]) => {
+      const one = resolveSchema(document, /** @type {Part} */ (part));
+      const inner = one.items ? resolveSchema(document, one.items) : one;
       const choices = inner.enum ?? inner.oneOf?.flatMap((/** @type {Part} */ choice) => choice.enum ?? choice.const);
       const type = (choices ?? [inner.type ?? "any"].flat()).join(" | ") + (one.items ? "[]" : "");
       const text = [
@@ -73,7 +76,7 @@ function outline(document, given) {
  * @returns {unknown}
  */
 function example(document, given) {
-  const { type, required = [], properties, minimum } = resolved(document, given);
+  const { type, required = [], properties, minimum } = resolveSchema(document, given);
   if (properties) {
     return Object.fromEntries(
       required.map((/** @type {string} */ name) => [name, example(document, properties[name])]),
@@ -128,6 +131,7 @@ function operationDetails(document, path, method, operation) {
         mediaType,
         h(
           "textarea",
+          // The space keeps this name apart from every parameter's name.
           { name: "the body", rows: 6 },
           mediaType === "application/json" ? JSON.stringify(example(document, body.schema), null, 2) : "",
         ),
@@ -171,7 +175,7 @@ export async function open({ signal }) {
   /** @type {Part} */
   const document = await get("/v1/openapi.json", signal);
   const calls = Object.entries(document.paths).flatMap(([path, methods]) =>
-    current(methods).map(([verb, operation]) => {
+    withoutDeprecated(methods).map(([verb, operation]) => {
       const method = verb.toUpperCase();
       const content = h("div");
       const ontoggle = () => content.firstChild ?? fill(content, operationDetails(document, path, method, operation));

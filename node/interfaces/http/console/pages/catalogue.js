@@ -21,11 +21,11 @@ export const newEventLink = ({ may }) =>
  */
 export function filterForm(href, ...fields) {
   /** @param {Event} event */
-  const go = (event) => {
+  const applyFilters = (event) => {
     event.preventDefault();
     location.hash = withQuery(href, values(form));
   };
-  const form = h("form", { class: "form filters", onsubmit: go }, fields);
+  const form = h("form", { class: "form filters", onsubmit: applyFilters }, fields);
   return form;
 }
 
@@ -36,10 +36,10 @@ export function filterForm(href, ...fields) {
  */
 export function withDays({ from, until, ...rest }, zone) {
   /**
-   * Some zones skip midnight once a year.
+   * Returns midnight, or 01:00 on a day when daylight saving time skips midnight.
    * @param {string} day
    */
-  const begin = (day) => {
+  const startOfDay = (day) => {
     try {
       return toTimestamp(`${day}T00:00`, zone);
     } catch {
@@ -48,8 +48,8 @@ export function withDays({ from, until, ...rest }, zone) {
   };
   return {
     ...rest,
-    from: from && begin(from),
-    until: until && begin(new Date(Date.parse(until) + 86400000).toISOString().slice(0, 10)),
+    from: from && startOfDay(from),
+    until: until && startOfDay(new Date(Date.parse(until) + 86400000).toISOString().slice(0, 10)),
   };
 }
 
@@ -70,7 +70,7 @@ export async function open(page) {
   // A search lists each matching performance.
   const isSearch = ["q", "series", ...FILTERS].some((name) => params[name]);
   const groups = isSearch ? found.events.map((event) => [event]) : bySeries(found.events);
-  const orders = ["start", "price", "hot", "upcoming"].map((order) => [order, t(`order.${order}`)]);
+  const sortOptions = ["start", "price", "hot", "upcoming"].map((order) => [order, t(`order.${order}`)]);
   const filters = filterForm(
     "#/events",
     bar(
@@ -84,7 +84,7 @@ export async function open(page) {
       }),
       select(
         { name: "order", "aria-label": t("catalogue.order"), onchange: () => filters.requestSubmit() },
-        orders,
+        sortOptions,
         params.order,
       ),
       submit(t("find"), ""),

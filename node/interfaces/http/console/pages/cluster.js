@@ -1,4 +1,7 @@
 // The cluster: nodes, groups, leaders and replication lag, and the controls for node maintenance.
+//
+// A *group* is a Raft group; group 0 holds the cluster map. The *log level* is the version of the replicated log's
+// format. `lost_folder` means that a node lacks its registered data directory.
 
 import { get, send } from "../api.js";
 import { action, formDialog, notify, submit } from "../ask.js";
@@ -41,7 +44,7 @@ export async function open(page) {
   const nodesPart = h("div", { class: "live" });
   const groupsPart = h("div", { class: "live" });
   const upgradePart = h("div");
-  const manages = may("nodes:manage");
+  const mayManage = may("nodes:manage");
   const done = () => {
     notify(t("done"));
     return refresh().catch(() => {});
@@ -52,7 +55,7 @@ export async function open(page) {
    * @param {number} id
    * @param {(key: string) => Promise<unknown>} write
    */
-  const confirmed = (verb, id, write) =>
+  const buttonWithConfirmation = (verb, id, write) =>
     button(t(`node.${verb}`), () =>
       formDialog(
         `${t(`node.${verb}`)} ${id}`,
@@ -64,28 +67,30 @@ export async function open(page) {
 
   /**
    * @param {Api["NodeView"]} node
-   * @param {boolean} isSilent
+   * @param {boolean} isUnresponsive
    */
-  const nodeRow = ({ node_id, http_address, state, groups, leads, lost_folder, knows_log_level }, isSilent) => [
+  const nodeRow = ({ node_id, http_address, state, groups, leads, lost_folder, knows_log_level }, isUnresponsive) => [
     String(node_id),
     http_address,
     h(
       "span",
       { class: "badges" },
       h("span", { class: `badge ${state === "active" ? "open" : "paused"}` }, word("node", state)),
-      isSilent && h("span", { class: "badge bad" }, t("node.silent")),
+      isUnresponsive && h("span", { class: "badge bad" }, t("node.silent")),
       lost_folder && h("span", { class: "badge bad" }, t("node.lost")),
     ),
     number(groups),
     number(leads),
     knows_log_level ?? "–",
-    manages &&
+    mayManage &&
       bar(
         state === "active"
-          ? confirmed("drain", node_id, (key) => send("POST", `/v1/nodes/${node_id}/drain`, undefined, key))
+          ? buttonWithConfirmation("drain", node_id, (key) =>
+              send("POST", `/v1/nodes/${node_id}/drain`, undefined, key),
+            )
           : action(t("node.promote"), (key) => send("POST", `/v1/nodes/${node_id}/promote`, undefined, key).then(done)),
         state === "draining" &&
-          confirmed("remove", node_id, (key) => send("DELETE", `/v1/nodes/${node_id}`, undefined, key)),
+          buttonWithConfirmation("remove", node_id, (key) => send("DELETE", `/v1/nodes/${node_id}`, undefined, key)),
       ),
   ];
 
@@ -97,6 +102,8 @@ export async function open(page) {
         send("POST", `/v1/groups/${group_id}/transfer`, { to: Number(to) }, key).then(done),
       );
     const replicas = members.map(({ node_id, state, lag, digest }) => {
+      // `digest` is the result of comparing the replicas' state hashes. "disputed" means that the correct one is
+      // unknown.
       const isUnhealthy = state === "stopped" || digest === "differs" || digest === "disputed";
       return h(
         "span",
@@ -112,7 +119,7 @@ export async function open(page) {
       number(term),
       number(sales),
       h("span", { class: "badges" }, replicas),
-      manages && others.length > 0 && button(t("group.transfer"), transferLeadership),
+      mayManage && others.length > 0 && button(t("group.transfer"), transferLeadership),
     ];
   }
 
@@ -143,6 +150,7 @@ export async function open(page) {
         groups.map(groupRow),
       ),
     );
+    // An upgrade is unfinished while a node supports a higher log level than the cluster uses.
     const isUnfinished = nodes.some((node) => (node.knows_log_level ?? 0) > log_level);
     const finish = async () =>
       formDialog(
@@ -156,7 +164,7 @@ export async function open(page) {
       isUnfinished,
       () =>
         isUnfinished &&
-        card(t("upgrade"), mutedText(t("upgrade.hint")), manages && bar(action(t("upgrade.finish"), finish))),
+        card(t("upgrade"), mutedText(t("upgrade.hint")), mayManage && bar(action(t("upgrade.finish"), finish))),
     );
   }
   await repeat(signal, 2000, refresh);

@@ -22,7 +22,7 @@ export async function open(page) {
   /** The node counts every ticket that is inside, so a large crowd is counted less often. */
   const poll = async () => Date.now() >= nextPollAt && refresh();
 
-  const checkOut = () =>
+  const confirmCheckOutAll = () =>
     formDialog(
       t("checkin.all"),
       h("p", {}, t("checkin.all.hint")),
@@ -38,6 +38,7 @@ export async function open(page) {
     const [totals, report] = await Promise.all([get(`${path}/gate`, signal), get(`${path}/gate/entries`, signal)]);
     const { tickets, entered, inside, areas, conflicts } = totals;
     doors = totals.doors;
+    // Wait one millisecond for each person beyond the first 2,000.
     nextPollAt = Date.now() + Math.max(0, inside - 2000);
     fill(
       counts,
@@ -54,7 +55,7 @@ export async function open(page) {
     refill(entries, [areas, report.rows, conflicts], () => [
       inside > 0 &&
         panel(
-          { title: t("checkin.areas"), actions: button(t("checkin.all"), checkOut) },
+          { title: t("checkin.areas"), actions: button(t("checkin.all"), confirmCheckOutAll) },
           table(
             t("checkin.areas"),
             [t("column.section"), `#${t("checkin.inside")}`],

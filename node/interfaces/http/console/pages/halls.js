@@ -1,4 +1,7 @@
 // Saved halls: their list, the ways to start a new one, and the way into the editor.
+//
+// A *draft* is an unsaved drawing in the browser's storage. Version 0 marks a hall that the server does not have yet.
+// The `then` parameter is the address to return to from the editor.
 
 /** @import { Draft } from "../hall/drafts.js" */
 /** @import { Plan } from "../hall/from-plan.js" */
@@ -36,15 +39,15 @@ const template = (name) => ({
 /** @param {Page} page */
 export function open(page) {
   const [id] = page.parts;
-  if (!id) return list(page);
-  return id === "new" ? starts(page) : edit(page, id);
+  if (!id) return listPage(page);
+  return id === "new" ? newHallPage(page) : editorPage(page, id);
 }
 
 /**
  * @param {Page} page
  * @param {string} id
  */
-async function edit(page, id) {
+async function editorPage(page, id) {
   const organiser = await soleOrganiser(page.session, page.signal);
   if (imported?.hall.id === id) {
     const { hall, warnings } = imported;
@@ -59,17 +62,19 @@ async function edit(page, id) {
   }
   const draft = new Drafts(page.session).get(id);
   const hall = await loadHall(id, page.signal).catch((error) => {
+    // A hall that was never saved starts from its template, or exists only as a draft.
     if (error.reason !== "UNKNOWN_HALL") throw error;
     if (Object.hasOwn(TEMPLATES, page.params.template)) {
       return { id, version: 0, organiser, drawing: template(page.params.template) };
     }
     return draft ?? Promise.reject(error);
   });
+  // `base` is the drawing against which the editor detects unsaved changes.
   return editor(page, draft ?? hall, { base: hall === draft ? undefined : hall.drawing, isRestored: Boolean(draft) });
 }
 
 /** @param {Page} page */
-function starts({ heading, params: { then }, signal }) {
+function newHallPage({ heading, params: { then }, signal }) {
   heading({ title: t("hall.new"), subtitle: t("hall.new.hint"), back: [t("page.halls"), "#/halls"] });
   /**
    * @param {unknown} converted A plan that the node has validated.
@@ -84,15 +89,15 @@ function starts({ heading, params: { then }, signal }) {
   }
   const chooser = h("input", { type: "file", accept: ".json,.toml", hidden: true });
   const outcome = h("div");
-  const choose = button([icon("file"), t("hall.import.plan")], () => chooser.click());
+  const chooseFileButton = button([icon("file"), t("hall.import.plan")], () => chooser.click());
   chooser.onchange = async () => {
     const file = chooser.files?.[0];
     if (!file) return;
-    choose.ariaBusy = "true";
+    chooseFileButton.ariaBusy = "true";
     await send("POST", withQuery("/v1/plans/convert", { name: file.name.replace(/\.\w+$/, "") }), file)
       .then(({ plan, warnings }) => openPlan(plan, warnings))
       .catch((error) => fill(outcome, problemBox(error, null)));
-    choose.ariaBusy = null;
+    chooseFileButton.ariaBusy = null;
     chooser.value = "";
   };
   const cards = Object.keys(TEMPLATES).map((name) => {
@@ -111,7 +116,7 @@ function starts({ heading, params: { then }, signal }) {
     );
   });
   const actions = [
-    choose,
+    chooseFileButton,
     button([icon("sheet"), t("hall.import.list")], () => importSeatList((plan) => openPlan(plan))),
   ];
   return [
@@ -193,7 +198,7 @@ function hallCard({ session, signal, reload }, saved, draft) {
 }
 
 /** @param {Page} page */
-async function list(page) {
+async function listPage(page) {
   const { halls } = await get("/v1/halls", page.signal);
   const drafts = new Drafts(page.session).all();
   const cards = [
@@ -208,8 +213,8 @@ async function list(page) {
       ),
     ),
   ];
-  const create = link([icon("plus"), t("hall.new")], "#/halls/new", "button primary");
-  if (!cards.length) return empty("seat", t("hall.none"), t("hall.list.hint"), create);
-  page.heading({ subtitle: t("hall.list.hint"), actions: create });
+  const newHallLink = link([icon("plus"), t("hall.new")], "#/halls/new", "button primary");
+  if (!cards.length) return empty("seat", t("hall.none"), t("hall.list.hint"), newHallLink);
+  page.heading({ subtitle: t("hall.list.hint"), actions: newHallLink });
   return h("ul", { class: "hall-cards saved" }, cards);
 }

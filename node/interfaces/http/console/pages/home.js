@@ -1,4 +1,6 @@
 // Home: what needs attention, revenue and pace, then the sales under way and those to come.
+//
+// The API calls an issue that needs attention a *matter*. The catalogue's order `hot` lists the sales under way.
 
 import { get } from "../api.js";
 import { problemBox } from "../ask.js";
@@ -21,12 +23,13 @@ const ISSUE_PAGES = {
   refunds_owed: "/payments",
   unpaid_debts: "/reports?report=settlement",
   unusual_orders: "/orders",
+  // Messages that could not be delivered.
   post_set_aside: "/orders",
   room_shut: "/queue",
 };
 
 /** @param {Api["Attention"]} attention */
-function matters({ matters, matters_in_all, events_elsewhere }) {
+function attentionPanel({ matters, matters_in_all, events_elsewhere }) {
   /**
    * @param {string} what
    * @param {string} where
@@ -67,6 +70,7 @@ function illustration() {
           cx: side * radius * Math.sin(angle),
           cy: radius * Math.cos(angle) - 60,
           r: 5.5,
+          // An arbitrary pattern that makes the front rows look fuller.
           opacity: (seat * 5 + row * 3 + side + 1) % 8 >= row ? 0.9 : 0.2,
         }),
       );
@@ -80,7 +84,7 @@ function illustration() {
   );
 }
 
-function welcome() {
+function welcomeCards() {
   const steps = [
     ["seat", "hall"],
     ["calendar", "dates"],
@@ -128,19 +132,21 @@ export async function open(page) {
   const { signal, may } = page;
   const [{ total }, problems] = await Promise.all([get("/v1/catalogue?page_size=1", signal), problemList(page, false)]);
   if (total === 0) {
-    return [problems, may("events:manage") ? welcome() : empty("calendar", t("home.none"), t("home.none.staff"))];
+    return [problems, may("events:manage") ? welcomeCards() : empty("calendar", t("home.none"), t("home.none.staff"))];
   }
   const attention = h("div", { class: "stack live" });
   const sales = h("div", { class: "stack live" });
   const allClear = h("span", { class: "live" });
-  const door = may("tickets:check") && !may("counter:sell") && link(t("pairing.open"), "/gate", "button primary");
-  page.heading({ subtitle: allClear, actions: door || newEventLink(page) });
-  const watching = repeat(signal, 4000, async () => {
+  // For staff who check tickets but do not sell, the main action is the scanner.
+  const scannerLink =
+    may("tickets:check") && !may("counter:sell") && link(t("pairing.open"), "/gate", "button primary");
+  page.heading({ subtitle: allClear, actions: scannerLink || newEventLink(page) });
+  const firstRefresh = repeat(signal, 4000, async () => {
     const [hot, upcoming] = await Promise.all(
       ["hot", "upcoming"].map((order) => get(`/v1/catalogue?order=${order}`, signal)),
     );
     const found = await get("/v1/attention", signal);
-    refill(attention, found, () => matters(found));
+    refill(attention, found, () => attentionPanel(found));
     refill(
       allClear,
       found,
@@ -157,7 +163,7 @@ export async function open(page) {
   // A failed report must not hide what needs attention.
   const [figures] = await Promise.all([
     may("money:read") && revenue(page).catch((error) => problemBox(error, page.reload)),
-    watching,
+    firstRefresh,
   ]);
   return [problems, attention, figures, sales];
 }

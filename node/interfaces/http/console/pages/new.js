@@ -21,6 +21,7 @@ function standingPlan(capacity) {
   const name = t("new.standing.area");
   const position = { x: 0, y: 0 };
   const size = { width: 600, height: 400 };
+  // The plan format declares a standing area in its label: `NAME [standing CAPACITY: CATEGORY]`.
   const text = { position: { x: 300, y: 200 }, text: `${name} [standing ${capacity}: ${name}]` };
   const area = { shape: "rectangle", rectangle: size, rotation: 0, position, text };
   return { name, size, categories: [{ name, color: "#2f5fd0" }], zones: [{ name, position, rows: [], areas: [area] }] };
@@ -60,6 +61,7 @@ async function create(
       if (others.length) await addDates(event, others);
     },
   );
+  // The event may have introduced an organiser, whose name the sidebar then shows.
   dispatchEvent(new Event("branding"));
 }
 
@@ -83,7 +85,8 @@ export async function open({ session, signal, params, heading }) {
     organisers(session, signal),
   ]);
   const halls = saved.halls.filter(({ seats, standing }) => seats + standing > 0);
-  const last = events
+  // The organiser's newest event, apart from the sample, supplies the default venue and time zone.
+  const latestEvent = events
     .filter(({ organiser, venue }) => organiser === names[0] && venue !== t("sample.venue"))
     .sort((a, b) => b.event_id - a.event_id)[0];
   heading({
@@ -96,7 +99,7 @@ export async function open({ session, signal, params, heading }) {
     sessionStorage.setItem(DRAFT, JSON.stringify(values(element)));
     if (!session.organiser) rememberOrganiser(values(element).organiser);
   }
-  const draw = h(
+  const drawHallLink = h(
     "a",
     { href: withQuery("#/halls/new", { then: "#/new" }), class: "button" },
     icon("plus"),
@@ -111,13 +114,13 @@ export async function open({ session, signal, params, heading }) {
   );
   const dates = dateFields();
   const preview = h("div", { class: "setup-hall" });
-  const confirm = submit("");
+  const submitButton = submit("");
   const seated = h(
     "fieldset",
     { class: "form" },
     halls.length
-      ? [h("div", { class: "setup-when" }, field(t("new.hall"), hall), draw), preview]
-      : h("div", { class: "inset" }, empty("seat", t("new.hall.none"), t("new.hall.none.hint"), draw)),
+      ? [h("div", { class: "setup-when" }, field(t("new.hall"), hall), drawHallLink), preview]
+      : h("div", { class: "inset" }, empty("seat", t("new.hall.none"), t("new.hall.none.hint"), drawHallLink)),
   );
   const standing = h(
     "fieldset",
@@ -134,7 +137,7 @@ export async function open({ session, signal, params, heading }) {
    * @param {string[][]} options Value and icon.
    * @param {string} [chosen]
    */
-  const cards = (name, options, chosen) =>
+  const radioCards = (name, options, chosen) =>
     choices(
       t(`new.${name}`),
       name,
@@ -146,7 +149,7 @@ export async function open({ session, signal, params, heading }) {
       })),
       chosen,
     );
-  const mode = cards("mode", [
+  const mode = radioCards("mode", [
     ["test", "flask"],
     ["real", "ticket"],
   ]);
@@ -188,10 +191,10 @@ export async function open({ session, signal, params, heading }) {
         h(
           "div",
           { class: "halves" },
-          input(t("event.venue"), "venue", { maxlength: 200, value: last?.venue }),
-          input(t("event.address"), "address", { maxlength: 200, value: last?.address }),
+          input(t("event.venue"), "venue", { maxlength: 200, value: latestEvent?.venue }),
+          input(t("event.address"), "address", { maxlength: 200, value: latestEvent?.address }),
         ),
-        cards(
+        radioCards(
           "seating",
           [
             ["hall", "seat"],
@@ -214,11 +217,11 @@ export async function open({ session, signal, params, heading }) {
             { type: "number", min: 0.1, max: 10000, step: "any", value: 3, required: true },
             t("new.hours.hint"),
           ),
-          zoneField(last?.time_zone?.includes("/") ? last.time_zone : browserZone),
+          zoneField(latestEvent?.time_zone?.includes("/") ? latestEvent.time_zone : browserZone),
         ),
       ),
     ],
-    [confirm, mutedText(t("new.next"))],
+    [submitButton, mutedText(t("new.next"))],
     (formData, key) => create(formData, dates.checked(formData.zone), key),
   );
 
@@ -233,7 +236,7 @@ export async function open({ session, signal, params, heading }) {
   function update() {
     standing.hidden = standing.disabled = values(element).seating !== "standing";
     seated.hidden = seated.disabled = !standing.hidden;
-    fill(confirm, t("new.create", { count: dates.count() || 1 }));
+    fill(submitButton, t("new.create", { count: dates.count() || 1 }));
   }
   restore(element, {
     ...JSON.parse(sessionStorage.getItem(DRAFT) ?? "{}"),

@@ -1,4 +1,7 @@
 // One order: its amounts, buyer, tickets and timeline, and what staff can do with it.
+//
+// `page.rest` is the order's ID from the address. The `tariff` is the event's price list. The partner "house" is the
+// organiser's own box office.
 
 import { get, withQuery } from "../api.js";
 import { badge, callout, empty, panel } from "../components.js";
@@ -18,6 +21,7 @@ import { refundOwed } from "../till/widgets.js";
 function amounts({ order, tariff }) {
   /** @param {number} minor */
   const amount = (minor) => money(minor, tariff);
+  // `returned` includes what has yet to be paid out (`refund_owed`). `kept` is money retained for returned tickets.
   const balances = {
     returned: order.returned - order.refund_owed,
     owed: order.refund_owed,
@@ -80,12 +84,13 @@ async function ticketList(view, places) {
 export async function open(page) {
   const { signal } = page;
   const path = /** @type {const} */ (`${page.path}/orders/${encodeURIComponent(page.rest)}`);
-  const listed = withQuery("/v1/reports/orders", { event: page.event.event_id, q: page.rest });
+  const reportPath = withQuery("/v1/reports/orders", { event: page.event.event_id, q: page.rest });
   const [order, tariff, rows] = await Promise.all([
     get(path, signal),
     get(`${page.path}/tariff`, signal),
-    get(listed, signal),
+    get(reportPath, signal),
   ]);
+  // The order's number, buyer and seller come from its row in the orders report.
   const row = records(rows).find(({ order_id }) => order_id === order.order_id) ?? {};
   const view = { page, path, order, tariff };
   const [owed, charges, refunds, list, history] = await Promise.all([

@@ -11,7 +11,7 @@ import { filterForm, withDays } from "./catalogue.js";
 import { undelivered } from "./undelivered.js";
 
 const DEFAULT_COLUMNS = ["state", "name", "places", "tickets", "total", "placed_at", "partner"];
-/** One page of the API. To refund everybody, the event is cancelled. */
+/** A bulk refund is limited to one page of search results. To refund everybody, staff cancel the event instead. */
 const REFUNDS_MAX = 1000;
 
 /**
@@ -25,20 +25,20 @@ function withSeatLabel(typed) {
 }
 
 /** @param {Page} page */
-async function unusual({ path, signal, href, zone, may, reload }) {
+async function unusualOrdersCard({ path, signal, href, zone, may, reload }) {
   const { orders } = (await getUnless("FORBIDDEN", `${path}/unusual`, signal)) ?? { orders: [] };
   const rows = orders.map(({ order_id, at, detail }) => [
     link(detail, `${href}/orders/${order_id}`),
     timeElement(at, zone),
   ]);
-  const review = (/** @type {string} */ key) =>
+  const markReviewed = (/** @type {string} */ key) =>
     send("POST", `${path}/unusual/review`, { through: orders[orders.length - 1].number }, key).then(reload);
   return (
     orders.length > 0 &&
     card(
       t("matter.unusual_orders", { count: orders.length }),
       table(t("page.orders"), [t("orders.why"), t("column.placed_at")], rows),
-      may("orders:manage") && bar(action(t("orders.reviewed"), review)),
+      may("orders:manage") && bar(action(t("orders.reviewed"), markReviewed)),
     )
   );
 }
@@ -57,7 +57,8 @@ async function refundAll({ path, reload }, filter) {
   const paths = records(found).map(({ order_id }) => /** @type {const} */ (`${path}/orders/${String(order_id)}`));
   let sum = 0;
   let done = 0;
-  let hasReasons = true;
+  let areReasonsSaved = true;
+  // A GET of `take-back` only quotes the refund; the POST below makes it.
   for (const one of paths) sum += (await get(`${one}/take-back`)).refund;
   const progress = h("p", { role: "status" });
   const label = t("fate.cancel.confirm", { count: paths.length }) + (tariff.currency ? `, ${money(sum, tariff)}` : "");
@@ -70,16 +71,19 @@ async function refundAll({ path, reload }, filter) {
         const refunded = await send("POST", `${paths[done]}/take-back`, { reason }, stepKey(key, done + 1)).catch(
           (error) => {
             if (error.reason !== "ORDER_CANCELLED") {
+              // After some refunds, a temporary failure is reported as an unknown outcome, so that the form retries
+              // with the same key. Any other failure says whether some orders were refunded.
               throw done && isUnknownOutcome(retryError(error))
                 ? retryError(error)
                 : Object.assign(error, { isPartial: done > 0 });
             }
           },
         );
-        if (refunded?.warnings?.length) hasReasons = false;
+        // A warning means that the refund was made but its reason was not stored.
+        if (refunded?.warnings?.length) areReasonsSaved = false;
         fill(progress, t("orders.refund.progress", { done: done + 1, all: paths.length }));
       }
-      notify(t(hasReasons ? "done" : "order.reason.lost"));
+      notify(t(areReasonsSaved ? "done" : "order.reason.lost"));
       reload();
     },
     submit(label, "danger"),
@@ -99,17 +103,17 @@ export async function open(page) {
 
   function show() {
     /** @param {Record<string, any>} order */
-    const first = (order) => link(`#${order.number}`, `#/events/${order.event_id}/orders/${order.order_id}`);
+    const orderLink = (order) => link(`#${order.number}`, `#/events/${order.event_id}/orders/${order.order_id}`);
     fill(
       list,
       reportTable(found, t("page.orders"), {
         names: ["number", ...names, ...(event ? [] : ["event", "starts_at"])],
-        first,
+        first: orderLink,
       }),
     );
     list.querySelector("a")?.toggleAttribute("data-focus", Boolean(params.q));
   }
-  function choose() {
+  function saveColumnChoice() {
     names = [...columns.querySelectorAll("input")].filter((box) => box.checked).map((box) => box.name);
     localStorage.setItem("onsale-columns", JSON.stringify(names));
     show();
@@ -118,7 +122,7 @@ export async function open(page) {
     .slice(1)
     .filter(({ name }) => name !== "event" && name !== "starts_at")
     .map(({ name }) => check(word("column", name), name, names.includes(name)));
-  const columns = h("details", { onchange: choose }, h("summary", {}, t("orders.columns")), bar(choices));
+  const columns = h("details", { onchange: saveColumnChoice }, h("summary", {}, t("orders.columns")), bar(choices));
   const states = [
     ["", t("orders.any")],
     ["paid", word("state", "paid")],
@@ -152,7 +156,7 @@ export async function open(page) {
         ),
       ),
     ),
-    event && (await Promise.all([unusual(page), undelivered(page)])),
+    event && (await Promise.all([unusualOrdersCard(page), undelivered(page)])),
     card(
       null,
       found.rows.length

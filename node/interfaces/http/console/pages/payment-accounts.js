@@ -24,13 +24,15 @@ async function remove(page, account, force, key) {
   );
   await page.reload();
   if (is_deleted) return notify(t("accounts.deleted"));
+  // The server only deactivated the account, because payments or refunds may still need it. Forced deletion is offered
+  // on a second attempt, when the account was already inactive, and never while payments are unfinished.
   const why = unfinished_payments ? "unfinished" : paid_orders ? "paid" : "unavailable";
-  const kept = h("p", {}, t(`accounts.kept.${why}`, { count: unfinished_payments || paid_orders }));
-  if (account.is_active || unfinished_payments) return showMessage(t("accounts.kept.title"), kept);
+  const explanation = h("p", {}, t(`accounts.kept.${why}`, { count: unfinished_payments || paid_orders }));
+  if (account.is_active || unfinished_payments) return showMessage(t("accounts.kept.title"), explanation);
   formDialog(
     t("accounts.kept.title"),
-    [kept, callout("warn", t("accounts.force.hint"))],
-    (_, again) => remove(page, account, true, again),
+    [explanation, callout("warn", t("accounts.force.hint"))],
+    (_, newKey) => remove(page, account, true, newKey),
     submit(t("accounts.force"), "danger"),
   );
 }
@@ -42,20 +44,20 @@ async function remove(page, account, force, key) {
  * @param {HTMLElement} outcome
  */
 async function testWebhook(page, account, outcome) {
-  const read = () =>
+  const fetchAccount = () =>
     get("/v1/payment-accounts").then(
       (/** @type {Api["PaymentAccounts"]} */ { accounts }) =>
         accounts.find(({ name }) => name === account.name) ?? account,
     );
-  const before = await read();
+  const before = await fetchAccount();
   await send("POST", `${pathOf(account.name)}/test?payment_in=USD`, {});
   fill(outcome, callout("info", t("accounts.ping.waiting")));
   for (let second = 0; second < 30 && !page.signal.aborted; second++) {
-    const now = await read();
-    if (now.webhooks_rejected > before.webhooks_rejected) {
-      return fill(outcome, callout("bad", t("accounts.rejected", { count: now.webhooks_rejected })));
+    const latest = await fetchAccount();
+    if (latest.webhooks_rejected > before.webhooks_rejected) {
+      return fill(outcome, callout("bad", t("accounts.rejected", { count: latest.webhooks_rejected })));
     }
-    if (now.webhooks_accepted > before.webhooks_accepted) {
+    if (latest.webhooks_accepted > before.webhooks_accepted) {
       return fill(outcome, callout("good", t("accounts.ping.passed")));
     }
     await new Promise((resolve) => setTimeout(resolve, 1000));
@@ -68,11 +70,12 @@ async function testWebhook(page, account, outcome) {
  * @param {Api["PaymentAccounts"]} list
  * @param {Api["PaymentAccount"]} account
  */
-function card(page, list, account) {
+function accountCard(page, list, account) {
   const { name, kind, settings, is_active, webhooks_accepted: accepted, webhooks_rejected: rejected } = account;
   const outcome = h("div", { role: "status" });
   const actions = page.may("money:refund") && [
     testButton(outcome, () => send("POST", `${pathOf(name)}/test`, {})),
+    // Only operators receive `platforms`, and only they may change Stripe Connect accounts.
     (list.platforms || !isConnect(kind)) && [
       button(t("edit"), () => editAccount(page, list, account.organiser, account)),
       !is_active &&
@@ -124,6 +127,7 @@ export async function open(page) {
   const all = await get("/v1/payment-accounts", signal);
   const names = [...(await organisers(session, signal)), ...all.accounts.map((one) => one.organiser)];
   const organiser = session.organiser || (params.organiser ?? names[0] ?? "");
+  // The accounts from the node's configuration file that this organiser can use.
   const { configured } = session.organiser
     ? all
     : await get(`/v1/payment-accounts?${new URLSearchParams({ organiser })}`, signal);
@@ -149,7 +153,7 @@ export async function open(page) {
     { class: "stack" },
     configured.length > 0 && callout("info", t("accounts.configured", { names: configured.join(", ") })),
     accounts.length
-      ? [mutedText(t("accounts.hint")), accounts.map((one) => card(page, all, one))]
+      ? [mutedText(t("accounts.hint")), accounts.map((one) => accountCard(page, all, one))]
       : h("div", { class: "card" }, empty("card", t("accounts.none"), t("accounts.none.hint"))),
   );
 }

@@ -1,4 +1,6 @@
 // An event's payments that need a person: refunds, unmatched money, refusals and bank transfers.
+//
+// A *charge* is money received for a payment. It is *unmatched* if it pays for no order.
 
 import { get } from "../api.js";
 import { panel } from "../components.js";
@@ -15,8 +17,9 @@ const SHOWN_MAX = 50;
  * @param {Api["Tariff"]} tariff
  * @param {Api["Payments"]} list
  */
-function attention(page, tariff, { payments, owing, unmatched }) {
-  // The instalments of a transfer are unmatched until they reach the price.
+function attentionPanel(page, tariff, { payments, owing, unmatched }) {
+  // Lists charges that are owed back or unmatched. The instalments of a transfer are unmatched until they reach the
+  // price, so those of a payment in progress are left out, unless their currency is wrong.
   const charges = payments.flatMap((payment) =>
     payment.charges
       .filter(
@@ -30,6 +33,7 @@ function attention(page, tariff, { payments, owing, unmatched }) {
         isAutomatic: charge.refund_due > 0 && !charge.stopped_refunds.length && !charge.delayed_refunds.length,
       })),
   );
+  // Refunds that proceed by themselves come last.
   const shown = charges.sort((one, other) => Number(one.isAutomatic) - Number(other.isAutomatic)).slice(0, SHOWN_MAX);
   return panel(
     { title: t("payments.attention"), icon: shown.length ? "alert" : "check" },
@@ -46,8 +50,9 @@ function attention(page, tariff, { payments, owing, unmatched }) {
  * @param {Api["Tariff"]} tariff
  * @param {Api["Payment"][]} payments
  */
-function listed(kind, tariff, payments) {
+function paymentsPanel(kind, tariff, payments) {
   const title = t(`payments.${kind}`);
+  // Only refused payments have the last column, the reason.
   const columns = kind === "refused" ? 4 : 3;
   const headings = [t("column.order_id"), t("payments.account"), `#${t("payments.amount")}`, t("payments.reason")];
   const rows = payments
@@ -82,13 +87,13 @@ export async function open(page) {
   return h(
     "div",
     { class: "stack payments" },
-    attention(page, tariff, list),
+    attentionPanel(page, tariff, list),
     await transfersPanel(page, tariff),
-    listed(
+    paymentsPanel(
       "pending",
       tariff,
       list.payments.filter(({ state, provider }) => state === "processing" && provider !== "bank_transfer"),
     ),
-    listed("refused", tariff, list.refused),
+    paymentsPanel("refused", tariff, list.refused),
   );
 }

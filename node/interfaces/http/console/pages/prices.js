@@ -12,7 +12,7 @@ import { typeName } from "../tickets.js";
  * @param {string} title
  * @param {string} [text]
  */
-const file = (title, text) => text && h("details", {}, h("summary", {}, title), h("pre", { tabindex: 0 }, text));
+const fileDetails = (title, text) => text && h("details", {}, h("summary", {}, title), h("pre", { tabindex: 0 }, text));
 
 /** @param {Page} page */
 export async function open(page) {
@@ -35,8 +35,8 @@ export async function open(page) {
     panel(
       { title: t("terms.current"), icon: "money" },
       current ? table(t("terms.current"), headings, rows) : empty("money", t("prices.none"), t("prices.none.hint")),
-      file(t("terms.file.prices"), current?.file),
-      file(t("terms.file.policy"), policy?.source),
+      fileDetails(t("terms.file.prices"), current?.file),
+      fileDetails(t("terms.file.policy"), policy?.source),
     ),
   );
 }

@@ -1,4 +1,7 @@
 // The waiting room: its length, its admission rate, and their controls.
+//
+// Visitors can join from `lobby_at`, and the phase is "gathering" until the sale opens. `released` counts all admitted
+// visitors, `at_the_desk` those who have yet to use their admission, and `no_shows` those who let it expire.
 
 import { get, send } from "../api.js";
 import { action, formDialog, notify, submit } from "../ask.js";
@@ -27,7 +30,10 @@ const timeFields = (zone, lobby, opens) =>
  * @param {Record<string, string>} given
  * @param {string} zone
  */
-const times = ({ lobby, opens }, zone) => ({ lobby_at: toTimestamp(lobby, zone), opens_at: toTimestamp(opens, zone) });
+const readTimes = ({ lobby, opens }, zone) => ({
+  lobby_at: toTimestamp(lobby, zone),
+  opens_at: toTimestamp(opens, zone),
+});
 
 /** @param {number | null} [value] */
 const paceField = (value) =>
@@ -44,7 +50,7 @@ const messageFields = (message = {}) => [
 ];
 
 /** @param {Page} page */
-async function withoutRoom(page) {
+async function setupView(page) {
   if (!page.may("events:manage")) return empty("users", t("queue.none"), t("queue.what"));
   return [await roomForm(page, await datesOf(page), page.reload), bar(rehearse(page), mutedText(t("rehearse.hint")))];
 }
@@ -59,7 +65,7 @@ function controls({ path, zone, event }, latest) {
    * @param {Partial<Api["QueueSettingsInput"]>} changes
    * @param {string} key
    */
-  function set(changes, key) {
+  function updateSettings(changes, key) {
     const { paused, closed, per_minute, at_the_desk_max, hold_ms } = latest();
     return send(
       "PUT",
@@ -69,7 +75,7 @@ function controls({ path, zone, event }, latest) {
     );
   }
   const { paused, closed, phase, lobby_at, opens_at } = latest();
-  const removal = () => [
+  const removalFields = () => [
     input(t("queue.visitor"), "visitor", { required: true }),
     input(t("queue.rule"), "reason", { type: "number", min: 1, value: 1, required: true }, t("queue.rule.hint")),
     input(t("queue.partner"), "partner", { type: "number", min: 0 }, t("queue.partner.hint")),
@@ -79,16 +85,16 @@ function controls({ path, zone, event }, latest) {
       t("queue.pace"),
       () =>
         formDialog(t("queue.pace"), paceField(latest().per_minute), ({ pace }, key) =>
-          set({ per_minute: Number(pace) || null }, key),
+          updateSettings({ per_minute: Number(pace) || null }, key),
         ),
       "primary",
     ),
-    action(t(paused ? "queue.resume" : "queue.pause"), (key) => set({ paused: !paused }, key)),
-    action(t(closed ? "queue.reopen" : "queue.close"), (key) => set({ closed: !closed }, key)),
+    action(t(paused ? "queue.resume" : "queue.pause"), (key) => updateSettings({ paused: !paused }, key)),
+    action(t(closed ? "queue.reopen" : "queue.close"), (key) => updateSettings({ closed: !closed }, key)),
     phase === "gathering" &&
       button(t("queue.move"), () =>
         formDialog(t("queue.move"), timeFields(zone, lobby_at, opens_at), (formData, key) =>
-          send("PUT", `${path}/queue/times`, times(formData, zone), key),
+          send("PUT", `${path}/queue/times`, readTimes(formData, zone), key),
         ),
       ),
     button(t("queue.message"), () =>
@@ -104,7 +110,7 @@ function controls({ path, zone, event }, latest) {
     button(t("queue.remove"), () =>
       formDialog(
         t("queue.remove"),
-        removal(),
+        removalFields(),
         ({ visitor, reason, partner }, key) =>
           send(
             "POST",
@@ -126,7 +132,7 @@ function controls({ path, zone, event }, latest) {
 /** @param {Page} page */
 export async function open(page) {
   const { path, zone, signal, may } = page;
-  if (!page.event.has_waiting_room) return withoutRoom(page);
+  if (!page.event.has_waiting_room) return setupView(page);
   let queue = await get(`${path}/queue`, signal);
   const counts = h("div", { class: "live" });
   const state = h("p");
@@ -135,7 +141,7 @@ export async function open(page) {
   const people = lineChart(t("queue.people"), { x });
   const flow = lineChart(t("queue.flow"), { x });
   /** @type {{at: number, queue: Api["Queue"]}[]} The last hour. */
-  const seen = [];
+  const samples = [];
 
   function show() {
     const { waiting, outflow_per_s, conversion, phase, paused, closed } = queue;
@@ -170,17 +176,18 @@ export async function open(page) {
   }
   /**
    * @param {string} name
-   * @param {(queue: Api["Queue"]) => number} of
+   * @param {(queue: Api["Queue"]) => number} valueOf
    */
-  const series = (name, of) => ({ name: t(name), points: seen.map((one) => [one.at, of(one.queue)]) });
+  const series = (name, valueOf) => ({ name: t(name), points: samples.map((one) => [one.at, valueOf(one.queue)]) });
   page.follow(["queue"], {
     queue: (update) => {
       if (!update) return;
       queue = update;
       show();
     },
+    // The live stream's heartbeat, once a second.
     beat(at) {
-      if (seen.push({ at, queue }) > 3600) seen.shift();
+      if (samples.push({ at, queue }) > 3600) samples.shift();
       people.show([
         series("queue.waiting", (one) => one.waiting),
         series("queue.released", (one) => one.released),

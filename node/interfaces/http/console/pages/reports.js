@@ -54,7 +54,7 @@ function reportChart(name, report) {
 }
 
 /** @param {Page} page */
-function closePeriod({ path, reload }) {
+function closePeriodButton({ path, reload }) {
   const done = () => {
     notify(t("done"));
     return reload();
@@ -120,7 +120,7 @@ async function reportView(page, name) {
    * @param {string} parameter
    * @param {(string | number)[][]} options
    */
-  const choice = (parameter, options) => {
+  const parameterSelect = (parameter, options) => {
     const onchange = () => (location.hash = withQuery(`${href}/reports`, { report: name, [parameter]: chosen.value }));
     const chosen = select(
       { "aria-label": t(`report.${parameter}`), onchange },
@@ -131,7 +131,8 @@ async function reportView(page, name) {
   };
   const others = name === "pace" ? (await get("/v1/catalogue?page_size=1000", signal)).events : [];
   const comparable = others.filter(({ event_id, starts_at }) => starts_at && event_id !== page.event.event_id);
-  const closed = name === "settlement" ? (await get(`${page.path}/ledger`, signal)).closed : [];
+  // A settlement can be shown as of the end of any closed accounting period.
+  const periodEnds = name === "settlement" ? (await get(`${page.path}/ledger`, signal)).closed : [];
   const { zone, revision, made_at, events_elsewhere } = report.about;
   return [
     h(
@@ -139,19 +140,19 @@ async function reportView(page, name) {
       { class: "bar spread" },
       bar(
         name === "sales" &&
-          choice(
+          parameterSelect(
             "step",
             ["minute", "hour", "day", "week"].map((step) => [step, t(`report.step.${step}`)]),
           ),
         name === "pace" &&
-          choice(
+          parameterSelect(
             "compare",
             comparable.map(({ event_id, name, starts_at }) => [event_id, nameWithDate(name, starts_at)]),
           ),
-        closed.length > 0 &&
-          choice(
+        periodEnds.length > 0 &&
+          parameterSelect(
             "until",
-            closed.toReversed().map((at) => [at, t("report.until.closed", { time: time(at, zone) })]),
+            periodEnds.toReversed().map((at) => [at, t("report.until.closed", { time: time(at, zone) })]),
           ),
         name === "heat" && link(t("report.heat.map"), `${href}?by=time`),
       ),
@@ -197,6 +198,6 @@ export async function open(page) {
       await reportView(page, name).catch((error) => problemBox(error, page.reload)),
     ),
     name === "settlement" && (await debtsCard(page)),
-    name === "settlement" && page.may("money:book") && closePeriod(page),
+    name === "settlement" && page.may("money:book") && closePeriodButton(page),
   ];
 }

@@ -1,4 +1,7 @@
 // A series: its dates and its checklist. The address can name any of its performances.
+//
+// A *series* is a set of events, its *performances*. `isUpcoming` means neither closed nor cancelled. The phase
+// "announced" precedes the sale, and `isScheduled` means that the sale will open by itself.
 
 import { get } from "../api.js";
 import { action, formDialog, submit } from "../ask.js";
@@ -20,7 +23,7 @@ const capacity = ({ seats }) => (seats ? seats.total - seats.blocked : 0);
 const startText = ({ starts_at, time_zone, name }) => (starts_at ? time(starts_at, time_zone, "start") : name);
 
 /**
- * The buttons that have something to do for these performances.
+ * Returns a button for each bulk action that applies to at least one of the chosen performances.
  * @param {Page} page
  * @param {Performance[]} chosen
  */
@@ -28,55 +31,56 @@ function bulkButtons(page, chosen) {
   const upcoming = chosen.filter(isUpcoming);
   /**
    * @param {string} label
-   * @param {Performance[]} some
+   * @param {Performance[]} targets
    * @param {(some: Performance[]) => unknown} run
    */
-  const offer = (label, some, run, className = "") =>
-    some.length > 0 && action(t(label), async () => run(some), `small ${className}`);
-  /** @param {Performance[]} some */
-  const close = (some) =>
+  const bulkButton = (label, targets, run, className = "") =>
+    targets.length > 0 && action(t(label), async () => run(targets), `small ${className}`);
+  /** @param {Performance[]} targets */
+  const confirmClose = (targets) =>
     formDialog(
       t("sale.close"),
-      [h("strong", {}, t("dates.total", { count: some.length })), mutedText(t("sale.close.hint"))],
-      () => changeAll(page, some, { state: "closed" }),
+      [h("strong", {}, t("dates.total", { count: targets.length })), mutedText(t("sale.close.hint"))],
+      () => changeAll(page, targets, { state: "closed" }),
       submit(t("sale.close"), "danger"),
     );
   return [
-    offer(
+    bulkButton(
       "sale.open",
       upcoming.filter((one) => one.phase === "announced" && !isScheduled(one)),
-      (some) => putOnSale(page, some),
+      (targets) => putOnSale(page, targets),
       "primary",
     ),
-    offer(
+    bulkButton(
       "sale.resume",
       upcoming.filter(({ phase }) => phase === "paused"),
-      (some) => putOnSale(page, some, { state: "open" }),
+      (targets) => putOnSale(page, targets, { state: "open" }),
     ),
-    offer(
+    bulkButton(
       "sale.pause",
       upcoming.filter(({ phase }) => phase === "open"),
-      (some) => changeAll(page, some, { state: "paused" }),
+      (targets) => changeAll(page, targets, { state: "paused" }),
     ),
-    offer(
+    bulkButton(
       "series.publish",
       upcoming.filter(({ listing }) => listing.draft),
-      (some) => (some.some(isScheduled) ? putOnSale : changeAll)(page, some, { published: true }),
+      // A scheduled sale opens without another click, so `putOnSale` checks its setup before publishing it.
+      (targets) => (targets.some(isScheduled) ? putOnSale : changeAll)(page, targets, { published: true }),
     ),
-    offer(
+    bulkButton(
       "series.unpublish",
       chosen.filter(({ listing }) => !listing.draft),
-      (some) => changeAll(page, some, { published: false }),
+      (targets) => changeAll(page, targets, { published: false }),
     ),
-    offer(
+    bulkButton(
       "testMode.leave",
       chosen.filter(({ test_mode, phase }) => test_mode && phase !== "cancelled"),
-      (some) => leaveTestMode(page, some),
+      (targets) => leaveTestMode(page, targets),
     ),
-    offer(
+    bulkButton(
       "sale.close",
       upcoming.filter(({ phase }) => phase !== "announced"),
-      close,
+      confirmClose,
     ),
   ];
 }
@@ -144,7 +148,7 @@ async function unfinishedNotice(page, all) {
  * @param {Performance[]} all
  */
 async function datesTab(page, all) {
-  const manages = page.may("events:manage");
+  const mayManage = page.may("events:manage");
   const buttons = bar();
   const scope = h("span", { role: "status" });
   const boxes = all.map((one) =>
@@ -155,27 +159,27 @@ async function datesTab(page, all) {
     fill(scope, chosen.length ? t("series.selected", { count: chosen.length }) : t("series.unselected"));
     fill(buttons, bulkButtons(page, chosen.length ? chosen : all));
   }
-  if (manages) showButtons();
-  const played = all.filter(({ phase }) => phase !== "cancelled");
-  const sold = played.reduce((sum, { seats }) => sum + (seats?.sold ?? 0), 0);
-  const places = played.reduce((sum, one) => sum + capacity(one), 0);
+  if (mayManage) showButtons();
+  const notCancelled = all.filter(({ phase }) => phase !== "cancelled");
+  const sold = notCancelled.reduce((sum, { seats }) => sum + (seats?.sold ?? 0), 0);
+  const totalCapacity = notCancelled.reduce((sum, one) => sum + capacity(one), 0);
   return [
-    manages && (await unfinishedNotice(page, all)),
+    mayManage && (await unfinishedNotice(page, all)),
     stats([
       {
         label: t("series.open"),
-        value: `${number(all.filter(({ phase }) => phase === "open").length)} / ${number(played.length)}`,
+        value: `${number(all.filter(({ phase }) => phase === "open").length)} / ${number(notCancelled.length)}`,
         icon: "calendar",
       },
       { label: t("series.sold"), value: number(sold), icon: "ticket" },
-      { label: t("series.occupancy"), value: percent(sold / (places || 1)), icon: "seat" },
+      { label: t("series.occupancy"), value: percent(sold / (totalCapacity || 1)), icon: "seat" },
     ]),
     panel(
-      { title: t("series.dates"), hint: manages && scope, actions: manages && buttons },
+      { title: t("series.dates"), hint: mayManage && scope, actions: mayManage && buttons },
       h(
         "ul",
         { class: "rows setup-series" },
-        all.map((one, index) => row(one, manages && h("label", { class: "check" }, boxes[index]))),
+        all.map((one, index) => row(one, mayManage && h("label", { class: "check" }, boxes[index]))),
       ),
     ),
   ];
@@ -191,6 +195,7 @@ export async function open(page) {
   if (!Number(id)) return location.replace("#/events");
   let all = await ofSeries(id, signal);
   if (!all.length) {
+    // The ID is not that of a series, so look up the series of the event with this ID.
     const { series_id } = await get(pathOf({ event_id: Number(id) }), signal);
     if (!series_id) return location.replace(`#/events/${id}/${tab === "checklist" ? tab : ""}`);
     all = await ofSeries(series_id, signal);
@@ -201,7 +206,7 @@ export async function open(page) {
    * @param {string} label
    * @param {string} part
    */
-  const own = (label, part) => [t(label), `#/series/${id}/${part}`, part === tab];
+  const seriesTab = (label, part) => [t(label), `#/series/${id}/${part}`, part === tab];
   page.heading({
     title: next.name,
     back: [t("page.catalogue"), "#/events"],
@@ -220,9 +225,9 @@ export async function open(page) {
     ),
     actions: may("events:manage") && button([icon("plus"), t("series.add")], () => askForDates(page, all)),
     tabs: tabs(t("page.series"), [
-      own("series.dates", ""),
+      seriesTab("series.dates", ""),
       ...(may("events:manage")
-        ? [own("page.checklist", "checklist"), [t("page.prices"), `#/events/${next.event_id}/prices`]]
+        ? [seriesTab("page.checklist", "checklist"), [t("page.prices"), `#/events/${next.event_id}/prices`]]
         : []),
       ...(may("money:read") ? [[t("series.report"), `#/accounting?series=${next.event_id}`]] : []),
     ]),

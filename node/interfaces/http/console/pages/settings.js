@@ -47,10 +47,11 @@ const askForOrganiser = (page) =>
 /** @param {Page} page */
 export async function open(page) {
   const { params, session } = page;
-  const [part, , show] = TABS.find(([known]) => known === page.parts[0]) ?? TABS[0];
+  const [part, , buildForm] = TABS.find(([known]) => known === page.parts[0]) ?? TABS[0];
   const names = await organisers(session, page.signal);
+  // The empty name selects the shared mail server. The other tabs need an organiser, so null makes the page ask.
   const organiser = session.organiser || (params.organiser ?? names[0] ?? (part === "mail" ? "" : null));
-  const then = params.then?.startsWith("#/") ? params.then : "";
+  const returnAddress = params.then?.startsWith("#/") ? params.then : "";
   /**
    * @param {string} tab
    * @param {Record<string, string>} [more]
@@ -66,7 +67,7 @@ export async function open(page) {
     organiser,
   );
   page.heading({
-    back: then ? [t("page.checklist"), then] : undefined,
+    back: returnAddress ? [t("page.checklist"), returnAddress] : undefined,
     actions:
       !session.organiser && options.length > 1 && h("div", { class: "inline" }, field(t("event.organiser"), chooser)),
     tabs: tabs(
@@ -82,14 +83,17 @@ export async function open(page) {
   async function saved(message) {
     isDirty = false;
     notify(message);
-    if (then) location.hash = then;
+    if (returnAddress) location.hash = returnAddress;
     else await page.reload();
   }
-  /** @param {Event} event */
+  /**
+   * Marks the form as edited. The `language` switch only chooses which translation is visible.
+   * @param {Event} event
+   */
   const oninput = ({ target }) => (isDirty ||= /** @type {HTMLInputElement} */ (target).name !== "language");
   return h(
     "div",
     { class: "stack", oninput },
-    await show({ page, organiser, query: `?${new URLSearchParams({ organiser })}`, saved }),
+    await buildForm({ page, organiser, query: `?${new URLSearchParams({ organiser })}`, saved }),
   );
 }

@@ -9,7 +9,7 @@ import { finishSignOn, providerButtons, rememberTeam } from "../team/sign-on.js"
 import { language, t, word } from "../text.js";
 
 /** @param {Problem} error */
-const wrongPassword = (error) =>
+const rethrowAsWrongPassword = (error) =>
   Promise.reject(error.reason === "UNAUTHENTICATED" ? new Problem({ reason: "WRONG_PASSWORD" }) : error);
 
 /**
@@ -39,14 +39,15 @@ function signInForm(fields, label, run) {
 }
 
 /**
- * @param {(session: Api["Session"]) => unknown} start
+ * @param {(session: Api["Session"]) => unknown} onSignedIn
  * @param {unknown} initialError
  */
-export function signIn(start, initialError) {
+export function signIn(onSignedIn, initialError) {
   const screen = h("div", { class: "team-entry" });
+  // A link has the form `#KIND=VALUE`, where the kind is `sso`, `invite`, `reset` or `team`.
   const [, kind, value] = /^#(\w+)=(.*)/.exec(location.hash) ?? [];
   const forgetLink = () => history.replaceState(null, "", "#/");
-  const back = () => button(t("entry.back"), () => withPassword(), "ghost");
+  const backButton = () => button(t("entry.back"), () => showPasswordSignIn(), "ghost");
   // The screens share this field, so that it keeps its text.
   const name = input(t("entry.name"), "name", {
     required: true,
@@ -68,7 +69,7 @@ export function signIn(start, initialError) {
   }
 
   /** @param {unknown} [problem] */
-  function withPassword(problem) {
+  function showPasswordSignIn(problem) {
     const password = input(t("password"), "password", {
       type: "password",
       required: true,
@@ -78,28 +79,28 @@ export function signIn(start, initialError) {
       t("sign.in"),
       problem ? problemBox(problem, () => location.reload()) : null,
       signInForm([name, password], t("sign.in"), ({ name, password }) =>
-        send("POST", "/v1/session", { name, password }).then(start, wrongPassword),
+        send("POST", "/v1/session", { name, password }).then(onSignedIn, rethrowAsWrongPassword),
       ),
       providerButtons(),
       h(
         "div",
         { class: "bar spread" },
-        button(t("entry.forgot"), forgot, "ghost small"),
-        button(t("entry.key.use"), withKey, "ghost small"),
+        button(t("entry.forgot"), showResetRequest, "ghost small"),
+        button(t("entry.key.use"), showKeySignIn, "ghost small"),
       ),
     );
   }
 
-  function withKey() {
+  function showKeySignIn() {
     const key = input(t("entry.key"), "key", { type: "password", required: true }, t("entry.key.hint"));
     show(
       t("sign.in"),
-      signInForm(key, t("sign.in"), ({ key }) => send("POST", "/v1/session", { key }).then(start)),
-      back(),
+      signInForm(key, t("sign.in"), ({ key }) => send("POST", "/v1/session", { key }).then(onSignedIn)),
+      backButton(),
     );
   }
 
-  function forgot() {
+  function showResetRequest() {
     show(
       t("entry.reset"),
       mutedText(t("entry.reset.hint")),
@@ -109,15 +110,15 @@ export function signIn(start, initialError) {
           t("entry.sent"),
           callout("info", t("entry.sent.text", { email })),
           mutedText(t("entry.sent.hint")),
-          back(),
+          backButton(),
         );
       }),
-      back(),
+      backButton(),
     );
   }
 
   /** @param {Api["TeamMember"]} member */
-  function choosePassword({ status, username, organiser, roles }) {
+  function showNewPasswordForm({ status, username, organiser, roles }) {
     const isNew = status === "invited";
     const about = {
       team: organiser || "Onsale",
@@ -131,7 +132,7 @@ export function signIn(start, initialError) {
       signInForm(newPassword(username), t(isNew ? "entry.join.submit" : "entry.choose.submit"), async (formData) => {
         const session = await send("POST", "/v1/password", { new_password: formData.new_password, token: value });
         forgetLink();
-        start(session);
+        onSignedIn(session);
       }),
       isNew && providerButtons(),
     );
@@ -139,18 +140,18 @@ export function signIn(start, initialError) {
 
   if (kind === "sso") {
     show(t("entry.wait"));
-    finishSignOn(value).then(start, withPassword);
+    finishSignOn(value).then(onSignedIn, showPasswordSignIn);
   } else if (kind === "invite" || kind === "reset") {
     // The link stays in the address until it is used, because changing the language reloads the page.
     show(t("entry.wait"));
-    send("POST", "/v1/password-link", { token: value }).then(choosePassword, (error) => {
+    send("POST", "/v1/password-link", { token: value }).then(showNewPasswordForm, (error) => {
       forgetLink();
-      withPassword(error.status === 401 ? new Problem({ reason: "LINK_ENDED", detail: error.message }) : error);
+      showPasswordSignIn(error.status === 401 ? new Problem({ reason: "LINK_ENDED", detail: error.message }) : error);
     });
   } else {
     if (kind === "team") rememberTeam(new URLSearchParams(location.hash.slice(1)).get("team") ?? "");
     if (kind) forgetLink();
-    withPassword(initialError);
+    showPasswordSignIn(initialError);
   }
   return screen;
 }

@@ -21,7 +21,7 @@ function row(page, team, member) {
     !page.session.organiser && (member.organiser || t("access.all")),
     member.until && t("team.ends", { until: time(member.until, browserZone) }),
   ];
-  const renew = t(member.status === "active" ? "team.reset" : "team.resend");
+  const renewLabel = t(member.status === "active" ? "team.reset" : "team.resend");
   return h(
     "li",
     { class: "team-member" },
@@ -46,7 +46,7 @@ function row(page, team, member) {
       member.can_edit &&
         !isMe &&
         member.status !== "expired" &&
-        button(renew, () => renewLink(page, member, renew), "small"),
+        button(renewLabel, () => renewLink(page, member, renewLabel), "small"),
       member.can_edit && iconButton("edit", t("team.edit", { name }), () => edit(page, team, member)),
       member.can_remove && !isMe && iconButton("trash", t("team.remove", { name }), () => remove(page, member)),
     ),

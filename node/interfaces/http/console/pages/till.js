@@ -1,4 +1,6 @@
 // The till: the user's cash session with the refunds to collect, the takings of a period, and all sessions.
+//
+// A *session* lasts from opening a cash drawer to counting and closing it. The *float* is the cash that it starts with.
 
 import { addDays, today } from "../accounting/days.js";
 import { get, withQuery } from "../api.js";
@@ -16,7 +18,7 @@ import { joinButton } from "../till/widgets.js";
 import { filterForm } from "./catalogue.js";
 
 /** @param {Api["CashRecord"]} record */
-const signed = ({ at, clerk }) => `${time(at, browserZone, "start")} · ${clerk}`;
+const timeAndClerk = ({ at, clerk }) => `${time(at, browserZone, "start")} · ${clerk}`;
 
 /** @param {Api["TillSession"]} session */
 const practiceBadge = ({ test_mode }) => test_mode && [" ", badge(t("event.test"), "warn")];
@@ -25,9 +27,11 @@ const practiceBadge = ({ test_mode }) => test_mode && [" ", badge(t("event.test"
  * Adds up the cash in the drawer.
  * @param {Api["TillReport"]} report
  */
-function drawer({ session, cash_taken, cash_paid_out, expected, unavailable }) {
+function drawerSummary({ session, cash_taken, cash_paid_out, expected, unavailable }) {
   const { opening, movements, closing, difference } = session;
-  const late = closing ? expected - closing.amount + Number(difference) : 0;
+  // `expected` is computed now, while `difference` is the count less what was expected at closing. The two expectations
+  // differ if, for example, a payment arrived while the till was closing.
+  const changeSinceClosing = closing ? expected - closing.amount + Number(difference) : 0;
   /**
    * @param {string} name
    * @param {number} amount
@@ -35,15 +39,21 @@ function drawer({ session, cash_taken, cash_paid_out, expected, unavailable }) {
    */
   const row = (name, amount, className) => line(name, money(amount, session), className);
   return [
-    mutedText(t("till.opened"), " · ", signed(opening), closing && [h("br"), t("till.closed"), " · ", signed(closing)]),
+    mutedText(
+      t("till.opened"),
+      " · ",
+      timeAndClerk(opening),
+      closing && [h("br"), t("till.closed"), " · ", timeAndClerk(closing)],
+    ),
     h(
       "div",
       { class: "inset" },
       row(t("till.float"), opening.amount),
       row(t("till.cashTaken"), cash_taken),
+      // Unlike negation, subtracting from 0 never gives -0, which would be printed with its sign.
       row(t("till.cashPaidOut"), 0 - cash_paid_out),
-      movements.map((movement) => row(`${movement.note} (${signed(movement)})`, movement.amount)),
-      row(t("till.expected"), expected - late, "sum"),
+      movements.map((movement) => row(`${movement.note} (${timeAndClerk(movement)})`, movement.amount)),
+      row(t("till.expected"), expected - changeSinceClosing, "sum"),
       closing && [
         row(t("till.counted"), closing.amount),
         line(t("till.difference"), differenceBadge(Number(difference), session)),
@@ -51,11 +61,11 @@ function drawer({ session, cash_taken, cash_paid_out, expected, unavailable }) {
     ),
     closing?.note && h("p", {}, closing.note),
     incomplete(unavailable) ||
-      (late !== 0 &&
+      (changeSinceClosing !== 0 &&
         callout(
           "warn",
-          h("p", {}, t("till.late", { amount: money(late, session) })),
-          line(t("till.difference.now"), differenceBadge(Number(difference) - late, session)),
+          h("p", {}, t("till.late", { amount: money(changeSinceClosing, session) })),
+          line(t("till.difference.now"), differenceBadge(Number(difference) - changeSinceClosing, session)),
         )),
   ];
 }
@@ -70,11 +80,11 @@ async function sessionReport(page, id, isOwn) {
   const { session, events, not_counted } = report;
   const title = () => [session.name, practiceBadge(session)];
   const print = async () =>
-    printSheet(h("h2", {}, title()), drawer(report), h("h2", {}, t("till.takings")), takingsLines(events));
+    printSheet(h("h2", {}, title()), drawerSummary(report), h("h2", {}, t("till.takings")), takingsLines(events));
   return [
     panel(
       { title: title(), icon: "money" },
-      drawer(report),
+      drawerSummary(report),
       bar(
         !session.closing &&
           page.may("counter:sell") && [
@@ -95,11 +105,15 @@ const sessionTable = (sessions) =>
   table(
     t("till.sessions"),
     [t("till.name"), t("till.opened"), t("till.closed"), `#${t("till.counted")}`, t("till.difference")],
-    sessions.map((it) => [
-      [link(it.name, `#/till/${it.till_id}`), practiceBadge(it)],
-      signed(it.opening),
-      ...(it.closing
-        ? [signed(it.closing), money(it.closing.amount, it), differenceBadge(Number(it.difference), it)]
+    sessions.map((session) => [
+      [link(session.name, `#/till/${session.till_id}`), practiceBadge(session)],
+      timeAndClerk(session.opening),
+      ...(session.closing
+        ? [
+            timeAndClerk(session.closing),
+            money(session.closing.amount, session),
+            differenceBadge(Number(session.difference), session),
+          ]
         : [badge(t("till.isOpen"), "info"), "", ""]),
     ]),
   );
@@ -109,7 +123,7 @@ const sessionTable = (sessions) =>
  * @param {Api["TillList"]} tills
  */
 function overview(page, { current, open }) {
-  const own = current
+  const ownSessionView = current
     ? sessionReport(page, current, true)
     : page.may("counter:sell") &&
       card(
@@ -124,14 +138,14 @@ function overview(page, { current, open }) {
       );
   const others = open.filter(({ till_id }) => till_id !== current);
   return Promise.all([
-    own,
+    ownSessionView,
     owedPanel(page).catch((error) => problemBox(error, page.reload)),
     others.length > 0 && card(t("till.others"), sessionTable(others)),
   ]);
 }
 
 /** @param {Page} page */
-async function period({ params, signal, may }) {
+async function takingsTab({ params, signal, may }) {
   const [from, until] = [params.from || today(), params.until || today()].sort();
   const { events, unavailable } = await get(withQuery("/v1/takings", { from, until: addDays(until, 1) }), signal);
   const day = { type: "date", max: "9998-12-31" };
@@ -159,6 +173,7 @@ export async function open(page) {
     ["takings", t("till.takings")],
     ["sessions", t("till.sessions")],
   ];
+  // Any other part of the address is a session's ID.
   const shown = links.some(([name]) => name === part) ? part : "sessions";
   page.heading({
     tabs: tabs(
@@ -166,7 +181,7 @@ export async function open(page) {
       links.map(([name, text]) => [text, `#/till/${name}`, name === shown]),
     ),
   });
-  if (part === "takings") return period(page);
+  if (part === "takings") return takingsTab(page);
   const tills = await get(withQuery("/v1/tills", { page: page.params.page }), page.signal);
   if (part === "") return overview(page, tills);
   if (part !== "sessions") return sessionReport(page, part, part === tills.current);

@@ -11,7 +11,7 @@ const SHOWN_MAX = 50;
 /** @param {Page} page */
 export async function undelivered({ path, signal, href, may, reload }) {
   if (!may("events:manage")) return false;
-  // A leader of an older version lists no messages.
+  // `undelivered` is missing if the node that leads this event runs an older version.
   const { destinations, undelivered: messages = [] } = await get(`${path}/notifications`, signal);
   /**
    * @param {string} destination
@@ -19,7 +19,7 @@ export async function undelivered({ path, signal, href, may, reload }) {
    * @param {Api["SelectMessagesInput"]} body
    * @param {string} key
    */
-  const resolve = async (destination, verb, body, key) => {
+  const resendOrDismiss = async (destination, verb, body, key) => {
     await send("POST", `${path}/notifications/${encodeURIComponent(destination)}/${verb}`, body, key);
     if (verb === "resend") notify(t("undelivered.queued"));
     reload();
@@ -34,14 +34,14 @@ export async function undelivered({ path, signal, href, may, reload }) {
         formDialog(
           t("undelivered.resend"),
           [mutedText(cause), has_address && input(t("undelivered.to"), "to", { autocomplete: "off" })],
-          ({ to }, key) => resolve(destination, "resend", { sequence, to: to || null }, key),
+          ({ to }, key) => resendOrDismiss(destination, "resend", { sequence, to: to || null }, key),
         ),
       ),
       button(t("undelivered.dismiss"), () =>
         formDialog(
           t("undelivered.dismiss"),
           mutedText(t("undelivered.dismiss.effect")),
-          (_, key) => resolve(destination, "dismiss", { sequence }, key),
+          (_, key) => resendOrDismiss(destination, "dismiss", { sequence }, key),
           submit(t("undelivered.dismiss"), "danger"),
         ),
       ),
@@ -69,7 +69,7 @@ export async function undelivered({ path, signal, href, may, reload }) {
           .filter(({ failed }) => failed > 1)
           .map(({ destination }) =>
             action(t("undelivered.resend.all", { destination }), (key) =>
-              resolve(destination, "resend", { all: true }, key),
+              resendOrDismiss(destination, "resend", { all: true }, key),
             ),
           ),
       ),

@@ -1,4 +1,7 @@
 // A charge with its refunds, the provider's reasons, and what staff can do about them.
+//
+// A *charge* is money received for a payment; it is *unmatched* if it pays for no order. When the provider refuses a
+// refund, it is *delayed* while Onsale retries, and then *stopped*. `other_refunds` were made outside Onsale.
 
 import { get, send } from "../api.js";
 import { action, formDialog, notify, submit } from "../ask.js";
@@ -8,7 +11,7 @@ import { money, plainAmount, t, time, word } from "../text.js";
 import { minorUnits } from "../till/amount.js";
 
 /**
- * The decimals of other currencies than the event's are not known here.
+ * Formats an amount. Only the decimals of the event's currency are known, so others are shown in minor units.
  * @param {number} amount
  * @param {{currency: string}} of
  * @param {Api["Tariff"]} tariff
@@ -53,7 +56,7 @@ export function readAmount(typed, tariff) {
  * @param {Api["Charge"]} charge
  * @param {(refund: Omit<Api["ManualRefundInput"], "charge">, key: string) => Promise<unknown>} write
  */
-function recordRefund(tariff, charge, write) {
+function openRecordRefundDialog(tariff, charge, write) {
   const stopped = charge.stopped_refunds.reduce((sum, { amount }) => sum + amount, 0);
   const isTransfer = charge.provider === "bank_transfer";
   formDialog(
@@ -83,6 +86,8 @@ function recordRefund(tariff, charge, write) {
           amount: amount ? readAmount(amount, tariff) : undefined,
           method: method === "bank" ? "bank" : "provider",
           reference,
+          // `force` overrides the server's guard against duplicate refunds, so it needs the checkbox for the chosen
+          // method. A bank transfer needs none, because no provider can refund it.
           force: isTransfer || Boolean(method === "bank" ? force : further),
         },
         key,
@@ -96,7 +101,7 @@ function recordRefund(tariff, charge, write) {
  * @param {Api["Payment"]} payment
  * @param {Api["Charge"]} charge
  */
-export function chargeItem({ path, href, zone, rest, may, reload }, tariff, payment, charge) {
+export function chargeItem({ path, href, zone, rest: openOrderId, may, reload }, tariff, payment, charge) {
   const amount = (/** @type {number} */ minor) => amountOf(minor, charge, tariff);
   const isTransfer = charge.provider === "bank_transfer";
   const isStopped = charge.stopped_refunds.length > 0;
@@ -107,7 +112,7 @@ export function chargeItem({ path, href, zone, rest, may, reload }, tariff, paym
     return reload();
   };
   const record = () =>
-    recordRefund(tariff, charge, (body, key) =>
+    openRecordRefundDialog(tariff, charge, (body, key) =>
       send("POST", `${paymentPath}/record-refund`, { charge: charge.charge, ...body }, key).then(() =>
         done("record-refund"),
       ),
@@ -116,7 +121,7 @@ export function chargeItem({ path, href, zone, rest, may, reload }, tariff, paym
    * @param {string} kind
    * @param {Api["RefusedRefund"]} refund
    */
-  const refusal = (kind, refund) =>
+  const refusalNotice = (kind, refund) =>
     callout(
       kind === "stopped" ? "bad" : "warn",
       h("p", {}, t(`payments.${kind}`, { amount: amount(refund.amount), time: time(refund.at_ms, zone, "day") })),
@@ -143,7 +148,7 @@ export function chargeItem({ path, href, zone, rest, may, reload }, tariff, paym
       {},
       providerName(charge.provider),
       !isTransfer && ` · ${charge.charge}`,
-      !rest && [
+      !openOrderId && [
         ` · ${t("column.order_id")} `,
         may("orders:read") ? link(payment.order_id, `${href}/orders?q=${payment.order_id}`) : payment.order_id,
       ],
@@ -156,8 +161,8 @@ export function chargeItem({ path, href, zone, rest, may, reload }, tariff, paym
           link(t("payments.byHand.find"), `${href}/payments?search=${payment.order_id}`),
         )
       : [
-          charge.stopped_refunds.map((one) => refusal("stopped", one)),
-          charge.delayed_refunds.map((one) => refusal("delayed", one)),
+          charge.stopped_refunds.map((one) => refusalNotice("stopped", one)),
+          charge.delayed_refunds.map((one) => refusalNotice("delayed", one)),
         ],
     charge.other_refunds.map((one) =>
       h(

@@ -38,6 +38,7 @@ function statementLine({ path }, tariff, line) {
     { class: "stack" },
     h("small", {}, outcome === "unreadable" ? detail(line.detail) : t(`payments.line.${outcome}.hint`, { reference })),
   );
+  // The line's text only resembles an order's payment reference, so a person must confirm the match.
   if (outcome === "similar" && line.currency === tariff.currency) {
     advice.append(
       bar(
@@ -69,9 +70,9 @@ function statementLine({ path }, tariff, line) {
  * @param {Page} page
  * @param {Api["Tariff"]} tariff
  */
-function upload(page, tariff) {
+function openUploadDialog(page, tariff) {
   const file = h("input", { type: "file", required: true, accept: ".xml,.csv,.tsv,.txt,.xlsx,.zip,.053" });
-  const orders = [
+  const dateOrders = [
     ["", t("payments.dates.detect")],
     ["day-first", t("payments.dates.day")],
     ["month-first", t("payments.dates.month")],
@@ -79,7 +80,7 @@ function upload(page, tariff) {
   const fields = [
     mutedText(t("payments.upload.hint")),
     field(t("payments.upload.file"), file),
-    field(t("payments.dates"), select({ name: "date_order" }, orders)),
+    field(t("payments.dates"), select({ name: "date_order" }, dateOrders)),
   ];
   formDialog(t("payments.upload"), fields, async ({ date_order }, key) => {
     const { lines } = await send(
@@ -89,15 +90,15 @@ function upload(page, tariff) {
       key,
     );
     const groups = Object.entries(OUTCOMES).map(([outcome, tone]) => {
-      const own = lines.filter((line) => line.outcome === outcome);
+      const matchingLines = lines.filter((line) => line.outcome === outcome);
       return (
-        own.length > 0 &&
+        matchingLines.length > 0 &&
         h(
           "details",
           { open: ["bad", "warn"].includes(tone) },
-          h("summary", {}, `${t(`payments.line.${outcome}`)} (${own.length})`),
-          own.slice(0, SHOWN_MAX).map((line) => statementLine(page, tariff, line)),
-          own.length > SHOWN_MAX && mutedText(t("first.of", { shown: SHOWN_MAX, all: own.length })),
+          h("summary", {}, `${t(`payments.line.${outcome}`)} (${matchingLines.length})`),
+          matchingLines.slice(0, SHOWN_MAX).map((line) => statementLine(page, tariff, line)),
+          matchingLines.length > SHOWN_MAX && mutedText(t("first.of", { shown: SHOWN_MAX, all: matchingLines.length })),
         )
       );
     });
@@ -119,7 +120,7 @@ function row(
 ) {
   const isAwaited = state === "awaiting";
   const today = toLocalTime(now(), zone).slice(0, 10);
-  const record = () =>
+  const openReceiptDialog = () =>
     formDialog(
       t("payments.received.record"),
       [
@@ -138,6 +139,7 @@ function row(
           { booked_on: formData.booked_on, amount: readAmount(formData.amount, tariff) },
           key,
         );
+        // Unchanged totals mean that the server took this for a receipt that it already has.
         if (after.received === received && after.refund_due === refund_due) {
           throw new Error(t("payments.received.same"));
         }
@@ -145,7 +147,7 @@ function row(
         reload();
       },
     );
-  const release = () =>
+  const confirmRelease = () =>
     formDialog(
       t("payments.release"),
       mutedText(t("payments.release.hint", { reference })),
@@ -164,8 +166,8 @@ function row(
     money(amount, tariff),
     money(received, tariff),
     bar(
-      may("money:refund") && button(t("payments.received.record"), record, "small"),
-      isAwaited && may("orders:manage") && button(t("payments.release"), release, "small ghost danger"),
+      may("money:refund") && button(t("payments.received.record"), openReceiptDialog, "small"),
+      isAwaited && may("orders:manage") && button(t("payments.release"), confirmRelease, "small ghost danger"),
     ),
   ];
 }
@@ -193,8 +195,8 @@ export async function transfersPanel(page, tariff) {
     "",
   ];
   const actions =
-    may("money:refund") && button(t("payments.upload"), () => upload(page, tariff), awaited ? "primary" : "");
-  const finder = h("input", {
+    may("money:refund") && button(t("payments.upload"), () => openUploadDialog(page, tariff), awaited ? "primary" : "");
+  const searchBox = h("input", {
     type: "search",
     name: "search",
     value: search,
@@ -203,7 +205,7 @@ export async function transfersPanel(page, tariff) {
   });
   return panel(
     { title, icon: "money", hint: t("payments.transfers.count", { count: awaited }), actions },
-    form(finder, null, async (formData) => (location.hash = withQuery(`${href}/payments`, formData))),
+    form(searchBox, null, async (formData) => (location.hash = withQuery(`${href}/payments`, formData))),
     transfers.length
       ? table(
           title,

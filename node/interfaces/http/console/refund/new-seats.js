@@ -1,4 +1,6 @@
 // The new seats of an exchange in one performance: its live map, the selection, and the cart that holds it.
+//
+// A *hold* reserves places for a short time. A *house seat* is blocked for the public, but the box office may sell it.
 
 import { get, send } from "../api.js";
 import { bar, button, fill, h, select } from "../dom.js";
@@ -15,12 +17,15 @@ import { seatName, t } from "../text.js";
  * @param {number} eventId
  * @param {AbortSignal} signal
  * @param {() => Api["CaseTicket"][]} tickets The old tickets.
- * @param {(edit: () => unknown) => unknown} change Runs one edit at a time.
+ * @param {(edit: () => unknown) => unknown} queueEdit Runs one edit at a time.
  * @param {() => Partial<Api["CounterHoldInput"]>} options More fields of the cart.
  */
-export async function newSeats({ page, tariff: { currency } }, eventId, signal, tickets, change, options) {
+export async function newSeats({ page, tariff: { currency } }, eventId, signal, tickets, queueEdit, options) {
   const path = /** @type {const} */ (`/v1/events/${eventId}`);
-  const [tariff, map] = await Promise.all([get(`${path}/tariff`, signal), seatMap({ ...page, path, signal }, pick)]);
+  const [tariff, map] = await Promise.all([
+    get(`${path}/tariff`, signal),
+    seatMap({ ...page, path, signal }, toggleSeat),
+  ]);
   if (tariff.currency !== currency) throw new Error(t("exchange.currency"));
   const { hall, painter, reasons } = map;
   const [colouring, legendEntries] = byPrice(hall, tariff);
@@ -36,12 +41,12 @@ export async function newSeats({ page, tariff: { currency } }, eventId, signal, 
    * @param {number} seat
    * @returns {void}
    */
-  function pick(seat) {
+  function toggleSeat(seat) {
     const isHouseSeat = reasons.of(seat)?.house_seats;
     const labels = hall.nameOf(seat);
     const place = hall.locate(seat);
     if (!painter.chosen.has(seat) && hall.state[seat] !== FREE && !isHouseSeat) return;
-    change(() => {
+    queueEdit(() => {
       const others = places.filter((other) => indexOf(other) !== seat);
       const name = labels ? t("map.seat", labels) : hall.sections[place.section].name;
       places = others.length < places.length ? others : [...places, { ...place, name, isHouseSeat }];
@@ -58,7 +63,7 @@ export async function newSeats({ page, tariff: { currency } }, eventId, signal, 
   async function release() {
     const held = cart;
     cart = null;
-    // A hold that is not released expires.
+    // A failure is harmless, because the hold expires by itself.
     if (held) await send("POST", `${path}/holds/${held.hold_id}/release`).catch(() => {});
   }
 
@@ -69,7 +74,7 @@ export async function newSeats({ page, tariff: { currency } }, eventId, signal, 
     places = found.places.map((place) => ({ ...place, name: seatName(place.name) }));
   }
 
-  /** Holds the selection with the old tickets' types. Places of one type share a line, because a hold has few. */
+  /** Holds the selection with the old tickets' types. Places of one type share a line, as lines are limited. */
   function holdSelection() {
     /**
      * @type {Map<string, {ticket_type: string, seats: {section: number, seat: number}[], quantity: number, section?:
@@ -112,14 +117,15 @@ export async function newSeats({ page, tariff: { currency } }, eventId, signal, 
     ...hall.categories.map(({ name }, index) => [index, name]),
   ]);
   const areas = hall.areas.map(({ section }) => ({ section, seat: 0, name: hall.sections[section].name }));
-  // Finding seats takes a hold, which an exchange within one performance does not need.
+  // Finding the best seats places a hold, which needs an open sale. An exchange within one performance otherwise works
+  // without a hold, so there only this button depends on the sale's phase.
   const canFind = hall.size > 0 && (eventId !== page.event.event_id || page.event.phase === "open");
   const tools = bar(
     canFind && [
-      button(t("exchange.best"), () => tickets().length > 0 && change(findBest)),
+      button(t("exchange.best"), () => tickets().length > 0 && queueEdit(findBest)),
       hall.categories.length > 1 && category,
     ],
-    areas.map((area) => button(`+ ${area.name}`, () => change(() => places.push(area)))),
+    areas.map((area) => button(`+ ${area.name}`, () => queueEdit(() => places.push(area)))),
   );
   painter.colouring = colouring;
   addEventListener("pagehide", release, { signal });

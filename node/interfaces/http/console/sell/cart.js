@@ -1,4 +1,7 @@
 // The counter's cart. Whatever is in it is held, so its price is the one that will be charged.
+//
+// A *hold* reserves places on the server until a deadline, and a *reservation* is a hold in a customer's name. A *line*
+// requests places of one ticket type. A *house seat* is blocked for the public, but the counter may sell it.
 
 import { newKey, send } from "../api.js";
 import { isUnknownOutcome, retryError } from "../ask.js";
@@ -13,7 +16,7 @@ import { isUnknownOutcome, retryError } from "../ask.js";
 /** @typedef {{section: number, seat: number, type: string}} Place */
 /**
  * @typedef {{places: Place[], more?: Line[], codes: string[], complimentary: boolean}} Contents `more` are lines
- *   whose seats the sale finds.
+ *   whose seats the server chooses.
  */
 
 /**
@@ -56,7 +59,7 @@ export class Cart {
   /** @type {Api["Reservation"] | null} A reservation outlasts the cart that shows it. */
   reservation = null;
   /**
-   * @type {Map<number, string>} The reason of each house seat that was picked. The map forgets it while the seat is
+   * @type {Map<number, string>} Why each picked house seat was blocked. The seat map lacks that while the seat is
    *   held.
    */
   house = new Map();
@@ -97,7 +100,7 @@ export class Cart {
   }
 
   /**
-   * Replaces the contents with seats that the sale finds.
+   * Replaces the contents with seats that the server chooses.
    * @param {Line} line
    */
   fill(line) {
@@ -124,6 +127,7 @@ export class Cart {
   #enqueue(work) {
     this.#waiting++;
     return (this.turn = this.turn.then(async () => {
+      // While a sale's outcome is unknown, edits are skipped, because its retry needs the same hold.
       const error = isPending(this.path) ? undefined : await work().catch((failure) => failure);
       this.#waiting--;
       this.onchange(error);
@@ -136,7 +140,7 @@ export class Cart {
 
   /** @param {Contents} wanted */
   async #hold({ places, more = [], codes, complimentary }) {
-    /** @type {Map<string, Line>} Places of one type share a line, because a hold has few of them. */
+    /** @type {Map<string, Line>} Places of one type share a line, because a hold's lines are limited. */
     const lines = new Map();
     for (const { section, seat, type } of places) {
       const isStanding = this.hall.standing[section];
@@ -176,6 +180,7 @@ export class Cart {
   }
 
   /**
+   * Sets the cart's contents from a hold that the server returned, or empties it.
    * @param {Api["Cart"] | null} held
    * @param {Omit<Contents, "places">} options
    */
@@ -193,9 +198,10 @@ export class Cart {
   }
 
   async #release() {
+    // The server keeps the hold if it is a reservation, or if a pending sale may need it.
     const held = !this.reservation && !isPending(this.path) && this.held;
     this.#take(null, { ...this.contents, codes: [] });
-    // A hold that is not released expires.
+    // A failure is harmless, because the hold expires by itself.
     if (held) await send("POST", `${this.path}/holds/${held.hold_id}/release`).catch(() => {});
   }
 }

@@ -13,20 +13,20 @@ export function onKeys(root, signal, actions) {
     (event) => {
       // Autofill sends events without a key.
       const key = event.key?.toLowerCase();
-      const isTyped = document.activeElement?.matches("input:not([type=checkbox]), textarea, select");
+      const isInField = document.activeElement?.matches("input:not([type=checkbox]), textarea, select");
       // The console's own shortcuts begin with g.
-      const isOthers =
+      const isHandledElsewhere =
         previous === "g" ||
         event.ctrlKey ||
         event.metaKey ||
         event.altKey ||
         event.isComposing ||
         event.defaultPrevented;
-      previous = isTyped ? "" : key;
+      previous = isInField ? "" : key;
       if (
         !actions[key] ||
-        isOthers ||
-        (isTyped && key !== "escape") ||
+        isHandledElsewhere ||
+        (isInField && key !== "escape") ||
         !root.isConnected ||
         document.querySelector("dialog[open]")
       ) {
@@ -40,13 +40,14 @@ export function onKeys(root, signal, actions) {
 }
 
 /**
- * Types on the next page what is typed while it loads. Without its first digit, a cash amount would become a quantity.
+ * Buffers the keys of a cash sale (digits, separators and `c`) while the next page loads, and replays them there. If
+ * the first keys were lost, the digits of a cash amount could be read as a ticket quantity.
  */
 export function typeAhead() {
   /** @type {string[]} */
   const keys = [];
   /** @param {KeyboardEvent} event */
-  function keep(event) {
+  function bufferKey(event) {
     if (
       !/^[\d.,c]$/i.test(event.key) ||
       event.ctrlKey ||
@@ -60,15 +61,18 @@ export function typeAhead() {
     event.preventDefault();
     keys.push(event.key);
   }
-  addEventListener("keydown", keep, true);
+  addEventListener("keydown", bufferKey, true);
   addEventListener(
     "opened",
     () => {
-      removeEventListener("keydown", keep, true);
+      removeEventListener("keydown", bufferKey, true);
       for (const key of keys) {
         const target = document.activeElement;
-        const isText = target?.dispatchEvent(new KeyboardEvent("keydown", { key, bubbles: true, cancelable: true }));
-        if (!isText || !(target instanceof HTMLInputElement)) continue;
+        // A synthetic key event types nothing, so a key that no shortcut handles is appended to the field by hand.
+        const isUnhandled = target?.dispatchEvent(
+          new KeyboardEvent("keydown", { key, bubbles: true, cancelable: true }),
+        );
+        if (!isUnhandled || !(target instanceof HTMLInputElement)) continue;
         target.value += key;
         target.dispatchEvent(new Event("input"));
       }

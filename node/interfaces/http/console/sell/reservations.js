@@ -14,7 +14,7 @@ const MINUTE_MS = 60_000;
 export const nameOf = ({ name }) => name || t("reserve.erased");
 
 /** @param {string} text */
-const folded = (text) =>
+const searchKey = (text) =>
   text
     .normalize("NFKD")
     .toLowerCase()
@@ -72,7 +72,7 @@ export function reservations(page, cart, collect) {
   const rows = h("div");
   const errorBox = h("div");
   const search = h("input", { type: "search", autocomplete: "off", oninput: show, onfocus: refresh, onkeydown });
-  const opener = button(t("reserve.title"), () => search.focus());
+  const focusSearchButton = button(t("reserve.title"), () => search.focus());
 
   function refresh() {
     loaded = loaded
@@ -81,7 +81,7 @@ export function reservations(page, cart, collect) {
         (response) => {
           all = response.reservations;
           fill(errorBox);
-          fill(opener, t("reserve.count", { count: all.length }));
+          fill(focusSearchButton, t("reserve.count", { count: all.length }));
           show();
         },
         (error) => {
@@ -91,16 +91,16 @@ export function reservations(page, cart, collect) {
   }
 
   function matches() {
-    const words = search.value.split(/[\s,]+/).map(folded);
+    const words = search.value.split(/[\s,]+/).map(searchKey);
     return all.filter(({ name, email, phone }) =>
-      words.every((word) => [name, email, phone].some((text) => folded(text).includes(word))),
+      words.every((word) => [name, email, phone].some((text) => searchKey(text).includes(word))),
     );
   }
 
   /** @param {KeyboardEvent} event */
   async function onkeydown(event) {
     if (event.key !== "Enter" || event.isComposing) return;
-    // The focus may move before this key has its effect, which would then sell the reservation.
+    // Collecting moves the focus, and this Enter's default action would then confirm the sale there.
     event.preventDefault();
     await loaded;
     const found = matches();
@@ -169,6 +169,7 @@ export function reservations(page, cart, collect) {
     const found = matches();
     const shown = found.slice(0, ROWS_MAX);
     const count = found.length - ROWS_MAX;
+    // `left_ms` differs in every response, so it is zeroed in the state that decides whether to redraw.
     refill(rows, [count, shown.map((it) => ({ ...it, cart: { ...it.cart, left_ms: 0 } }))], () =>
       shown.length
         ? [h("ul", { class: "rows" }, shown.map(row)), count > 0 && mutedText(t("reserve.more", { count }))]
@@ -179,7 +180,7 @@ export function reservations(page, cart, collect) {
   refresh();
   return {
     element: panel({ title: t("reserve.title"), icon: "clock" }, field(t("reserve.find"), search), errorBox, rows),
-    opener,
+    opener: focusSearchButton,
     refresh,
   };
 }

@@ -55,10 +55,10 @@ export function sold(page, tariff, order, { total, tendered }) {
     h("p", { class: "quiet sell-keys unprinted" }, t("sell.keys.sold")),
     tickets(page, tariff, order),
   );
-  // As actions, they explain a failure and offer a retry.
-  const [p, r] = [() => printTickets(page, order_id), () => printReceipt(page, order_id)].map((print) =>
-    action(t("print"), print),
+  // The shortcuts click buttons that are never shown, because an `action` button reports a failure and offers a retry.
+  const [ticketsButton, receiptButton] = [() => printTickets(page, order_id), () => printReceipt(page, order_id)].map(
+    (print) => action(t("print"), print),
   );
-  onKeys(element, page.signal, { p: () => p.click(), r: () => r.click() });
+  onKeys(element, page.signal, { p: () => ticketsButton.click(), r: () => receiptButton.click() });
   return element;
 }

@@ -1,4 +1,6 @@
 // The dialog that adds performances to a series, or makes a series of one event.
+//
+// New dates are copies of an `original` performance. With `fixed`, its sale dates are kept instead of moved with them.
 
 import { formDialog, submit } from "../ask.js";
 import { check, field, h, select } from "../dom.js";

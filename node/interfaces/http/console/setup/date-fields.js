@@ -8,8 +8,8 @@ import { DATES_MAX, expand, weekday } from "./repetition.js";
 
 const WEEK = [0, 1, 2, 3, 4, 5, 6];
 
-/** @param {string} clock */
-const clockText = (clock) => time(`${clock}Z`, "UTC", "start");
+/** @param {string} localTime */
+const localTimeText = (localTime) => time(`${localTime}Z`, "UTC", "start");
 
 /**
  * @param {string} legend
@@ -91,6 +91,8 @@ export function dateFields(taken = []) {
       ),
     ),
     ruleFields,
+    // Hidden fields hold the skipped start times, and whether the user has chosen weekdays, so form drafts include
+    // them.
     h("input", { type: "hidden", name: "except" }),
     h("input", { type: "hidden", name: "own-days" }),
   );
@@ -99,7 +101,7 @@ export function dateFields(taken = []) {
   const control = (name, state = "") =>
     /** @type {HTMLInputElement} */ (element.querySelector(`[name="${name}"]${state}`));
   /** @param {string} name */
-  const ticked = (name) => WEEK.filter((day) => control(`${name}-${day}`).checked);
+  const tickedDays = (name) => WEEK.filter((day) => control(`${name}-${day}`).checked);
 
   /** Returns the start times, and what is wrong with the rule. */
   function read() {
@@ -115,7 +117,8 @@ export function dateFields(taken = []) {
     const isRule = every !== "once";
     if (!start) return { starts: [], error: t("dates.needs.start") };
     if (isRule && !(Number(count) > 0) && !until) return { starts: [], error: t("dates.needs.end") };
-    if (isRule && Boolean(matinee) !== ticked("matinee").length > 0) {
+    // A matinee needs both a time and at least one weekday.
+    if (isRule && Boolean(matinee) !== tickedDays("matinee").length > 0) {
       return { starts: [], error: t("dates.needs.matinee") };
     }
     const starts = expand({
@@ -125,8 +128,8 @@ export function dateFields(taken = []) {
       matinee,
       count: Number(count),
       interval: Number(interval) || 1,
-      weekdays: ticked("day"),
-      matineeDays: ticked("matinee"),
+      weekdays: tickedDays("day"),
+      matineeDays: tickedDays("matinee"),
       except: [...taken, ...(isRule ? except.split(" ") : [])],
     });
     if (starts.length > DATES_MAX) return { starts: [], error: t("dates.many", { count: DATES_MAX }) };
@@ -156,13 +159,13 @@ export function dateFields(taken = []) {
     fill(restore, except && bar(button(t("dates.restore"), () => setExceptions(""), "ghost small")));
     list.hidden = !starts.length;
     refill(list, starts, () =>
-      starts.map((clock) =>
+      starts.map((localTime) =>
         h(
           "li",
           {},
-          clockText(clock),
-          iconButton("close", t("dates.skip", { date: clockText(clock) }), () =>
-            setExceptions(`${control("except").value} ${clock}`),
+          localTimeText(localTime),
+          iconButton("close", t("dates.skip", { date: localTimeText(localTime) }), () =>
+            setExceptions(`${control("except").value} ${localTime}`),
           ),
         ),
       ),
@@ -173,14 +176,14 @@ export function dateFields(taken = []) {
    * Returns the start times, or throws what is wrong with them.
    * @param {string} zone
    */
-  function checked(zone) {
+  function validatedStarts(zone) {
     const { starts, error } = read();
     if (error) throw new Error(error);
-    const past = starts.find((clock) => Date.parse(toTimestamp(clock, zone)) < now());
-    if (past) throw new Error(t("dates.past", { date: clockText(past) }));
+    const past = starts.find((localTime) => Date.parse(toTimestamp(localTime, zone)) < now());
+    if (past) throw new Error(t("dates.past", { date: localTimeText(past) }));
     return starts;
   }
 
   update();
-  return { element, update, checked, count: () => read().starts.length };
+  return { element, update, checked: validatedStarts, count: () => read().starts.length };
 }

@@ -41,6 +41,7 @@ export function describe(page, performances) {
     areas.forEach(({ value, defaultValue }, index) => {
       if (value !== defaultValue) listing.texts[tags[index]] = { ...listing.texts[tags[index]], description: value };
     });
+    // A new picture replaces the old cover. It is filtered out too, so that a retry does not list it twice.
     const others = listing.media.filter((medium) => !medium.upload || ![cover?.upload, upload].includes(medium.upload));
     await send("PUT", `${path}/listing`, { ...listing, media: upload ? [{ upload }, ...others] : listing.media });
     if (name !== first.name) await send("PATCH", path, { name }).catch(rethrowPartial);

@@ -1,4 +1,6 @@
 // The dialog that chooses the payment accounts of an event, or of all performances of a series.
+//
+// `is_bound` is true if the event has its own choice of accounts. An empty choice restores the organiser's default.
 
 import { get, send, stepKey } from "../api.js";
 import { formDialog, notify, rethrowPartial, submit } from "../ask.js";
@@ -26,8 +28,8 @@ export async function chooseAccounts(page, performances) {
     location.hash = accountsLink(organiser);
     return;
   }
-  const own = await get(`/v1/payment-accounts?${new URLSearchParams({ organiser })}`, page.signal);
-  const titles = new Map(own.accounts.map((one) => [one.name, titleOf(one)]));
+  const organiserAccounts = await get(`/v1/payment-accounts?${new URLSearchParams({ organiser })}`, page.signal);
+  const titles = new Map(organiserAccounts.accounts.map((one) => [one.name, titleOf(one)]));
   const names = [...new Set([...accounts, ...available])];
   const list = h(
     "fieldset",
@@ -41,11 +43,16 @@ export async function chooseAccounts(page, performances) {
       ),
     ),
   );
-  const follows = check(t("accounts.choose.default"), "follows", !is_bound);
-  follows.onchange = () => (list.disabled = !list.disabled);
+  const useDefaultBox = check(t("accounts.choose.default"), "follows", !is_bound);
+  useDefaultBox.onchange = () => (list.disabled = !list.disabled);
   formDialog(
     t("accounts.choose"),
-    [mutedText(t("accounts.choose.hint")), follows, list, h("p", {}, link(t("accounts.add"), accountsLink(organiser)))],
+    [
+      mutedText(t("accounts.choose.hint")),
+      useDefaultBox,
+      list,
+      h("p", {}, link(t("accounts.add"), accountsLink(organiser))),
+    ],
     async (formData, key) => {
       const chosen = names.filter((_, index) => formData[`account-${index}`]);
       if (!formData.follows && !chosen.length) throw new Error(t("accounts.choose.none"));

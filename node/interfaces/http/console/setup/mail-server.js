@@ -25,7 +25,7 @@ const ADVICE = [
  * @param {Error} error
  * @returns {never}
  */
-function explain(error) {
+function rethrowWithAdvice(error) {
   const kind = ADVICE.find(([pattern]) => pattern.test(error.message))?.[1];
   throw kind
     ? new Error(t(`smtp.failed.${kind}`, { cause: error.message.replace("cannot send the email: ", "") }))
@@ -48,6 +48,7 @@ export async function mailServerForm({ page, query, saved }) {
     Object.keys(PORTS).map((kind) => [kind, t(`smtp.security.${kind}`)]),
     server?.security,
   );
+  // The port and the encryption follow each other, but a custom port is left alone.
   security.oninput = () => {
     if (Object.values(PORTS).includes(port.value)) port.value = PORTS[security.value];
   };
@@ -56,9 +57,9 @@ export async function mailServerForm({ page, query, saved }) {
   };
   const password = h("input", { name: "password", type: "password", autocomplete: "new-password" });
   const passwordHint = h("small");
-  const plain = { maxlength: 200, autocapitalize: "off", spellcheck: "false" };
+  const textAttributes = { maxlength: 200, autocapitalize: "off", spellcheck: "false" };
   const host = h("input", {
-    ...plain,
+    ...textAttributes,
     name: "host",
     required: true,
     value: server?.host,
@@ -71,7 +72,7 @@ export async function mailServerForm({ page, query, saved }) {
     [, host.value, port.value] = parts;
     port.dispatchEvent(new Event("input", { bubbles: true }));
   };
-  const remove = () =>
+  const confirmRemove = () =>
     formDialog(
       t("smtp.remove"),
       mutedText(t("smtp.remove.hint")),
@@ -86,13 +87,13 @@ export async function mailServerForm({ page, query, saved }) {
       h(
         "div",
         { class: "pair" },
-        input(t("smtp.username"), "username", { ...plain, value: server?.username }),
+        input(t("smtp.username"), "username", { ...textAttributes, value: server?.username }),
         h("label", { class: "field" }, h("span", {}, t("smtp.password")), password, passwordHint),
       ),
       input(
         t("smtp.sender"),
         "sender",
-        { ...plain, required: true, value: server?.sender, inputmode: "email" },
+        { ...textAttributes, required: true, value: server?.sender, inputmode: "email" },
         t("smtp.sender.hint"),
       ),
       h("hr"),
@@ -103,7 +104,7 @@ export async function mailServerForm({ page, query, saved }) {
         t("smtp.to.hint"),
       ),
     ],
-    [submit(t("smtp.save")), server && button(t("smtp.remove"), remove, "ghost danger")],
+    [submit(t("smtp.save")), server && button(t("smtp.remove"), confirmRemove, "ghost danger")],
     async ({ to, host, port, security, username, password, sender }, key) => {
       /** @type {Api["MailServerInput"]} */
       const settings = {
@@ -115,25 +116,26 @@ export async function mailServerForm({ page, query, saved }) {
         sender,
       };
       await send("POST", `/v1/mail-server/test${query}`, { server: settings, to, language }, stepKey(key, 1)).catch(
-        explain,
+        rethrowWithAdvice,
       );
       await send("PUT", `/v1/mail-server${query}`, settings, key);
       await saved(t("smtp.saved", { to }));
     },
   );
 
-  function showPassword() {
+  function updatePasswordRequirement() {
     const formData = values(element);
-    const isKept =
+    // The stored password is reused only with the same connection settings, so it is never sent to another server.
+    const keepsStoredPassword =
       server?.username &&
       /** @type {const} */ (["host", "port", "security", "username"]).every(
         (name) => formData[name] === String(server[name]),
       );
-    password.required = Boolean(formData.username) && !isKept;
-    fill(passwordHint, t(isKept ? "smtp.password.kept" : "smtp.password.hint"));
+    password.required = Boolean(formData.username) && !keepsStoredPassword;
+    fill(passwordHint, t(keepsStoredPassword ? "smtp.password.kept" : "smtp.password.hint"));
   }
-  element.addEventListener("input", showPassword);
-  showPassword();
+  element.addEventListener("input", updatePasswordRequirement);
+  updatePasswordRequirement();
   return h(
     "div",
     { class: "narrow stack" },

@@ -9,7 +9,8 @@ import { has, t } from "../text.js";
 const STRIPE = { secret_key: "secret", webhook_secret: "secret", api: "https://api.stripe.com" };
 
 /**
- * @type {Record<string, Record<string, string>>} Each kind's settings, with the type of control or the live address.
+ * @type {Record<string, Record<string, string>>} Each provider's settings, with the type of their control. "on" and
+ * "off" are checkboxes with that default. A URL is the default of a text field.
  */
 const KINDS = {
   stripe: STRIPE,
@@ -122,15 +123,15 @@ export function testButton(outcome, test) {
  * @param {string} name
  * @param {string} type
  * @param {string[]} platforms
- * @param {Api["PaymentAccount"]} [known]
+ * @param {Api["PaymentAccount"]} [existing]
  */
-function control(name, type, platforms, known) {
+function settingField(name, type, platforms, existing) {
   const key = `accounts.field.${name}`;
   const label = t(key);
-  const value = known?.settings[name];
+  const value = existing?.settings[name];
   const hint = has(`${key}.hint`) ? t(`${key}.hint`) : undefined;
   const plain = { autocapitalize: "off", spellcheck: "false" };
-  const secret = { ...plain, required: !known, placeholder: known && t("accounts.kept") };
+  const secret = { ...plain, required: !existing, placeholder: existing && t("accounts.kept") };
   switch (type) {
     case "secret":
       return input(
@@ -169,39 +170,43 @@ function control(name, type, platforms, known) {
  * @param {Page} page
  * @param {Api["PaymentAccounts"]} list
  * @param {string} organiser
- * @param {Api["PaymentAccount"]} [known]
+ * @param {Api["PaymentAccount"]} [existing]
  */
-export function editAccount(page, { platforms, public_url }, organiser, known) {
+export function editAccount(page, { platforms, public_url }, organiser, existing) {
+  // Only operators receive `platforms` and may set up Stripe Connect. A connected account needs an existing platform.
   const kinds = Object.keys(KINDS).filter((one) =>
     one === "stripe_connect" ? platforms?.length : platforms || !isConnect(one),
   );
   const kind = select(
-    { name: "kind", disabled: Boolean(known), onchange: showFields },
+    { name: "kind", disabled: Boolean(existing), onchange: showFields },
     kinds.map((one) => [one, t(`accounts.kind.${one}`)]),
-    known?.kind,
+    existing?.kind,
   );
-  const base = h("input", {
+  const publicUrlInput = h("input", {
     name: "public_url",
     inputmode: "url",
-    value: known?.public_url ?? (public_url || url("/").slice(0, -1)),
+    value: existing?.public_url ?? (public_url || url("/").slice(0, -1)),
     oninput: showWebhook,
   });
   const fields = h("div", { class: "form" });
   const address = h("div", { class: "form" });
   const outcome = h("div", { role: "status" });
-  // The provider wants the webhook's address before it gives out the secret, so the name must survive a closed dialog.
-  const draft = `onsale-payment-account ${organiser}`;
-  const suffix = localStorage.getItem(draft) ?? newKey().slice(-6);
-  localStorage.setItem(draft, suffix);
-  const name = () => known?.name ?? `${kind.value.replace("stripe_", "")}-${suffix}`;
+  // The user registers the webhook's address at the provider before saving here. That address contains the account's
+  // name, so the name's random suffix is stored and survives a closed dialog.
+  const suffixStorageKey = `onsale-payment-account ${organiser}`;
+  const suffix = localStorage.getItem(suffixStorageKey) ?? newKey().slice(-6);
+  localStorage.setItem(suffixStorageKey, suffix);
+  const name = () => existing?.name ?? `${kind.value.replace("stripe_", "")}-${suffix}`;
 
   function showWebhook() {
-    fill(address, webhook(kind.value, `${base.value.trim().replace(/\/+$/, "")}/payments/${name()}/webhook`));
+    fill(address, webhook(kind.value, `${publicUrlInput.value.trim().replace(/\/+$/, "")}/payments/${name()}/webhook`));
   }
   function showFields() {
     fill(
       fields,
-      Object.entries(KINDS[kind.value]).map(([setting, type]) => control(setting, type, platforms ?? [], known)),
+      Object.entries(KINDS[kind.value]).map(([setting, type]) =>
+        settingField(setting, type, platforms ?? [], existing),
+      ),
     );
     fill(outcome);
     showWebhook();
@@ -224,19 +229,19 @@ export function editAccount(page, { platforms, public_url }, organiser, known) {
     ),
   });
   const test = () =>
-    Boolean(base.form?.reportValidity()) &&
-    send("POST", `${pathOf(name())}/test`, body(values(/** @type {HTMLFormElement} */ (base.form))));
+    Boolean(publicUrlInput.form?.reportValidity()) &&
+    send("POST", `${pathOf(name())}/test`, body(values(/** @type {HTMLFormElement} */ (publicUrlInput.form))));
 
   showFields();
   formDialog(
-    known ? titleOf(known) : t("accounts.add"),
+    existing ? titleOf(existing) : t("accounts.add"),
     [
-      known && mutedText(t("accounts.edit.hint")),
+      existing && mutedText(t("accounts.edit.hint")),
       h(
         "div",
         { class: "pair" },
         field(t("accounts.kind"), kind),
-        input(t("accounts.label"), "label", { maxlength: 200, value: known?.label }),
+        input(t("accounts.label"), "label", { maxlength: 200, value: existing?.label }),
       ),
       address,
       fields,
@@ -247,11 +252,11 @@ export function editAccount(page, { platforms, public_url }, organiser, known) {
         h(
           "div",
           { class: "form" },
-          field(t("accounts.public_url"), base, t("accounts.public_url.hint")),
+          field(t("accounts.public_url"), publicUrlInput, t("accounts.public_url.hint")),
           input(
             t("accounts.rate"),
             "requests_per_s",
-            { type: "number", min: 0, max: 100000, value: known?.requests_per_s },
+            { type: "number", min: 0, max: 100000, value: existing?.requests_per_s },
             t("accounts.rate.hint"),
           ),
         ),
@@ -259,9 +264,10 @@ export function editAccount(page, { platforms, public_url }, organiser, known) {
       outcome,
     ],
     async (formData, key) => {
-      if (!known && localStorage.getItem(draft) !== suffix) throw new Error(t("accounts.stale"));
+      // Another tab has used this suffix meanwhile, so saving could overwrite its account.
+      if (!existing && localStorage.getItem(suffixStorageKey) !== suffix) throw new Error(t("accounts.stale"));
       await send("PUT", pathOf(name()), body(formData), key);
-      if (!known) localStorage.removeItem(draft);
+      if (!existing) localStorage.removeItem(suffixStorageKey);
       notify(t("saved"));
       await page.reload();
     },

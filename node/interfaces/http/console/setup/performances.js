@@ -58,14 +58,14 @@ export const ofPage = ({ event, listing }) => ({
  * Repeats a request on a series until it has reached every performance. Returns its notes.
  * @param {(pending: number[] | null) => Promise<Api["SeriesResult"]>} request
  */
-async function complete(request) {
+async function repeatUntilComplete(request) {
   /** @type {Set<string>} */
   const notes = new Set();
   /** @type {number[] | null} */
   let pending = null;
   for (;;) {
     const { performances, warnings } = await request(pending);
-    // The notes of a copy repeat the warnings about the original's files.
+    // Skip the notes of newly created performances, which only repeat the warnings about the one they were copied from.
     for (const note of [...warnings, ...performances.flatMap((one) => (one.outcome === "created" ? [] : one.notes))]) {
       notes.add(note);
     }
@@ -83,7 +83,7 @@ async function complete(request) {
  * @param {string[]} dates
  */
 export const addDates = (original, dates, fixed_sale_dates = false) =>
-  complete(() => send("POST", `${pathOf(original)}/series`, { dates, fixed_sale_dates }));
+  repeatUntilComplete(() => send("POST", `${pathOf(original)}/series`, { dates, fixed_sale_dates }));
 
 /**
  * @param {Performance} performance
@@ -97,6 +97,7 @@ async function changeOne(performance, { published, state, leave_test_mode }) {
   if (state === "open" && phase !== "open" && !isScheduled(performance)) {
     await send("POST", `${path}/${phase === "paused" ? "resume" : "open"}`);
   }
+  // `draft` is the opposite of `published`, so equal values mean that a change is needed.
   if (published === listing.draft) await send("PUT", `${path}/listing`, { ...listing, draft: !published });
   return [];
 }
@@ -129,7 +130,7 @@ export async function changeAll(page, performances, change) {
   const [first] = performances;
   showNotes(
     first.series_id
-      ? await complete((pending) =>
+      ? await repeatUntilComplete((pending) =>
           send("PATCH", `${pathOf(first)}/series`, {
             ...change,
             only: { events: pending ?? performances.map(({ event_id }) => event_id) },

@@ -38,7 +38,7 @@ async function shrinkLogo(file) {
  * @param {Api["Profile"]} profile
  * @param {[keyof Api["ProfileText"], number, number][]} parts Name, rows and maximum length.
  */
-function translated({ texts }, parts) {
+function translationFields({ texts }, parts) {
   const tags = [...new Set([language, "en", "zh", ...Object.keys(texts)])];
   const groups = tags.map((tag) =>
     h(
@@ -67,11 +67,11 @@ function translated({ texts }, parts) {
 /**
  * @param {Settings} settings
  * @param {Child} fields
- * @param {() => Promise<Partial<Api["Profile"]>>} [more] Returns changes that are in no field.
+ * @param {() => Promise<Partial<Api["Profile"]>>} [extraChanges] Returns changes that are in no field.
  */
-function profileForm({ query, saved }, fields, more) {
+function profileForm({ query, saved }, fields, extraChanges) {
   const element = form(fields, submit(t("save")), async (formData, key) => {
-    const profile = { ...(await get(`/v1/profile${query}`)), ...(await more?.()) };
+    const profile = { ...(await get(`/v1/profile${query}`)), ...(await extraChanges?.()) };
     for (const [name, value] of Object.entries(formData)) {
       if (name === "language" || value === initial[name]) continue;
       const [part, tag] = name.split(":");
@@ -93,7 +93,7 @@ export async function brandingForm(settings) {
   /** @type {Blob | null | undefined} A new logo, or null to remove the present one. */
   let logo;
   let logoUrl = profile.logo_id && `/v1/uploads/${profile.logo_id}`;
-  const sample = h("div", { class: "setup-sample" });
+  const preview = h("div", { class: "setup-sample" });
   const failure = h("div");
   const file = h("input", {
     type: "file",
@@ -101,7 +101,7 @@ export async function brandingForm(settings) {
     onchange: () =>
       file.files?.[0] && shrinkLogo(file.files[0]).then(setLogo, (error) => fill(failure, problemBox(error, null))),
   });
-  const remove = button(
+  const removeLogoButton = button(
     [icon("trash"), t("profile.logo.remove")],
     () => {
       file.value = "";
@@ -129,11 +129,11 @@ export async function brandingForm(settings) {
         ),
         field(t("profile.logo"), file, t("profile.logo.hint")),
         failure,
-        bar(remove),
+        bar(removeLogoButton),
       ),
       panel(
         { title: t("profile.words"), icon: "mail", hint: t("profile.fallback") },
-        translated(profile, [
+        translationFields(profile, [
           ["message", 3, 1000],
           ["footer", 2, 1000],
         ]),
@@ -145,12 +145,12 @@ export async function brandingForm(settings) {
         : { logo_id: logo ? (await send("POST", `/v1/uploads${query}&name=logo.png`, logo)).upload_id : "" },
   );
 
-  function showSample() {
+  function updatePreview() {
     const formData = values(element);
-    /** @type {HTMLElement} */ (remove.parentElement).hidden = !logoUrl;
-    sample.style.borderTopColor = formData.color;
+    /** @type {HTMLElement} */ (removeLogoButton.parentElement).hidden = !logoUrl;
+    preview.style.borderTopColor = formData.color;
     fill(
-      sample,
+      preview,
       logoUrl && h("img", { src: logoUrl, alt: "" }),
       h("strong", {}, formData.name || organiser),
       h("hr"),
@@ -160,13 +160,13 @@ export async function brandingForm(settings) {
       h("small", {}, formData[`footer:${formData.language}`]),
     );
   }
-  element.addEventListener("input", showSample);
-  showSample();
+  element.addEventListener("input", updatePreview);
+  updatePreview();
   return h(
     "div",
     { class: "split" },
     element,
-    h("div", { class: "sticky" }, panel({ title: t("profile.sample"), icon: "eye" }, sample)),
+    h("div", { class: "sticky" }, panel({ title: t("profile.sample"), icon: "eye" }, preview)),
   );
 }
 
@@ -174,7 +174,7 @@ export async function brandingForm(settings) {
 export async function legalForm(settings) {
   const profile = await get(`/v1/profile${settings.query}`, settings.page.signal);
   /** @param {"email" | "phone" | "website" | "vat_number"} name */
-  const line = (name, type = "text") =>
+  const textField = (name, type = "text") =>
     input(t(`profile.${name}`), name, { type, value: profile[name], maxlength: 200 });
   return h(
     "div",
@@ -186,12 +186,12 @@ export async function legalForm(settings) {
           t("profile.address"),
           h("textarea", { name: "address", class: "prose", rows: 3, maxlength: 300 }, profile.address),
         ),
-        h("div", { class: "pair" }, line("email", "email"), line("phone", "tel")),
-        h("div", { class: "pair" }, line("website"), line("vat_number")),
+        h("div", { class: "pair" }, textField("email", "email"), textField("phone", "tel")),
+        h("div", { class: "pair" }, textField("website"), textField("vat_number")),
       ),
       panel(
         { title: t("settings.legal"), icon: "file", hint: t("profile.legal.hint") },
-        translated(profile, [
+        translationFields(profile, [
           ["terms", 7, 40000],
           ["privacy", 7, 40000],
           ["accessibility", 3, 40000],

@@ -17,11 +17,11 @@ const DAYS_MAX = 3660;
  * @property {string[]} except Start times that are left out and do not count.
  */
 
-/** @param {string} clock */
-const dayOf = (clock) => new Date(`${clock.slice(0, 10)}T00:00Z`);
+/** @param {string} localTime */
+const dayOf = (localTime) => new Date(`${localTime.slice(0, 10)}T00:00Z`);
 
-/** @param {string} clock */
-export const weekday = (clock) => (dayOf(clock).getUTCDay() + 6) % 7;
+/** @param {string} localTime */
+export const weekday = (localTime) => (dayOf(localTime).getUTCDay() + 6) % 7;
 
 /**
  * Returns the start times in order, and at most one more than DATES_MAX.
@@ -38,6 +38,7 @@ export function expand({ start, every, interval, weekdays, matinee, matineeDays,
     const date = day.toISOString().slice(0, 10);
     if (until && date > until) break;
     const months = (day.getUTCFullYear() - first.getUTCFullYear()) * 12 + day.getUTCMonth() - first.getUTCMonth();
+    // The number of days, calendar weeks or months since the start. Only every `interval`th one has performances.
     const periods = every === "day" ? days : every === "week" ? Math.floor((days + weekday(start)) / 7) : months;
     if (periods % interval !== 0 || (every === "month" && day.getUTCDate() !== first.getUTCDate())) continue;
     const times = [
@@ -49,7 +50,7 @@ export function expand({ start, every, interval, weekdays, matinee, matineeDays,
         .filter(Boolean)
         .map((time) => `${date}T${time}`)
         .sort()
-        .filter((clock) => !except.includes(clock)),
+        .filter((localTime) => !except.includes(localTime)),
     );
   }
   return starts.slice(0, limit);

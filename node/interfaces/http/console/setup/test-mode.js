@@ -13,7 +13,7 @@ import { changeAll, ofPage, ofSeries, pathOf } from "./performances.js";
  */
 export async function leaveTestMode(page, performances = [ofPage(page)]) {
   const [{ name, starts_at, series_id }] = performances;
-  // The organiser has probably just bought tickets in another tab.
+  // Fetch fresh counts of the test tickets that will be deleted: some may just have been bought in another tab.
   const current = series_id ? await ofSeries(series_id, page.signal) : [await get(pathOf(performances[0]))];
   const chosen = current.filter((one) => performances.some(({ event_id }) => event_id === one.event_id));
   const count = chosen.reduce((sum, { seats }) => sum + (seats?.sold ?? 0), 0);

@@ -18,8 +18,8 @@ export const ROLE_ICONS = {
 };
 /** These roles always belong to one organiser. */
 export const STAFF_ROLES = ["organiser", "box-office", "scanner"];
-/** No organiser has this name, because names are trimmed. */
-const ANOTHER = " ";
+/** The value of the option for typing a new organiser. It cannot clash with a name, because names are trimmed. */
+const NEW_ORGANISER = " ";
 
 /** @param {Api["TeamMember"]} member */
 export const nameOf = ({ name, username }) => name || username;
@@ -28,7 +28,7 @@ export const nameOf = ({ name, username }) => name || username;
 const pathOf = ({ key_id }) => /** @type {const} */ (`/v1/team/${encodeURIComponent(key_id)}`);
 
 /** @param {Api["TeamMember"]} member */
-const isStaff = ({ roles }) => roles.every((role) => STAFF_ROLES.includes(role));
+const hasOnlyStaffRoles = ({ roles }) => roles.every((role) => STAFF_ROLES.includes(role));
 
 /**
  * @param {string[]} offered
@@ -67,7 +67,7 @@ const lastDayField = (until) =>
  * @param {Record<string, string>} formData
  * @param {string | null} [until] Keeps its time of day unless the day changes.
  */
-function settings(formData, until) {
+function readSettings(formData, until) {
   const roles = Object.keys(ROLE_ICONS).filter((role) => formData[`role:${role}`]);
   if (!roles.length) throw new Error(t("team.roles.none"));
   return {
@@ -89,13 +89,13 @@ function settings(formData, until) {
  * @param {string[]} organisers
  * @param {string} chosen
  */
-export function organiserChoice(session, organisers, chosen = organisers[0] ?? ANOTHER) {
+export function organiserChoice(session, organisers, chosen = organisers[0] ?? NEW_ORGANISER) {
   const typed = h("input", { required: true, maxlength: 200, autocomplete: "off" });
   const typedField = field(t("team.organiser.name"), typed, t("team.organiser.name.hint"));
-  const updateFields = () => (typedField.hidden = typed.disabled = list.value !== ANOTHER);
+  const updateFields = () => (typedField.hidden = typed.disabled = list.value !== NEW_ORGANISER);
   const list = select(
     { onchange: updateFields },
-    [...organisers.map((name) => [name, name]), ["", t("access.all")], [ANOTHER, t("team.organiser.new")]],
+    [...organisers.map((name) => [name, name]), ["", t("access.all")], [NEW_ORGANISER, t("team.organiser.new")]],
     chosen,
   );
   updateFields();
@@ -103,8 +103,8 @@ export function organiserChoice(session, organisers, chosen = organisers[0] ?? A
   function read(roles) {
     const name = typed.value.trim();
     const known = organisers.find((other) => other.toLowerCase() === name.toLowerCase());
-    const organiser = session.organiser ?? (list.value === ANOTHER ? (known ?? name) : list.value);
-    if (!organiser && (list.value === ANOTHER || roles.some((role) => STAFF_ROLES.includes(role)))) {
+    const organiser = session.organiser ?? (list.value === NEW_ORGANISER ? (known ?? name) : list.value);
+    if (!organiser && (list.value === NEW_ORGANISER || roles.some((role) => STAFF_ROLES.includes(role)))) {
       throw new Error(t("team.organiser.needed"));
     }
     return organiser;
@@ -167,7 +167,7 @@ export function invite(page, { grantable_roles, organisers }) {
     t("team.invite"),
     fields,
     async (formData, key) => {
-      const chosen = settings(formData);
+      const chosen = readSettings(formData);
       showLink(
         page,
         await send(
@@ -206,10 +206,10 @@ export function edit(page, { grantable_roles }, member) {
     t("team.edit", { name: nameOf(member) }),
     fields,
     async (formData, key) => {
-      const changed = await send("PUT", pathOf(member), settings(formData, member.until), key);
+      const changed = await send("PUT", pathOf(member), readSettings(formData, member.until), key);
       if (member.key_id === page.session.key_id) return location.reload();
-      // A member who gets a role of the platform has to join again.
-      if (changed.status === "invited" && isStaff(member) && !isStaff(changed)) {
+      // A member who gains a role beyond `STAFF_ROLES` must accept a new invitation, so one is sent at once.
+      if (changed.status === "invited" && hasOnlyStaffRoles(member) && !hasOnlyStaffRoles(changed)) {
         return sendLink(page, member).catch(rethrowPartial);
       }
       notify(t("saved"));
@@ -236,11 +236,12 @@ export const renewLink = (page, member, title) =>
  * @param {Api["TeamMember"]} member
  */
 export function remove({ reload }, member) {
-  const mayHaveCreated =
+  // Only organisers and operators who have accepted their invitation can have added members or API keys.
+  const mayHaveCreatedKeys =
     !member.status.startsWith("invit") && member.roles.some((role) => ["organiser", "operator"].includes(role));
   const fields = [
     mutedText(t("team.remove.hint")),
-    mayHaveCreated && check(t("team.remove.created"), "created", false),
+    mayHaveCreatedKeys && check(t("team.remove.created"), "created", false),
   ];
   formDialog(
     t("team.remove", { name: nameOf(member) }),

@@ -11,13 +11,13 @@ export function newPassword(username) {
     { type: "password", required: true, minlength: 10, autocomplete: "new-password" },
     t("password.hint"),
   );
-  const show = h("input", {
+  const revealBox = h("input", {
     type: "checkbox",
-    onchange: () => field.querySelector("input")?.setAttribute("type", show.checked ? "text" : "password"),
+    onchange: () => field.querySelector("input")?.setAttribute("type", revealBox.checked ? "text" : "password"),
   });
   return [
     h("input", { hidden: true, autocomplete: "username", value: username }),
     field,
-    h("label", { class: "check" }, show, t("password.show")),
+    h("label", { class: "check" }, revealBox, t("password.show")),
   ];
 }

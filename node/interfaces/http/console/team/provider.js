@@ -13,9 +13,9 @@ import { t } from "../text.js";
 export async function providerPanel({ session, params, signal, may, reload }, organisers) {
   const organiser = session.organiser ?? params.organiser ?? (organisers.length === 1 ? organisers[0] : "");
   const path = withQuery("/v1/identity-provider", { organiser });
-  const known = await get(path, signal);
-  const base = known.console_url ? `${known.console_url}/` : url("/");
-  const saved = () => {
+  const provider = await get(path, signal);
+  const base = provider.console_url ? `${provider.console_url}/` : url("/");
+  const onSaved = () => {
     notify(t("saved"));
     return reload();
   };
@@ -25,48 +25,48 @@ export async function providerPanel({ session, params, signal, may, reload }, or
       [
         mutedText(t("sso.register")),
         copyable(`${base}sso/callback`),
-        input(t("sso.name"), "name", { required: true, maxlength: 60, value: known.name }, t("sso.name.hint")),
+        input(t("sso.name"), "name", { required: true, maxlength: 60, value: provider.name }, t("sso.name.hint")),
         input(
           t("sso.issuer"),
           "issuer",
-          { required: true, inputmode: "url", value: known.issuer },
+          { required: true, inputmode: "url", value: provider.issuer },
           t("sso.issuer.hint"),
         ),
-        input(t("sso.client"), "client_id", { required: true, value: known.client_id }),
+        input(t("sso.client"), "client_id", { required: true, value: provider.client_id }),
         input(
           t("sso.secret"),
           "client_secret",
           { type: "password", autocomplete: "new-password" },
-          known.has_secret ? t("sso.secret.kept") : undefined,
+          provider.has_secret ? t("sso.secret.kept") : undefined,
         ),
       ],
       ({ name, issuer, client_id, client_secret }, key) =>
-        send("PUT", path, { name, issuer, client_id, client_secret: client_secret || undefined }, key).then(saved),
+        send("PUT", path, { name, issuer, client_id, client_secret: client_secret || undefined }, key).then(onSaved),
       submit(t("save")),
     );
   const turnOff = () =>
     formDialog(
       t("sso.off.title"),
       mutedText(t("sso.off.hint")),
-      (_, key) => send("DELETE", path, undefined, key).then(saved),
+      (_, key) => send("DELETE", path, undefined, key).then(onSaved),
       submit(t("sso.off"), "danger"),
     );
-  const team = select(
-    { onchange: () => (location.hash = `#/team?organiser=${encodeURIComponent(team.value)}`) },
+  const teamSelect = select(
+    { onchange: () => (location.hash = `#/team?organiser=${encodeURIComponent(teamSelect.value)}`) },
     [["", t("sso.platform")], ...organisers.map((name) => [name, name])],
     organiser,
   );
   const actions =
     may("keys:manage") &&
-    (known.issuer ? [button(t("edit"), edit), button(t("sso.off"), turnOff)] : button(t("sso.add"), edit));
+    (provider.issuer ? [button(t("edit"), edit), button(t("sso.off"), turnOff)] : button(t("sso.add"), edit));
   return panel(
     { title: t("sso"), icon: "lock", hint: t("sso.hint"), actions },
-    !session.organiser && organisers.length > 0 && h("div", { class: "team-scope" }, field(t("sso.for"), team)),
-    known.issuer && [
+    !session.organiser && organisers.length > 0 && h("div", { class: "team-scope" }, field(t("sso.for"), teamSelect)),
+    provider.issuer && [
       bar(
         badge(t("sso.on"), "dot good"),
-        h("strong", {}, known.name),
-        h("span", { class: "quiet team-wrap" }, known.issuer),
+        h("strong", {}, provider.name),
+        h("span", { class: "quiet team-wrap" }, provider.issuer),
       ),
       mutedText(t("sso.link")),
       copyable(`${base}#${new URLSearchParams({ team: organiser })}`),

@@ -16,7 +16,7 @@ const TEAM = "onsale-team";
 export const rememberTeam = (organiser) => localStorage.setItem(TEAM, organiser);
 
 /** @param {string} provider */
-async function begin(provider) {
+async function redirectToProvider(provider) {
   const start = { provider, console_url: url("/") };
   const started = await send("POST", "/v1/sso", start);
   sessionStorage.setItem(
@@ -44,14 +44,14 @@ export function providerButtons() {
   const list = h("div", { class: "team-providers" });
   const outcome = h("div");
   /** @param {Api["SignOnOption"]} option */
-  const offer = ({ provider, name }) =>
+  const providerButton = ({ provider, name }) =>
     button([icon("lock"), t("sso.continue", { name })], () =>
-      begin(provider).catch((error) => fill(outcome, problemBox(error, null))),
+      redirectToProvider(provider).catch((error) => fill(outcome, problemBox(error, null))),
     );
   get(withQuery("/v1/sso", { organiser: localStorage.getItem(TEAM) })).then(
     ({ providers }) =>
-      providers.length && fill(list, h("p", { class: "team-or" }, t("sso.or")), providers.map(offer), outcome),
+      providers.length && fill(list, h("p", { class: "team-or" }, t("sso.or")), providers.map(providerButton), outcome),
     () => {},
-  ); // Passwords work without the list.
+  ); // A failure is ignored, because signing in with a password still works.
   return list;
 }

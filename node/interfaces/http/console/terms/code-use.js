@@ -1,4 +1,7 @@
 // How often each promo code was used, and the personal codes that an event keeps beside its price list.
+//
+// The `draft` holds the event's unsaved price list. A *rule* is one of its discounts, and `dates` are the performances
+// of its series.
 
 import { get, getUnless, send } from "../api.js";
 import { formDialog, notify, problemBox, showMessage, submit } from "../ask.js";
@@ -26,7 +29,7 @@ const panels = new WeakMap();
  */
 export function codeButtons(draft, rule) {
   const { page } = draft;
-  const uses = () => [
+  const usageLimitText = () => [
     Number(rule.uses_per_code)
       ? t("terms.generate.uses", { count: Number(rule.uses_per_code) })
       : t("terms.generate.unlimited"),
@@ -36,7 +39,7 @@ export function codeButtons(draft, rule) {
     formDialog(
       t("terms.generate"),
       [
-        mutedText(uses()),
+        mutedText(usageLimitText()),
         input(t("terms.generate.count"), "count", { type: "number", min: 1, max: 100000, value: 50, required: true }),
         input(t("terms.generate.prefix"), "prefix", {
           maxlength: 20,
@@ -80,12 +83,12 @@ export function codeButtons(draft, rule) {
    * @param {string} label
    * @param {() => unknown} run
    */
-  const whenSaved = (label, run) =>
+  const savedRuleButton = (label, run) =>
     button(label, () => (draft.isDirty ? showMessage(label, mutedText(t("terms.save.first"))) : run()), "small");
   return bar(
-    whenSaved(t("terms.generate"), generate),
-    whenSaved(t("terms.import"), () => importDialog(page, "promo-codes", { rule: rule.id })),
-    whenSaved(t("terms.withdraw"), withdraw),
+    savedRuleButton(t("terms.generate"), generate),
+    savedRuleButton(t("terms.import"), () => importDialog(page, "promo-codes", { rule: rule.id })),
+    savedRuleButton(t("terms.withdraw"), withdraw),
   );
 }
 
@@ -106,6 +109,7 @@ function summed(rows) {
       decimals: row.discount.split(".")[1]?.length ?? 0,
     };
     sum.orders += row.orders;
+    // `left` is the number of remaining uses, or null for no limit. `minor` is the discount in minor currency units.
     sum.left += row.left ?? Infinity;
     sum.minor += Number(row.discount.replace(".", ""));
     sum.isValid ||= row.source !== "removed";
@@ -119,7 +123,7 @@ function summed(rows) {
  * @param {Row[]} rows
  * @param {string} query
  */
-function useTable(draft, rows, query) {
+function usageTable(draft, rows, query) {
   /** @param {string} text */
   const fold = (text) => text.toLowerCase().replace(/[\s-]/g, "");
   const found = query ? rows.filter(({ code }) => fold(code).includes(fold(query))) : rows;
@@ -160,7 +164,7 @@ export function codeUse(draft, dates) {
     "aria-label": t("terms.use.search"),
     placeholder: t("terms.use.search"),
   });
-  const first = dates.length > 1 && dates.length <= DATES_MAX ? "all" : "one";
+  const initialScope = dates.length > 1 && dates.length <= DATES_MAX ? "all" : "one";
   const scope =
     dates.length > 1
       ? segmented(
@@ -170,7 +174,7 @@ export function codeUse(draft, dates) {
             ["all", t("terms.dates.all")],
             ["one", t("terms.dates.this")],
           ],
-          first,
+          initialScope,
         )
       : null;
   const actions = exportLinks(`${path}/codes`, {}, t(scope ? "terms.use.export" : "export"));
@@ -184,11 +188,11 @@ export function codeUse(draft, dates) {
     try {
       const reports =
         which === "all"
-          ? await forEachDate(dates, (of) => getUnless("NO_PRICES", `${of}/codes`, signal))
+          ? await forEachDate(dates, (eventPath) => getUnless("NO_PRICES", `${eventPath}/codes`, signal))
           : [await get(`${path}/codes`, signal)];
       if (thisRequest !== latestRequest) return;
       const rows = summed(reports.flatMap((report) => (report ? records(report) : [])));
-      const show = () => fill(result, useTable(draft, rows, search.value));
+      const show = () => fill(result, usageTable(draft, rows, search.value));
       Object.assign(search, { oninput: show, hidden: rows.length <= ROWS_MAX, value: "" });
       element.hidden &&= !rows.length;
       show();
@@ -201,8 +205,9 @@ export function codeUse(draft, dates) {
     }
   }
   scope?.addEventListener("change", ({ target }) => load(/** @type {HTMLInputElement} */ (target).value));
+  // The surrounding form would take input in this report for an edit of the price list.
   element.addEventListener("input", (event) => event.stopPropagation());
   panels.set(draft, element);
-  load(first);
+  load(initialScope);
   return element;
 }

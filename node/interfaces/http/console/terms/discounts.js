@@ -1,4 +1,7 @@
 // The form for promo codes and for discounts without a code.
+//
+// Both are *rules* of the unsaved price list in `draft`. A rule needs a code if it has `codes` or `uses_per_code`.
+// `draft.order` is the example order whose price is previewed.
 
 import { empty, panel } from "../components.js";
 import { bar } from "../dom.js";
@@ -14,7 +17,11 @@ const RULES = ["prices", "rule"];
 /** The keys whose meaning depends on a rule's kind. */
 const KIND_KEYS = ["off", "price", "group", "take", "until_sold", "of"];
 
-/** @type {Record<string, (fields: Fields) => Child>} */
+/**
+ * The fields for each kind of rule. `set` is a fixed ticket price, `first` a price for the first tickets sold,
+ * `cheapest` a multi-buy such as 3 for 2, and `bundle` one price for the tickets listed in `of`.
+ * @type {Record<string, (fields: Fields) => Child>}
+ */
 const KINDS = {
   percent: (fields) => fields.percent("off"),
   amount: (fields) => fields.amount("off"),
@@ -28,6 +35,7 @@ const KINDS = {
   bundle(fields) {
     const counts = new Fields(fields.draft, [...fields.path, "of"]);
     const { types } = fields.draft;
+    // Deleted ticket types that the bundle still names keep their field, so that the user can clear them.
     const removed = Object.keys(fields.get("of") ?? {})
       .filter((id) => types.every((type) => type.id !== id))
       .map((id) => ({ id }));
@@ -59,20 +67,20 @@ function ruleRow(draft, rule, name) {
   /** @param {string} kind */
   function setKind(kind) {
     for (const key of [...KIND_KEYS, "give_rest"]) delete rule[key];
-    const first = {
+    const defaults = {
       percent: { off: "10" },
       amount: { off: "5" },
       first: { until_sold: "100" },
       cheapest: { group: "3" },
       bundle: { of: { [draft.types[0].id]: "2" } },
     }[kind];
-    // A new discount starts as one for groups, which these kinds are not.
+    // A new discount has a default minimum number of tickets, which does not suit these kinds.
     if (!isSaved && ["first", "cheapest", "bundle"].includes(kind)) delete rule.min_count;
-    Object.assign(rule, { kind }, first);
+    Object.assign(rule, { kind }, defaults);
     draft.redraw();
   }
   /**
-   * Without both keys, the rule would give its discount to everybody.
+   * Sets `codes` or `uses_per_code`. One of them must remain, or the discount would apply without a code.
    * @param {string} key
    * @param {unknown} value
    */
@@ -124,13 +132,13 @@ function ruleRow(draft, rule, name) {
  * @param {Draft} draft
  * @param {"promo" | "discount"} kind
  * @param {string} icon
- * @param {Row} first The conditions of a new rule.
+ * @param {Row} defaults The conditions of a new rule.
  */
-function rulesPanel(draft, kind, icon, first) {
+function rulesPanel(draft, kind, icon, defaults) {
   const rules = draft.rows(RULES).filter((rule) => needsCode(rule) === (kind === "promo"));
   const add = addButton(draft, RULES, t(`terms.${kind}.add`), () => {
     const taken = [...draft.rows(RULES), ...(draft.initial.prices.rule ?? [])].map(({ id }) => id);
-    const rule = { id: unique(t(`terms.${kind}.new`), taken), kind: "percent", off: "10", ...first };
+    const rule = { id: unique(t(`terms.${kind}.new`), taken), kind: "percent", off: "10", ...defaults };
     added.add(rule);
     return rule;
   });

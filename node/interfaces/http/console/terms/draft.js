@@ -1,5 +1,8 @@
 // The unsaved terms of an event. The forms change `values`; the node writes the files, validates them and works out the
 // examples.
+//
+// The *terms* have three parts: two TOML files, `prices` and `policy`, and the sales `window`. The *node* is the
+// server.
 
 import { send } from "../api.js";
 import { inLanguage } from "../text.js";
@@ -115,6 +118,7 @@ export class Draft extends EventTarget {
     const edits =
       isWhole || isEdited("window") ? { window: { base: this.saved.window, values: this.values.window } } : {};
     for (const part of FILES) {
+      // `base` is the text that the edit started from, with which the node detects concurrent changes.
       const base = this.saved[part].text;
       const text = this.texts[part];
       const hasValues = !this.typed.has(part);
@@ -131,11 +135,12 @@ export class Draft extends EventTarget {
    * @param {Row} type
    */
   count(type) {
-    const open = this.types.filter(
+    const publicTypes = this.types.filter(
       (one) => this.get(["prices", "prices", this.order.category, one.id]) && !needsCode(one) && !one.members,
     );
-    const usual = Math.min([2, 1, 1][open.indexOf(type)] ?? 0, Number(type.most) || 2);
-    return this.order.counts.get(type.id) ?? usual;
+    // Two tickets of the first type and one of each of the next two, within the type's limit (`most`).
+    const defaultCount = Math.min([2, 1, 1][publicTypes.indexOf(type)] ?? 0, Number(type.most) || 2);
+    return this.order.counts.get(type.id) ?? defaultCount;
   }
 
   /** Asks for a new preview once the user pauses. */
@@ -180,7 +185,7 @@ export class Draft extends EventTarget {
     this.dispatchEvent(new Event("preview"));
   }
 
-  /** Takes over the values of typed files once they are valid. The example order may then be another. */
+  /** Copies the parsed values of hand-edited files once valid. That may change the example, so a preview follows. */
   #readTyped() {
     if (this.preview?.errors.length !== 0) return;
     for (const part of this.typed) {

@@ -21,18 +21,20 @@ const WEEKDAYS = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"].map((day, ind
  */
 function entryRow(draft, rule, at) {
   const fields = new Fields(draft, [...ENTRY, at]);
+  // `times` is the number of entries allowed. It defaults to one, or to "any" if a setting implies re-entry.
   const times = rule.times ?? (rule.in_and_out || rule.times_a_day || rule.pause ? "any" : "1");
   /** @param {boolean | null} isAllowed */
   function setReentry(isAllowed) {
     fields.set("in_and_out", isAllowed);
+    // Let the default apply again, unless the user has chosen another limit.
     if (["1", "any"].includes(rule.times)) delete rule.times;
     draft.redraw();
   }
   /**
-   * These keys would change the default number of entries behind the form's back.
+   * Returns a setter that first stores the displayed `times`, because setting this key would change its default.
    * @param {string} key
    */
-  const pinning = (key) => ({
+  const keepingEntryLimit = (key) => ({
     set: (/** @type {string} */ value) => {
       rule.times ??= times;
       fields.set(key, value);
@@ -51,12 +53,13 @@ function entryRow(draft, rule, at) {
       fields.sections(),
       fields.checks("weekdays", WEEKDAYS),
       grid(
-        fields.count("times_a_day", pinning("times_a_day")),
-        fields.duration("pause", pinning("pause")),
+        fields.count("times_a_day", keepingEntryLimit("times_a_day")),
+        fields.duration("pause", keepingEntryLimit("pause")),
         fields.words("doors", { hint: t("terms.doors.hint") }),
       ),
     ),
   ]);
+  // Rules about days need a time zone, which defaults to the venue's.
   row.addEventListener(
     "input",
     () => (rule.weekdays || rule.times_a_day) && (draft.values.policy.time_zone ??= draft.page.zone),

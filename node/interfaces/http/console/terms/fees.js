@@ -14,7 +14,7 @@ const PERCENT_SIGN = /\s*[%％٪]/;
 function taxFields(draft) {
   const fields = new Fields(draft, ["prices", "tax"]);
   /**
-   * The file needs a rate beside any other key.
+   * Sets a tax setting. The price list's tax table requires a rate, so that defaults to 0. An empty table is removed.
    * @param {string} key
    * @param {unknown} value
    */
@@ -46,14 +46,14 @@ function taxFields(draft) {
  */
 function feeRow(draft, fee, at) {
   const fields = new Fields(draft, [...FEES, at]);
-  const isShare = PERCENT_SIGN.test(fee.amount ?? "");
+  const isPercentage = PERCENT_SIGN.test(fee.amount ?? "");
   /** @param {string} amount */
-  const bare = (amount = "") => amount.replace(PERCENT_SIGN, "");
+  const withoutPercentSign = (amount = "") => amount.replace(PERCENT_SIGN, "");
   /** @param {string} option */
-  function charge(option) {
+  function setFeeBasis(option) {
     const [kind, per] = option.split(".");
     fee.per = per;
-    fields.set("amount", bare(fee.amount) + (kind === "share" ? "%" : ""));
+    fields.set("amount", withoutPercentSign(fee.amount) + (kind === "share" ? "%" : ""));
     if (kind === "share") delete fee.on_free_tickets;
     draft.redraw();
   }
@@ -64,9 +64,15 @@ function feeRow(draft, fee, at) {
   return fields.row(t("terms.fee", { number: at + 1 }), [
     grid(
       fields.text("name"),
-      fields.select("per", options, { value: `${isShare ? "share" : "fixed"}.${fee.per ?? "ticket"}`, set: charge }),
-      isShare
-        ? fields.percent("amount", { value: bare(fee.amount), set: (share) => (fee.amount = `${bare(share)}%`) })
+      fields.select("per", options, {
+        value: `${isPercentage ? "share" : "fixed"}.${fee.per ?? "ticket"}`,
+        set: setFeeBasis,
+      }),
+      isPercentage
+        ? fields.percent("amount", {
+            value: withoutPercentSign(fee.amount),
+            set: (share) => (fee.amount = `${withoutPercentSign(share)}%`),
+          })
         : fields.amount("amount"),
     ),
     fields.more(
@@ -74,7 +80,7 @@ function feeRow(draft, fee, at) {
       grid(fields.percent("tax", { hint: t("terms.fee.tax.hint") })),
       fields.channels(),
       fields.types(),
-      !isShare && fields.check("on_free_tickets"),
+      !isPercentage && fields.check("on_free_tickets"),
       fields.check("by_post"),
     ),
   ]);

@@ -49,7 +49,7 @@ function filePanel(draft, part) {
   file.addEventListener("change", async () => {
     if (!file.files?.length) return;
     const bytes = new Uint8Array(await file.files[0].arrayBuffer());
-    // Editors on Windows save UTF-16, with its mark.
+    // Editors on Windows may save UTF-16, which the first byte of the byte order mark reveals.
     load(new TextDecoder({ 255: "utf-16le", 254: "utf-16be" }[bytes[0]] ?? "utf-8").decode(bytes));
     file.value = "";
   });

@@ -10,12 +10,12 @@ export function paymentsForm(draft) {
   const policy = new Fields(draft, ["policy"]);
   const hint = (/** @type {string} */ key) => ({ hint: t(`payments.hint.${key}`) });
   /**
-   * A table that a checkbox adds or removes.
+   * Returns a checkbox that adds or removes a TOML table of the event's policy, followed by that table's fields.
    * @param {string} key
    * @param {object} defaults
    * @param {(fields: Fields) => Child} content
    */
-  function optional(key, defaults, content) {
+  function optionalSection(key, defaults, content) {
     const set = (/** @type {boolean} */ isOn) => {
       policy.set(key, isOn ? structuredClone(draft.initial.policy[key] ?? defaults) : null);
       draft.redraw();
@@ -33,13 +33,13 @@ export function paymentsForm(draft) {
     panel(
       { title: t("payments.online"), icon: "card", actions: accounts },
       policy.text("statement_descriptor", hint("statement_descriptor"), { maxlength: 22 }),
-      optional("slow_payments", { keep_seats: "14 days" }, (fields) =>
+      optionalSection("slow_payments", { keep_seats: "14 days" }, (fields) =>
         fields.duration("keep_seats", hint("keep_seats")),
       ),
     ),
     panel(
       { title: t("terms.key.bank_transfer"), icon: "money", ...hint("bank_transfer") },
-      optional("bank_transfer", { pay_within: "7 days", remind_before: "2 days", grace: "3 days" }, (fields) => [
+      optionalSection("bank_transfer", { pay_within: "7 days", remind_before: "2 days", grace: "3 days" }, (fields) => [
         fields.text("account_holder", hint("account_holder")),
         fields.text("iban", {}, { spellcheck: "false" }),
         grid(fields.text("bic"), fields.text("bank_name")),

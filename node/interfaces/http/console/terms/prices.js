@@ -64,6 +64,7 @@ export const firstPrices = ({ zone, params }, categories) => ({
  */
 function replaceType(draft, old, id) {
   const rules = draft.rows(["prices", "rule"]);
+  // A bundle's `of` counts tickets by type. A removed type stays in it, so that the offer does not change unnoticed.
   const bundles = id ? rules.map((rule) => rule.of ?? {}) : [];
   for (const byType of [...Object.values(draft.values.prices.prices), ...bundles].filter((one) =>
     Object.hasOwn(one, old),
@@ -86,25 +87,27 @@ function replaceType(draft, old, id) {
  * @param {Draft} draft
  * @param {Row} type
  * @param {number} at
- * @param {() => void} renamed
+ * @param {() => void} onRenamed
  */
-function typeRow(draft, type, at, renamed) {
+function typeRow(draft, type, at, onRenamed) {
   const fields = new Fields(draft, [...TYPES, at]);
   /** @type {string[]} */
   const savedIds = draft.saved.prices.text ? draft.initial.prices.type.map((/** @type {Row} */ one) => one.id) : [];
   // A preset's translation would not fit another name. Translations that somebody wrote are kept, and shown.
-  const tags =
+  const languages =
     typeof type.name === "object" && !PRESETS.some(({ name }) => isSame(name, type.name)) ? Object.keys(type.name) : [];
-  const tag = nameOf({ name: Object.fromEntries(tags.map((one) => [one, one])) });
+  // Finds the language that `nameOf` displays, by giving it a name whose translations are their own language tags.
+  const shownLanguage = nameOf({ name: Object.fromEntries(languages.map((one) => [one, one])) });
   /**
    * Orders refer to the ID, so it follows the name only until the type is saved.
    * @param {string} name
    */
   function rename(name) {
     const isSaved = savedIds.includes(type.id);
-    type.name = tag ? { ...type.name, [tag]: name } : name;
+    type.name = shownLanguage ? { ...type.name, [shownLanguage]: name } : name;
     if (!isSaved && name) {
       const lower = name.toLowerCase().replaceAll(":", " ");
+      // Truncates to `ID_BYTES` of UTF-8 without splitting a character.
       const short = lower.slice(0, new TextEncoder().encodeInto(lower, new Uint8Array(ID_BYTES)).read).trim();
       const id = unique(short || type.id, [
         ...savedIds,
@@ -113,7 +116,7 @@ function typeRow(draft, type, at, renamed) {
       replaceType(draft, type.id, id);
       type.id = id;
     }
-    renamed();
+    onRenamed();
   }
   const row = fields.row(
     t("terms.type", { number: at + 1 }),
@@ -122,8 +125,8 @@ function typeRow(draft, type, at, renamed) {
       fields.more(
         ["id", "name"],
         grid(
-          tags
-            .filter((other) => other !== tag)
+          languages
+            .filter((other) => other !== shownLanguage)
             .map((other) =>
               new Fields(draft, [...fields.path, "name"]).text(other, { label: `${t("terms.key.name")} (${other})` }),
             ),
@@ -147,14 +150,14 @@ function priceTable(draft) {
   const rows = draft.saved.categories.map((category) => {
     const fields = new Fields(draft, ["prices", "prices", category]);
     const unsold = badge(t("terms.unsold"), "warn");
-    const mark = () => (unsold.hidden = draft.types.some(({ id }) => fields.get(id)));
-    mark();
+    const updateUnsoldBadge = () => (unsold.hidden = draft.types.some(({ id }) => fields.get(id)));
+    updateUnsoldBadge();
     const cells = draft.types.map((type) => {
       /** @param {string} price */
       const set = (price) => {
         fields.set(type.id, price);
         draft.order.category = category;
-        mark();
+        updateUnsoldBadge();
       };
       return fields.text(
         type.id,
@@ -173,6 +176,7 @@ export function pricesForm(draft) {
   const names = new Intl.DisplayNames(language, { type: "currency" });
   const currencies = Intl.supportedValuesOf("currency").map((code) => [code, `${code} · ${names.of(code)}`]);
   const ids = () => draft.types.map(({ id }) => id);
+  // Offer only the presets whose ID is still unused.
   const presets = PRESETS.filter(({ id }) => unique(id, ids()) === id);
   const other = () => ({ id: unique(t("terms.type.new").toLowerCase(), ids()), name: t("terms.type.new") });
   return [

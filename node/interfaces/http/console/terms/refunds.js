@@ -1,4 +1,7 @@
 // The form for refund tiers, exchanges and transfers.
+//
+// It edits the `returns` table of the event's policy file. A *tier* refunds a percentage until some time `before` the
+// start. `never` lists the ticket types that are not refundable.
 
 import { choices, panel } from "../components.js";
 import { bar, h } from "../dom.js";
@@ -30,7 +33,8 @@ function nextTier({ before = "", percent = "100" }) {
 }
 
 /**
- * A table with only exceptions keeps the full refund, whereas an empty one allows none.
+ * Returns when refunds are allowed: by "tiers", "always" or "none". A missing table, or one with only `never` and
+ * `booking_fees_too`, always refunds in full. Any other table without tiers, even an empty one, allows no refund.
  * @param {import("./draft.js").Row} [returns]
  */
 function modeOf(returns) {
@@ -40,7 +44,7 @@ function modeOf(returns) {
 }
 
 /**
- * Writes the table so that it has this meaning.
+ * Rewrites the `returns` table so that `modeOf` gives this mode.
  * @param {Draft} draft
  * @param {string} mode
  */
@@ -89,6 +93,7 @@ export function refundsForm(draft) {
   });
   const rows = tiers.map((_, index) => {
     const tier = new Fields(draft, [...TIERS, index]);
+    // Passing null keeps the only tier from being removed.
     return tier.row(t("terms.tier", { number: index + 1 }), tierFields(tier), tiers.length > 1 ? undefined : null);
   });
   /** @param {boolean} isAllowed */
@@ -99,6 +104,7 @@ export function refundsForm(draft) {
   const transfers = ["gift", "none", "face value", "free"].map((option) => [option, t(`terms.transfer.${option}`)]);
   return h(
     "div",
+    // Any edit can add or remove keys and so change the table's mode. The chosen mode is therefore applied again.
     { class: "stack", oninput: () => setMode(draft, mode) },
     panel(
       { title: t("terms.tab.refunds"), icon: "undo", hint: t("terms.refunds.hint") },

@@ -14,7 +14,7 @@ export function windowForm(draft) {
    * @param {string} key
    * @param {string} value
    */
-  const preset = (label, key, value) =>
+  const presetButton = (label, key, value) =>
     button(
       label,
       () => {
@@ -27,9 +27,9 @@ export function windowForm(draft) {
    * @param {string} label
    * @param {number} minutes
    */
-  const beforeStart = (label, minutes) =>
+  const closeBeforeStartButton = (label, minutes) =>
     event.starts_at &&
-    preset(label, "sale_closes_at", toLocalTime(Date.parse(event.starts_at) - minutes * 60000, zone));
+    presetButton(label, "sale_closes_at", toLocalTime(Date.parse(event.starts_at) - minutes * 60000, zone));
   return panel(
     { title: t("terms.tab.window"), icon: "clock", hint: t("terms.window.hint", { zone }) },
     group(
@@ -39,10 +39,10 @@ export function windowForm(draft) {
         fields.time("sale_closes_at", { hint: t("terms.window.closes.hint") }),
       ),
       bar(
-        preset(t("terms.window.manual"), "sale_opens_at", ""),
-        beforeStart(t("terms.window.hour"), 60),
-        beforeStart(t("terms.window.start"), 0),
-        preset(t("terms.window.end"), "sale_closes_at", ""),
+        presetButton(t("terms.window.manual"), "sale_opens_at", ""),
+        closeBeforeStartButton(t("terms.window.hour"), 60),
+        closeBeforeStartButton(t("terms.window.start"), 0),
+        presetButton(t("terms.window.end"), "sale_closes_at", ""),
       ),
     ),
     event.series_id ? callout("", t("terms.window.series")) : null,

@@ -1,4 +1,7 @@
 // Saves the draft, and describes the errors and conflicts that the node reports.
+//
+// The *draft* holds an event's unsaved prices, policy and sales window. It can be saved to several `dates`, which are
+// performances of the event's series.
 
 import { send } from "../api.js";
 import { showWarnings } from "../ask.js";
@@ -53,6 +56,8 @@ export async function saveDraft(draft, dates, { replace, relative }) {
    */
   function body(date, on_conflict) {
     if (isThis(page, date)) return { ...edits, on_conflict };
+    // Other performances get only the edits, or everything with `replace`. The server shifts times by the distance of
+    // their start from `written_for`; sale dates move only with `relative`.
     const change = replace ? { ...whole, on_conflict: /** @type {const} */ ("replace") } : { ...edits, on_conflict };
     return { ...change, written_for: page.event.starts_at, fixed_sale_dates: !relative };
   }

@@ -1,4 +1,6 @@
 // The dialogs that open a cash session, move cash and close it.
+//
+// The *float* is the cash in the drawer when a session opens.
 
 import { get, send } from "../api.js";
 import { formDialog } from "../ask.js";
@@ -15,9 +17,9 @@ const AMOUNT = { required: true, inputmode: "decimal" };
 
 /**
  * @param {string} typed
- * @param {Currency} of
+ * @param {Currency} unit
  */
-function amountOf(typed, { decimals }) {
+function parseAmount(typed, { decimals }) {
   const minor = minorUnits(typed, decimals);
   if (Number.isNaN(minor)) throw new Error(t("till.amount.invalid", { typed, example: (150).toFixed(decimals) }));
   return minor;
@@ -25,12 +27,12 @@ function amountOf(typed, { decimals }) {
 
 /**
  * @param {number} difference
- * @param {Currency} of
+ * @param {Currency} unit
  */
-export const differenceBadge = (difference, of) =>
+export const differenceBadge = (difference, unit) =>
   difference === 0
     ? badge(t("till.balanced"), "good")
-    : badge(t(difference < 0 ? "till.short" : "till.over", { amount: money(Math.abs(difference), of) }), "bad");
+    : badge(t(difference < 0 ? "till.short" : "till.over", { amount: money(Math.abs(difference), unit) }), "bad");
 
 /**
  * Returns the currency and mode of the page's event, or else of all events with prices.
@@ -48,6 +50,7 @@ async function kindsOfMoney(page) {
  * @param {() => unknown} done
  */
 export async function openTill(page, done) {
+  // Real events come first, so that a practice session is the default only if there are none.
   const kinds = (await kindsOfMoney(page))
     .filter(({ currency }) => currency)
     .sort((a, b) => Number(a.test_mode) - Number(b.test_mode));
@@ -66,11 +69,11 @@ export async function openTill(page, done) {
       kinds.some(({ test_mode }) => test_mode) && check(t("till.practice"), "test_mode", kinds[0].test_mode),
     ],
     async ({ float, currency, name, test_mode }, key) => {
-      const of = kinds.find((kind) => kind.currency === currency) ?? kinds[0];
+      const unit = kinds.find((kind) => kind.currency === currency) ?? kinds[0];
       await send(
         "POST",
         "/v1/tills",
-        { name, currency, float: amountOf(float, of), test_mode: Boolean(test_mode) },
+        { name, currency, float: parseAmount(float, unit), test_mode: Boolean(test_mode) },
         key,
       );
       done();
@@ -102,7 +105,7 @@ export const moveCash = (page, session) =>
       send(
         "POST",
         `/v1/tills/${session.till_id}/movements`,
-        { amount: Number(sign) * amountOf(amount, session), note },
+        { amount: Number(sign) * parseAmount(amount, session), note },
         key,
       ).then(page.reload),
   );
@@ -116,10 +119,10 @@ export async function closeTill(page, session) {
   const href = `#/till/${session.till_id}`;
   let expected = 0;
   const warning = h("div", { class: "stack" });
-  const count = h("input", { name: "counted", autocomplete: "off", ...AMOUNT, oninput: compare });
+  const count = h("input", { name: "counted", autocomplete: "off", ...AMOUNT, oninput: showDifference });
   const comparison = h("div", { class: "inset", role: "status" });
   /** @returns {void} */
-  function compare() {
+  function showDifference() {
     const counted = minorUnits(count.value, session.decimals);
     fill(
       comparison,
@@ -135,7 +138,7 @@ export async function closeTill(page, session) {
       warning,
       !warning.hidden && [incomplete(report.unavailable), check(t("till.close.incomplete"), "allow_incomplete", false)],
     );
-    compare();
+    showDifference();
   }
   await refresh();
   formDialog(
@@ -150,12 +153,13 @@ export async function closeTill(page, session) {
     async ({ counted, note, allow_incomplete }, key) => {
       /** @type {Api["CloseTillInput"]} */
       const closing = {
-        counted: amountOf(counted, session),
+        counted: parseAmount(counted, session),
         expected,
         note,
         allow_incomplete: Boolean(allow_incomplete),
       };
       await send("POST", `${path}/close`, closing, key).catch(async (error) => {
+        // The expected cash may have changed during the count, so show the current figure with the error.
         if (error.status === 409) await refresh();
         throw error;
       });

@@ -13,17 +13,17 @@ import { payOut } from "./widgets.js";
 const ROWS_SHOWN = 20;
 
 /** @param {string} text */
-const folded = (text) => text.normalize("NFKD").replace(/\p{M}/gu, "").toLowerCase();
+const searchKey = (text) => text.normalize("NFKD").replace(/\p{M}/gu, "").toLowerCase();
 
 /**
  * @param {Page} page
  * @param {Api["EventRefundsOwed"]} owed
  * @param {string[]} words
  */
-function ofEvent(page, owed, words) {
+function eventRefunds(page, owed, words) {
   const { event, count, total, refunds } = owed;
   const found = refunds.filter(({ number, name }) =>
-    words.every((word) => folded(`#${number} ${name}`).includes(word)),
+    words.every((word) => searchKey(`#${number} ${name}`).includes(word)),
   );
   const rows = found.slice(0, ROWS_SHOWN).map(({ order_id, number, name, method, amount }) => {
     const order = /** @type {const} */ (`events/${event.event_id}/orders/${order_id}`);
@@ -68,7 +68,7 @@ export async function owedPanel(page) {
   const show = () =>
     fill(
       list,
-      events.map((owed) => ofEvent(page, owed, folded(search.value).split(/\s+/))),
+      events.map((owed) => eventRefunds(page, owed, searchKey(search.value).split(/\s+/))),
     );
   search.addEventListener("input", show);
   return panel({ title: t("till.owed"), hint: t("till.owed.hint") }, incomplete(unavailable), search, show());

@@ -1,4 +1,7 @@
 // Takings by clerk and payment method, their single payments, and their reconciliation with the ledger.
+//
+// *Takings* are the money taken and paid out at the counter. An event's takings also carry the currency that `money`
+// needs. `outside_tills` is money in the ledger that no till recorded, such as commission.
 
 import { badge, callout, empty, panel } from "../components.js";
 import { h, link, mutedText } from "../dom.js";
@@ -14,7 +17,7 @@ const PAYMENTS_SHOWN = 500;
  * @param {T[]} items
  * @param {(item: T) => string} keyOf
  */
-const groups = (items, keyOf) =>
+const groupBy = (items, keyOf) =>
   [...new Set(items.map(keyOf))].sort().map((key) => items.filter((item) => keyOf(item) === key));
 
 /**
@@ -27,16 +30,16 @@ const sum = (totals, name) => totals.reduce((all, total) => all + total[name], 0
 const net = (totals) => sum(totals, "taken") - sum(totals, "paid_out");
 
 /** @param {Api["TakingsTotal"][]} totals */
-const byClerk = (totals) =>
-  groups(totals, ({ key_id, method, in_session }) => `${key_id} ${METHODS.indexOf(method)} ${in_session}`);
+const byClerkAndMethod = (totals) =>
+  groupBy(totals, ({ key_id, method, in_session }) => `${key_id} ${METHODS.indexOf(method)} ${in_session}`);
 
 /**
  * @param {Api["TakingsTotal"][]} totals
- * @param {Api["EventTakings"]} of
+ * @param {Api["EventTakings"]} takings
  */
-const methodLines = (totals, of) =>
-  groups(totals, ({ method }) => String(METHODS.indexOf(method))).map((same) =>
-    line(t("till.net.of", { method: t(`till.method.${same[0].method}`) }), money(net(same), of)),
+const methodLines = (totals, takings) =>
+  groupBy(totals, ({ method }) => String(METHODS.indexOf(method))).map((group) =>
+    line(t("till.net.of", { method: t(`till.method.${group[0].method}`) }), money(net(group), takings)),
   );
 
 /** @param {Api["TillEvent"]} event */
@@ -60,8 +63,8 @@ export const incomplete = (unavailable) =>
 export function takingsLines(events) {
   const totals = events.flatMap((event) => event.totals);
   return [
-    byClerk(totals).map((same) =>
-      line(`${same[0].clerk} · ${t(`till.method.${same[0].method}`)}`, money(net(same), events[0])),
+    byClerkAndMethod(totals).map((group) =>
+      line(`${group[0].clerk} · ${t(`till.method.${group[0].method}`)}`, money(net(group), events[0])),
     ),
     methodLines(totals, events[0]),
   ];
@@ -71,9 +74,9 @@ export function takingsLines(events) {
  * @param {Api["EventTakings"][]} events
  * @param {number} all The number of payments.
  */
-function payments(events, all) {
+function paymentsTable(events, all) {
   const latest = events
-    .flatMap((of) => of.payments.map((payment) => ({ ...payment, of })))
+    .flatMap((takings) => takings.payments.map((payment) => ({ ...payment, of: takings })))
     .sort((a, b) => Date.parse(b.at) - Date.parse(a.at))
     .slice(0, PAYMENTS_SHOWN);
   const rows = latest.map((it) => [
@@ -108,10 +111,10 @@ function payments(events, all) {
 
 /** @param {Api["EventTakings"][]} events */
 function reconciliation(events) {
-  const rows = events.map(({ event, reconciliation: it, ...of }) => [
+  const rows = events.map(({ event, reconciliation: it, ...takings }) => [
     eventName(event),
     ...[it.these_takings, it.other_takings, 0 - it.refunds_owed, it.outside_tills, it.ledger].map((amount) =>
-      money(amount, of),
+      money(amount, takings),
     ),
   ]);
   const headings = ["these", "other", "owed", "outside", "balance"].map((name) => `#${t(`till.ledger.${name}`)}`);
@@ -132,18 +135,18 @@ function reconciliation(events) {
  */
 export function takingsPanels(all, title = t("till.takings"), hint) {
   if (all.length === 0) return panel({ title }, empty("money", t("till.takings.none")));
-  return groups(all, ({ currency, decimals, event }) => `${event.test_mode} ${currency} ${decimals}`).map((events) => {
-    const of = events[0];
+  return groupBy(all, ({ currency, decimals, event }) => `${event.test_mode} ${currency} ${decimals}`).map((events) => {
+    const takings = events[0];
     const totals = events.flatMap((event) => event.totals);
-    /** @param {Api["TakingsTotal"][]} some */
-    const amounts = (some) => [
-      number(sum(some, "count")),
-      ...[sum(some, "taken"), sum(some, "paid_out"), net(some)].map((amount) => money(amount, of)),
+    /** @param {Api["TakingsTotal"][]} subset */
+    const amounts = (subset) => [
+      number(sum(subset, "count")),
+      ...[sum(subset, "taken"), sum(subset, "paid_out"), net(subset)].map((amount) => money(amount, takings)),
     ];
-    const rows = byClerk(totals).map((same) => [
-      [same[0].clerk, " ", !same[0].in_session && badge(t("till.without"), "warn")],
-      t(`till.method.${same[0].method}`),
-      ...amounts(same),
+    const rows = byClerkAndMethod(totals).map((group) => [
+      [group[0].clerk, " ", !group[0].in_session && badge(t("till.without"), "warn")],
+      t(`till.method.${group[0].method}`),
+      ...amounts(group),
     ]);
     const headings = [
       t("till.clerk"),
@@ -151,10 +154,10 @@ export function takingsPanels(all, title = t("till.takings"), hint) {
       ...["payments", "taken", "paidOut", "net"].map((name) => `#${t(`till.${name}`)}`),
     ];
     return panel(
-      { title, hint, actions: of.event.test_mode && badge(t("event.test"), "warn") },
+      { title, hint, actions: takings.event.test_mode && badge(t("event.test"), "warn") },
       table(title, headings, rows, [t("total"), "", ...amounts(totals)]),
-      h("div", { class: "inset" }, methodLines(totals, of)),
-      payments(events, sum(totals, "count")),
+      h("div", { class: "inset" }, methodLines(totals, takings)),
+      paymentsTable(events, sum(totals, "count")),
       reconciliation(events),
     );
   });

@@ -24,25 +24,26 @@ export function tillNotice(page, isTest = page.event?.test_mode) {
   const element = h("div", { class: "unprinted" });
   /** @param {Api["TillList"]} tills */
   function notice({ current, open }) {
-    const own = open.find(({ till_id }) => till_id === current);
-    if (own && own.test_mode === isTest) return mutedText(t("till.using", { name: own.name }));
+    // A till counts either test money or real money, so its mode must match the event's.
+    const currentTill = open.find(({ till_id }) => till_id === current);
+    if (currentTill && currentTill.test_mode === isTest) return mutedText(t("till.using", { name: currentTill.name }));
     const others = open.filter(({ test_mode }) => test_mode === isTest).slice(0, 4);
     return callout(
-      own || others.length ? "warn" : "info",
-      h("p", {}, t(own ? (isTest ? "till.using.real" : "till.using.practice") : "till.none.notice")),
+      currentTill || others.length ? "warn" : "info",
+      h("p", {}, t(currentTill ? (isTest ? "till.using.real" : "till.using.practice") : "till.none.notice")),
       bar(
-        others.map((session) => joinButton(session, show)),
-        action(t("till.open"), () => openTill(page, show)),
+        others.map((session) => joinButton(session, refresh)),
+        action(t("till.open"), () => openTill(page, refresh)),
       ),
     );
   }
   /** @returns {Promise<unknown>} */
-  const show = () =>
+  const refresh = () =>
     get("/v1/tills", page.signal).then(
       (tills) => fill(element, notice(tills)),
       () => fill(element),
     );
-  show();
+  refresh();
   return element;
 }
 
@@ -50,13 +51,13 @@ export function tillNotice(page, isTest = page.event?.test_mode) {
  * Asks how a refund is paid, with the amount that is owed right now.
  * @param {Page} page
  * @param {Http.OrderPath} path The order's path.
- * @param {import("./dialogs.js").Currency} of
+ * @param {import("./dialogs.js").Currency} currency
  * @param {boolean} isTest
  */
-export async function payOut(page, path, of, isTest) {
+export async function payOut(page, path, currency, isTest) {
   const { amount, method, number } = await get(`${path}/payout`);
   if (amount === 0) return page.reload().then(() => notify(t("till.payout.already")));
-  const shown = { amount: money(amount, of), number: String(number) };
+  const shown = { amount: money(amount, currency), number: String(number) };
   const methods = METHODS.map((one) => [one, t(`till.method.${one}`)]);
   formDialog(
     t("till.payout.title", shown),
