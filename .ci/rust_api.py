@@ -10,6 +10,19 @@ Json = Any
 TYPES = {"struct", "enum", "union", "trait"}
 # These traits are unstable or advisory, and follow from private fields.
 IGNORED_TRAITS = {"Freeze", "UnsafeUnpin", "StructuralPartialEq", "TrivialClone", "UnwindSafe", "RefUnwindSafe"}
+# Types without a public path that have been renamed, by their current name. No program can spell either name, but it
+# can use the members, so each type is compared with its predecessor.
+RENAMED = {
+    "cluster::_::IdentityInterceptor": "cluster::_::Introduction",
+    "onsale_engine::_::AfterSaleTotals": "onsale_engine::_::OfficeTotals",
+    "onsale_engine::_::SizeClassTotals": "onsale_engine::_::OfSizeTotals",
+    "onsale_grpc::_::CallEncoding": "onsale_grpc::_::Form",
+    "onsale_grpc::_::CaptchaCheck": "onsale_grpc::_::Check",
+    "onsale_grpc::_::CaptchaError": "onsale_grpc::_::Unmet",
+    "onsale_grpc::_::Refusal": "onsale_grpc::_::Obstacle",
+    "tools::_::DumpError": "tools::_::Unreadable",
+    "tools::_::SeatRequest": "tools::_::Ask",
+}
 
 
 def tagged(value: Json) -> tuple[str, Json]:
@@ -82,6 +95,7 @@ class Api:
         """Returns an item's public path, or makes up a unique name for a type that has none."""
         if item not in self.names:
             name = f"{item.crate.root.name}::_::{item.name}"
+            name = RENAMED.get(name, name)
             while name in self.names.values():
                 name += "'"
             self.names[item] = name

@@ -5,7 +5,7 @@ Usage: semver.py RELEASED CURRENT, which are directories of rustdoc JSON.
 Unlike cargo-semver-checks, this compares the types of parameters, results and fields, and follows re-exports between
 crates. It does not see the rules of macros, the values of constants, Cargo features, the versions of dependencies, or
 whether the result of an `async fn` is `Send`. It reports some harmless changes: a relaxed bound, and a new name for a
-generic parameter or for a type that has no public path.
+generic parameter or for a type that has no public path. List such a type in `rust_api.RENAMED`.
 """
 
 import gc
