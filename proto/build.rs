@@ -38,7 +38,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     std::fs::write(out.join("methods.rs"), partner_methods(&descriptors))?;
     tonic_prost_build::configure()
         .bytes(".")
-        // Every call of a session is as large as the largest request.
+        // An enum, such as a session's call, is as large as its largest variant, so box the large fields.
         .boxed(".onsale.channel.v1.JoinRequest.contact")
         .boxed(".onsale.channel.v1.StartPaymentRequest.contact")
         .boxed(".onsale.channel.v1.Payment.transfer")

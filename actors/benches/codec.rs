@@ -60,12 +60,8 @@ fn formats(criterion: &mut Criterion) {
         bencher.iter(|| {
             out.clear();
             for call_id in 0..1000 {
-                put_done(
-                    call_id,
-                    DecidedAt::default().log_index,
-                    black_box(&done),
-                    &mut out,
-                );
+                let log_index = DecidedAt::default().log_index;
+                put_done(call_id, log_index, black_box(&done), &mut out);
             }
             black_box(out.len())
         });

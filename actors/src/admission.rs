@@ -128,10 +128,8 @@ impl AdmissionRates {
     }
 
     fn publish_rates(&self, rates: &Rates) {
-        for (gauge, rate) in [&self.joined, &self.released, &self.sold]
-            .into_iter()
-            .zip(rates.averages)
-        {
+        let gauges = [&self.joined, &self.released, &self.sold];
+        for (gauge, rate) in gauges.into_iter().zip(rates.averages) {
             gauge.store(rate, Ordering::Relaxed);
         }
     }
@@ -165,6 +163,7 @@ impl AdmissionRates {
 /// Moving averages of the rates at which visitors join, visitors are admitted and tickets are sold.
 #[derive(Default)]
 struct Rates {
+    /// The three totals at the previous update.
     last: Option<[u64; 3]>,
     /// Per 1,000 seconds.
     averages: [u64; 3],
@@ -178,12 +177,12 @@ impl Rates {
         let Some(last) = self.last.replace(counts) else {
             return;
         };
-        let us = u64::try_from(elapsed.as_micros())
+        let elapsed_us = u64::try_from(elapsed.as_micros())
             .unwrap_or(u64::MAX)
             .max(1);
         let weight = thousandths(elapsed, SMOOTHING);
         for ((average, count), last) in self.averages.iter_mut().zip(counts).zip(last) {
-            let rate = count.saturating_sub(last).saturating_mul(1_000_000_000) / us;
+            let rate = count.saturating_sub(last).saturating_mul(1_000_000_000) / elapsed_us;
             *average = (*average * (1000 - weight) + rate * weight) / 1000;
         }
     }
@@ -270,11 +269,8 @@ impl Actor for Admission {
         state: &mut State,
     ) -> Result<(), ActorProcessingErr> {
         state.sale.admission_rates().reset();
-        state
-            .sale
-            .shared
-            .leader_tasks
-            .mark_stopped(LeaderTask::Admission);
+        let leader_tasks = &state.sale.shared.leader_tasks;
+        leader_tasks.mark_stopped(LeaderTask::Admission);
         Ok(())
     }
 }
@@ -304,14 +300,14 @@ impl State {
         let RoomSample {
             room,
             recent_rate,
-            let_in_lately,
+            let_in_lately: recently_admitted,
             plan,
             passed: load,
         } = sample;
         // The lower of the operator's limit and the payment providers' limit applies.
         let mut ceilings = plan.ceilings;
-        let payable = self.payments.per_minute(&self.sale, &room).await;
-        ceilings.per_minute = ceilings.per_minute.into_iter().chain(payable).min();
+        let provider_limit = self.payments.per_minute(&self.sale, &room).await;
+        ceilings.per_minute = ceilings.per_minute.into_iter().chain(provider_limit).min();
         let pace = self
             .pace
             .get_or_insert_with(|| AdmissionPacer::new(ceilings).resume(recent_rate));
@@ -338,10 +334,11 @@ impl State {
             hold_p99_ms: load.hold_p99_ms,
             pass_life_ms: plan.pass_life_ms,
             pass_tickets: plan.pass_tickets,
-            let_in_lately,
+            let_in_lately: recently_admitted,
         };
         let is_halted = self.halt.is_on();
-        // `up_to` is the total that should have been admitted. A halt stops the pace's clock, so that no burst follows.
+        // `up_to` is the total that should have been admitted by now. During a halt, the pacer accrues no allowance, so
+        // that no burst follows.
         let up_to = if is_halted {
             pace.sample_while_paused(&input);
             census.released

@@ -116,10 +116,8 @@ impl AnswerReceiver for ReplySender {
 /// Creates a channel for the answer to a single call.
 pub fn reply_channel() -> (Arc<dyn AnswerReceiver>, Reply) {
     let (sender, receiver) = oneshot::channel();
-    (
-        Arc::new(ReplySender(Mutex::new(Some(sender)))),
-        Reply(receiver),
-    )
+    let sender = ReplySender(Mutex::new(Some(sender)));
+    (Arc::new(sender), Reply(receiver))
 }
 
 impl Reply {

@@ -73,7 +73,7 @@ pub struct DisciplinedClock {
 }
 
 impl DisciplinedClock {
-    /// Starts at the given wall time; call `follow` with the first median before trusting it.
+    /// Starts at the given wall time. Call `steer_towards` with the first median before trusting it.
     pub fn new(wall_ms: u64) -> DisciplinedClock {
         DisciplinedClock {
             state: Mutex::new(Discipline::new(wall_ms)),
@@ -125,7 +125,7 @@ impl DisciplinedClock {
 impl Clock for DisciplinedClock {
     fn now_ms(&self) -> u64 {
         let elapsed_ms = self.elapsed_ms();
-        // A poisoned lock would mean a panic in three lines of arithmetic.
+        // The lock guards only arithmetic that does not panic, so it is never poisoned and 0 is never returned.
         self.state
             .lock()
             .map_or(0, |mut state| state.now_ms(elapsed_ms))
@@ -176,7 +176,8 @@ impl Discipline {
         let slew_max_ms =
             i64::try_from(passed_ms.saturating_mul(SLEW_MS_PER_S) / 1000).unwrap_or(i64::MAX);
         if self.behind_ms != 0 && slew_max_ms == 0 {
-            // Too little has passed to correct by a whole millisecond: keep the anchor.
+            // Too little time has passed to correct by a whole millisecond. Do not store this reading, so that the time
+            // accumulates.
             return self.read_ms.saturating_add(passed_ms);
         }
         let slew_ms = self.behind_ms.clamp(-slew_max_ms, slew_max_ms);

@@ -12,10 +12,7 @@ use domain::ids::SaleId;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::Reservation as Room;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::DroppedHoldEndings as Missed;
+pub use self::{DroppedHoldEndings as Missed, Reservation as Room};
 
 #[derive(Clone, Debug)]
 pub enum FeedItem {
@@ -39,7 +36,7 @@ const FEED_MAX: usize = 65_536;
 /// The maximum number of queued changes, about 40 MB.
 const CHANGES_MAX: usize = 500_000;
 
-/// Matches the number of buyers whose behaviour a node tracks.
+/// The maximum number of dropped hold endings to keep. It matches the number of buyers whose behaviour a node tracks.
 const MISSED_MAX: usize = 1 << 16;
 
 /// The most recent dropped changes that ended a hold. Unlike orders, they cannot be recovered from the sale's state.

@@ -19,7 +19,7 @@ pub(crate) enum LeaderTask {
     Admission = 1,
     /// Makes pending requests to payment providers.
     Payments = 2,
-    /// Runs bulk operations on orders and delivers notifications.
+    /// The outbox worker, which runs bulk operations on orders and delivers notifications.
     Errands = 4,
     /// Commits season tickets across their events.
     Seasons = 8,

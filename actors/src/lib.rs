@@ -1,5 +1,5 @@
 //! The actors that run sales. A *sale* is the state of one event. This crate wraps the pure `domain` logic with queues,
-//! batching, replication and a clock.
+//! batching, replication and a clock. The domain never reads a clock itself.
 //!
 //! Calls flow as follows:
 //!

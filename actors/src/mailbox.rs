@@ -190,7 +190,7 @@ impl<M, N> Mailbox<M, N> {
     }
 
     /// Queues a note, or drops it if the actor has stopped.
-    pub fn send_note(&self, send_note: N) {
+    pub fn note(&self, send_note: N) {
         let mut queues = self.lock();
         if !queues.is_closed {
             queues.notes.push_back(send_note);
@@ -260,13 +260,13 @@ impl<M, N> Mailbox<M, N> {
         remaining
     }
 
-    fn push(&self, message: M, waits: bool, wake: Wake) -> Result<(), TrySendError<M>> {
+    fn push(&self, message: M, sender_waits: bool, wake: Wake) -> Result<(), TrySendError<M>> {
         let mut queues = self.lock();
         if queues.is_closed {
             return Err(TrySendError::Closed(message));
         }
         if queues.messages.len() >= self.messages_max {
-            queues.has_waiters |= waits;
+            queues.has_waiters |= sender_waits;
             return Err(TrySendError::Full(message));
         }
         queues.messages.push_back(message);

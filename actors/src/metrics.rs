@@ -33,7 +33,7 @@ pub struct SaleMetrics {
     frozen: IntGauge,
     archived: IntGauge,
     loads: IntCounter,
-    rush: IntGauge,
+    peak_load: IntGauge,
     actors_failed: IntCounter,
     /// In the order of `Size::ALL`.
     by_size: [SizeCounters; 3],
@@ -120,7 +120,7 @@ impl SaleMetrics {
                 "onsale_sale_loads_total",
                 "Loads of an archived sale from disk, for a read or a command.",
             )?,
-            rush: gauge(
+            peak_load: gauge(
                 "onsale_sale_rush",
                 "1 while this node prioritises selling and defers indexing and buyer statistics.",
             )?,
@@ -199,7 +199,7 @@ impl SaleMetrics {
     }
 
     pub(crate) fn observe_peak_load(&self, is_on: bool) {
-        self.rush.set(is_on.into());
+        self.peak_load.set(is_on.into());
     }
 
     pub(crate) fn observe_frozen(&self) {

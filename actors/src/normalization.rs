@@ -42,7 +42,7 @@ impl NameNormaliser {
         let (mut out, mut copied, mut at) = (Vec::new(), 0, 0);
         for record in Records::new(records) {
             if may_have_names(record)
-                && let Some(respelled) = self.record(sale, record, scratch)
+                && let Some(respelled) = self.normalise_record(sale, record, scratch)
             {
                 out.extend_from_slice(&records[copied..at]);
                 out.extend(respelled);
@@ -54,7 +54,12 @@ impl NameNormaliser {
     }
 
     #[inline(never)]
-    fn record(&mut self, sale: &Sale, record: &[u8], scratch: &mut Scratch) -> Option<Vec<u8>> {
+    fn normalise_record(
+        &mut self,
+        sale: &Sale,
+        record: &[u8],
+        scratch: &mut Scratch,
+    ) -> Option<Vec<u8>> {
         let options;
         let mut request: Request<'_> = record::decode(record, scratch).ok()?;
         match &mut request.command {

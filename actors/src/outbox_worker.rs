@@ -1,9 +1,9 @@
 //! The outbox worker of a sale. On the leader, it delivers notifications and sweeps the orders of a cancelled or
 //! postponed event.
 //!
-//! A *sweep* refunds or notifies the next batch of orders, and a `OutboxCursor` is a destination's progress through the
-//! outbox. The sale stores the progress of both, so the next leader continues. Each destination has its own task, so
-//! one that is down delays no other.
+//! A *sweep* refunds or notifies the next batch of orders, and an `OutboxCursor` is a destination's progress through
+//! the outbox. The sale stores the progress of both, so the next leader continues. Each destination has its own task,
+//! so one that is down delays no other.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
@@ -55,10 +55,7 @@ pub(crate) async fn run(sale: SaleHandle, destinations: DestinationsSlot) {
     let mut tasks: BTreeMap<String, JoinHandle<()>> = BTreeMap::new();
     loop {
         let read = sale.read_as_leader(|sale, now_ms| {
-            let due = sale
-                .pending_destinations()
-                .map(|position| position.destination.clone());
-            let due: Vec<_> = due.collect();
+            let due = Vec::from_iter(sale.pending_destinations().map(|it| it.destination.clone()));
             (sale.has_background_work(), sale.is_sweep_due(now_ms), due)
         });
         let Ok(Some((true, is_sweep_due, names))) = read.await else {
@@ -101,6 +98,7 @@ async fn drain(sale: SaleHandle, destinations: Arc<dyn Destinations>, name: Stri
         } = destinations.deliver(&sale, position).await;
         for service in records {
             if !propose(&sale, service.into()).await {
+                // Treat unrecorded progress as a failure, and retry after the usual backoff.
                 failed.get_or_insert_default();
                 break;
             }

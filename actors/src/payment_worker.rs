@@ -80,7 +80,7 @@ impl PaymentLookup {
         let Some(payment) = sale.payment(due.order()) else {
             return PaymentLookup::default();
         };
-        // For a refund, find the charge (its `provider_of` is the provider that collected it), and then the partial refund.
+        // For a refund, find the charge that it pays back, and then the partial refund within that charge.
         let refunded = payment.charges.iter().find(|charge| {
             matches!(due, PaymentTask::Refund { reference, provider, .. }
                 if *reference == charge.reference && *provider == payment.provider_of(charge))
@@ -135,7 +135,8 @@ pub(crate) async fn run(sale: SaleHandle, providers: ProvidersSlot) {
                 while lane.running + lane.failures < CONCURRENCY
                     && let Some(job) = lane.queue.pop_front()
                 {
-                    let (name, key) = (name.clone(), schedule::key(&job[0].1));
+                    let (_, first_task) = &job[0];
+                    let (name, key) = (name.clone(), schedule::key(first_task));
                     schedule.start(key);
                     lane.running += 1;
                     let task =
@@ -181,6 +182,7 @@ async fn refill(
         sale.has_payments_due()
             .then_some((schedule, sale.level(), queues))
     });
+    // Stop if the read failed, this replica no longer leads, or nothing is due.
     let (schedule, level, queues) = read.await.ok()???;
     for lane in lanes.values_mut() {
         lane.queue.clear();
@@ -216,7 +218,7 @@ pub(crate) async fn propose(sale: &SaleHandle, command: Command<'static>) -> boo
     propose_with_key(sale, IdempotencyKey(0), command).await
 }
 
-/// Like `record`, for a command whose outcome is remembered. The sale refuses those without a key.
+/// Like `propose`, for a command whose outcome is remembered. The sale refuses those without a key.
 pub async fn propose_with_key(
     sale: &SaleHandle,
     key: IdempotencyKey,

@@ -94,7 +94,7 @@ mod tests {
         let mut detector = PeakLoadDetector::new(rush.clone(), now);
         // Runs for `tenths` of a second with `changes` in each, and returns whether there is a rush. The threshold is
         // 8,000.
-        let mut after = |tenths: u32, changes: usize| {
+        let mut is_rush_after = |tenths: u32, changes: usize| {
             for _ in 0..tenths {
                 now += Duration::from_millis(100);
                 rush.record_changes(changes);
@@ -102,16 +102,20 @@ mod tests {
             }
             rush.is_on()
         };
-        assert!(!after(50, 7_000));
-        assert!(after(1, 9_000));
-        assert!(after(9, 0));
-        assert!(!after(1, 0));
-        assert!(!after(90, 0));
-        assert!(after(600, 9_000));
-        assert!(!after(1, 9_000));
-        assert!(!after(20, 0));
-        assert!(!after(1, 9_000), "a short pause does not reset the limit");
-        assert!(!after(100, 0));
-        assert!(after(1, 9_000));
+        assert!(!is_rush_after(50, 7_000));
+        assert!(is_rush_after(1, 9_000));
+        assert!(is_rush_after(9, 0));
+        assert!(!is_rush_after(1, 0));
+        // Ten quiet seconds in total reset the limit, so the next rush lasts a full minute.
+        assert!(!is_rush_after(90, 0));
+        assert!(is_rush_after(600, 9_000));
+        assert!(!is_rush_after(1, 9_000));
+        assert!(!is_rush_after(20, 0));
+        assert!(
+            !is_rush_after(1, 9_000),
+            "a short pause does not reset the limit"
+        );
+        assert!(!is_rush_after(100, 0));
+        assert!(is_rush_after(1, 9_000));
     }
 }

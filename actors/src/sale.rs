@@ -50,7 +50,7 @@ pub use waiting_room::{
 };
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{LoadSample as Passed, RoomSample as RoomLook};
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{PublishedEvidence as Published, QueuePositions as Places};
+pub use self::{
+    LoadSample as Passed, PublishedEvidence as Published, QueuePositions as Places,
+    RoomSample as RoomLook,
+};

@@ -1,7 +1,7 @@
 //! All sales on a node: their registry, their groups' state machines, their supervisor and the timer that ticks them.
 //!
-//! A *rush* is a period of heavy load. A copy of a sale is *fenced* while a move to another group has stopped its
-//! writes, and *frozen* after a panic. The *log level* is the version of the replicated log's format.
+//! A copy of a sale is *fenced* while a move to another group has stopped its writes, and *frozen* after a panic. The
+//! *log level* is the version of the replicated log's format.
 
 mod arrival;
 mod deleted;
@@ -52,7 +52,7 @@ const TICK: std::time::Duration = std::time::Duration::from_millis(25);
 /// The number of ticks between flushes of the log entries that followers have deferred.
 const FLUSH_TICKS: u32 = 4;
 /// The same under heavy load. It is longer, because a sale starts with cold caches each time it wakes.
-const RUSH_FLUSH_TICKS: u32 = 20;
+const PEAK_FLUSH_TICKS: u32 = 20;
 
 /// The sales of a node.
 pub struct Sales {
@@ -183,8 +183,8 @@ impl Sales {
     }
 
     /// Sets the threads for long-running work, which otherwise runs in Tokio tasks.
-    pub fn set_background_threads(&self, lanes: Arc<dyn WorkerSpawner>) {
-        let _already_set = self.background().lanes.set(lanes);
+    pub fn set_background_threads(&self, spawner: Arc<dyn WorkerSpawner>) {
+        let _already_set = self.background().lanes.set(spawner);
     }
 
     /// Sets the archive for finished sales, which otherwise stay in memory. Call it before any group starts.
@@ -243,10 +243,8 @@ impl Sales {
     /// Returns whether any replica here has a complete copy of a sale, even a fenced or not yet activated one.
     pub async fn has_whole_copy(&self, sale: SaleId) -> bool {
         for machine in self.machines() {
-            if !matches!(
-                machine.copy_state(sale).await,
-                CopyState::None | CopyState::Arriving(_)
-            ) {
+            let state = machine.copy_state(sale).await;
+            if !matches!(state, CopyState::None | CopyState::Arriving(_)) {
                 return true;
             }
         }
@@ -278,7 +276,7 @@ impl Sales {
         self.context.halt_switch.clone()
     }
 
-    /// Returns the signal for work that waits while this node is in a rush.
+    /// Returns the signal that makes deferrable work wait while this node is under heavy load.
     pub fn peak_load(&self) -> PeakLoad {
         self.context.peak_load.clone()
     }
@@ -398,11 +396,8 @@ impl Sales {
         if proposer != self.context.proposer {
             return;
         }
-        let waiting = self
-            .creating
-            .lock()
-            .ok()
-            .and_then(|mut creating| creating.remove(&proposal));
+        let creating = self.creating.lock().ok();
+        let waiting = creating.and_then(|mut creating| creating.remove(&proposal));
         if let Some(done) = waiting {
             // The caller may have given up.
             let _ = done.send(result);
@@ -519,13 +514,13 @@ async fn propose(group: &dyn Group, entry: Bytes) -> ProposalOutcome {
 }
 
 /// Drives the timers, deferred messages and leader tasks of the active sales, until the node stops.
-async fn tick(sales: std::sync::Weak<Sales>, rush: PeakLoad) {
-    let mut detector = PeakLoadDetector::new(rush, Instant::now());
+async fn tick(sales: std::sync::Weak<Sales>, peak_load: PeakLoad) {
+    let mut detector = PeakLoadDetector::new(peak_load, Instant::now());
     let mut interval = tokio::time::interval(TICK);
     interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     let mut last_ms = 0;
     // Under heavy load, flush only at the start of each cycle. Otherwise flush every `FLUSH_TICKS`.
-    for number in (0..RUSH_FLUSH_TICKS).cycle() {
+    for number in (0..PEAK_FLUSH_TICKS).cycle() {
         let is_due = number % FLUSH_TICKS == 0;
         interval.tick().await;
         let Some(sales) = sales.upgrade() else { return };
@@ -547,8 +542,8 @@ async fn tick(sales: std::sync::Weak<Sales>, rush: PeakLoad) {
         });
         if is_due {
             sales.raise_groups();
-            let is_rush = detector.sample(Instant::now());
-            sales.context.metrics.observe_peak_load(is_rush);
+            let is_peak = detector.sample(Instant::now());
+            sales.context.metrics.observe_peak_load(is_peak);
         }
         for sale in lacking_tasks {
             LeaderTasks::spawn_missing(&sale, &sales.context, &sales.supervisor).await;

@@ -62,11 +62,11 @@ pub(crate) async fn run(sale: SaleHandle, events: SaleClientSlot) {
         let read = sale.read_as_leader(move |sale, now_ms| {
             let due = sale.seasons_due(last);
             let ready = due.filter(|order| busy.binary_search(order).is_err());
-            // `next_season_step` returns the order's next step.
             let steps = ready.filter_map(|order| sale.next_season_step(order));
             let steps: Vec<SeasonStep> = steps.take(STEPS_MAX - busy.len()).collect();
             (sale.has_seasons_due(), steps, now_ms)
         });
+        // Continue only while this replica leads (`Some`) and has work pending (`true`).
         let Ok(Some((true, steps, now_ms))) = read.await else {
             break;
         };

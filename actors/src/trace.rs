@@ -126,7 +126,8 @@ impl CallTrace {
     }
 }
 
-/// The traced calls of one proposal. While it exists, the sale's deliveries record their commit time.
+/// The traced calls of one proposal. It counts itself in `in_flight`, and commit times are only taken while that count
+/// is above 0.
 pub(crate) struct TracedBatch {
     calls: Vec<Arc<CallTrace>>,
     in_flight: Arc<AtomicUsize>,

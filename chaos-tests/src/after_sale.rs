@@ -177,8 +177,8 @@ impl Simulation {
         succeeded
     }
 
-    fn apply_service(&mut self, apply_service: Service) -> bool {
-        self.apply(apply_service.into())
+    fn apply_service(&mut self, service: Service) -> bool {
+        self.apply(service.into())
     }
 
     fn next_id(&mut self) -> u128 {

@@ -116,8 +116,7 @@ fn reference(text: &[u8]) -> PaymentReference {
     PaymentReference::new(text).unwrap_or_default()
 }
 
-/// Converts a provider's name to `ShortString`, the domain's short identifier type.
-fn word(text: &str) -> ShortString {
+fn short_string(text: &str) -> ShortString {
     ShortString::new(text).unwrap_or_default()
 }
 
@@ -153,9 +152,8 @@ impl Simulation {
 
     /// Picks a started payment whose index is at least `from`.
     fn pick_started(&mut self, from: usize) -> Option<(u128, Money)> {
-        let at = self
-            .rng
-            .random_range(from..self.started.len().max(from + 1));
+        let end = self.started.len().max(from + 1);
+        let at = self.rng.random_range(from..end);
         self.started.get(at).copied()
     }
 
@@ -239,7 +237,7 @@ impl Simulation {
         let started = self.apply(Command::StartPayment {
             hold,
             order: OrderId(order),
-            provider: word(if is_transfer {
+            provider: short_string(if is_transfer {
                 Payment::BANK_TRANSFER
             } else {
                 PROVIDERS[0]
@@ -285,7 +283,6 @@ impl Simulation {
         self.charge(order, PROVIDERS[0], Money::new("EUR", 700));
     }
 
-    /// Delivers the messages that are due.
     fn deliver_due(&mut self) -> Result<(), Violation> {
         let mut due = Vec::from_iter(self.in_flight.extract_if(.., |it| it.at_ms <= self.now_ms));
         due.sort_by_key(|it| it.at_ms);
@@ -328,18 +325,17 @@ impl Simulation {
         let is_balanced = self.sale.ledger().imbalance() == 0;
         self.require(is_balanced, order, "the ledger is unbalanced")?;
         let has_order = self.sale.order(OrderId(order)).is_some();
-        self.require(
-            !must_create_order || has_order,
-            order,
-            "paid in time, but no order",
-        )
+        let is_honoured = !must_create_order || has_order;
+        self.require(is_honoured, order, "paid in time, but no order")
     }
 
     /// Checks that a payment that was over is still over. Returns whether it is over now.
     fn check_finality(&mut self, order: u128) -> Result<bool, Violation> {
         let payment = self.sale.payment(OrderId(order));
         let is_over = payment.is_some_and(|it| it.stage == Stage::Over && !it.is_open);
-        self.ended_payments.extend(is_over.then_some(order));
+        if is_over {
+            self.ended_payments.insert(order);
+        }
         let is_stable = is_over == self.ended_payments.contains(&order);
         self.require(is_stable, order, "a final state has changed")?;
         Ok(is_over)
@@ -363,10 +359,8 @@ impl Simulation {
                 self.apply(Command::ReleaseHold { hold });
             }
             1 => {
-                _ = self.apply(Command::ExtendHold {
-                    hold,
-                    ttl_ms: 90_000,
-                })
+                let ttl_ms = 90_000;
+                self.apply(Command::ExtendHold { hold, ttl_ms });
             }
             2 => {
                 _ = self.apply(Command::ConfirmHold {

@@ -138,24 +138,16 @@ impl Operator {
     ) -> Result<Operator> {
         use Routine::{Clock, Erase, Move, RestoreEarlier, Shed, SingleClock, Upgrade};
         let mut rng = StdRng::seed_from_u64(!seed);
-        // Start on the release only if these routines alone precede the upgrade. It has known bugs in the others.
-        let first = routines
-            .iter()
-            .find(|it| !matches!(it, Move | Erase | Shed));
-        let released = programs
-            .released
-            .as_ref()
-            .filter(|_| first == Some(&Upgrade));
+        // The old release has known bugs in most routines. Start on it only if nothing but safe ones precede `Upgrade`.
+        let is_safe = |routine: &Routine| matches!(routine, Move | Erase | Shed);
+        let upgrades_in_time = routines.iter().find(|it| !is_safe(it)) == Some(&Upgrade);
+        let released = programs.released.as_ref().filter(|_| upgrades_in_time);
         let installed = released.unwrap_or(&programs.current);
         let shifts_clocks = routines.iter().any(|it| matches!(it, Clock | SingleClock));
         let library =
             shifts_clocks.then(|| fake_time().context("cannot shift clocks: install libfaketime"));
-        let fleet = Fleet::bootstrap(
-            &programs.current,
-            installed,
-            library.transpose()?,
-            directory,
-        )?;
+        let libfaketime = library.transpose()?;
+        let fleet = Fleet::bootstrap(&programs.current, installed, libfaketime, directory)?;
         let shop = Arc::new(Shop::open(&fleet)?);
         let [mut buyer, buyers @ ..] = [(); 3].map(|()| Buyer::new(&shop, rng.random()));
         // Create one person for each routine that may erase one, and one more who is never erased.
@@ -218,8 +210,7 @@ impl Operator {
         self.ctl_unless(args, None)
     }
 
-    /// Like `ctl`, but also accepts a retry whose error contains `done`, which shows that an earlier attempt took
-    /// effect.
+    /// Like `ctl`, but a retry may also fail with the text `done`, which shows that an earlier attempt took effect.
     fn ctl_unless(&mut self, args: &str, done: Option<&str>) -> Result<String> {
         let node = self.any_member();
         let first = self.spawn_with_crash(node, args)?;

@@ -51,17 +51,11 @@ fn every_request_type_has_a_fuzz_target() {
         "ReinstatedPrice",
         "LostOperation",
     ];
+    let partner = requests("proto/onsale/channel/v1");
+    let peer = requests("proto/onsale/cluster/v1");
     for (names, fuzzed, except) in [
-        (
-            requests("proto/onsale/channel/v1"),
-            partner_requests::MESSAGES,
-            &[][..],
-        ),
-        (
-            requests("proto/onsale/cluster/v1"),
-            peer_frames::MESSAGES,
-            &[],
-        ),
+        (partner, partner_requests::MESSAGES, &[][..]),
+        (peer, peer_frames::MESSAGES, &[]),
         (bodies, admin_bodies::BODIES, &parts),
     ] {
         assert!(names.len() >= 8, "{names:?}");

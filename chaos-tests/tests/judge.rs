@@ -45,8 +45,8 @@ fn generated_histories_are_legal() {
 fn history_survives_a_round_trip() {
     let records = generate(&options(4));
     let mut text = Vec::new();
-    write(&records, &mut text).expect("memory");
-    assert_eq!(read(text.as_slice()).expect("what was written"), records);
+    write(&records, &mut text).unwrap();
+    assert_eq!(read(text.as_slice()).unwrap(), records);
 }
 
 #[test]

@@ -344,10 +344,8 @@ impl Model for SaleModel {
                 state.view.held_by.is_none() || state.view.deadline > state.view.now
             }),
             Property::always("log time never goes back", |_, state: &State| {
-                state
-                    .log
-                    .iter()
-                    .all(|(entry, _)| entry.at <= state.view.now)
+                let mut log = state.log.iter();
+                log.all(|(entry, _)| entry.at <= state.view.now)
             }),
             Property::always("retries get the same answer", |_, state: &State| {
                 state.log.iter().all(|(entry, answer)| {
@@ -372,10 +370,8 @@ impl Model for SaleModel {
                 },
             ),
             Property::sometimes("a confirmation comes too late", |_, state: &State| {
-                state
-                    .buyers
-                    .iter()
-                    .any(|buyer| buyer.order == Some(Answer::TooLate))
+                let mut buyers = state.buyers.iter();
+                buyers.any(|buyer| buyer.order == Some(Answer::TooLate))
             }),
             Property::sometimes(
                 "the second buyer buys the seat after the first buyer's hold expires",

@@ -67,11 +67,8 @@ fn run_with_release(release: Option<&str>, name: &str) {
             assert!(report.acknowledged > 0, "{report}");
             // The first two releases lack the returns that the check-in sale uses.
             let has_check_in = !matches!(release, Some("de4af26" | "f52b6d6e"));
-            assert_eq!(
-                report.entered > 0 && report.returned > 0,
-                has_check_in,
-                "{report}"
-            );
+            let saw_check_in = report.entered > 0 && report.returned > 0;
+            assert_eq!(saw_check_in, has_check_in, "{report}");
         }
         Outcome::Skipped(missing) => panic!("{name} cannot run here: {missing}"),
         Outcome::Failed(reasons) => panic!("{reasons:#?}"),

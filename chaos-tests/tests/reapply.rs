@@ -32,10 +32,8 @@ fn base_steps(seed: u64) -> usize {
 fn histories() -> impl Iterator<Item = History> {
     (0..SEEDS).map(|seed| {
         let [base, last] = [0, 120].map(|more| branch(seed, base_steps(seed), 1, more).unwrap());
-        let text = Recording::new(base.export(), last.export())
-            .unwrap()
-            .encode()
-            .unwrap();
+        let recording = Recording::new(base.export(), last.export()).unwrap();
+        let text = recording.encode().unwrap();
         History {
             seed,
             base,
@@ -114,11 +112,8 @@ fn recording_brings_back_every_ticket_and_the_ledger() {
         assert!(report.unfit.is_empty(), "seed {}: {report:?}", history.seed);
         history.assert_complete(&sale);
         assert_eq!(sale.export().purposes, history.last.export().purposes);
-        assert!(
-            sale.ledger()
-                .postings()
-                .eq(history.last.ledger().postings())
-        );
+        let recorded = history.last.ledger().postings();
+        assert!(sale.ledger().postings().eq(recorded));
     }
 }
 
@@ -162,29 +157,21 @@ fn sales_since_the_restore_stay_and_codes_change_only_if_allowed() {
             seed, base, last, ..
         } = &history;
         let current = branch(*seed, base_steps(*seed), 2, 1 + *seed as usize % 20).unwrap();
-        let (sale, report) = history.merge(
-            &current,
-            &Choices {
-                skipped: BTreeSet::new(),
-                allows_new_codes,
-            },
-        );
+        let choices = Choices {
+            skipped: BTreeSet::new(),
+            allows_new_codes,
+        };
+        let (sale, report) = history.merge(&current, &choices);
         assert!(allows_new_codes || report.renumbered.is_empty());
         renumbered += report.renumbered.len();
         // Orders that were placed after the restore are untouched.
-        for id in current
-            .orders()
-            .map(|it| it.id)
-            .filter(|id| last.order(*id).is_none())
-        {
+        let current_ids = current.orders().map(|it| it.id);
+        for id in current_ids.filter(|id| last.order(*id).is_none()) {
             assert_eq!(view(&sale, id), view(&current, id), "seed {seed}");
         }
         // An order that only the recording has is either re-applied or reported as unfit.
-        for id in last
-            .orders()
-            .map(|it| it.id)
-            .filter(|id| current.order(*id).or(base.order(*id)).is_none())
-        {
+        let recorded_ids = last.orders().map(|it| it.id);
+        for id in recorded_ids.filter(|id| current.order(*id).or(base.order(*id)).is_none()) {
             assert_eq!(
                 sale.order(id).is_none(),
                 report.unfit.contains_key(&id),
@@ -224,10 +211,8 @@ fn refund_that_a_provider_has_paid_is_never_skipped_silently() {
     for history in histories() {
         let refunds = |sale: &Sale, id| {
             let charges = sale.payment(id).into_iter().flat_map(|it| &it.charges);
-            charges
-                .flat_map(|it| it.refunds())
-                .map(|it| it.amount)
-                .sum::<i64>()
+            let amounts = charges.flat_map(|it| it.refunds()).map(|it| it.amount);
+            amounts.sum::<i64>()
         };
         let mut orders = history.base.orders().map(|it| it.id);
         if let Some(id) =
@@ -245,7 +230,7 @@ fn refund_that_a_provider_has_paid_is_never_skipped_silently() {
     assert!(refunded > 10, "{refunded}");
 }
 
-/// A forced takeover can leave such a copy.
+/// The restored sale already has the first half of the recorded steps. A forced takeover can leave such a copy.
 #[test]
 fn copy_that_ends_after_the_restore_point_gets_the_missing_tickets() {
     for history in histories() {
@@ -305,11 +290,7 @@ fn lost_ticket_secret_changes_codes_only_if_allowed() {
     for secret in [None, Some([2; 32])] {
         let refused = merge(secret, false).unfit;
         assert!(lost.iter().all(|id| refused.contains_key(*id)));
-        assert!(
-            refused
-                .values()
-                .any(|reason| reason.contains("ticket secret"))
-        );
+        assert!(refused.values().any(|it| it.contains("ticket secret")));
         assert_eq!(merge(secret, true).renumbered, valid);
     }
 }

@@ -123,18 +123,12 @@ fn sales_that_are_moved_lose_nothing() {
 /// Runs seeds until one exercises all the named faults and activities. The first usually does, but any change of timing
 /// in the code changes its run.
 #[track_caller]
-fn run_until_covered(first: u64, faults: &str, names: &[&str]) {
-    let has_all = (first..first + 12).any(|seed| {
-        let output = run_ok(&[
-            "--seed",
-            &seed.to_string(),
-            "--inventory",
-            "--faults",
-            faults,
-        ]);
-        let rows = output
-            .lines()
-            .filter_map(|line| line.trim().split_once(' '));
+fn run_until_covered(first_seed: u64, faults: &str, names: &[&str]) {
+    let has_all = (first_seed..first_seed + 12).any(|seed| {
+        let seed = seed.to_string();
+        let output = run_ok(&["--seed", &seed, "--inventory", "--faults", faults]);
+        // The summary has a `NAME COUNT` row for each fault or activity that occurred.
+        let rows = output.lines().filter_map(|it| it.trim().split_once(' '));
         let counted =
             rows.filter(|(name, count)| names.contains(name) && count.parse::<u64>().is_ok());
         counted.count() == names.len()

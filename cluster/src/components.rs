@@ -115,7 +115,8 @@ pub trait WallClock: Send + Sync + 'static {
         self.now_ms().saturating_mul(1_000_000)
     }
 
-    /// Returns the time for whatever is stored or cannot be undone. It follows a jump only once that is confirmed.
+    /// Returns the time to use for stored values and irreversible actions. Unlike `now_ms`, it ignores a jump of the
+    /// system clock until the new time has been confirmed.
     #[doc(hidden)]
     fn confirmed_ms(&self) -> u64 {
         self.now_ms()

@@ -70,15 +70,11 @@ pub fn lane_response(frame: &[u8]) -> Result<Vec<u8>, Unreadable> {
 /// Re-encodes the first chunk of a snapshot that a leader sends.
 pub fn snapshot_chunk(chunk: &[u8]) -> Result<Vec<u8>, Unreadable> {
     let mut request = pb::InstallSnapshotRequest::decode(chunk)?;
-    let header = request
-        .header
-        .as_mut()
-        .ok_or(Malformed("the header is missing"))?;
+    let header = request.header.as_mut();
+    let header = header.ok_or(Malformed("the header is missing"))?;
     header.vote = Some(wire::encode_vote(&wire::decode_vote(header.vote)?));
-    let membership = header
-        .membership
-        .take()
-        .ok_or(Malformed("the membership is missing"))?;
+    let membership = header.membership.take();
+    let membership = membership.ok_or(Malformed("the membership is missing"))?;
     let stored = wire::decode_membership(membership)?;
     header.membership = Some(wire::encode_membership(
         stored.log_id().as_ref(),

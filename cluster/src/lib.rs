@@ -52,7 +52,6 @@ pub use node::{Cluster, DigestStatus, Levels, RaiseFailure, StartCluster};
 pub use replica::{GroupStatus, ReplicaStartFailure, ReplicaState, TransferRefused};
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::DigestStatus as Standing;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{DataDirError as BadFolder, TransferRefused as HandOverRefused};
+pub use self::{
+    DataDirError as BadFolder, DigestStatus as Standing, TransferRefused as HandOverRefused,
+};

@@ -130,7 +130,7 @@ impl Log {
         disk: Arc<dyn Disk>,
         config: Config,
         halt: Arc<dyn Halt>,
-        lanes: Arc<dyn WorkerSpawner>,
+        spawner: Arc<dyn WorkerSpawner>,
         metrics: LogMetrics,
     ) -> Result<Log, OpenError> {
         let Recovered {
@@ -186,9 +186,9 @@ impl Log {
             shared: shared.clone(),
             queue: read_queue,
         };
-        spawn_worker(&*lanes, "log", &shared, writer.run());
-        spawn_worker(&*lanes, "log-files", &shared, files.run());
-        spawn_worker(&*lanes, "log-read", &shared, reader.run());
+        spawn_worker(&*spawner, "log", &shared, writer.run());
+        spawn_worker(&*spawner, "log-files", &shared, files.run());
+        spawn_worker(&*spawner, "log-read", &shared, reader.run());
         Ok(Log {
             inner: Arc::new(Inner {
                 requests,
@@ -320,7 +320,8 @@ impl Log {
         let vote = {
             let mut state = self.inner.shared.lock();
             let stored = state.groups.get(&group).and_then(|state| state.meta.vote);
-            // Within one term, the vote for the elected leader is the newer one.
+            // The stored vote is kept only if its term is higher. In the same term, `vote` wins, as it names the
+            // leader.
             let is_newer =
                 |stored: &Vote| vote.is_none_or(|vote| vote.leader_id.term < stored.leader_id.term);
             let vote = stored.filter(is_newer).or(vote);
@@ -401,7 +402,7 @@ impl Drop for ExitGuard {
 }
 
 fn spawn_worker(
-    lanes: &dyn WorkerSpawner,
+    spawner: &dyn WorkerSpawner,
     name: &str,
     shared: &Arc<Shared>,
     worker: impl Future<Output = ()> + Send + 'static,
@@ -411,5 +412,5 @@ fn spawn_worker(
         let _guard = guard;
         worker.await;
     };
-    lanes.run(name, Box::pin(counted));
+    spawner.run(name, Box::pin(counted));
 }

@@ -68,14 +68,10 @@ pub use upload::Uploads;
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::{
-    Assignment as Stay, Fencing as Seizure, RootAuditLog as Trail, UnmatchedId as StrayId,
-    UnmatchedPayment as Stray,
-};
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    CashSessions as Tills, ExpelledDir as Expelled, FEATURE_FLAGS_MAX as RELEASES_MAX,
-    NodeDescription as Description, TrustedKey as Trust, UNMATCHED_PAYMENTS_MAX as STRAYS_MAX,
+    Assignment as Stay, CashSessions as Tills, ExpelledDir as Expelled,
+    FEATURE_FLAGS_MAX as RELEASES_MAX, Fencing as Seizure, NodeDescription as Description,
+    RootAuditLog as Trail, TrustedKey as Trust, UNMATCHED_PAYMENTS_MAX as STRAYS_MAX,
+    UnmatchedId as StrayId, UnmatchedPayment as Stray,
 };
 
 /// One version of the map. Readers may hold it indefinitely.

@@ -158,19 +158,19 @@ impl ClusterMetrics {
     }
 
     pub(crate) fn set_silent_peers(&self, peers: usize) {
-        self.silent_peers.set(gauge(peers as u64));
+        self.silent_peers.set(saturating_i64(peers as u64));
     }
 
     pub(crate) fn set_unreachable_from(&self, peers: usize) {
-        self.unreachable_from.set(gauge(peers as u64));
+        self.unreachable_from.set(saturating_i64(peers as u64));
     }
 
     pub(crate) fn set_absent_nodes(&self, nodes: usize) {
-        self.absent_nodes.set(gauge(nodes as u64));
+        self.absent_nodes.set(saturating_i64(nodes as u64));
     }
 
     pub(crate) fn set_underreplicated_groups(&self, groups: usize) {
-        self.underreplicated.set(gauge(groups as u64));
+        self.underreplicated.set(saturating_i64(groups as u64));
     }
 
     pub(crate) fn set_standby_lag(&self, lag: Duration) {
@@ -178,7 +178,7 @@ impl ClusterMetrics {
     }
 
     pub(crate) fn set_unrecognised_peers(&self, peers: usize) {
-        self.unrecognised.set(gauge(peers as u64));
+        self.unrecognised.set(saturating_i64(peers as u64));
     }
 
     /// Removes the gauges of a replica that has left this node, so that they do not stay stale. Counters remain.
@@ -266,7 +266,7 @@ impl GroupMetrics {
     }
 
     pub(crate) fn set_digest_agreed(&self, index: u64) {
-        self.digest_agreed.set(gauge(index));
+        self.digest_agreed.set(saturating_i64(index));
     }
 
     pub(crate) fn count_digest_mismatch(&self) {
@@ -274,7 +274,7 @@ impl GroupMetrics {
     }
 
     pub(crate) fn set_snapshot(&self, index: u64) {
-        self.snapshot_index.set(gauge(index));
+        self.snapshot_index.set(saturating_i64(index));
     }
 
     /// Resets the gauges that would be misleading for a stopped replica.
@@ -305,13 +305,13 @@ impl GroupMetrics {
         in_flight: usize,
     ) {
         self.leader.set(leads.into());
-        self.term.set(gauge(term));
-        self.commit_index.set(gauge(committed));
-        self.apply_index.set(gauge(applied));
-        self.in_flight.set(gauge(in_flight as u64));
+        self.term.set(saturating_i64(term));
+        self.commit_index.set(saturating_i64(committed));
+        self.apply_index.set(saturating_i64(applied));
+        self.in_flight.set(saturating_i64(in_flight as u64));
     }
 }
 
-fn gauge(value: u64) -> i64 {
+fn saturating_i64(value: u64) -> i64 {
     i64::try_from(value).unwrap_or(i64::MAX)
 }

@@ -71,10 +71,10 @@ pub use takeover::{
 pub use crate::machine::Machines;
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{DigestStatus as Standing, Exclusion as Stranger, ForcedTakeover as Seized};
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{AcceptedLoss as Loss, SiteProgress as Survey};
+pub use self::{
+    AcceptedLoss as Loss, DigestStatus as Standing, Exclusion as Stranger,
+    ForcedTakeover as Seized, SiteProgress as Survey,
+};
 
 /// A cheaply cloneable handle to the node, which runs until `shutdown`.
 #[derive(Clone)]
@@ -102,6 +102,7 @@ pub(crate) struct Node {
     shared_map: Arc<SharedMap>,
     map_changer: Arc<MapChanger>,
     gossip: gossip::Gossip,
+    /// This node's use of the cluster-wide rate limits, which gossip shares with its peers.
     usage: Mutex<Vec<proto::cluster::v1::Usage>>,
     problems: Mutex<Option<proto::cluster::v1::ProblemReport>>,
     digest_check: Arc<CrossCheck>,
@@ -272,7 +273,8 @@ impl Cluster {
         let inner = &self.inner;
         let ready = |group| {
             let replica = inner.replicas.get(group);
-            // In a rolling restart the next node hands its leaderships to this one.
+            // It must also be able to lead, because in a rolling restart the next node hands its leaderships to this
+            // one.
             replica.is_some_and(|replica| replica.is_ready() && replica.may_lead())
         };
         if !ready(ROOT_GROUP) || self.exclusion().is_some() {
@@ -324,7 +326,8 @@ impl Node {
             Some(founder.peer_address.clone())
         })?;
         let root = self.replicas.get(ROOT_GROUP);
-        // Right after a start the newest members are not known to be committed yet.
+        // Right after a start, the newest membership is not yet known to be committed, so fall back to it. An
+        // incarnation of 0 matches any data directory.
         let incarnation = root.and_then(|root| {
             root.committed_incarnation(node)
                 .or_else(|| root.member_incarnation(node))

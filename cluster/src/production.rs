@@ -110,6 +110,7 @@ impl WorkerSpawner for Threads {
     }
 }
 
+/// Runs Raft's futures unchanged. Only simulations need to wrap them.
 pub struct NoScope;
 
 impl RaftScope for NoScope {

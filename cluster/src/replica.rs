@@ -97,7 +97,7 @@ pub(crate) trait Replica: Send + Sync + 'static {
     /// Returns the number of committed entries that are unapplied or still in the state machine's queues.
     fn backlog(&self) -> u64;
     fn freshness(&self) -> &Freshness;
-    /// Returns the log index of the latest erasure of personal data. See `Machine::last_erasure_index`.
+    /// Returns the log index of the latest erasure of personal data. See `Machine::erased`.
     fn last_erasure_index(&self) -> u64;
     /// Returns its machine, unless it has stopped.
     fn machine(&self) -> Option<Arc<dyn Machine>>;

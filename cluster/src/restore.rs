@@ -25,10 +25,7 @@ use crate::types::{
 };
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::write_data_dir as make_folder;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::StandaloneRoot as LoneRoot;
+pub use self::{StandaloneRoot as LoneRoot, write_data_dir as make_folder};
 
 /// The file that distinguishes a restored data directory from one that has founded a cluster.
 pub(crate) const RESTORED_FILE: MetadataFile = MetadataFile::Restored;

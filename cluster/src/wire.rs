@@ -1,5 +1,5 @@
-//! Converts between Raft's types and their protobuf forms, for peer messages and snapshot files. `x` encodes and
-//! `read_x` decodes. Payload bytes are shared, never copied. A member's `life` is its data directory's incarnation ID.
+//! Converts between Raft's types and their protobuf forms, for peer messages and snapshot files. Payload bytes are
+//! shared, never copied. A member's `life` is its data directory's incarnation ID.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -44,11 +44,11 @@ pub struct BallotResult {
     pub granted: bool,
 }
 
-pub fn encode_vote(encode_vote: &Vote) -> pb::Vote {
+pub fn encode_vote(vote: &Vote) -> pb::Vote {
     pb::Vote {
-        term: encode_vote.leader_id.term,
-        node_id: encode_vote.leader_id.voted_for,
-        committed: encode_vote.committed,
+        term: vote.leader_id.term,
+        node_id: vote.leader_id.voted_for,
+        committed: vote.committed,
     }
 }
 
@@ -77,24 +77,20 @@ pub fn decode_log_id(id: pb::LogId) -> LogId {
     }
 }
 
-pub fn encode_membership(id: Option<&LogId>, encode_membership: &Membership) -> pb::Membership {
+pub fn encode_membership(id: Option<&LogId>, membership: &Membership) -> pb::Membership {
+    let voter_sets = membership.get_joint_config().iter();
+    let configs = voter_sets.map(|voters| pb::VoterSet {
+        node_ids: voters.iter().copied().collect(),
+    });
+    let members = membership.nodes().map(|(id, peer)| pb::Member {
+        node_id: *id,
+        peer_address: peer.address.clone(),
+        life: peer.life,
+    });
     pb::Membership {
         log_id: id.map(encode_log_id),
-        configs: encode_membership
-            .get_joint_config()
-            .iter()
-            .map(|voters| pb::VoterSet {
-                node_ids: voters.iter().copied().collect(),
-            })
-            .collect(),
-        members: encode_membership
-            .nodes()
-            .map(|(id, peer)| pb::Member {
-                node_id: *id,
-                peer_address: peer.address.clone(),
-                life: peer.life,
-            })
-            .collect(),
+        configs: configs.collect(),
+        members: members.collect(),
     }
 }
 
@@ -130,24 +126,21 @@ pub fn encode_append(request: Append) -> pb::AppendRequest {
         vote: Some(encode_vote(&request.vote)),
         prev_log_id: request.prev_log_id.as_ref().map(encode_log_id),
         leader_commit: request.leader_commit.as_ref().map(encode_log_id),
-        entries: request.entries.into_iter().map(entry).collect(),
+        entries: request.entries.into_iter().map(encode_entry).collect(),
     }
 }
 
 pub fn decode_append(request: pb::AppendRequest) -> Result<Append, Malformed> {
+    let entries = request.entries.into_iter().map(decode_entry);
     Ok(Append {
         vote: decode_vote(request.vote)?,
         prev_log_id: request.prev_log_id.map(decode_log_id),
         leader_commit: request.leader_commit.map(decode_log_id),
-        entries: request
-            .entries
-            .into_iter()
-            .map(read_entry)
-            .collect::<Result<_, _>>()?,
+        entries: entries.collect::<Result<_, _>>()?,
     })
 }
 
-fn entry(entry: Entry) -> pb::LogEntry {
+fn encode_entry(entry: Entry) -> pb::LogEntry {
     use pb::log_entry::Payload as To;
     pb::LogEntry {
         term: entry.log_id.leader_id.term,
@@ -160,7 +153,7 @@ fn entry(entry: Entry) -> pb::LogEntry {
     }
 }
 
-fn read_entry(from: pb::LogEntry) -> Result<Entry, Malformed> {
+fn decode_entry(from: pb::LogEntry) -> Result<Entry, Malformed> {
     use pb::log_entry::Payload as From;
     let payload = match from.payload.ok_or(Malformed("an entry has no payload"))? {
         From::Blank(pb::Blank {}) => EntryPayload::Blank,

@@ -42,6 +42,7 @@ fn compare() -> anyhow::Result<Value> {
     }))
 }
 
+/// Runs one measurement. A closed event is offloaded after `rest_after_s` seconds, or never if that is 0.
 fn measure(events: u32, sections: u32, rest_after_s: u32) -> anyhow::Result<Value> {
     let mut settings = node::settings()?;
     settings.base.sale.rest_after_s = rest_after_s;

@@ -32,12 +32,8 @@ fn measure() -> anyhow::Result<Value> {
     let empty = settled_mb(&local);
     let event = open_event(&local, "Stadium", &venue::plan("Stadium", 100, 1000))?;
     let on_sale = settled_mb(&local);
-    node::sell_out(
-        &local,
-        &local.api().create_partner("memory")?.key,
-        event,
-        SEATS,
-    )?;
+    let api_key = local.api().create_partner("memory")?.key;
+    node::sell_out(&local, &api_key, event, SEATS)?;
     let sold_out = settled_mb(&local);
     drop(local);
 

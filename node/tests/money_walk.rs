@@ -139,14 +139,8 @@ impl<'a> Walk<'a> {
     /// Picks some tickets of a recent order, so that changes pile up on the same orders.
     fn pick_tickets(&mut self) -> anyhow::Result<(Order, Vec<u32>)> {
         let has_tickets = |order: &&Order| order.places.as_ref().is_some_and(|all| !all.is_empty());
-        let recent: Vec<_> = self
-            .orders
-            .iter()
-            .rev()
-            .filter(has_tickets)
-            .take(4)
-            .cloned()
-            .collect();
+        let newest_first = self.orders.iter().rev();
+        let recent: Vec<_> = newest_first.filter(has_tickets).take(4).cloned().collect();
         let order = self.pick(&recent)?;
         let mut places = order.places.clone().unwrap();
         // Take one ticket for certain, and each other one with probability `share`.

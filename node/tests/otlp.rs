@@ -70,15 +70,15 @@ fn tracer(endpoint: &str) -> (Tracer, prometheus::Registry) {
 fn trace_call(tracer: &Tracer) {
     let call = tracer.start_call("place_hold", Some(PARENT), || Some("shop=1"));
     let call = call.unwrap();
-    // A leg is the gateway's span, here for event 4711 and to node 2. A visit is the receiving node's span.
-    let leg = call.start_attempt(4711, 1, 0).unwrap();
-    leg.goes_to(2);
-    let context = context::pack(leg.traced().context());
-    let visit = ForwardedSpan::begin(tracer, &context, 4711, 1).unwrap();
-    visit.answered();
-    drop(visit);
-    leg.answered();
-    drop(leg);
+    let (event_id, owner_node) = (4711, 2);
+    let gateway_span = call.start_attempt(event_id, 1, 0).unwrap();
+    gateway_span.goes_to(owner_node);
+    let context = context::pack(gateway_span.traced().context());
+    let owner_span = ForwardedSpan::begin(tracer, &context, event_id, 1).unwrap();
+    owner_span.answered();
+    drop(owner_span);
+    gateway_span.answered();
+    drop(gateway_span);
     // Status 14 is UNAVAILABLE, and `true` marks the call as failed.
     call.set_attribute("rpc.grpc.status_code", Value::Number(14));
     call.end(true);
@@ -123,10 +123,8 @@ async fn collector_receives_spans_unchanged() {
             span.trace_id,
             0x4bf92f3577b34da6a3ce929d0e0e4736_u128.to_be_bytes()
         );
-        assert_eq!(
-            (span.trace_state.as_str(), span.span_id.len()),
-            ("shop=1", 8)
-        );
+        assert_eq!(span.trace_state, "shop=1");
+        assert_eq!(span.span_id.len(), 8);
         assert!(span.start_time_unix_nano <= span.end_time_unix_nano);
         assert!(span.start_time_unix_nano > 1_700_000_000_000_000_000);
     }

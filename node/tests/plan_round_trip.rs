@@ -44,17 +44,16 @@ fn plan_text(zones: &[(Vec<Row>, Option<u32>)]) -> String {
     for (zone, (rows, standing)) in zones.iter().enumerate() {
         let mut row_texts = Vec::new();
         for (index, (x, y, seats)) in rows.iter().enumerate() {
-            let (mut at, mut seat_texts) = ((0.1, 0.3), Vec::new());
+            let (mut seat_x, mut seat_y, mut seat_texts) = (0.1_f64, 0.3_f64, Vec::new());
             for (right, down, category) in seats {
-                at = (
-                    at.0 + f64::from(*right) / 3.0,
-                    at.1 + f64::from(*down) / 7.0,
-                );
+                // Thirds and sevenths have no exact decimal form, so they test rounding.
+                seat_x += f64::from(*right) / 3.0;
+                seat_y += f64::from(*down) / 7.0;
                 guid += 1;
                 seat_texts.push(format!(
                     "{{\"seat_guid\":\"g{guid}\",\"seat_number\":\"{guid}\",\"category\":\"{}\",\
                      \"position\":{{\"x\":{},\"y\":{}}}}}",
-                    CATEGORIES[*category], at.0, at.1
+                    CATEGORIES[*category], seat_x, seat_y
                 ));
             }
             row_texts.push(format!(

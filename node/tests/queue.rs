@@ -122,8 +122,8 @@ fn waiting_room_survives_leader_failures() {
         floods::check_address_flood(event, &crowd, &mut keys).await;
         session::check_calls(event, &crowd, &mut keys).await;
         let flood_joins = floods::check_device_flood(event, &crowd, &mut keys).await;
-        let without = crowd.hold(event, keys.next_id(), crowd.ids[0], "", 1).await;
-        assert_eq!(without, Err(RejectionReason::NotOnSale));
+        let without_pass = crowd.hold(event, keys.next_id(), crowd.ids[0], "", 1).await;
+        assert_eq!(without_pass, Err(RejectionReason::NotOnSale));
 
         // Open the sale, and kill the leader while it admits visitors.
         crate::support::nodes::close_lobby(&api, event);

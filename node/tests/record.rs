@@ -106,6 +106,7 @@ fn record_calls() {
     for round in 0..ROUNDS {
         let mut player = Player::start(RELEASE, &program());
         record_answers(&mut player, "calls.jsonl", round);
+        // Only the metrics that appear in every round are recorded.
         let lines = metrics::summarise(&player.metrics());
         rounds_metrics.push(BTreeSet::from_iter(lines.lines().map(str::to_owned)));
     }
@@ -123,7 +124,7 @@ fn record_calls() {
 fn record_links() {
     for (round, (name, ..)) in data::HISTORIES.into_iter().enumerate() {
         let mut fixture = Fixture::start_program(RELEASE, name, &program());
-        // The tests play it before and after the upgrade.
+        // The tests play the script twice, before and after the upgrade, so the shapes must cover a repeat too.
         record_answers(&mut fixture.player, "links.jsonl", round);
         record_answers(&mut fixture.player, "links.jsonl", round + 1);
     }
@@ -156,9 +157,9 @@ fn record_answers(player: &mut Player, script: &str, round: usize) {
             data_dirs::remove_field(&mut answer.body, field);
         }
         let mut body = shape::infer(&answer.body);
-        // A shape that the file sets to `any` is preserved.
-        let applies = |before: &&Outcome| round > 0 || before.body == shape::ANY;
-        if let Some(before) = step.answer.as_ref().filter(applies) {
+        // The first round replaces the stored shape, unless that is `any`. Later rounds merge with it.
+        let should_merge = |before: &&Outcome| round > 0 || before.body == shape::ANY;
+        if let Some(before) = step.answer.as_ref().filter(should_merge) {
             let heads = [before, &answer].map(|it| (it.status, &it.kind));
             assert_eq!(heads[0], heads[1], "{}: {}", step.name(), answer.body);
             body = shape::merge(&before.body, &body);

@@ -166,24 +166,17 @@ fn decisions(c: &mut Criterion) {
         .warm_up_time(Duration::from_millis(500));
     for sections in [1, 40] {
         for quantity in [1_u16, 2, 4, 8] {
-            group.bench_function(
-                format!("best_{quantity}_of_20000_in_{sections}_sections"),
-                |b| {
-                    let mut driver = Driver::new(sections);
-                    b.iter_custom(|n| driver.sell_through(n, |_| quantity, false));
-                },
-            );
+            let name = format!("best_{quantity}_of_20000_in_{sections}_sections");
+            group.bench_function(name, |b| {
+                let mut driver = Driver::new(sections);
+                b.iter_custom(|n| driver.sell_through(n, |_| quantity, false));
+            });
         }
     }
     group.bench_function("best_1_to_8_mixed", |b| {
         let mut driver = Driver::new(40);
-        b.iter_custom(|n| {
-            driver.sell_through(
-                n,
-                |at| 1 + (at.wrapping_mul(0x9E37_79B9) >> 8) as u16 % 8,
-                false,
-            )
-        });
+        let random_size = |at: u64| 1 + (at.wrapping_mul(0x9E37_79B9) >> 8) as u16 % 8;
+        b.iter_custom(|n| driver.sell_through(n, random_size, false));
     });
     group.finish();
 }
@@ -250,7 +243,7 @@ fn refusals(c: &mut Criterion) {
         driver.confirm(hold);
     }
     group.bench_function("through_apply", |b| b.iter(|| black_box(driver.place(2))));
-    // `Sale::hopeless` is the leader's fast path, which rejects a hold that cannot succeed without a log entry.
+    // The leader's fast path rejects a hold that cannot succeed, without writing a log entry.
     group.bench_function("hopeless", |b| {
         let lines = [HoldLine::BestAvailable {
             quantity: 2,

@@ -29,35 +29,31 @@ use domain::{Sale, SectionPlanes};
 const SECTIONS: usize = 40;
 const ROWS: usize = 20;
 const SEATS: usize = 25;
+/// A run stops after more parties than this have found too few seats.
+const REFUSALS_MAX: u32 = 200;
 
 /// Forty blocks of 20 rows of 25 seats on an ellipse; an aisle after seat 12 in every other block.
 fn arena() -> Venue {
-    let sections = (0..SECTIONS)
-        .map(|section| {
-            let rows = (0..ROWS)
-                .map(|row| {
-                    let seats = (0..SEATS)
-                        .map(|seat| SeatPlan {
-                            x: (seat as i32 - 12) * (50 + row as i32),
-                            y: row as i32 * 80 + ((seat as i32 - 12) * (seat as i32 - 12)) / 2,
-                            category: if row < 6 { 0 } else { 1 },
-                            aisle_after: section % 2 == 1 && seat == 11,
-                            ..SeatPlan::default()
-                        })
-                        .collect();
-                    RowPlan { seats }
-                })
-                .collect();
-            SectionPlan::Seated {
-                focal_x: 0,
-                focal_y: -400 - 10 * (section as i32 % 8),
-                rows,
-            }
-        })
-        .collect();
+    let row_plan = |section: usize, row: i32| {
+        let seats = (0..SEATS as i32).map(|seat| SeatPlan {
+            x: (seat - 12) * (50 + row),
+            y: row * 80 + (seat - 12).pow(2) / 2,
+            category: if row < 6 { 0 } else { 1 },
+            aisle_after: section % 2 == 1 && seat == 11,
+            ..SeatPlan::default()
+        });
+        let seats = seats.collect();
+        RowPlan { seats }
+    };
+    let sections = Vec::from_iter((0..SECTIONS).map(|section| SectionPlan::Seated {
+        focal_x: 0,
+        focal_y: -400 - 10 * (section as i32 % 8),
+        rows: (0..ROWS as i32).map(|row| row_plan(section, row)).collect(),
+    }));
     Venue { sections }
 }
 
+/// The SplitMix64 generator.
 struct Rng(u64);
 
 impl Rng {
@@ -231,7 +227,7 @@ fn baseline(venue: &Venue, seed: u64, nearest: bool) -> Report {
         let party = rng.party_size();
         if u32::from(party) > total - report.sold {
             report.refused += 1;
-            if report.refused > 200 {
+            if report.refused > REFUSALS_MAX {
                 break;
             }
             continue;
@@ -315,6 +311,7 @@ impl Client {
         let request = Request {
             partner: PartnerId(1),
             channel: ChannelId(1),
+            // A key's top 48 bits are its timestamp, which matches the time passed to `apply`.
             key: IdempotencyKey(1_000 << 80 | self.sequence),
             hash: self.sequence as u64,
             command,
@@ -414,7 +411,7 @@ fn best_available(venue: &Venue, seed: u64, level: u32) -> Report {
         let outcome = apply(&mut sale, Command::PlaceHold(place));
         let Outcome::Done(done) = outcome else {
             report.refused += 1;
-            if report.refused > 200 {
+            if report.refused > REFUSALS_MAX {
                 break;
             }
             continue;

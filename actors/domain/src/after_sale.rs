@@ -82,7 +82,7 @@ pub(crate) struct AfterSale {
     /// The orders that may need an invoice or a credit note after the current command, each with its contact and its
     /// number of reversals from before that command.
     pub(crate) to_invoice: BTreeMap<OrderId, (Option<u32>, usize)>,
-    /// The hash of each transfer, by its reference.
+    /// A hash of each manually booked money transfer, keyed by the transfer's reference.
     pub(crate) transfers: IdTable<u128>,
     /// The current envelope number of each reminder subscription, keyed by the number of its first envelope.
     pub(crate) reminders: IdTable<u32>,
@@ -93,7 +93,7 @@ pub(crate) struct AfterSale {
     pub(crate) outbox: ChunkedVec<OutboxEntry>,
     /// The groups of buyers, by partner and name.
     pub(crate) groups: IdTable<Group>,
-    /// The deadline and ID of every order that had to find a group, sorted by deadline.
+    /// The deadline and ID of every order that must join a buying group in time, sorted by deadline.
     pub(crate) group_deadlines: ChunkedVec<(u64, OrderId)>,
     /// Derived from the newest policy.
     pub(crate) timetable: Timetable,
@@ -149,7 +149,6 @@ pub enum EventStatus {
     Cancelled,
 }
 
-/// Counts of tickets.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TicketCounts {
     pub entered: u32,
@@ -231,10 +230,8 @@ impl AfterSale {
     }
 
     pub(crate) fn flag_unusual(&mut self, order: OrderId, at_ms: u64, why: Anomaly) {
-        let is_listed = self
-            .unusual
-            .last()
-            .is_some_and(|last| (last.order, last.why) == (order, why));
+        let last = self.unusual.last();
+        let is_listed = last.is_some_and(|last| (last.order, last.why) == (order, why));
         if self.unusual.len() < ROWS_MAX && !is_listed {
             self.unusual.push(FlaggedOrder { order, at_ms, why });
         }

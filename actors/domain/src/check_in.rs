@@ -178,7 +178,7 @@ impl CheckInPolicy {
     /// passing.
     pub fn evaluate(
         &self,
-        bearer: TicketClass<'_>,
+        class: TicketClass<'_>,
         before: &[Scan],
         scan: &Scan,
     ) -> Result<(), EntryViolation> {
@@ -195,17 +195,17 @@ impl CheckInPolicy {
             &self.ways
         };
         let mut nearest = EntryViolation::NoWay;
-        for (index, rule) in rules.iter().enumerate().filter(|it| it.1.is_for(bearer)) {
-            match self.worst_obstacle(index, rule, before, scan) {
+        for (index, rule) in rules.iter().enumerate().filter(|it| it.1.is_for(class)) {
+            match self.worst_violation(index, rule, before, scan) {
                 None => return Ok(()),
-                Some(obstacle) => nearest = nearest.min(obstacle),
+                Some(violation) => nearest = nearest.min(violation),
             }
         }
         Err(nearest)
     }
 
     /// Returns the hardest condition of a rule that the scan fails, or `None` if the rule admits it.
-    fn worst_obstacle(
+    fn worst_violation(
         &self,
         index: usize,
         rule: &EntryRule,
@@ -263,17 +263,15 @@ impl CheckInPolicy {
     }
 
     /// Finds conflicts by replaying a ticket's scans in timestamp order, so the order of uploads does not matter.
-    pub fn conflicts(&self, bearer: TicketClass<'_>, scans: &[Scan]) -> Vec<Conflict> {
+    pub fn conflicts(&self, class: TicketClass<'_>, scans: &[Scan]) -> Vec<Conflict> {
         // The sale itself checked every scan before the first offline one.
-        let unchecked = scans
-            .iter()
-            .enumerate()
-            .skip_while(|(_, scan)| !scan.is_offline);
+        let indexed = scans.iter().enumerate();
+        let unchecked = indexed.skip_while(|(_, scan)| !scan.is_offline);
         let conflicts = unchecked
             .filter(|(_, scan)| !scan.is_exit)
             .filter_map(|(at, scan)| {
                 let before = scans.get(..at)?;
-                let refusal = self.evaluate(bearer, before, scan).err();
+                let refusal = self.evaluate(class, before, scan).err();
                 Some(Conflict {
                     reason: scan.fault.or(refusal.map(EntryViolation::reason))?,
                     scan: scan.clone(),
@@ -286,11 +284,11 @@ impl CheckInPolicy {
     #[deprecated = "renamed to `evaluate`"]
     pub fn judge(
         &self,
-        bearer: TicketClass<'_>,
+        class: TicketClass<'_>,
         before: &[Scan],
         scan: &Scan,
     ) -> Result<(), EntryViolation> {
-        self.evaluate(bearer, before, scan)
+        self.evaluate(class, before, scan)
     }
 }
 
@@ -330,6 +328,7 @@ pub fn normalize_name(text: &str) -> String {
         let code = match code {
             0x41..=0x5a | 0xc0..=0xde | 0x391..=0x3ab | 0x410..=0x42f => code.saturating_add(0x20),
             0x400..=0x40f => code.saturating_add(0x50),
+            // In Latin Extended-A, each capital directly precedes its small letter, at an even or an odd code.
             0x100..=0x137 | 0x14a..=0x177 => code | 1,
             0x139..=0x148 | 0x179..=0x17e => code.saturating_add(code & 1),
             _ => code,

@@ -93,7 +93,8 @@ impl IdempotencyImage {
     }
 }
 
-/// The index stores *references*: a slot's sequence number, masked by this, followed by one bit that selects the queue.
+/// The index stores *references*: a slot's sequence number, masked by this, followed by one bit that selects the queue
+/// (0 for successes, 1 for rejections).
 const NUMBER_MASK: u32 = (1 << 30) - 1;
 
 fn success_reference(number: u32) -> u32 {
@@ -152,11 +153,8 @@ impl Idempotency {
         lines: &mut CacheLines<'a>,
     ) {
         let hash = self.hash(Key::new(partner, key));
-        lines.add(
-            self.index
-                .for_time(key.made_at_ms())
-                .first_bucket_word(hash),
-        );
+        let index = self.index.for_time(key.made_at_ms());
+        lines.add(index.first_bucket_word(hash));
     }
 
     #[inline]
@@ -187,7 +185,7 @@ impl Idempotency {
         &self,
         partner: PartnerId,
         key: IdempotencyKey,
-        hash: u64,
+        request_hash: u64,
         now_ms: u64,
     ) -> Lookup {
         if key.0 == 0 {
@@ -204,7 +202,7 @@ impl Idempotency {
                     .map(|slot| (slot.request_hash, Outcome::Rejected(slot.rejection))),
             };
             if let Some((stored_hash, outcome)) = stored {
-                return if stored_hash == hash || planted(Bug::BodyNotCompared) {
+                return if stored_hash == request_hash || planted(Bug::BodyNotCompared) {
                     Lookup::Retry(outcome)
                 } else {
                     Lookup::Refused(Rejection::KeyReused)
@@ -382,20 +380,18 @@ impl Idempotency {
         if planted(Bug::WatermarkForgotten) {
             return;
         }
-        let made_at_ms = key.made_at_ms();
-        match self
-            .watermarks
-            .binary_search_by_key(&key.partner, |mark| mark.partner)
-        {
+        let (partner, made_at_ms) = (key.partner, key.made_at_ms());
+        let marks = &mut self.watermarks;
+        match marks.binary_search_by_key(&partner, |mark| mark.partner) {
             Ok(at) => {
-                if let Some(mark) = self.watermarks.get_mut(at) {
+                if let Some(mark) = marks.get_mut(at) {
                     mark.made_at_ms = mark.made_at_ms.max(made_at_ms);
                 }
             }
-            Err(at) => self.watermarks.insert(
+            Err(at) => marks.insert(
                 at,
                 Watermark {
-                    partner: key.partner,
+                    partner,
                     made_at_ms,
                 },
             ),
@@ -450,6 +446,7 @@ impl Idempotency {
             if success.key.0 == 0 || self.contains(success.partner, success.key) {
                 return false;
             }
+            // A slot stores the deadline as a 32-bit offset from `at_ms`. Zero means no deadline.
             let ttl_ms = success.done.deadline_ms.checked_sub(success.at_ms);
             let deadline_fits = success.done.deadline_ms == 0
                 || ttl_ms.is_some_and(|ttl| ttl > 0 && ttl <= u64::from(u32::MAX));

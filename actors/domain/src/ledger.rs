@@ -285,6 +285,7 @@ impl Ledger {
     pub(crate) fn draft_cash(&mut self, payment: &Payment, sign: i64) {
         for charge in &payment.charges {
             let provider = self.provider(payment.provider_of(charge));
+            // Each `leg` call drafts an account's debit, then its credit.
             let mut leg = |account, debit: i64, credit: i64| {
                 let amount = debit.wrapping_sub(credit).wrapping_mul(sign);
                 self.draft(account, charge.money.currency, amount);
@@ -297,16 +298,19 @@ impl Ledger {
             } else if charge.advance() != 0 {
                 // The part of an advance that no future refund can offset was refunded twice, and is the organiser's
                 // loss.
-                let left = if charge.lot == ChargeDisposition::Pays {
+                let refundable = if charge.lot == ChargeDisposition::Pays {
                     payment.refundable()
                 } else {
                     0
                 };
-                let usable = charge.advance().min(left.saturating_add(charge.owed()));
+                let usable = charge
+                    .advance()
+                    .min(refundable.saturating_add(charge.owed()));
                 leg(Account::RefundsDue { provider }, usable, 0);
                 leg(Account::Organiser, charge.advance(), usable);
             }
-            // A bank transfer is refunded from the account that received it.
+            // Staff pay a manual refund from the bank, so move it there from the provider's account. The exception is a
+            // bank transfer, which is refunded from the account that received it.
             if let manual @ 1.. = charge.refunded_manually()
                 && !payment.provider_of(charge).is(Payment::BANK_TRANSFER)
             {
@@ -315,12 +319,9 @@ impl Ledger {
             }
             if let Some(dispute) = charge.dispute() {
                 // `reinstated` is the money of a lost dispute that was won after all. It goes to the organiser.
-                leg(
-                    at_provider,
-                    charge.outside_refunds().reinstated,
-                    dispute.fee,
-                );
-                leg(Account::Organiser, 0, charge.outside_refunds().reinstated);
+                let reinstated = charge.outside_refunds().reinstated;
+                leg(at_provider, reinstated, dispute.fee);
+                leg(Account::Organiser, 0, reinstated);
                 leg(Account::ProviderCost, dispute.fee, 0);
                 if dispute.stage != DisputeStage::Won {
                     leg(at_provider, 0, charge.disputed());

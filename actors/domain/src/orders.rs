@@ -1,4 +1,4 @@
-//! Orders, their payments and their prices. An order's seats are in `seating`, under the number in its `OrderRecord`.
+//! Orders, their payments and their prices. An order's seats are stored in `seating`, indexed by its `SoldNumber`.
 //!
 //! As in `seating`, a check returns a value that only it can construct, and the change that follows consumes it.
 //!
@@ -95,7 +95,6 @@ impl Orders {
         }
     }
 
-    /// Prefetches the order table.
     pub(crate) fn prefetch(&self) {
         self.records.prefetch();
     }
@@ -134,7 +133,6 @@ impl Orders {
             .map(|(id, record)| (OrderId(id), record))
     }
 
-    /// Iterates from newest to oldest.
     pub(crate) fn newest_first(&self) -> impl Iterator<Item = (OrderId, &OrderRecord)> {
         self.records
             .newest_first()
@@ -173,7 +171,7 @@ impl Orders {
         Ok(CancellableOrder { order, sold })
     }
 
-    /// Checks that an order is the partner's and not cancelled, and returns the number of its seats in `seating`.
+    /// Checks that an order is the partner's and not cancelled, and returns the index of its seats in `seating`.
     pub(crate) fn check_paid(
         &self,
         id: OrderId,
@@ -210,7 +208,7 @@ impl Orders {
 
     /// Drops the price lists that no hold, order or late payment uses.
     pub(crate) fn drop_unused_lists(&mut self, seating: &Seating) {
-        let lapsed = self.lapsed_versions();
+        let lapsed = self.expired_hold_versions();
         let records = &self.records;
         if let Some(prices) = &mut self.prices {
             prices.drop_unused(&lapsed, &BuyerLookup { seating, records });
@@ -232,7 +230,7 @@ impl Orders {
 
     /// Works like `has_room_for`, assuming that unused lists are dropped first.
     pub(crate) fn can_make_room_for(&self, list: &PriceList, abridges: bool) -> bool {
-        let lapsed = self.lapsed_versions();
+        let lapsed = self.expired_hold_versions();
         if abridges && let Some(prices) = self.prices() {
             return prices.fits_abridged(list, &lapsed);
         }
@@ -241,7 +239,7 @@ impl Orders {
     }
 
     /// Returns the price list versions of expired holds whose payment may still arrive.
-    fn lapsed_versions(&self) -> Vec<u32> {
+    fn expired_hold_versions(&self) -> Vec<u32> {
         let payments = self.payments().into_iter().flat_map(Payments::all);
         let lapsed = payments.filter_map(|payment| payment.lapsed.as_ref());
         let mut versions: Vec<u32> = lapsed.map(|lapsed| lapsed.price.version).collect();
@@ -384,7 +382,7 @@ impl Orders {
         self.records.insert(id.0, record);
     }
 
-    /// Marks the order as cancelled, and returns the number of its seats in `seating`.
+    /// Marks the order as cancelled, and returns the index of its seats in `seating`.
     pub(crate) fn cancel(
         &mut self,
         CancellableOrder { order, sold }: CancellableOrder,
@@ -409,7 +407,7 @@ impl Orders {
         let Some(payments) = self.payments() else {
             return true;
         };
-        let pays = |payment: &Payment| match payment.stage {
+        let is_consistent = |payment: &Payment| match payment.stage {
             Stage::Awaiting => {
                 payments.awaited_by(payment.hold) == Some(payment.order)
                     && (payment.deal.is_some()
@@ -417,11 +415,11 @@ impl Orders {
             }
             // A season ticket's payment precedes its order. `check_seasons` covers it.
             _ if payment.is_for_season() => true,
-            // Money that was retained, credited or lost outlives its order.
+            // A charge with a history (`later`), such as retained, credited or lost money, can outlive its order.
             _ if payment.paying_charge().is_some_and(|it| it.later.is_some()) => true,
             _ => (self.get(payment.order)).is_some_and(|record| record.state == OrderState::Paid),
         };
-        payments.indexes_are_valid() && payments.inconsistent(pays).next().is_none()
+        payments.indexes_are_valid() && payments.inconsistent(is_consistent).next().is_none()
     }
 
     /// Restores payments, after their holds and orders. Returns `false` if there is a duplicate.
@@ -463,6 +461,7 @@ impl Orders {
             return of_holds.is_empty() && of_orders.is_empty() && codes.0.is_empty();
         };
         prices.codes.added = codes;
+        // Each price must cover exactly the number of tickets in its hold or order.
         let fits = |places: Option<u32>, tickets: usize| {
             places.and_then(|places| usize::try_from(places).ok()) == Some(tickets)
         };
@@ -494,6 +493,7 @@ impl Orders {
         self.feed.changes.clear();
     }
 
+    /// Drops the payments made in test mode, unless their money may be real or a season ticket refers to them.
     pub(crate) fn end_test_payments(&mut self, hash_seed: u64) {
         let old = self.payments.take();
         let remaining = old.map(|old| Box::new(old.retained_after_test_mode(hash_seed)));

@@ -239,12 +239,11 @@ impl Policy {
 
     /// Returns whether a partner's buyers get only rotating codes. The box office and points of sale print tickets.
     pub fn is_rotating_only_for(&self, partner: PartnerId) -> bool {
-        // Partner 0 is the built-in box office.
+        let is_box_office = partner == PartnerId(0);
+        let is_point_of_sale = |seller: &Seller| seller.kind == SellerKind::PointOfSale;
         self.is_rotating_only
-            && partner != PartnerId(0)
-            && self
-                .seller(partner)
-                .is_none_or(|it| it.kind != SellerKind::PointOfSale)
+            && !is_box_office
+            && !self.seller(partner).is_some_and(is_point_of_sale)
     }
 
     pub fn referral(&self, code: &str) -> Option<&Referral> {

@@ -38,13 +38,10 @@ pub(crate) use share::share;
 pub use tax::{TaxRounding, TaxRoundingLevel, Taxes};
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{Audience as Who, RuleInputs as Given, TermsError as Fault};
-
-#[doc(hidden)] // Former names, kept for compatibility.
 pub use self::{
-    AppliedDiscount as Off, PriceLocation as Spot, PricedTicket as Paid, PricingError as Unpriced,
-    RuleStock as Stock, ShortString as Word, TaxRounding as Round, TaxRoundingLevel as Per,
-    TicketFlags as Marks,
+    AppliedDiscount as Off, Audience as Who, PriceLocation as Spot, PricedTicket as Paid,
+    PricingError as Unpriced, RuleInputs as Given, RuleStock as Stock, ShortString as Word,
+    TaxRounding as Round, TaxRoundingLevel as Per, TermsError as Fault, TicketFlags as Marks,
 };
 
 /// The largest amount in a price list. Thousands of them can be added without overflowing an `i64`.
@@ -159,7 +156,7 @@ pub struct Ticket {
     pub section: Option<u16>,
     /// The list price on input, and the discounted price on output.
     pub price: i64,
-    /// The rules that have changed the price.
+    /// The bit mask of the rules that have changed the price.
     pub rules: u64,
 }
 
@@ -217,9 +214,10 @@ impl RuleInputs<'_> {
 impl Rule {
     /// Checks the conditions that do not depend on the tickets.
     pub(crate) fn check_open(&self, number: u8, inputs: &RuleInputs<'_>) -> Result<(), Skip> {
+        let has_ended = self.until_ms != 0 && self.until_ms <= inputs.now_ms;
         if inputs.open.wrapping_shr(number.into()) & 1 == 0 {
             Err(Skip::NotOpen)
-        } else if inputs.now_ms < self.from_ms || (1..=inputs.now_ms).contains(&self.until_ms) {
+        } else if inputs.now_ms < self.from_ms || has_ended {
             Err(Skip::Time)
         } else if self.misses_slot && self.add_on_slots.is_none() {
             Err(Skip::Slot)
@@ -269,8 +267,8 @@ impl Terms {
         for (at, rule) in rules.iter().enumerate().skip(1) {
             let before = rules.get(..at).unwrap_or_default();
             let is_repeated = before.iter().any(|it| it.best_of == rule.best_of);
-            let is_next = before.last().is_some_and(|it| it.best_of == rule.best_of);
-            if rule.best_of.is_some() && is_repeated && !is_next {
+            let is_adjacent = before.last().is_some_and(|it| it.best_of == rule.best_of);
+            if rule.best_of.is_some() && is_repeated && !is_adjacent {
                 return Err(TermsError::BestOfApart { rule: at });
             }
         }
@@ -355,8 +353,8 @@ impl Terms {
         let left_ppm = i64::from(WHOLE_PPM.saturating_sub(off_ppm));
         let step = self.step.max(1);
         let whole = i64::from(WHOLE_PPM).saturating_mul(step);
-        let (steps, rest) = share::mul_div_rem(price, left_ppm, whole);
-        let rounded = steps.saturating_add(i64::from(rest >= whole.saturating_sub(rest)));
+        let (steps, remainder) = share::mul_div_rem(price, left_ppm, whole);
+        let rounded = steps.saturating_add(i64::from(remainder >= whole.saturating_sub(remainder)));
         price.saturating_sub(rounded.saturating_mul(step))
     }
 }

@@ -112,14 +112,8 @@ impl Audience {
 impl List {
     /// Returns the ticket types and rules that need a code, with their IDs.
     pub fn code_targets(&self) -> impl Iterator<Item = (TargetKind, &str, &Audience)> {
-        let types = self
-            .types
-            .iter()
-            .map(|it| (TargetKind::TicketType, &*it.id, &it.who));
-        let rules = self
-            .limits
-            .iter()
-            .map(|it| (TargetKind::Rule, &*it.id, &it.who));
+        let types = (self.types.iter()).map(|it| (TargetKind::TicketType, &*it.id, &it.who));
+        let rules = (self.limits.iter()).map(|it| (TargetKind::Rule, &*it.id, &it.who));
         types
             .chain(rules)
             .filter(|(_, _, audience)| audience.needs_code())

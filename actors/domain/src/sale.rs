@@ -77,12 +77,10 @@ use crate::venue::{Venue, VenueError};
 use crate::waiting_room::WaitingRoom;
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::PaymentTask as Due;
-
-#[doc(hidden)] // Former names, kept for compatibility.
 pub use self::{
-    BuyingGroupView as GroupNow, HoldLookup as HoldNow, PrefetchHint as Upcoming,
-    PrefetchIds as Touches, PriceWithList as Priced, QuoteQuery as Enquiry,
+    BuyingGroupView as GroupNow, HoldLookup as HoldNow, PaymentTask as Due,
+    PrefetchHint as Upcoming, PrefetchIds as Touches, PriceWithList as Priced,
+    QuoteQuery as Enquiry,
 };
 
 #[derive(Clone, Debug)]
@@ -91,8 +89,7 @@ pub struct Sale {
     pub(crate) hash_seed: u64,
     pub(crate) phase: Phase,
     pub(crate) now_ms: u64,
-    /// The next log time at which something is due, such as a hold's expiry, or `u64::MAX`. Updated after every
-    /// command.
+    /// The next log time at which something, such as a hold's expiry, is due, or `u64::MAX`. Every command updates it.
     pub(crate) due_ms: u64,
     pub(crate) revision: Revision,
     pub(crate) digest: u64,
@@ -113,7 +110,7 @@ pub struct Sale {
     pub(crate) note: String,
     /// Append-only, even when a test-mode sale is reset.
     pub(crate) audit_log: ChunkedVec<Record>,
-    /// See `is_changing`.
+    /// Set once the current command has passed its checks and starts to change state. See `is_changing`.
     pub(crate) changing: bool,
     /// Reused by `price_of`; not part of the state.
     pub(crate) pricing_buffers: (Vec<SeatRef>, Vec<PriceLocation>),

@@ -42,11 +42,9 @@ impl Schedule {
     pub fn sale_closes_ms(&self, policy: &Policy) -> Option<u64> {
         let timetable = Timetable::new(policy);
         let ends_ms = timetable.event_ends_ms(self.starts_at_ms, self.ends_at_ms);
-        timetable
-            .gates_close_ms()
-            .into_iter()
-            .chain(self.sale_closes_at_ms.or(ends_ms))
-            .min()
+        let window_ends_ms = self.sale_closes_at_ms.or(ends_ms);
+        let gates_close_ms = timetable.gates_close_ms();
+        gates_close_ms.into_iter().chain(window_ends_ms).min()
     }
 }
 
@@ -142,6 +140,7 @@ impl Timetable {
         let mut last_ms = None;
         for rule in self.rules_in(policy, section) {
             if rule.is_for_type(ticket.kind) {
+                // A rule without an end admits the ticket forever, so `?` returns `None`.
                 last_ms = last_ms.max(Some(end_of(rule)?));
             }
         }

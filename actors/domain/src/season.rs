@@ -102,7 +102,8 @@ pub struct Refusal {
     pub why: Rejection,
 }
 
-// The encoding starts with an event ID, which is far too small to be mistaken for an extension marker.
+// `stored!` defines a type's binary encoding. `dispute` was added later, behind extension marker 9. The original
+// encoding starts with an event ID, which is far too small to be mistaken for such a marker.
 stored!(Season: terms others standing round stage refusal share kept; added 9: dispute);
 stored!(Terms: first partner hold payment);
 stored!(SeasonStatus: 1 Unsold, 2 Sold, 3 Cancelled);
@@ -131,7 +132,7 @@ impl Stored for Rejection {
     }
 }
 
-/// Checks the events of a new season ticket, and splits them.
+/// Splits the events of a new season ticket into the first and the rest. There must be at least two, all distinct.
 pub(crate) fn first_and_others(events: &[SaleId]) -> Result<(SaleId, &[SaleId]), Rejection> {
     if events.len() > EVENTS_MAX {
         let max = EVENTS_MAX as u32;

@@ -3,8 +3,6 @@
 //!
 //! A check returns a value that only it can construct, and the change that follows consumes it. A command can therefore
 //! check several parts before it changes any. The command, not this module, emits the changes.
-//!
-//! To *warm* data is to prefetch it into the CPU cache.
 
 mod best_available;
 mod blocked;
@@ -66,7 +64,7 @@ use seats::Seats;
 #[derive(Clone, Debug)]
 pub(crate) struct Seating {
     hash_seed: u64,
-    /// See `Sale::level`.
+    /// The version of the log's format, which decides which features are active.
     level: u32,
     rules: SaleRules,
     /// Each section's role in passes, trips, tables and add-ons, or `None` if the event has none of these.
@@ -121,7 +119,7 @@ impl Seating {
         }
     }
 
-    /// See `Sale::prefetch`.
+    /// Prefetches the data that most commands need into the CPU cache.
     pub(crate) fn prefetch(&self) {
         self.seats.prefetch();
         self.holds.prefetch();
@@ -130,21 +128,18 @@ impl Seating {
         self.ended.prefetch();
     }
 
-    /// See `Sale::warm_for`.
     #[inline]
     pub(crate) fn prefetch_hold<'a>(&'a self, hold: HoldId, lines: &mut CacheLines<'a>) {
         self.holds.prefetch_id(hold.0, lines);
     }
 
-    /// See `Sale::warm_for`.
     #[inline]
     pub(crate) fn prefetch_new_holds(&self, count: usize) {
         self.holds.prefetch_vacant(count);
     }
 
-    /// See `Sale::prefetch_seats`.
     pub(crate) fn prefetch_seats(&self, seats: &[SeatRef]) {
-        // Best available fills one section at a time, so its rows are already cached.
+        // Prefetch only scattered seats. Best available fills one section at a time, so those rows are already cached.
         if seats
             .windows(2)
             .any(|pair| matches!(pair, [a, b] if a.section != b.section))
@@ -153,7 +148,6 @@ impl Seating {
         }
     }
 
-    /// See `Sale::warm_for`.
     #[inline]
     pub(crate) fn prefetch_buyer<'a>(
         &'a self,
@@ -164,7 +158,6 @@ impl Seating {
         self.usage.prefetch_buyer(partner, buyer, lines);
     }
 
-    /// See `Sale::raise_level`.
     pub(crate) fn raise_level(&mut self, level: u32) {
         if level != self.level {
             self.level = level;
@@ -192,12 +185,12 @@ impl Seating {
         self.seats.general(section).is_none()
     }
 
-    /// See `Sale::planes`.
+    /// Returns a section's bitmaps of seat states.
     pub(crate) fn planes(&self, section: u16) -> Option<SectionPlanes> {
         self.seats.planes(section)
     }
 
-    /// See `Sale::orphan_seats`.
+    /// Counts the available seats whose neighbours are all taken.
     pub(crate) fn orphan_seats(&self) -> u32 {
         self.seats.orphans()
     }
@@ -208,12 +201,10 @@ impl Seating {
         self.scratch.reserved > 0
     }
 
-    /// See `Sale::channel_seats`.
     pub(crate) fn channel_seats(&self) -> &[(ChannelId, u32)] {
         self.usage.by_channel()
     }
 
-    /// See `Sale::channel_used`.
     pub(crate) fn channel_used(&self, channel: ChannelId) -> u32 {
         self.usage.of_channel(channel)
     }
@@ -233,11 +224,8 @@ impl Seating {
 
     /// Checks that the rules are consistent, and that the seats reserved for channels fit in the venue.
     pub(crate) fn check_rules(&self, rules: &SaleRules) -> Result<(), Rejection> {
-        let reserved = rules
-            .channels
-            .iter()
-            .map(|channel| u64::from(channel.floor))
-            .fold(0, u64::saturating_add);
+        let floors = rules.channels.iter().map(|it| u64::from(it.floor));
+        let reserved = floors.fold(0, u64::saturating_add);
         let valid = rules.hold_ttl_ms > 0
             && rules.hold_ttl_ms <= rules.hold_life_max_ms
             && rules.hold_seats_max > 0

@@ -41,6 +41,11 @@ pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
 }
 
 /// Implements `Stored` for an enum, as `stored!(Type: 1 Variant { field })`, or a struct, as `stored!(Type: field)`.
+///
+/// Square brackets list *extensions*: fields that were added after a release, each with a numeric tag. They are written
+/// behind a marker, and only if they are set, so that older values keep their bytes. In a struct, the brackets start
+/// with an ID that is unique to the type, and are followed by the *anchor*: a released field whose encoding cannot be
+/// mistaken for the marker.
 macro_rules! stored {
     ($type:ident: $(
         $number:literal $variant:ident $({ $( $field:ident )* $([ $( $tag:literal $extension:ident ),+ ])? })?
@@ -61,6 +66,7 @@ macro_rules! stored {
             }
 
             fn take(bytes: &mut &[u8]) -> Option<Self> {
+                // Peek at the variant's number, which comes second if the variant has extensions.
                 let ([$crate::stored::extension::EXTENDED_VARIANT, number, ..] | [number, ..]) = **bytes else {
                     return None;
                 };
@@ -122,6 +128,7 @@ macro_rules! stored {
                 )?
                 $(
                     $( let $added = if is_marked { $crate::stored::Stored::take(bytes)? } else { Default::default() }; )+
+                    // A marker before default values would be a second encoding of the same value.
                     if is_marked $( && $crate::stored::is_default(&$added) )+ {
                         return None;
                     }

@@ -116,7 +116,7 @@ impl TagIndex {
         None
     }
 
-    /// Returns a word of the bucket where a search for this hash begins. See `Sale::warm`.
+    /// Returns a word of this hash's first bucket. Reading it prefetches the bucket into the CPU cache.
     #[inline]
     pub(crate) fn first_bucket_word(&self, hash: u64) -> &u64 {
         let home = tag_of(hash) as usize & self.buckets.len().wrapping_sub(1);

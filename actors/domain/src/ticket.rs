@@ -38,7 +38,7 @@ pub struct Ticket {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TicketCodes {
-    /// Signs the codes of all tickets. Once set, it never changes.
+    /// Signs the codes of all tickets. Once set, only `LeaveTestMode` replaces it.
     pub secret: Option<[u8; 32]>,
     /// Sorted by ticket, without duplicates.
     pub reissued: Arc<Vec<Reissued>>,

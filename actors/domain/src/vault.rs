@@ -23,10 +23,9 @@ use crate::ids::{ChannelId, HoldId, OrderId, PartnerId};
 use crate::rejection::Rejection;
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::VaultEntry as Kept;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{DisclosureKind as Reading, ENVELOPES_PER_COMMAND_MAX as AT_ONCE_MAX};
+pub use self::{
+    DisclosureKind as Reading, ENVELOPES_PER_COMMAND_MAX as AT_ONCE_MAX, VaultEntry as Kept,
+};
 
 /// The maximum number of envelopes over an event's lifetime.
 const ENVELOPES_MAX: u32 = 1 << 22;
@@ -34,9 +33,9 @@ const ENVELOPES_MAX: u32 = 1 << 22;
 pub const ENVELOPES_PER_COMMAND_MAX: usize = 1_000;
 /// The maximum number of holders that can be named before payment. They must fit in one command.
 pub const CHECKOUT_HOLDERS_MAX: usize = 100;
-/// The number of wrong document numbers at which the lockout starts. Each further one doubles it.
-const MISSES_FREE: u32 = 3;
-const FIRST_WAIT_MS: u64 = 60_000;
+/// The number of wrong document numbers at which a lockout starts. Each further one doubles its length.
+const MISSES_UNTIL_LOCKOUT: u32 = 3;
+const FIRST_LOCKOUT_MS: u64 = 60_000;
 
 #[derive(Clone, Debug, Default)]
 pub struct Vault {
@@ -46,7 +45,7 @@ pub struct Vault {
     tagged: BTreeSet<(Tag, u32)>,
     by_purpose: BTreeSet<(Purpose, u32)>,
     /// The number of orders for each address, if the policy counts them.
-    addressed: BTreeMap<Tag, u32>,
+    orders_by_address: BTreeMap<Tag, u32>,
     checkouts: BTreeSet<(OrderId, u32)>,
     /// The envelope of each visitor who has a contact, by the visitor's number.
     visitors: BTreeMap<u32, u32>,
@@ -181,10 +180,12 @@ impl Origin {
 impl VaultEntry {
     /// Returns the time before which no further document number may be tried.
     pub fn locked_until_ms(&self) -> u64 {
-        self.misses.checked_sub(MISSES_FREE).map_or(0, |doublings| {
-            let wait_ms = FIRST_WAIT_MS.saturating_mul(2u64.saturating_pow(doublings));
-            self.missed_ms.saturating_add(wait_ms)
-        })
+        self.misses
+            .checked_sub(MISSES_UNTIL_LOCKOUT)
+            .map_or(0, |doublings| {
+                let wait_ms = FIRST_LOCKOUT_MS.saturating_mul(2u64.saturating_pow(doublings));
+                self.missed_ms.saturating_add(wait_ms)
+            })
     }
 }
 
@@ -342,7 +343,7 @@ impl Vault {
     }
 
     pub(crate) fn order_count_for_address(&self, address: Tag) -> u32 {
-        self.addressed.get(&address).copied().unwrap_or(0)
+        self.orders_by_address.get(&address).copied().unwrap_or(0)
     }
 
     /// Adds an envelope, or a gap where one was erased. Returns its number.
@@ -362,7 +363,7 @@ impl Vault {
                 _ => {}
             }
             for address in &entry.counted {
-                let orders = self.addressed.entry(*address).or_default();
+                let orders = self.orders_by_address.entry(*address).or_default();
                 *orders = orders.saturating_add(1);
             }
         }
@@ -396,8 +397,8 @@ impl Vault {
         }
         for address in &entry.counted {
             match self.order_count_for_address(*address).saturating_sub(1) {
-                0 => self.addressed.remove(address),
-                orders => self.addressed.insert(*address, orders),
+                0 => self.orders_by_address.remove(address),
+                orders => self.orders_by_address.insert(*address, orders),
             };
         }
         Some(entry)

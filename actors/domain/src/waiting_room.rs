@@ -405,16 +405,17 @@ impl WaitingRoom {
         if self.is_closed {
             return Err(Refusal::Closed);
         }
+        // A party must fit on one pass.
         let left = self.plan.pass_tickets;
         if u16::from(arrival.party) > left {
             return Err(Refusal::PassSpent { left });
         }
         let previous = previous.map(|(previous, _)| previous);
-        let at = self.lane_of(arrival).ok_or(Refusal::PlanInvalid)?;
-        let lane = self.lanes.get_mut(at).ok_or(Refusal::PlanInvalid)?;
+        let lane_index = self.lane_of(arrival).ok_or(Refusal::PlanInvalid)?;
+        let lane = self.lanes.get_mut(lane_index).ok_or(Refusal::PlanInvalid)?;
         let number = self.visitors.next_number().ok_or(Refusal::Full)?;
         lane.add(number);
-        let lane = at as u8;
+        let lane = lane_index as u8;
         let seconds = now_ms
             .saturating_sub(self.plan.lobby_at_ms)
             .checked_div(1000);

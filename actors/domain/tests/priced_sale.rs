@@ -1,7 +1,7 @@
 //! Tests a sale with a price list: the prices of holds, and what happens to their discounts when holds end.
 //!
 //! Amounts are in cents. A `Rule` is a discount. Its `Limits` say `who` may use it and how often, and `reopens` whether
-//! a cancelled order gives its use back. `Kind::First` is a *tier*: a special price for the first tickets sold. An
+//! a cancelled order gives its use back. `Kind::First` is a *tier*: a special price for the first tickets sold. A
 //! `QuoteQuery` asks for a quote, with one `PriceLocation` per ticket. `ReopenSale` resets a sale in test mode.
 
 // The purity lints are meant for the library.
@@ -159,6 +159,7 @@ impl TestEvent {
         let request = Request {
             partner: self.partner,
             channel: ChannelId(3),
+            // A UUIDv7: the time, the version and a counter.
             key: IdempotencyKey(u128::from(self.now_ms) << 80 | 7 << 76 | self.key),
             hash: self.key as u64,
             command,
@@ -321,6 +322,7 @@ fn each_seat_gets_its_requested_ticket_type() {
             split: false,
         },
     ];
+    // An empty type means the default, adult. The result lists the seat before the standing places.
     let mixed = types(&[("", 1), ("child", 2)]);
     let mixed = event.place(3, &standing, &[], &mixed).unwrap();
     let places = [(CHILD, 3_000), (ADULT, 4_000), (CHILD, 2_000)];
@@ -408,6 +410,7 @@ fn a_budget_is_never_overspent() {
         (rule(Kind::Amount { off: 1_000 }), permanent),
     ];
     event.set_prices(list(rules)).unwrap();
+    // The budget covers one more discount. Seat 10 is in the cheaper row, so 4,200 is its full price.
     assert_eq!(totals(&mut event, [9, 10, 11])[..2], [5_200, 4_200]);
 }
 
@@ -493,20 +496,16 @@ fn a_list_must_fit_the_event() {
     let mut foreign = list(vec![]);
     foreign.currency = "USD".into();
     event.hold(1, &[0], &no_options()).unwrap();
-    assert_eq!(
-        event.set_prices(foreign.clone()),
-        Err(Rejection::AnotherCurrency)
-    );
+    let result = event.set_prices(foreign.clone());
+    assert_eq!(result, Err(Rejection::AnotherCurrency));
     event.run(Command::ReleaseHold { hold: HoldId(1) });
     event.set_prices(foreign).expect("nobody has paid in euros");
     let duplicate_ids = vec![
         (rule(Kind::Amount { off: 1 }), limits("welcome")),
         (rule(Kind::Amount { off: 2 }), limits("Welcome")),
     ];
-    assert_eq!(
-        event.set_prices(list(duplicate_ids)),
-        Err(Rejection::PricesInvalid)
-    );
+    let result = event.set_prices(list(duplicate_ids));
+    assert_eq!(result, Err(Rejection::PricesInvalid));
     let mut bad_section = rule(Kind::Amount { off: 1 });
     bad_section.sections = vec![2];
     let bad_section = list(vec![(bad_section, limits("pit"))]);
@@ -545,6 +544,7 @@ fn unused_price_lists_are_evicted() {
         let command = Command::SetPrices(Arc::new(PriceList { list, source }));
         event.apply(command)
     };
+    // Each price equals its list's version. A hold keeps version 2 in use.
     for price in 2..7 {
         assert!(matches!(set_price(&mut event, price), Outcome::Done(_)));
         if price == 2 {

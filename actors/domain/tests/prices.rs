@@ -51,51 +51,44 @@ impl Case<'_> {
         }
         let rules = case["rules"].as_array().unwrap();
         let number = |rule: &Value, name: &str| rule[name].as_i64().unwrap_or(0);
-        let mut names: Vec<&str> = Vec::new();
-        let parsed = rules.iter().map(|rule| Rule {
-            kind: match rule["kind"].as_str().unwrap() {
-                "percent" => Kind::Percent {
-                    off_ppm: ppm(&rule["off"]),
-                },
-                "amount" => Kind::Amount {
-                    off: number(rule, "off"),
-                },
-                "cheapest" => Kind::Cheapest {
-                    group: number(rule, "group") as u16,
-                    take: number(rule, "take") as u16,
-                    off_ppm: ppm(&rule["off"]),
-                },
-                "first" => Kind::First {
-                    until_sold: number(rule, "until_sold") as u32,
-                    price: number(rule, "price"),
-                },
-                "bundle" => Kind::Bundle {
-                    of: rule["of"]
-                        .as_object()
-                        .unwrap()
-                        .iter()
-                        .map(|(name, count)| (types[name], count.as_u64().unwrap() as u16))
-                        .collect(),
-                    price: number(rule, "price"),
-                },
-                kind => panic!("{kind}"),
+        let mut best_of_groups: Vec<&str> = Vec::new();
+        let parse_kind = |rule: &Value| match rule["kind"].as_str().unwrap() {
+            "percent" => Kind::Percent {
+                off_ppm: ppm(&rule["off"]),
             },
-            types: vec![],
-            sections: vec![],
-            misses_slot: false,
-            add_on_slots: None,
-            from_ms: 0,
+            "amount" => Kind::Amount {
+                off: number(rule, "off"),
+            },
+            "cheapest" => Kind::Cheapest {
+                group: number(rule, "group") as u16,
+                take: number(rule, "take") as u16,
+                off_ppm: ppm(&rule["off"]),
+            },
+            "first" => Kind::First {
+                until_sold: number(rule, "until_sold") as u32,
+                price: number(rule, "price"),
+            },
+            "bundle" => Kind::Bundle {
+                of: (rule["of"].as_object().unwrap().iter())
+                    .map(|(name, count)| (types[name], count.as_u64().unwrap() as u16))
+                    .collect(),
+                price: number(rule, "price"),
+            },
+            kind => panic!("{kind}"),
+        };
+        let parsed = rules.iter().map(|rule| Rule {
             until_ms: rule["until"].as_str().map_or(0, timestamp),
             min_count: number(rule, "min_count") as u16,
             min_total: number(rule, "min_total"),
             best_of: rule["best_of"].as_str().map(|name| {
-                let index = names.iter().position(|it| *it == name);
+                let index = best_of_groups.iter().position(|it| *it == name);
                 index.unwrap_or_else(|| {
-                    names.push(name);
-                    names.len() - 1
+                    best_of_groups.push(name);
+                    best_of_groups.len() - 1
                 }) as u8
             }),
             gives_rest: rule["give_rest"] == true,
+            ..plain_rule(parse_kind(rule))
         });
         let step = case["step"].as_i64().unwrap_or(1);
         let terms = Terms::new(step, number(case, "floor"), parsed.collect()).unwrap();
@@ -154,11 +147,8 @@ impl Case<'_> {
             TaxRoundingLevel::Rate
         };
         let tickets = self.case["tickets"].as_array().unwrap().iter();
-        let priced: Vec<(i64, u32)> = prices
-            .iter()
-            .copied()
-            .zip(tickets.map(|ticket| ppm(&ticket["tax"])))
-            .collect();
+        let rates = tickets.map(|ticket| ppm(&ticket["tax"]));
+        let priced = Vec::from_iter(prices.iter().copied().zip(rates));
         let tax = Taxes {
             included,
             per,
@@ -188,12 +178,8 @@ impl Case<'_> {
     /// Prices the case, and returns the result in the format of its `expect` field.
     fn evaluate(&self) -> Value {
         let (case, rules) = (self.case, self.case["rules"].as_array().unwrap());
-        let ids: Vec<&Value> = case["tickets"]
-            .as_array()
-            .unwrap()
-            .iter()
-            .map(|ticket| &ticket["id"])
-            .collect();
+        let listed = case["tickets"].as_array().unwrap();
+        let ids = Vec::from_iter(listed.iter().map(|ticket| &ticket["id"]));
         let mut tickets = self.tickets();
         let steps = self.price(&mut tickets, false);
         let prices: Vec<i64> = tickets.iter().map(|ticket| ticket.price).collect();
@@ -205,11 +191,8 @@ impl Case<'_> {
                     ticket,
                     amount,
                 } => {
-                    trace.push(json!([
-                        rules[usize::from(rule)]["id"],
-                        ids[usize::from(ticket)],
-                        -amount
-                    ]));
+                    let rule_id = &rules[usize::from(rule)]["id"];
+                    trace.push(json!([rule_id, ids[usize::from(ticket)], -amount]));
                 }
                 Step::Skipped { rule, why: reason } => {
                     let reason = match reason {
@@ -239,6 +222,7 @@ impl Case<'_> {
             (actual["tax"], actual["total"], actual["net"]) =
                 (json!(tax), json!(total), json!(total - tax));
         }
+        // Some cases also expect the tax under each rounding mode, or the refunds for one or two successive returns.
         let expected = &case["expect"];
         if let Some(modes) = expected["by_mode"].as_object() {
             // Only invoices derive a total from the net amount, so that mode is not checked here.

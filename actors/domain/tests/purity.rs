@@ -69,15 +69,11 @@ fn sources_use_no_impure_features() {
         ("panic!", "apply must not panic"),
     ];
     // Unit tests are exempt, whether in their own file or at the end of another.
-    for (path, text) in files()
-        .into_iter()
-        .filter(|(path, _)| !path.ends_with("tests.rs"))
-    {
+    let sources = files().into_iter();
+    for (path, text) in sources.filter(|(path, _)| !path.ends_with("tests.rs")) {
         let code = text.split("#[cfg(test)]").next().unwrap_or("");
-        for line in code
-            .lines()
-            .filter(|line| !line.trim_start().starts_with("//"))
-        {
+        let is_comment = |line: &str| line.trim_start().starts_with("//");
+        for line in code.lines().filter(|line| !is_comment(line)) {
             for (word, reason) in banned {
                 assert!(!line.contains(word), "{path}: {word}: {reason}: {line}");
             }

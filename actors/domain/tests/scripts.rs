@@ -78,21 +78,16 @@ impl Hall {
 
     /// Returns a section's index. An unknown name gets an invalid index, so that scripts can test its rejection.
     fn section(&self, name: &str) -> u16 {
-        self.names
-            .iter()
-            .position(|it| it == name)
-            .map_or(99, |at| at as u16)
+        let index = self.names.iter().position(|it| it == name);
+        index.map_or(99, |at| at as u16)
     }
 
     /// Parses a seat name such as `A3`.
     fn seat(&self, section: u16, name: &str) -> SeatRef {
         let row = name.as_bytes()[0] - b'A';
         let number: u32 = name[1..].parse().expect("a seat number");
-        let rows = self
-            .rows
-            .get(usize::from(section))
-            .map_or(&[][..], Vec::as_slice);
-        let before: u32 = rows.iter().take(usize::from(row)).sum();
+        let row_lengths = self.rows.get(usize::from(section)).into_iter().flatten();
+        let before: u32 = row_lengths.take(usize::from(row)).sum();
         SeatRef {
             section,
             seat: before + number - 1,
@@ -136,10 +131,8 @@ fn row_plan(row: &str, y: i32) -> RowPlan {
     for symbol in row.chars() {
         let attributes = match symbol {
             '|' => {
-                seats
-                    .last_mut()
-                    .expect("a seat before the aisle")
-                    .aisle_after = true;
+                let previous = seats.last_mut().expect("a seat before the aisle");
+                previous.aisle_after = true;
                 continue;
             }
             'w' => Attributes::ACCESSIBLE,
@@ -173,16 +166,11 @@ fn format_time(at_ms: u64) -> String {
 fn parse_rules(words: &str) -> SaleRules {
     let mut rules = SaleRules::default();
     let number = |text: &str| {
-        text.trim_end_matches(" min")
-            .trim()
-            .parse::<u32>()
-            .expect(text)
+        let digits = text.trim_end_matches(" min").trim();
+        digits.parse::<u32>().expect(text)
     };
-    for rule in words
-        .split(',')
-        .map(str::trim)
-        .filter(|rule| !rule.is_empty())
-    {
+    let clauses = words.split(',').map(str::trim);
+    for rule in clauses.filter(|rule| !rule.is_empty()) {
         if rule == "test mode" {
             rules.test_mode = true;
         } else if let Some(limit) = rule.strip_prefix("buyer limit ") {
@@ -196,10 +184,8 @@ fn parse_rules(words: &str) -> SaleRules {
         } else if let Some(channel) = rule.strip_prefix("channel ") {
             let words: Vec<&str> = channel.split_whitespace().collect();
             let after = |name: &str| {
-                words
-                    .iter()
-                    .position(|word| *word == name)
-                    .map(|at| number(words[at + 1]))
+                let at = words.iter().position(|word| *word == name)?;
+                Some(number(words[at + 1]))
             };
             rules.channels.push(ChannelRules {
                 channel: ChannelId(number(words[0]) as u16),
@@ -240,27 +226,25 @@ struct Runner {
 }
 
 impl Runner {
-    /// Executes one request, and returns its outcome as text.
-    fn execute(&mut self, line: &str) -> String {
-        // Expand `repeat`, or give a new command an idempotency key and remember it.
-        let line = if line.ends_with(" repeat") {
-            let time = line.split_whitespace().next().expect("a time");
-            format!("{time} {}", self.last_request)
-        } else {
+    /// Expands `repeat` to the previous request. Gives any other command an idempotency key, unless it has one.
+    fn expand(&mut self, line: &str) -> String {
+        let (time, request) = line.split_once(' ').expect("a time and a request");
+        if !line.ends_with(" repeat") {
             self.last_key += 1;
-            let (time, request) = line.split_once(' ').expect("a time and a request");
             let request = request.trim();
-            let keyed = request.contains(" key ")
-                || request.starts_with("seats")
-                || request.starts_with("look");
-            let request = if keyed {
+            let is_query = request.starts_with("seats") || request.starts_with("look");
+            self.last_request = if is_query || request.contains(" key ") {
                 request.to_owned()
             } else {
                 format!("{request} key {} made {time}", self.last_key)
             };
-            self.last_request = request.clone();
-            format!("{time} {request}")
-        };
+        }
+        format!("{time} {}", self.last_request)
+    }
+
+    /// Executes one request, and returns its outcome as text.
+    fn execute(&mut self, line: &str) -> String {
+        let line = self.expand(line);
         // Take out the time, the caller and the key. The remaining words are the command.
         let mut words: Vec<&str> = line.split_whitespace().collect();
         let at_ms = MIDNIGHT_MS + minutes(words.remove(0)) * 60_000;
@@ -285,10 +269,9 @@ impl Runner {
             // As in a UUIDv7, the top 48 bits are the key's creation time.
             u128::from(key_ms) << 80 | key
         };
-        let hash = words
-            .join(" ")
-            .bytes()
-            .fold(7_u64, |hash, byte| hash.wrapping_mul(31) + u64::from(byte));
+        // The hash lets the sale detect a key that is reused for a different command.
+        let hash_byte = |hash: u64, byte: u8| hash.wrapping_mul(31) + u64::from(byte);
+        let hash = words.join(" ").bytes().fold(7, hash_byte);
         let (sale, hall) = (&mut self.sale, &self.hall);
         let mut apply = |command: Command<'_>| {
             let (partner, channel) = (PartnerId(partner), ChannelId(channel));
@@ -301,6 +284,8 @@ impl Runner {
             };
             describe(hall, &sale.apply(at_ms, &request, &mut Vec::new()))
         };
+
+        // The first word names the command, or the buyer of a new hold.
         let rest = |from: usize| words[from..].join(" ");
         match words[0] {
             "open" => apply(Command::OpenSale),
@@ -514,22 +499,18 @@ fn describe(hall: &Hall, outcome: &Outcome) -> String {
 }
 
 fn refusal(hall: &Hall, rejection: Rejection) -> String {
-    let seat = |seat: SeatRef| hall.full_name(seat);
+    let name = |seat: SeatRef| hall.full_name(seat);
     match rejection {
-        Rejection::SeatTaken {
-            seat: first, count, ..
-        } => {
-            format!("{} is taken, {count} in all", seat(first))
+        Rejection::SeatTaken { seat, count, .. } => {
+            format!("{} is taken, {count} in all", name(seat))
         }
-        Rejection::SeatBlocked {
-            seat: first, count, ..
-        } => {
-            format!("{} is blocked, {count} in all", seat(first))
+        Rejection::SeatBlocked { seat, count, .. } => {
+            format!("{} is blocked, {count} in all", name(seat))
         }
-        Rejection::SeatNotFree { seat: first } => format!("{} is not free", seat(first)),
-        Rejection::SeatNotBlocked { seat: first } => format!("{} is not blocked", seat(first)),
-        Rejection::SeatNotHeld { seat: first } => format!("{} is not in the hold", seat(first)),
-        Rejection::DuplicateSeat { seat: first } => format!("{} is named twice", seat(first)),
+        Rejection::SeatNotFree { seat } => format!("{} is not free", name(seat)),
+        Rejection::SeatNotBlocked { seat } => format!("{} is not blocked", name(seat)),
+        Rejection::SeatNotHeld { seat } => format!("{} is not in the hold", name(seat)),
+        Rejection::DuplicateSeat { seat } => format!("{} is named twice", name(seat)),
         Rejection::UnknownSeat { .. } => "there is no such seat".to_owned(),
         Rejection::UnknownSection { .. } => "there is no such section".to_owned(),
         Rejection::WrongSectionKind { .. } => "seated and standing mixed up".to_owned(),
@@ -588,11 +569,8 @@ fn run(name: &str, script: &str) -> Vec<String> {
     }
     let mut sale = Sale::new(&hall.venue, sale_rules, 1).expect("a valid hall");
     if let Some((_, line)) = lines.next_if(|(_, line)| line.starts_with("log level ")) {
-        sale.raise_level(
-            line.trim_start_matches("log level ")
-                .parse()
-                .expect("a level"),
-        );
+        let level = line.trim_start_matches("log level ");
+        sale.raise_level(level.parse().expect("a level"));
     }
     let mut runner = Runner {
         hall,

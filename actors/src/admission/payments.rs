@@ -64,8 +64,6 @@ impl PaymentCeiling {
 fn recent_providers(sale: &Sale) -> Vec<ShortString> {
     let indexes = (0..sale.payment_slot_count()).rev().take(SAMPLE);
     let payments = indexes.filter_map(|index| sale.payment_at(index));
-    payments
-        .filter(|it| it.money.amount > 0)
-        .map(|it| it.provider)
-        .collect()
+    let charged = payments.filter(|it| it.money.amount > 0);
+    charged.map(|it| it.provider).collect()
 }

@@ -68,6 +68,8 @@ const FAILED: u8 = 2;
 const UNKNOWN: u8 = 3;
 
 const HEADER_LEN: usize = 24;
+const REJECTED_BODY_LEN: usize = 24;
+const FAILED_BODY_LEN: usize = 6;
 
 /// Marks a successful answer that carries a payment. It uses the header byte that holds a rejection's retry hint.
 const PAYMENT: u8 = 1;
@@ -169,16 +171,18 @@ pub fn put_rejected(call_id: u32, at: DecidedAt, rejection: Rejection, out: &mut
         a,
         b,
     } = rejection.pack();
-    put_header(out, 24, REJECTED, retry, call_id, at);
+    put_header(out, REJECTED_BODY_LEN, REJECTED, retry, call_id, at);
     out.extend_from_slice(&reason.to_le_bytes());
     out.extend_from_slice(&section.to_le_bytes());
     out.extend_from_slice(&seat.to_le_bytes());
+    // The meaning of these two details depends on the reason.
     out.extend_from_slice(&a.to_le_bytes());
     out.extend_from_slice(&b.to_le_bytes());
 }
 
 pub fn put_failed(call_id: u32, reason: FailureReason, retry_after_ms: u32, out: &mut Vec<u8>) {
-    put_header(out, 6, FAILED, 0, call_id, DecidedAt::default());
+    let at = DecidedAt::default();
+    put_header(out, FAILED_BODY_LEN, FAILED, 0, call_id, at);
     out.extend_from_slice(&(reason as i32 as u16).to_le_bytes());
     out.extend_from_slice(&retry_after_ms.to_le_bytes());
 }

@@ -68,9 +68,8 @@ pub fn encode_body(command: &Command<'_>, out: &mut Vec<u8>) -> Result<(), Malfo
         | Command::ReopenSale
         | Command::ExpireHolds => {}
         Command::SetRules(sale_rules) => {
-            rules::to_proto(sale_rules)
-                .encode(out)
-                .map_err(|_| Malformed)?;
+            let message = rules::to_proto(sale_rules);
+            message.encode(out).map_err(|_| Malformed)?;
         }
         Command::BlockSeats { seats } | Command::UnblockSeats { seats } => {
             encode_seats(seats, out)?;
@@ -124,9 +123,8 @@ pub fn encode_body(command: &Command<'_>, out: &mut Vec<u8>) -> Result<(), Malfo
         | Command::RefundCharge { .. } => payments::encode(command, out),
         Command::Service(service) => service.put(out),
         Command::OpenRoom(plan) => {
-            waiting_room::plan_to_proto(plan)
-                .encode(out)
-                .map_err(|_| Malformed)?;
+            let message = waiting_room::plan_to_proto(plan);
+            message.encode(out).map_err(|_| Malformed)?;
         }
         Command::MoveRoom {
             lobby_at_ms,
@@ -222,15 +220,9 @@ fn put_run(run: SeatRun, out: &mut Vec<u8>) {
     let SeatRun {
         section,
         count,
-        first,
+        first: seat,
     } = run;
-    put_seat(
-        SeatRef {
-            section,
-            seat: first,
-        },
-        out,
-    );
+    put_seat(SeatRef { section, seat }, out);
     out.extend_from_slice(&count.to_le_bytes());
 }
 
@@ -247,12 +239,13 @@ pub fn may_be_packed(kind: CommandKind, body: &[u8]) -> bool {
         CommandKind::ConfirmHold => {
             (body.get(32)).is_some_and(|len| *len > 0 && body.len() == 33 + usize::from(*len))
         }
+        // One 16-byte ID, followed by a 4-byte TTL in `ExtendHold` and a class byte in `JoinRoom`.
         CommandKind::ExtendHold => body.len() == 20,
         CommandKind::ReleaseHold | CommandKind::CancelOrder | CommandKind::LeaveRoom => {
             body.len() == 16
         }
         CommandKind::JoinRoom => body.len() == 17,
-        // The node derives the first from a hold with a pass. The others have their own rpcs.
+        // Only the node creates a `PlaceHoldWithToken`, from a hold with a pass. The others have their own RPCs.
         CommandKind::PlaceHoldWithToken
         | CommandKind::ReleaseSeats
         | CommandKind::ChangeHold

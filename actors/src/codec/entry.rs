@@ -40,7 +40,8 @@ impl<'a> CommandsPart<'a> {
             (COUNT, self.count.into()),
             (RECORDS, 0),
         ];
-        // Each nested field extends to the end of the entry.
+        // Fill in the lengths of the nested fields backwards, as each extends to the end of the entry. Protobuf omits
+        // fields that are 0.
         let mut len = self.records.len();
         for (key, value) in fields.iter_mut().rev() {
             if matches!(*key, PARTS | COMMANDS | RECORDS) {
@@ -63,17 +64,17 @@ impl<'a> CommandsPart<'a> {
     pub fn parse_entry(mut entry: &'a [u8]) -> Option<Vec<Self>> {
         let mut parts = Vec::new();
         while !entry.is_empty() {
-            let part = &mut nested(PARTS, &mut entry)?;
-            let (sale_id, at_ms) = (number(SALE_ID, part)?, number(AT_MS, part)?);
-            let (proposer, proposal) = (number(PROPOSER, part)?, number(PROPOSAL, part)?);
-            let commands = &mut nested(COMMANDS, part)?;
+            let part = &mut read_nested(PARTS, &mut entry)?;
+            let (sale_id, at_ms) = (read_varint(SALE_ID, part)?, read_varint(AT_MS, part)?);
+            let (proposer, proposal) = (read_varint(PROPOSER, part)?, read_varint(PROPOSAL, part)?);
+            let commands = &mut read_nested(COMMANDS, part)?;
             parts.push(CommandsPart {
                 sale_id,
                 at_ms,
                 proposer,
                 proposal,
-                count: number(COUNT, commands)?.try_into().ok()?,
-                records: nested(RECORDS, commands)?,
+                count: read_varint(COUNT, commands)?.try_into().ok()?,
+                records: read_nested(RECORDS, commands)?,
             });
             if !part.is_empty() || !commands.is_empty() {
                 return None;
@@ -84,14 +85,14 @@ impl<'a> CommandsPart<'a> {
 }
 
 #[inline]
-fn number(key: u8, bytes: &mut &[u8]) -> Option<u64> {
+fn read_varint(key: u8, bytes: &mut &[u8]) -> Option<u64> {
     *bytes = bytes.strip_prefix(&[key])?;
     decode_varint(bytes).ok()
 }
 
 #[inline]
-fn nested<'a>(key: u8, bytes: &mut &'a [u8]) -> Option<&'a [u8]> {
-    let len: usize = number(key, bytes)?.try_into().ok()?;
+fn read_nested<'a>(key: u8, bytes: &mut &'a [u8]) -> Option<&'a [u8]> {
+    let len: usize = read_varint(key, bytes)?.try_into().ok()?;
     bytes.split_off(..len)
 }
 

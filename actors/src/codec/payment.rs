@@ -105,8 +105,8 @@ fn season_state(season: Option<&Season>) -> PaymentState {
     let Some(season) = season else {
         return PaymentState::Over;
     };
-    // The events buy their parts in a two-phase commit. `standing` is its outcome so far; the season is *pinned* until
-    // the decision, and *at rest* once every event has acknowledged it.
+    // The events buy their parts in a two-phase commit. `standing` is its outcome so far. The season is *pinned* until
+    // the decision, and *idle* once every event has acknowledged it.
     match season.standing {
         SeasonStatus::Unsold if season.is_pinned() => PaymentState::Closing,
         SeasonStatus::Sold if season.round == PURCHASE_ROUND && !season.is_idle() => {

@@ -38,7 +38,7 @@ const HAS_PRINCIPAL: u8 = 128;
 /// Header flag: the hold specified no TTL, and the node has filled one in.
 const HAS_DEFAULT_TTL: u8 = 64;
 
-/// Header flag: a [`NormalizationTrailer`] follows the body, because names or codes may differ from those that the caller typed.
+/// Header flag: a [`NormalizationTrailer`] follows the body, because the leader may have respelled names or codes.
 const HAS_NORMALIZATION: u8 = 32;
 
 const FLAGS: u8 = HAS_PRINCIPAL | HAS_DEFAULT_TTL | HAS_NORMALIZATION;
@@ -280,7 +280,7 @@ fn hash_seed(kind: CommandKind) -> u64 {
     }
 }
 
-/// Peeks at a record's IDs so that `Sale::warm_for` can prefetch. Only the most frequent commands are worth it.
+/// Peeks at a record's IDs so that the sale can prefetch. Only the most frequent commands are worth it.
 #[inline]
 pub fn prefetch_hint(record: &[u8]) -> Option<PrefetchHint> {
     let (header, body) = split(record)?;
@@ -303,7 +303,7 @@ pub fn prefetch_hint(record: &[u8]) -> Option<PrefetchHint> {
     })
 }
 
-/// Returns the first seat that a hold names, for `Sale::warm_seats`.
+/// Returns the first seat that a hold names, so that the sale can prefetch it.
 #[inline]
 pub(crate) fn chosen_seat(record: &[u8]) -> Option<SeatRef> {
     let at = hold_offset(CommandKind::from_number(kind_number(record))?)?;
@@ -351,7 +351,7 @@ fn read_hashed<'a>(
     } = header;
     let mut hash = original_hash.unwrap_or_else(|| xxh3_64_with_seed(body, hash_seed(kind)));
     let command = decode_body(kind, level, body, scratch)?;
-    // Some commands differ between retries, for example in their encryption. `canonical_bytes` is their canonical form.
+    // Some commands differ between retries, for example in their encryption, so their canonical form is hashed.
     if let domain::command::Command::Service(service) = &command
         && original_hash.is_none()
         && let Some(original) = service.canonical_bytes()
@@ -388,10 +388,7 @@ impl<'a> Iterator for Records<'a> {
 
     #[inline]
     fn next(&mut self) -> Option<&'a [u8]> {
-        let len = self
-            .rest
-            .first_chunk()
-            .map(|bytes| usize::from(u16::from_le_bytes(*bytes)))?;
+        let len = usize::from(u16::from_le_bytes(*self.rest.first_chunk()?));
         if len < HEADER_LEN {
             return None;
         }

@@ -369,6 +369,7 @@ fn planes_from_proto(planes: &log::SectionPlanes) -> Option<SectionPlanes> {
         held_count,
         sold_count,
     } = planes;
+    // A general-admission section has no numbered seats.
     if *seats == 0 {
         return Some(SectionPlanes::General {
             capacity: *capacity,

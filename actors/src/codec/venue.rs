@@ -54,12 +54,8 @@ fn section_to_proto(section: &SectionPlan) -> log::VenueSection {
 /// Returns `None` if the packed seats do not match the row lengths.
 pub fn from_proto(venue: &log::Venue) -> Option<Venue> {
     let log::Venue { sections } = venue;
-    Some(Venue {
-        sections: sections
-            .iter()
-            .map(section_from_proto)
-            .collect::<Option<_>>()?,
-    })
+    let sections: Option<_> = sections.iter().map(section_from_proto).collect();
+    sections.map(|sections| Venue { sections })
 }
 
 fn section_from_proto(section: &log::VenueSection) -> Option<SectionPlan> {
@@ -78,15 +74,11 @@ fn section_from_proto(section: &log::VenueSection) -> Option<SectionPlan> {
         });
     }
     let mut fields = FieldReader(seats);
-    let rows = rows
-        .iter()
-        .map(|count| {
-            let seats = (0..*count)
-                .map(|_| seat_from_fields(&mut fields))
-                .collect::<Option<Vec<_>>>()?;
-            Some(RowPlan { seats })
-        })
-        .collect::<Option<Vec<_>>>()?;
+    let read_row = |count: &u32| {
+        let seats: Option<_> = (0..*count).map(|_| seat_from_fields(&mut fields)).collect();
+        seats.map(|seats| RowPlan { seats })
+    };
+    let rows = rows.iter().map(read_row).collect::<Option<Vec<_>>>()?;
     fields.is_empty().then_some(SectionPlan::Seated {
         focal_x: *focal_x,
         focal_y: *focal_y,

@@ -157,7 +157,7 @@ pub(super) fn to_proto(room: &RoomState) -> log::RoomContents {
             out.extend_from_slice(&number.to_le_bytes());
         }),
         passes: pack(passes, put_pass),
-        outside: pack(outside, put_outside),
+        outside: pack(outside, put_token_usage),
     }
 }
 
@@ -195,12 +195,12 @@ pub(super) fn from_proto(room: &log::RoomContents) -> Option<RoomState> {
             Some(beacon.as_ref().try_into().ok()?)
         },
         lobby_len: *lobby_len,
-        visitors: unpack(visitors, visitor)?.into_iter().collect(),
+        visitors: unpack(visitors, read_visitor)?.into_iter().collect(),
         credits: unpack(credits, |fields| fields.u64().map(|bits| bits as i64))?,
-        removals: unpack(removals, removal)?,
+        removals: unpack(removals, read_removal)?,
         released: unpack(released, |fields| fields.u32())?,
-        passes: unpack(passes, pass)?,
-        outside: unpack(outside, outside_state)?,
+        passes: unpack(passes, read_pass)?,
+        outside: unpack(outside, read_token_usage)?,
     })
 }
 
@@ -239,7 +239,7 @@ fn put_visitor(visitor: &VisitorState, out: &mut Vec<u8>) {
     out.extend_from_slice(&[*party, *passed_with]);
 }
 
-fn visitor(fields: &mut FieldReader<'_>) -> Option<VisitorState> {
+fn read_visitor(fields: &mut FieldReader<'_>) -> Option<VisitorState> {
     Some(VisitorState {
         visitor: VisitorId(fields.id()?),
         partner: PartnerId(fields.u32()?),
@@ -275,7 +275,7 @@ fn put_removal(removal: &Removal, out: &mut Vec<u8>) {
     out.extend_from_slice(&rule.to_le_bytes());
 }
 
-fn removal(fields: &mut FieldReader<'_>) -> Option<Removal> {
+fn read_removal(fields: &mut FieldReader<'_>) -> Option<Removal> {
     let (number, at_ms) = (fields.u32()?, fields.u64()?);
     let reason = match (fields.u8()?, fields.u32()?) {
         (0, 0) => Reason::Left,
@@ -300,7 +300,7 @@ fn put_pass(pass: &PassState, out: &mut Vec<u8>) {
     out.extend_from_slice(&spent.to_le_bytes());
 }
 
-fn put_outside(state: &TokenUsageState, out: &mut Vec<u8>) {
+fn put_token_usage(state: &TokenUsageState, out: &mut Vec<u8>) {
     let TokenUsageState {
         partner,
         visitor,
@@ -313,7 +313,7 @@ fn put_outside(state: &TokenUsageState, out: &mut Vec<u8>) {
     out.extend_from_slice(&taken.to_le_bytes());
 }
 
-fn outside_state(fields: &mut FieldReader<'_>) -> Option<TokenUsageState> {
+fn read_token_usage(fields: &mut FieldReader<'_>) -> Option<TokenUsageState> {
     Some(TokenUsageState {
         partner: PartnerId(fields.u32()?),
         visitor: VisitorId(fields.id()?),
@@ -322,7 +322,7 @@ fn outside_state(fields: &mut FieldReader<'_>) -> Option<TokenUsageState> {
     })
 }
 
-fn pass(fields: &mut FieldReader<'_>) -> Option<PassState> {
+fn read_pass(fields: &mut FieldReader<'_>) -> Option<PassState> {
     Some(PassState {
         number: fields.u32()?,
         ends_ms: fields.u64()?,

@@ -43,7 +43,7 @@ async fn actor_wakes_once_for_all_queued_messages() {
     let mailbox = Mailbox::<u32, &str>::new(8);
     assert!(mailbox.wait().now_or_never().is_none(), "nothing was sent");
     assert!(mailbox.try_send(1).is_ok());
-    mailbox.send_note("a tick");
+    mailbox.note("a tick");
     assert!(mailbox.send(2).await.is_ok());
     assert!(mailbox.wait().await);
     assert_eq!(drain(&mailbox), (vec![1, 2], vec!["a tick"]));
@@ -112,7 +112,7 @@ fn closed_mailbox_returns_the_message() {
     assert_eq!(mailbox.close().messages, [1]);
     assert!(matches!(waiting.now_or_never(), Some(Err(SendError(2)))));
     assert!(matches!(mailbox.try_send(3), Err(TrySendError::Closed(3))));
-    mailbox.send_note(());
+    mailbox.note(());
     assert_eq!(drain(&mailbox), (vec![], vec![]));
 }
 

@@ -81,10 +81,7 @@ impl Mover {
         } else if to == from || !map.groups.contains_key(&to) {
             return Err(refuse("the target must be another sale group"));
         }
-        let machine = self
-            .sales
-            .machine(from)
-            .filter(|machine| machine.is_leader());
+        let machine = self.sales.machine(from).filter(|it| it.is_leader());
         let machine = machine.ok_or(MoveFailure::NotLeader(from))?;
         let guard = self.try_lock(from, sale).ok_or_else(busy)?;
         let (handle, came_by) = match (machine.sale(sale).await, machine.copy_state(sale).await) {
@@ -115,11 +112,8 @@ impl Mover {
             moving: Some(Move { from, to, stage }),
             ..assignment.clone()
         };
-        match self
-            .cluster
-            .change_map(assignment.change_to(sale.0, &copying))
-            .await
-        {
+        let change = assignment.change_to(sale.0, &copying);
+        match self.cluster.change_map(change).await {
             Ok(_) => {}
             // Another change to the assignment came first.
             Err(MapFailure::Rejected(MapRejection::EpochMoved)) => return Err(busy()),
@@ -210,13 +204,8 @@ impl MoveDriver {
             let head = encode_head(&part, level).ok_or("the sale could not be serialised")?;
             Ok((head, sale.digest(), part.body.has_vault()))
         };
-        let result = self
-            .guard
-            .mover
-            .sales
-            .background()
-            .run_blocking("move", work)
-            .await;
+        let sales = &self.guard.mover.sales;
+        let result = sales.background().run_blocking("move", work).await;
         let (head, digest, has_vault) = result.ok_or("the rewrite was interrupted")??;
         self.has_vault = has_vault;
         self.send(head, Some(digest)).await
@@ -249,27 +238,23 @@ impl MoveDriver {
         } = self.handle.begin_tail().await?;
         self.has_vault = part.body.has_vault();
         let work = move || encode_head(&part, level);
-        let head = self
-            .guard
-            .mover
-            .sales
-            .background()
-            .run_blocking("move", work)
-            .await;
+        let sales = &self.guard.mover.sales;
+        let head = sales.background().run_blocking("move", work).await;
         let head = head.flatten().ok_or("the sale could not be serialised")?;
         self.send(head, None).await?;
-        let mut may_commit = false;
+        let mut has_checked_root = false;
         for _ in 0..ROUNDS_MAX {
             let parts = self.take_tail().await?.parts;
             let is_short = parts.len() <= self.piece_bytes;
             self.send(parts, None).await?;
-            if is_short && may_commit {
+            if is_short && has_checked_root {
                 return Ok(keep_alive);
             } else if is_short {
                 // Once the sale is fenced, both commit and rollback need the root group, so check that it is available.
+                // The tail grows during that check, so catch up once more afterwards.
                 let map = self.guard.latest_map().await;
                 map.map_err(|failure| failure.to_string())?;
-                may_commit = true;
+                has_checked_root = true;
             }
         }
         Err("the sale changes faster than it can be copied".into())
@@ -299,21 +284,13 @@ impl MoveDriver {
         Ok(chunk)
     }
 
-    /// Sends bytes in pieces, and returns once the target's leader has applied them. A digest marks the end of the
-    /// copy.
+    /// Sends bytes in pieces, and waits until the target's leader has applied them. A digest ends the copy.
     async fn send(&mut self, bytes: Vec<u8>, mut last_digest: Option<u64>) -> Result<(), String> {
         let (mut rest, to) = (Bytes::from(bytes), self.to);
         while !rest.is_empty() || last_digest.is_some() {
             // The assignment changes if a new leader has rolled the move back.
-            if self
-                .guard
-                .mover
-                .cluster
-                .map()
-                .assignment(self.guard.sale.0)
-                .as_ref()
-                != Some(&self.assignment)
-            {
+            let current = self.guard.mover.cluster.map().assignment(self.guard.sale.0);
+            if current.as_ref() != Some(&self.assignment) {
                 return Err("its group's leader has changed".into());
             }
             let bytes = rest.split_to(rest.len().min(self.piece_bytes));
@@ -326,11 +303,8 @@ impl MoveDriver {
                 has_vault,
                 digest,
             });
-            let response = timeout(
-                PIECE_TIMEOUT,
-                self.guard.remote_step(to, self.assignment.moves, piece),
-            )
-            .await;
+            let request = self.guard.remote_step(to, self.assignment.moves, piece);
+            let response = timeout(PIECE_TIMEOUT, request).await;
             let response = response.map_err(|_| format!("group {to} has no reachable leader"))?;
             if !response.fault.is_empty() {
                 return Err(format!(

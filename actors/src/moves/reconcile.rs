@@ -46,12 +46,8 @@ pub(super) async fn run(mover: Weak<Mover>) {
             let mut sales: BTreeSet<SaleId> = assignments.map(|(id, _)| SaleId(*id)).collect();
             sales.extend(machine.moved_sales(is_full_scan).await);
             for sale in sales {
-                if next_step(
-                    group,
-                    machine.copy_state(sale).await,
-                    map.assignment(sale.0).as_ref(),
-                )
-                .is_some()
+                let copy = machine.copy_state(sale).await;
+                if next_step(group, copy, map.assignment(sale.0).as_ref()).is_some()
                     && let Some(guard) = mover.try_lock(group, sale)
                 {
                     tokio::spawn(async move {
@@ -112,7 +108,7 @@ impl MoveGuard {
     async fn find_step(&self) -> Option<(NextStep, CopyState, Option<Assignment>)> {
         let machine = self.mover.sales.machine(self.group)?;
         let read_copy = || async {
-            // `confirm_leadership` confirms leadership, so that the read is up to date.
+            // Only a confirmed leader is certain to read the latest state.
             if machine.confirm_leadership().await {
                 Some(machine.copy_state(self.sale).await)
             } else {
@@ -124,30 +120,21 @@ impl MoveGuard {
         if read_copy().await? != copy {
             return None;
         }
-        Some((
-            next_step(self.group, copy, assignment.as_ref())?,
-            copy,
-            assignment,
-        ))
+        let step = next_step(self.group, copy, assignment.as_ref())?;
+        Some((step, copy, assignment))
     }
 
     /// Handles a complete copy of a sale that the map assigns to another group. See [`NextStep::GiveWay`].
     async fn resolve_duplicate(&self, copy: CopyState, assignment: &Assignment) -> Option<()> {
         let (came_by, last_move) = match copy {
             CopyState::Active { came_by } => (came_by, came_by),
-            CopyState::Fenced {
-                came_by,
-                number: by,
-            } => (came_by, by),
+            CopyState::Fenced { came_by, number } => (came_by, number),
             CopyState::Arrived(number) => (number, number),
             CopyState::None | CopyState::Arriving(_) => return None,
         };
         // Ask the assigned group to activate its copy. If it has no complete one, claim the sale for this group.
-        let open = self.remote_step(
-            assignment.group,
-            assignment.came_by,
-            Step::Open(OpenArrival {}),
-        );
+        let step = Step::Open(OpenArrival {});
+        let open = self.remote_step(assignment.group, assignment.came_by, step);
         if !timeout(STEP_TIMEOUT, open).await.ok()?.is_whole {
             let (sale, group, named) = (self.sale.0, self.group, assignment.group);
             tracing::warn!(
@@ -200,11 +187,8 @@ impl MoveGuard {
     }
 
     async fn replace(&self, assignment: &Assignment, next: Assignment) -> Option<()> {
-        let changed = self
-            .mover
-            .cluster
-            .change_map(assignment.change_to(self.sale.0, &next));
-        changed.await.ok().map(drop)
+        let change = assignment.change_to(self.sale.0, &next);
+        self.mover.cluster.change_map(change).await.ok().map(drop)
     }
 
     async fn propose(&self, number: u32, step: Step) -> Option<()> {

@@ -79,24 +79,19 @@ impl Mover {
         Ok(())
     }
 
-    /// Marks a sale as created if it was moved, froze or went on sale, because each of those requires a finished
-    /// creation.
+    /// Marks a sale as created if it was moved, froze or went on sale, all of which require a finished creation.
     async fn finish_creation(
         &self,
         machine: &GroupSales,
         copy: &WholeSale,
     ) -> Result<(), RelistFailure> {
         let sale_id = copy.sale_id;
-        let listed = self
-            .cluster
-            .map()
-            .sales
-            .get(&sale_id)
-            .map(|entry| entry.state);
+        let listed = self.cluster.map().sales.get(&sale_id).map(|it| it.state);
         if listed != Some(SaleState::Reserved) {
             return Ok(());
         }
-        if (copy.came_by, copy.stopped_by) == (0, 0) {
+        let was_never_moved = copy.came_by == 0 && copy.stopped_by == 0;
+        if was_never_moved {
             let summary = async { machine.sale(SaleId(sale_id)).await?.summary().await.ok() };
             let summary = summary.await.ok_or(RelistFailure::Unread(sale_id))?;
             if summary.phase == Phase::Announced && summary.frozen.is_none() {
@@ -121,12 +116,8 @@ impl Mover {
                 && assignment.moving.is_none()
                 && assignment.moves < copy.came_by
         };
-        let Some(assignment) = self
-            .cluster
-            .map()
-            .assignment(copy.sale_id)
-            .filter(is_behind)
-        else {
+        let assignment = self.cluster.map().assignment(copy.sale_id);
+        let Some(assignment) = assignment.filter(is_behind) else {
             return Ok(());
         };
         let next = Assignment {
@@ -134,9 +125,7 @@ impl Mover {
             moves: copy.came_by.max(copy.stopped_by),
             ..assignment.clone()
         };
-        let changed = self
-            .cluster
-            .change_map(assignment.change_to(copy.sale_id, &next));
-        changed.await.map(drop)
+        let change = assignment.change_to(copy.sale_id, &next);
+        self.cluster.change_map(change).await.map(drop)
     }
 }

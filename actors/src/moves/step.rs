@@ -50,7 +50,7 @@ pub(super) fn next_step(
             (CopyState::Fenced { number: by, .. }, _) => Some(NextStep::Lift(by)),
             (CopyState::Arrived(number), _) => Some(NextStep::Open(number)),
             (CopyState::Arriving(number), _) => Some(NextStep::Discard(number)),
-            // The target may have the only copy.
+            // This group has no copy, so the target may have the only one. End the move without clearing the target.
             (CopyState::None, Some(MoveStage::Undone)) => Some(NextStep::End),
             (_, Some(MoveStage::Undone)) => Some(NextStep::ClearTarget(assignment.moving?.to)),
             _ => None,

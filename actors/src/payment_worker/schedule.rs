@@ -138,14 +138,11 @@ mod tests {
             let ready: Vec<_> = due
                 .filter(|due| schedule.mark_due_and_check_ready(key(due), now))
                 .collect();
-            for step in schedule
-                .prune_and_queue(&ready, now)
-                .into_values()
-                .flatten()
-                .take(per_s)
-            {
+            let lanes = schedule.prune_and_queue(&ready, now);
+            for step in lanes.into_values().flatten().take(per_s) {
                 let key = key(&step[0]);
                 schedule.start(key);
+                // A running step is never ready, however long it takes.
                 assert!(!schedule.mark_due_and_check_ready(key, now + INTERVAL * 100));
                 schedule.end(key, is_answered, now);
                 let (order, _) = key;

@@ -171,12 +171,12 @@ pub(crate) async fn spawn(
         normalizer: Default::default(),
         changes: Vec::new(),
     };
-    // The actor is unnamed, because ractor's registry is global and simulated nodes share a process.
     let worker = Worker {
         owner,
         inbox: Inbox::default(),
         rounds: 0,
     };
+    // The actor is unnamed, because ractor's registry is global and simulated nodes share a process.
     let (actor, _joined) = Actor::spawn_linked(None, SaleActor, Some(worker), supervisor).await?;
     shared.mailbox.connect(actor);
     Ok(SaleHandle { shared })
@@ -281,6 +281,7 @@ fn run_round(worker: &mut Worker) -> bool {
     let is_timed = rounds.is_multiple_of(TIMED_EVERY);
     *rounds = rounds.wrapping_add(1);
     let has_waiting_room = owner.has_waiting_room();
+    // A sale with a waiting room times every round, to measure how busy it is.
     let started = (is_timed || has_waiting_room).then(Instant::now);
     owner.changes = CHANGES.take();
     let mut prefetched = 0;
@@ -299,10 +300,9 @@ fn run_round(worker: &mut Worker) -> bool {
     }
     // Notes come last, because a proposal's result must be handled after its log entry.
     if inbox.messages.is_empty() {
-        inbox
-            .notes
-            .drain(..)
-            .for_each(|note| owner.handle_note(note));
+        for note in inbox.notes.drain(..) {
+            owner.note(note);
+        }
     }
     owner.finish_round();
     debug_assert!(owner.changes.is_empty());

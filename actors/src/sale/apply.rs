@@ -123,10 +123,10 @@ impl Owner {
         if self.changes.is_empty() {
             return;
         }
-        if self.term.is_some() {
-            self.context
-                .metrics
-                .observe_changes(self.size, &self.changes);
+        let is_leader = self.term.is_some();
+        if is_leader {
+            let metrics = &self.context.metrics;
+            metrics.observe_changes(self.size, &self.changes);
         }
         self.change_log.push(&self.changes);
         // No wake-up is lost, because a watcher registers and then reads through the mailbox before it waits.
@@ -168,7 +168,7 @@ impl Owner {
                 if commands > PREFETCH_BATCH && number % PREFETCH_BATCH == 0 {
                     prefetch_next(sale, &mut lookahead);
                 }
-                let before = sale.revision();
+                let revision_before = sale.revision();
                 let request = record::decode(bytes, &mut self.scratch);
                 let buyer = match &request {
                     Ok(request) if tracks_passes => buyer_of(request),
@@ -184,8 +184,10 @@ impl Owner {
                             self.context.metrics.observe_refusal(self.size, rejection);
                         }
                         if let Some(buyer) = buyer {
-                            self.meter.record_hold(sale, before, buyer, &outcome);
+                            self.meter
+                                .record_hold(sale, revision_before, buyer, &outcome);
                         }
+                        // Answer with a price or payment status if the command has one, else with the outcome.
                         let is_answered = match (&outcome, detail.filter(|_| has_callers)) {
                             (Outcome::Done(done), Some(detail)) => {
                                 detail.respond(sale, index, done, &mut responder)
@@ -218,12 +220,10 @@ impl Owner {
                 }
                 // Journal only the commands before the panic.
                 Some((number, _)) => {
-                    let applied_len: usize = Records::new(&records)
-                        .take(*number as usize)
-                        .map(<[u8]>::len)
-                        .sum();
+                    let applied = Records::new(&records).take(*number as usize);
+                    let applied_len: usize = applied.map(<[u8]>::len).sum();
                     journal.add(at_ms, &records[..applied_len]);
-                    // Inspect the records, because a half-changed sale must not be read.
+                    // Detect erasures from the commands' kinds, because a half-changed sale must not be read.
                     has_erased = Records::new(&records[..applied_len])
                         .filter_map(|bytes| CommandKind::from_number(record::kind_number(bytes)))
                         .any(|kind| kind.erases());
@@ -488,19 +488,18 @@ pub(crate) fn apply_part(
     faults: &Faults,
 ) -> Result<(), String> {
     let mut scratch = Scratch::default();
-    let mut apply = |request: Result<Request<'_>, Malformed>, principal: &[u8]| match apply_decoded(
-        sale, part.at_ms, &request, principal, changes, faults,
-    ) {
-        Applied::Decided(_) => Ok(()),
-        Applied::Panicked(message) => Err(message),
+    let mut apply = |request: Result<Request<'_>, Malformed>, principal: &[u8]| {
+        let applied = apply_decoded(sale, part.at_ms, &request, principal, changes, faults);
+        match applied {
+            Applied::Decided(_) => Ok(()),
+            Applied::Panicked(message) => Err(message),
+        }
     };
     match &part.body {
         Some(log::part::Body::Commands(commands)) => {
             Records::new(&commands.records).try_for_each(|bytes| {
-                apply(
-                    record::decode(bytes, &mut scratch),
-                    record::principal(bytes),
-                )
+                let request = record::decode(bytes, &mut scratch);
+                apply(request, record::principal(bytes))
             })
         }
         Some(log::part::Body::Document(it)) => {

@@ -39,7 +39,7 @@ pub(crate) struct ArchivedSale {
     pub(super) summary: Summary,
     pub(super) stats: SaleStats,
     pub(super) remarks: Remarks,
-    note: Mutex<CachedSummary>,
+    cached: Mutex<CachedSummary>,
 }
 
 /// The summaries that stay in memory after a sale is archived.
@@ -48,7 +48,7 @@ struct Resident {
     summary: Summary,
     stats: SaleStats,
     remarks: Remarks,
-    note: CachedSummary,
+    cached: CachedSummary,
 }
 
 /// A copy of a finished sale, to be written to the archive outside its actor.
@@ -87,7 +87,7 @@ impl Resident {
             summary: Summary::new(sale, now_ms),
             stats: SaleStats::new(sale, 0, now_ms),
             remarks: Remarks::new(sale),
-            note: archive.note(sale, now_ms),
+            cached: archive.note(sale, now_ms),
         })
     }
 
@@ -110,13 +110,13 @@ impl Resident {
             summary: self.summary,
             stats: self.stats,
             remarks: self.remarks,
-            note: Mutex::new(self.note),
+            cached: Mutex::new(self.cached),
         }))
     }
 }
 
 impl ArchiveCandidate {
-    /// Blocks.
+    /// Encodes the sale and writes it to the archive, with blocking I/O.
     pub fn store(self) -> Option<Arc<ArchivedSale>> {
         let snapshot = log::SaleSnapshot {
             layout: self.layout,
@@ -149,16 +149,14 @@ impl ArchivedSale {
         loaded.ok()
     }
 
-    fn read_note<N: 'static, T>(
+    fn read_cached<N: 'static, T>(
         &self,
         now_ms: u64,
-        read_note: impl FnOnce(&N) -> Option<T>,
+        read: impl FnOnce(&N) -> Option<T>,
     ) -> Option<T> {
-        let note = self.note.lock().unwrap_or_else(PoisonError::into_inner);
-        let content = note.content.downcast_ref::<N>();
-        content
-            .filter(|_| now_ms < note.until_ms)
-            .and_then(read_note)
+        let cached = self.cached.lock().unwrap_or_else(PoisonError::into_inner);
+        let content = cached.content.downcast_ref::<N>();
+        content.filter(|_| now_ms < cached.until_ms).and_then(read)
     }
 
     /// Returns the sale's part of a snapshot, without its id and index. Blocks.
@@ -182,11 +180,11 @@ impl SaleHandle {
     }
 
     /// Like `read_now`, for periodic scans of all sales. It does not keep a sale in memory. An archived sale is
-    /// answered from its cached [`CachedSummary`] if possible, and otherwise loaded temporarily.
+    /// answered by `read_cached` from its [`CachedSummary`] if possible, and otherwise loaded temporarily.
     pub async fn read_or_cached<N: 'static, T: Send + 'static>(
         &self,
         read: impl FnOnce(&Sale, u64) -> T + Send + 'static,
-        read_note: impl FnOnce(&N) -> Option<T> + Send + 'static,
+        read_cached: impl FnOnce(&N) -> Option<T> + Send + 'static,
     ) -> Result<T, ReadFailure> {
         // The inner `Err` is not a failure: it hands an archived sale back, to be read outside the actor.
         let inspect = move |owner: &mut Owner| {
@@ -200,14 +198,17 @@ impl SaleHandle {
             Ok(value) => return Ok(value),
             Err(archived) => archived,
         };
-        if let Some(value) = archived.read_note(now_ms, read_note) {
+        if let Some(value) = archived.read_cached(now_ms, read_cached) {
             return Ok(value);
         }
         let background = Arc::clone(&context.background);
         let load = move || {
             let (sale, _layout) = archived.load(&context)?;
-            let note = context.archive.get()?.note(&sale, now_ms);
-            *archived.note.lock().unwrap_or_else(PoisonError::into_inner) = note;
+            let cached = context.archive.get()?.note(&sale, now_ms);
+            *archived
+                .cached
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner) = cached;
             Some(read(&sale, now_ms))
         };
         let value = background.run_blocking_serially("load", load).await;

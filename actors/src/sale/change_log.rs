@@ -94,12 +94,12 @@ impl ChangeLog {
         let Some(last) = changes.last() else { return };
         self.cached = None;
         let excess = (self.ring.len() + changes.len()).saturating_sub(self.capacity);
-        let (old, new) = (excess.min(self.ring.len()), changes);
-        if let Some(evicted) = self.ring.drain(..old).next_back() {
+        let (evicted_count, new) = (excess.min(self.ring.len()), changes);
+        if let Some(evicted) = self.ring.drain(..evicted_count).next_back() {
             self.from = evicted.revision;
         }
         // The batch itself may exceed the capacity.
-        let (skipped, retained) = new.split_at(excess - old);
+        let (skipped, retained) = new.split_at(excess - evicted_count);
         if let Some(evicted) = skipped.last() {
             self.from = evicted.revision;
         }

@@ -2,9 +2,8 @@
 //! bytes, a few may be in flight at once, and there is no linger timer.
 //!
 //! `term` is set while this replica leads. A proposal is `stalled` if the group's queue was full, and must be retried
-//! before any other. A *rush* is a period of very high load. After a clock jump, the node keeps a *provisional* time
-//! until the jump is confirmed, and then steps over a [`Gap`]. `planted(..)` switches on a deliberate bug for mutation
-//! tests.
+//! before any other. After a clock jump, the node keeps a *provisional* time until the jump is confirmed, and then
+//! steps over a [`Gap`]. `planted(..)` switches on a deliberate bug for mutation tests.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -83,7 +82,7 @@ impl Owner {
             in_flight if in_flight >= config.in_flight => false,
             _ if self.may_overlap() => !self.waiting.is_empty(),
             1..PARTIAL_BATCHES_MAX => self.has_waiting(self.partial_commands_min(), usize::MAX),
-            // A short queue is meant to bound latency, so the pipeline does not outgrow it.
+            // Operators shorten the queue to bound latency, so the commands in flight must not exceed its size either.
             in_flight => {
                 in_flight * config.batch_commands < config.queue_commands
                     && self.has_waiting(config.batch_commands, config.batch_bytes)
@@ -111,7 +110,8 @@ impl Owner {
     }
 
     /// Returns how many commands must arrive before another batch can follow those in flight. Fewer need not wake the
-    /// actor: the next log entry or tick does. A sale with a waiting room times each call from its arrival.
+    /// actor, because the next log entry or tick will. Returns `None` if every call must wake it, as with a waiting
+    /// room, which measures each call's latency from its arrival.
     pub(super) fn commands_awaited(&self) -> Option<usize> {
         let is_batching = self.in_flight.len() > 0
             && self.term.is_some()
@@ -202,7 +202,7 @@ impl Owner {
             trace,
         } = calls;
         batch.traced.extend(trace);
-        // These rejections do not depend on the sale's revision, so they report none.
+        // These rejections hold regardless of which node leads, so they report no revision.
         let at = DecidedAt::default();
         let level = self.level.get();
         let mut refused = Vec::new();
@@ -221,7 +221,8 @@ impl Owner {
                     put_rejected(call_id, at, Rejection::KeyFromFuture, &mut refused);
                     true
                 }
-                // The cluster has reached this log level and the group is about to. `NoLeader` makes the gateway retry.
+                // The command needs a log level that the cluster has reached, but this group not yet. `NoLeader` makes
+                // the gateway retry.
                 Some((header, _)) if header.level() > level => {
                     put_failed(call_id, FailureReason::NoLeader, 0, &mut refused);
                     true
@@ -238,6 +239,7 @@ impl Owner {
                     true
                 }
             };
+            // Usually nothing is refused, and all records are copied at once after the loop.
             if is_refused {
                 if refused_count == 0 {
                     // Copy the records accepted so far. IDs may repeat, so take them by position.
@@ -380,7 +382,7 @@ impl Owner {
                 ProposalOutcome::TooLarge { .. } => Some(FailureReason::BadRequest),
                 ProposalOutcome::Unknown => None,
             };
-            shared.mailbox.send_note(Note::Lost { proposal, failure });
+            shared.mailbox.note(Note::Lost { proposal, failure });
         });
         match self.group.propose(term, entry.clone(), reply) {
             Ok(()) => {

@@ -78,11 +78,8 @@ impl SaleHandle {
             self.shared.queued.fetch_sub(commands, Ordering::AcqRel);
             return Err(calls);
         }
-        let Err(error) = self
-            .shared
-            .mailbox
-            .try_send_weighted(Message::Calls(calls), commands)
-        else {
+        let message = Message::Calls(calls);
+        let Err(error) = self.shared.mailbox.try_send_weighted(message, commands) else {
             return Ok(());
         };
         self.shared.queued.fetch_sub(commands, Ordering::AcqRel);
@@ -207,7 +204,7 @@ impl SaleHandle {
     pub(crate) fn tick(&self, now_ms: u64) {
         if self.shared.wake_at_ms.load(Ordering::Acquire) <= now_ms {
             self.shared.wake_at_ms.store(u64::MAX, Ordering::Release);
-            self.shared.mailbox.send_note(Note::Tick);
+            self.shared.mailbox.note(Note::Tick);
         }
     }
 

@@ -61,20 +61,13 @@ impl InFlights {
 
     /// The newest proposal that may free seats, or may contain the first attempt of a retried hold.
     pub fn last_affecting_seats(&self) -> Option<u64> {
-        let mut newest = self.proposals.iter().rev();
-        Some(
-            newest
-                .find(|it| it.frees_seats || it.seat_requests > 0)?
-                .proposal,
-        )
+        let affects_seats = |it: &&InFlight| it.frees_seats || it.seat_requests > 0;
+        Some(self.proposals.iter().rfind(affects_seats)?.proposal)
     }
 
     /// Returns the number of commands in flight that may take seats.
     pub fn seat_requests(&self) -> usize {
-        self.proposals
-            .iter()
-            .map(|in_flight| in_flight.seat_requests)
-            .sum()
+        self.proposals.iter().map(|it| it.seat_requests).sum()
     }
 
     /// Returns whether this proposal or an earlier one is still in flight.

@@ -46,11 +46,12 @@ impl StateImage {
         let state = image.state();
         let is_on_sale = matches!(state.phase, Phase::Open | Phase::Paused);
         let mut payments = state.payments.iter();
-        // `office` is the after-sale state. A payment or season ticket is *at rest* when nothing about it is pending.
+        // `office` is the after-sale state.
         let mut vouchers = state.office.iter().flat_map(|it| &it.vouchers);
         let is_settled = payments.all(Payment::is_closed_and_repaid)
             && vouchers.all(|(_, balance)| *balance == 0);
-        // Other events may still wait for this one's decision, or a buyer for the refund of its part.
+        // A season ticket spans several events. The others may still wait for this event's decision on one, or its
+        // buyer for a refund.
         let mut seasons = state.seasons.iter().map(|(_, season)| season);
         let is_settled = is_settled && seasons.all(|it| it.is_idle() && it.unreported().is_none());
         state.holds.is_empty() && state.orders.is_empty() && is_settled && !is_on_sale

@@ -168,7 +168,7 @@ impl Owner {
         }
     }
 
-    pub fn handle_note(&mut self, handle_note: Note) {
+    pub fn note(&mut self, handle_note: Note) {
         match handle_note {
             Note::Lost { proposal, failure } => self.on_lost(proposal, failure),
             Note::Tick => self.on_tick(),
@@ -211,7 +211,8 @@ impl Owner {
         }
     }
 
-    /// Uses the group's level, because the sale adopts a new one only with its next command.
+    /// Returns whether names in commands may be respelled. This uses the group's log level, because the sale adopts a
+    /// new level only with its next command.
     pub(super) fn may_normalize(&self) -> bool {
         Feature::AnySpelling.is_active_at(self.level.get())
     }
@@ -280,6 +281,7 @@ impl Owner {
         }
     }
 
+    /// Answers the callers of a proposal that returned no result. Without a `failure`, its outcome is unknown.
     fn on_lost(&mut self, proposal: u64, failure: Option<FailureReason>) {
         self.expiring = false;
         let Some(in_flight) = self.in_flight.take(proposal) else {

@@ -1,8 +1,8 @@
 //! Prefetches the memory that the next commands need, by reading it early so that the cache misses overlap.
 //!
-//! The values are discarded; `black_box` only stops the compiler from removing the reads. The sale's `warm*` methods do
-//! the same for its own tables. `Owner` is the sale actor's state, and a *delivery* is the sale's share of a committed
-//! log entry.
+//! The values are discarded; `black_box` only stops the compiler from removing the reads. The sale's `prefetch*`
+//! methods do the same for its own tables. `Owner` is the sale actor's state, and a *delivery* is the sale's share of a
+//! committed log entry.
 
 use std::collections::VecDeque;
 use std::hint::black_box;
@@ -73,18 +73,14 @@ impl Owner {
             }
         }
         if messages > 0 {
-            self.in_flight
-                .next_callers()
-                .iter()
-                .for_each(Caller::prefetch);
+            let callers = self.in_flight.next_callers();
+            callers.iter().for_each(Caller::prefetch);
             sale.prefetch();
             journal.prefetch();
             self.change_log.prefetch();
             let deliveries = queue.range(..messages).filter_map(commands_of);
-            prefetch_next(
-                sale,
-                deliveries.flat_map(|(_, records)| Records::new(records)),
-            );
+            let records = deliveries.flat_map(|(_, records)| Records::new(records));
+            prefetch_next(sale, records);
         }
         messages
     }

@@ -79,11 +79,7 @@ impl ParkedCalls {
 
     /// Removes the calls whose deadline has passed, among those that wait for the next barrier.
     pub fn take_overdue(&mut self, now: Instant) -> Vec<Calls> {
-        if self
-            .arrived
-            .iter()
-            .all(|parked| parked.calls.deadline > now)
-        {
+        if self.arrived.iter().all(|it| it.calls.deadline > now) {
             return Vec::new();
         }
         let arrived = std::mem::take(&mut self.arrived).into_iter();
@@ -95,8 +91,8 @@ impl ParkedCalls {
 }
 
 impl Owner {
-    /// Parks calls that are certain or likely to be rejected, or returns them if they must be proposed. The last two
-    /// parameters describe the batch that is being filled.
+    /// Parks calls that are certain or likely to be rejected, or returns them if they must be proposed. `frees_seats`
+    /// and `seat_requests` describe the calls that are already in the batch for the next proposal.
     pub(super) fn try_park(
         &mut self,
         calls: Calls,
@@ -218,11 +214,10 @@ impl Owner {
             || stalled.any(|(in_flight, _)| in_flight.proposal <= proposal)
     }
 
-    /// Handles the barrier's result; `proved` says whether leadership was confirmed. Each waiting call is rejected,
-    /// parked again or proposed.
-    pub(super) fn on_barrier_result(&mut self, proved: bool) {
+    /// Handles the barrier's result. Each waiting call is rejected, parked again or proposed.
+    pub(super) fn on_barrier_result(&mut self, is_leader_confirmed: bool) {
         self.refusals.is_barrier_running = false;
-        let may_refuse = proved && self.term.is_some();
+        let may_refuse = is_leader_confirmed && self.term.is_some();
         // Seats that are freed in the meantime must go to the earliest calls.
         let last_freeing = self.in_flight.last_that_frees();
         let free = match &self.state {

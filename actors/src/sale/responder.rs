@@ -33,7 +33,7 @@ impl Caller {
         }
     }
 
-    /// Prefetches the call IDs and the start of the caller's state.
+    /// Reads the call IDs and the receiver's reference count, only to load them into the CPU cache.
     pub fn prefetch(&self) {
         std::hint::black_box((
             self.call_ids.get(0),

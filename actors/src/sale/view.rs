@@ -22,14 +22,14 @@ pub struct SeatsView {
     pub sections: Vec<SectionSeats>,
 }
 
-/// One section's seats: one bit a seat, lowest bit first; a seat in no plane is free.
+/// One section's seats. Each plane is a bitmap with one bit per seat, lowest bit first. A seat in no plane is free.
 #[derive(Clone, Debug, Default)]
 pub struct SectionSeats {
     pub seat_count: u32,
     pub held: Bytes,
     pub sold: Bytes,
     pub blocked: Bytes,
-    /// General admission.
+    /// This and the following counts are set only for a general-admission section, which has no bitmaps.
     pub capacity: u32,
     pub held_count: u32,
     pub sold_count: u32,

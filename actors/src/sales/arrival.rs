@@ -78,7 +78,7 @@ impl IncomingMove {
         let faults = sales.context.faults;
         sales.background().run("arrival", async move {
             match build(incoming, &report, &faults).await {
-                // The arrival may have been discarded.
+                // The receiver is gone if the move was abandoned.
                 Ok(rebuilt) => drop(done.send(rebuilt)),
                 Err(error) => drop(report.send_replace(Err(error))),
             }
@@ -121,16 +121,16 @@ impl IncomingMove {
             is_complete: self.is_complete,
         };
         async move {
-            // Stop waiting when the builder reaches the goal or fails.
-            let is_reached = |it: &Result<Applied, _>| !it.as_ref().is_ok_and(|it| *it < goal);
-            match progress.wait_for(is_reached).await {
+            let is_reached_or_failed =
+                |it: &Result<Applied, _>| !it.as_ref().is_ok_and(|it| *it < goal);
+            match progress.wait_for(is_reached_or_failed).await {
                 Ok(reached) => reached.clone().map(drop),
                 Err(_) => Err("the copy was not built".into()),
             }
         }
     }
 
-    /// Waits until a complete arrival has been rebuilt.
+    /// Waits until the sale has been rebuilt from a complete set of pieces.
     pub async fn finish(self) -> Result<RebuiltSale, String> {
         self.applied().await?;
         self.rebuilt.await.map_err(|error| error.to_string())

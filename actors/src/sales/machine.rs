@@ -454,11 +454,8 @@ impl Machine for GroupSales {
         // Queue a barrier in every actor while the registry is locked, so that all capture the same log position.
         let mut parts = Vec::with_capacity(registry.sales.len());
         for sale in registry.sales.values() {
-            parts.push(
-                sale.request_snapshot_part()
-                    .await
-                    .map_err(|_| MachineError::Stopped)?,
-            );
+            let part = sale.request_snapshot_part().await;
+            parts.push(part.map_err(|_| MachineError::Stopped)?);
         }
         Ok(Box::pin(async move {
             let mut images = Vec::with_capacity(parts.len());
@@ -521,12 +518,8 @@ impl Machine for GroupSales {
         self.level.raise(level);
         self.erased_index.store(erased_index, Ordering::Release);
         registry.digests.clear();
-        let removed: Vec<SaleId> = registry
-            .sales
-            .keys()
-            .filter(|id| parts.iter().all(|part| part.sale != **id))
-            .copied()
-            .collect();
+        let is_gone = |id: &SaleId| parts.iter().all(|part| part.sale != *id);
+        let removed: Vec<SaleId> = registry.sales.keys().copied().filter(is_gone).collect();
         for id in removed {
             self.remove(&mut registry, id);
         }
@@ -587,6 +580,7 @@ impl Machine for GroupSales {
         max
     }
 
+    /// Lists the sales that the group will have once the `unapplied` entries are applied.
     async fn inventory(&self, unapplied: Vec<Bytes>) -> Inventory {
         let mut forecast = Forecast::new(&*self.registry.lock().await);
         let entries = unapplied.into_iter().flat_map(log::Entry::decode);

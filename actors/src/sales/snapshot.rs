@@ -129,7 +129,7 @@ pub(super) fn part_from_proto(
         frozen,
         chapters: _,
     } = snapshot;
-    // Copy the layout, because a slice would keep the whole snapshot alive.
+    // Copy the layout, because a slice would keep the whole snapshot alive. An archived sale has its own copy.
     let layout = Bytes::copy_from_slice(if archived.is_some() { &[] } else { &layout });
     let image = Arc::new(sale.image());
     let body = match frozen {

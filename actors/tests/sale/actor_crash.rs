@@ -92,11 +92,8 @@ async fn crash_answers_every_caller_and_loses_no_committed_entry() {
     assert_eq!(node.metric("onsale_sale_actors_failed_total"), 1.0);
     assert_eq!(in_flight.next().await.1, Answer::Unknown);
     assert_eq!(queued.next().await.1, NO_LEADER, "never proposed");
-    assert_eq!(
-        node.execute(&sale, hold_one(4)).await,
-        NO_LEADER,
-        "afterwards"
-    );
+    let after_crash = node.execute(&sale, hold_one(4)).await;
+    assert_eq!(after_crash, NO_LEADER, "afterwards");
     let read = sale.summary().await;
     assert_eq!(read.err(), Some(ReadFailure::Stopped));
 
@@ -121,7 +118,7 @@ async fn crash_answers_every_caller_and_loses_no_committed_entry() {
     assert_done(&rebuilt.execute_with_key(&sale, key, hold_one(2)).await);
 }
 
-/// Calls no longer reach the crashed sale, so they cannot make the replica notice.
+/// The replica must stop without further traffic, because calls no longer reach the crashed sale.
 #[tokio::test]
 async fn crash_stops_the_replica_of_an_idle_group() {
     let node = TestNode::start(Config::default(), Faults::default()).await;

@@ -70,7 +70,8 @@ async fn sale_with_order(node: &TestNode, id: u64, is_closed: bool) -> SaleHandl
     sale
 }
 
-/// Runs the two passes that archiving needs, and returns the number of archived sales.
+/// Runs the two passes that archiving needs, with this start time for every event (0 for none). Returns the number of
+/// archived sales.
 async fn run_archiver(node: &TestNode, starts_at_ms: u64) -> f64 {
     for _ in 0..2 {
         node.sales.archive_all_finished(|_| starts_at_ms).await;
@@ -86,10 +87,8 @@ async fn replica_state(node: &TestNode) -> (Bytes, u64) {
 #[tokio::test(start_paused = true)]
 async fn only_finished_idle_sales_are_archived() {
     let (node, _archive) = start().await;
-    let (closed, _open) = (
-        sale_with_order(&node, 1, true).await,
-        sale_with_order(&node, 2, false).await,
-    );
+    let closed = sale_with_order(&node, 1, true).await;
+    let _open = sale_with_order(&node, 2, false).await;
     assert_eq!(run_archiver(&node, 0).await, 0.0, "not idle yet");
     node.clock.0.fetch_add(2 * DAY_MS, Ordering::SeqCst);
     for _ in 0..3 {
@@ -108,10 +107,8 @@ async fn archived_sale_gives_the_same_snapshot_digest_and_stats_without_loading(
         let (node, _archive) = start().await;
         node.sales.set_cluster_level(level);
         tokio::time::sleep(std::time::Duration::from_secs(1)).await;
-        let (sale, _open) = (
-            sale_with_order(&node, 1, true).await,
-            sale_with_order(&node, 2, false).await,
-        );
+        let sale = sale_with_order(&node, 1, true).await;
+        let _open = sale_with_order(&node, 2, false).await;
         node.clock.0.fetch_add(DAY_MS, Ordering::SeqCst);
         let observe = async || {
             let views = (
@@ -129,9 +126,10 @@ async fn archived_sale_gives_the_same_snapshot_digest_and_stats_without_loading(
         // A node that restores the snapshot archives the sale at once, and reaches the same state.
         let (restarted, _archive) = start().await;
         restarted.clock.0.fetch_add(DAY_MS, Ordering::SeqCst);
-        restarted.machine.restore(before.0.0.clone()).await.unwrap();
+        let ((snapshot, digest), _views) = before;
+        restarted.machine.restore(snapshot.clone()).await.unwrap();
         assert_eq!(restarted.metric("onsale_sale_resting"), 1.0);
-        assert_eq!(replica_state(&restarted).await, before.0);
+        assert_eq!(replica_state(&restarted).await, (snapshot, digest));
         let sale = restarted.sales.get(SaleId(1)).unwrap();
         assert_eq!(sale.layout().await.unwrap(), "layout");
     }
@@ -169,10 +167,9 @@ async fn sale_archived_during_an_upgrade_agrees_with_replayed_and_restored_repli
         for entry in entries {
             replica.machine.deliver(entry).await.unwrap();
         }
-        assert_eq!(
-            replica_state(&replica).await.1,
-            replica_state(&node).await.1
-        );
+        let (_, rebuilt_digest) = replica_state(&replica).await;
+        let (_, original_digest) = replica_state(&node).await;
+        assert_eq!(rebuilt_digest, original_digest);
     }
 }
 

@@ -62,9 +62,11 @@ async fn restored(node: &TestNode) -> TestNode {
 async fn a_command_and_its_record_are_one_entry_and_a_retry_adds_none() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
+    // Before the upgrade, a command with a principal fails with a retryable error.
     let early = call_as(&node, &sale, node.key(), Command::PauseSale, "anna").await;
-    let waits = matches!(early, Answer::Failed { reason, .. } if reason == FailureReason::NoLeader);
-    assert!(waits, "the first release could not read it: {early:?}");
+    let is_refused =
+        matches!(early, Answer::Failed { reason, .. } if reason == FailureReason::NoLeader);
+    assert!(is_refused, "the first release could not read it: {early:?}");
 
     raise_log_level(&node).await;
     node.execute(&sale, hold_one(1)).await;

@@ -54,10 +54,8 @@ async fn panic_in_the_sold_out_fast_path_is_rejected_as_a_bug() {
     };
     assert_eq!(rejection(POISON, 11).await, Rejection::Bug);
     let sold_out = rejection(node.key(), 12).await;
-    assert!(
-        matches!(sold_out, Rejection::SoldOut { .. }),
-        "{sold_out:?}"
-    );
+    let is_sold_out = matches!(sold_out, Rejection::SoldOut { .. });
+    assert!(is_sold_out, "{sold_out:?}");
     assert_eq!(node.metric("onsale_sale_actors_failed_total"), 0.0);
 }
 
@@ -77,16 +75,14 @@ async fn a_panic_while_changing_freezes_that_sale_alone_until_it_is_released() {
     for hold in 1..=9 {
         assert_done(&node.execute(&sale, hold_one(hold)).await);
     }
+    // The second of three commands in one batch panics.
     let before = sale.export().await.unwrap();
     let mut records = Vec::new();
     put_record(node.key(), hold_one(10), &mut records);
     put_record(POISON, hold_one(11), &mut records);
     put_record(node.key(), hold_one(12), &mut records);
     let mut answers = node.submit(&sale, records, Duration::from_secs(5));
-    assert!(
-        matches!(answers.next().await.1, Answer::Done { .. }),
-        "before the panic"
-    );
+    assert_done(&answers.next().await.1);
     assert!(is_frozen(&answers.next().await.1), "the one that broke it");
     assert!(is_frozen(&answers.next().await.1), "after it");
 
@@ -106,16 +102,12 @@ async fn a_panic_while_changing_freezes_that_sale_alone_until_it_is_released() {
     assert_eq!(places.err(), Some(frozen_read));
     assert_eq!(sale.room().await.err(), Some(frozen_read));
     assert_eq!(sale.room_evidence().await.err(), Some(frozen_read));
-    assert_eq!(
-        sale.proof(VisitorId(1), PartnerId(1)).await.err(),
-        Some(frozen_read)
-    );
+    let proof = sale.proof(VisitorId(1), PartnerId(1)).await;
+    assert_eq!(proof.err(), Some(frozen_read));
     let freeze_state = sale.summary().await.unwrap().frozen.expect("is frozen");
-    assert_eq!(freeze_state.command, 1);
-    assert!(
-        matches!(node.execute(&other, hold_one(1)).await, Answer::Done { .. }),
-        "other sales are unaffected"
-    );
+    assert_eq!(freeze_state.command, 1, "the index within the batch");
+    // Other sales are unaffected.
+    assert_done(&node.execute(&other, hold_one(1)).await);
 
     // The sale stays frozen when it is restored from a snapshot.
     let snapshot = node.snapshot().await;
@@ -124,6 +116,7 @@ async fn a_panic_while_changing_freezes_that_sale_alone_until_it_is_released() {
     let copy = replica.sales.get(SaleId(1)).unwrap();
     assert_eq!(copy.summary().await.unwrap().frozen, Some(freeze_state));
 
+    // Unfreezing rebuilds both copies with the ten holds that preceded the panic.
     for (node, sale) in [(&node, &sale), (&replica, &copy)] {
         assert_eq!(node.metric("onsale_sale_frozen"), 1.0);
         let result = node.sales.unfreeze(sale).await;

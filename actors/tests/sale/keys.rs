@@ -15,7 +15,7 @@ use proto::log::v1 as log;
 
 use crate::solo::*;
 
-/// Returns a key whose timestamp is `ahead_ms` in the future.
+/// Returns a key whose timestamp (its top 48 bits) is `ahead_ms` in the future.
 fn key_ahead(node: &TestNode, ahead_ms: u64) -> IdempotencyKey {
     IdempotencyKey(node.key().0 + (u128::from(ahead_ms) << 80))
 }
@@ -52,10 +52,8 @@ async fn a_clock_some_seconds_ahead_does_no_harm() {
 /// An earlier leader accepted the key, so a retry must learn that the command was applied.
 #[tokio::test]
 async fn retry_of_an_applied_command_succeeds_even_with_a_future_key() {
-    let (old_leader, node) = (
-        TestNode::start(Config::default(), Faults::default()).await,
-        TestNode::start(Config::default(), Faults::default()).await,
-    );
+    let old_leader = TestNode::start(Config::default(), Faults::default()).await;
+    let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = old_leader.open_sale(1, 1, &SaleRules::default()).await;
     old_leader.execute(&sale, hold_one(1)).await;
     // Replay the log on another node, as if the hold's key had been three minutes ahead.

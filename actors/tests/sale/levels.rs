@@ -203,10 +203,8 @@ async fn a_chapter_or_a_level_of_a_later_version_stops_the_restore() {
         (damaged, "chapter 2 is damaged"),
     ] {
         let replica = TestNode::start(Config::default(), Faults::default()).await;
-        let error = replica
-            .machine
-            .restore(snapshot.encode_to_vec().into())
-            .await;
+        let bytes = Bytes::from(snapshot.encode_to_vec());
+        let error = replica.machine.restore(bytes).await;
         let error = error.expect_err(expected).to_string();
         assert!(error.contains(expected), "{error}");
     }

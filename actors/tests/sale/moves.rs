@@ -37,8 +37,8 @@ async fn idempotency_keys_and_watchers_survive_a_move_and_a_move_back() {
         let movers = fixture.movers();
         for (from, to) in [(1, 2), (2, 1)] {
             let old = fixture.routed_sale().unwrap();
-            let mut at = old.summary().await.unwrap().revision;
-            let mut feed = old.watch(at).await.unwrap();
+            let mut revision = old.summary().await.unwrap().revision;
+            let mut feed = old.watch(revision).await.unwrap();
             let moved = movers[from - 1].move_sale(SALE, to).await.expect("moves");
             assert!(moved.pause.is_some() && moved.paused_bytes * 10 < moved.copied_bytes);
             let new = fixture.routed_sale().expect("sells at once");
@@ -47,23 +47,18 @@ async fn idempotency_keys_and_watchers_survive_a_move_and_a_move_back() {
             // The old copy's feed ends, and the new copy continues it without a gap.
             let end = loop {
                 match feed.next().await {
-                    Ok(changes) => at = changes.last().unwrap().revision,
+                    Ok(changes) => revision = changes.last().unwrap().revision,
                     Err(end) => break end,
                 }
             };
             assert_eq!(end, WatchFailure::Stopped);
             assert!(fixture.buy().await);
-            let next = new.watch(at).await.unwrap().next().await.unwrap();
-            assert_eq!(next[0].revision.0, at.0 + 1);
+            let next = new.watch(revision).await.unwrap().next().await.unwrap();
+            assert_eq!(next[0].revision.0, revision.0 + 1);
             let held = fixture.held.lock().unwrap().clone();
             fixture.assert_holds(&held).await;
-            let counts = fixture
-                .wait_for_move()
-                .await
-                .summary()
-                .await
-                .unwrap()
-                .counts;
+            let sale = fixture.wait_for_move().await;
+            let counts = sale.summary().await.unwrap().counts;
             assert_eq!(counts.held as usize, fixture.held.lock().unwrap().len());
         }
     }
@@ -97,13 +92,8 @@ async fn every_truncation_of_the_three_logs_recovers_to_one_sale() {
     assert!(fixture.buy().await);
     fixture.wait_for_move().await;
     let (last, held) = (fixture.log_lengths(), fixture.held.lock().unwrap().clone());
-    let crashes: BTreeMap<_, _> = fixture
-        .crash_points
-        .lock()
-        .unwrap()
-        .iter()
-        .copied()
-        .collect();
+    // The log lengths at which a crash could have occurred, each with the number of holds acknowledged by then.
+    let crashes = BTreeMap::from_iter(fixture.crash_points.lock().unwrap().iter().copied());
     assert!(crashes.len() > 10, "{crashes:?}");
     let mut final_owners = [0, 0];
     for source in before_move[0]..=last[0] {
@@ -166,13 +156,8 @@ async fn fenced_sale_fails_calls_and_cannot_be_deleted() {
     node.sales.delete(&sale).await;
     // The map knows no such move, so the fence is lifted.
     let _movers = fixture.movers();
-    let counts = fixture
-        .wait_for_move()
-        .await
-        .summary()
-        .await
-        .unwrap()
-        .counts;
+    let unfenced = fixture.wait_for_move().await;
+    let counts = unfenced.summary().await.unwrap().counts;
     assert_eq!(counts.held, 1);
 }
 
@@ -181,6 +166,7 @@ async fn move_is_rolled_back_if_the_target_stops_responding_during_the_pause() {
     let fixture = MoveFixture::selling(false).await;
     let movers = fixture.movers();
     let mut is_silent = false;
+    // The hook decides whether a step is delivered. Drop the last piece and everything after it.
     *fixture.hook.lock().unwrap() = Box::new(move |step| {
         is_silent |= is_last_piece(step);
         !is_silent
@@ -241,11 +227,9 @@ async fn a_second_move_and_a_removal_wait_for_the_first() {
 #[tokio::test(start_paused = true)]
 async fn frozen_sale_cannot_be_moved() {
     let fixture = MoveFixture::selling(true).await;
-    let (node, sale, [mover, _]) = (
-        &fixture.groups[0],
-        fixture.routed_sale().unwrap(),
-        fixture.movers(),
-    );
+    let (node, sale) = (&fixture.groups[0], fixture.routed_sale().unwrap());
+    let [mover, _] = fixture.movers();
+    // Slow commits down, so that the command with the `POISON` key freezes the sale during the move.
     node.group.commit_ms.store(10, Ordering::SeqCst);
     let (moved, _) = tokio::join!(mover.move_sale(SALE, 2), async {
         sleep(Duration::from_millis(5)).await;
@@ -287,11 +271,8 @@ async fn rewrite_keeps_every_hold_and_one_that_fails_changes_nothing() {
         .rewrite_sale(SALE, 2, Box::new(rewrite))
         .await
         .unwrap();
-    let note = fixture
-        .wait_for_move()
-        .await
-        .read(|sale| sale.export().note)
-        .await;
+    let rewritten = fixture.wait_for_move().await;
+    let note = rewritten.read(|sale| sale.export().note).await;
     assert_eq!(note.unwrap(), "rewritten");
     let held = fixture.held.lock().unwrap().clone();
     fixture.assert_holds(&held).await;

@@ -76,12 +76,8 @@ async fn destination_that_is_down_gets_backoff_delays_no_other_and_catches_up() 
             sleep(Duration::from_millis(100)).await;
         }
         let read = sale.read(|sale| {
-            Vec::from_iter(
-                sale.after_sale_header()
-                    .positions
-                    .iter()
-                    .map(|position| position.next),
-            )
+            let cursors = &sale.after_sale_header().positions;
+            Vec::from_iter(cursors.iter().map(|cursor| cursor.next))
         });
         assert_eq!(read.await.unwrap(), positions);
     }

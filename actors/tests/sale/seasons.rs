@@ -208,9 +208,7 @@ fn unresponsive_event_aborts_the_purchase_and_restores_hold_deadlines() {
     sim.step();
     let deadlines = |sim: &Simulation| {
         let holds = sim.sales.iter().map(|sale| sale.hold(HOLD));
-        holds
-            .map(|hold| Some(hold?.deadline_ms))
-            .collect::<Vec<_>>()
+        Vec::from_iter(holds.map(|hold| Some(hold?.deadline_ms)))
     };
     assert_eq!(deadlines(&sim), [Some(PINNED_MS), Some(PINNED_MS), None]);
 

@@ -1,4 +1,5 @@
 //! Tests holds and orders through the sale actor: batching, retries, sold-out rejections, expiry and snapshots.
+//! `open_sale` takes the sale's ID and its number of ten-seat rows.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -114,11 +115,8 @@ async fn a_thousand_calls_are_batched_and_each_is_answered_once() {
             "answered twice"
         );
     }
-    assert_eq!(
-        node.group.entries.load(Ordering::SeqCst) - before,
-        10,
-        "a hundred per entry"
-    );
+    let new_entries = node.group.entries.load(Ordering::SeqCst) - before;
+    assert_eq!(new_entries, 10, "a hundred per entry");
     assert_eq!(sale.summary().await.unwrap().counts.free, 0);
     assert_eq!(answers.try_next(), None);
 }

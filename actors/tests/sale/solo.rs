@@ -201,7 +201,8 @@ impl TestNode {
     }
 
     pub async fn snapshot(&self) -> Bytes {
-        self.machine.snapshot().await.unwrap().await.unwrap()()
+        let encode = self.machine.snapshot().await.unwrap().await.unwrap();
+        encode()
     }
 
     pub async fn digest(&self) -> u64 {
@@ -214,6 +215,7 @@ impl TestNode {
         let family = families.iter().find(|family| family.name() == name);
         let metric = &family.expect("is registered").get_metric()[0];
         let observed = metric.get_histogram().get_sample_count() as f64;
+        // A metric has only one of these types, and the others read as 0.
         metric.get_gauge().get_value() + metric.get_counter().get_value() + observed
     }
 

@@ -1,7 +1,7 @@
 //! Tests the latency and backlog metrics of the sale actor and the admission actor.
 //!
-//! A *round* is one pass of the sale actor over its mailbox. A *look* is one tick of the admission actor, so
-//! `pending_ticks` counts its overdue ticks.
+//! A *round* is one pass of the sale actor over its mailbox. `onsale_queue_look_seconds` times the admission actor's
+//! ticks. For a histogram, `metric` returns the number of samples.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;

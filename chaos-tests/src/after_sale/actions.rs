@@ -33,9 +33,8 @@ impl Simulation {
     pub(super) fn step(&mut self) {
         // Recent tickets are the most likely to be valid.
         let count = self.tickets.len();
-        let at = self
-            .rng
-            .random_range(count.saturating_sub(14)..count.max(1));
+        let recent = count.saturating_sub(14)..count.max(1);
+        let at = self.rng.random_range(recent);
         match self.rng.random_range(0..112) {
             _ if count == 0 => self.buy(),
             0..14 => self.buy(),
@@ -61,13 +60,11 @@ impl Simulation {
     /// Sets the sample policy with a random refund percentage and without entry rules, and tops up the voucher.
     pub(super) fn change_policy(&mut self) {
         self.refund_percent = 10 * self.rng.random_range(0..=10);
-        let lines = services::POLICY
-            .lines()
-            .filter(|line| !line.starts_with("entry"));
-        let text = lines
-            .collect::<Vec<_>>()
-            .join("\n")
-            .replace("80, fee = 1", &self.refund_percent.to_string());
+        let mut lines: Vec<_> = services::POLICY.lines().collect();
+        lines.retain(|line| !line.starts_with("entry"));
+        // The sample refunds 80 percent less a fee.
+        let percent = self.refund_percent.to_string();
+        let text = lines.join("\n").replace("80, fee = 1", &percent);
         let mut policy = services::policy(&text).expect("the policy is valid");
         if self.sale.has(Feature::SlowPayments) {
             policy.slow_payment_ms = 300_000;
@@ -142,7 +139,7 @@ impl Simulation {
     }
 
     /// Buys with a voucher, or makes an exchange or resale that replaces `old_ticket`.
-    fn make_deal(&mut self, hold: HoldId, make_deal: Deal, old_ticket: Option<usize>) {
+    fn make_deal(&mut self, hold: HoldId, deal: Deal, old_ticket: Option<usize>) {
         let order = OrderId(self.next_id());
         let payer = match self.rng.random_range(0..3) {
             0 => Payer::Partner {
@@ -159,7 +156,7 @@ impl Simulation {
                 order,
                 hold,
                 buyer: BuyerId(order.0),
-                deal: make_deal,
+                deal,
                 payer,
             },
         }) {
@@ -171,11 +168,8 @@ impl Simulation {
     /// Records an order in the model. A placed order replaces `old_ticket`, and an unpaid one opens a checkout.
     pub(super) fn track_order(&mut self, order: OrderId, old_ticket: Option<usize>) {
         if !self.add_tickets(order) {
-            let unpaid = self
-                .sale
-                .payment(order)
-                .filter(|payment| payment.charges.is_empty());
-            if let Some(payment) = unpaid {
+            let payment = self.sale.payment(order);
+            if let Some(payment) = payment.filter(|it| it.charges.is_empty()) {
                 let money = payment.money;
                 self.provider.checkouts.push(provider::Checkout {
                     order,
@@ -190,17 +184,15 @@ impl Simulation {
             if self.sale.has(Feature::ExchangesKeepTerms) {
                 // The new order keeps the refund terms of the old one.
                 let refund_percent = self.tickets[at].refund_percent;
-                let new = self
-                    .tickets
-                    .iter_mut()
-                    .filter(|it| it.ticket.order == order);
+                let tickets = self.tickets.iter_mut();
+                let new = tickets.filter(|it| it.ticket.order == order);
                 let money = self.sale.case(order).and_then(|case| case.money.as_ref());
                 for model in new {
                     model.refund_percent = refund_percent;
                     // After a goodwill refund, the model no longer knows what each ticket is worth.
-                    model
-                        .paid
-                        .take_if(|_| money.is_some_and(|it| it.goodwill > 0));
+                    if money.is_some_and(|it| it.goodwill > 0) {
+                        model.paid = None;
+                    }
                 }
             }
         }
@@ -268,8 +260,8 @@ impl Simulation {
             });
             self.expect_eq("whether a scan is stored", is_stored, enters || is_offline);
         }
-        // The scan of a blocked ticket is a conflict itself, and may turn a later entry into one. An earlier entry may
-        // do neither, so only a lower bound is known.
+        // An offline scan that should have been refused must leave at least one conflict. The exact number depends on
+        // how its time compares with the ticket's other scans.
         let conflicts = self.sale.conflicts(ticket.number).len();
         if is_offline && !enters {
             let has_conflict = conflicts >= before.max(1);
@@ -289,7 +281,7 @@ impl Simulation {
             places: vec![place],
             refund_least: 0,
         };
-        // Adding 50 rounds to the nearest cent.
+        // The refund is a percentage of what was paid, capped at the list price. Adding 50 rounds to the nearest cent.
         let refund =
             |paid: i64| ((paid + premium).min(model.list_price) * model.refund_percent + 50) / 100;
         self.refund(at, service, self.can_give_up(at), model.paid.map(refund));
@@ -342,15 +334,10 @@ impl Simulation {
             let ticket = model.ticket.number;
             return self.make_deal(hold, Deal::Resale { ticket, price }, Some(at));
         }
-        let price = self
-            .rng
-            .random_bool(0.7)
-            .then(|| 100 * self.rng.random_range(0..15));
-        // A ticket is "taken" while another buyer is paying for it.
-        let is_allowed = self.can_give_up(at)
-            && !self
-                .sale
-                .has_pending_resale(model.ticket.number, self.now_ms);
+        let is_resale = self.rng.random_bool(0.7);
+        let price = is_resale.then(|| 100 * self.rng.random_range(0..15));
+        let number = model.ticket.number;
+        let is_allowed = self.can_give_up(at) && !self.sale.has_pending_resale(number, self.now_ms);
         let succeeded = self.apply_service(match price {
             None => Service::GiveTicket {
                 order,

@@ -64,6 +64,7 @@ fn charge_name() -> Box<ChargeName> {
 }
 
 impl Simulation {
+    /// Delivers a webhook twice, and expects both deliveries to be accepted.
     fn notify(&mut self, webhook: impl Into<Command<'static>>) {
         let webhook: Command<'static> = webhook.into();
         let is_accepted = self.apply(webhook.clone()) && self.apply(webhook);
@@ -180,15 +181,14 @@ impl Simulation {
     }
 
     pub(super) fn is_disputed(&self, order: OrderId) -> bool {
-        self.provider
-            .charges
-            .iter()
-            .any(|(payment, charge)| charge.is_disputed() && self.pays_for(*payment, order))
+        let mut charges = self.provider.charges.iter();
+        charges.any(|(payment, charge)| charge.is_disputed() && self.pays_for(*payment, order))
     }
 
     /// Fails one earlier refund, and executes the refunds that are due.
     pub(super) fn process_refunds(&mut self) {
         self.refund_manually();
+        // The range includes one index past the end, so sometimes no refund fails.
         let nth = self.rng.random_range(0..=self.provider.charges.len());
         let old = self.provider.charges.iter_mut().nth(nth);
         if let Some((order, (number, _))) =
@@ -220,9 +220,13 @@ impl Simulation {
                     continue;
                 }
                 let charge = self.provider.charges.get_mut(&order).expect("a paid order");
-                let is_new = charge.refunds.insert(number, money.amount).is_none()
+                let is_new_and_covered = charge.refunds.insert(number, money.amount).is_none()
                     && charge.remaining() >= 0;
-                self.expect_eq("whether a refund is new and covered", is_new, true);
+                self.expect_eq(
+                    "whether a refund is new and covered",
+                    is_new_and_covered,
+                    true,
+                );
                 self.notify(Command::RecordRefund {
                     order,
                     charge: charge_name(),
@@ -247,12 +251,16 @@ impl Simulation {
             amount: charge.remaining() / self.rng.random_range(1..=2),
             fee: 2_000,
         };
-        let stage = if self.rng.random() {
+        let verdict = if self.rng.random() {
             DisputeStage::Won
         } else {
             DisputeStage::Lost
         };
-        let mut dispute = charge.dispute.map_or(opened, |it| Dispute { stage, ..it });
+        // An open dispute gets the verdict. Otherwise the charge gets a newly opened dispute.
+        let mut dispute = charge.dispute.map_or(opened, |it| Dispute {
+            stage: verdict,
+            ..it
+        });
         if dispute.stage == DisputeStage::Lost && self.rng.random() {
             dispute.amount /= 5;
             *self.report.entry("dispute settled in part").or_default() += 1;
@@ -284,18 +292,12 @@ impl Simulation {
         }
         self.process_refunds();
         self.refund_manually();
-        let expected = self
-            .provider
-            .charges
-            .values()
-            .map(|charge| charge.remaining() - charge.dispute.map_or(0, |dispute| dispute.fee));
-        let expected =
-            Some((Account::Provider { provider: 0 }, expected.sum())).filter(|(_, sum)| *sum != 0);
-        let booked = self
-            .sale
-            .ledger()
-            .balances()
-            .filter(|leg| leg.account.provider().is_some());
+        let net = |charge: &Charge| charge.remaining() - charge.dispute.map_or(0, |it| it.fee);
+        let total: i64 = self.provider.charges.values().map(net).sum();
+        // The ledger does not list a balance of zero.
+        let expected = (total != 0).then_some((Account::Provider { provider: 0 }, total));
+        let balances = self.sale.ledger().balances();
+        let booked = balances.filter(|leg| leg.account.provider().is_some());
         self.expect_eq(
             "the provider's balance",
             booked.map(|leg| (leg.account, leg.amount)).collect(),

@@ -13,10 +13,8 @@ use super::Simulation;
 impl Simulation {
     /// Returns the resale premium that is refunded with one ticket. Only an order's last valid ticket carries it.
     pub(super) fn refundable_premium(&self, order: OrderId) -> i64 {
-        let valid = self
-            .tickets
-            .iter()
-            .filter(|it| it.is_valid && it.ticket.order == order);
+        let tickets = self.tickets.iter();
+        let valid = tickets.filter(|it| it.is_valid && it.ticket.order == order);
         if self.sale.has(Feature::ResalePremiums) && valid.count() == 1 {
             self.sale.premium(order)
         } else {
@@ -60,6 +58,7 @@ impl Simulation {
         if succeeded {
             let remaining = self.sale.refundable(order);
             self.expect_eq("the refundable amount", remaining, Ok(max - amount));
+            // The model can no longer predict how much each of the order's tickets would refund.
             for model in &mut self.tickets {
                 model.paid.take_if(|_| model.ticket.order == order);
             }
@@ -68,11 +67,7 @@ impl Simulation {
 
     /// Settles everything that the sale owes. Repeating the command must fail.
     pub(super) fn pay_debts(&mut self) {
-        let debts: Vec<_> = self
-            .sale
-            .debts()
-            .map(|it| (it.creditor, it.amount))
-            .collect();
+        let debts = Vec::from_iter(self.sale.debts().map(|it| (it.creditor, it.amount)));
         if !debts.is_empty() {
             let settle = Service::SettleDebts { debts };
             let outcomes = [

@@ -48,10 +48,10 @@ fn write_history(path: &Path, ops: usize, seed: u64) -> std::io::Result<ExitCode
         rows: 100,
         seats_in_row: 50,
         hold_ttl_ms: 60_000,
-        lost: 20,
-        retried: 100,
-        reads: 5,
-        finals: 3,
+        lost: 20,     // Per 1,000 calls.
+        retried: 100, // Percent of the lost calls.
+        reads: 5,     // Per 1,000 calls.
+        finals: 3,    // Final replica states.
     });
     write(&records, BufWriter::new(File::create(path)?))?;
     Ok(ExitCode::SUCCESS)

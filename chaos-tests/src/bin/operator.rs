@@ -49,7 +49,8 @@ fn main() -> Result<ExitCode> {
         released: args.released.as_ref().map(find).transpose()?,
     };
     let features = Arc::new(Features::load()?);
-    let (next, (sender, outcomes)) = (AtomicU64::new(args.seeds.start), std::sync::mpsc::channel());
+    let next = AtomicU64::new(args.seeds.start);
+    let (sender, outcomes) = std::sync::mpsc::channel();
     std::thread::scope(|scope| {
         for _ in 0..args.jobs {
             scope.spawn(|| {

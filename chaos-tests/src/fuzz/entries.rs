@@ -111,13 +111,13 @@ fn assert_round_trip(map: &Map) {
     assert_eq!(decoded, *map);
 }
 
-fn proposal(proposal: Change) -> log::MapChange {
+fn proposal(change: Change) -> log::MapChange {
     log::MapChange {
         proposer: 1,
         proposal: 2,
         at_ms: START_MS,
         record: None,
-        change: Some(proposal),
+        change: Some(change),
     }
 }
 

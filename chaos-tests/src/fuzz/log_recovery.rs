@@ -94,14 +94,8 @@ async fn contents(disk: &MemoryDisk) -> Result<Contents, cluster::log::OpenError
     };
     let halted = Arc::new(Halted::default());
     let metrics = LogMetrics::unregistered().expect("fixed names");
-    let log = Log::open(
-        disk.attach(),
-        config,
-        halted.clone(),
-        Arc::new(TokioLanes),
-        metrics,
-    )
-    .await?;
+    let spawner = Arc::new(TokioSpawner);
+    let log = Log::open(disk.attach(), config, halted.clone(), spawner, metrics).await?;
     let mut groups = BTreeMap::new();
     for group in log.groups() {
         let entries = log.entries(group).await.expect("verified on opening");
@@ -124,9 +118,9 @@ impl Halt for Halted {
     }
 }
 
-struct TokioLanes;
+struct TokioSpawner;
 
-impl WorkerSpawner for TokioLanes {
+impl WorkerSpawner for TokioSpawner {
     fn run(&self, _name: &str, future: BoxFuture<'static, ()>) {
         tokio::spawn(future);
     }
@@ -149,11 +143,13 @@ fn repair_files(files: &mut BTreeMap<u64, Vec<u8>>) {
         bytes[16..24].copy_from_slice(&len.to_le_bytes());
         put_crc(bytes, 24, 0);
         let mut at = SECTOR;
-        while let Some(sectors) = fix_batch(*number, &mut bytes[at..], &mut chain, &mut sequence) {
+        while let Some(sectors) = repair_batch(*number, &mut bytes[at..], &mut chain, &mut sequence)
+        {
             chains.insert(sequence, chain);
             at += sectors * SECTOR;
         }
     }
+    // A mark has a batch's chained checksum at byte 4, its sequence number at 16, and its own checksum at 28.
     let mark = files.get_mut(&0).map_or(&mut [][..], Vec::as_mut_slice);
     for sector in mark.chunks_exact_mut(SECTOR) {
         if sector.starts_with(b"MARK") {
@@ -167,8 +163,8 @@ fn repair_files(files: &mut BTreeMap<u64, Vec<u8>>) {
 
 /// Repairs one batch and returns its length in sectors, or `None` if no batch starts here. The first batch keeps its
 /// sequence number, and later ones are renumbered to follow it.
-fn fix_batch(
-    number: u64,
+fn repair_batch(
+    segment: u64,
     bytes: &mut [u8],
     chain: &mut u32,
     sequence: &mut Option<u64>,
@@ -180,11 +176,8 @@ fn fix_batch(
     let len = u32_at(bytes, 16) as usize;
     let sectors = (BATCH_HEADER + len).div_ceil(DATA);
     let raw = bytes.get_mut(..sectors * SECTOR)?;
-    let mut data: Vec<u8> = raw
-        .chunks_exact(SECTOR)
-        .flat_map(|s| &s[..DATA])
-        .copied()
-        .collect();
+    let payloads = raw.chunks_exact(SECTOR).flat_map(|sector| &sector[..DATA]);
+    let mut data: Vec<u8> = payloads.copied().collect();
     let current = match *sequence {
         Some(last) => u64::wrapping_add(last, 1),
         None => u64_at(&data, 8),
@@ -205,13 +198,10 @@ fn fix_batch(
         at = body_end;
     }
     // Write the data back into its sectors, each with its stamp.
-    for (at, (sector, data)) in raw
-        .chunks_exact_mut(SECTOR)
-        .zip(data.chunks_exact(DATA))
-        .enumerate()
-    {
+    let pairs = raw.chunks_exact_mut(SECTOR).zip(data.chunks_exact(DATA));
+    for (at, (sector, data)) in pairs.enumerate() {
         sector[..DATA].copy_from_slice(data);
-        sector[DATA..].copy_from_slice(&stamp(number, current, at as u64).to_le_bytes());
+        sector[DATA..].copy_from_slice(&stamp(segment, current, at as u64).to_le_bytes());
     }
     Some(sectors)
 }
@@ -229,14 +219,14 @@ fn crc(seed: u32, bytes: &[u8]) -> u32 {
     hasher.finalize()
 }
 
-fn stamp(number: u64, sequence: u64, at: u64) -> u32 {
+fn stamp(segment: u64, sequence: u64, sector: u64) -> u32 {
     let mix = |value: u64| {
         let mut z = value.wrapping_add(0x9e37_79b9_7f4a_7c15);
         z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
         z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
         z ^ (z >> 31)
     };
-    (mix(mix(mix(number) ^ sequence) ^ at) >> 32) as u32 | 0x8000_0001
+    (mix(mix(mix(segment) ^ sequence) ^ sector) >> 32) as u32 | 0x8000_0001
 }
 
 fn u32_at(bytes: &[u8], at: usize) -> u32 {
@@ -271,7 +261,7 @@ pub fn corpus() -> Vec<Vec<u8>> {
         });
         inputs.push(input(1, &moved.collect()));
     }
-    // The highest possible numbers in a batch, an entry and the mark.
+    // Provoke overflows: write the highest values at the byte offsets of counters in the first batch, then in the mark.
     let first = golden.keys().copied().find(|it| *it > 0).unwrap_or(1);
     for at in [8, BATCH_HEADER + 16, BATCH_HEADER + 24, 52, 100] {
         for value in [u64::MAX, u64::MAX - 1] {

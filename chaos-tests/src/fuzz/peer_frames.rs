@@ -82,6 +82,7 @@ fn round_trip<M: Message + Default + PartialEq + Debug>(bytes: &[u8]) {
 }
 
 pub fn corpus() -> Vec<Vec<u8>> {
+    // Raft's messages.
     let vote = Some(pb::Vote {
         term: 3,
         node_id: 1,
@@ -90,14 +91,9 @@ pub fn corpus() -> Vec<Vec<u8>> {
     let id = |index| Some(pb::LogId { term: 3, index });
     let membership = pb::Membership {
         log_id: id(4),
-        configs: vec![
-            pb::VoterSet {
-                node_ids: vec![1, 2, 3],
-            },
-            pb::VoterSet {
-                node_ids: vec![2, 3, 4],
-            },
-        ],
+        configs: Vec::from(
+            [vec![1, 2, 3], vec![2, 3, 4]].map(|node_ids| pb::VoterSet { node_ids }),
+        ),
         members: (1..=5)
             .map(|node_id| pb::Member {
                 node_id,
@@ -168,6 +164,7 @@ pub fn corpus() -> Vec<Vec<u8>> {
         }),
         chunk: vec![9; 9].into(),
     };
+    // The other rpcs between nodes.
     let digests = pb::ListDigestsRequest {
         known: vec![pb::KnownDigests {
             group_id: 2,
@@ -207,6 +204,7 @@ pub fn corpus() -> Vec<Vec<u8>> {
         node_id: 3,
         peer_address: "node-3:7300".to_owned(),
     };
+    // Each tag is the message's index in `MESSAGES`.
     vec![
         tagged(0, &request(lane_request::Request::Append(append))),
         tagged(0, &request(lane_request::Request::Vote(ballot))),

@@ -24,7 +24,8 @@ pub fn run(data: &[u8]) {
 }
 
 fn check_message(splitter: &mut Splitter, packed: &[u8], capacity: usize) {
-    let accepted = splitter.collect_packed(packed, capacity, 50);
+    let retry_after_ms = 50;
+    let accepted = splitter.collect_packed(packed, capacity, retry_after_ms);
     let mut routed = 0;
     for sale in splitter.take_sales() {
         let mut records = Records::new(&sale.records);
@@ -35,6 +36,7 @@ fn check_message(splitter: &mut Splitter, packed: &[u8], capacity: usize) {
             assert_eq!(header.kind.about().asked_by, CallerKind::Partner);
             assert_eq!(header.partner, STAMP.partner);
             assert_eq!(header.channel, STAMP.channel);
+            // Byte 3 holds the record's flags and log level, which a partner must not be able to set.
             assert_eq!(record[3], 0);
         }
         assert!(records.rest().is_empty());

@@ -1,6 +1,8 @@
 //! Fuzzes snapshot files, and then restores the sales in them. Checksums are optionally repaired, so that mutations
 //! reach the code after the integrity check.
 
+use std::ops::Range;
+
 use cluster::intake;
 use prost::Message;
 use proto::log::v1 as log;
@@ -12,6 +14,11 @@ use super::samples;
 
 /// The length of the fixed header in `cluster::snapshot::format`.
 const HEADER: usize = 46;
+// Byte ranges of the header's fields.
+const META_LEN: Range<usize> = 14..18;
+const COMPRESSED_LEN: Range<usize> = 18..26;
+const STATE_HASH: Range<usize> = 34..42;
+const CHECKSUM: Range<usize> = 42..HEADER;
 const GROUP: u32 = 3;
 /// No fuzz input decompresses to this size. Memory must be allocated for actual data, not for a claimed length.
 const STATE_MAX: usize = 64 << 20;
@@ -42,21 +49,19 @@ fn repair_checksums(file: &mut [u8]) {
     let Some(header) = file.first_chunk::<HEADER>() else {
         return;
     };
-    let number = |at: usize, len: usize| {
+    let number = |field: Range<usize>| {
         let mut bytes = [0; 8];
-        bytes[..len].copy_from_slice(&header[at..at + len]);
+        bytes[..field.len()].copy_from_slice(&header[field.start..field.end]);
         usize::try_from(u64::from_le_bytes(bytes)).unwrap_or(usize::MAX)
     };
-    // The header has the lengths of the metadata (byte 14) and compressed state (18), the state's hash (34), and its
-    // own checksum (42).
-    let meta_end = HEADER.saturating_add(number(14, 4)).min(file.len());
-    let end = meta_end.saturating_add(number(18, 8)).min(file.len());
+    let meta_end = HEADER.saturating_add(number(META_LEN)).min(file.len());
+    let end = (meta_end.saturating_add(number(COMPRESSED_LEN))).min(file.len());
     let hash = xxh3_64(&file[meta_end..end]);
-    file[34..42].copy_from_slice(&hash.to_le_bytes());
+    file[STATE_HASH].copy_from_slice(&hash.to_le_bytes());
     let mut checksum = crc32fast::Hasher::new();
-    checksum.update(&file[..42]);
+    checksum.update(&file[..CHECKSUM.start]);
     checksum.update(&file[HEADER..meta_end]);
-    file[42..HEADER].copy_from_slice(&checksum.finalize().to_le_bytes());
+    file[CHECKSUM].copy_from_slice(&checksum.finalize().to_le_bytes());
 }
 
 /// Builds a snapshot file. This is an independent implementation of the documented format.
@@ -77,12 +82,12 @@ fn build_file(state: &[u8], state_len: u64) -> Vec<u8> {
     }
     .encode_to_vec();
     let mut file = b"ONSALESN".to_vec();
-    file.extend(1_u16.to_le_bytes());
+    file.extend(1_u16.to_le_bytes()); // The format's version.
     file.extend(GROUP.to_le_bytes());
     file.extend((meta.len() as u32).to_le_bytes());
     file.extend((compressed.len() as u64).to_le_bytes());
     file.extend(state_len.to_le_bytes());
-    file.extend([0; 12]);
+    file.extend([0; 12]); // The hash and checksum, which are filled in below.
     file.extend(meta);
     file.extend(compressed);
     repair_checksums(&mut file);
@@ -136,7 +141,7 @@ fn oversized_file() -> Vec<u8> {
     let mut frame = vec![0x28, 0xb5, 0x2f, 0xfd, 0xc0, 0x00];
     frame.extend(CLAIMED.to_le_bytes());
     frame.extend([0x01, 0x00, 0x00]);
-    file[18..26].copy_from_slice(&(frame.len() as u64).to_le_bytes());
+    file[COMPRESSED_LEN].copy_from_slice(&(frame.len() as u64).to_le_bytes());
     file.extend(frame);
     repair_checksums(&mut file);
     file

@@ -71,6 +71,7 @@ pub fn mutate(records: &[Record], mutation: Mutation, rng: &mut Rng) -> Option<V
             let end = end.max()?;
             records.push(Record::Op(Op {
                 client: u32::MAX,
+                // Flipping a bit gives the copy a key of its own, so that it is not taken for a retry.
                 key: Id(original.key.0 ^ 1 << 70),
                 invoke: rng.random_range(0..=end),
                 returned: Some(end + 1),

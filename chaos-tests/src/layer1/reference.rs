@@ -158,6 +158,7 @@ impl Reference {
         Some(hold)
     }
 
+    /// Returns a success. `deadline_ms` is that of the hold, or 0 if the command leaves none.
     fn done(&self, deadline_ms: u64, seats: SeatRuns) -> Outcome {
         Outcome::Done(Done {
             revision: Revision(self.revision),
@@ -188,7 +189,7 @@ impl Reference {
             Action::SetNote(note) => Ok(self.set_note(note)),
             // Prices do not affect who gets which seat, except through `higher_total`.
             Action::SetPrices { .. } => Ok(self.done(0, SeatRuns::default())),
-            Action::Place(place) => self.request(call, place),
+            Action::Place(place) => self.place_hold(call, place),
             Action::Extend { hold, ttl_ms } => self.extend(call, *hold, *ttl_ms),
             Action::Release { hold } => self.release(call, *hold),
             Action::ReleaseSeats { hold, seats } => {

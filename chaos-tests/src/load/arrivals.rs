@@ -125,10 +125,8 @@ mod tests {
         let times = arrival_times(7, &steps);
         assert!(times.is_sorted());
         let within = |from: u64, to: u64| {
-            times
-                .iter()
-                .filter(|us| (from * 1_000_000..to * 1_000_000).contains(*us))
-                .count()
+            let period_us = from * 1_000_000..to * 1_000_000;
+            times.iter().filter(|us| period_us.contains(*us)).count()
         };
         let assert_near = |count: usize, expected: f64| {
             // Allow six standard deviations.

@@ -233,7 +233,8 @@ impl Connection {
         let now_us = self.shared.elapsed_us(self.now);
         match &mut self.pace {
             Pace::Open(arrivals) => {
-                // Visitors who may retry are tracked individually. Runs with retries offer less load.
+                // Without retries, arrivals beyond the free slots are only counted. With retries, each must become a
+                // `Visitor` who can try again. That is affordable because such runs offer less load.
                 let free_slots = match self.shared.retries {
                     None => OUTSTANDING - self.pending.len(),
                     Some(_) => usize::MAX,
@@ -293,9 +294,8 @@ impl Connection {
         let is_sent = matches!(stream.send(self.writer.take()).now_or_never(), Some(Ok(())));
         for (call_id, arrived_us) in std::mem::take(&mut self.written) {
             if is_sent {
-                self.shared
-                    .tally
-                    .count(arrived_us, |counts| counts.sent += 1);
+                let tally = &self.shared.tally;
+                tally.count(arrived_us, |counts| counts.sent += 1);
             } else if let Some(visitor) = self.pending.remove(call_id) {
                 self.drop_call(visitor);
             }

@@ -113,6 +113,8 @@ pub async fn measure(
         Ok(())
     };
     let (shared, ()) = run::run(target, &load, disturb).await?;
+
+    // Evaluate the run in sliding windows of one second. All times are microseconds since its start.
     let us = |time: Duration| time.as_micros() as u64;
     let tally = &shared.tally;
     let (trigger_start, trigger_end) = (us(phases.before), us(phases.before + phases.trigger));
@@ -145,6 +147,11 @@ pub async fn measure(
     };
     let recovered_s = recovery_s(windows(trigger_end).filter(is_slow).last());
     let even_s = recovery_s(windows(trigger_end).filter(has_low_goodput).last());
+
+    let seconds_from = |start: u64| (start..end).step_by(WINDOW_US as usize);
+    let at_once_percent = seconds_from(trigger_end)
+        .map(counts_at)
+        .map(|counts| counts.at_once * 100 / counts.offered.max(1));
     Ok(Storm {
         trigger,
         seed,
@@ -153,18 +160,9 @@ pub async fn measure(
         worst_per_s,
         recovered_s,
         even_s,
-        at_once_percent: (trigger_end..end)
-            .step_by(WINDOW_US as usize)
-            .map(|from| {
-                let counts = counts_at(from);
-                counts.at_once * 100 / counts.offered.max(1)
-            })
-            .collect(),
+        at_once_percent: at_once_percent.collect(),
         within_s: RECOVERY_MAX.as_secs_f64(),
-        each_s: (0..end)
-            .step_by(WINDOW_US as usize)
-            .map(|from| goodput(from) as u64)
-            .collect(),
+        each_s: seconds_from(0).map(|from| goodput(from) as u64).collect(),
         visitors: tally.sum(0..end),
         accepted: was_healthy
             && had_effect

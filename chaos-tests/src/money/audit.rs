@@ -48,15 +48,13 @@ impl Simulation {
     }
 
     fn is_paid(&self, order: u128) -> bool {
-        self.sale
-            .order(OrderId(order))
-            .is_some_and(|it| it.state == OrderState::Paid)
+        let order = self.sale.order(OrderId(order));
+        order.is_some_and(|it| it.state == OrderState::Paid)
     }
 
     fn total(&self, order: u128) -> i64 {
-        self.sale
-            .price_of_order(OrderId(order))
-            .map_or(0, |it| it.price.total)
+        let priced = self.sale.price_of_order(OrderId(order));
+        priced.map_or(0, |it| it.price.total)
     }
 
     /// Checks every charge and transfer, that every paid order is backed by money, and that the ledger's balances equal
@@ -102,14 +100,14 @@ impl Simulation {
         expected: &mut Balances,
     ) -> Result<bool, Violation> {
         let (order, provider, name) = (key.order, key.provider, key.reference.as_slice());
-        // References are unique only within one provider. `provider_of` is the provider that took the charge.
+        // References are unique only within one provider.
         let charge = self.sale.payment(OrderId(order)).and_then(|payment| {
             let mut charges = payment.charges.iter();
             charges
                 .find(|it| it.reference.as_bytes() == name && payment.provider_of(it).is(provider))
         });
         let Some(charge) = charge else {
-            // The webhook may have been lost, and the sale polls only for payments that it started.
+            // The webhook may have been lost. The sale polls only for payments that it started, at the first provider.
             let is_polled = provider == PROVIDERS[0] && self.started.iter().any(|it| it.0 == order);
             self.require(!is_polled, order, "a charge is unknown")?;
             return Ok(false);
@@ -126,14 +124,11 @@ impl Simulation {
             // The order names this charge, has its price, and can refund exactly the money that is left.
             let placed = self.sale.order(OrderId(order));
             let is_linked = placed.is_some_and(|it| it.payment.as_bytes() == name);
-            let is_price = self.started.contains(&(order, record.money))
+            let has_right_price = self.started.contains(&(order, record.money))
                 && (refunded_outside > 0 || record.money == Money::new("EUR", self.total(order)));
-            self.require(is_linked && is_price, order, "the wrong charge pays")?;
-            self.require(
-                net > 0 && !is_dispute_lost,
-                order,
-                "tickets valid but unpaid",
-            )?;
+            self.require(is_linked && has_right_price, order, "the wrong charge pays")?;
+            let is_funded = net > 0 && !is_dispute_lost;
+            self.require(is_funded, order, "tickets valid but unpaid")?;
             let is_right = self.sale.refundable(OrderId(order)) == Ok(net)
                 && net >= record.money.amount - refunded_outside;
             self.require(is_right, order, "the refundable amount is wrong")?;
@@ -152,10 +147,8 @@ impl Simulation {
         self.count("paid", pays);
         self.count("partial outside refund", pays && refunded_outside > 0);
         self.count("unmatched", is_unmatched);
-        self.count(
-            "refunded",
-            record.refunds.values().any(|(_, is_done)| *is_done),
-        );
+        let was_refunded = record.refunds.values().any(|(_, is_done)| *is_done);
+        self.count("refunded", was_refunded);
 
         let (currency, fee) = (record.money.currency, record.dispute.map_or(0, |it| it.fee));
         expected.add(provider, currency, record.balance - fee);
@@ -171,10 +164,8 @@ impl Simulation {
             let account = match leg.account {
                 Account::Provider { provider } => {
                     let name = ledger.providers()[provider as usize];
-                    PROVIDERS
-                        .into_iter()
-                        .find(|it| name.is(it))
-                        .unwrap_or("bank")
+                    let provider = PROVIDERS.into_iter().find(|it| name.is(it));
+                    provider.unwrap_or("bank")
                 }
                 Account::Bank => "bank",
                 Account::ProviderCost => "fees",

@@ -11,7 +11,7 @@ use domain::sale::PaymentTask;
 use domain::{ChargeName, Dispute, DisputeStage, Money, OutsideKind, OutsideRefund, Payment};
 use rand::RngExt as _;
 
-use super::{Message, PROVIDERS, Simulation, Violation, reference, word};
+use super::{Message, PROVIDERS, Simulation, Violation, reference, short_string};
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct ChargeKey {
@@ -100,7 +100,7 @@ impl Charge {
 
 fn charge_name(key: &ChargeKey) -> ChargeName {
     ChargeName {
-        provider: word(key.provider),
+        provider: short_string(key.provider),
         reference: reference(&key.reference),
     }
 }
@@ -169,7 +169,7 @@ impl Simulation {
         if facts.is_empty() && !is_open {
             facts.push(Command::ClosePayment {
                 order: OrderId(order),
-                provider: word(provider),
+                provider: short_string(provider),
             });
         }
         facts
@@ -228,7 +228,8 @@ impl Simulation {
             let provider = PROVIDERS.into_iter().find(|it| due.provider().is(it));
             let (order, provider) = (due.order().0, provider.unwrap_or(Payment::BANK_TRANSFER));
             let answer = match due {
-                // `Ask` is a status query. With `is_over`, it also tells the provider to close the payment.
+                // `Ask` is a status query. With `is_over`, it also tells the provider to close the payment. A direct
+                // debit in progress is reported as pending instead.
                 PaymentTask::Ask { .. } if self.debits.contains_key(&order) => {
                     vec![super::slow::pending(order)]
                 }
@@ -322,6 +323,7 @@ impl Simulation {
                 record.balance -= amount;
                 record.add_outside_refund(amount, OutsideKind::Refund);
             }
+            // A dashboard refund fails afterwards.
             5 => {
                 let can_fail =
                     |it: &&mut OutsideRefund| it.kind == OutsideKind::Refund && !it.has_failed;
@@ -331,6 +333,7 @@ impl Simulation {
                     self.count("outside refund failed", true);
                 }
             }
+            // A refund that the sale requested fails afterwards.
             _ => {
                 if let Some((amount, is_done)) =
                     record.refunds.values_mut().find(|(_, is_done)| *is_done)
@@ -385,10 +388,7 @@ impl Simulation {
         let quiet = stopped.filter(|it| self.is_quiet(it.order.0));
         for payment in Vec::from_iter(quiet.cloned()) {
             for stored in payment.charges.iter().filter(|it| !it.is_disputed()) {
-                let amount: i64 = stored
-                    .stopped_refunds()
-                    .map(|(refund, _)| refund.amount)
-                    .sum();
+                let amount: i64 = stored.stopped_refunds().map(|(it, _)| it.amount).sum();
                 if amount == 0 {
                     continue;
                 }

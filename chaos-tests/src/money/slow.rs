@@ -8,7 +8,7 @@ use domain::policy::{BankTransferPolicy, Policy};
 use domain::{ChargeName, Money, Payment};
 use rand::RngExt as _;
 
-use super::{PROVIDERS, Simulation, Violation, reference, word};
+use super::{PROVIDERS, Simulation, Violation, reference, short_string};
 
 /// How long seats are kept for a slow payment.
 const KEEP_MS: u64 = 200_000;
@@ -26,14 +26,13 @@ pub(super) fn policy() -> Arc<Policy> {
     })
 }
 
-pub(super) fn payment_note(order: u128, payment_note: PaymentNote) -> Command<'static> {
-    let (order, provider) = (OrderId(order), word(PROVIDERS[0]));
-    Service::NotePayment {
+pub(super) fn payment_note(order: u128, note: PaymentNote) -> Command<'static> {
+    let (order, provider) = (OrderId(order), short_string(PROVIDERS[0]));
+    Command::from(Service::NotePayment {
         order,
         provider,
-        note: payment_note,
-    }
-    .into()
+        note,
+    })
 }
 
 pub(super) fn pending(order: u128) -> Command<'static> {
@@ -74,10 +73,8 @@ impl Simulation {
             self.count("debit bounced", true);
             self.closed.insert((order, PROVIDERS[0]));
             let mut facts = self.status(order, PROVIDERS[0]);
-            facts.insert(
-                0,
-                payment_note(order, PaymentNote::refused("insufficient funds")),
-            );
+            let refusal = payment_note(order, PaymentNote::refused("insufficient funds"));
+            facts.insert(0, refusal);
             self.send_webhook(order, &facts, false);
         }
         Ok(())
@@ -97,7 +94,7 @@ impl Simulation {
         let booking = Command::RecordCharge {
             order: OrderId(order),
             charge: Box::new(ChargeName {
-                provider: word(Payment::BANK_TRANSFER),
+                provider: short_string(Payment::BANK_TRANSFER),
                 reference,
             }),
             money: Money::new("EUR", amount),

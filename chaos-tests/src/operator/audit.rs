@@ -2,7 +2,7 @@
 //! same for every routine.
 //!
 //! Each step of a purchase is a `Fact`: it did not happen, it is certain, or a disaster has left it as `Maybe`. A
-//! season ticket is *torn* if a forced takeover left it in only some of its events. Most checks excuse such a purchase.
+//! season ticket `may_be_partial` if a forced takeover could have left it in only some events. Most checks excuse it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -73,6 +73,7 @@ impl Operator {
                     ticket.number
                 );
             }
+            // Count what was checked and what was excused, for the report.
             let is_checked = purchase.order.is_certain() && !purchase.may_be_partial;
             for (label, applies) in [
                 ("checked orders", is_checked),
@@ -165,7 +166,7 @@ fn check_tickets(shop: &Shop, purchase: &mut Purchase) -> Result<()> {
 
 /// Checks that no seat is in two orders, and that the cluster has sold no others.
 fn check_seats(shop: &Shop, purchases: &[&Purchase]) -> Result<()> {
-    let (torn, intact): (Vec<&Purchase>, Vec<&Purchase>) =
+    let (partial, intact): (Vec<&Purchase>, Vec<&Purchase>) =
         purchases.iter().partition(|it| it.may_be_partial);
     for event in &shop.events {
         let mut seats = BTreeSet::new();
@@ -181,9 +182,9 @@ fn check_seats(shop: &Shop, purchases: &[&Purchase]) -> Result<()> {
             .as_u64()
             .context("the event has no count of seats")?;
         let count = seats.len();
-        // Each torn season ticket may account for one more seat.
+        // Each partial season ticket may account for one more seat.
         ensure!(
-            (count..=count + torn.len()).contains(&(sold as usize)),
+            (count..=count + partial.len()).contains(&(sold as usize)),
             "event {event} has sold {sold} seats, but buyers have {count}"
         );
     }
@@ -220,7 +221,8 @@ fn check_money(fleet: &Fleet, shop: &Shop, purchases: &[&Purchase]) -> Result<()
         let name = purchase.reference();
         let rows = statement.iter().filter(|row| row.payment == name);
         if purchase.is_payment_lost || purchase.may_be_partial {
-            // The manual leaves this money to reconciliation, unless a late webhook has reported it.
+            // The ledger may not know this money, which operators then reconcile by hand. Expect only the rows that a
+            // late webhook has added to its movements.
             let unknown = rows.filter(|row| !movements.contains(&format!("{:?}", row.reference)));
             at_provider -= unknown.map(|row| row.amount).sum::<i64>();
         } else if purchase.payment == Fact::No {

@@ -59,11 +59,8 @@ impl Browser {
             }
             // Extract the text from `<main>` onwards. After splitting at angle brackets, every second piece is text.
             let main = response.body().rsplit("<main").next().unwrap_or_default();
-            let words = main
-                .split(['<', '>'])
-                .skip(1)
-                .step_by(2)
-                .flat_map(str::split_whitespace);
+            let texts = main.split(['<', '>']).skip(1).step_by(2);
+            let words = texts.flat_map(str::split_whitespace);
             let page = json!({ "path": path, "text": Vec::from_iter(words).join(" ") });
             return Ok((response.status().as_u16(), page));
         }

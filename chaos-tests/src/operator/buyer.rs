@@ -1,5 +1,8 @@
-//! Buyers who purchase, pay, request refunds and check in. A buyer marks a step as `Fact::Maybe` before making its
-//! call, so that the step stays uncertain if no response arrives.
+//! Buyers who purchase, pay, request refunds and check in while the test's operator works on the cluster.
+//!
+//! A buyer marks a step as `Fact::Maybe` before making its call, so that it stays uncertain if no response arrives.
+//! `Fact::acknowledged` records the response with the current time, because a *disaster* (a restore or forced takeover)
+//! may lose only the steps that were acknowledged shortly before it.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
@@ -59,7 +62,7 @@ impl Buyer {
             let seat = self.rng.random_range(0..SEATS_PER_SECTION);
             (1, Line::Seats(vec![(1, seat)]))
         } else {
-            // The best seats are sold again as soon as a refund or a disaster frees them.
+            // Choosing the best seats resells any that a refund or a disaster has freed, which exposes double sales.
             events.truncate(1);
             let seats = self.rng.random_range(1..=2);
             (seats, Line::best(seats))
@@ -95,7 +98,8 @@ impl Buyer {
 
     /// Places an order with a new email address, and returns the address.
     pub fn buy_with_email(&mut self) -> Result<String> {
-        self.buy(false)?;
+        let is_season = false;
+        self.buy(is_season)?;
         let email = format!("buyer-{}@example.org", self.purchases.len());
         let purchase = self.purchases.last().context("nothing is on sale")?;
         let is_accepted = self.shop.set_email(purchase, &email)?;
@@ -103,7 +107,7 @@ impl Buyer {
         Ok(email)
     }
 
-    /// Leaves a payment open, perhaps over several routines.
+    /// Starts a payment and leaves it open. A later call to `pay` completes it, possibly after a restart or disaster.
     pub fn start_payment(&mut self, is_season: bool) -> Result<()> {
         let Some(index) = self.hold(is_season)? else {
             return Ok(());
@@ -164,7 +168,8 @@ fn record_order(shop: &Shop, purchase: &mut Purchase, is_sold: bool) -> Result<(
             "an acknowledged order lacks tickets: {purchase:?}"
         );
         if purchase.is_season() {
-            // Renew the timestamp, because the other events may have numbered their tickets after the acknowledgement.
+            // A season ticket's other events may issue their tickets after the order is acknowledged. So record the
+            // acknowledgement again, with the time at which all tickets are known to exist.
             purchase.order = Fact::acknowledged(true);
         }
     }
@@ -232,7 +237,8 @@ impl Crowd {
             if self.threads.iter().any(JoinHandle::is_finished) {
                 self.cut_off()?;
             }
-            Ok((self.pace.actions.load(Relaxed) >= BURST / 3)
+            let is_under_way = self.pace.actions.load(Relaxed) >= BURST / 3;
+            Ok(is_under_way
                 .then_some(())
                 .context("their calls get no answer"))
         })
@@ -260,7 +266,7 @@ impl Crowd {
 
 impl Drop for Crowd {
     fn drop(&mut self) {
-        // Threads are left only if the seed has failed already.
+        // Threads are still running only if the test has already failed.
         let _ = self.cut_off();
     }
 }

@@ -32,14 +32,11 @@ impl Operator {
         ));
         self.set_clock(node, offset_s, at_boot)?;
         // A single node has no peers to compare its clock with.
-        self.await_clock(
-            node,
-            if size == 1 {
-                "provisional"
-            } else {
-                "disagrees"
-            },
-        )?;
+        let state = match size {
+            1 => "provisional",
+            _ => "disagrees",
+        };
+        self.await_clock(node, state)?;
         self.make_leader(node)?;
         self.run_script(node, "sell")?;
         self.crowd.burst()?;

@@ -71,6 +71,7 @@ mod tests {
     use crate::operator::script::steps;
 
     /// Returns whether a step calls an operation such as `GET /v1/tills/{till_id}`.
+    /// A step may begin with `AS <user>`, which is skipped.
     fn calls(step: &str, operation: &str) -> bool {
         let words = step.split([' ', '?']);
         let skipped = if step.starts_with("AS ") { 2 } else { 0 };

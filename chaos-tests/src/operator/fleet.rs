@@ -151,11 +151,8 @@ impl Fleet {
                 .http_address(*other.context("no node is left")?);
             format!("join = {address:?}")
         };
-        let (keys, site, data) = (
-            self.network.identity_config(node),
-            self.site,
-            self.data_dir(node),
-        );
+        let keys = self.network.identity_config(node);
+        let (site, data) = (self.site, self.data_dir(node));
         let identity = format!(
             "node = {{ {keys}, threads = 1, background_niceness = 0, site = {site:?}, data_dir = {data:?} }}\ncluster.{membership}"
         );
@@ -218,6 +215,7 @@ impl Fleet {
         self.network
             .booted
             .fetch_and(!(1 << node), Ordering::Relaxed);
+        // Dropping a `Process` kills it.
         if self.processes.remove(&node).is_some() {
             self.log(&format!("kill -9 node {node}"));
         }

@@ -1,5 +1,5 @@
-//! The routines that must lose nothing, from `membership.md`, `standby-site.md`, `../reference/privacy.md`,
-//! `master-key.md`, `on-sale-day.md` and `upgrade.md` in `docs/operator/`.
+//! Maintenance routines that must lose no data: changes of membership, site takeovers, erasures, key rotation, load
+//! shedding and upgrades. They follow the guides in `docs/operator/`.
 //!
 //! A *routine* is an operating procedure that runs while buyers keep buying. `sometimes` randomly enables a named
 //! variant, and `ctl_unless` accepts an error which shows that an earlier attempt has already succeeded.
@@ -154,7 +154,7 @@ impl Operator {
         Ok(format!("events move {event} --to {target}"))
     }
 
-    /// Erases a person. The nodes remove the data from their files during the next routines.
+    /// Erases a person's data. The nodes purge their files in the background, while later routines run.
     pub(super) fn erase(&mut self) -> Result<()> {
         let email = self.people.pop().context("nobody is left to erase")?;
         self.ctl(&format!("privacy erase --mail {email}"))?;

@@ -65,11 +65,9 @@ impl Network {
 
     /// Returns the configuration keys that identify a node.
     pub fn identity_config(&self, node: u64) -> String {
-        let (peer, partner, http) = (
-            self.peer_address(node),
-            self.partner_address(node),
-            self.http_address(node),
-        );
+        let peer = self.peer_address(node);
+        let partner = self.partner_address(node);
+        let http = self.http_address(node);
         format!(
             "id = {node}, peer_address = {peer:?}, partner_address = {partner:?}, http_address = {http:?}"
         )

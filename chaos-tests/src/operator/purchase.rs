@@ -1,4 +1,5 @@
-//! A buyer's record of which steps of a purchase were acknowledged. The audit checks the cluster against it.
+//! A buyer's record of which steps of a purchase were acknowledged. The audit checks the cluster against it. A
+//! *disaster* is a restore or forced takeover, which may lose the last seconds of sales.
 
 use bytes::Bytes;
 

@@ -116,6 +116,7 @@ impl Runner {
         let headers = [
             ("content-type", "application/json"),
             ("idempotency-key", idempotency_key.as_str()),
+            // `AS nobody` sends no credentials, like the console before sign-in.
             if key == "nobody" {
                 ("x-onsale-console", "1")
             } else {
@@ -172,16 +173,16 @@ pub fn matches(pattern: &str, text: &str) -> bool {
         return pattern == text;
     };
     let (middle, suffix) = rest.rsplit_once('*').unwrap_or(("", rest));
-    let inner = text
+    let Some(inner) = text
         .strip_prefix(prefix)
-        .and_then(|it| it.strip_suffix(suffix));
-    inner
-        .and_then(|inner| {
-            middle
-                .split('*')
-                .try_fold(inner, |rest, part| Some(rest.split_once(part)?.1))
-        })
-        .is_some()
+        .and_then(|it| it.strip_suffix(suffix))
+    else {
+        return false;
+    };
+    // The parts between the stars must occur in order.
+    let mut parts = middle.split('*');
+    let unmatched = parts.try_fold(inner, |rest, part| Some(rest.split_once(part)?.1));
+    unmatched.is_some()
 }
 
 fn first_word(text: &str) -> (&str, &str) {

@@ -1,5 +1,8 @@
 //! A partner's client for two test events. It retries each call with the same idempotency key, on the next machine,
 //! until the outcome is certain.
+//!
+//! Commands return whether the event accepted them. A closure for `retry_until` returns a nested result: an outer error
+//! is fatal, and an inner one causes another attempt.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -199,6 +202,7 @@ impl Shop {
             };
             let answer = call!(self, PaymentsServiceClient::get_payment, request);
             let state = answer.and_then(|it| it.payment).map(|it| it.state());
+            // `Fact::No` means that the buyer certainly has no order, so there is nothing to wait for.
             let is_final = purchase.order == Fact::No || !matches!(state, Some(Awaiting | Closing));
             Ok(is_final
                 .then_some(state)

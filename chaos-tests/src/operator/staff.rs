@@ -99,21 +99,18 @@ impl Staff {
         Ok(())
     }
 
-    /// Allows a restore to `point` to undo what its output lists.
+    /// After a restore to the state `point`, allows the differences that the command's `output` has announced. Each
+    /// rule in `listed` maps a line of output to the fields that may then be undone or altered.
     pub fn allow_listed(&mut self, point: State, output: &str) {
         for event in self.runner.events() {
             for rule in &self.features.state.listed {
-                let lines = self.expand(&[format!("*{}*", rule.line)], &event);
-                if lines
-                    .iter()
-                    .any(|it| output.lines().any(|line| matches(it, line)))
-                {
-                    self.allowed
-                        .undone
-                        .extend(self.expand(&rule.undoes, &event));
-                    self.allowed
-                        .altered
-                        .extend(self.expand(&rule.alters, &event));
+                let patterns = self.expand(&[format!("*{}*", rule.line)], &event);
+                let is_printed = |it: &String| output.lines().any(|line| matches(it, line));
+                if patterns.iter().any(is_printed) {
+                    let undone = self.expand(&rule.undoes, &event);
+                    let altered = self.expand(&rule.alters, &event);
+                    self.allowed.undone.extend(undone);
+                    self.allowed.altered.extend(altered);
                 }
             }
         }
@@ -160,10 +157,8 @@ impl Operator {
         let mut allowed = std::mem::take(&mut staff.allowed);
         // `varies` maps space-separated routine names to the fields that those routines may change.
         for (routines, patterns) in &staff.features.state.varies {
-            if routines
-                .split(' ')
-                .any(|it| it == "always" || it == routine.to_string())
-            {
+            let applies = |name: &str| name == "always" || name == routine.to_string();
+            if routines.split(' ').any(applies) {
                 allowed.altered.extend(staff.expand(patterns, "*"));
             }
         }

@@ -26,6 +26,7 @@ pub fn flatten(value: Value, ids: &[String], path: String, fields: &mut Fields) 
             for (index, value) in array.into_iter().enumerate() {
                 let id = ids.iter().find_map(|id| value.get(id));
                 let mut name = id.map_or(index.to_string(), |id| id.to_string().replace('"', ""));
+                // Make a repeated ID unique.
                 while !names.insert(name.clone()) {
                     name.push('+');
                 }

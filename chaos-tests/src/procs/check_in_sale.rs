@@ -47,10 +47,7 @@ impl CheckInSale {
         seed: u64,
     ) -> Result<Option<Arc<CheckInSale>>, BoxError> {
         let (cluster, api) = (&harness.cluster, harness.cluster.api());
-        if !api
-            .upgrade()
-            .is_ok_and(|upgrade| upgrade.highest_log_level >= LEVEL)
-        {
+        if !api.upgrade().is_ok_and(|it| it.highest_log_level >= LEVEL) {
             return Ok(None);
         }
         harness.wait("the founders raise the log level", |_| {
@@ -94,6 +91,7 @@ impl CheckInSale {
     pub fn read(&self, api: &Api) -> anyhow::Result<TicketsView> {
         let bundle: Value = serde_json::from_slice(&api.read(self.event, "gate/kit")?)?;
         let ledger: Value = serde_json::from_slice(&api.read(self.event, "books")?)?;
+        // The revenue is the sum of the partners' accounts.
         let amounts = rows(&ledger["balances"]).filter_map(|leg| {
             leg["account"].as_str()?.strip_prefix("partner:")?;
             leg["amount"].as_i64()
@@ -143,15 +141,14 @@ impl CheckInSale {
         let ticket = |place| TicketNumber { order, place };
         let scan = |place: u16, gate: u32| {
             let code = &purchase.tickets[usize::from(place)].code;
+            // Offset the gate by the order's number, so that visits rotate through the nodes.
             self.scan(ticket(place), code, order + gate)
         };
         join(scan(0, 0), scan(0, 1)).await;
         // The return is refused if the gate comes first.
-        let _ = join(
-            scan(1, 0),
-            self.return_ticket(&purchase.order_id, ticket(1)),
-        )
-        .await;
+        let racing_scan = scan(1, 0);
+        let racing_return = self.return_ticket(&purchase.order_id, ticket(1));
+        let _ = join(racing_scan, racing_return).await;
         self.return_ticket(&purchase.order_id, ticket(2)).await?;
         scan(2, 1).await;
         Ok(())

@@ -115,11 +115,11 @@ impl Cluster {
             cleanup,
             plan,
         };
-        let founders = match cluster.plan.bootstrap {
+        let founder_count = match cluster.plan.bootstrap {
             Bootstrap::Alone => 1,
             Bootstrap::Together | Bootstrap::BySecondBinary => cluster.plan.nodes,
         };
-        for _ in 0..founders {
+        for _ in 0..founder_count {
             cluster.add_node_resources()?;
         }
         let founders: Vec<Founder> = match cluster.plan.bootstrap {

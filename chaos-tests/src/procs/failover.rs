@@ -62,12 +62,8 @@ pub fn run(
     let mut harness = Harness::start(plan, facilities, 0, options.seed, limit)?;
     let context = Arc::clone(harness.shop.context());
     let closing = Arc::new(AtomicBool::new(false));
-    let writers = run_purchases(
-        context,
-        harness.events[0],
-        options.seed,
-        Arc::clone(&closing),
-    );
+    let sale = harness.events[0];
+    let writers = run_purchases(context, sale, options.seed, Arc::clone(&closing));
     harness.shop.spawn(writers);
     for _ in 0..options.kills {
         match measure_once(&mut harness, kind) {

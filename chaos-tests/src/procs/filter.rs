@@ -52,6 +52,7 @@ impl Filter {
 }
 
 fn script(rules: &[Rule]) -> String {
+    // Deleting a table that does not exist is an error, so it is added first.
     let mut script = format!("add table inet {TABLE}\ndelete table inet {TABLE}\n");
     script.push_str(&format!(
         "table inet {TABLE} {{\nchain in {{\ntype filter hook input priority 0; policy accept;\n"

@@ -156,11 +156,8 @@ impl Harness {
         let deadline = Instant::now() + RECOVERY * 2;
         let api = self.cluster.api_of(&self.healthy());
         loop {
-            let leader = api
-                .event_without_retry(self.events[0])
-                .ok()
-                .and_then(|event| event.leader);
-            if let Some(id) = leader {
+            let event = api.event_without_retry(self.events[0]).ok();
+            if let Some(id) = event.and_then(|event| event.leader) {
                 return Ok(id as usize - 1);
             }
             if Instant::now() > deadline {

@@ -79,8 +79,9 @@ impl CleanupList {
     /// Records a resource. Call this before creating it or, for a process, immediately afterwards.
     pub fn record(&self, leftover: Leftover) -> io::Result<()> {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
-        writeln!(state.0, "{}", serde_json::to_string(&leftover)?)?;
-        state.1.push(leftover);
+        let (file, entries) = &mut *state;
+        writeln!(file, "{}", serde_json::to_string(&leftover)?)?;
+        entries.push(leftover);
         Ok(())
     }
 }
@@ -115,11 +116,8 @@ pub fn sweep() -> io::Result<Vec<String>> {
 fn sweep_one(path: &Path) -> io::Result<Option<String>> {
     let mut lines = BufReader::new(File::open(path)?).lines();
     let first = lines.next().transpose()?.unwrap_or_default();
-    if let Ok(Owner {
-        pid,
-        began: started,
-    }) = serde_json::from_str(&first)
-        && start_time(pid) == Some(started)
+    if let Ok(Owner { pid, began }) = serde_json::from_str(&first)
+        && start_time(pid) == Some(began)
     {
         return Ok(None);
     }
@@ -167,11 +165,8 @@ fn try_remove(leftover: &Leftover) -> bool {
             }
             true
         }
-        Leftover::Process {
-            pid,
-            began: started,
-        } => {
-            if start_time(*pid) != Some(*started) {
+        Leftover::Process { pid, began } => {
+            if start_time(*pid) != Some(*began) {
                 return true;
             }
             // SAFETY: the call takes two integers; the process is the one that was started.

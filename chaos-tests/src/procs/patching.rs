@@ -82,15 +82,15 @@ impl RevisionMonitor {
     /// Waits until every node reports each sale's current revision, and makes that the new lower bound.
     fn raise_floors(&self, harness: &Harness) -> Result<(), BoxError> {
         for event in &harness.events {
-            let now = harness.cluster.api().event(*event)?.revision;
+            let revision = harness.cluster.api().event(*event)?.revision;
             harness.wait("every node shows the same revision", |_| {
                 let shows = |api: &Api| {
                     api.event_without_retry(*event)
-                        .is_ok_and(|it| it.revision >= now)
+                        .is_ok_and(|it| it.revision >= revision)
                 };
                 Ok(self.nodes.iter().all(shows))
             })?;
-            self.shared.floors().insert(*event, now);
+            self.shared.floors().insert(*event, revision);
         }
         Ok(())
     }

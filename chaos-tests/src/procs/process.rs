@@ -39,6 +39,7 @@ impl Process {
         // and setns; the descriptors stay open until the child has been started.
         unsafe {
             command.pre_exec(move || {
+                // Writing 0 to `cgroup.procs` moves the writing process into that control group.
                 for file in &cgroup_files {
                     if libc::write(file.as_raw_fd(), c"0".as_ptr().cast(), 1) != 1 {
                         return Err(io::Error::last_os_error());

@@ -55,7 +55,7 @@ impl Relay {
         let stop = Arc::new(AtomicBool::new(false));
         let stopped = Arc::clone(&stop);
         let thread = std::thread::spawn(move || {
-            let mut wire = Forwarder {
+            let mut forwarder = Forwarder {
                 sockets,
                 impairment,
                 rng: StdRng::seed_from_u64(seed),
@@ -65,11 +65,11 @@ impl Relay {
                 stats: RelayStats::default(),
             };
             while !stopped.load(Ordering::Relaxed) {
-                wire.wait()?;
-                wire.receive()?;
-                wire.send_due();
+                forwarder.wait()?;
+                forwarder.receive()?;
+                forwarder.send_due();
             }
-            Ok(wire.stats)
+            Ok(forwarder.stats)
         });
         Ok(Relay { stop, thread })
     }

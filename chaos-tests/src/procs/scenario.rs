@@ -201,13 +201,10 @@ impl Scenario {
     }
 
     fn plan(&self, options: &Options) -> Plan {
-        let needs = |need| {
-            self.faults
-                .iter()
-                .any(|(kind, _)| kind.requirement() == need)
-        };
+        let kinds = || self.faults.iter().map(|(kind, _)| *kind);
+        let needs = |need| kinds().any(|kind| kind.requirement() == need);
         let mixes_versions = self.name == "mix" && options.plan.second_binary.is_some();
-        let founded = if self.has(Kind::Patching) {
+        let bootstrap = if self.has(Kind::Patching) {
             Bootstrap::Alone
         } else if needs(Requirement::SecondBinary) || mixes_versions {
             Bootstrap::BySecondBinary
@@ -222,7 +219,7 @@ impl Scenario {
             } else {
                 DISK_MIB
             },
-            bootstrap: founded,
+            bootstrap,
             ..options.plan.clone()
         }
     }

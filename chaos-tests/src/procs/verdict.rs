@@ -14,7 +14,7 @@ use domain::state::SaleState;
 use prost::Message as _;
 use proto::log::v1::SaleSnapshot;
 use tools::demo::audit::{self, Replica};
-use tools::demo::ledger::Told;
+use tools::demo::ledger::ConfirmedOrder;
 use tools::load;
 
 use super::check_in_sale::CheckInSale;
@@ -259,23 +259,14 @@ fn audit_replicas(
     let uncancelled = event_orders
         .clone()
         .filter(|(_, acked)| !acked.cancel_tried);
-    // A `Told` is an order as it was acknowledged to its buyer.
-    let expected: Vec<Told> = uncancelled
-        .map(|((_, order), acked)| Told {
+    let expected: Vec<ConfirmedOrder> = uncancelled
+        .map(|((_, order), acked)| ConfirmedOrder {
             order: order.0.to_be_bytes(),
             seats: acked.seats.iter().map(to_load).collect(),
         })
         .collect();
-    let standing_capacities: BTreeMap<u16, u32> = match dumps.first() {
-        Some(dump) => dump
-            .state
-            .planes
-            .iter()
-            .enumerate()
-            .filter_map(capacity)
-            .collect(),
-        None => BTreeMap::new(),
-    };
+    let sections = dumps.first().into_iter().flat_map(|it| &it.state.planes);
+    let standing_capacities = BTreeMap::from_iter(sections.enumerate().filter_map(capacity));
     let replicas: Vec<Replica> = dumps.iter().map(|dump| dump.replica.clone()).collect();
     let findings = audit::audit(&expected, &replicas, &standing_capacities);
     verdict.oversold += findings.oversold;

@@ -105,11 +105,8 @@ impl AsyncWrite for TracedStream {
         cx: &mut Context<'_>,
         buf: &[u8],
     ) -> Poll<io::Result<usize>> {
-        if self
-            .computer
-            .as_ref()
-            .is_some_and(|computer| computer.is_halted())
-        {
+        // A process that has exited sends nothing, even before the simulator crashes its host.
+        if self.computer.as_ref().is_some_and(|it| it.is_halted()) {
             return Poll::Pending;
         }
         let written = Pin::new(&mut self.stream).poll_write(cx, buf);

@@ -161,19 +161,14 @@ impl Computer {
 
     /// Unmounts both directories, and then provides only the log or only the snapshots.
     pub fn mount_half(&self, has_log: bool) {
-        let dirs = self.read_dirs();
+        let mut dirs = self.read_dirs();
         self.unmount();
-        self.write_dirs(if has_log {
-            DataDirs {
-                log: dirs.log,
-                snapshots: Files::new(),
-            }
+        if has_log {
+            dirs.snapshots.clear();
         } else {
-            DataDirs {
-                log: Files::new(),
-                snapshots: dirs.snapshots,
-            }
-        });
+            dirs.log.clear();
+        }
+        self.write_dirs(dirs);
     }
 
     /// Unmounts both directories, and replaces them with copies of another computer's.

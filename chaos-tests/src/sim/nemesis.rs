@@ -269,12 +269,8 @@ impl Nemesis {
 
     /// Describes a fault or procedure that is still in progress.
     pub fn unfinished(&self) -> Option<String> {
-        let replacement = self.replacement.as_ref();
-        let replacement = replacement.map(|replacement| &replacement.procedure);
-        let maintenance = self
-            .maintenance
-            .as_ref()
-            .map(|maintenance| &maintenance.procedure);
+        let replacement = self.replacement.as_ref().map(|it| &it.procedure);
+        let maintenance = self.maintenance.as_ref().map(|it| &it.procedure);
         let procedure = replacement.or(maintenance);
         let procedure = procedure.map(|procedure| procedure.to_string());
         let procedure = procedure.or_else(|| self.moves.unfinished());
@@ -466,10 +462,8 @@ impl Nemesis {
         let leads = |id: &NodeId| {
             let handle = sim.handle(*id);
             handle.is_some_and(|handle| {
-                let groups = 0..=self.plan.sale_groups;
-                groups
-                    .into_iter()
-                    .any(|group| handle.cluster.leader(group) == Some(*id))
+                let mut groups = 0..=self.plan.sale_groups;
+                groups.any(|group| handle.cluster.leader(group) == Some(*id))
             })
         };
         let leaders: Vec<NodeId> = sim.running_nodes().into_iter().filter(leads).collect();

@@ -46,15 +46,15 @@ impl NodeProcess {
         let incarnation = computer.mark_starting();
         let host = computer.name.clone();
         if computer.has_new_memory() {
-            // Stop skipping the command that simulates faulty RAM.
+            // Faulty RAM is simulated by skipping one command (`passed_over`). Replacing the RAM ends that.
             settings.faults.passed_over = None;
         }
         if computer.is_configured_to_join() {
             settings.cluster.founders.clear();
         }
         trace.event(&host, "start", format_args!("incarnation {incarnation}"));
-        let name = [computer.id.to_le_bytes(), incarnation.to_le_bytes()].concat();
-        let seed = xxh3_64_with_seed(&name, seed);
+        let process_id = [computer.id.to_le_bytes(), incarnation.to_le_bytes()].concat();
+        let seed = xxh3_64_with_seed(&process_id, seed);
         let net = || SimNet {
             trace: trace.clone(),
             host: host.clone(),
@@ -73,6 +73,7 @@ impl NodeProcess {
             scope: Arc::new(SeededScope::new(seed)),
             seed,
         };
+        // The empty name selects the default payment provider.
         let provider = settings.partners.providers.find("").cloned();
         let machines = |sales| monitor.machines(sales, &host, &trace);
         let registry = Registry::new();
@@ -112,18 +113,10 @@ impl NodeProcess {
 /// Feeds the outcomes of holds to the waiting room's risk scoring, as a real node does.
 fn follow_holds(engine: &Engine) {
     if let Some(feed) = engine.sales.feed() {
-        // `missed` tracks the changes that the feed has dropped, and `rush` says whether the node is under peak load.
-        let (missed, rush) = (
-            engine.sales.dropped_hold_endings(),
-            engine.sales.peak_load(),
-        );
-        tokio::spawn(follow(
-            Arc::clone(&engine.risk),
-            feed,
-            None,
-            missed,
-            move || rush.is_on(),
-        ));
+        let risk = Arc::clone(&engine.risk);
+        let dropped = engine.sales.dropped_hold_endings();
+        let peak_load = engine.sales.peak_load();
+        tokio::spawn(follow(risk, feed, None, dropped, move || peak_load.is_on()));
     }
 }
 

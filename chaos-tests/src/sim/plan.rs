@@ -148,7 +148,8 @@ impl Plan {
     pub fn from_seed(seed: u64) -> Plan {
         let mut rng = StdRng::seed_from_u64(seed);
         let usual = [3, 3, 3, 4, 5][rng.random_range(0..5)];
-        // Seven nodes of which five vote in the root group are slow to simulate: one run in eight.
+        // Six or seven nodes, of which five vote in the root group, are slow to simulate. Only one run in eight has
+        // that many.
         let nodes = match seed % 8 {
             5 => 6 + seed / 8 % 2,
             _ => usual,
@@ -247,14 +248,15 @@ impl Plan {
         self
     }
 
-    /// Gives a plan with takeovers its first site, and drops the faults that change the nodes of a site.
+    /// Limits a plan with takeovers to a first site of three nodes, and drops the faults that change a site's nodes.
     pub fn fitted_to_takeovers(mut self) -> Plan {
         if !self.has_second_site() {
             return self;
         }
         (self.faults).retain(|kind| !kind.removes_voter() && !kind.needs_maintenance());
         if self.faults.contains(&Kind::ForcedTakeover) {
-            // The checks of all these assume that nothing acknowledged is ever lost, or that both sites stay.
+            // A forced takeover loses a site and some acknowledged writes, which would fail the checks of these faults
+            // and workloads.
             let incompatible = [Kind::PoisonPill, Kind::MoveSale, Kind::PlannedTakeover];
             self.faults.retain(|kind| !incompatible.contains(kind));
             (self.rooms, self.watchers, self.has_prices) = (0, 0, false);

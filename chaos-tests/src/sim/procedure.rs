@@ -194,6 +194,7 @@ impl Procedure {
             Step::TakeOver(site) if self.retry_at <= now && site.is_active(sim) => {
                 self.finish_step()
             }
+            // These steps poll, and their next poll is not due yet.
             Step::AwaitDrain(..) | Step::Settle if self.retry_at > now => {}
             Step::AwaitDrain(node, timeout) => {
                 self.retry_at = now + POLL_INTERVAL;
@@ -262,10 +263,8 @@ fn is_drained(sim: &Simulator, node: NodeId) -> bool {
 
 /// Returns why the cluster has not settled: a running node is not ready, or a group lacks voters.
 fn unsettled_reason(sim: &Simulator) -> Option<String> {
-    let handles = sim
-        .running_nodes()
-        .into_iter()
-        .filter_map(|id| sim.handle(id));
+    let nodes = sim.running_nodes().into_iter();
+    let handles = nodes.filter_map(|id| sim.handle(id));
     // A replaced node becomes ready only when all its groups have accepted its new directory.
     let not_ready = handles
         .map(|handle| handle.cluster)
@@ -279,10 +278,8 @@ fn unsettled_reason(sim: &Simulator) -> Option<String> {
 
 /// Describes a group unless its leader has the expected number of voters and no membership change in progress.
 pub fn incomplete_reason(sim: &Simulator, group: GroupId) -> Option<String> {
-    let handles = sim
-        .running_nodes()
-        .into_iter()
-        .filter_map(|id| sim.handle(id));
+    let nodes = sim.running_nodes().into_iter();
+    let handles = nodes.filter_map(|id| sim.handle(id));
     let clusters: Vec<Cluster> = handles.map(|handle| handle.cluster).collect();
     let maps = clusters.iter().map(|cluster| cluster.map());
     let Some(map) = maps.max_by_key(|map| map.version) else {
@@ -323,7 +320,7 @@ async fn execute(handle: NodeHandle, monitor: ApplyMonitor, step: Step) -> Resul
             // Removed already, by an attempt whose answer was lost.
             None => Ok(()),
             Some(NodeState::Draining | NodeState::Learner) => remove(cluster, node).await,
-            // A delayed promotion took effect after the drain.
+            // A delayed promotion took effect after the drain. Drain again, and fail so that the removal is retried.
             Some(_) => {
                 let reason = "it had been promoted again, and is drained".into();
                 cluster

@@ -285,13 +285,13 @@ impl Provider {
                 let is_debit = bank.ledger.status(id).is_processing;
                 bank.add_charge(id, amount, currency);
                 bank.notify(now_ms, id);
-                // Nodes poll a pending debit too rarely for the length of a run.
+                // Nodes poll a pending debit so rarely that the run could end first, so this webhook must not be lost.
                 if is_debit {
                     bank.notify_reliably(now_ms, id);
                 }
             }
             Event::Bounce(id) => {
-                bank.ledger.bounce(id);
+                bank.ledger.fail_debit(id);
                 bank.count(Activity::Bounce);
                 bank.notify_reliably(now_ms, id);
             }
@@ -312,7 +312,7 @@ impl Provider {
                 self.trace("stray", format_args!("{id}"));
                 bank.ledger.expect_charges(id, 1, false);
                 bank.add_charge(id, 700, "EUR".to_owned());
-                // No node will poll an unknown payment.
+                // No node will poll an unknown payment, so this webhook must not be lost.
                 bank.notify_reliably(now_ms, id);
                 bank.schedule(now_ms, 8_000..30_000, Event::UnmatchedCharge);
             }
@@ -391,7 +391,8 @@ mod tests {
 
     use super::*;
 
-    /// A closed payment is never polled, and the leader may fail between two charges.
+    /// If the first charge closed the payment and the leader then failed, the second charge would be missed, because a
+    /// closed payment is never polled.
     #[test]
     fn nodes_close_a_payment_with_the_last_of_its_charges() {
         let id = PaymentId { event: 7, order: 1 };

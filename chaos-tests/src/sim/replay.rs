@@ -1,12 +1,12 @@
 //! Replays a run's whole log on the pure domain, without nodes, snapshots or restarts. The replicas' final state must
-//! equal the result. A sale that meets a poison pill skips commands until it is released.
+//! equal the result. A sale that meets a poison pill skips commands until `ReleaseSale` unfreezes it.
 //!
 //! The replay also checks every admission from a waiting room: parties are admitted whole and in queue order, and a
 //! skipped party goes first once enough tickets are available.
 //!
-//! A *poison pill* is an injected command that panics and freezes its sale. The waiting room calls admitting a visitor
-//! *releasing* them. A `EvidenceEntry` is a visitor's queue entry: `place` is its position, `party` the number of tickets
-//! wanted, `released_as` its rank among all admissions, and `passed_with` is set if the party was ever skipped.
+//! A *poison pill* is an injected command that panics and freezes its sale. `ReleaseVisitors` admits visitors. An
+//! `EvidenceEntry` is a visitor's queue entry: `place` is its position, `party` the number of tickets wanted,
+//! `released_as` its rank among all admissions, and `passed_with` is set if the party was ever skipped.
 
 mod money;
 mod moves;
@@ -34,7 +34,7 @@ use super::verdict::money::discount_usage;
 #[derive(Default)]
 pub struct Replay {
     sales: BTreeMap<u64, Sale>,
-    /// Sales that met a poison pill and have not been released.
+    /// Sales that met a poison pill and have not been unfrozen.
     frozen: BTreeSet<u64>,
     /// Each sale's applied index when its replicas were inspected. Later entries are ignored.
     last_index: BTreeMap<u64, u64>,
@@ -81,11 +81,8 @@ impl Replay {
             body,
             ..
         } = part;
-        if self
-            .last_index
-            .get(&sale_id)
-            .is_some_and(|last_index| index > *last_index)
-        {
+        let last_index = self.last_index.get(&sale_id);
+        if last_index.is_some_and(|last| index > *last) {
             return;
         }
         match body {
@@ -127,11 +124,8 @@ impl Replay {
 
     /// Counts the discounts in the final state.
     fn count_discounts(&mut self) {
-        for usage in self
-            .sales
-            .values()
-            .flat_map(|sale| discount_usage(sale).into_values())
-        {
+        let sales = self.sales.values();
+        for usage in sales.flat_map(|sale| discount_usage(sale).into_values()) {
             self.coverage.add(Activity::Discount, usage.orders.into());
             self.coverage
                 .add(Activity::DiscountUsedUp, usage.is_used_up().into());
@@ -202,10 +196,9 @@ fn apply(sale: &mut Sale, at_ms: u64, records: &[u8], coverage: &mut Counts) -> 
             [] => sale.apply(at_ms, &request, &mut changes),
             principal => sale.apply_audited(at_ms, &request, principal, &mut changes),
         };
-        let activity = money.and_then(|before| before.classify(sale));
-        activity
-            .into_iter()
-            .for_each(|activity| coverage.add(activity, 1));
+        if let Some(activity) = money.and_then(|before| before.classify(sale)) {
+            coverage.add(activity, 1);
+        }
         let room = sale.room().zip(admitted_before);
         if let (Some((room, before)), Some(up_to)) = (room, up_to)
             && room.visitor_counts().released > before
@@ -218,7 +211,7 @@ fn apply(sale: &mut Sale, at_ms: u64, records: &[u8], coverage: &mut Counts) -> 
             // Admitting visitors takes no seats, so this count also held before the command.
             let free = sale.counts().free;
             let checker = AdmissionCheck {
-                lines: &room.evidence_entries(),
+                entries: &room.evidence_entries(),
                 waiting: &waiting,
                 free,
                 admitted_before: before,
@@ -232,7 +225,7 @@ fn apply(sale: &mut Sale, at_ms: u64, records: &[u8], coverage: &mut Counts) -> 
 /// Checks the admissions of one `ReleaseVisitors` command.
 struct AdmissionCheck<'a> {
     /// The queue entries of all visitors, by number.
-    lines: &'a [EvidenceEntry],
+    entries: &'a [EvidenceEntry],
     /// Whether each visitor is still waiting after the command.
     waiting: &'a [bool],
     /// The number of available places.
@@ -244,9 +237,9 @@ struct AdmissionCheck<'a> {
 impl AdmissionCheck<'_> {
     fn check(&self, up_to: u64, coverage: &mut Counts) -> Option<String> {
         let mut admitted: Vec<(u64, &EvidenceEntry)> = self
-            .lines
+            .entries
             .iter()
-            .filter_map(|line| Some((line.released_as?, line)))
+            .filter_map(|entry| Some((entry.released_as?, entry)))
             .filter(|(rank, _)| *rank >= self.admitted_before)
             .collect();
         admitted.sort_unstable_by_key(|(rank, _)| *rank);
@@ -256,43 +249,40 @@ impl AdmissionCheck<'_> {
         }
         admitted
             .iter()
-            .find_map(|(rank, line)| self.check_party(*rank, line, coverage))
+            .find_map(|(rank, entry)| self.check_party(*rank, entry, coverage))
     }
 
     fn check_party(
         &self,
         rank: u64,
-        line: &EvidenceEntry,
+        entry: &EvidenceEntry,
         coverage: &mut Counts,
     ) -> Option<String> {
         let free = self.free;
-        if u32::from(line.party) > free {
-            return Some(format!("{line:?} was admitted with only {free} left"));
+        if u32::from(entry.party) > free {
+            return Some(format!("{entry:?} was admitted with only {free} left"));
         }
         // The others who were waiting at that time either still wait or were admitted later.
-        let others = self
-            .lines
-            .iter()
-            .zip(self.waiting)
-            .filter(|(other, waiting)| {
-                let is_later = other.released_as.is_some_and(|other| other > rank);
-                other.lane == line.lane && (**waiting || is_later)
-            });
+        let visitors = self.entries.iter().zip(self.waiting);
+        let others = visitors.filter(|(other, waiting)| {
+            let is_later = other.released_as.is_some_and(|other| other > rank);
+            other.lane == entry.lane && (**waiting || is_later)
+        });
         // A party that was further ahead may be skipped only if it wanted more tickets than were left.
         let (mut skipped, mut behind) = (0, 0);
         for (other, _) in others {
-            if other.place > line.place {
+            if other.place > entry.place {
                 behind += 1;
             } else if u32::from(other.party) <= free {
                 return Some(format!(
-                    "{line:?} was admitted before {other:?} with {free} left"
+                    "{entry:?} was admitted before {other:?} with {free} left"
                 ));
             } else {
                 skipped += 1;
             }
         }
         coverage.add(Activity::SkipParty, skipped);
-        let comes_first = line.passed_with.is_some() && behind > 0;
+        let comes_first = entry.passed_with.is_some() && behind > 0;
         coverage.add(Activity::AdmitSkipped, u64::from(comes_first));
         None
     }
@@ -304,7 +294,7 @@ mod tests {
 
     use super::*;
 
-    fn line(
+    fn entry(
         place: u32,
         party: u8,
         passed_with: Option<u8>,
@@ -323,18 +313,18 @@ mod tests {
     /// Checks a command that raises the number of admissions from `before` to at most `up_to`, with `free` tickets
     /// left.
     fn check(
-        lines: &[EvidenceEntry],
+        entries: &[EvidenceEntry],
         free: u32,
         before: u64,
         up_to: u64,
     ) -> (Option<String>, Counts) {
-        let waiting: Vec<bool> = lines
+        let waiting: Vec<bool> = entries
             .iter()
             .map(|line| line.released_as.is_none())
             .collect();
         let mut coverage = Counts::default();
         let checker = AdmissionCheck {
-            lines,
+            entries,
             waiting: &waiting,
             free,
             admitted_before: before,
@@ -345,7 +335,7 @@ mod tests {
     #[test]
     fn admission_check_enforces_queue_order() {
         // The first party wants three tickets but two are left, so it is skipped for the second.
-        let skipped = [line(0, 3, Some(2), None), line(1, 2, None, Some(5))];
+        let skipped = [entry(0, 3, Some(2), None), entry(1, 2, None, Some(5))];
         let (error, coverage) = check(&skipped, 2, 5, 6);
         assert_eq!(error, None);
         assert_eq!(coverage.get(Activity::SkipParty), 1);
@@ -354,9 +344,9 @@ mod tests {
         // Admissions by earlier commands are not checked again.
         assert_eq!(check(&skipped, 3, 6, 6).0, None);
         let first = [
-            line(0, 3, Some(2), Some(6)),
-            line(1, 2, None, Some(5)),
-            line(2, 1, None, None),
+            entry(0, 3, Some(2), Some(6)),
+            entry(1, 2, None, Some(5)),
+            entry(2, 1, None, None),
         ];
         let (error, coverage) = check(&first, 3, 6, 7);
         assert_eq!(error, None);

@@ -173,11 +173,8 @@ impl Runner {
 
     /// Counts the repairs by their records in the audit log.
     fn count_repairs(&mut self, sim: &Simulator) {
-        let Some(handle) = sim
-            .running_nodes()
-            .into_iter()
-            .find_map(|id| sim.handle(id))
-        else {
+        let mut running = sim.running_nodes().into_iter();
+        let Some(handle) = running.find_map(|id| sim.handle(id)) else {
             return;
         };
         let audit_log = handle.cluster.audit_log();
@@ -296,7 +293,8 @@ impl Runner {
         };
         let is_live = sim.run_until(plan.election_limit() + timeout, |sim| {
             operator.tick(sim);
-            shop.history().acknowledged_since(healed_ms) > 0 && sim.now.ms() > healed_ms + 4_000
+            let acknowledged = shop.history().acknowledged_since(healed_ms);
+            acknowledged > 0 && sim.now.ms() > healed_ms + LIVENESS_TIME.as_millis() as u64
         })?;
         if !is_live {
             return Err("the healed cluster makes no progress".into());
@@ -310,7 +308,16 @@ impl Runner {
             return Err(format!("a room command for sale {sale} timed out"));
         }
         self.await_admissions(sim, plan)?;
-        // Stop the clients, and let their last holds and payments end.
+        self.stop_clients(sim, plan, shop)
+    }
+
+    /// Stops the clients, and lets their last holds and payments end.
+    fn stop_clients(
+        &mut self,
+        sim: &mut Simulator,
+        plan: &Plan,
+        shop: &Shop,
+    ) -> Result<(), String> {
         shop.close();
         let timeout = (plan.call_timeout + Duration::from_secs(3)) * 24;
         if !sim.run_until(timeout, |_| shop.active_clients() == 0)? {

@@ -116,15 +116,13 @@ fn create_sale(
     sale: u64,
     group: GroupId,
 ) -> Result<(), String> {
-    change_map(
-        sim,
-        Change::ReserveSale(log::ReserveSale {
-            sale_id: sale,
-            group_id: group,
-            name: format!("event {sale}"),
-            ..log::ReserveSale::default()
-        }),
-    )?;
+    let reserve = log::ReserveSale {
+        sale_id: sale,
+        group_id: group,
+        name: format!("event {sale}"),
+        ..log::ReserveSale::default()
+    };
+    change_map(sim, Change::ReserveSale(reserve))?;
     for trust in room::trust_changes(plan, sale) {
         change_map(sim, trust)?;
     }
@@ -138,13 +136,11 @@ fn create_sale(
             create_on_leader(&handle, &plan, sale, group).await
         })
     })?;
-    change_map(
-        sim,
-        Change::SetSaleState(log::SetSaleState {
-            sale_id: sale,
-            state: log::SaleState::Opened.into(),
-        }),
-    )?;
+    let opened = log::SetSaleState {
+        sale_id: sale,
+        state: log::SaleState::Opened.into(),
+    };
+    change_map(sim, Change::SetSaleState(opened))?;
     if sale == THEATRE || plan.priced_ids().any(|id| id == sale) {
         let list = prices::list(plan, sale)?;
         put_terms(sim, sale, || Command::SetPrices(Arc::clone(&list)))?;
@@ -183,9 +179,11 @@ fn put_terms(
     retry(sim, "the sale has its prices or its policy", |sim| {
         let command = command();
         sim.run_on(FIRST_NODE, STEP_TIMEOUT, move |handle| async move {
-            // The founders raise the log level as soon as they have heard from each other.
+            // Prices need a newer log level, which the founders enable once they have heard from each other. Until
+            // then, the attempt fails and is retried.
             let may_have_prices =
                 Feature::CorrectedPrices.is_active_at(handle.cluster.map().log_level());
+            // Each pair of a command kind and a sale has its own idempotency key.
             let key = shop::key(0, PRICES_KEYS + ((command.kind() as u64) << 24) + sale);
             may_have_prices
                 && matches!(

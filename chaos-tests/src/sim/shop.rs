@@ -182,7 +182,7 @@ impl Shop {
         self.nodes_lock().push(node);
     }
 
-    /// Switches to these nodes because the first site is lost. Revisions may go back.
+    /// Fails over to these nodes after the first site is lost. They may lag behind it, so forget the revisions seen.
     pub fn change_sites(&self, nodes: &[NodeId]) {
         *self.nodes_lock() = nodes.to_vec();
         let mut history = self.history();

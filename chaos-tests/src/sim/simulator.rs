@@ -113,15 +113,10 @@ impl Simulator {
             let until = self.turmoil.elapsed() + RESTART_AFTER;
             self.take_down(id, Some(until));
         }
-        let due: Vec<NodeId> = self
-            .down
-            .iter()
-            .filter(|(_, down)| {
-                down.until
-                    .is_some_and(|until| until <= self.turmoil.elapsed())
-            })
-            .map(|(id, _)| *id)
-            .collect();
+        let now = self.turmoil.elapsed();
+        let is_due = |down: &Down| down.until.is_some_and(|until| until <= now);
+        let due = self.down.iter().filter(|(_, down)| is_due(down));
+        let due: Vec<NodeId> = due.map(|(id, _)| *id).collect();
         for id in due {
             self.restart(id);
         }
@@ -226,12 +221,8 @@ impl Simulator {
 
     /// Restarts every computer that is only temporarily down.
     pub fn restart_all(&mut self) {
-        let due: Vec<NodeId> = self
-            .down
-            .iter()
-            .filter(|(_, down)| down.until.is_some())
-            .map(|(id, _)| *id)
-            .collect();
+        let due = self.down.iter().filter(|(_, down)| down.until.is_some());
+        let due: Vec<NodeId> = due.map(|(id, _)| *id).collect();
         for id in due {
             self.restart(id);
         }

@@ -1,7 +1,7 @@
-//! A *site* is a data centre. In a *takeover* the standby site becomes the active one. A forced takeover proceeds
-//! without the old site, so it loses what had not been replicated yet.
+//! Defines the two sites (data centres) of a run with takeovers, and the takeover calls that `procedure` makes.
 //!
-//! Defines the two sites of a run with takeovers, and the takeover calls that `procedure` makes.
+//! In a *takeover*, the standby site becomes the active one. A forced takeover proceeds without the old site, so it
+//! loses what had not been replicated yet.
 
 use std::collections::BTreeSet;
 

@@ -223,12 +223,8 @@ impl Summary {
     /// Returns the names of the enabled faults and activities that never occurred.
     pub fn never_happened(&self) -> Vec<&'static str> {
         let faults = self.faults.never_happened().into_iter().map(Kind::name);
-        let coverage = self
-            .coverage
-            .never_happened()
-            .into_iter()
-            .map(Activity::name);
-        faults.chain(coverage).collect()
+        let activities = self.coverage.never_happened().into_iter();
+        faults.chain(activities.map(Activity::name)).collect()
     }
 
     pub fn is_success(&self) -> bool {

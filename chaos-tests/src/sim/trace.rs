@@ -26,6 +26,7 @@ struct Inner {
     tail: VecDeque<String>,
     file: Option<BufWriter<File>>,
     now: Duration,
+    /// A buffer that is reused to format each line.
     line: String,
 }
 

@@ -29,6 +29,7 @@ fn window(seed: u64) -> Vec<Record> {
         rows: 1,
         seats_in_row: 5,
         hold_ttl_ms: if is_lossy { 100_000_000 } else { 60 },
+        // `lost` and `reads` are rates per thousand calls.
         lost: if is_lossy { 150 } else { 0 },
         retried: 0,
         reads: 200,

@@ -165,9 +165,9 @@ impl File for OsFile {
         Ok(self.0.metadata()?.len())
     }
 
+    /// Fills a range with zeros, in small pieces. The kernel would cache one large write as a unit, which would make
+    /// every later write into that range slower.
     async fn pave(&self, offset: u64, len: usize) -> io::Result<()> {
-        // Write small pieces. The kernel would cache a large one as a unit, and each later write would pay for all of
-        // it.
         let zeros = [0; 16 << 10];
         (0..len).step_by(zeros.len()).try_for_each(|at| {
             self.0

@@ -381,6 +381,7 @@ impl File for AttachedFile {
         let mut inode = lock(&self.inode);
         let growth = (offset + bytes.len() as u64).saturating_sub(inode.len());
         if growth > 0 {
+            // `check_space` locks every inode, including this one.
             drop(inode);
             medium.check_space(growth)?;
             inode = lock(&self.inode);

@@ -96,11 +96,9 @@ impl FileManager {
     async fn mark(&mut self) -> io::Result<()> {
         let (mark, failed) = {
             let state = self.shared.lock();
-            let failure = state.failure.as_ref();
-            (
-                state.acknowledged,
-                failure.is_some_and(|failure| !failure.closed),
-            )
+            // An orderly close is also stored as a failure, but must still write the final mark.
+            let has_failed = state.failure.as_ref().is_some_and(|it| !it.closed);
+            (state.acknowledged, has_failed)
         };
         if failed || mark.sequence == self.marked {
             return Ok(());

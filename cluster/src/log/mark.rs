@@ -83,15 +83,11 @@ impl MarkFile {
             return Ok(Err("both files are damaged"));
         }
         // Compare sequence numbers first, because older versions count writes without the secondary.
-        let newest = copies
-            .iter()
-            .enumerate()
-            .filter_map(|(at, copy)| {
-                copy.ok()
-                    .flatten()
-                    .map(|(counter, mark)| (mark, counter, at))
-            })
-            .max_by_key(|(mark, counter, _)| (mark.sequence, *counter));
+        let valid = copies.iter().enumerate().filter_map(|(at, copy)| {
+            let (counter, mark) = copy.ok().flatten()?;
+            Some((mark, counter, at))
+        });
+        let newest = valid.max_by_key(|(mark, counter, _)| (mark.sequence, *counter));
         let Some((mark, counter, at)) = newest else {
             return Ok(Err("no copy is intact"));
         };

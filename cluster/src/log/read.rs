@@ -64,6 +64,7 @@ fn run_len(refs: &[EntryRef]) -> usize {
 }
 
 async fn read_run(group: GroupId, run: &[EntryRef], entries: &mut Vec<Entry>) -> io::Result<()> {
+    // Start at a sector boundary, so that the stamp in each sector can be found and stripped.
     let from = run[0].location.offset / SECTOR as u64 * SECTOR as u64;
     let to = run.last().map_or(from, end);
     let raw = run[0].file.read_at(from, (to - from) as usize).await?;
@@ -80,12 +81,8 @@ async fn read_run(group: GroupId, run: &[EntryRef], entries: &mut Vec<Entry>) ->
         }
         let at = data.len();
         let len = FRAME_HEADER + entry.location.len as usize;
-        copy_without_stamps(
-            &raw,
-            (entry.location.offset - from) as usize,
-            len,
-            &mut data,
-        );
+        let offset = (entry.location.offset - from) as usize;
+        copy_without_stamps(&raw, offset, len, &mut data);
         let header = FrameHeader::decode(&data[at..]).ok_or_else(damaged)?;
         let is_valid = header.group == group
             && header.index == entry.index

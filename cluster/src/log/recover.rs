@@ -58,10 +58,7 @@ struct TornWrite {
 
 pub async fn recover(disk: &dyn Disk, segment_bytes: u64) -> Result<Recovered, OpenError> {
     let names = disk.list().await?;
-    let mut numbers: Vec<u64> = names
-        .iter()
-        .filter_map(|name| segment::number(name))
-        .collect();
+    let mut numbers = Vec::from_iter(names.iter().filter_map(|name| segment::number(name)));
     numbers.sort_unstable();
     if let Some(last) = numbers.last().filter(|last| **last > COUNT_MAX) {
         return Err(corrupt(*last, 0, "the segment number is out of range"));
@@ -94,7 +91,7 @@ pub async fn recover(disk: &dyn Disk, segment_bytes: u64) -> Result<Recovered, O
         tail,
     } = read_segments(disk, &numbers, mark).await?;
 
-    // The log is valid. Now clean it up and make it durable.
+    // The log is valid. Rewrite the batches after the mark, erase a torn write, and sync everything.
     segment::remove_unfinished(disk).await?;
     for range in unmarked {
         let file = &used[&range.number].segment.file;
@@ -128,6 +125,7 @@ pub async fn recover(disk: &dyn Disk, segment_bytes: u64) -> Result<Recovered, O
         disk.sync_dir().await?;
         next_number = segment.number;
     }
+    // Bring the mark up to date, and find where the next batch goes.
     mark_file.resume(disk, mark, last).await?;
     let mut prepared = unused.pop();
     let position = match used.last_entry() {
@@ -208,7 +206,8 @@ async fn read_segments(
         let bytes = file.read_at(0, len as usize).await?;
         let mut scan = Scanner::new(number, &bytes)?;
         let segment = Segment { number, file, len };
-        // If earlier segments were removed, take the start of the chain from the first remaining batch.
+        // Each batch's checksum chains from its predecessor's. If earlier segments were removed, the first remaining
+        // batch supplies the start of that chain.
         if at == 0 && number > 1 {
             log.last = scan.before_first()?;
         }
@@ -239,7 +238,7 @@ async fn read_segments(
                         return Err(corrupt(number, from, reason));
                     }
                     if batch.sequence > mark.sequence {
-                        extend(&mut log.unmarked, number, from, scan.offset());
+                        add_unmarked(&mut log.unmarked, number, from, scan.offset());
                     }
                     log.last = batch;
                     log.tail = scan.offset();
@@ -279,7 +278,7 @@ async fn read_segments(
     Ok(log)
 }
 
-fn extend(ranges: &mut Vec<Unmarked>, number: u64, from: u64, to: u64) {
+fn add_unmarked(ranges: &mut Vec<Unmarked>, number: u64, from: u64, to: u64) {
     match ranges.last_mut() {
         Some(last) if last.number == number => last.to = to,
         _ => ranges.push(Unmarked { number, from, to }),

@@ -38,17 +38,18 @@ impl Replay {
         let begins_segment = from == super::format::SECTOR as u64;
         let mut frames = frames.iter();
         if begins_segment {
-            self.checkpoint(&mut frames, is_oldest).map_err(to_error)?;
+            self.apply_checkpoint(&mut frames, is_oldest)
+                .map_err(to_error)?;
         }
         for frame in frames {
-            self.frame(number, frame, highest).map_err(to_error)?;
+            self.apply_frame(number, frame, highest).map_err(to_error)?;
         }
         Ok(())
     }
 
     /// Reads the metadata of all groups with which each segment begins. The oldest segment's is the initial state, and
     /// later ones must match what has been replayed.
-    fn checkpoint(
+    fn apply_checkpoint(
         &mut self,
         frames: &mut std::slice::Iter<'_, Frame>,
         is_oldest: bool,
@@ -57,6 +58,7 @@ impl Replay {
             return Err("the segment does not begin with a checkpoint");
         };
         let mut checkpoint: BTreeMap<GroupId, GroupMeta> = BTreeMap::new();
+        // A checkpoint frame stores the number of groups in its `index` field.
         for _ in 0..head.header.index {
             let frame = frames.next().filter(|f| f.header.kind == Kind::GroupState);
             let frame = frame.ok_or("the checkpoint is not complete")?;
@@ -84,7 +86,7 @@ impl Replay {
             .ok_or("the checkpoint contradicts earlier segments")
     }
 
-    fn frame(
+    fn apply_frame(
         &mut self,
         number: u64,
         frame: &Frame,

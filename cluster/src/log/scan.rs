@@ -163,14 +163,14 @@ impl<'a> Scanner<'a> {
 
     /// Checks the end of the log. The remains of batch `sequence` are a torn write only if every sector is either empty
     /// or has that write's stamp.
-    fn tail(&self, sequence: u64, sectors: Option<usize>) -> Result<Scanned, OpenError> {
-        let mut to = None;
+    fn tail(&self, sequence: u64, batch_sectors: Option<usize>) -> Result<Scanned, OpenError> {
+        let mut torn_end = None;
         let mut at = 0;
         while let Some(sector) = self.classify(sequence, at) {
             match sector {
                 Sector::Empty => {}
-                Sector::Stamped if sectors.is_none_or(|sectors| at < sectors) => {
-                    to = Some((self.offset + (at + 1) * SECTOR) as u64);
+                Sector::Stamped if batch_sectors.is_none_or(|sectors| at < sectors) => {
+                    torn_end = Some((self.offset + (at + 1) * SECTOR) as u64);
                 }
                 Sector::Stamped | Sector::Damaged => {
                     return Err(self.corrupt("there is data after the end of the log"));
@@ -178,7 +178,9 @@ impl<'a> Scanner<'a> {
             }
             at += 1;
         }
-        Ok(Scanned::End(to.map_or(Tail::Clean, |to| Tail::Torn { to })))
+        Ok(Scanned::End(
+            torn_end.map_or(Tail::Clean, |to| Tail::Torn { to }),
+        ))
     }
 
     /// Classifies sector `at` of the batch at the current offset. Returns `None` past the end of the file.

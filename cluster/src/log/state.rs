@@ -186,12 +186,8 @@ impl State {
         state.check_contiguous(entries)?;
         for entry in entries {
             self.last_serial += 1;
-            state.push_slot(
-                entry.log_id,
-                entry_len(entry) as u32,
-                self.last_serial,
-                None,
-            );
+            let len = entry_len(entry) as u32;
+            state.push_slot(entry.log_id, len, self.last_serial, None);
             state.cached.push_back(entry.clone());
             self.cached_bytes += cost(entry);
             self.recent.push_back(CacheKey {
@@ -203,6 +199,7 @@ impl State {
         Ok(first_serial)
     }
 
+    /// Returns whether any entry was dropped. If so, the caller must queue the truncation for the writer.
     pub fn truncate_after(&mut self, group: GroupId, after: Option<LogId>) -> bool {
         let state = self.groups.entry(group).or_default();
         let freed = state.truncate_after(after);
@@ -231,6 +228,7 @@ impl State {
         self.cached_bytes -= state.purge(upto);
     }
 
+    /// Drops everything about a group, except for `vote`.
     pub fn forget(&mut self, group: GroupId, vote: Option<Vote>) {
         if let Some(state) = self.groups.remove(&group) {
             self.cached_bytes -= state.cached.iter().map(cost).sum::<usize>();
@@ -350,16 +348,16 @@ impl GroupState {
         }
     }
 
-    fn first(&self) -> u64 {
-        self.next() - self.slots.len() as u64
+    fn first_index(&self) -> u64 {
+        self.next_index() - self.slots.len() as u64
     }
 
-    fn next(&self) -> u64 {
+    fn next_index(&self) -> u64 {
         self.meta.last.map_or(0, |last| last.index + 1)
     }
 
     fn slot_mut(&mut self, index: u64) -> Option<&mut Slot> {
-        let at = index.checked_sub(self.first())?;
+        let at = index.checked_sub(self.first_index())?;
         self.slots.get_mut(usize::try_from(at).ok()?)
     }
 
@@ -386,7 +384,7 @@ impl GroupState {
         serial: u64,
         location: Option<Location>,
     ) -> Option<()> {
-        if self.meta.last.is_some() && id.index != self.next() {
+        if self.meta.last.is_some() && id.index != self.next_index() {
             return None;
         }
         self.slots.push_back(Slot {
@@ -402,12 +400,12 @@ impl GroupState {
 
     /// Drops the entries after `after`. Returns the cache bytes freed, or `None` if there was nothing to drop.
     pub fn truncate_after(&mut self, after: Option<LogId>) -> Option<usize> {
-        let old_end = self.next();
+        let old_end = self.next_index();
         if !self.meta.truncate_after(after) {
             return None;
         }
         let mut freed = 0;
-        for _ in self.next()..old_end {
+        for _ in self.next_index()..old_end {
             let Some(slot) = self.slots.pop_back() else {
                 break;
             };
@@ -422,10 +420,10 @@ impl GroupState {
     /// Drops the entries up to and including `upto`. Returns the cache bytes freed.
     pub fn purge(&mut self, upto: LogId) -> usize {
         let mut freed = 0;
-        while !self.slots.is_empty() && self.first() <= upto.index {
+        while !self.slots.is_empty() && self.first_index() <= upto.index {
             // The cache holds only the newest entries, so it may not include this one.
-            let cached_from = self.next() - self.cached.len() as u64;
-            if cached_from == self.first()
+            let cached_from = self.next_index() - self.cached.len() as u64;
+            if cached_from == self.first_index()
                 && let Some(entry) = self.cached.pop_front()
             {
                 freed += cost(&entry);
@@ -440,13 +438,13 @@ impl GroupState {
 
     /// Looks up as many live entries in `from..to` as fit in `bytes_max`, but at least one if any exists.
     pub fn look_up(&self, from: u64, to: u64, bytes_max: usize) -> Vec<Lookup> {
-        let from = from.max(self.first());
-        let to = to.min(self.next());
-        let cached_from = self.next() - self.cached.len() as u64;
+        let from = from.max(self.first_index());
+        let to = to.min(self.next_index());
+        let cached_from = self.next_index() - self.cached.len() as u64;
         let mut lookups = Vec::with_capacity((to.saturating_sub(from) as usize).min(1024));
         let mut bytes = 0;
         for index in from..to {
-            let slot = self.slots[(index - self.first()) as usize];
+            let slot = self.slots[(index - self.first_index()) as usize];
             bytes += slot.len as usize + FRAME_HEADER;
             if bytes > bytes_max && !lookups.is_empty() {
                 break;
@@ -468,7 +466,7 @@ impl GroupState {
 
     /// Returns the log ID of the live entry at `index`.
     pub fn id_at(&self, index: u64) -> Option<LogId> {
-        let at = index.checked_sub(self.first())?;
+        let at = index.checked_sub(self.first_index())?;
         let slot = self.slots.get(usize::try_from(at).ok()?)?;
         Some(log_id(slot.term, index))
     }

@@ -213,6 +213,7 @@ impl<R: AsyncRuntime> RaftLogStorage<Types<R>> for GroupLog<R> {
     async fn read_committed(&mut self) -> io::Result<Option<LogId>> {
         let state = self.log.inner.shared.lock();
         let meta = state.groups.get(&self.group).map(|group| group.meta);
+        // The commit index may be ahead of the entries that this node has.
         Ok(meta.and_then(|meta| meta.committed.min(meta.last)))
     }
 

@@ -113,7 +113,8 @@ impl Writer {
             state.writing_since = Some(Instant::now());
         }
         self.begin(write);
-        // A requested rotation never waits for a segment, because on a full disk it would block all other writes.
+        // Rotate on request only if the current segment has been written to and the next is ready. Waiting for one on a
+        // full disk would block all other writes.
         let rotates = matches!(pending.front(), Some(Request::Rotate { .. }))
             && !self.position.unused
             && !self.prepared.is_empty();
@@ -149,6 +150,7 @@ impl Writer {
             self.shared.lock().writing_since = None;
             return Ok(closed);
         }
+        // Write the batch, sync it, and only then acknowledge its requests.
         self.put_committed(write);
         let frames = write.batch.frames();
         let (bytes, chain) = write.batch.finish();
@@ -278,7 +280,8 @@ impl Writer {
                 write.effects.push(Effect::Forgotten(group));
                 write.done.push(done);
             }
-            // A rotation must come first in its write. `write` has then switched segments, unless none was prepared.
+            // A rotation must come first in its batch, so defer it to the next. If it does come first, `Self::write`
+            // has already switched to an unused segment, unless none was prepared.
             Request::Rotate { done } if !write.effects.is_empty() || !write.done.is_empty() => {
                 return Some(Request::Rotate { done });
             }
@@ -455,9 +458,8 @@ impl Writer {
 fn to_fill(offset: u64, len: usize, segment_len: u64) -> Option<(u64, usize)> {
     let end = offset + len as u64;
     let chunk = end / FILL_CHUNK;
-    let rest = ((chunk + 1) * FILL_CHUNK)
-        .min(segment_len)
-        .saturating_sub(end);
+    let chunk_end = ((chunk + 1) * FILL_CHUNK).min(segment_len);
+    let rest = chunk_end.saturating_sub(end);
     (len <= SMALL_WRITE && chunk > offset / FILL_CHUNK && rest > 0).then_some((end, rest as usize))
 }
 

@@ -95,14 +95,12 @@ impl Halls {
         // Slices would keep the whole entry or snapshot in memory.
         let [plan, document] =
             [&put.plan, &put.document].map(|bytes| Bytes::copy_from_slice(bytes));
-        let stored = (
-            Arc::new(PutHall {
-                plan,
-                document,
-                ..put.clone()
-            }),
-            xxh3_64(&put.encode_to_vec()),
-        );
+        let hall = PutHall {
+            plan,
+            document,
+            ..put.clone()
+        };
+        let stored = (Arc::new(hall), xxh3_64(&put.encode_to_vec()));
         Arc::make_mut(&mut self.0).insert(put.id.as_str().into(), stored);
     }
 
@@ -174,6 +172,7 @@ mod tests {
             halls.put(&hall("x", "a", 1, 2 * bytes)),
             Err(MapRejection::BadValue)
         );
+        // Eight halls fill an organiser's quota, and four organisers fill the cluster's.
         for organiser in ["a", "b", "c", "d"] {
             for number in 0..8 {
                 halls

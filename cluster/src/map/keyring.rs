@@ -14,6 +14,7 @@ impl Map {
             return Ok(());
         }
         let revision = self.keyring.as_ref().map_or(0, |stored| stored.revision);
+        // Of two concurrent rotations from the same revision, only the first succeeds.
         if revision.checked_add(1) != Some(keyring.revision) {
             return Err(MapRejection::KeyExists);
         }
@@ -37,6 +38,7 @@ impl Map {
         let accounts = self.payment_accounts.values_mut();
         let mail_servers = self.mail_servers.values_mut();
         let providers = self.identity_providers.values_mut();
+        // Accounts are filtered early so that `make_mut` clones only the one that changes.
         let secrets = accounts
             .filter(|it| is_old(&it.encrypted_secrets))
             .map(|it| &mut Arc::make_mut(it).encrypted_secrets)

@@ -76,8 +76,8 @@ impl SharedMap {
         self.waiting().remove(&id);
     }
 
-    /// Returns a copy of the published map. Unless a reader still holds the previous version, that one is brought up to
-    /// date, so the cost does not depend on the map's size.
+    /// Returns a mutable copy of the published map. To avoid cloning a large map, it recycles the previous version by
+    /// replaying the last changes on it, unless a reader still holds that version.
     fn draft(&self) -> Map {
         let previous = self.previous().take();
         if let Some(Previous { map, changes }) = previous
@@ -198,6 +198,7 @@ impl Machine for RootMachine {
         Ok(Box::pin(std::future::ready(Ok(digest))))
     }
 
+    /// Returns the inventory that the map would have after these entries, without publishing anything.
     async fn inventory(&self, entries: Vec<Bytes>) -> Inventory {
         let mut map = Map::clone(&self.published.map());
         let entries = entries.into_iter().flat_map(MapEntry::decode);

@@ -16,10 +16,8 @@ impl Map {
         // Drop the overrides that have ended and were set more than `RETAIN_MS` ago. The change supplies the time, so
         // that all replicas agree.
         self.brakes.retain(|_, entry| {
-            entry
-                .until_ms
-                .max(entry.set_at_ms.saturating_add(RETAIN_MS))
-                >= put.set_at_ms
+            let retained_until_ms = entry.set_at_ms.saturating_add(RETAIN_MS);
+            entry.until_ms.max(retained_until_ms) >= put.set_at_ms
         });
         Ok(())
     }

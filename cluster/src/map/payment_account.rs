@@ -36,11 +36,8 @@ impl Map {
         }
         if put.kind.is_empty() {
             // A platform account must outlive the connected accounts that name it.
-            if self
-                .payment_accounts
-                .values()
-                .any(|it| it.platform == put.name)
-            {
+            let mut accounts = self.payment_accounts.values();
+            if accounts.any(|it| it.platform == put.name) {
                 return Err(MapRejection::PaymentPlatformInUse);
             }
             self.payment_accounts.remove(&put.name);
@@ -57,7 +54,8 @@ impl Map {
         Ok(())
     }
 
-    /// The names may also be those of configured accounts, so nodes check ownership whenever they use one.
+    /// Sets the accounts that an event offers. The names are not checked here, because they may refer to accounts in a
+    /// node's configuration file. Nodes check ownership whenever they use one.
     pub(super) fn bind_payment_accounts(
         &mut self,
         bind: &BindPaymentAccounts,
@@ -85,7 +83,7 @@ impl Map {
         }
     }
 
-    /// Records that a sale moves to another organiser. The old accounts must still refund the payments that they took.
+    /// Records that a sale leaves `organiser`, whose accounts must still refund the payments that they took for it.
     pub(super) fn release_payment_accounts(&mut self, sale_id: u64, organiser: &str) {
         self.payment_bindings.remove(&sale_id);
         for account in self.payment_accounts.values_mut() {
@@ -124,10 +122,8 @@ mod tests {
             account("a", "Club", "", 3),
             account("a", "Opera", "stripe", 1),
         ] {
-            assert_eq!(
-                map.put_payment_account(&stale),
-                Err(MapRejection::PaymentAccountChanged)
-            );
+            let result = map.put_payment_account(&stale);
+            assert_eq!(result, Err(MapRejection::PaymentAccountChanged));
         }
         assert_eq!(Map::decode(map.encode()).unwrap(), map);
         map.put_payment_account(&account("a", "Opera", "", 3))

@@ -60,6 +60,7 @@ impl Map {
         let mut report = RewindReport::default();
         self.adopt(later, adopted);
         if self.log_level() < later.log_level() {
+            // Older levels never close a sale by themselves, and raising the level must not change that.
             if self.log_level() < level::SCHEDULES && later.log_level() >= level::OPEN_ENDED_EVENTS
             {
                 self.keep_sales_open_ended();
@@ -103,6 +104,7 @@ impl Map {
             invitations,
         } = self;
 
+        // Take the later version of everything that is kept.
         report.keep("partner", partners, &later.partners);
         report.keep(
             "mail server of organiser",
@@ -114,10 +116,8 @@ impl Map {
             identity_providers,
             &later.identity_providers,
         );
-        report.note_kept(
-            "unmatched charge",
-            changed(&*strays, &later.strays).map(|id| &id.charge),
-        );
+        let changed_charges = changed(&*strays, &later.strays).map(|id| &id.charge);
+        report.note_kept("unmatched charge", changed_charges);
         strays.clone_from(&later.strays);
         if *keyring != later.keyring {
             keyring.clone_from(&later.keyring);
@@ -152,6 +152,7 @@ impl Map {
         report.rewind_series(series, later, sales);
         *version = later.version.max(*version);
 
+        // Undo changes to events, keys and flags, except for withdrawals.
         let mut drafts = Vec::new();
         for (event, entry) in sales.iter_mut() {
             report.rewind_sale(entry, later.sales.get(event));
@@ -160,7 +161,7 @@ impl Map {
             }
         }
         report.rewind_keys(keys, later, has_user_roles);
-        report.rewind_flags(releases, later);
+        report.flags(releases, later);
         let media = listings.values().flat_map(|listing| &listing.0.media);
         let logos = profiles.values().map(|profile| &profile.0.logo_id);
         let used = media.map(|medium| &medium.upload_id).chain(logos);
@@ -172,15 +173,12 @@ impl Map {
             [&*halls, &later.halls].map(|halls| halls.of(None).map(|hall| (&hall.id, hall)));
         for id in changed(old, last) {
             let hall = later.halls.get(id).or(halls.get(id));
-            report
-                .notes
-                .extend(hall.map(|hall| format!("undone: hall {:?} ({id})", hall.name)));
+            let note = hall.map(|hall| format!("undone: hall {:?} ({id})", hall.name));
+            report.notes.extend(note);
         }
         report.note_undone("profile of organiser", changed(&*profiles, &later.profiles));
-        report.note_undone(
-            "load shedding or circuit breaker",
-            changed(&*brakes, &later.brakes),
-        );
+        let changed_overrides = changed(&*brakes, &later.brakes);
+        report.note_undone("load shedding or circuit breaker", changed_overrides);
         // An invitation works only once, and may have been used since.
         invitations.clear();
         report.note_undone("node invitation", later.invitations.keys());
@@ -294,18 +292,13 @@ impl RewindReport {
     }
 
     /// Returns whether the event was unpublished or deleted later. An event without a listing is public.
-    fn compare_listing(
-        &mut self,
-        event: u64,
-        compare_listing: Option<&Listing>,
-        later: &Map,
-    ) -> bool {
+    fn compare_listing(&mut self, event: u64, listing: Option<&Listing>, later: &Map) -> bool {
         if !later.sales.contains_key(&event) {
             return true;
         }
         let empty = pb::PutListing::default();
         let [old, last] =
-            [compare_listing, later.listings.get(&event)].map(|it| it.map_or(&empty, |it| &*it.0));
+            [listing, later.listings.get(&event)].map(|it| it.map_or(&empty, |it| &*it.0));
         let pb::PutListing {
             sale_id: _,
             kind,
@@ -316,10 +309,8 @@ impl RewindReport {
             is_draft,
         } = old;
         let undone = self.events.entry(event).or_default();
-        undone.record_if_changed(
-            "listing",
-            [kind, city, zone] != [&last.kind, &last.city, &last.zone],
-        );
+        let is_changed = [kind, city, zone] != [&last.kind, &last.city, &last.zone];
+        undone.record_if_changed("listing", is_changed);
         undone.record_if_changed("listing", (texts, media) != (&last.texts, &last.media));
         undone.record_if_changed("publication", *is_draft && !last.is_draft);
         let is_unpublished = !*is_draft && last.is_draft;
@@ -348,12 +339,12 @@ impl RewindReport {
     /// Revoked keys stay revoked, and users keep their latest passwords and roles. New keys are undone.
     fn rewind_keys(
         &mut self,
-        rewind_keys: &mut BTreeMap<String, ApiKey>,
+        keys: &mut BTreeMap<String, ApiKey>,
         later: &Map,
         has_user_roles: bool,
     ) {
         for (id, key) in &later.keys {
-            match rewind_keys.get_mut(id) {
+            match keys.get_mut(id) {
                 Some(stored) if *stored == *key => {}
                 // A user has a password instead of a secret's hash.
                 Some(user) if has_user_roles && key.hash.is_empty() => {
@@ -362,10 +353,8 @@ impl RewindReport {
                 }
                 _ => {
                     let staff = if key.operator { "an operator" } else { "staff" };
-                    let owner = later
-                        .partners
-                        .get(&key.partner)
-                        .map_or(staff, |it| &it.name);
+                    let partner = later.partners.get(&key.partner);
+                    let owner = partner.map_or(staff, |it| &it.name);
                     self.notes.push(format!(
                         "key {id} of {owner} was created later and is not restored. Create a new key"
                     ));
@@ -373,11 +362,11 @@ impl RewindReport {
             }
         }
         // This drops the keys that were revoked or replaced later.
-        rewind_keys.retain(|id, key| later.keys.get(id) == Some(&*key));
+        keys.retain(|id, key| later.keys.get(id) == Some(&*key));
     }
 
     /// A feature flag that was removed, rolled back or reduced stays so. None is switched on or widened.
-    fn rewind_flags(&mut self, rewind_flags: &mut BTreeMap<String, pb::PutRelease>, later: &Map) {
+    fn flags(&mut self, rewind_flags: &mut BTreeMap<String, pb::PutRelease>, later: &Map) {
         let before = rewind_flags.clone();
         rewind_flags.retain(|name, flag| {
             let Some(last) = later.releases.get(name) else {
@@ -398,11 +387,8 @@ impl RewindReport {
             } = flag;
             // Keep only the scope and the share of buyers (`buckets`) that both versions cover.
             let has_scope = narrow(channels, &last.channels) && narrow(sale_ids, &last.sale_ids);
-            *buckets = if has_scope {
-                last.buckets.min(*buckets)
-            } else {
-                0
-            };
+            let shared_buckets = last.buckets.min(*buckets);
+            *buckets = if has_scope { shared_buckets } else { 0 };
             // `returned` is the reason for an automatic rollback.
             if !last.returned.is_empty() {
                 returned.clone_from(&last.returned);
@@ -420,16 +406,11 @@ impl RewindReport {
     }
 
     /// Uploads are public, so a deleted one comes back only if something restored shows it.
-    fn rewind_uploads(
-        &mut self,
-        rewind_uploads: &mut Uploads,
-        later: &Map,
-        used: &BTreeSet<&String>,
-    ) {
-        let before = std::mem::replace(rewind_uploads, later.uploads.clone());
+    fn rewind_uploads(&mut self, uploads: &mut Uploads, later: &Map, used: &BTreeSet<&String>) {
+        let before = std::mem::replace(uploads, later.uploads.clone());
         for upload in before.iter().filter(|it| later.upload(&it.id).is_none()) {
             if used.contains(&upload.id) {
-                rewind_uploads.insert(upload);
+                uploads.insert(upload);
                 self.note_undone("deletion of upload", [&upload.id]);
             } else {
                 self.note_kept("deletion of upload", [&upload.id]);

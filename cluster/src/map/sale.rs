@@ -157,16 +157,17 @@ impl Map {
         let sale = sale.ok_or(MapRejection::UnknownSale)?;
         sale.name.clone_from(name);
         sale.venue.clone_from(venue);
-        let former = std::mem::replace(&mut sale.organiser, organiser.clone());
+        let old_organiser = std::mem::replace(&mut sale.organiser, organiser.clone());
         sale.starts_at_ms = *starts_at_ms;
-        let before = std::mem::replace(&mut sale.details, details.clone().unwrap_or_default());
+        let old_details = std::mem::replace(&mut sale.details, details.clone().unwrap_or_default());
         // Only an upgrade sets `open_ended`, so a description that was read before it must not clear the flag.
-        sale.details.open_ended = before.open_ended;
+        sale.details.open_ended = old_details.open_ended;
+        // A description without a time zone leaves the stored one unchanged.
         if sale.details.zone.is_empty() {
-            sale.details.zone = before.zone;
+            sale.details.zone = old_details.zone;
         }
-        if former != *organiser {
-            self.release_payment_accounts(*sale_id, &former);
+        if old_organiser != *organiser {
+            self.release_payment_accounts(*sale_id, &old_organiser);
         }
         Ok(())
     }

@@ -25,18 +25,18 @@ impl Map {
         if put.sale_id == 0 || put.series_id == 0 || is_planned && put.creation_key.len() != 16 {
             return Err(MapRejection::BadValue);
         }
-        let exists = self.sales.contains_key(&put.sale_id);
-        let stored = self.series_of(put.sale_id);
+        let event_exists = self.sales.contains_key(&put.sale_id);
+        let current_series = self.series_of(put.sale_id);
         if is_planned {
-            let is_taken = self
+            let is_date_taken = self
                 .series_members(put.series_id)
                 .any(|member| member.planned_start_ms == put.planned_start_ms);
-            if exists || stored.is_some() || is_taken {
+            if event_exists || current_series.is_some() || is_date_taken {
                 return Err(MapRejection::SaleExists);
             }
-        } else if !exists {
+        } else if !event_exists {
             return Err(MapRejection::UnknownSale);
-        } else if stored.is_some_and(|series_id| series_id != put.series_id) {
+        } else if current_series.is_some_and(|series_id| series_id != put.series_id) {
             return Err(MapRejection::SaleExists);
         }
         self.series.insert(put.sale_id, put.clone());
@@ -48,12 +48,9 @@ impl Map {
         let Some(PutSeriesMember { series_id, .. }) = self.series.remove(&sale_id) else {
             return;
         };
-        if !self
-            .series_members(series_id)
-            .any(|member| self.sales.contains_key(&member.sale_id))
-        {
-            self.series
-                .retain(|_, member| member.series_id != series_id);
+        let has_event = |member: &PutSeriesMember| self.sales.contains_key(&member.sale_id);
+        if !self.series_members(series_id).any(has_event) {
+            self.series.retain(|_, it| it.series_id != series_id);
         }
     }
 }
@@ -72,14 +69,9 @@ mod tests {
         };
         let mut map = Map::default();
         assert_eq!(map.put_series_member(&planned(2, 100)), Ok(()));
-        assert_eq!(
-            map.put_series_member(&planned(3, 100)),
-            Err(MapRejection::SaleExists)
-        );
-        assert_eq!(
-            map.put_series_member(&planned(2, 200)),
-            Err(MapRejection::SaleExists)
-        );
+        let conflict = Err(MapRejection::SaleExists);
+        assert_eq!(map.put_series_member(&planned(3, 100)), conflict);
+        assert_eq!(map.put_series_member(&planned(2, 200)), conflict);
         assert_eq!(map.put_series_member(&planned(3, 200)), Ok(()));
         assert_eq!(Map::decode(map.encode()).unwrap(), map);
         map.remove_series_member(2);

@@ -1,8 +1,7 @@
 //! Encodes and decodes the whole cluster map for the root group's snapshots.
 //!
 //! Some stored names are older: `stays` are sales' group assignments, `strays` are unmatched payments, `brakes` are
-//! manual overrides, `releases` are feature flags, and `seizure` is the state of forced takeovers. An entry's `put`
-//! returns the change that would store it.
+//! manual overrides, `releases` are feature flags, and `seizure` is the state of forced takeovers.
 
 use bytes::Bytes;
 use prost::Message;

@@ -406,8 +406,8 @@ async fn change_from_a_newer_version_stops_the_replica() {
     assert!(result.is_ok(), "an empty change is only rejected");
 }
 
-/// Log level 3 gives events a default end time. An upgrade that skips it exempts the open sale 77, but not the merely
-/// reserved 78. A description from before the upgrade must not undo that.
+/// Log level 3 gives events a default end time. An upgrade that jumps past level 3 leaves the open sale 77 without an
+/// end, but not sale 78, which is only reserved. A `DescribeSale` that was built before the upgrade must not undo that.
 #[test]
 fn running_sale_stays_open_ended_unless_an_earlier_upgrade_gave_it_an_end() {
     for (levels, is_open_ended) in [
@@ -424,9 +424,7 @@ fn running_sale_stays_open_ended_unless_an_earlier_upgrade_gave_it_an_end() {
                 .unwrap();
         }
         map.apply(&stale).unwrap();
-        assert_eq!(
-            [77, 78].map(|id| map.sales[&id].details.open_ended),
-            [is_open_ended, false]
-        );
+        assert_eq!(map.sales[&77].details.open_ended, is_open_ended);
+        assert!(!map.sales[&78].details.open_ended);
     }
 }

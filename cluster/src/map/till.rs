@@ -1,7 +1,8 @@
 //! Cash sessions of box-office tills. Each is an append-only list of steps, from opening to closing. The takings
 //! themselves are recorded in the sales.
 //!
-//! As with halls, versions of the map share the sessions, and the digest uses their checksums.
+//! Successive versions of the cluster map share the sessions through `Arc`, and the map's digest uses their cached
+//! checksums.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

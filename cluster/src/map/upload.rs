@@ -143,6 +143,8 @@ mod tests {
         let too_large = put("x", "a", vec![0; Uploads::FILE_BYTES_MAX + 1]);
         assert_eq!(map.apply(&too_large), Err(MapRejection::BadValue));
         let full = Err(MapRejection::UploadQuotaExceeded);
+        // Each tiny file counts as 32 KiB, so 1,024 of them fill an organiser's quota, and four organisers fill the
+        // cluster's.
         for organiser in ["a", "b", "c", "d"] {
             for number in 0..1024 {
                 map.apply(&put(&format!("{organiser}{number}"), organiser, vec![1]))

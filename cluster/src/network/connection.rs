@@ -85,7 +85,7 @@ impl Connection {
             ended: Notify::new(),
             timeout,
         });
-        // This task does not call into Raft, so it needs no `Scope`.
+        // This task does not call into Raft, so it need not run in a `RaftScope`.
         tokio::spawn(connection.clone().read(responses));
         Ok(connection)
     }

@@ -70,6 +70,7 @@ where
     }
 }
 
+/// A response future that adds the `date` header.
 pub struct Dating<F> {
     inner: F,
     date: Option<HeaderValue>,

@@ -17,7 +17,7 @@ use crate::snapshot::SnapshotStore;
 pub(crate) const EXPELLED: &str = "EXPELLED: another site has taken over";
 
 /// The file in the snapshot directory. It has the term, then one line with each directory's identity and address.
-const NOTE: crate::restore::MetadataFile = crate::restore::MetadataFile::Expelled;
+const FILE: crate::restore::MetadataFile = crate::restore::MetadataFile::Expelled;
 
 pub(crate) struct Fence {
     fencing: ArcSwap<Fencing>,
@@ -28,12 +28,12 @@ pub(crate) struct Fence {
 
 impl Fence {
     pub(crate) async fn open(store: &SnapshotStore) -> io::Result<Fence> {
-        let note = store.read_metadata(NOTE).await?;
+        let bytes = store.read_metadata(FILE).await?;
         let damaged = || {
-            let message = format!("the file `{}` is damaged", NOTE.name());
+            let message = format!("the file `{}` is damaged", FILE.name());
             io::Error::new(io::ErrorKind::InvalidData, message)
         };
-        let fencing = parse(&String::from_utf8_lossy(&note)).ok_or_else(damaged)?;
+        let fencing = parse(&String::from_utf8_lossy(&bytes)).ok_or_else(damaged)?;
         Ok(Fence {
             fencing: ArcSwap::from_pointee(fencing),
             writing: tokio::sync::Mutex::default(),
@@ -60,7 +60,7 @@ impl Fence {
         let mut fencing = Fencing::clone(&self.fencing());
         fencing.merge(other);
         if fencing != *self.fencing() {
-            self.store.write_metadata(NOTE, encode(&fencing)).await?;
+            self.store.write_metadata(FILE, encode(&fencing)).await?;
             self.fencing.store(Arc::new(fencing));
         }
         Ok(())

@@ -25,7 +25,7 @@ use crate::data_dir::{DataDir, Identity};
 /// The only rpc that is served regardless of its addressee, because nodes use it to learn each other's identities.
 const MEET: &str = "/onsale.cluster.v1.PeerService/Meet";
 
-/// Remembers the last call that had this node's ID, but another incarnation ID.
+/// Remembers the last call that had this node's ID, but another incarnation ID, which identifies a data directory.
 #[derive(Default)]
 pub(crate) struct Misaddressed(Mutex<Option<MisaddressedCall>>);
 
@@ -165,10 +165,8 @@ impl GuardLayer {
         if identity(FROM_HEADER).is_some_and(|from| self.fence.is_expelled(from)) {
             return Err(Status::failed_precondition(EXPELLED));
         }
-        if let (Some(from), Some(run)) = (
-            identity(FROM_HEADER),
-            text(RUN_ID_HEADER).and_then(|run| run.parse().ok()),
-        ) {
+        let run_id = text(RUN_ID_HEADER).and_then(|run| run.parse().ok());
+        if let Some((from, run)) = identity(FROM_HEADER).zip(run_id) {
             self.callers.record(from, run);
         }
         // Versions without incarnation IDs do not send this header.

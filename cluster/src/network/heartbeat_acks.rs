@@ -63,12 +63,7 @@ mod tests {
         let acks = HeartbeatAcks::default();
         let (before, read, after) = (acks.next_number(), acks.next_number(), acks.next_number());
         let is_proved = |voters: &[&[NodeId]]| {
-            let voters = || {
-                voters
-                    .iter()
-                    .map(|set| set.iter().copied().collect())
-                    .collect()
-            };
+            let voters = || Vec::from_iter(voters.iter().map(|set| set.iter().copied().collect()));
             acks.confirm(1, 7, read, voters).now_or_never().is_some()
         };
         assert!(is_proved(&[&[1]]));

@@ -156,11 +156,8 @@ mod tests {
         };
         let introduction = IdentityInterceptor::new(PeerSecret::new("secret").unwrap(), &dir);
         let peers = Peers::new(dialer, introduction.clone(), limit, 1);
-        let lane = Lane::new(
-            Address::new("nowhere:1"),
-            introduction,
-            peers.dialing.clone(),
-        );
+        let address = Address::new("nowhere:1");
+        let lane = Lane::new(address, introduction, peers.dialing.clone());
         let started = Instant::now();
         for _ in 0..40 {
             assert!(lane.connection_or_delay().await.is_err());

@@ -292,8 +292,10 @@ mod tests {
         }
     }
 
-    /// The sender of a follower's requests, and the paced stream that they come out of.
-    struct Follower(mpsc::Sender<Append>, Paced<ReceiverStream<Append>>);
+    struct Follower {
+        sender: mpsc::Sender<Append>,
+        paced: Paced<ReceiverStream<Append>>,
+    }
 
     impl Follower {
         /// Returns a follower of a busy group that has acknowledged entry 1.
@@ -302,14 +304,14 @@ mod tests {
             let mut paced = Paced::new(requests.into(), spare.clone(), Acknowledged::default());
             paced.acknowledged.set(Some(id(1)));
             paced.work = BUSY_WORK;
-            Follower(sender, paced)
+            Follower { sender, paced }
         }
 
         /// Returns how long the request was held back, in virtual time.
         async fn wait(&mut self, request: Append) -> Duration {
             let (started, last) = (Instant::now(), last_id(&request));
-            self.0.try_send(request).unwrap();
-            assert_eq!(last_id(&self.1.next().await.expect("a request")), last);
+            self.sender.try_send(request).unwrap();
+            assert_eq!(last_id(&self.paced.next().await.expect("a request")), last);
             started.elapsed()
         }
     }
@@ -318,9 +320,9 @@ mod tests {
     async fn commit_is_sent_with_the_next_entries_or_alone_soon_after() {
         let mut follower = Follower::new(&SpareFollower::new(false));
         assert_eq!(follower.wait(request(1, 1, 1)).await, COMMIT_WAIT);
-        assert!(follower.0.try_send(request(1, 1, 1)).is_ok());
+        assert!(follower.sender.try_send(request(1, 1, 1)).is_ok());
         assert_eq!(follower.wait(request(1, 2, 1)).await, Duration::ZERO);
-        let next = tokio::time::timeout(PAUSE, follower.1.next());
+        let next = tokio::time::timeout(PAUSE, follower.paced.next());
         assert!(next.await.is_err());
     }
 
@@ -334,10 +336,10 @@ mod tests {
             (Duration::ZERO, 5, 5, 5),
         ] {
             tokio::time::advance(pause).await;
-            follower.1.acknowledged.set(Some(id(last - 1)));
+            follower.paced.acknowledged.set(Some(id(last - 1)));
             let append = request(last - 1, last, committed);
-            follower.0.try_send(append).unwrap();
-            let sent = follower.1.next().await.expect("a request");
+            follower.sender.try_send(append).unwrap();
+            let sent = follower.paced.next().await.expect("a request");
             assert_eq!(index(sent.leader_commit), reported);
         }
     }
@@ -357,7 +359,7 @@ mod tests {
         assert_eq!(first.wait(request(2, 3, 2)).await, Duration::ZERO);
         assert_eq!(second.wait(request(2, 3, 2)).await, Duration::ZERO);
         assert_eq!(second.wait(request(3, 4, 3)).await, Duration::ZERO);
-        first.1.acknowledged.set(Some(id(3)));
+        first.paced.acknowledged.set(Some(id(3)));
         // Entry 3 was committed during the step, which extends it once.
         assert_eq!(first.wait(request(3, 4, 3)).await, 2 * STEP);
         assert_eq!(first.wait(request(4, 5, 3)).await, Duration::ZERO);
@@ -379,7 +381,7 @@ mod tests {
                     let mut request = request(prev, prev + 1, prev);
                     request.entries[0].payload =
                         EntryPayload::Normal(Payload(vec![0; bytes].into()));
-                    prompt.1.acknowledged.set(Some(id(prev)));
+                    prompt.paced.acknowledged.set(Some(id(prev)));
                     assert_eq!(prompt.wait(request).await, Duration::ZERO);
                     sleep(STEP).await;
                 }

@@ -1,5 +1,5 @@
-//! This node's connections to its peers. Each peer identity gets two lanes for Raft and one channel for ordinary rpcs,
-//! created on first use.
+//! This node's connections to its peers, created on first use. Each peer gets a channel for ordinary rpcs, and two
+//! *lanes*: dedicated Raft connections, one for log entries and one for control messages.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
@@ -25,7 +25,7 @@ pub type PeerChannel = InterceptedService<Channel, IdentityInterceptor>;
 /// The settings that all lanes share for opening connections.
 pub(crate) struct DialContext {
     pub(crate) dialer: Dialer,
-    /// The request metadata, without an addressee.
+    /// Adds this node's identity to requests, without naming the peer that they are meant for.
     pub(crate) introduction: IdentityInterceptor,
     pub(crate) timeout: Duration,
     rng: Mutex<StdRng>,
@@ -111,10 +111,8 @@ impl Peers {
 
     pub(crate) fn has_inbound(&self, from: NodeId) -> bool {
         let inbound = self.inbound.lock().unwrap_or_else(PoisonError::into_inner);
-        inbound
-            .iter()
-            .filter_map(Weak::upgrade)
-            .any(|lane| *lane == from)
+        let mut open_lanes = inbound.iter().filter_map(Weak::upgrade);
+        open_lanes.any(|lane| *lane == from)
     }
 
     pub(crate) fn backoff(&self, failed: u32) -> Duration {
@@ -132,10 +130,12 @@ impl Peers {
         self.link_to(id, address, true)
     }
 
-    fn link_to(&self, id: Identity, address: &str, is_current: bool) -> Arc<PeerLink> {
+    fn link_to(&self, id: Identity, address: &str, is_authoritative: bool) -> Arc<PeerLink> {
         let mut links = self.links.lock().unwrap_or_else(PoisonError::into_inner);
         let address = match links.get(&id) {
-            Some(link) if !is_current || *link.address.get() == address => return link.clone(),
+            Some(link) if !is_authoritative || *link.address.get() == address => {
+                return link.clone();
+            }
             Some(link) => {
                 link.address.set(address);
                 link.close();
@@ -143,7 +143,7 @@ impl Peers {
             }
             None => Address::new(address),
         };
-        // Drop the links to this node's replaced data directories once no group uses them.
+        // A peer whose data directory was replaced has a new identity. Drop its older links once no group uses them.
         links.retain(|other, link| {
             let is_needed = other.node != id.node || Arc::strong_count(link) > 1;
             if !is_needed {
@@ -179,7 +179,7 @@ impl Peers {
         self.handshake_and_notify(address, own_dir, None).await
     }
 
-    /// Like `meet`, but also notifies the node of an expelled data directory.
+    /// Like `handshake`, but also notifies the node of an expelled data directory.
     pub(crate) async fn handshake_and_notify(
         &self,
         address: &str,
@@ -187,7 +187,7 @@ impl Peers {
         expelled: Option<proto::log::v1::ExpelledFolder>,
     ) -> Result<pb::MeetResponse, HandshakeError> {
         let dialing = &self.dialing;
-        let meeting = async {
+        let handshake = async {
             let channel = dialing.dialer.connect(address).await;
             let channel = channel.map_err(HandshakeError::Unreachable)?;
             let introduction = dialing.introduction.clone();
@@ -206,7 +206,7 @@ impl Peers {
                     _ => HandshakeError::Unreachable(status.message().into()),
                 })
         };
-        match tokio::time::timeout(dialing.timeout, meeting).await {
+        match tokio::time::timeout(dialing.timeout, handshake).await {
             Ok(result) => result,
             Err(_) => Err(HandshakeError::Unreachable("the request timed out".into())),
         }

@@ -101,18 +101,15 @@ impl PeerService for PeerServer {
     ) -> Result<Response<pb::ListLedGroupsResponse>, Status> {
         let digest_request = request.into_inner().digests;
         let electable = self.replicas.electable();
-        let groups = self
-            .replicas
-            .led_groups()
-            .into_iter()
-            .map(|led| pb::LedGroup {
-                group_id: led.group,
-                term: led.term,
-                voters: led.voters.into_iter().collect(),
-                learners: led.learners.into_iter().collect(),
-                settled: led.settled,
-                members_index: led.members_index,
-            });
+        let led_groups = self.replicas.led_groups().into_iter();
+        let groups = led_groups.map(|led| pb::LedGroup {
+            group_id: led.group,
+            term: led.term,
+            voters: led.voters.into_iter().collect(),
+            learners: led.learners.into_iter().collect(),
+            settled: led.settled,
+            members_index: led.members_index,
+        });
         Ok(Response::new(pb::ListLedGroupsResponse {
             groups: groups.collect(),
             erasures: (self.node.upgrade()).map_or_else(Vec::new, |node| node.erasures.report()),
@@ -254,7 +251,7 @@ impl LaneServer {
     async fn run(mut self, mut frames: Streaming<pb::LaneRequest>) {
         let _inbound = self.from.map(|from| self.peers.track_inbound(from.node));
         while let Ok(Some(frame)) = frames.message().await {
-            // The guard checks a lane only when it opens, and the peer may have been expelled since.
+            // A peer's identity is checked when its lane opens, but it may have been expelled since.
             if self.from.is_some_and(|from| self.fence.is_expelled(from)) {
                 return;
             }

@@ -120,8 +120,8 @@ impl Node {
                 let uptime = tracker.duration(node, alive.contains(&node), now);
                 uptime.is_none_or(|uptime| uptime < self.gossip_period() * RETURN_PERIODS)
             } else {
-                // A node that any peer can reach is partitioned, not dead. A node with a wiped data directory also
-                // responds.
+                // A node counts as dead only if it is silent to every peer. If any peer can reach it, it is merely
+                // partitioned, or is running with a wiped data directory.
                 let is_dead = outlooks.values().all(|other| other.silent.contains(&node));
                 let silence = tracker.duration(node, is_dead && !alive.contains(&node), now);
                 silence.is_some_and(|silence| self.may_mark_absent(&map, node, silence, tracker))

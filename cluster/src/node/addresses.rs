@@ -30,11 +30,10 @@ impl Cluster {
             let entry = self.map().nodes.get(&node).cloned();
             entry.ok_or(MapFailure::Rejected(MapRejection::UnknownNode))
         };
+        // Reject an unknown node before contacting it. The entry is read again afterwards, in case it has changed.
         current()?;
-        let response = inner
-            .components
-            .enter(inner.verify_address(node, peer))
-            .await;
+        let verification = inner.verify_address(node, peer);
+        let response = inner.components.enter(verification).await;
         let response = response.map_err(AdminFailure::Refused)?;
         let entry = NodeEntry {
             peer_address: peer.into(),

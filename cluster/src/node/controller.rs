@@ -92,6 +92,7 @@ impl Node {
             *setup = Setup::Done;
             return true;
         }
+        // Stop waiting for an unresponsive founder after a while, and place groups at the current log level.
         since.elapsed() > self.gossip_period() * FOUNDERS_PERIODS
     }
 

@@ -72,6 +72,7 @@ impl Node {
     /// over.
     pub(super) async fn detect_duplicate(&self, started: Instant) -> bool {
         let is_over = started.elapsed() > self.gossip_period() * WATCH_PERIODS;
+        // A node that saw no duplicate at startup checks only once more, at the end of the watch period.
         if self.is_verified.load(Ordering::Acquire) && !is_over {
             return false;
         }

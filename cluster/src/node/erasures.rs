@@ -18,7 +18,7 @@ use crate::types::{GroupId, NodeId, ROOT_GROUP};
 pub type Indexes = BTreeMap<GroupId, u64>;
 
 /// The file beside the snapshots. It has a line for each group: its id and the index up to which it is scrubbed.
-const NOTE: crate::restore::MetadataFile = crate::restore::MetadataFile::Scrubbed;
+const PROGRESS_FILE: crate::restore::MetadataFile = crate::restore::MetadataFile::Scrubbed;
 
 /// The nodes of the cluster, by whether their files may still hold what was erased.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -50,13 +50,16 @@ fn covers(scrubbed: &Indexes, (group, index): (&GroupId, &u64)) -> bool {
 
 impl Erasures {
     pub(super) async fn open(store: SnapshotStore) -> io::Result<Erasures> {
-        let note = store.read_metadata(NOTE).await?;
-        let line = |line: &str| {
-            let (group, index) = line.split_once(' ')?;
+        let contents = store.read_metadata(PROGRESS_FILE).await?;
+        let parse_line = |text: &str| {
+            let (group, index) = text.split_once(' ')?;
             Some((group.parse().ok()?, index.parse().ok()?))
         };
-        // A file that cannot be read costs one more scrub.
-        let lines: Option<Indexes> = String::from_utf8_lossy(&note).lines().map(line).collect();
+        // A malformed file counts as no progress, which only causes one extra scrub.
+        let lines: Option<Indexes> = String::from_utf8_lossy(&contents)
+            .lines()
+            .map(parse_line)
+            .collect();
         let scrubbed = lines.unwrap_or_default();
         let state = State {
             erased: scrubbed.clone(),
@@ -96,8 +99,8 @@ impl Erasures {
         self.lock().peers.insert(node, scrubbed.collect());
     }
 
-    /// Forgets the erasures that are not scrubbed here, as a restart does: a forced takeover may have lost their entries.
-    /// The replicas report the others again.
+    /// Forgets the erasures that this node has not scrubbed yet, because a forced takeover may have lost their log
+    /// entries. Those that survived are reported again by their replicas.
     pub(super) fn forget_unscrubbed(&self) {
         let mut state = self.lock();
         state.erased = state.scrubbed.clone();
@@ -143,7 +146,9 @@ impl Erasures {
     async fn write(&self, scrubbed: Indexes) -> io::Result<()> {
         let lines = scrubbed.iter();
         let lines = lines.map(|(group, index)| format!("{group} {index}\n"));
-        self.store.write_metadata(NOTE, lines.collect()).await?;
+        self.store
+            .write_metadata(PROGRESS_FILE, lines.collect())
+            .await?;
         self.lock().scrubbed = scrubbed;
         Ok(())
     }

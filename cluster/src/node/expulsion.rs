@@ -2,7 +2,7 @@
 //! when the new cluster rejects one of its calls, or from the new root leader, which keeps notifying it.
 //!
 //! The *fence* is this node's durable list of expelled data directories, and `Map::seizure` is the replicated one.
-//! `life` is a directory's incarnation ID, and a *note* is a small file beside the snapshots.
+//! `life` is a directory's incarnation ID.
 
 use std::sync::Arc;
 
@@ -25,8 +25,11 @@ impl Node {
     /// Refuses the first start of a restored directory while the original cluster runs. The restore may be a mistake,
     /// or a test beside a live cluster, and an expulsion is irreversible.
     pub(super) async fn check_predecessors(&self) -> Result<(), StartFailure> {
-        let note = self.snapshots.read_metadata(UNCHECKED_FILE).await;
-        if note.map_err(StartFailure::Snapshots)?.is_empty() {
+        let unchecked_marker = self.snapshots.read_metadata(UNCHECKED_FILE).await;
+        if unchecked_marker
+            .map_err(StartFailure::Snapshots)?
+            .is_empty()
+        {
             return Ok(());
         }
         let fencing = self.fence.fencing();
@@ -61,7 +64,7 @@ impl Node {
     async fn notify_expelled(&self, dir: &ExpelledDir) {
         let (address, notice) = (&dir.peer_address, Some(dir.to_proto()));
         let call = self.peers.handshake_and_notify(address, &self.dir, notice);
-        // An expelled node halts before it responds.
+        // Ignore the result: an expelled node halts before it responds.
         call.await.ok();
     }
 

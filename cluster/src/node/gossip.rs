@@ -1,8 +1,8 @@
 //! Polls every peer about once a second for its clock, its health and the groups that it leads. The reports locate the
 //! leaders of remote groups and inform placement. Safety never depends on them.
 //!
-//! A `LedGroup` is a leader's report of its group's term and membership. An *outlook* is a node's location and view of
-//! the cluster, including the peers that are *silent*: those that it cannot reach.
+//! An *outlook* is a node's location and view of the cluster, including the peers that are *silent*: those that it
+//! cannot reach.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -102,10 +102,7 @@ impl Gossip {
     pub(super) fn leader(&self, group: GroupId) -> Option<NodeId> {
         let reports = self.lock();
         let claims = reports.iter().flat_map(|(node, report)| {
-            let leads = report
-                .leads
-                .iter()
-                .filter(|leadership| leadership.group == group);
+            let leads = report.leads.iter().filter(|it| it.group == group);
             leads.map(|leadership| (leadership.term, *node))
         });
         claims.max().map(|(_, node)| node)
@@ -136,10 +133,7 @@ impl Gossip {
             .iter()
             .filter(|(_, report)| since.is_none_or(|since| report.polled_at > since));
         let claims = fresh.flat_map(|(node, report)| {
-            let leads = report
-                .leads
-                .iter()
-                .filter(|leadership| leadership.group == group);
+            let leads = report.leads.iter().filter(|it| it.group == group);
             leads.map(|leadership| (*node, leadership))
         });
         let newest = claims.max_by_key(|(_, leadership)| leadership.term);
@@ -244,16 +238,10 @@ impl Node {
         let reports = self.gossip.lock();
         // A deposed leader may still claim its group, so take the claim with the highest term.
         let mut newest: BTreeMap<GroupId, (NodeId, LeaderReport)> = BTreeMap::new();
-        let local = self.replicas.led_groups();
-        let local = local
-            .into_iter()
-            .map(|leadership| (self.config.node_id, leadership));
+        let local = self.replicas.led_groups().into_iter();
+        let local = local.map(|leadership| (self.config.node_id, leadership));
         let remote = reports.iter().filter(|(node, _)| alive.contains(node));
-        let remote = remote.flat_map(|(node, it)| {
-            it.leads
-                .iter()
-                .map(|leadership| (*node, leadership.clone()))
-        });
+        let remote = remote.flat_map(|(node, it)| it.leads.iter().map(|led| (*node, led.clone())));
         for (node, leadership) in local.chain(remote) {
             let term = newest.get(&leadership.group).map(|(_, it)| it.term);
             if leadership.group != ROOT_GROUP && term.is_none_or(|term| term < leadership.term) {
@@ -272,14 +260,10 @@ impl Node {
                     })
                 }
             };
+            let voters = leadership.voters.iter().copied();
             let observed = ObservedGroup {
                 leader,
-                electable: leadership
-                    .voters
-                    .iter()
-                    .copied()
-                    .filter(would_lead)
-                    .collect(),
+                electable: voters.filter(would_lead).collect(),
                 voters: leadership.voters,
                 learners: leadership.learners,
             };
@@ -404,7 +388,8 @@ impl Node {
                 }
             };
             let received_at = Instant::now();
-            // An unfinished forced takeover may still discard the entries to which these erasures refer.
+            // Ignore the peer's personal-data erasures during a forced takeover, which may still discard the log
+            // entries to which they refer.
             if self.fence.pending_fencing(&self.shared_map.map()).is_none() {
                 self.erasures.record_peer(node, &reply.erasures);
             }

@@ -52,6 +52,7 @@ impl Node {
     pub(super) fn exclusion(&self) -> Option<Exclusion> {
         let node = self.config.node_id;
         let root = self.replicas.get(ROOT_GROUP)?;
+        // The latest call that was addressed to this node's ID, but to another data directory.
         let misaddressed = self.misaddressed.last();
         if !is_member(root.as_ref()) {
             let has_lost_dir = self.has_lost_dir.load(Ordering::Acquire);
@@ -61,12 +62,12 @@ impl Node {
         if self.is_removed.load(Ordering::Acquire) {
             return Some(Exclusion::Removed { node });
         }
-        // A restored or joined node cannot have founded a cluster by mistake, so such callers belong to a lost cluster.
+        // A restored or joined node cannot have founded a cluster by mistake, so it ignores misaddressed calls.
+        // They come from the remaining nodes of a lost cluster.
         if self.is_restored || self.config.founders.is_empty() {
             return None;
         }
-        // A caller from outside this cluster expects another data directory here, so the node once belonged to the
-        // caller's.
+        // If the caller is not a member of this cluster, this node once belonged to the caller's cluster.
         let caller = misaddressed?.caller?;
         root.member_incarnation(caller.node)
             .is_none()
@@ -79,6 +80,7 @@ impl Node {
             node: request.node_id,
             incarnation: request.life,
         };
+        // Another process that has called with the same identity.
         let other = self.callers.other(caller, request.run);
         let root = self.replicas.get(ROOT_GROUP);
         let Founder {
@@ -115,7 +117,7 @@ impl Node {
     pub(super) async fn handshake_loop(self: Arc<Self>) {
         let mut tick = interval(self.gossip_period());
         tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let (mut logged, mut exclusion) = (String::new(), None);
+        let (mut last_logged, mut exclusion) = (String::new(), None);
         let (started, mut is_verified) = (Instant::now(), false);
         while let Some(root) = self.replicas.get(ROOT_GROUP) {
             tick.tick().await;
@@ -152,10 +154,10 @@ impl Node {
             }
             let result = self.try_bootstrap().await;
             if let Err(reason) = result
-                && reason != logged
+                && reason != last_logged
             {
                 tracing::info!(target: "cluster::node::acquaintance", "{reason}");
-                logged = reason;
+                last_logged = reason;
             }
         }
     }
@@ -264,11 +266,8 @@ impl Node {
             let peer_at = peer.members_at.map(wire::decode_log_id);
             peer.known_life.is_none() && peer_at.is_some() && peer_at >= own_at
         };
-        let is_removed = self
-            .handshake_with_members()
-            .await
-            .iter()
-            .any(omits_this_node);
+        let responses = self.handshake_with_members().await;
+        let is_removed = responses.iter().any(omits_this_node);
         self.is_removed.store(is_removed, Ordering::Release);
     }
 

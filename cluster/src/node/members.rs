@@ -74,7 +74,7 @@ impl Node {
         let mut excluded = self.digest_check.rebuilding(status.group);
         excluded.extend(self.replaced_members(replica, &status).await);
         if status.group != ROOT_GROUP {
-            // A standby that cannot be added must not hold up the voters' changes.
+            // A new standby cannot be added until the root group lists it, and must not hold up the voters' changes.
             let root = self.replicas.get(ROOT_GROUP)?;
             let new = map
                 .standbys()
@@ -172,7 +172,7 @@ impl Node {
                      directory first"
             )),
             Ok(peer) => Ok(peer.life),
-            // That version has no incarnation IDs.
+            // The peer runs an older version, without handshakes or incarnation IDs.
             Err(HandshakeError::Unsupported) => Ok(0),
             Err(HandshakeError::Unreachable(reason)) => Err(format!(
                 "node {node} does not answer at {address}: {reason}"
@@ -193,15 +193,11 @@ impl Node {
                 let address = entry.peer_address.clone();
                 let group = replica.handle().id();
                 let incarnation = self.incarnation_to_add(group, node, &address).await?;
-                let added = replica
-                    .add_learner(
-                        node,
-                        Peer {
-                            address,
-                            life: incarnation,
-                        },
-                    )
-                    .await;
+                let peer = Peer {
+                    address,
+                    life: incarnation,
+                };
+                let added = replica.add_learner(node, peer).await;
                 added.map_err(|failure| failure.to_string())
             }
             MemberStep::SetVoters(voters) => {

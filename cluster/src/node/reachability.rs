@@ -20,9 +20,9 @@ const RETURN_ROUNDS: u32 = 10;
 pub(super) struct View {
     /// The peers that it cannot reach.
     pub(super) silent: BTreeSet<NodeId>,
-    /// Whether placement would leave a leadership there.
+    /// Whether the placement algorithm would let this node remain a leader.
     pub(super) is_eligible: bool,
-    /// The groups that it would lead now.
+    /// The groups that it is currently able to lead.
     pub(super) electable: BTreeSet<GroupId>,
 }
 
@@ -46,7 +46,8 @@ impl Reachability {
         peers.len()
     }
 
-    /// Returns the eligible peers that have fewer broken links than this node. A node that is down counts against all.
+    /// Returns the eligible peers that have fewer broken links than this node. A node that is down adds one broken link
+    /// to every node, so it does not affect the comparison.
     pub(super) fn better_peers(&self) -> impl Iterator<Item = (&NodeId, &View)> {
         let own = self.broken_links(self.own);
         let views = self.views.iter();

@@ -57,16 +57,15 @@ impl Progress {
 impl StandbyProgress {
     /// Loads the saved progress. An unreadable file counts as empty.
     pub(super) async fn open(store: &SnapshotStore, metrics: ClusterMetrics) -> StandbyProgress {
-        let note = store.read_metadata(PROGRESS_FILE).await.unwrap_or_default();
-        let line = |line: &str| {
+        let contents = store.read_metadata(PROGRESS_FILE).await.unwrap_or_default();
+        let parse_line = |line: &str| {
             let (group, until_ms) = line.split_once(' ')?;
-            let until_ms = until_ms.parse().ok()?;
-            let goal = None;
+            let (until_ms, goal) = (until_ms.parse().ok()?, None);
             Some((group.parse().ok()?, Progress { until_ms, goal }))
         };
-        let text = String::from_utf8_lossy(&note);
+        let text = String::from_utf8_lossy(&contents);
         let state = State {
-            groups: text.lines().filter_map(line).collect(),
+            groups: text.lines().filter_map(parse_line).collect(),
             ..State::default()
         };
         StandbyProgress {
@@ -77,7 +76,7 @@ impl StandbyProgress {
 
     /// Durably resets the progress of a group's earlier replica.
     pub(super) async fn reset(&self, group: GroupId, store: &SnapshotStore) -> std::io::Result<()> {
-        let note = {
+        let contents = {
             let mut state = self.lock();
             let Some(progress) = state.groups.get_mut(&group) else {
                 return Ok(());
@@ -85,7 +84,7 @@ impl StandbyProgress {
             *progress = Progress::default();
             state.encode()
         };
-        store.write_metadata(PROGRESS_FILE, note).await
+        store.write_metadata(PROGRESS_FILE, contents).await
     }
 
     pub(super) fn until_ms(&self, group: GroupId) -> u64 {
@@ -124,7 +123,7 @@ impl State {
 impl Cluster {
     /// Makes a node without replicas a standby.
     pub async fn make_standby(&self, node: NodeId) -> Result<(), AdminFailure> {
-        // Its site may not have reached the map yet, if it has just joined.
+        // A node that has just joined may not have its site in the map yet, so wait briefly for that.
         let mut versions = self.map_version();
         let is_new = |map: &Map| {
             let entry = map.nodes.get(&node);
@@ -212,7 +211,8 @@ impl Node {
             completeness.lock().standby_since_ms = None;
             completeness.metrics.set_standby_lag(Duration::ZERO);
         }
-        // Leaders from an unfinished takeover do not know what the lost site had committed.
+        // During an unfinished takeover, progress must not advance: the new leaders do not know what the lost site had
+        // committed.
         if map.standbys().next().is_none() || self.fence.pending_fencing(&map).is_some() {
             return;
         }
@@ -228,7 +228,7 @@ impl Node {
             }
         }
         // Advance each replica's progress. Only a standby saves it, and only every `SAVE_PERIODS`.
-        let note = {
+        let contents = {
             let mut state = completeness.lock();
             for (group, replica) in self.replicas.all() {
                 let progress = state.groups.entry(group).or_default();
@@ -238,12 +238,9 @@ impl Node {
                 let lag = state.lag(&map, now_ms);
                 completeness.metrics.set_standby_lag(lag);
             }
-            let pause = self.gossip_period() * SAVE_PERIODS;
-            if !is_standby
-                || state
-                    .saved_at
-                    .is_some_and(|saved_at| saved_at.elapsed() < pause)
-            {
+            let interval = self.gossip_period() * SAVE_PERIODS;
+            let was_just_saved = state.saved_at.is_some_and(|at| at.elapsed() < interval);
+            if !is_standby || was_just_saved {
                 return;
             }
             state.saved_at = Some(Instant::now());
@@ -252,7 +249,7 @@ impl Node {
         // Spawn the write, so that a busy snapshot thread cannot stall gossip.
         let store = self.snapshots.clone();
         self.components.spawn(async move {
-            if let Err(error) = store.write_metadata(PROGRESS_FILE, note).await {
+            if let Err(error) = store.write_metadata(PROGRESS_FILE, contents).await {
                 tracing::warn!(%error, "cannot save this standby's replication progress");
             }
         });

@@ -111,9 +111,9 @@ impl Cluster {
         registry: &Registry,
     ) -> ClusterStart<'_> {
         Box::pin(async move {
-            let entered = components.clone();
+            let scope = components.clone();
             let starting = start_inner::<R>(config, components, machines, services, registry);
-            let inner = entered.enter(starting).await?;
+            let inner = scope.enter(starting).await?;
             Ok(Cluster { inner })
         })
     }
@@ -169,7 +169,7 @@ async fn start_inner<R: AsyncRuntime>(
     if fence.is_expelled(dir.id) {
         return Err(StartFailure::Expelled);
     }
-    let completeness = super::standby::StandbyProgress::open(&snapshots, metrics.clone()).await;
+    let standby_progress = super::standby::StandbyProgress::open(&snapshots, metrics.clone()).await;
     if dir.starts == 1 && !dir.is_legacy {
         let node = config.node_id;
         tracing::info!(
@@ -186,12 +186,13 @@ async fn start_inner<R: AsyncRuntime>(
     let cross_check = Arc::new(CrossCheck::new(metrics.clone(), stopped_replicas));
     let timeout = config.request_timeout();
     let dialer = Dialer::new(components.net.clone(), timeout);
-    let introduction = IdentityInterceptor::new(secret.clone(), &dir);
-    let peers = Arc::new(Peers::new(dialer, introduction, timeout, components.seed));
+    let identity = IdentityInterceptor::new(secret.clone(), &dir);
+    let peers = Arc::new(Peers::new(dialer, identity, timeout, components.seed));
     let shared_map = SharedMap::new(level);
     // The seed differs with each start, so a previous process's proposals are not mistaken for this one's.
     let changer = MapChanger::new(shared_map.clone(), components.wall.clone(), components.seed);
-    // A new data directory has made no promises and is unknown to the peers, so it needs no verification.
+    // A node without root log entries is new: it has acknowledged nothing and is unknown to the peers, so they need not
+    // verify its data directory.
     let is_verified = Arc::new(AtomicBool::new(!log.has_entries(ROOT_GROUP)));
     let context = Arc::new(ReplicaContext {
         config: config.clone(),
@@ -215,7 +216,7 @@ async fn start_inner<R: AsyncRuntime>(
         })
     };
     let (stop, stopped) = watch::channel(false);
-    let inner = Arc::new(Node {
+    let node = Arc::new(Node {
         config,
         dir,
         is_restored,
@@ -235,7 +236,7 @@ async fn start_inner<R: AsyncRuntime>(
         misaddressed: Arc::default(),
         callers: Arc::default(),
         fence: Arc::new(fence),
-        completeness,
+        completeness: standby_progress,
         takeover_step_lock: tokio::sync::Mutex::default(),
         coordinator_lock: tokio::sync::Mutex::default(),
         is_verified,
@@ -249,23 +250,23 @@ async fn start_inner<R: AsyncRuntime>(
     });
 
     // After a restore, no node of the original cluster may still be running.
-    inner.check_predecessors().await?;
-    let root_machine = RootMachine::new(inner.shared_map.clone());
+    node.check_predecessors().await?;
+    let root_machine = RootMachine::new(node.shared_map.clone());
     let root = replica::start::<R>(&context, ROOT_GROUP, |_| Arc::new(root_machine)).await?;
-    inner.map_changer.set_root(root.handle());
-    inner.replicas.insert(ROOT_GROUP, root);
+    node.map_changer.set_root(root.handle());
+    node.replicas.insert(ROOT_GROUP, root);
     // Start the existing replicas before peers can call them.
-    inner.start_missing().await;
-    inner.verify_with_peers().await?;
-    inner.serve(services, secret, stopped).await?;
+    node.start_missing().await;
+    node.verify_with_peers().await?;
+    node.serve(services, secret, stopped).await?;
     // A sole founder has no peers to wait for, so it creates the cluster at once.
-    if inner.config.founders.len() == 1 && inner.config.founders[0].id == inner.config.node_id {
-        let alone = BTreeMap::from([(inner.config.node_id, dir.id.incarnation)]);
-        let result = inner.bootstrap(&alone).await;
+    if node.config.founders.len() == 1 && node.config.founders[0].id == node.config.node_id {
+        let alone = BTreeMap::from([(node.config.node_id, dir.id.incarnation)]);
+        let result = node.bootstrap(&alone).await;
         result.map_err(|failure| StartFailure::Found(failure.to_string()))?;
     }
-    inner.spawn_loops();
-    Ok(inner)
+    node.spawn_loops();
+    Ok(node)
 }
 
 impl Node {

@@ -145,6 +145,7 @@ impl Node {
         let _guard = lock.map_err(|_| "this node is already coordinating a takeover")?;
         let map = self.shared_map.map();
         let mut nodes = require_nodes_at(&map, site)?;
+        // An interrupted takeover is always repeated, so these checks apply only to a new one.
         if self.fence.pending_fencing(&map).is_none() {
             if is_active_set(&map, &nodes) && self.are_led_by(&map, &nodes) {
                 return Ok(None);
@@ -165,12 +166,12 @@ impl Node {
         let reports = self.run_on_all(&nodes, |_| None).await.map_err(|reason| {
             format!("{reason}. If that node is permanently lost, exclude it with --without")
         })?;
-        let takeover = self.force(&map, site, nodes, reports, loss).await;
+        let takeover = self.expel_others(&map, site, nodes, reports, loss).await;
         takeover.map(Some)
     }
 
     /// Expels all other nodes, and makes `nodes` the members of every group. `reports` are their initial states.
-    async fn force(
+    async fn expel_others(
         &self,
         map: &Map,
         site: &str,
@@ -198,7 +199,8 @@ impl Node {
         let reports = self.run_on_all(&nodes, fence).await.map_err(interrupted)?;
         let survey = SiteProgress::new(map, site, &nodes, &reports);
         // Entries may have arrived until the fence was up.
-        survey.check_sales(loss, true).map_err(interrupted)?;
+        let is_fenced = true;
+        survey.check_sales(loss, is_fenced).map_err(interrupted)?;
         // The node with each group's best replica appends the new membership to its log.
         let force = |node| {
             let best = survey.copies.iter().filter(|(_, copy)| copy.node == node);
@@ -224,19 +226,20 @@ impl Node {
         site: &str,
         nodes: &[NodeId],
         fencing: &Fencing,
-        before: &Reports,
+        initial_reports: &Reports,
     ) -> Result<(), String> {
         let mut targets = fencing.clone();
-        for unfinished in before.values().flat_map(|it| &it.unfinished) {
+        for unfinished in initial_reports.values().flat_map(|it| &it.unfinished) {
             let unfinished = Fencing::from_proto(unfinished);
             (targets.expelled).retain(|dir| !unfinished.is_expelled(dir.node, dir.life));
         }
         let probe = |_| Some(Step::Probe(targets.to_proto()));
         let reports = self.run_on_all(nodes, probe).await?;
-        let outlooks = self.gossip.outlooks();
+        let peers = self.gossip.outlooks();
         let is_same_site = |node| {
-            let outlook = outlooks.get(node);
-            outlook.is_some_and(|(_, it)| it.site == self.config.site)
+            peers
+                .get(node)
+                .is_some_and(|(_, it)| it.site == self.config.site)
         };
         match reports.values().flat_map(|report| &report.answering).min() {
             None => Ok(()),
@@ -264,7 +267,8 @@ impl Node {
             // A group's goal is the first commit index seen in a later term. It then stays fixed, so that a busy group
             // can reach it.
             let mut has_resumed = |group: GroupId| {
-                let committed = self.log.tail(group).0.filter(|id| id.leader_id.term > term);
+                let (committed, ..) = self.log.tail(group);
+                let committed = committed.filter(|id| id.leader_id.term > term);
                 let goal = committed.map(|id| *goals.entry(group).or_insert(id.index));
                 let replica = self.replicas.get(group).zip(goal);
                 replica.is_some_and(|(replica, goal)| replica.status().applied >= goal)

@@ -2,7 +2,7 @@
 //!
 //! Raft cannot recover from a lost majority, so the takeover acts as the leader of a new term. Its empty append ends
 //! all earlier terms on a replica. It then appends one entry, a membership of the surviving nodes, to the replica with
-//! the longest log. Only that replica can win the next election, and ordinary replication updates the others.
+//! the most up-to-date log. Only that replica can win the next election, and ordinary replication updates the others.
 //!
 //! The steps are `Probe` (check that the lost nodes are down), `Fence` (durably refuse their calls) and `Force` (append
 //! the membership). `life` is a data directory's incarnation ID, and the map's `seizure` is the last finished takeover.
@@ -55,10 +55,8 @@ impl Node {
             let mut inventory = None;
             if needs_inventory && let Some(last) = term_ends.last() {
                 let call = self.inventory(group, replica.as_ref(), last.index);
-                inventory = timeout(self.leader_timeout() / 2, call)
-                    .await
-                    .ok()
-                    .flatten();
+                let result = timeout(self.leader_timeout() / 2, call).await;
+                inventory = result.ok().flatten();
             }
             pb::GroupCopy {
                 group_id: group,
@@ -157,14 +155,8 @@ impl Node {
             return Err("another takeover is in progress".into());
         }
         let peers = force.members.into_iter().map(|member| {
-            let (address, incarnation) = (member.peer_address, member.life);
-            (
-                member.node_id,
-                Peer {
-                    address,
-                    life: incarnation,
-                },
-            )
+            let (address, life) = (member.peer_address, member.life);
+            (member.node_id, Peer { address, life })
         });
         let peers: BTreeMap<NodeId, Peer> = peers.collect();
         let forced =

@@ -92,7 +92,8 @@ pub(crate) fn root_members(
         .chain(&draining);
     let mut wanted: BTreeSet<NodeId> = by_preference.take(size).copied().collect();
     if !voters.is_subset(&wanted) && tolerated_failures(wanted.len()) < tolerated_failures(size) {
-        // Voters are to leave, as in a takeover, and too few others answer. The change waits for the silent ones.
+        // Some voters are leaving, as in a takeover, and too few live nodes can replace them. Add silent nodes to the
+        // target, which delays the change until they have caught up.
         let silent: Vec<NodeId> = active.difference(&wanted).copied().collect();
         wanted.extend(silent.into_iter().take(size - wanted.len()));
     }

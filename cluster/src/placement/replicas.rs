@@ -159,7 +159,8 @@ fn evacuate(
         if let Some(to) = candidate(map, placement, Some(*leaving), observed, load) {
             return Some(replace(*group, placement, *leaving, to));
         }
-        // No node can take it over, so it goes only if the group tolerates as many failures without it.
+        // No node can take the replica. Drop it only if the group is above its target size, or tolerates as many
+        // failures without it.
         let count = placement.replicas.len();
         if count > replicas
             || (count > 1 && tolerated_failures(count - 1) == tolerated_failures(count))

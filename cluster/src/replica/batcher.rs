@@ -1,5 +1,5 @@
 //! Merges a group's waiting proposals into log entries. There is no fixed batching delay: the next entry fills up while
-//! earlier ones commit.
+//! earlier ones commit. Each entry in flight holds a `Slot`, which limits their number.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -106,10 +106,7 @@ impl<R: AsyncRuntime> Batcher<R> {
     /// Refuses the proposals of a term in which this node no longer leads. They are certainly never appended.
     fn refuse_stale(&self, waiting: &mut VecDeque<Proposal>) {
         let leader_term = self.term_if_leader();
-        if waiting
-            .iter()
-            .all(|proposal| Some(proposal.term) == leader_term)
-        {
+        if waiting.iter().all(|it| Some(it.term) == leader_term) {
             return;
         }
         let outcome = self.not_leader();

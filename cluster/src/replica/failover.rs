@@ -18,7 +18,7 @@ use crate::data_dir::Identity;
 use crate::network::peers::{PeerLink, Peers};
 use crate::types::{GroupId, NodeId, Types};
 
-/// Pre-votes that a follower starts. The first may reach the others before they have noticed.
+/// The number of pre-votes that a follower starts. The first may fail if the others have not yet noticed the loss.
 const ATTEMPTS: usize = 3;
 /// How long a leader may refuse connections while its own are open, as happens when its firewall is reloaded.
 const GRACE_HEARTBEATS: u32 = 6;
@@ -67,7 +67,8 @@ impl<R: AsyncRuntime> Failover<R> {
             .await;
         tracing::info!(group = self.group, leader, "the leader refuses connections");
 
-        // A transfer to any other node ends the lease, during which this replica would neither vote nor stand.
+        // Simulate a leadership transfer to a node other than this one. That makes openraft end the leader's lease,
+        // during which this replica would neither vote nor stand.
         let end_lease = TransferLeaderRequest::new(view.vote, leader, None);
         let result = self.raft.handle_transfer_leader(end_lease).await;
         result.ok()?.ok()?;

@@ -12,8 +12,8 @@ pub(crate) struct Freshness(Mutex<State>);
 
 struct State {
     current_at: Instant,
-    /// The oldest and the newest commit index that are not applied yet, and when each was reported. Under load, the
-    /// newest may never be reached.
+    /// The oldest and the newest commit index that are not applied yet, and when each was reported. The oldest is kept
+    /// because, under load, the newest is always replaced before it is applied.
     awaited: [Option<(Instant, u64)>; 2],
     ignored: Option<NodeId>,
 }

@@ -93,8 +93,8 @@ impl<R: AsyncRuntime> Watcher<R> {
             let member_incarnation = members.get_node(&self.node).map(|peer| peer.life);
             (metrics.last_log_index.unwrap_or(0), member_incarnation)
         };
-        if let Some(stands) = self.candidacy.update(last_log, member_incarnation).await {
-            self.raft.runtime_config().elect(stands);
+        if let Some(may_campaign) = self.candidacy.update(last_log, member_incarnation).await {
+            self.raft.runtime_config().elect(may_campaign);
         }
     }
 
@@ -104,7 +104,8 @@ impl<R: AsyncRuntime> Watcher<R> {
             term,
             leads,
         } = self.observe();
-        // Update the handle before notifying the machine, so that the machine's first proposals are accepted.
+        // Update the handle before notifying the machine, so that the machine's first proposals are accepted. This node
+        // names itself as the leader only once it can act as one.
         self.publish(leader.filter(|id| leads || *id != self.node), term);
         let new_term = leads.then_some(term);
         if *leading_term == new_term {
@@ -241,6 +242,7 @@ mod tests {
     #[test]
     fn recovery_waits_for_the_whole_initial_log() {
         let mut recovery = Recovery::default();
+        // The arguments are the commit index, the last log index and the applied index.
         assert!(!recovery.is_over(7, Some(10), 7));
         assert!(!recovery.is_over(10, Some(10), 9));
         assert!(recovery.is_over(10, Some(10), 10));

@@ -315,10 +315,8 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
         let last = last_id(&append);
         let previous = append.prev_log_id;
         let (sender, committed, at) = (append.vote.leader_id, append.leader_commit, Instant::now());
-        let response = self
-            .raft
-            .append_entries(to_append_request::<R>(append))
-            .await;
+        let request = to_append_request::<R>(append);
+        let response = self.raft.append_entries(request).await;
         let response = response.map_err(|error| error.to_string())?;
         // A new leader knows what is committed only once it has committed an entry of its own.
         if let Some(committed) = committed
@@ -357,8 +355,8 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
             .map(from_vote_response)
             .map_err(|error| error.to_string())?;
         // A follower that the leader updates less often (see `network/pace.rs`) may time out first, but cannot win with
-        // its shorter log. So this replica stands without waiting for its own timeout. Openraft declines while it hears
-        // a leader. With more than three voters, several would stand and split the vote.
+        // its shorter log. So this replica starts an election without waiting for its own timeout. Openraft ignores
+        // that while the leader is alive. With more than three voters, several would do so and split the vote.
         if candidate_last < response.last_log_id
             && response.vote.committed
             && self.candidacy.may_campaign()
@@ -467,11 +465,8 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
             tracing::warn!(target: "cluster::replica::running", group = self.group, %error, "a replica did not stop cleanly");
         }
         let watch_task = {
-            let mut slot = self
-                .watch_task
-                .lock()
-                .unwrap_or_else(PoisonError::into_inner);
-            slot.take()
+            let slot = self.watch_task.lock();
+            slot.unwrap_or_else(PoisonError::into_inner).take()
         };
         // The watcher resolves the pending proposals, so wait for it.
         if let Some(task) = watch_task {

@@ -1,4 +1,4 @@
-//! The snapshot directory, which also holds small marker files and *notes* about this node. One dedicated thread runs
+//! The snapshot directory, which also holds small marker and metadata files about this node. One dedicated thread runs
 //! all its disk work as a queue of jobs.
 //!
 //! A snapshot's *level* is the log level (the version of the log's commands and rules) that is needed to read it.
@@ -105,14 +105,14 @@ impl SnapshotStore {
         Ok(store)
     }
 
-    fn start(disk: Arc<dyn Disk>, lanes: &Arc<dyn WorkerSpawner>, level: SharedLevel) -> Self {
+    fn start(disk: Arc<dyn Disk>, spawner: &Arc<dyn WorkerSpawner>, level: SharedLevel) -> Self {
         let (jobs, mut queue) = mpsc::channel::<Job>(QUEUE_LEN);
         let work = async move {
             while let Some(job) = queue.recv().await {
                 job(disk.clone()).await;
             }
         };
-        lanes.run_behind("snapshots", NICENESS, Box::pin(work));
+        spawner.run_behind("snapshots", NICENESS, Box::pin(work));
         SnapshotStore {
             jobs,
             count: Arc::default(),
@@ -173,7 +173,8 @@ impl SnapshotStore {
                         let file = store.file(file, name, bytes.len() as u64, checksum, None);
                         return Ok(Some((meta, file)));
                     }
-                    // Do not fall back to an older file, because the entries after it may be gone.
+                    // A later version wrote this file. Do not fall back to an older one, because the entries after it
+                    // may be gone.
                     Err(DecodeError::Later(error)) => {
                         let text = format!("snapshot {name}: {error}");
                         return Err(io::Error::new(io::ErrorKind::Unsupported, text));
@@ -248,6 +249,7 @@ impl SnapshotStore {
     /// Deletes the snapshots of a group that has left this node, and then its stop marker.
     pub(crate) async fn remove(&self, group: GroupId) -> io::Result<()> {
         self.run(move |disk| async move {
+            // No file has an empty name, so none is kept.
             remove_others(&disk, group, "").await?;
             remove_if_exists(&disk, &stop_marker(group)).await
         })
@@ -313,9 +315,9 @@ impl SnapshotStore {
         .await
     }
 
-    /// Replaces a note atomically and durably.
-    pub(crate) async fn write_metadata(&self, note: MetadataFile, text: String) -> io::Result<()> {
-        self.write_file(note.name().into(), text).await
+    /// Replaces a metadata file atomically and durably.
+    pub(crate) async fn write_metadata(&self, file: MetadataFile, text: String) -> io::Result<()> {
+        self.write_file(file.name().into(), text).await
     }
 
     async fn write_file(&self, name: String, text: String) -> io::Result<()> {
@@ -329,9 +331,9 @@ impl SnapshotStore {
         .await
     }
 
-    /// Reads a note. It is empty if it was never written.
-    pub(crate) async fn read_metadata(&self, note: MetadataFile) -> io::Result<Vec<u8>> {
-        let name = note.name();
+    /// Reads a metadata file. It is empty if it was never written.
+    pub(crate) async fn read_metadata(&self, file: MetadataFile) -> io::Result<Vec<u8>> {
+        let name = file.name();
         self.run(move |disk| async move {
             match disk.open(name).await {
                 Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
@@ -354,10 +356,8 @@ impl SnapshotStore {
     pub(crate) async fn stopped(&self) -> io::Result<Vec<GroupId>> {
         self.run(|disk| async move {
             let names = disk.list().await?;
-            Ok(names
-                .iter()
-                .filter_map(|name| stopped_group(name))
-                .collect())
+            let groups = names.iter().filter_map(|name| stopped_group(name));
+            Ok(groups.collect())
         })
         .await
     }

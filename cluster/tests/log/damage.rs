@@ -206,28 +206,22 @@ struct LastWrite {
 /// Writes a log that ends with an unmarked write of several sectors.
 async fn unacknowledged() -> (MemoryDisk, LastWrite) {
     let (disk, before) = write_log(false).await;
-    let last_used_segment = |disk: &MemoryDisk| {
+    // Returns the last segment that contains data, and the end of its last written sector.
+    let log_end = |disk: &MemoryDisk| {
         let used = |name: &String| disk.bytes(name).unwrap()[SECTOR..].iter().any(|b| *b != 0);
-        segments(disk).into_iter().rfind(used).unwrap()
-    };
-    let used_len = |disk: &MemoryDisk, name: &str| {
-        let bytes = disk.bytes(name).unwrap();
-        (bytes.iter().rposition(|byte| *byte != 0).unwrap() / SECTOR + 1) * SECTOR
+        let name = segments(disk).into_iter().rfind(used).unwrap();
+        let bytes = disk.bytes(&name).unwrap();
+        let last_byte = bytes.iter().rposition(|byte| *byte != 0).unwrap();
+        (name, (last_byte / SECTOR + 1) * SECTOR)
     };
     let log: Log = open(disk.attach(), unmarked_config(SEGMENT)).await.unwrap();
-    let (from_name, from) = (
-        last_used_segment(&disk),
-        used_len(&disk, &last_used_segment(&disk)),
-    );
+    let (from_name, from) = log_end(&disk);
     let mut two: Store = log.group(2);
     let body = vec![entry(2, 5, vec![0; 900])];
     begin_append(&mut two, body).await.unwrap().await.unwrap();
     let after = contents(&log).await;
     disk.kill();
-    let (to_name, to) = (
-        last_used_segment(&disk),
-        used_len(&disk, &last_used_segment(&disk)),
-    );
+    let (to_name, to) = log_end(&disk);
     // If the write began a new segment, it starts after that segment's header sector.
     let from = if from_name == to_name { from } else { SECTOR };
     assert!(to - from >= 2 * SECTOR);

@@ -70,6 +70,7 @@ async fn run_with_crashes(seed: u64) {
                     model.purged = upto;
                 }
                 2 if model.queued.len() > model.purged as usize => {
+                    // Truncate, after waiting so that no acknowledgement refers to a removed entry.
                     for task in pending_appends.drain(..) {
                         task.await.unwrap();
                     }

@@ -1,4 +1,5 @@
-//! Tests the rotation, pinning and removal of log segments, and a full disk.
+//! Tests the rotation, pinning and removal of log segments, and a full disk. Test data comes from `entries(term,
+//! first_index, count)` and `log_id(term, index)`.
 
 use std::time::Duration;
 

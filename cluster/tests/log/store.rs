@@ -1,4 +1,5 @@
-//! Tests that a group's log survives a restart, and that groups do not affect each other.
+//! Tests that a group's log survives a restart, and that groups do not affect each other. Test data comes from
+//! `entries(term, first_index, count)`, `log_id(term, index)` and `Vote::new(term, node)`.
 
 use bytes::Bytes;
 use cluster::disk::memory::MemoryDisk;

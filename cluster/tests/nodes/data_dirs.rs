@@ -143,6 +143,7 @@ fn the_first_node_of_a_cluster_that_grew_is_replaced() {
     let error = test.run_on(2, cluster.replace(1, None)).unwrap_err();
     assert!(error.to_string().contains("empty it"));
 
+    // Configured without founders, it waits to be replaced instead.
     test.founders = 0;
     test.lose_disks(1);
     test.run_on(2, cluster.replace(1, None)).expect("replaced");
@@ -222,11 +223,8 @@ fn outdated_copy_cannot_elect_a_leader_that_lacks_a_commit() {
     std::thread::sleep(SEVERAL_ELECTIONS);
     for node in &others {
         if test.leads(*node, GROUP) {
-            assert_eq!(
-                test.applied_numbers(*node, GROUP),
-                [1, 2],
-                "node {node} leads"
-            );
+            let applied = test.applied_numbers(*node, GROUP);
+            assert_eq!(applied, [1, 2], "node {node} leads");
         }
     }
     test.start_on(leader, log, snapshots);

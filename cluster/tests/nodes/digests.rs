@@ -19,11 +19,8 @@ fn frequent_digests(config: &mut Config) {
 }
 
 fn digest_status(test: &Harness, node: NodeId) -> Option<DigestStatus> {
-    test.node(node)
-        .cluster
-        .digest_statuses()
-        .get(&GROUP)
-        .copied()
+    let statuses = test.node(node).cluster.digest_statuses();
+    statuses.get(&GROUP).copied()
 }
 
 /// Returns whether a node's digest has matched its peers' at log index `from` or later.
@@ -41,8 +38,8 @@ fn replica_runs(test: &Harness, node: NodeId) -> bool {
 }
 
 fn corrupt(test: &Harness, node: NodeId) {
-    let toy = test.node(node).machines.get(GROUP).unwrap();
-    toy.corrupt();
+    let state_machine = test.node(node).machines.get(GROUP).unwrap();
+    state_machine.corrupt();
 }
 
 /// Commits `count` numbers, retrying after any failure. Returns the last one's log index.
@@ -165,10 +162,8 @@ fn dispute_between_two_replicas_is_settled_by_the_third() {
     keep_committing(&test, 10);
     test.wait_until("both report a dispute", |test| {
         [corrupted, leader].iter().all(|node| {
-            matches!(
-                digest_status(test, *node),
-                Some(DigestStatus::Disputed { .. })
-            )
+            let status = digest_status(test, *node);
+            matches!(status, Some(DigestStatus::Disputed { .. }))
         })
     });
     for node in [corrupted, leader] {
@@ -234,8 +229,11 @@ fn a_root_replica_that_differs_stops_and_its_node_is_not_ready() {
     let cluster = test.node(corrupted).cluster.clone();
     assert!(cluster.group(ROOT_GROUP).is_none() && !cluster.ready());
     assert_eq!(cluster.map().partners[&1].name, "forged");
-    let got = test.run_on(corrupted, cluster.rebuild(ROOT_GROUP));
-    assert!(matches!(got, Err(AdminFailure::Refused(_))), "{got:?}");
+    let result = test.run_on(corrupted, cluster.rebuild(ROOT_GROUP));
+    assert!(
+        matches!(result, Err(AdminFailure::Refused(_))),
+        "{result:?}"
+    );
 
     let healthy = others(&test, corrupted);
     put_partner(&test, healthy[0], 2, "another");

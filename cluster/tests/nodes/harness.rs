@@ -328,6 +328,7 @@ impl Harness {
                     .is_none_or(|group| labels.any(|label| label.value() == group))
             })
             .map(|metric| {
+                // A metric has only one of these three types, and the other two read as 0.
                 let observed = metric.get_histogram().get_sample_count() as f64;
                 metric.get_counter().get_value() + metric.get_gauge().get_value() + observed
             })

@@ -27,23 +27,28 @@ fn try_transfer(test: &Harness, group: GroupId, to: NodeId) -> Result<(), AdminF
 
 #[test]
 fn stopped_replica_cannot_lead_but_its_node_can_lead_other_groups() {
+    let (damaged_group, healthy_group) = (1, 2);
     let test = Harness::new(3, |config| config.digest_entries = 8);
-    test.commit(1, 0);
+    test.commit(damaged_group, 0);
     test.wait_until("node 3 does not lead the group", |test| {
-        test.leader(1) != 3 || {
-            try_transfer(test, 1, 1).ok();
+        test.leader(damaged_group) != 3 || {
+            try_transfer(test, damaged_group, 1).ok();
             false
         }
     });
-    test.node(3).machines.get(1).expect("a replica").corrupt();
+    test.node(3)
+        .machines
+        .get(damaged_group)
+        .expect("a replica")
+        .corrupt();
     test.wait_until("the replica that differs has stopped", |test| {
-        test.commit(1, 1);
-        test.node(3).cluster.group(1).is_none()
+        test.commit(damaged_group, 1);
+        test.node(3).cluster.group(damaged_group).is_none()
     });
-    let error = try_transfer(&test, 1, 3).unwrap_err();
+    let error = try_transfer(&test, damaged_group, 3).unwrap_err();
     assert!(error.to_string().contains("has stopped"), "{error}");
     test.wait_until("the node leads the other group", |test| {
-        try_transfer(test, 2, 3).is_ok() && test.leader(2) == 3
+        try_transfer(test, healthy_group, 3).is_ok() && test.leader(healthy_group) == 3
     });
 }
 

@@ -20,10 +20,8 @@ fn a_node_joins_takes_over_and_another_leaves() {
     test.wait_until("the new node has the map", |test| {
         test.node(4).cluster.map().nodes.contains_key(&4)
     });
-    assert_eq!(
-        test.node(4).cluster.map().nodes[&4].state,
-        NodeState::Learner
-    );
+    let state = test.node(4).cluster.map().nodes[&4].state;
+    assert_eq!(state, NodeState::Learner);
 
     test.run_on(2, cluster.promote(4)).expect("promoted");
     test.wait_until("it votes in the root group", |test| {

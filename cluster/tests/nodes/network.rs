@@ -68,6 +68,7 @@ impl Network {
     /// Resets and refuses connections to this address, as a firewall can. The node's own connections stay open.
     pub fn reject(&self, address: &str) {
         self.ports.lock().unwrap().remove(address);
+        // Wake the open connections, so that they notice.
         self.cut.send_modify(|_| {});
     }
 

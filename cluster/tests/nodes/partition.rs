@@ -34,11 +34,8 @@ fn isolated_leader_resolves_its_proposals_and_fails_read_barriers() {
     }
     assert!(unknown > 0, "some were appended");
     test.wait_until("it knows that it does not lead", |test| {
-        let changes = test
-            .node(old)
-            .machines
-            .get(1)
-            .map(|toy| toy.state().leadership_changes);
+        let machine = test.node(old).machines.get(1);
+        let changes = machine.map(|it| it.state().leadership_changes);
         changes.is_some_and(|changes| changes.last() == Some(&None))
     });
     let read = test.run_on(old, handle.read_barrier());

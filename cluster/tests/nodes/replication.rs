@@ -99,21 +99,15 @@ fn leadership_transfer_notifies_both_state_machines() {
     let via = to % 3 + 1;
     let transfer = test.node(via).cluster.transfer_leader(1, to);
     test.run_on(via, transfer).unwrap();
+    let last_change = |test: &Harness, id| {
+        let machine = test.node(id).machines.get(1)?;
+        machine.state().leadership_changes.last().copied()
+    };
     test.wait_until("the new leader is established", |test| {
-        let changes = test
-            .node(to)
-            .machines
-            .get(1)
-            .map(|toy| toy.state().leadership_changes);
-        changes.is_some_and(|changes| matches!(changes.last(), Some(Some(_))))
+        matches!(last_change(test, to), Some(Some(_)))
     });
     test.wait_until("the old leader knows", |test| {
-        let changes = test
-            .node(from)
-            .machines
-            .get(1)
-            .map(|toy| toy.state().leadership_changes);
-        changes.is_some_and(|changes| changes.last() == Some(&None))
+        last_change(test, from) == Some(None)
     });
     test.commit(1, 2);
     test.until_all_have(1, &[1, 2]);
@@ -129,10 +123,8 @@ fn leadership_is_not_transferred_to_a_dead_node() {
     test.kill(dead);
     // Ask immediately, before gossip has detected the failure.
     let cluster = test.node(leader).cluster.clone();
-    assert!(
-        test.run_on(leader, cluster.transfer_leader(1, dead))
-            .is_err()
-    );
+    let transfer = cluster.transfer_leader(1, dead);
+    assert!(test.run_on(leader, transfer).is_err());
     let outcome = test.propose(leader, 1, 2);
     assert!(
         matches!(outcome, ProposalOutcome::Committed { .. }),
@@ -186,6 +178,7 @@ fn leaders_are_balanced_and_clocks_are_exchanged() {
     }
 }
 
+/// The simulation's seeded runtime panics on any call into Raft outside a scope, so exercising each call is the check.
 #[test]
 fn every_call_into_raft_runs_in_a_scope() {
     let mut test = Harness::on_runtime(RaftRuntime::Seeded, 3, |_| {});

@@ -1,8 +1,8 @@
 //! Tests site takeovers and automatic repair during network partitions, which tests with real processes cannot create.
 //!
 //! In a *takeover*, the standby nodes of a second site become the active ones. A forced takeover does so without the
-//! first site, and the operator must accept a `AcceptedLoss`. `commit(group, number)` appends a number to a group's test state
-//! machine.
+//! first site, so the operator must say which data may be lost. `commit(group, number)` appends a number to a group's
+//! test state machine, and `run_on(node, call)` runs a call on that node.
 
 use std::collections::BTreeSet;
 
@@ -66,6 +66,7 @@ fn forced_takeover_uses_the_best_copy_can_be_resumed_and_halts_the_old_site() {
     test.net.isolate(&address(1));
     test.start_on(1, log, snapshots);
     test.commit(1, 3);
+    // The takeover is refused while node 4 is down but not declared dead, and if no loss at all is accepted.
     assert!(refusal(&test, 0, &no_dead_nodes).contains("--without"));
     test.wait_until("too much would be lost", |test| {
         refusal(test, u64::MAX, &[4].into()).contains("may lack")
@@ -73,32 +74,23 @@ fn forced_takeover_uses_the_best_copy_can_be_resumed_and_halts_the_old_site() {
     test.start_on(4, disks.0, disks.1);
 
     // The coordinator dies before the last step, and another node repeats the takeover.
+    let any_loss = AcceptedLoss::default();
     test.wait_until("the groups are taken over", |test| {
-        test.run_on(
-            2,
-            node_2.force_takeover("east", &AcceptedLoss::default(), &no_dead_nodes),
-        )
-        .is_ok()
+        let attempt = node_2.force_takeover("east", &any_loss, &no_dead_nodes);
+        test.run_on(2, attempt).is_ok()
     });
     test.restart(2);
     let node_4 = test.node(4).cluster.clone();
-    assert!(
-        test.run_on(4, node_4.site_progress(Some("east")))
-            .is_unfinished
-    );
+    let progress = test.run_on(4, node_4.site_progress(Some("east")));
+    assert!(progress.is_unfinished);
     test.wait_until("the takeover is finished", |test| {
-        match test.run_on(
-            4,
-            node_4.force_takeover("east", &AcceptedLoss::default(), &no_dead_nodes),
-        ) {
+        match test.run_on(4, node_4.force_takeover("east", &any_loss, &no_dead_nodes)) {
             Ok(Some(takeover)) => test.run_on(4, node_4.finish_takeover(&takeover)).is_ok(),
             other => other.is_ok(),
         }
     });
-    assert_eq!(
-        Vec::from_iter(node_4.map().nodes.keys().copied()),
-        [2, 3, 4]
-    );
+    let members = Vec::from_iter(node_4.map().nodes.keys().copied());
+    assert_eq!(members, [2, 3, 4]);
 
     // Once it is reachable again, the old site learns that it was expelled. It halts and cannot restart.
     test.net.heal();
@@ -173,7 +165,7 @@ fn missing_sale_blocks_a_forced_takeover_until_its_loss_is_accepted() {
         assert_eq!(east.takeover_term(), 0);
     }
 
-    // An entry that is only in the log counts too.
+    // A sale counts even if the entry that opens it is only in the log, and not yet applied to the map.
     let root = StandaloneRoot::default().machine();
     let change = Some(set(9, SaleState::Opened));
     let entry = MapEntry {
@@ -203,18 +195,16 @@ fn forced_takeover_works_if_some_nodes_lack_a_group() {
     for id in [1, 3, 4] {
         test.kill(id);
     }
-    let without = [3, 4].into();
+    let (any_loss, dead_nodes) = (AcceptedLoss::default(), BTreeSet::from([3, 4]));
     test.wait_until("the takeover is finished", |test| {
-        match test.run_on(
-            2,
-            east.force_takeover("east", &AcceptedLoss::default(), &without),
-        ) {
+        match test.run_on(2, east.force_takeover("east", &any_loss, &dead_nodes)) {
             Ok(Some(takeover)) => test.run_on(2, east.finish_takeover(&takeover)).is_ok(),
             _ => !east.map().nodes.contains_key(&1),
         }
     });
     for group in [1, 2] {
         test.until_all_have(group, &[1]);
+        // This waits for a leader, and panics if none is elected.
         test.leader(group);
     }
 }

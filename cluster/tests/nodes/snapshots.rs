@@ -1,6 +1,7 @@
 //! Tests snapshot metrics and disk faults. A failed write is retried, but a failed installation halts the node.
 //!
-//! `commit(group, number)` appends a number to a group's test state machine. All tests use group 1.
+//! `commit(group, number)` appends a number to a group's test state machine, and `snapshot(node, group)` starts a
+//! snapshot. All tests use group 1.
 
 use cluster::disk::memory::{Call, Faults};
 
@@ -43,12 +44,12 @@ fn snapshot_time_and_duration_are_exported() {
         config.sale_groups = 1;
         config.keep_entries = 1;
     });
-    let seconds =
+    let snapshot_time =
         |test: &Harness, id| test.metric(id, "onsale_raft_snapshot_timestamp_seconds", Some(1));
     let written = |test: &Harness, id| test.metric(id, "onsale_raft_snapshot_write_seconds", None);
     let installed =
         |test: &Harness, id| test.metric(id, "onsale_raft_snapshot_install_seconds", None);
-    let started = seconds(&test, 1);
+    let started = snapshot_time(&test, 1);
     assert!(started > 1.7e9, "it should default to the start time");
     let (log, snapshots) = test.kill(3);
     let numbers: Vec<u64> = (0..60).collect();
@@ -59,16 +60,16 @@ fn snapshot_time_and_duration_are_exported() {
         test.snapshot(id, 1);
     }
     test.wait_until("both have written one", |test| {
-        let is_newer = |id| seconds(test, id) > started && written(test, id) >= 1.0;
+        let is_newer = |id| snapshot_time(test, id) > started && written(test, id) >= 1.0;
         [1, 2].into_iter().all(is_newer)
     });
     test.until_purged(&[1, 2], 1, 40);
     assert_eq!(installed(&test, 1), 0.0);
     test.start_on(3, log, snapshots);
-    let started = seconds(&test, 3);
+    let started = snapshot_time(&test, 3);
     test.until_all_have(1, &numbers);
     test.wait_until("the installation is reported", |test| {
-        installed(test, 3) >= 1.0 && seconds(test, 3) >= started
+        installed(test, 3) >= 1.0 && snapshot_time(test, 3) >= started
     });
 }
 

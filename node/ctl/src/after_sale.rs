@@ -1,4 +1,4 @@
-//! The after-sale commands of `onsale ctl`: `read_policy`, `returns`, `check-ins`, `notifications` and `unusual`.
+//! The after-sale commands of `onsale ctl`: `policy`, `returns`, `check-ins`, `notifications` and `unusual`.
 //!
 //! `report` renders a JSON response from a space-separated list of fields, and from tables given as `(array, columns)`.
 //! `unchanged::run_and_compare` reads a resource before and after a request, to learn whether the request changed it. In API
@@ -188,13 +188,9 @@ pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Output> {
         }
         AfterSaleCommand::Policy(Policy::Show { event }) => {
             let response: Value = client.get(&format!("/v1/events/{event}/policy"))?;
-            let source = response["source"]
-                .as_str()
-                .filter(|source| !source.is_empty());
-            Output::new(
-                &response,
-                source.unwrap_or("# The event has no policy.").into(),
-            )?
+            let source = response["source"].as_str().filter(|it| !it.is_empty());
+            let text = source.unwrap_or("# The event has no policy.");
+            Output::new(&response, text.into())?
         }
         AfterSaleCommand::Entries { event } => {
             let conflicts = ("conflicts", "ticket reason gate at earlier_gate earlier_at");
@@ -226,10 +222,8 @@ pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Output> {
             destination,
             through,
         }) => {
-            let path = format!(
-                "/v1/events/{event}/post/{}/rewind",
-                percent_encode(&destination)
-            );
+            let destination = percent_encode(&destination);
+            let path = format!("/v1/events/{event}/post/{destination}/rewind");
             client.call("POST", &path, &json!({ "through": through }))?;
             run(client, AfterSaleCommand::Post(Post::Show { event }))?
         }
@@ -253,10 +247,8 @@ fn returns(client: &Client, verb: Returns) -> anyhow::Result<Output> {
     let fields = "fate answer_until orders orders_to_go refunds_under_way unpaid_refunds unpaid_vouchers \
          unpaid_resale_profits returned_tickets exchanged resold";
     let change_order = |event: u64, order: &str, action: &str, body: Value, outcome: &str| {
-        let path = format!(
-            "/v1/events/{event}/orders/{}/{action}",
-            percent_encode(order)
-        );
+        let order = percent_encode(order);
+        let path = format!("/v1/events/{event}/orders/{order}/{action}");
         let applied: Applied = client.post(&path, &body)?;
         Output::new(&applied, tables::applied(&applied, outcome))
     };
@@ -265,10 +257,8 @@ fn returns(client: &Client, verb: Returns) -> anyhow::Result<Output> {
             event,
             order: Some(order),
         } => {
-            let response = client.get(&format!(
-                "/v1/events/{event}/orders/{}",
-                percent_encode(&order)
-            ))?;
+            let order = percent_encode(&order);
+            let response = client.get(&format!("/v1/events/{event}/orders/{order}"))?;
             let fields = "state total resale_premium returned refund_due refunded refund_owed kept refundable \
                  resale_profit is_disputed";
             let columns = "number ticket_type place price holder entries is_blocked";

@@ -236,14 +236,12 @@ fn execute(
             events::warn_of_closed_channels(&to);
         }
         Step::Prices { text, .. } => {
-            *warnings = client
-                .put_text::<Applied>(&format!("{path}/prices"), text.into_bytes())?
-                .warnings;
+            let applied: Applied = client.put_text(&format!("{path}/prices"), text.into_bytes())?;
+            *warnings = applied.warnings;
         }
         Step::Policy(text) => {
-            *warnings = client
-                .put_text::<Applied>(&format!("{path}/policy"), text.into_bytes())?
-                .warnings;
+            let applied: Applied = client.put_text(&format!("{path}/policy"), text.into_bytes())?;
+            *warnings = applied.warnings;
         }
         Step::Note(note) => {
             client.put::<Applied>(&format!("{path}/note"), &Note { note })?;

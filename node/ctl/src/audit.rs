@@ -130,11 +130,8 @@ fn cells(line: &Line) -> [String; 4] {
     let posting = line.money.clone().unwrap_or_default();
     let legs = posting.legs.iter();
     let legs = legs.map(|it| {
-        format!(
-            "{} {}",
-            it.account,
-            ledger::format_amount(it.amount, &it.currency)
-        )
+        let amount = ledger::format_amount(it.amount, &it.currency);
+        format!("{} {amount}", it.account)
     });
     [
         String::new(),

@@ -116,7 +116,7 @@ fn import(client: &Client, args: &Import, as_json: bool) -> anyhow::Result<Outpu
             }
         };
         let results: Vec<Value> = serde_json::from_value(response["lines"].take())?;
-        let (others, matches): (Vec<_>, Vec<_>) = results
+        let (unmatched_here, matches): (Vec<_>, Vec<_>) = results
             .into_iter()
             .partition(|it| it["order_id"].is_null() && it["outcome"] != "ambiguous");
         lines.extend(matches.into_iter().map(|mut line| {
@@ -126,13 +126,16 @@ fn import(client: &Client, args: &Import, as_json: bool) -> anyhow::Result<Outpu
         // An event in another currency may be unable to read the amounts, so keep the unmatched lines of the event with
         // the fewest unreadable ones.
         let unreadable = |lines: &Vec<Value>| {
-            lines
-                .iter()
-                .filter(|it| it["outcome"] == "unreadable")
-                .count()
+            let is_unreadable = |line: &&Value| line["outcome"] == "unreadable";
+            lines.iter().filter(is_unreadable).count()
         };
-        unmatched = unmatched.into_iter().chain([others]).min_by_key(unreadable);
+        unmatched = unmatched
+            .into_iter()
+            .chain([unmatched_here])
+            .min_by_key(unreadable);
     }
+
+    // Add the lines that no event has matched, and count the outcomes.
     let line_key = |line: &Value| format!("{} {}", line["line"], line["text"]);
     let matched: HashSet<_> = lines.iter().map(line_key).collect();
     let unmatched = unmatched.into_iter().flatten();
@@ -151,6 +154,7 @@ fn import(client: &Client, args: &Import, as_json: bool) -> anyhow::Result<Outpu
     if failures.is_empty() {
         return Ok(output);
     }
+    // Some lines may have been recorded despite the failures, so print the results before failing.
     if !lines.is_empty() {
         let json = as_json.then(|| output.json.to_string());
         crate::terminal::print(&json.unwrap_or(output.table), as_json)?;

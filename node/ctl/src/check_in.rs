@@ -109,19 +109,12 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         // No client certificate.
         shows: None,
     };
-    let nodes = args
-        .url
-        .iter()
-        .map(|url| Client::new(url.trim(), &args.key, trust, None));
+    let urls = args.url.iter();
+    let nodes = urls.map(|url| Client::new(url.trim(), &args.key, trust, None));
     let nodes: Vec<Client> = nodes.collect::<Result<_, _>>()?;
     let event = args.event_id(&nodes)?;
-    let default_dir = || {
-        format!(
-            "gate-{event}-{}",
-            crate::operations::percent_encode(&args.name)
-        )
-        .into()
-    };
+    let encoded_name = crate::operations::percent_encode(&args.name);
+    let default_dir = || format!("gate-{event}-{encoded_name}").into();
     let dir = args.folder.clone().unwrap_or_else(default_dir);
     let gate = Arc::new(Gate {
         path: format!("/v1/events/{event}/gate"),
@@ -287,9 +280,8 @@ impl Gate {
             let path = format!("{}/redeem", self.path);
             match self.nodes[node].with_timeout(TIMEOUT).post(&path, request) {
                 Ok(verdict) => {
-                    return state
-                        .record(request, &verdict, false)
-                        .map(|()| (verdict, false));
+                    state.record(request, &verdict, false)?;
+                    return Ok((verdict, false));
                 }
                 Err(error) => match refusal_for_key(&error) {
                     Some(refusal) => return Ok((refusal, false)),
@@ -299,9 +291,8 @@ impl Gate {
             state.node = None;
         }
         let verdict = state.decide(request)?;
-        state
-            .record(request, &verdict, true)
-            .map(|()| (verdict, true))
+        state.record(request, &verdict, true)?;
+        Ok((verdict, true))
     }
 
     /// Uploads scans and renews the bundle at the first node that responds, if the gate is offline or the bundle is

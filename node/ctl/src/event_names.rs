@@ -139,15 +139,10 @@ fn named<'a>(events: &'a [EventEntry], text: &str) -> Vec<&'a EventEntry> {
         let start = event.starts_at_local.as_deref().unwrap_or_default();
         let spaced = start.replace('T', " ");
         // The accepted forms are `2027-06-01`, `2027-06-01T19:30` and `2027-06-01 19:30`.
-        [start.get(..10), start.get(..16), spaced.get(..16)]
-            .into_iter()
-            .flatten()
-            .any(|date| {
-                let name = text.trim().strip_suffix(date);
-                name.is_some_and(|name| {
-                    same_in_order(&event.name, name.trim_end_matches([' ', ',']))
-                })
-            })
+        let dates = [start.get(..10), start.get(..16), spaced.get(..16)];
+        let dates = dates.into_iter().flatten();
+        let mut names = dates.filter_map(|date| text.trim().strip_suffix(date));
+        names.any(|name| same_in_order(&event.name, name.trim_end_matches([' ', ','])))
     };
     // Try the strictest comparison first, so that a loosely equal name cannot make an exact one ambiguous.
     let tests: [&dyn Fn(&EventEntry) -> bool; 3] = [

@@ -117,9 +117,10 @@ pub fn run(client: &Client, verb: Leases) -> anyhow::Result<Output> {
             );
             let (mut named, mut standing) = (Vec::new(), BTreeMap::<_, u32>::new());
             for name in &seats {
-                match name
-                    .rsplit_once('=')
-                    .and_then(|(section, count)| Some((section, count.trim().parse::<u16>().ok()?)))
+                // A standing area is written `SECTION=COUNT`. Anything else names seats.
+                let parts = name.rsplit_once('=');
+                match parts
+                    .and_then(|(area, count)| Some((area, count.trim().parse::<u16>().ok()?)))
                 {
                     Some((section, count)) => {
                         *standing.entry(section).or_default() += u32::from(count)
@@ -192,11 +193,8 @@ fn sell(file: &Path, numbers: &[String], draw: Option<&Path>) -> anyhow::Result<
     files::write_json(file, &lease)?;
     let sold = sold?;
     for (dir, position) in sold.iter().filter_map(|position| draw.zip(Some(position))) {
-        let text = |field| {
-            lease.tickets[position - 1][field]
-                .as_str()
-                .unwrap_or_default()
-        };
+        let ticket = &lease.tickets[position - 1];
+        let text = |field| ticket[field].as_str().unwrap_or_default();
         let picture = tickets::svg(text("code")).unwrap_or_default();
         let number = text("number");
         let path = dir.join(format!("{}.svg", percent_encode(number)));
@@ -252,11 +250,9 @@ impl Lease {
 
     fn show(&self, positions: impl Iterator<Item = usize>, columns: &str) -> Output {
         let row = |position: usize| {
-            columns
-                .split(' ')
-                .chain(["typed_number"])
-                .map(|field| (field, self.tickets[position - 1][field].clone()))
-                .collect::<Value>()
+            let ticket = &self.tickets[position - 1];
+            let fields = columns.split(' ').chain(["typed_number"]);
+            Value::from_iter(fields.map(|field| (field, ticket[field].clone())))
         };
         let json = json!({
             "event": self.event,

@@ -50,30 +50,26 @@ fn apply_edit(mut listing: Listing, edit: EditListing) -> Listing {
             description: edit.description.unwrap_or(current.description),
             names: current.names,
         };
-        listing
-            .texts
-            .extend((text != Text::default()).then_some((language, text)));
+        if text != Text::default() {
+            listing.texts.insert(language, text);
+        }
     }
     // Any `--image` replaces all images, and any `--video` all videos. An empty string only removes them.
     for (urls, video) in [(edit.image, false), (edit.video, true)] {
-        listing
-            .media
-            .retain(|medium| urls.is_empty() || medium.video != video);
-        let urls = urls.into_iter().filter(|url| !url.is_empty());
-        listing
-            .media
-            .extend(urls.map(|url| match uploads::upload_id(&url) {
-                Ok(upload) => Medium {
-                    upload,
-                    video,
-                    ..Medium::default()
-                },
-                Err(_) => Medium {
-                    url,
-                    video,
-                    ..Medium::default()
-                },
-            }));
+        if !urls.is_empty() {
+            listing.media.retain(|medium| medium.video != video);
+        }
+        for url in urls.into_iter().filter(|url| !url.is_empty()) {
+            let mut medium = Medium {
+                video,
+                ..Medium::default()
+            };
+            match uploads::upload_id(&url) {
+                Ok(upload) => medium.upload = upload,
+                Err(_) => medium.url = url,
+            }
+            listing.media.push(medium);
+        }
     }
     listing
 }

@@ -126,6 +126,7 @@ pub fn keys(client: &Client, verb: Keys) -> anyhow::Result<Output> {
                 holder,
                 log_in,
                 password,
+                // Without either flag, the server chooses the default.
                 all_orders: (all_orders || own_orders).then_some(all_orders),
             };
             let key: NewKey = client.post("/v1/keys", &body)?;

@@ -51,6 +51,7 @@ fn put(client: &Client, event: u64, file: &Path) -> anyhow::Result<Output> {
         let names = prices.not_in_plan.join(", ");
         table += &format!("\npriced, but not in the seating plan: {names}");
     }
+    // With an explicit key, this may be a retry of the request that made the change.
     let is_same = before == Some(prices.version) && !client.has_idempotency_key();
     let reason = format!(
         "the event already uses this price list (version {})",

@@ -145,7 +145,7 @@ fn set(client: &Client, changes: Changes) -> anyhow::Result<Output> {
         }
     }
     if let Some(file) = &changes.logo {
-        // A refused profile should leave no upload behind.
+        // Validate the profile before uploading, so that a refused one leaves no upload behind.
         profile.clone().into_stored(String::new())?;
         let content = uploads::read(file)?;
         Logo::decode(&content).with_context(|| file.display().to_string())?;

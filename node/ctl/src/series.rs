@@ -95,12 +95,9 @@ pub fn run(client: &Client, verb: Series, json: bool) -> anyhow::Result<Output> 
             send_until_done(|| client.post(&path, &rule), json)
         }
         Series::Set(set) => {
+            let read_prices = |file: &PathBuf| files::read_text(file, 2 * prices::BYTES_MAX);
             let change = ChangeSeries {
-                prices: set
-                    .prices
-                    .as_deref()
-                    .map(|file| files::read_text(file, 2 * prices::BYTES_MAX))
-                    .transpose()?,
+                prices: set.prices.as_ref().map(read_prices).transpose()?,
                 policy: set.policy.as_deref().map(files::read_policy).transpose()?,
                 fixed_sale_dates: set.fixed_sale_dates,
                 published: (set.publish || set.unpublish).then_some(set.publish),
@@ -119,13 +116,13 @@ fn send_until_done(
     send: impl Fn() -> anyhow::Result<SeriesResult>,
     json: bool,
 ) -> anyhow::Result<Output> {
-    let left = |result: &SeriesResult| {
+    let unfinished = |result: &SeriesResult| {
         let outcomes = result.performances.iter().map(|row| &row.outcome);
         outcomes.filter(|it| matches!(it, Failed | Pending)).count()
     };
-    let (mut result, mut left_before) = (send()?, usize::MAX);
-    while !result.complete && left(&result) < left_before {
-        left_before = left(&result);
+    let (mut result, mut unfinished_before) = (send()?, usize::MAX);
+    while !result.complete && unfinished(&result) < unfinished_before {
+        unfinished_before = unfinished(&result);
         let earlier = std::mem::replace(&mut result, send()?);
         // A repeat reports finished performances as unchanged, so keep the outcome of the attempt that did the work.
         for (row, earlier) in result.performances.iter_mut().zip(earlier.performances) {
@@ -142,7 +139,7 @@ fn send_until_done(
         crate::print(output, json)?;
         bail!(
             "{} of {} could not be finished. Fix the cause and repeat the command: it skips what is done",
-            left(&result),
+            unfinished(&result),
             tables::pluralise(result.performances.len(), "performance")
         );
     }

@@ -111,10 +111,8 @@ fn send_frames(mut poller: Poller, mut last: Sample, interval: Duration, sender:
                 drawn.clone()
             }
             Err(error) => {
-                let (age_s, reason) = (
-                    last.at.elapsed().as_secs(),
-                    text::sanitise(&error.to_string()),
-                );
+                let age_s = last.at.elapsed().as_secs();
+                let reason = text::sanitise(&error.to_string());
                 format!("STALE ({age_s} s old): {reason}\n{drawn}")
             }
         };

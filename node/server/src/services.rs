@@ -105,7 +105,7 @@ impl Engine {
             cluster: cluster_config,
             sales: sales_config,
             gateway: gateway_config,
-            partners: grpc,
+            partners: grpc_config,
             tracing,
             faults,
             partner_address,
@@ -136,14 +136,14 @@ impl Engine {
         if let Some(archive) = &archive {
             sales.set_archive(Arc::clone(archive));
         }
-        grpc.providers.open()?;
+        grpc_config.providers.open()?;
         sales.set_payment_providers(Arc::new(ProviderClient {
-            providers: grpc.providers.clone(),
+            providers: grpc_config.providers.clone(),
             forward: HttpForwarder::new(Arc::clone(&components.net)),
         }));
         // The router finds each event's leader, and holds the master key that encrypts personal data.
         let router = Arc::new(ClusterRouter::new(Arc::clone(&sales)).with_master_key(master));
-        grpc.providers.follow(&router);
+        grpc_config.providers.follow(&router);
         let node_id = cluster_config.node_id;
         let wall = Arc::clone(&components.wall);
         let tracer = Tracer::new(node_id, wall, components.seed, &tracing, registry)?;
@@ -169,7 +169,7 @@ impl Engine {
         clock_sync::start(clock, Arc::downgrade(&sales), cluster.clone(), registry).await?;
         tokio::spawn(follow_level(Arc::downgrade(&sales), cluster.clone()));
         onsale_engine::providers::watch::spawn(
-            grpc.providers.clone(),
+            grpc_config.providers.clone(),
             Arc::downgrade(&sales),
             cluster.clone(),
             registry,
@@ -185,11 +185,11 @@ impl Engine {
         let metrics = GatewayMetrics::new(registry)?;
         let gateway = Gateway::new(gateway_config, Arc::clone(&router) as _, metrics);
         // Let a sale send commands to the other events of a season ticket.
-        let reach = Arc::new(SaleAccess {
+        let sale_access = Arc::new(SaleAccess {
             gateway: gateway.clone(),
             cluster: cluster.clone(),
         });
-        sales.set_events_client(Arc::new(OtherEvents::through(&reach)));
+        sales.set_events_client(Arc::new(OtherEvents::through(&sale_access)));
         let transport = MoveStepClient {
             sales: Arc::clone(&sales),
             cluster: cluster.clone(),
@@ -212,7 +212,7 @@ impl Engine {
         let local = stream::poll_fn(move |context| local.poll_recv(context));
         let incoming = stream::select(incoming, local.map(Ok)).boxed();
         let partners = Partners::new(
-            grpc,
+            grpc_config,
             authenticator.clone(),
             Arc::clone(&router) as _,
             gateway.clone(),
@@ -236,7 +236,7 @@ impl Engine {
             waits,
             partners: tokio::spawn(async move {
                 // Season tickets can reach other events only while this is alive, so keep it as long as the API runs.
-                let _reach = reach;
+                let _sale_access = sale_access;
                 onsale_grpc::serve(partners, incoming).await
             }),
             going_down,

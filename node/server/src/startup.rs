@@ -153,6 +153,8 @@ impl Running {
         settings.issuers = issuers;
         let notifier = settings.partners.notifier.clone();
         let providers = settings.partners.providers.clone();
+        // `Engine` and `Parts` have released field names: `place` is the router, `door` the authenticator, and
+        // `courier` the notification dispatcher.
         let Engine {
             sales,
             place: router,
@@ -161,15 +163,15 @@ impl Running {
             mover,
             door: authenticator,
             tracer,
-            risk,
-            waits,
+            risk: risk_scorer,
+            waits: wait_times,
             shedder,
             partners,
             going_down: close_streams,
             in_process,
         } = Engine::start(settings, &components, &registry).await?;
-        // Start tracing, backups, notifications (`post` in the configuration) and load shedding, on the cluster's
-        // clock.
+
+        // From here on, use the cluster's clock. Start tracing and backups.
         let wall = Arc::clone(cluster.clock());
         let components = Components { wall, ..components };
         export_traces(&config, &tracer)?;
@@ -178,6 +180,8 @@ impl Running {
             cluster.clone(),
             config.node.data_dir.clone(),
         ));
+
+        // Start notifications (`post` in the configuration), load shedding and feature flags.
         let mut dispatcher = Dispatcher::new(&config.post, &router, &breakers)?;
         dispatcher.own_shop = Some(crate::shop::email_links::own_shop(&config.shop));
         let dispatcher = Arc::new(
@@ -199,18 +203,20 @@ impl Running {
         notifier.connect(Arc::clone(&dispatcher) as _);
         sales.set_destinations(Arc::clone(&dispatcher) as _);
         let (stopping, is_stopping) = watch::channel(false);
+
         // Start the consumers of the sales' data: the search index, forecasts and metrics.
-        let feed = index_feed(&config, &sales, risk)?;
+        let feed = index_feed(&config, &sales, risk_scorer)?;
         let index = start_index(&config, &components, &cluster, &sales, feed, &registry)?;
         let forecasts = start_forecasts(&config, &components, &cluster, &registry)?;
         let source = monitoring::Source {
             sales,
             cluster: cluster.clone(),
             book: Arc::clone(&forecasts),
-            waits,
+            waits: wait_times,
         };
         start_monitoring(&config, &components, source, &is_stopping, &registry)?;
-        // Start the staff's use cases, their tasks for data retention and schedules, and the HTTP API.
+
+        // Start the admin service, its tasks for data retention and schedules, and the HTTP API.
         let admin = Arc::new(Admin::new(Parts {
             courier: dispatcher,
             cluster: cluster.clone(),
@@ -223,19 +229,7 @@ impl Running {
             index,
             forecasts,
             components: components.clone(),
-            settings: onsale_admin::Settings {
-                operator_key: config.http.operator_key.clone(),
-                metrics_need_key: config.http.metrics_need_key,
-                console_url: onsale_api::team::console_url(&config.http.public_url)
-                    .unwrap_or_default()
-                    .into(),
-                allow_private: config.post.inside.clone(),
-                cluster_secret: config.cluster.secret.clone(),
-                has_tls: config.tls.is_on(),
-                retention_every_s: config.privacy.retention_every_s,
-                providers,
-                destinations: config.post.destinations.clone(),
-            },
+            settings: admin_settings(&config, providers),
             leaving: is_stopping,
             logs,
             tracer: tracer.clone(),
@@ -258,6 +252,7 @@ impl Running {
         )?;
         admin.watch_problems(problem_settings(&config, &registry)?);
         print_addresses(&config);
+
         // Start the storefront. Joining a cluster continues in the background.
         let host = embedded::Node {
             admin: Arc::clone(&admin),
@@ -280,6 +275,21 @@ impl Running {
             tracer,
             shipping,
         })
+    }
+}
+
+fn admin_settings(config: &Config, providers: Providers) -> onsale_admin::Settings {
+    let console_url = onsale_api::team::console_url(&config.http.public_url);
+    onsale_admin::Settings {
+        operator_key: config.http.operator_key.clone(),
+        metrics_need_key: config.http.metrics_need_key,
+        console_url: console_url.unwrap_or_default().into(),
+        allow_private: config.post.inside.clone(),
+        cluster_secret: config.cluster.secret.clone(),
+        has_tls: config.tls.is_on(),
+        retention_every_s: config.privacy.retention_every_s,
+        providers,
+        destinations: config.post.destinations.clone(),
     }
 }
 
@@ -450,14 +460,14 @@ fn index_feed(
     }
     let (sender, receiver) = mpsc::channel(FEED_MAX);
     let sender = config.index.enabled.then_some(sender);
-    // `rush` signals heavy sales load. `dropped_hold_endings` buffers the hold outcomes that were dropped from the feed.
-    let rush = sales.peak_load();
+    // `dropped_hold_endings` buffers the hold outcomes that were dropped from the feed.
+    let peak_load = sales.peak_load();
     tokio::spawn(hold_outcomes::follow(
         risk,
         feed,
         sender,
         sales.dropped_hold_endings(),
-        move || rush.is_on(),
+        move || peak_load.is_on(),
     ));
     Ok(config.index.enabled.then_some(receiver))
 }

@@ -47,21 +47,13 @@ fn totals(node: &TestNode, path: &str, names: &str) -> Vec<String> {
     let table = node.get(path);
     let columns = table["columns"].as_array().unwrap();
     let line = |row: &Value| {
-        let index = |name: &str| {
-            columns
-                .iter()
-                .position(|column| column["name"] == name)
-                .expect(name)
-        };
-        let cells = names.split(' ').map(|name| row[index(name)].to_string());
+        let index = |name: &str| columns.iter().position(|column| column["name"] == name);
+        let cell = |name: &str| row[index(name).expect(name)].to_string();
+        let cells = names.split(' ').map(cell);
         Vec::from_iter(cells).join(" ").replace('"', "")
     };
-    table["totals_by_currency"]
-        .as_array()
-        .unwrap()
-        .iter()
-        .map(line)
-        .collect()
+    let rows = table["totals_by_currency"].as_array().unwrap();
+    rows.iter().map(line).collect()
 }
 
 fn report(node: &TestNode, query: &str, names: &str) -> Vec<String> {
@@ -90,18 +82,12 @@ fn report_keeps_currencies_and_test_money_apart() {
     }
     let gross = |query: &str| report(&node, query, "gross").join(" ");
     assert_eq!(gross("test_mode=true"), "225.90");
-    assert_eq!(
-        gross(&format!("events={first},{yen},{first}")),
-        "225.90 11000"
-    );
+    let with_duplicate = format!("events={first},{yen},{first}");
+    assert_eq!(gross(&with_duplicate), "225.90 11000");
     assert_eq!(gross(&format!("series={yen}")), "11000");
-    assert_eq!(
-        gross(&format!(
-            "basis=performance&from={}",
-            rfc3339(soon + DAY_MS / 2)
-        )),
-        "225.90 11000"
-    );
+    let after_first_event = format!("basis=performance&from={}", rfc3339(soon + DAY_MS / 2));
+    assert_eq!(gross(&after_first_event), "225.90 11000");
+    // By default, the period selects by the time of the sale.
     assert_eq!(gross(&format!("from={}", rfc3339(soon))), "");
     assert_eq!(gross("organiser=Nobody"), "");
 
@@ -112,12 +98,10 @@ fn report_keeps_currencies_and_test_money_apart() {
         "from=May",
         "from=2030-01-02&until=2030-01-01",
     ] {
-        assert_eq!(
-            get(&format!("/v1/reports/accounting?{query}")).status,
-            400,
-            "{query}"
-        );
+        let response = get(&format!("/v1/reports/accounting?{query}"));
+        assert_eq!(response.status, 400, "{query}");
     }
+    // Unlike the accounting report, the lists of orders and tickets include the test event.
     assert_eq!(
         totals(&node, "/v1/reports/orders", "discount fees tax"),
         ["160.50 35.70 47.70", "0 0 1000"]

@@ -98,10 +98,8 @@ fn roles_see_only_records_of_resources_they_may_read() {
     assert_eq!(commands(&by_actor), ["set_prices", "resume_sale"]);
     assert_eq!(by_actor["records"][0]["change"]["outcome"], "PHASE_FORBIDS");
     let change = &by_actor["records"][1]["change"];
-    assert_eq!(
-        (&change["role"], &change["object"]),
-        (&json!("organiser"), &json!(format!("{path}/prices")))
-    );
+    assert_eq!(change["role"], "organiser");
+    assert_eq!(change["object"], format!("{path}/prices"));
     let hash = ring::digest::digest(&ring::digest::SHA256, PRICES.as_bytes());
     assert_eq!(change["body_sha256"], hex::encode(hash.as_ref()));
     assert_eq!(
@@ -135,14 +133,10 @@ fn roles_see_only_records_of_resources_they_may_read() {
         );
     }
     assert!(!sre_view.contains(&"put_key"));
-    assert_eq!(
-        search(&own_key, &format!("event_id={others}")).problem_reason(),
-        "UNKNOWN_EVENT"
-    );
-    assert_eq!(
-        search(&own_key, "from=yesterday").problem_reason(),
-        "BAD_REQUEST"
-    );
+    let foreign_event = search(&own_key, &format!("event_id={others}"));
+    assert_eq!(foreign_event.problem_reason(), "UNKNOWN_EVENT");
+    let bad_date = search(&own_key, "from=yesterday");
+    assert_eq!(bad_date.problem_reason(), "BAD_REQUEST");
 
     // Reopening an event in test mode discards its ledger, which the verifier reports.
     onsale(&node.local, 0, "ctl audit checkpoint kept").unwrap();
@@ -163,15 +157,11 @@ fn secret_in_a_path_is_not_recorded() {
     let event = node.add_event(OPERA);
     let call = |method, path: String, body| node.call(method, &path, body);
     for text in [&*key, secret] {
-        assert_eq!(
-            call("DELETE", format!("/v1/keys/{text}"), "").problem_reason(),
-            "UNKNOWN_KEY"
-        );
-        call(
-            "POST",
-            format!("/v1/events/{event}/post/{text}/rewind"),
-            r#"{"through": 0}"#,
-        );
+        // Put the secret where a key's ID belongs, and where a destination's name belongs.
+        let response = call("DELETE", format!("/v1/keys/{text}"), "");
+        assert_eq!(response.problem_reason(), "UNKNOWN_KEY");
+        let rewind = format!("/v1/events/{event}/post/{text}/rewind");
+        call("POST", rewind, r#"{"through": 0}"#);
     }
     node.call_ok("DELETE", &format!("/v1/keys/{key_id}"), "");
     let all = node.get("/v1/audit").to_string();
@@ -207,10 +197,8 @@ fn reused_event_id_does_not_expose_the_deleted_events_records() {
             "{name}: {own:?}"
         );
     }
-    assert_eq!(
-        own.iter().filter(|name| **name == "reserve_sale").count(),
-        1
-    );
+    let creations = own.iter().filter(|name| **name == "reserve_sale");
+    assert_eq!(creations.count(), 1);
 }
 
 #[test]
@@ -230,7 +218,7 @@ fn forwarded_call_is_recorded_once_and_found_from_any_node() {
             commands(&search(&format!("event_id={event}&route=note"))),
             ["set_note"; 3]
         );
-        // The response to a sampling change may be sent before its record is committed.
+        // A sampling change is no command, so its record has an empty name. It may be committed after the response.
         let recorded = || (commands(&search("route=sampling")) == [""; 3]).then_some(());
         until("each change of a node's sampling has one record", recorded);
         let deletion = search("route=DELETE");
@@ -282,14 +270,10 @@ fn checkpoint_verifies_after_failover_and_restart_from_snapshots() {
     }
     until("all have a snapshot", || {
         let groups = call(&cluster, 0, "GET", "/v1/groups", "");
-        let mut members = groups["groups"]
-            .as_array()?
-            .iter()
-            .flat_map(|group| group["members"].as_array())
-            .flatten();
-        members
-            .all(|member| member["snapshot"].as_u64() > Some(0))
-            .then_some(())
+        let groups = groups["groups"].as_array()?.iter();
+        let members = groups.flat_map(|group| group["members"].as_array());
+        let has_snapshot = |member: &Value| member["snapshot"].as_u64() > Some(0);
+        members.flatten().all(has_snapshot).then_some(())
     });
     (0..3).for_each(|node| cluster.kill(node));
     (0..3).for_each(|node| cluster.restart(node).unwrap());

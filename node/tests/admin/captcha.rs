@@ -203,10 +203,8 @@ fn token_admits_one_visitor(room: &Room) {
         assert_eq!(room.join_at(1, shop, &join).is_ok(), shop == TURNSTILE);
         assert_eq!(room.outcome(shop, &room.visitor(&token)), "spent");
         assert_eq!(room.outcome(shop, &room.visitor("forged")), "invalid");
-        assert_eq!(
-            room.outcome(shop, &room.visitor(&format!("elsewhere.{shop}"))),
-            "hostname"
-        );
+        let other_host = room.visitor(&format!("elsewhere.{shop}"));
+        assert_eq!(room.outcome(shop, &other_host), "hostname");
     }
 }
 
@@ -235,11 +233,8 @@ fn verification_is_checked_against_the_settings(room: &Room) {
         (WAITS_WHEN_DOWN, "silent", "BUSY"),
         (OTHER_EVENT, "", "in"),
     ] {
-        assert_eq!(
-            room.outcome(shop, &room.visitor(token)),
-            outcome,
-            "{token:.20}"
-        );
+        let actual = room.outcome(shop, &room.visitor(token));
+        assert_eq!(actual, outcome, "{token:.20}");
     }
 }
 
@@ -311,14 +306,10 @@ fn session_verifies_each_join_separately(room: &Room) {
         Outcome::Challenge(it) => (&*it.captcha, &*it.refused, it.hardness),
         other => panic!("{other:?}"),
     });
-    assert_eq!(
-        challenges,
-        [
-            ("recaptcha-v3", "", 0),
-            ("recaptcha-v3", "invalid", 0),
-            ("", "", 16)
-        ]
-    );
+    let widget = ("recaptcha-v3", "", 0);
+    let refused = ("recaptcha-v3", "invalid", 0);
+    let proof_of_work = ("", "", 16);
+    assert_eq!(challenges, [widget, refused, proof_of_work]);
     let in_lobby = places
         .iter()
         .map(|place| place.phase() == pb::VisitorPhase::Lobby);

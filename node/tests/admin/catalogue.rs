@@ -21,12 +21,9 @@ fn partner_finds_published_hot_and_upcoming_events() {
     set("PUT", soon, "/policy", POLICY);
     set("PUT", draft, "/listing", r#"{"draft": true}"#);
     set("PATCH", hot, "", r#"{"starts_at": "2099-07-01T17:30:00Z"}"#);
-    set(
-        "PUT",
-        hot,
-        "/listing",
-        r#"{"kind": "Opera", "zone": "Europe/Berlin", "texts": {"zh": {"title": "阿依达"}}}"#,
-    );
+    let listing =
+        r#"{"kind": "Opera", "zone": "Europe/Berlin", "texts": {"zh": {"title": "阿依达"}}}"#;
+    set("PUT", hot, "/listing", listing);
 
     let search = |request: pb::SearchEventsRequest| -> pb::SearchEventsResponse {
         node.rpc(Some(&shop), "search_events", request).unwrap()
@@ -64,10 +61,8 @@ fn partner_finds_published_hot_and_upcoming_events() {
         page_token: first.next_page_token,
         ..Default::default()
     });
-    assert_eq!(
-        (first.total, rest.events.len(), &*rest.next_page_token),
-        (3, 1, "")
-    );
+    assert_eq!((first.total, rest.events.len()), (3, 1));
+    assert_eq!(rest.next_page_token, "");
     assert_eq!(node.get("/v1/catalogue")["total"], 4, "staff see drafts");
 }
 
@@ -78,6 +73,7 @@ fn any_node_finds_and_exports_remote_events_and_flags_incomplete_lists() {
     assert_eq!(put(&path("/prices"), PRICES).send(0).status, 200);
     assert_eq!(post(&path("/open"), "").send(0).status, 200);
     let mut incomplete = 0;
+    // One ticket is sold through each node in turn, so the event has `node + 1` orders.
     for node in 0..3 {
         let cart = post(&path("/counter/holds"), r#"{"lines": [{"quantity": 1}]}"#)
             .send(node)
@@ -108,16 +104,13 @@ fn any_node_finds_and_exports_remote_events_and_flags_incomplete_lists() {
         let row: serde_json::Value = serde_json::from_str(&accounting.send(node).text()).unwrap();
         assert_eq!(row["tickets"], node + 1, "{row}");
 
+        // Without an event filter, a node lists only the events that it hosts. JSON flags the gap, and CSV is refused.
         let list = get("/v1/reports/orders").send(node).json();
         if !list.to_string().contains("Wanderlust") {
             incomplete += 1;
             assert_ne!(list["about"]["events_elsewhere"], 0);
-            assert_eq!(
-                get("/v1/reports/orders?format=csv")
-                    .send(node)
-                    .problem_reason(),
-                "CONFLICT"
-            );
+            let csv = get("/v1/reports/orders?format=csv").send(node);
+            assert_eq!(csv.problem_reason(), "CONFLICT");
         }
     }
     assert_eq!(incomplete, 2);

@@ -99,14 +99,11 @@ async fn invitation_works_once_and_only_members_may_forward_calls() {
     let error = node.run(&format!("{accept} fifth")).unwrap_err();
     assert!(error.contains("has already been used"), "{error}");
     let key_id = node.new_key_id();
-    assert_eq!(
-        node.forward_as(&node.path("certs/node-1"), &key_id).await,
-        "HTTP/1.1 200"
-    );
-    assert_eq!(
-        node.forward_as(&node.path("fourth"), &key_id).await,
-        "HTTP/1.1 401"
-    );
+    let member = node.forward_as(&node.path("certs/node-1"), &key_id).await;
+    assert_eq!(member, "HTTP/1.1 200");
+    // Node 4 has its certificates, but has not joined the cluster.
+    let invited = node.forward_as(&node.path("fourth"), &key_id).await;
+    assert_eq!(invited, "HTTP/1.1 401");
 }
 
 #[test]

@@ -36,13 +36,17 @@ fn pairing_serves_one_phone_at_its_events_and_doors_until_it_ends() {
     // The response warns that a phone could not reach a loopback address.
     assert_eq!(pairing["problem"], "loopback");
     // The pairing code is not a key. Only the first phone can exchange it for one, and may retry.
-    let device = |key: &Value| node.call_as(key.as_str().unwrap(), "GET", "/v1/gate/device", "");
-    assert_eq!(device(&pairing["code"]).status, 401);
+    let get_device =
+        |key: &Value| node.call_as(key.as_str().unwrap(), "GET", "/v1/gate/device", "");
+    assert_eq!(get_device(&pairing["code"]).status, 401);
     let key = pair(&node, &pairing, "a").json()["key"].clone();
     assert_eq!(pair(&node, &pairing, "a").json()["key"], key);
     assert_eq!(pair(&node, &pairing, "b").status, 401);
     assert_eq!(pair(&node, &json!({ "code": key }), "b").status, 401);
-    assert_eq!(device(&key).json()["events"].as_array().unwrap().len(), 1);
+    assert_eq!(
+        get_device(&key).json()["events"].as_array().unwrap().len(),
+        1
+    );
 
     // The key allows only check-in, for its own event and door. `1-1` is ticket 1 of order 1.
     let call = |method, event: u64, tail: &str, body: Value| {
@@ -56,10 +60,8 @@ fn pairing_serves_one_phone_at_its_events_and_doors_until_it_ends() {
     };
     let scan = |gate: &str| json!({ "gate": gate, "number": "1-1", "scan_id": 5 });
     let undo = |gate: &str| json!({ "gate": gate, "ticket": "1-1", "scan_id": 5 });
-    assert_eq!(
-        call("POST", event, "gate/redeem", scan("North 1")).json()["passes"],
-        true
-    );
+    let verdict = call("POST", event, "gate/redeem", scan("North 1")).json();
+    assert_eq!(verdict["passes"], true);
     let upload = json!({ "scans": [{ "ticket": "x", "scan_id": 6, "at_ms": 1, "gate": "south" }] });
     for (method, event, tail, body, status) in [
         ("GET", other, "gate/bundle", Value::Null, 404),
@@ -82,10 +84,8 @@ fn pairing_serves_one_phone_at_its_events_and_doors_until_it_ends() {
     // Revoking the key ends the pairing, and so does its expiry.
     let key_id = pairing["pairing"]["key_id"].as_str().unwrap();
     node.call_ok("DELETE", &format!("/v1/keys/{key_id}"), "");
-    assert_eq!(
-        (device(&key).status, pair(&node, &pairing, "a").status),
-        (401, 401)
-    );
+    assert_eq!(get_device(&key).status, 401);
+    assert_eq!(pair(&node, &pairing, "a").status, 401);
 
     request["until"] = json!(rfc3339(now_ms() + 3_000));
     let expiring = node.post("/v1/gate/pairings", &request.to_string());
@@ -120,6 +120,7 @@ fn door_finds_buyers_counts_them_and_refuses_test_tickets() {
     };
     let test_ticket = test_ticket.as_str().unwrap();
     assert_eq!(redeem("number", test_ticket, 1), "invalid");
+    // A search matches parts of names in any spelling, and ticket numbers.
     for (q, count) in [
         ("uell", 2),
         ("MULL zo", 2),
@@ -133,12 +134,14 @@ fn door_finds_buyers_counts_them_and_refuses_test_tickets() {
     }
     let found = post(&node, event, "gate/search", json!({ "q": "le" }));
     assert_eq!(found["tickets"][0]["buyer"], "Le Van");
+    // Admission by name requires a full name that only one buyer has.
     assert_eq!(redeem("name", "Müller", 1), "invalid");
     assert_eq!(redeem("name", "王小明", 1), "ambiguous");
     // Zoë has two tickets, and a repeated scan ID is a retry. An empty reason means that she is admitted.
     let reasons = [1, 1, 2, 3].map(|scan_id| redeem("name", "mueller, zoe", scan_id));
     assert_eq!(reasons, ["", "", "", "already_redeemed"]);
 
+    // Counts the people who have entered, who are inside, and who are in the first area.
     let counts = || {
         let report = node.get(&format!("/v1/events/{event}/gate"));
         json!([
@@ -150,9 +153,7 @@ fn door_finds_buyers_counts_them_and_refuses_test_tickets() {
     assert_eq!(counts(), json!([2, 2, 2]));
     post(&node, event, "gate/undo", json!({ "ticket": "1-2" }));
     assert_eq!(counts(), json!([1, 1, 1]));
-    assert_eq!(
-        post(&node, event, "gate/check-out", json!({}))["checked_out"],
-        1
-    );
+    let check_out = post(&node, event, "gate/check-out", json!({}));
+    assert_eq!(check_out["checked_out"], 1);
     assert_eq!(counts(), json!([1, 0, null]));
 }

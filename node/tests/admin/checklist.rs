@@ -13,17 +13,13 @@ fn checklist_says_what_is_missing_and_previews_only_its_own_draft() {
         node.put(&format!("/v1/events/{id}/listing"), r#"{"draft": true}"#);
     }
     let read = || node.get(&format!("/v1/events/{event}/checklist"));
-    let facts = || {
-        Value::from_iter(
-            [
-                "currency",
-                "sends_email",
-                "missing_legal",
-                "payment_providers",
-            ]
-            .map(|name| read()[name].take()),
-        )
-    };
+    let fields = [
+        "currency",
+        "sends_email",
+        "missing_legal",
+        "payment_providers",
+    ];
+    let facts = || Value::from_iter(fields.map(|name| read()[name].take()));
     assert_eq!(
         facts(),
         json!([null, true, ["address", "email", "terms", "privacy"], []])
@@ -43,17 +39,13 @@ fn checklist_says_what_is_missing_and_previews_only_its_own_draft() {
     let [preview, page] =
         ["preview_url", "shop_url"].map(|name| read()[name].as_str().unwrap().to_owned());
     until("the shop shows the preview", || {
-        open(&preview)
-            .text()
-            .contains("This is a preview")
-            .then_some(())
+        let text = open(&preview).text();
+        text.contains("This is a preview").then_some(())
     });
     assert_eq!(open(&preview).header("cache-control"), "no-store");
     assert_eq!(open(&page).status, 404);
-    assert_eq!(
-        open(&preview.replace(&event.to_string(), &other.to_string())).status,
-        404
-    );
+    let other_preview = preview.replace(&event.to_string(), &other.to_string());
+    assert_eq!(open(&other_preview).status, 404);
 }
 
 #[test]
@@ -63,19 +55,13 @@ fn series_leaves_test_mode_once_and_without_its_test_data() {
     let call = |method, tail: &str, body: &str| {
         node.call_ok(method, &format!("/v1/events/{event}{tail}"), body)
     };
-    call(
-        "PATCH",
-        "",
-        &json!({ "starts_at": rfc3339(now_ms() + 86_400_000) }).to_string(),
-    );
+    let tomorrow = json!({ "starts_at": rfc3339(now_ms() + 86_400_000) });
+    call("PATCH", "", &tomorrow.to_string());
     node.put_on_sale(event);
     call("POST", "/series", r#"{"every": "day", "count": 2}"#);
     let hold = call("POST", "/counter/holds", r#"{"lines": [{"quantity": 1}]}"#);
-    let sold = call(
-        "POST",
-        "/counter/orders",
-        &json!({ "hold_id": hold["hold_id"], "payment_reference": "cash" }).to_string(),
-    );
+    let cash_sale = json!({ "hold_id": hold["hold_id"], "payment_reference": "cash" });
+    let sold = call("POST", "/counter/orders", &cash_sale.to_string());
     let code = json!({ "code": sold["tickets"][0]["code"] }).to_string();
     assert_eq!(call("POST", "/tickets/check", &code)["is_good"], true);
     node.hold(best_hold(event, 2));
@@ -101,6 +87,7 @@ fn series_leaves_test_mode_once_and_without_its_test_data() {
     for id in [used, unused] {
         node.post(&format!("/v1/events/{id}/leave-test-mode"), "");
     }
+    // Both helpers panic unless the request succeeds.
     node.get(&format!("/v1/events/{unused}/queue"));
     node.post(&format!("/v1/events/{used}/queue"), ROOM);
 }

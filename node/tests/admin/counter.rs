@@ -28,10 +28,10 @@ fn only_the_venues_clerks_collect_reservations_and_issue_complimentary_tickets()
     let mut node = TestNode::start();
     // The venue's clerk may handle all orders, and an outside agency only its own.
     let [clerk, agency] = [true, false].map(|all| {
-        node.add_key(
-            json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1, "all_orders": all }),
-        )
-        .1
+        let grant =
+            json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1, "all_orders": all });
+        let (_, key) = node.add_key(grant);
+        key
     });
     let event = node.add_event(OPERA);
     node.put_on_sale(event);
@@ -67,6 +67,7 @@ fn only_the_venues_clerks_collect_reservations_and_issue_complimentary_tickets()
             .body(&body.to_string())
             .send_to(&node.local.nodes()[0].http_address)
     };
+    // The sale fails for the agency, with an outdated total, and with too little cash. A retry gets the same order.
     assert_eq!(sell(&agency, total, total).problem_reason(), "UNKNOWN_HOLD");
     assert_eq!(sell(&clerk, total - 1, total).status, 409);
     assert_eq!(sell(&clerk, total, total - 1).status, 400);
@@ -74,10 +75,8 @@ fn only_the_venues_clerks_collect_reservations_and_issue_complimentary_tickets()
         assert_eq!(sell(&clerk, total, 10_000).json()["number"], 1);
     }
     assert_eq!(listed(&clerk), json!([]));
-    assert_eq!(
-        node.get(&path(&format!("/orders/{order}")))["partner_id"],
-        1
-    );
+    let placed = node.get(&path(&format!("/orders/{order}")));
+    assert_eq!(placed["partner_id"], 1);
 
     // Complimentary tickets can be issued before the waiting room opens.
     let queued = node.add_event(OPERA);
@@ -88,8 +87,6 @@ fn only_the_venues_clerks_collect_reservations_and_issue_complimentary_tickets()
         node.call_as(key, "POST", &path, &body.to_string())
     };
     assert_eq!(hold(&clerk, false).problem_reason(), "NOT_ON_SALE");
-    assert_eq!(
-        [hold(&agency, true).status, hold(&clerk, true).status],
-        [403, 200]
-    );
+    assert_eq!(hold(&agency, true).status, 403);
+    assert_eq!(hold(&clerk, true).status, 200);
 }

@@ -89,24 +89,20 @@ fn clerk_voids_and_refunds_and_only_a_manager_overrides() {
     let event = open_event(&node, OPERA);
     let [clerk, manager] = ["box-office", "organiser"].map(|role| staff(&node, role));
     // Returns an order's total refund, and the part of it that has not been paid out yet.
-    let money =
+    let refunded_and_owed =
         |order: &str| ["returned", "refund_owed"].map(|field| node.get(order)[field].clone());
     let mistake = clerk.sell(event, 2);
-    assert_eq!(
-        clerk.post(&format!("{mistake}/cancel"), json!({}))["seats"],
-        2
-    );
-    assert_eq!(money(&mistake), [6_000, 0]);
+    let voided = clerk.post(&format!("{mistake}/cancel"), json!({}));
+    assert_eq!(voided["seats"], 2);
+    assert_eq!(refunded_and_owed(&mistake), [6_000, 0]);
 
     // The policy refunds 50%. A full refund needs a manager and a reason.
     let order = clerk.sell(event, 3);
     let route = format!("{order}/counter-refund");
-    assert_eq!(
-        clerk.post(&route, json!({ "places": [1], "difference": -3_000 }))["reason"],
-        "CONFLICT"
-    );
+    let too_much = clerk.post(&route, json!({ "places": [1], "difference": -3_000 }));
+    assert_eq!(too_much["reason"], "CONFLICT");
     clerk.post(&route, json!({ "places": [1], "difference": -1_500 }));
-    assert_eq!(money(&order), [1_500, 1_500]);
+    assert_eq!(refunded_and_owed(&order), [1_500, 1_500]);
     let full = |reason: &str| json!({ "terms": "full", "places": [2], "method": "cash", "reason": reason });
     assert_eq!(
         clerk.post(&route, full("Ada is ill"))["reason"],
@@ -114,7 +110,7 @@ fn clerk_voids_and_refunds_and_only_a_manager_overrides() {
     );
     assert_eq!(manager.post(&route, full(" "))["reason"], "BAD_REQUEST");
     manager.post(&route, full("Ada is ill"));
-    assert_eq!(money(&order), [4_500, 1_500]);
+    assert_eq!(refunded_and_owed(&order), [4_500, 1_500]);
     let payments = || {
         let receipt = node.get(&format!("{order}/receipt"));
         let listed = receipt["payments"].as_array().unwrap();
@@ -154,29 +150,20 @@ fn clerk_exchanges_for_a_house_seat_and_for_another_date() {
     );
     let order = clerk.sell(friday, 2);
     let route = format!("{order}/exchange");
-    let moved = order_path(
-        friday,
-        &clerk.post(&route, json!({ "places": [1], "seats": seats })),
-    );
-    assert_eq!(node.get(&moved)["state"], "paid");
-    assert_eq!(
-        clerk.post(&route, json!({ "seats": seats }))["reason"],
-        "SEAT_TAKEN"
-    );
+    let exchanged = clerk.post(&route, json!({ "places": [1], "seats": seats }));
+    assert_eq!(node.get(&order_path(friday, &exchanged))["state"], "paid");
+    let same_seat = clerk.post(&route, json!({ "seats": seats }));
+    assert_eq!(same_seat["reason"], "SEAT_TAKEN");
 
     // An exchange to another date needs the same organiser, the right total and as many tickets. It costs 2.00.
     node.put(&format!("{order}/tickets/2/holder"), r#"{"holder": "Bo"}"#);
     let hold = clerk.hold(saturday, 1);
     let to = |event: u64, total: i64| json!({ "other_event": { "event_id": event, "hold_id": hold["hold_id"], "total": total }, "method": "cash" });
-    assert_eq!(
-        clerk.post(&route, to(foreign, 3_000))["reason"],
-        "UNKNOWN_EVENT"
-    );
+    let other_organiser = clerk.post(&route, to(foreign, 3_000));
+    assert_eq!(other_organiser["reason"], "UNKNOWN_EVENT");
     assert_eq!(clerk.post(&route, to(saturday, 1))["reason"], "CONFLICT");
-    assert_eq!(
-        clerk.post(&format!("{route}/quote"), to(saturday, 3_000))["difference"],
-        200
-    );
+    let quote = clerk.post(&format!("{route}/quote"), to(saturday, 3_000));
+    assert_eq!(quote["difference"], 200);
     let pair = json!({ "event_id": saturday, "hold_id": clerk.hold(saturday, 2)["hold_id"], "total": 6_000 });
     assert_eq!(
         clerk.post(&format!("{route}/quote"), json!({ "other_event": pair }))["reason"],
@@ -220,6 +207,7 @@ fn interrupt_exchanges(node: &mut TestNode) -> [u64; 2] {
             json!({ "other_event": cart, "method": "cash" }).to_string(),
         )
     }));
+    // Time one complete exchange. Then send the others an eighth of that apart, without waiting for their responses.
     let started = Instant::now();
     let (path, body) = &requests[0];
     assert_eq!(node.call_as(&clerk.key, "POST", path, body).status, 200);

@@ -54,10 +54,8 @@ impl Example {
             runtime,
         };
         until("the node knows the key and the policy", || {
-            example
-                .inventory(None)
-                .ok()
-                .filter(|response| !response.sections.is_empty())
+            let response = example.inventory(None).ok();
+            response.filter(|response| !response.sections.is_empty())
         });
         example
     }
@@ -165,33 +163,25 @@ fn railway(local: &LocalCluster) {
         panic!("{bought:?}")
     };
     // The trip has three legs, and `also` lists the seats after the first.
-    assert_eq!(
-        (&ticket.trip, ticket.also.len()),
-        (&trip("Hamburg", "Frankfurt"), 2)
-    );
-    // Returns the number of coaches, the tickets left in the first, and the fare. Only an overlapping trip loses a
-    // seat.
-    let available = |from, to| {
-        let response = example.inventory(trip(from, to)).unwrap();
-        (
-            response.sections.len(),
-            response.sections[0].tickets,
-            response.fare,
-        )
-    };
-    assert_eq!(
-        [
-            available("Kassel", "Basel"),
-            available("Frankfurt", "Basel")
-        ],
-        [(6, 47, 14), (6, 48, 9)]
-    );
+    assert_eq!(ticket.trip, trip("Hamburg", "Frankfurt"));
+    assert_eq!(ticket.also.len(), 2);
+    // Only a trip that overlaps the sold one has lost one of the first coach's 48 seats.
+    for (from, seats_left, fare) in [("Kassel", 47, 14), ("Frankfurt", 48, 9)] {
+        let response = example.inventory(trip(from, "Basel")).unwrap();
+        assert_eq!(response.sections.len(), 6, "one section for each coach");
+        assert_eq!(response.sections[0].tickets, seats_left);
+        assert_eq!(response.fare, fare);
+    }
     let bundle =
         String::from_utf8(local.api().read(example.event_id, "gate/kit").unwrap()).unwrap();
     assert!(bundle.contains("Coach 1 (Hamburg – Frankfurt)"), "{bundle}");
     // The range runs from a child's ticket for one short leg to first class for the most expensive trip.
     assert_eq!(example.price_range(), (600, 18_000));
+    assert_railway_reports(local, &example);
+}
 
+/// Checks the reports after one ticket was sold for a trip of three legs.
+fn assert_railway_reports(local: &LocalCluster, example: &Example) {
     let report = |name: &str| -> Vec<Value> {
         let table = local
             .api()
@@ -230,10 +220,8 @@ fn museum(local: &LocalCluster) {
     let start: jiff::Timestamp = start.parse().unwrap();
     assert_eq!(start.as_millisecond() as u64, slot.starts_ms);
     // The time slot has one ticket fewer, and is sold until 15 minutes after its start.
-    assert_eq!(
-        (slot.tickets, slot.sold_until_ms - slot.starts_ms),
-        (59, 900_000)
-    );
+    assert_eq!(slot.tickets, 59);
+    assert_eq!(slot.sold_until_ms - slot.starts_ms, 15 * 60_000);
 }
 
 fn festival(local: &LocalCluster) {
@@ -246,10 +234,8 @@ fn festival(local: &LocalCluster) {
     let example = Example::apply(local, "festival", &changes);
     let sections = example.inventory(None).unwrap().sections;
     // Section 1 is a pass for the three days, which are sections 3 to 5.
-    assert_eq!(
-        (sections[1].kind(), &sections[1].related[..]),
-        (pb::SectionKind::Pass, &[3, 4, 5][..])
-    );
+    assert_eq!(sections[1].kind(), pb::SectionKind::Pass);
+    assert_eq!(sections[1].related, [3, 4, 5]);
     assert_eq!(
         example.price_range(),
         (5_000, 39_000),
@@ -261,6 +247,7 @@ fn festival(local: &LocalCluster) {
         .unwrap_err();
     assert_eq!(refused.to_string(), "REJECTION_REASON_SECTION_NOT_ON_SALE");
 
+    // The box office's cart lists one ticket as one place.
     let cart = json!({ "lines": [{ "section": 0, "quantity": 1 }] });
     let cart: Value = local
         .api()

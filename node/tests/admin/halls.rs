@@ -12,10 +12,8 @@ pub fn empty_plan_request(version: u32) -> Value {
 /// Saves a hall, and returns its ID.
 pub fn save(node: &TestNode) -> String {
     let id = id_text(&id());
-    node.put(
-        &format!("/v1/halls/{id}"),
-        &empty_plan_request(0).to_string(),
-    );
+    let body = empty_plan_request(0).to_string();
+    node.put(&format!("/v1/halls/{id}"), &body);
     id
 }
 
@@ -23,8 +21,8 @@ pub fn save(node: &TestNode) -> String {
 fn hall_of_20000_seats_is_saved_reused_and_exported_by_its_organiser() {
     let mut node = TestNode::start();
     let [own_key, other_key] = [OPERA, CIRCUS].map(|name| {
-        node.add_key(json!({ "role": "organiser", "organiser": name }))
-            .1
+        let (_, key) = node.add_key(json!({ "role": "organiser", "organiser": name }));
+        key
     });
     let call = |method, path: &str, body: &str| node.call_as(&own_key, method, path, body);
     let sketch = "[[section]]\nname = 'Arena'\nrows = 100\nseats = 200\nwheelchair = '1/1-4'";
@@ -43,24 +41,16 @@ fn hall_of_20000_seats_is_saved_reused_and_exported_by_its_organiser() {
             "{saved}"
         );
     }
-    assert_eq!(
-        call("PUT", &path, &empty_plan_request(1).to_string()).problem_reason(),
-        "HALL_CHANGED"
-    );
-    assert_eq!(
-        call("PUT", &path, r#"{"name": "A", "plan": 1}"#).problem_reason(),
-        "INVALID_PLAN"
-    );
+    let stale = call("PUT", &path, &empty_plan_request(1).to_string());
+    assert_eq!(stale.problem_reason(), "HALL_CHANGED");
+    let invalid = call("PUT", &path, r#"{"name": "A", "plan": 1}"#);
+    assert_eq!(invalid.problem_reason(), "INVALID_PLAN");
     assert!(call("GET", &path, "").json()["document"] == document);
-    assert_eq!(
-        node.call_as(&other_key, "GET", "/v1/halls", "").json()["halls"],
-        json!([])
-    );
-    assert_eq!(
-        call("GET", "/v1/halls", "").json()["halls"][0]["name"],
-        "Arena"
-    );
+    let halls_for = |key: &str| node.call_as(key, "GET", "/v1/halls", "").json()["halls"].take();
+    assert_eq!(halls_for(&other_key), json!([]));
+    assert_eq!(halls_for(&own_key)[0]["name"], "Arena");
 
+    // An event that is created from the export has the same layout, and outlives the hall.
     let export = call("GET", &format!("{path}/plan?form=pretix"), "").text();
     assert!(!export.contains("aisle_after") && !export.contains("\"stage\""));
     let event = call("POST", "/v1/events?name=Gala", &export).json()["event_id"].take();
@@ -98,10 +88,8 @@ fn only_the_venues_box_office_sells_house_seats_and_copies_keep_them() {
         let body = json!({ "lines": [{ "seats": seats }], "house_seats": house_seats });
         node.call_as(key, "POST", &path("/counter/holds"), &body.to_string())
     };
-    assert_eq!(
-        [hold(&agency, true).status, hold(&clerk, false).status],
-        [403, 409]
-    );
+    assert_eq!(hold(&agency, true).status, 403, "agencies may not ask");
+    assert_eq!(hold(&clerk, false).status, 409, "the clerk must ask");
     let order =
         json!({ "hold_id": hold(&clerk, true).json()["hold_id"], "payment_reference": "cash" });
     let sold = node.call_as(&clerk, "POST", &path("/counter/orders"), &order.to_string());
@@ -111,12 +99,8 @@ fn only_the_venues_box_office_sells_house_seats_and_copies_keep_them() {
 
     node.post(&path("/series"), r#"{"every": "day", "count": 2}"#);
     let all = node.get("/v1/events")["events"].take();
-    let copy = all
-        .as_array()
-        .unwrap()
-        .iter()
-        .find(|it| it["series_id"] == event && it["event_id"] != event)
-        .unwrap();
-    let blocked = format!("/v1/events/{}/blocked", copy["event_id"]);
+    let mut events = all.as_array().unwrap().iter();
+    let copy = events.find(|it| it["series_id"] == event && it["event_id"] != event);
+    let blocked = format!("/v1/events/{}/blocked", copy.unwrap()["event_id"]);
     assert_eq!(node.get(&blocked)["purposes"], blocks);
 }

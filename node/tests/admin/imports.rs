@@ -25,12 +25,12 @@ fn promo_codes_are_added_all_or_none() {
     let import = |file: &str| post(&format!("{path}/imports?kind=promo-codes"), file);
     let error = import("Code\nAB-12\n1.2E+11\n").send(0).text();
     assert!(error.contains("row 3"));
-    for (file, counts) in [
+    for (file, added_and_existing) in [
         ("Code\nAB-12\nn/a\n", [1, 0]),
         ("Code\nab12\nCD-34\n", [1, 1]),
     ] {
         let report = send_ok(import(file));
-        assert_eq!([&report["added"], &report["existing"]], counts);
+        assert_eq!([&report["added"], &report["existing"]], added_and_existing);
     }
 }
 
@@ -50,10 +50,8 @@ fn old_barcode_admits_until_its_ticket_is_reissued_or_refunded() {
     let path = |tail: &str| format!("/v1/events/{event}/{tail}");
     call("PUT", &path("prices"), PRICES);
     let file = "Order,Barcode,Seat,Price,Email,Attendee\nK7,Old-1,A1,20,ada@example.org,Ada Byron\nK7,77-123,A2,20,,\nK7,0555,A3,20,,\n";
-    assert_eq!(
-        call("POST", &path("imports?kind=orders"), file)["value"],
-        "60.00"
-    );
+    let report = call("POST", &path("imports?kind=orders"), file);
+    assert_eq!(report["value"], "60.00");
     let order = until("the order is listed", || {
         let listed = call("GET", &format!("/v1/orders?event={event}"), "");
         listed["orders"][0]["order_id"].as_str().map(str::to_owned)
@@ -71,6 +69,7 @@ fn old_barcode_admits_until_its_ticket_is_reissued_or_refunded() {
     call("POST", &reissue, "");
     assert_eq!(scan("number", "77-123"), "revoked");
 
+    // An erasure removes the name from the offline bundle, but its old barcodes still work.
     let subject = r#"{"mail": "ada@example.org"}"#;
     call("POST", "/v1/subjects/erase", subject);
     let bundle = call("GET", &path("gate/bundle"), "");
@@ -100,12 +99,10 @@ fn cluster_ends_the_import_of_a_node_that_died() {
     let event = created.send_to(&addresses[0]).json()["event_id"]
         .as_u64()
         .unwrap();
-    let leader = local
-        .index_of(until("there is a leader", || {
-            local.api().event(event).ok()?.leader
-        }))
-        .unwrap();
-    let (path, other) = (format!("/v1/events/{event}"), &addresses[(leader + 1) % 3]);
+    let find_leader = || local.api().event(event).ok()?.leader;
+    let leader_id = until("there is a leader", find_leader);
+    let leader = local.index_of(leader_id).unwrap();
+    let (path, survivor) = (format!("/v1/events/{event}"), &addresses[(leader + 1) % 3]);
     let file = format!(
         "Name\n{}",
         String::from_iter((0..GUESTS).map(|number| format!("Guest{number}\n")))
@@ -113,8 +110,8 @@ fn cluster_ends_the_import_of_a_node_that_died() {
     let import = |local: &tools::local::LocalCluster| {
         ApiCall::new(local, "POST", &format!("{path}/imports?kind=guests")).body(&file)
     };
-    let seats = |local: &tools::local::LocalCluster| {
-        let summary = ApiCall::new(local, "GET", &path).send_to(other).json();
+    let held_and_sold = |local: &tools::local::LocalCluster| {
+        let summary = ApiCall::new(local, "GET", &path).send_to(survivor).json();
         summary["seats"]["held"]
             .as_u64()
             .zip(summary["seats"]["sold"].as_u64())
@@ -122,24 +119,24 @@ fn cluster_ends_the_import_of_a_node_that_died() {
 
     let first = import(&local);
     std::thread::scope(|scope| {
-        scope.spawn(move || first.send_to(other).status);
+        scope.spawn(move || first.send_to(survivor).status);
         until("rows are staged", || {
-            seats(&local).filter(|seats| *seats != (0, 0))
+            held_and_sold(&local).filter(|seats| *seats != (0, 0))
         });
         local.kill(leader);
     });
-    // An undecided import is aborted only after this delay, which leaves too little of the timeout of `until`.
+    // An undecided import is aborted only after this delay. Sleep through it, or the next `until` could time out.
     std::thread::sleep(std::time::Duration::from_millis(
         domain::import::ABORT_AFTER_MS,
     ));
     let (_, sold) = until("no seat is held", || {
-        seats(&local).filter(|(held, _)| *held == 0)
+        held_and_sold(&local).filter(|(held, _)| *held == 0)
     });
     assert!([0, GUESTS].contains(&sold), "{sold}");
     until("the import is repeated", || {
-        (import(&local).send_to(other).status == 200).then_some(())
+        (import(&local).send_to(survivor).status == 200).then_some(())
     });
     until("each guest has one seat", || {
-        seats(&local).filter(|seats| *seats == (0, GUESTS))
+        held_and_sold(&local).filter(|seats| *seats == (0, GUESTS))
     });
 }

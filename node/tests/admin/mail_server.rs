@@ -64,10 +64,8 @@ fn events_on_every_node_use_their_organisers_server_without_a_restart() {
     sell(&opera, "ada@buyer.example");
     sell(&circus, "bob@buyer.example");
     until("the login has failed", || {
-        call(0, "GET", &format!("{opera}/post"), "")
-            .to_string()
-            .contains("535")
-            .then_some(())
+        let delivery_status = call(0, "GET", &format!("{opera}/post"), "");
+        delivery_status.to_string().contains("535").then_some(())
     });
 
     call(0, "PUT", path, &own.settings().to_string());
@@ -107,12 +105,12 @@ fn stored_password_stays_with_its_server_and_private_hosts_need_an_operator() {
         "/v1/mail-server?organiser=Opera",
         &first.settings().to_string(),
     );
-    let test = |server: Value| {
+    let send_test_email = |server: Value| {
         let body = json!({ "server": server, "to": "eve@opera.example" });
         node.call_as(&key, "POST", "/v1/mail-server/test", &body.to_string())
     };
     let saved = with(first.settings(), "password", "");
-    assert_eq!(test(saved.clone()).status, 204);
+    assert_eq!(send_test_email(saved.clone()).status, 204);
     for (server, error) in [
         (
             with(saved.clone(), "port", second.port),
@@ -125,7 +123,7 @@ fn stored_password_stays_with_its_server_and_private_hosts_need_an_operator() {
             "only an operator",
         ),
     ] {
-        let text = test(server).text();
+        let text = send_test_email(server).text();
         assert!(text.contains(error), "{text}");
     }
     assert_eq!((first.received().len(), second.received().len()), (1, 0));
@@ -154,6 +152,7 @@ fn sign_in_links_avoid_an_organisers_server_once_it_has_a_competitor() {
         });
     };
     sign_in("ada@buyer.example", &own);
+    // A second organiser appears. The opera must no longer see sign-in links, so they go through the shared server.
     node.post("/v1/events?name=Clowns&dedupe=true&organiser=Circus", HALL);
     sign_in("bob@buyer.example", &shared);
 }

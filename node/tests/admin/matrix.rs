@@ -58,8 +58,8 @@ fn check_row(node: &TestNode, row: &dyn Row, credentials: &[Credential]) -> Vec<
     let mut check_cell = |sample: &Sample<'_>, credential: &Credential| {
         let refusal = row.refusal(credential);
         let expected = refusal.unwrap_or_else(|| authorised_result(&name));
-        // A lagging index answers NOT_READY, which is not a refusal. Any other response to an unauthorised caller is
-        // final.
+        // Retry an authorised call while the node lags, and an unauthorised one only on NOT_READY, which is no refusal.
+        // Once a cell has failed, stop retrying, so that the test does not wait for every timeout.
         let may_retry = |actual: &str| {
             (refusal.is_none() || actual == "503 NOT_READY") && unexpected.is_empty()
         };

@@ -110,11 +110,9 @@ fn move_under_load(load: Load) {
             let as_partner =
                 ApiCall::anonymous("GET", &path).header("authorization", &format!("Bearer {key}"));
             let status = |request: ApiCall| request.send_to(&node.http_address).status;
-            ((
-                status(as_partner),
-                status(ApiCall::new(&local, "GET", &path)),
-            ) == (403, 200))
-                .then_some(())
+            let partner_status = status(as_partner);
+            let admin_status = status(ApiCall::new(&local, "GET", &path));
+            (partner_status == 403 && admin_status == 200).then_some(())
         });
     }
     let progress = Arc::new(Progress::default());
@@ -138,36 +136,24 @@ fn move_under_load(load: Load) {
         progress.longest_ms.store(0, Ordering::SeqCst);
         let moved = move_to(&local, node, event, group);
         await_orders(3 * load.buyers);
-        println!(
-            "{moved}; the longest call took {} ms",
-            progress.longest_ms.load(Ordering::SeqCst)
-        );
+        let longest_ms = progress.longest_ms.load(Ordering::SeqCst);
+        println!("{moved}; the longest call took {longest_ms} ms");
         assert_eq!(moved["to_group"], group);
     }
     progress.stop.store(true, Ordering::SeqCst);
     let seats = runtime.block_on(buyers).expect("no call has failed");
-    assert_eq!(
-        seats.iter().collect::<BTreeSet<_>>().len(),
-        seats.len(),
-        "a seat was sold twice"
-    );
-    // `event_linearizable` is a linearizable read.
+    let distinct_seats = seats.iter().collect::<BTreeSet<_>>();
+    assert_eq!(distinct_seats.len(), seats.len(), "a seat was sold twice");
     let summary = api.event_linearizable(event).unwrap();
-    assert_eq!(
-        (summary.group, summary.seats.sold),
-        (group, seats.len() as u64)
-    );
+    assert_eq!(summary.group, group);
+    assert_eq!(summary.seats.sold, seats.len() as u64);
     // A move to the current group copies nothing. Group 0 is the root group, which hosts no events.
     let repeat = move_to(&local, 0, event, group);
-    assert_eq!(
-        (&repeat["from_group"], &repeat["copied_bytes"]),
-        (&json!(group), &json!(0))
-    );
+    assert_eq!(repeat["from_group"], group);
+    assert_eq!(repeat["copied_bytes"], 0);
     for (group, reason) in [(0, "BAD_REQUEST"), (9, "UNKNOWN_GROUP")] {
-        assert_eq!(
-            request_move(&local, 0, event, group).problem_reason(),
-            reason
-        );
+        let response = request_move(&local, 0, event, group);
+        assert_eq!(response.problem_reason(), reason);
     }
 }
 
@@ -225,9 +211,8 @@ async fn buy(
             else {
                 panic!("{response:?}");
             };
-            progress
-                .longest_ms
-                .fetch_max(sent_at.elapsed().as_millis() as u64, Ordering::SeqCst);
+            let elapsed_ms = sent_at.elapsed().as_millis() as u64;
+            progress.longest_ms.fetch_max(elapsed_ms, Ordering::SeqCst);
             assert!(log_index > last_index, "the log index did not increase");
             (last_index, seat) = (log_index, format!("{seats:?}"));
         }

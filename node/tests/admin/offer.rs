@@ -53,8 +53,8 @@ fn all_in_prices_equal_the_total_of_a_hold(node: &TestNode) {
     let event_id = on_sale(node);
     node.put(&format!("/v1/events/{event_id}/prices"), PRICES);
     let mut etag = String::new();
-    // The first two tickets cost 40 plus 20 in fees, and later ones 100 plus 20. Each pass holds one. `tier` is the
-    // number of tickets left at this price, and the next total.
+    // The first two tickets cost 40 plus 20 in fees, and later ones 100 plus 20. Each iteration holds one. `tier` is
+    // the number of tickets left at this price, and the total after those. The API's amounts are in cents.
     for (total, tier) in [
         (6_000, Some((2, 12_000))),
         (6_000, Some((1, 12_000))),
@@ -71,24 +71,19 @@ fn all_in_prices_equal_the_total_of_a_hold(node: &TestNode) {
 
         let (event, offer) = (response.event.unwrap(), response.offer.unwrap());
         let price = &offer.categories[0].prices[0];
-        assert_eq!(
-            (&*offer.categories[0].name, offer.takes_codes),
-            ("Front", true)
-        );
-        assert_eq!(
-            (price.total, price.fees, price.order_fees),
-            (total, 2_000, 500)
-        );
+        assert_eq!(offer.categories[0].name, "Front");
+        assert!(offer.takes_codes);
+        assert_eq!(price.total, total);
+        assert_eq!((price.fees, price.order_fees), (2_000, 500));
         let actual = price.tier.as_ref().map(|it| (it.tickets, it.next_total));
         assert_eq!(actual, tier);
-        assert_eq!(
-            event.prices.map(|range| (range.least, range.all_in_least)),
-            Some((10_000, total))
-        );
+        let range = event.prices.unwrap();
+        assert_eq!((range.least, range.all_in_least), (10_000, total));
         let list: pb::GetPriceListResponse = node
             .shop_rpc("get_price_list", pb::GetPriceListRequest { event_id })
             .unwrap();
         let all_in = list.categories[0].prices.iter().map(|price| price.all_in);
+        // The press ticket needs a code, so it has no public all-in price.
         assert!(all_in.eq([Some(total), None]));
         let hold = pb::PlaceHoldRequest {
             tell_price: true,
@@ -139,10 +134,8 @@ fn listings_carry_pictures_names_and_facets(node: &TestNode) {
     // The picture belongs to `OPERA`. Others cannot use it, and it cannot be deleted while it is in use.
     for (organiser, status) in [(OPERA, 200), (OPERA, 200), (CIRCUS, 400)] {
         let path = format!("/v1/events/{}/listing", node.add_event(organiser));
-        assert_eq!(
-            node.call_as(key, "PUT", &path, &listing.to_string()).status,
-            status
-        );
+        let response = node.call_as(key, "PUT", &path, &listing.to_string());
+        assert_eq!(response.status, status);
     }
     let deleted = node.call_as(key, "DELETE", &format!("/v1/uploads/{picture}"), "");
     assert_eq!(deleted.problem_reason(), "CONFLICT");
@@ -152,14 +145,10 @@ fn listings_carry_pictures_names_and_facets(node: &TestNode) {
         ..Default::default()
     };
     let found = search(node, request);
-    assert_eq!(
-        found.events[0].listing.as_ref().unwrap().media[0].upload_id,
-        picture
-    );
-    assert_eq!(
-        (&*found.kinds[0].value, found.kinds[0].events),
-        ("opera", 2)
-    );
+    let media = &found.events[0].listing.as_ref().unwrap().media;
+    assert_eq!(media[0].upload_id, picture);
+    assert_eq!(found.kinds[0].value, "opera");
+    assert_eq!(found.kinds[0].events, 2);
     assert_eq!(found.cities[0].names[0].name, "科隆");
 }
 
@@ -219,21 +208,21 @@ prices = { "Stalls front" = 30, Stalls = { adult = 20, child = 5 }, Boxes = 30, 
 
 fn reminders_need_no_policy(node: &TestNode) {
     let event_id = node.add_event(OPERA);
-    let flags = || {
+    let reminders_and_email = || {
         let response = get_offer(node, event_id, "");
         (
             response.event.unwrap().takes_reminders,
             response.offer.unwrap().sends_email,
         )
     };
-    assert_eq!(flags(), (false, true));
+    assert_eq!(reminders_and_email(), (false, true));
     node.post(&format!("/v1/events/{event_id}/queue"), ROOM);
-    assert_eq!(flags(), (true, true));
+    assert_eq!(reminders_and_email(), (true, true));
     node.put(
         &format!("/v1/events/{event_id}/policy"),
         "notifications = []",
     );
-    assert_eq!(flags(), (false, false));
+    assert_eq!(reminders_and_email(), (false, false));
 }
 
 fn archived_offers_are_complete_unless_skipped(node: &TestNode) {

@@ -207,10 +207,8 @@ async fn payments_settle_despite_outages_double_charges_and_underpayment() {
     let settled = shop
         .await_payment(&twice, |payment| payment.refunded > 0)
         .await;
-    assert_eq!(
-        (settled.state(), settled.refunded),
-        (PaymentState::Paid, 2_500)
-    );
+    assert_eq!(settled.state(), PaymentState::Paid);
+    assert_eq!(settled.refunded, 2_500);
     shop.await_payment(&unreported, is_paid).await;
 
     // A payment that is one cent short is listed for an operator to resolve.
@@ -219,10 +217,8 @@ async fn payments_settle_despite_outages_double_charges_and_underpayment() {
     let found = shop
         .await_payment(&short, |payment| payment.unmatched > 0)
         .await;
-    assert_eq!(
-        (found.state(), found.unmatched),
-        (PaymentState::Over, 2_499)
-    );
+    assert_eq!(found.state(), PaymentState::Over);
+    assert_eq!(found.unmatched, 2_499);
     let path = format!("/v1/events/{}/payments", shop.event);
     let listed =
         ApiCall::new(&shop.cluster, "GET", &path).send_to(&shop.cluster.nodes()[1].http_address);
@@ -333,10 +329,8 @@ async fn payment_for_an_unknown_event_is_listed_and_refundable() {
         assert!(started.elapsed() < TIMEOUT, "{response}");
         tokio::time::sleep(Duration::from_millis(50)).await;
     };
-    assert_eq!(
-        (&unmatched["event_id"], &unmatched["charges"][0]["amount"]),
-        (&json!(404), &json!(2_500))
-    );
+    assert_eq!(unmatched["event_id"], 404);
+    assert_eq!(unmatched["charges"][0]["amount"], 2_500);
     let by_event = listed("/v1/events/404/payments", 2).json();
     assert_eq!(by_event["payments"][0], unmatched);
 

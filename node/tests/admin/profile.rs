@@ -23,17 +23,15 @@ pub fn picture() -> Vec<u8> {
 fn profile_and_logo_reach_shops_but_not_other_organisers() {
     let mut node = TestNode::start();
     let [owner, rival] = [OPERA, CIRCUS].map(|name| {
-        node.add_key(json!({ "role": "organiser", "organiser": name }))
-            .1
+        let (_, key) = node.add_key(json!({ "role": "organiser", "organiser": name }));
+        key
     });
     let id = upload(&node);
     assert_eq!(upload(&node), id);
     let path = format!("/v1/uploads/{id}");
     let body = json!({ "name": "City Opera", "logo_id": id }).to_string();
-    assert_eq!(
-        node.call_as(&owner, "PUT", "/v1/profile", &body).status,
-        200
-    );
+    let saved = node.call_as(&owner, "PUT", "/v1/profile", &body);
+    assert_eq!(saved.status, 200);
     node.put("/v1/profile", r#"{"name": "Town Hall"}"#);
 
     let file = node.call_as(&owner, "GET", &path, "");
@@ -46,6 +44,7 @@ fn profile_and_logo_reach_shops_but_not_other_organisers() {
         let list = node.call_as(key, "GET", "/v1/uploads", "").json();
         assert_eq!(list["uploads"].as_array().unwrap().len(), count);
     }
+    // Refused: using a rival's logo, editing the cluster's profile, deleting a logo in use, and uploading an SVG.
     for (key, method, path, body, reason) in [
         (
             &rival,
@@ -64,12 +63,11 @@ fn profile_and_logo_reach_shops_but_not_other_organisers() {
             "BAD_REQUEST",
         ),
     ] {
-        assert_eq!(
-            node.call_as(key, method, path, body).problem_reason(),
-            reason
-        );
+        let response = node.call_as(key, method, path, body);
+        assert_eq!(response.problem_reason(), reason);
     }
 
+    // A shop sees the organiser's profile, or else its bare name. An event without one uses the cluster's profile.
     for (organiser, name) in [(OPERA, "City Opera"), (CIRCUS, CIRCUS), ("", "Town Hall")] {
         let (event_id, is_owner) = (node.add_event(organiser), organiser == OPERA);
         let request = pb::GetProfileRequest {
@@ -77,10 +75,8 @@ fn profile_and_logo_reach_shops_but_not_other_organisers() {
             language: "en".into(),
         };
         let profile: pb::GetProfileResponse = node.shop_rpc("get_profile", request).unwrap();
-        assert_eq!(
-            (profile.name.as_str(), profile.logo_id == id),
-            (name, is_owner)
-        );
+        assert_eq!(profile.name, name);
+        assert_eq!(profile.logo_id == id, is_owner);
         let request = pb::GetUploadRequest {
             event_id,
             upload_id: id.clone(),

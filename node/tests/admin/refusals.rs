@@ -161,6 +161,7 @@ fn errors_for_bad_bodies_name_the_cause() {
     for (path, body, detail) in cases {
         let response = post(path, body).send(0);
         assert!((400..500).contains(&response.status), "{path} {body}");
+        // This panics unless the response is a problem document.
         response.problem_reason();
         let actual = response.json()["detail"].as_str().unwrap().to_owned();
         assert!(actual.contains(detail), "{path} {body}: {actual}");

@@ -52,13 +52,13 @@ impl SmallSale {
         let cart = call("POST", "/counter/holds", json!({ "lines": lines }));
         assert_eq!(cart["price"]["total"], 4_450);
         let buyer = json!({ "hold_id": cart["hold_id"], "payment_reference": "Slip 7", "name": "Zoë Müller", "mail": "zoe@example.org" });
-        let printed = call("POST", "/counter/orders", buyer);
-        let scan = json!({ "gate": "north", "code": printed["tickets"][0]["code"] });
+        let counter_order = call("POST", "/counter/orders", buyer);
+        let scan = json!({ "gate": "north", "code": counter_order["tickets"][0]["code"] });
         call("POST", "/gate/redeem", scan);
         SmallSale {
             node,
             event,
-            counter_order: printed,
+            counter_order,
         }
     }
 
@@ -71,20 +71,15 @@ impl SmallSale {
         self.node.call("GET", path, "").text()
     }
 
-    /// Returns the numbers of the orders that a query finds, concatenated.
+    /// Returns the numbers of the orders that a query finds, concatenated: "32" is order 3, then order 2.
     fn search(&self, query: &[(&str, &str)]) -> String {
         let encoded = |text: &str| String::from_iter(text.bytes().map(|it| format!("%{it:02x}")));
-        let query: Vec<_> = query
+        let pairs = query
             .iter()
-            .map(|(name, value)| format!("{name}={}", encoded(value)))
-            .collect();
-        let list = self
-            .node
-            .get(&format!("/v1/reports/orders?{}", query.join("&")));
-        column(&list, "number")
-            .iter()
-            .filter_map(Value::as_str)
-            .collect()
+            .map(|(name, value)| format!("{name}={}", encoded(value)));
+        let path = format!("/v1/reports/orders?{}", Vec::from_iter(pairs).join("&"));
+        let numbers = column(&self.node.get(&path), "number");
+        numbers.iter().filter_map(Value::as_str).collect()
     }
 }
 
@@ -109,11 +104,8 @@ fn report_totals_match_the_ledger() {
     // Six tickets remain: five at 30.00 and one at 12.50. The three orders' booking fees add 6.00.
     for name in ["sales", "channels", "sections", "prices"] {
         let report = sale.report(name);
-        assert_eq!(
-            (total(&report, "tickets"), total(&report, "amount")),
-            (json!(6), json!("162.50")),
-            "{name}"
-        );
+        assert_eq!(total(&report, "tickets"), 6, "{name}");
+        assert_eq!(total(&report, "amount"), "162.50", "{name}");
     }
     let earnings = sale
         .node
@@ -121,10 +113,8 @@ fn report_totals_match_the_ledger() {
     assert_eq!(earnings["total"], 16_850);
     let channels = sale.report("channels");
     let orders = sale.node.get("/v1/reports/orders");
-    assert_eq!(
-        [total(&channels, "total"), total(&orders, "total")],
-        ["168.50"; 2]
-    );
+    assert_eq!(total(&channels, "total"), "168.50");
+    assert_eq!(total(&orders, "total"), "168.50");
     // "house" is the organiser's own box office, partner 0.
     assert_eq!(column(&channels, "partner"), ["house", "Shop"]);
     assert_eq!(total(&sale.report("heat"), "tickets"), 6);
@@ -132,10 +122,9 @@ fn report_totals_match_the_ledger() {
     let refunds = sale.report("refunds");
     assert_eq!(total(&refunds, "tickets_issued"), 8);
     assert_eq!(total(&refunds, "tickets_back"), 2);
-    assert_eq!(
-        [total(&refunds, "returned"), total(&orders, "returned")],
-        ["62.00"; 2]
-    );
+    // Order 1 with its fee is 32.00, and the ticket of order 3 is 30.00.
+    assert_eq!(total(&refunds, "returned"), "62.00");
+    assert_eq!(total(&orders, "returned"), "62.00");
     assert_eq!(column(&sale.report("funnel"), "count"), [4, 3, 1]);
     let settlement = sale.report("settlement");
     assert_eq!(
@@ -167,15 +156,10 @@ fn search_finds_an_order_by_any_identifier() {
         &sale.counter_order["order_id"],
     ]
     .map(|text| text.as_str().unwrap());
-    for query in texts
-        .into_iter()
-        .chain(["MÜLLER zoë", "zoe@", "slip 7", "4", "#4", "4-2"])
-    {
-        assert_eq!(
-            sale.search(&[("q", query), ("state", "paid")]),
-            "4",
-            "{query}"
-        );
+    let typed = ["MÜLLER zoë", "zoe@", "slip 7", "4", "#4", "4-2"];
+    for query in texts.into_iter().chain(typed) {
+        let found = sale.search(&[("q", query), ("state", "paid")]);
+        assert_eq!(found, "4", "{query}");
     }
     // This buyer key can also be read as an order number.
     assert_eq!(sale.search(&[("q", "002")]), "2");
@@ -185,10 +169,8 @@ fn search_finds_an_order_by_any_identifier() {
 
     let first = sale.node.get("/v1/reports/orders?page_size=3");
     assert_eq!(column(&first, "state"), ["paid", "partly returned", "paid"]);
-    assert_eq!(
-        sale.search(&[("page", first["next_page"].as_str().unwrap())]),
-        "1"
-    );
+    let next_page = first["next_page"].as_str().unwrap();
+    assert_eq!(sale.search(&[("page", next_page)]), "1");
 }
 
 #[test]
@@ -196,34 +178,21 @@ fn exports_have_the_same_rows_as_the_json_table() {
     let sale = SmallSale::sell();
     let event_reports = ["sales", "prices", "heat", "settlement"]
         .map(|name| format!("/v1/events/{}/reports/{name}?", sale.event));
-    for path in event_reports
-        .iter()
-        .map(String::as_str)
-        .chain(["/v1/reports/orders?state=paid&", "/v1/reports/tickets?"])
-    {
+    let lists = ["/v1/reports/orders?state=paid&", "/v1/reports/tickets?"];
+    for path in event_reports.iter().map(String::as_str).chain(lists) {
         let table = sale.node.get(path);
         let lines = sale.text(&format!("{path}format=ndjson"));
         let lines: Vec<Value> = lines
             .lines()
             .map(|line| serde_json::from_str(line).unwrap())
             .collect();
-        for name in table["columns"]
-            .as_array()
-            .unwrap()
-            .iter()
-            .filter_map(|column| column["name"].as_str())
-        {
-            assert_eq!(
-                Vec::from_iter(lines.iter().map(|line| line[name].clone())),
-                column(&table, name),
-                "{path} {name}"
-            );
+        let columns = table["columns"].as_array().unwrap();
+        for name in columns.iter().filter_map(|column| column["name"].as_str()) {
+            let exported = Vec::from_iter(lines.iter().map(|line| line[name].clone()));
+            assert_eq!(exported, column(&table, name), "{path} {name}");
         }
-        assert_eq!(
-            sale.text(&format!("{path}format=csv")).lines().count(),
-            lines.len() + 1,
-            "{path}"
-        );
+        let csv = sale.text(&format!("{path}format=csv"));
+        assert_eq!(csv.lines().count(), lines.len() + 1, "{path}");
     }
 }
 
@@ -257,10 +226,8 @@ fn export_spans_batches_and_events_without_a_gap() {
     // Newest first: the last event's 601 orders, then the first event's two.
     assert!(numbers.eq((1..=601).rev().chain([2, 1])));
     let accounting = node.get("/v1/reports/accounting");
-    assert_eq!(
-        ["gross", "ticket_income"].map(|name| total(&accounting, name)),
-        ["6030.00"; 2]
-    );
+    assert_eq!(total(&accounting, "gross"), "6030.00");
+    assert_eq!(total(&accounting, "ticket_income"), "6030.00");
 }
 
 #[test]
@@ -268,21 +235,18 @@ fn refund_matches_its_quote_keeps_the_entry_and_blocks_a_retried_sale() {
     let SmallSale {
         node,
         event,
-        counter_order: printed,
+        counter_order,
     } = &SmallSale::sell();
     let path = |tail: &str| format!("/v1/events/{event}{tail}");
-    let id = printed["order_id"].as_str().unwrap();
+    let id = counter_order["order_id"].as_str().unwrap();
     let order = path(&format!("/orders/{id}"));
     // Refund the ticket that has checked in, then the rest. A GET of the same path returns the quote.
     let mut quoted = 0;
     for (query, places) in [("?place=1", json!([1])), ("", json!([]))] {
-        quoted += node.get(&format!("{order}/take-back{query}"))["refund"]
-            .as_i64()
-            .unwrap();
-        node.post(
-            &format!("{order}/take-back"),
-            &json!({ "places": places, "reason": "ill" }).to_string(),
-        );
+        let quote = node.get(&format!("{order}/take-back{query}"));
+        quoted += quote["refund"].as_i64().unwrap();
+        let refund = json!({ "places": places, "reason": "ill" });
+        node.post(&format!("{order}/take-back"), &refund.to_string());
         assert_eq!(node.get(&order)["returned"], quoted);
     }
     assert_eq!(quoted, 4_450);
@@ -306,16 +270,13 @@ fn goodwill_above_the_ticket_prices_reduces_the_fees() {
     let SmallSale {
         node,
         event,
-        counter_order: printed,
+        counter_order,
     } = SmallSale::sell();
-    let order = format!(
-        "/v1/events/{event}/orders/{}",
-        printed["order_id"].as_str().unwrap()
-    );
-    node.post(
-        &format!("{order}/goodwill"),
-        r#"{"amount": "44", "reason": "late"}"#,
-    );
+    let order_id = counter_order["order_id"].as_str().unwrap();
+    let order = format!("/v1/events/{event}/orders/{order_id}");
+    // The order cost 42.50 in tickets and 2.00 in fees, so refunding 44.00 leaves 50 cents.
+    let goodwill = r#"{"amount": "44", "reason": "late"}"#;
+    node.post(&format!("{order}/goodwill"), goodwill);
     let order = node.get(&order);
     assert_eq!(order["total"], 50);
     assert!(order["fees"][0]["amount"].as_i64() <= Some(50), "{order}");

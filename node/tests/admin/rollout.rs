@@ -13,6 +13,7 @@ use tools::load::connect::{Bearer, Tcp};
 use tools::load::{Answer, Client, Line, venue};
 use tools::local::{LocalCluster, ports};
 
+use crate::admin::client::{ApiCall, until};
 use crate::support::nodes::new_event;
 use crate::support::partner::{hold_call, new_keys};
 use crate::support::program::ONSALE;
@@ -143,15 +144,8 @@ impl Shop {
     fn stop_and_verify(self, local: &LocalCluster) {
         self.stop.store(true, Ordering::Relaxed);
         let held = self.held.join().expect("no call has failed");
-        assert_eq!(
-            local
-                .api()
-                .event_linearizable(self.event)
-                .unwrap()
-                .seats
-                .held,
-            held
-        );
+        let event = local.api().event_linearizable(self.event).unwrap();
+        assert_eq!(event.seats.held, held);
         println!("{held} holds, none failed or lost");
     }
 }
@@ -162,11 +156,9 @@ fn rollout_stops_at_a_node_that_stays_down_and_resumes_there() {
     let current = Some(Path::new(ONSALE));
     let mut cluster = Deployment::start(Path::new(ONSALE));
     let shop = Shop::open(&cluster.local);
+    let output = cluster.roll_out(current, &["--to", VERSION]).unwrap();
     assert_eq!(
-        cluster
-            .roll_out(current, &["--to", VERSION])
-            .unwrap()
-            .trim(),
+        output.trim(),
         "nodes restarted: none\nNothing was changed: no node needed a restart."
     );
     let refused = cluster.roll_out(current, &["--to", "0.1.0"]).unwrap_err();
@@ -185,7 +177,7 @@ fn rollout_stops_at_a_node_that_stays_down_and_resumes_there() {
     );
     let refused = cluster.roll_out(current, &["--nodes", "2"]).unwrap_err();
     assert!(refused.contains("node 3 is not responding"), "{refused}");
-    assert!(cluster.local.is_running(1));
+    assert!(cluster.local.is_running(1), "node 2 was stopped");
     let unhealthy = cluster
         .roll_out(current, &["--nodes", "2", "--to", VERSION])
         .unwrap_err();
@@ -262,12 +254,11 @@ fn upgrade_roll_back_and_finish(commit: &str, released_version: &str) {
     }
     // Finishing raises the version of the replicated log (`log_level`), after which the old release cannot read it.
     let finish = || cluster.local.api().finish_upgrade().ok();
-    assert!(crate::admin::client::until("the upgrade is finished", finish).finished);
-    crate::admin::client::until("the first node knows the new level", || {
-        let nodes = crate::admin::client::ApiCall::new(&cluster.local, "GET", "/v1/nodes");
-        (nodes.send_to(&cluster.local.nodes()[0].http_address).json()["log_level"]
-            == domain::Feature::HIGHEST_LEVEL)
-            .then_some(())
+    assert!(until("the upgrade is finished", finish).finished);
+    until("the first node knows the new level", || {
+        let request = ApiCall::new(&cluster.local, "GET", "/v1/nodes");
+        let response = request.send_to(&cluster.local.nodes()[0].http_address);
+        (response.json()["log_level"] == domain::Feature::HIGHEST_LEVEL).then_some(())
     });
     let refused = cluster
         .roll_out(Some(&released), &["--to", released_version])

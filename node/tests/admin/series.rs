@@ -118,6 +118,7 @@ fn twelve_performances_are_created_and_changed_together() {
     let opened = ctl("series set Cymbeline --state open --publish");
     assert_eq!(opened.matches("the sale is closed").count(), 1, "{opened}");
     assert_eq!(read("")["phase"], "open");
+    // Invalid changes: a misspelt key, entry times written for another date, and an empty selection.
     for mistake in [
         json!({ "policy": "transfr = 1" }),
         json!({ "policy": POLICY.replace("03-26", "04-13") }),
@@ -129,11 +130,8 @@ fn twelve_performances_are_created_and_changed_together() {
     }
 
     // Repeating the creation adds no duplicate, even after the first performance is rescheduled.
-    call(
-        "PATCH",
-        format!("/{first}"),
-        r#"{"starts_at": "2083-06-01T20:00"}"#,
-    );
+    let new_start = r#"{"starts_at": "2083-06-01T20:00"}"#;
+    call("PATCH", format!("/{first}"), new_start);
     assert_eq!(ctl(create).matches("unchanged").count(), 12);
 }
 
@@ -186,17 +184,11 @@ fn ticket_number_belongs_to_one_performance() {
     let (_, key) = node.add_key(json!({ "partner_id": 1 }));
     let [tonight, _unrelated] = [OPERA; 2].map(|organiser| node.add_event(organiser));
     let path = format!("/v1/events/{tonight}");
-    node.call_ok(
-        "PATCH",
-        &path,
-        &json!({ "starts_at": FIRST, "time_zone": "Asia/Tokyo" }).to_string(),
-    );
+    let schedule = json!({ "starts_at": FIRST, "time_zone": "Asia/Tokyo" });
+    node.call_ok("PATCH", &path, &schedule.to_string());
     node.post(&format!("{path}/series"), r#"{"every": "day", "count": 2}"#);
-    node.call_ok(
-        "PATCH",
-        &format!("{path}/series"),
-        &json!({ "prices": PRICES, "state": "open" }).to_string(),
-    );
+    let on_sale = json!({ "prices": PRICES, "state": "open" });
+    node.call_ok("PATCH", &format!("{path}/series"), &on_sale.to_string());
     let search = pb::SearchEventsRequest {
         series_id: tonight,
         ..Default::default()
@@ -206,6 +198,7 @@ fn ticket_number_belongs_to_one_performance() {
         .unwrap();
     assert!(found.events.iter().map(|it| it.series_id).eq([tonight; 2]));
 
+    // Buy one ticket for each performance, and read its full number from the report.
     let [own, other] = [tonight, found.events[1].event_id].map(|event| {
         node.order(super::matrix::fixture::best_hold(event, 1));
         let tickets = node.get(&format!("/v1/reports/tickets?event={event}"));

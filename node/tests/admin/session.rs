@@ -51,17 +51,10 @@ fn writes_with_a_cookie_need_the_console_header() {
             .header("cookie", &cookie);
         assert_eq!(plan.send(node).status, 200, "also when forwarded");
     }
-    assert_eq!(
-        sign_in(CLUSTER.operator_key()).send(0).problem_reason(),
-        "FORBIDDEN"
-    );
-    assert_eq!(
-        sign_in("wrong")
-            .header(CSRF.0, CSRF.1)
-            .send(0)
-            .problem_reason(),
-        "UNAUTHENTICATED"
-    );
+    let without_header = sign_in(CLUSTER.operator_key());
+    assert_eq!(without_header.send(0).problem_reason(), "FORBIDDEN");
+    let wrong_key = sign_in("wrong").header(CSRF.0, CSRF.1);
+    assert_eq!(wrong_key.send(0).problem_reason(), "UNAUTHENTICATED");
     let forged =
         ApiCall::anonymous("GET", "/v1/events").header("cookie", &cookie[..cookie.len() - 4]);
     assert_eq!(forged.send(0).problem_reason(), "UNAUTHENTICATED");

@@ -76,6 +76,7 @@ fn counter_cash_is_handed_in_or_kept() {
         ["owed", "counter_cash", "net"].map(|field| settlement["payouts"][0][field].clone())
     };
     assert_eq!(payout(), [6_000, 6_000, 0]);
+    // A negative payment to the partner is cash that it hands in. Repeating it under the same reference has no effect.
     let mut handed_in =
         json!({ "kind": "partner_paid", "partner_id": 0, "amount": "-20", "reference": "bag 1" });
     for _ in 0..2 {

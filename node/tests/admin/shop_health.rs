@@ -18,10 +18,8 @@ fn start(nodes: usize) -> LocalCluster {
 fn until_health(local: &LocalCluster, node: usize, status: u16, reason: &str) -> String {
     until(reason, || {
         let log = std::fs::read_to_string(&local.nodes()[node].log).ok()?;
-        let (address, _) = log
-            .rsplit_once("onsale: shop: http://")?
-            .1
-            .split_once('\n')?;
+        let (_, rest) = log.rsplit_once("onsale: shop: http://")?;
+        let (address, _) = rest.split_once('\n')?;
         let reply = ApiCall::anonymous("GET", "/healthz/sales").send_to(address);
         (reply.status == status && reply.text().starts_with(reason)).then(|| address.to_owned())
     })
@@ -57,12 +55,8 @@ fn shop_reports_a_lost_quorum_and_a_revoked_key() {
     let address = until_health(&local, 0, 200, "ok");
     local.kill(1);
     until_health(&local, 0, 503, "no_leader");
-    assert_eq!(
-        ApiCall::anonymous("GET", "/healthz")
-            .send_to(&address)
-            .status,
-        200
-    );
+    let liveness = ApiCall::anonymous("GET", "/healthz").send_to(&address);
+    assert_eq!(liveness.status, 200);
     local.restart(1).unwrap();
     until_health(&local, 0, 200, "ok");
 

@@ -25,21 +25,16 @@ fn nodes_share_one_key_that_the_first_visit_creates() {
             Some(rest.split_once('\n')?.0.to_owned())
         });
         until("the shop searches", || {
-            (ApiCall::anonymous("GET", "/en/search")
-                .send_to(&address)
-                .status
-                == 200)
-                .then_some(())
+            let response = ApiCall::anonymous("GET", "/en/search").send_to(&address);
+            (response.status == 200).then_some(())
         });
     }
     let keys = call("GET", "/v1/keys", "");
     let keys = keys["keys"].as_array().unwrap().iter();
     // Partner 60000 is reserved for the shop, and does not affect the numbering of other partners.
     assert_eq!(keys.filter(|key| key["partner_id"] == 60_000).count(), 1);
-    assert_eq!(
-        call("POST", "/v1/partners", r#"{"name": "First"}"#)["partner_id"],
-        1
-    );
+    let partner = call("POST", "/v1/partners", r#"{"name": "First"}"#);
+    assert_eq!(partner["partner_id"], 1);
 }
 
 #[test]

@@ -179,24 +179,19 @@ fn planned_takeover_is_followed_by_a_forced_failback() {
     ctl_until(&local, 0, planned, "Site east is now active");
     until_backed_up(&backup_config);
     let before = shop.await_orders();
-    let sold = local
-        .api()
-        .event_linearizable(shop.event)
-        .unwrap()
-        .seats
-        .sold;
+    let event = local.api().event_linearizable(shop.event).unwrap();
+    let sold = event.seats.sold;
     assert!(sold >= before as u64, "{sold} of {before}");
     until("a standby has these orders", || {
-        local
-            .api()
-            .event_without_retry(shop.event)
-            .is_ok_and(|event| event.seats.sold >= sold)
+        let event = local.api().event_without_retry(shop.event);
+        event.is_ok_and(|event| event.seats.sold >= sold)
     });
 
     // East dies. Forcing west to take over requires accepting the whole period whose orders may be lost.
     (3..6).for_each(|index| local.kill(index));
     let preview = ctl(&local, 0, "standby take-over west --force").unwrap_err();
     let since = preview.rsplit("--lose-since ").next().unwrap().trim();
+    // The preview suggests a timestamp, which starts with its year.
     assert!(since.starts_with("20"), "{preview}");
     let understated = "standby take-over west --force --lose-since 2999-01-01";
     ctl_until(&local, 0, understated, "may lack");

@@ -121,10 +121,8 @@ fn organiser_cannot_gain_more_access_through_the_team() {
     // `post.inside` lists the private hosts that the node may call. Allow none.
     let mut node = TestNode::start_with(|config| config.post.inside.clear());
     let operator = node.local.operator_key().to_owned();
-    let owner = session(&accept(
-        &node,
-        &invite(&node, &operator, "owner@opera.example", &["organiser"]),
-    ));
+    let invitation = invite(&node, &operator, "owner@opera.example", &["organiser"]);
+    let owner = session(&accept(&node, &invitation));
     let (_, temporary) = node.add_key(
         json!({ "role": "organiser", "organiser": OPERA, "until": rfc3339(now_ms() + 86_400_000) }),
     );
@@ -142,24 +140,15 @@ fn organiser_cannot_gain_more_access_through_the_team() {
 
     // An organiser cannot grant a role that it lacks, or access that outlasts its own.
     let link = invite(&node, &owner, "eve@opera.example", &["scanner"]);
+    let invite_new =
+        |caller: &str, roles: &[&str]| invite(&node, caller, "new@opera.example", roles).status;
     for role in ["operator", "auditor", "sre"] {
-        assert_eq!(
-            invite(&node, &owner, "new@opera.example", &["scanner", role]).status,
-            403
-        );
-        assert_eq!(
-            edit(&owner, "owner@opera.example", &["organiser", role]),
-            403
-        );
+        assert_eq!(invite_new(&owner, &["scanner", role]), 403);
+        let self_promotion = edit(&owner, "owner@opera.example", &["organiser", role]);
+        assert_eq!(self_promotion, 403);
     }
-    assert_eq!(
-        invite(&node, &owner, "new@opera.example", &["partner"]).status,
-        400
-    );
-    assert_eq!(
-        invite(&node, &temporary, "new@opera.example", &["scanner"]).status,
-        403
-    );
+    assert_eq!(invite_new(&owner, &["partner"]), 400);
+    assert_eq!(invite_new(&temporary, &["scanner"]), 403);
     assert_eq!(
         edit(&owner, "owner@opera.example", &["scanner"]),
         403,
@@ -190,6 +179,7 @@ fn organiser_cannot_gain_more_access_through_the_team() {
     let team = node.call_as(&outsider, "GET", "/v1/team", "").text();
     assert!(!team.to_lowercase().contains("opera"));
 
+    // An identity provider cannot point at a private address, and a temporary key cannot set one at all.
     let private = format!("http://{}", node.local.nodes()[0].http_address);
     let provider = json!({ "name": "Work", "issuer": private, "client_id": "console" }).to_string();
     let save = |caller: &str| node.call_as(caller, "PUT", "/v1/identity-provider", &provider);

@@ -137,11 +137,8 @@ fn session_counts_the_cash_of_its_clerks_across_events() {
     let node = TestNode::start();
     let [ann, bob] = ["Ann", "Bob"].map(|name| invite_staff(&node, "box-office", name));
     let manager = invite_staff(&node, "organiser", "Max");
-    let (first, second, till) = (
-        open_event(&node),
-        open_event(&node),
-        ann.open_till(open_request()),
-    );
+    let (first, second) = (open_event(&node), open_event(&node));
+    let till = ann.open_till(open_request());
     ann.sell(first, "Cash", "");
     ann.sell(second, "card 4411", "");
     bob.sell(first, "cash", "");
@@ -176,18 +173,12 @@ fn session_counts_the_cash_of_its_clerks_across_events() {
 
     // The till should hold 91.00: the float and two cash sales, minus 50.00. A stale figure or a second close fails.
     assert_eq!(ann.refusal(&close, json!({ "counted": -1 })), "BAD_REQUEST");
-    assert_eq!(
-        ann.refusal(&close, json!({ "counted": 1, "expected": 7_050 })),
-        "TILL_CHANGED"
-    );
-    assert_eq!(
-        ann.post(&close, json!({ "counted": 9_099, "expected": 9_100 }))["difference"],
-        -1
-    );
-    assert_eq!(
-        ann.refusal(&close, json!({ "counted": 9_100 })),
-        "TILL_CHANGED"
-    );
+    let stale = json!({ "counted": 1, "expected": 7_050 });
+    assert_eq!(ann.refusal(&close, stale), "TILL_CHANGED");
+    let one_cent_short = json!({ "counted": 9_099, "expected": 9_100 });
+    assert_eq!(ann.post(&close, one_cent_short)["difference"], -1);
+    let second_close = json!({ "counted": 9_100 });
+    assert_eq!(ann.refusal(&close, second_close), "TILL_CHANGED");
 
     // A till that is not in test mode does not count sales of test events.
     let real = ann.open_till(json!({ "currency": "EUR", "float": 0 }));

@@ -36,7 +36,7 @@ fn past_dated_exhibition_is_reported_by_any_node_and_keeps_selling() {
     ctl(0, "policy set Exhibition policy.toml");
     ctl(0, "events open Exhibition");
 
-    // The new node has no replica of any event.
+    // The new node has no replica of any event, but must still examine all of them.
     let preview = ctl(learner, "upgrade finish --dry-run");
     assert_eq!(ctl(0, "upgrade")["finished"], false);
     let events = preview["events"].as_array().unwrap();
@@ -53,16 +53,13 @@ fn past_dated_exhibition_is_reported_by_any_node_and_keeps_selling() {
         ("no entry rule admits", true),
         ("Resale needs", false),
     ] {
-        assert_eq!(
-            exhibition.to_string().contains(warning),
-            applies,
-            "{exhibition}"
-        );
+        let is_warned = exhibition.to_string().contains(warning);
+        assert_eq!(is_warned, applies, "{exhibition}");
     }
     assert_eq!(ctl(0, "upgrade finish")["events"], preview["events"]);
     assert_eq!(ctl(0, "upgrade finish --dry-run")["events"], Value::Null);
 
-    // A change applies the event's schedule to the sale before it responds.
+    // Despite its past start, the event stays open until it gets an end. A PATCH updates the phase before it responds.
     let caller = HttpClient::new(&cluster.local().nodes()[0].http_address);
     let key = cluster.local().operator_key();
     let path = format!("/v1/events/{}", exhibition["event_id"]);

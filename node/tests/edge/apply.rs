@@ -37,17 +37,17 @@ fn file_creates_and_updates_an_event() {
     let dir = tempfile::tempdir().unwrap();
     let file = copy_example(dir.path());
 
+    // Without `--yes`, the command only shows a preview.
     let preview = node.ctl(&["events", "apply", &file]).unwrap();
-    assert_eq!(
-        (&preview["applied"], &preview["event_id"]),
-        (&false.into(), &().into())
-    );
+    assert_eq!(preview["applied"], false);
+    assert!(preview["event_id"].is_null());
     let unconfirmed = node.run_ctl(&["events", "apply", &file]);
     assert!(unconfirmed.status.success());
     assert!(String::from_utf8_lossy(&unconfirmed.stderr).contains("NOT applied"));
     let stdout = String::from_utf8_lossy(&unconfirmed.stdout);
     assert!(stdout.contains("Nothing was changed: repeat the command with --yes"));
     assert_eq!(count_events(&node), 0);
+    // With `--yes`, it creates the event, and a second run changes nothing.
     let apply = ["events", "apply", &file, "--yes"];
     let created = node.ctl(&apply).unwrap();
     assert_eq!(created["changes"].as_array().unwrap().len(), 4, "{created}");
@@ -55,6 +55,7 @@ fn file_creates_and_updates_an_event() {
     let again = node.ctl(&apply).unwrap();
     assert_eq!(again["changes"], serde_json::json!([]), "{again}");
 
+    // Adding a policy is one change.
     let policy = concat!(
         "policy = '",
         env!("CARGO_MANIFEST_DIR"),
@@ -64,6 +65,7 @@ fn file_creates_and_updates_an_event() {
     let applied = node.ctl(&apply).unwrap();
     assert_eq!(applied["changes"].as_array().map(Vec::len), Some(1));
 
+    // A new venue name, time and price are three changes to the same event.
     edit(&file, "The playhouse", "The new playhouse");
     edit(&file, "T10:00", "T11:00");
     let prices = dir.path().join("prices/theatre.toml");

@@ -63,7 +63,7 @@ fn send_http_calls(address: &str) -> usize {
             3 => (format!("ODD{number}"), "/v1/events".to_owned()),
             _ => (format!("ODD{number}"), format!("/v1/{number}")),
         };
-        let last = if number + 1 == HTTP_CALLS {
+        let close_header = if number + 1 == HTTP_CALLS {
             "connection: close\r\n"
         } else {
             ""
@@ -71,7 +71,7 @@ fn send_http_calls(address: &str) -> usize {
         write!(
             out,
             "{method} {path} HTTP/1.1\r\nhost: h{number}\r\nuser-agent: Browser/{number}\r\n\
-             authorization: Bearer {number}\r\nx-forwarded-for: 10.{}.{}.{}\r\n{last}\r\n",
+             authorization: Bearer {number}\r\nx-forwarded-for: 10.{}.{}.{}\r\n{close_header}\r\n",
             number >> 16 & 255,
             number >> 8 & 255,
             number & 255

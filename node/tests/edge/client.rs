@@ -87,14 +87,12 @@ impl Partner {
             }
             Form::Packed => {
                 let mut writer = Writer::default();
-                writer.call(
-                    CallHeader {
-                        call_id: 1,
-                        event,
-                        key,
-                    },
-                    call,
-                );
+                let header = CallHeader {
+                    call_id: 1,
+                    event,
+                    key,
+                };
+                writer.call(header, call);
                 self.session.send(Vec::new(), writer.take()).await;
                 self.session.receive(1).await.remove(0).1
             }

@@ -90,10 +90,8 @@ async fn node_forecasts_sales_proposes_prices_and_recommends_events() {
     assert!(seconds <= 120, "{forecast}");
     let predicted = &forecast["sold_in_1m"];
     let bounds = ["low", "likely", "high"].map(|bound| predicted[bound].as_u64());
-    assert!(
-        bounds.is_sorted() && bounds[0] >= Some(2 * OTHERS as u64),
-        "{forecast}"
-    );
+    assert!(bounds.is_sorted(), "{forecast}");
+    assert!(bounds[0] >= Some(2 * OTHERS as u64), "{forecast}");
     assert!(node.metric("onsale_forecast_made_total") >= 1.0);
 
     // The format is name:price:floor:cap:step. Demand is low, so the proposal is one step cheaper.
@@ -125,11 +123,8 @@ async fn node_forecasts_sales_proposes_prices_and_recommends_events() {
     let first = node.event.to_string();
     let args = ["events", "recommendations", &first];
     let list = until(&node, &args, |list| list["orders"] == all).await;
-    assert_eq!(
-        list["recommendations"].as_array().map(Vec::len),
-        Some(1),
-        "{list}"
-    );
+    let count = list["recommendations"].as_array().map(Vec::len);
+    assert_eq!(count, Some(1), "{list}");
     assert_eq!(list["recommendations"][0]["event_id"], second, "{list}");
     assert_eq!(list["recommendations"][0]["likeness"], 1.0);
 

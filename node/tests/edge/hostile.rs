@@ -49,8 +49,11 @@ async fn stalled_client_is_disconnected() {
 
 /// Opens HTTP/2 streams and resets each at once. Returns how many were sent before the node disconnected.
 fn rapid_reset(address: &str) -> usize {
-    // The frame types used here are HEADERS (1), RST_STREAM (3) and SETTINGS (4). Flags 5 end both the headers and the
-    // stream, and error code 8 is CANCEL.
+    const HEADERS: u8 = 1;
+    const RST_STREAM: u8 = 3;
+    const SETTINGS: u8 = 4;
+    const END_HEADERS_AND_STREAM: u8 = 5;
+    const CANCEL: u32 = 8;
     let frame = |kind: u8, flags: u8, stream: u32, body: &[u8]| {
         let length = (body.len() as u32).to_be_bytes();
         [&length[1..], &[kind, flags], &stream.to_be_bytes(), body].concat()
@@ -59,17 +62,14 @@ fn rapid_reset(address: &str) -> usize {
     stream
         .write_all(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
         .unwrap();
-    stream.write_all(&frame(4, 0, 0, &[])).unwrap();
+    stream.write_all(&frame(SETTINGS, 0, 0, &[])).unwrap();
     // HPACK for method POST, scheme http, path / and authority "a".
     let head = [0x83, 0x86, 0x84, 0x01, 0x01, b'a'];
     for number in 0..100_000 {
         let stream_id = 2 * number + 1;
-        let frames = [
-            frame(1, 5, stream_id, &head),
-            frame(3, 0, stream_id, &8u32.to_be_bytes()),
-        ]
-        .concat();
-        if stream.write_all(&frames).is_err() {
+        let open = frame(HEADERS, END_HEADERS_AND_STREAM, stream_id, &head);
+        let reset = frame(RST_STREAM, 0, stream_id, &CANCEL.to_be_bytes());
+        if stream.write_all(&[open, reset].concat()).is_err() {
             return number as usize;
         }
     }

@@ -11,7 +11,7 @@ use crate::support::partner::{confirm_call, hold_call};
 
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-fn text(id: Id) -> String {
+fn uuid_text(id: Id) -> String {
     uuid::Uuid::from_bytes(id).to_string()
 }
 
@@ -30,14 +30,14 @@ async fn operator_cancels_an_order_and_releases_a_hold() {
     }
     assert_eq!(node.counts(), (free - 4, 2, 2));
 
-    let (event, order, held) = (node.event.to_string(), text(order), text(held));
+    let (event, order, held) = (node.event.to_string(), uuid_text(order), uuid_text(held));
     let cancelled = node.ctl(&["orders", "cancel", &order, "--event", &event]);
     assert_eq!(cancelled.unwrap()["seats"], 2);
     let start = Instant::now();
     while node.ctl(&["holds", "show", &held]).is_err() {
         assert!(start.elapsed() < TIMEOUT, "the hold was not indexed");
     }
-    let key = text(keys.next_id());
+    let key = uuid_text(keys.next_id());
     let release = ["--idempotency-key", &key, "holds", "release", &held];
     let release = || node.ctl(&[&release[..], &["--event", &event]].concat());
     let released = release().unwrap();
@@ -49,12 +49,10 @@ async fn operator_cancels_an_order_and_releases_a_hold() {
     let error = node.ctl(&["orders", "cancel", &order, "--event", &event]);
     let error = error.unwrap_err();
     assert!(error.contains("the order is already cancelled"), "{error}");
-    let sold = node.ctl(&["holds", "release", &text(sold), "--event", &event]);
-    let sold = sold.unwrap_err();
-    assert!(
-        sold.contains("the hold has already been confirmed as an order"),
-        "{sold}"
-    );
+    let error = node.ctl(&["holds", "release", &uuid_text(sold), "--event", &event]);
+    let error = error.unwrap_err();
+    let expected = "the hold has already been confirmed as an order";
+    assert!(error.contains(expected), "{error}");
 }
 
 /// Staff use the names printed on the seats, both to block them and to direct customers.
@@ -110,7 +108,7 @@ async fn seats_are_shown_and_accepted_by_their_printed_names() {
         let response = client.call(node.event, keys.next_id(), call, TIMEOUT).await;
         assert!(matches!(response, Ok(Answer::Done { .. })), "{response:?}");
     }
-    let order = self::text(order);
+    let order = uuid_text(order);
     let start = Instant::now();
     let details = loop {
         match node.ctl(&["orders", "show", &order]) {
@@ -119,10 +117,8 @@ async fn seats_are_shown_and_accepted_by_their_printed_names() {
         }
     };
     let place = &details["places"][0];
-    assert_eq!(
-        (&place["count"], &details["buyer_key"]),
-        (&json!(2), &json!("1001"))
-    );
+    assert_eq!(place["count"], json!(2));
+    assert_eq!(details["buyer_key"], json!("1001"));
     let sold = node.ctl(&["events", "block", &event, &text(&place["name"])]);
     let sold = sold.unwrap_err();
     assert!(sold.contains("seat_name"), "{sold}");

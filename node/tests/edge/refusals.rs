@@ -165,32 +165,15 @@ async fn check_unknown_ids(
 ) {
     let unknown = key();
     let payment = "edge".to_owned();
+    let hold = unknown;
+    let (event, order) = (node.event, unknown);
     for (event, call, reason) in [
-        (1, place(unknown, vec![Line::best(1)]), "UNKNOWN_EVENT"),
-        (0, place(unknown, vec![Line::best(1)]), "UNKNOWN_EVENT"),
-        (
-            node.event,
-            Call::ReleaseHold { hold: unknown },
-            "UNKNOWN_HOLD",
-        ),
-        (
-            node.event,
-            Call::ExtendHold {
-                hold: unknown,
-                ttl_s: 9,
-            },
-            "UNKNOWN_HOLD",
-        ),
-        (
-            node.event,
-            confirm_call(unknown, unknown, payment),
-            "UNKNOWN_HOLD",
-        ),
-        (
-            node.event,
-            Call::CancelOrder { order: unknown },
-            "UNKNOWN_ORDER",
-        ),
+        (1, place(hold, vec![Line::best(1)]), "UNKNOWN_EVENT"),
+        (0, place(hold, vec![Line::best(1)]), "UNKNOWN_EVENT"),
+        (event, Call::ReleaseHold { hold }, "UNKNOWN_HOLD"),
+        (event, Call::ExtendHold { hold, ttl_s: 9 }, "UNKNOWN_HOLD"),
+        (event, confirm_call(hold, order, payment), "UNKNOWN_HOLD"),
+        (event, Call::CancelOrder { order }, "UNKNOWN_ORDER"),
     ] {
         let reply = partner.call(form, event, key(), &call).await;
         assert_eq!(reply.reason(), reason, "{call:?}, {form:?}");

@@ -21,6 +21,9 @@ use tools::local::provider::{self, Provider};
 use super::node::Node;
 use crate::support::nodes::new_event;
 
+/// Four concerts at 60.00, less the 25% discount for members, in cents.
+const MEMBER_TOTAL: i64 = 18_000;
+
 /// Applies the example file, with the first occurrence of `from` replaced by `to`.
 fn apply(node: &Node, (from, to): (&str, &str)) -> Result<Value, String> {
     let config = Path::new(env!("CARGO_MANIFEST_DIR")).join("../config");
@@ -31,6 +34,33 @@ fn apply(node: &Node, (from, to): (&str, &str)) -> Result<Value, String> {
     let file = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&file, text).unwrap();
     node.ctl(&["events", "apply", "--yes", file.path().to_str().unwrap()])
+}
+
+/// Applies the example file unchanged, and returns the IDs of its events.
+fn create_season(node: &Node) -> Vec<u64> {
+    let created = apply(node, ("", "")).unwrap();
+    serde_json::from_value(created["event_ids"].clone()).unwrap()
+}
+
+/// Requests one seat of the first section, at the full price.
+fn hold_request(event_id: u64, idempotency_key: Bytes, seat: u32) -> pb::PlaceHoldRequest {
+    let seats = vec![pb::SeatRef { section: 0, seat }];
+    pb::PlaceHoldRequest {
+        event_id,
+        idempotency_key,
+        lines: vec![pb::HoldLine {
+            line: Some(Line::Seats(pb::ChosenSeats { seats })),
+            tickets: Vec::new(),
+        }],
+        ..Default::default()
+    }
+}
+
+fn season_hold(hold: pb::PlaceHoldRequest, other_events: &[u64]) -> pb::HoldSeasonRequest {
+    pb::HoldSeasonRequest {
+        hold: Some(hold),
+        other_event_ids: other_events.to_vec(),
+    }
 }
 
 /// Returns the reason of a refusal and the event that it names.
@@ -69,44 +99,25 @@ fn invalid_file_creates_nothing_and_valid_file_can_be_reapplied() {
 #[tokio::test]
 async fn season_is_held_bought_read_and_cancelled_atomically() {
     let node = Node::start(|_| {});
-    let created = apply(&node, ("", "")).unwrap();
-    let events: Vec<u64> = serde_json::from_value(created["event_ids"].clone()).unwrap();
+    let events = create_season(&node);
     let (event_id, others) = (events[0], events[1..].to_vec());
     let mut seasons = SeasonServiceClient::with_interceptor(node.channel().await, node.bearer());
     let mut sales = SalesServiceClient::with_interceptor(node.channel().await, node.bearer());
     let mut keys = node.keys(1);
     let mut id = || Bytes::copy_from_slice(&keys.next_id());
     let held_and_sold = || {
-        let seats = events
-            .iter()
-            .map(|event| node.api().event(*event).unwrap().seats);
-        seats
-            .map(|seats| (seats.held, seats.sold))
-            .collect::<Vec<_>>()
+        let seats = |event: &u64| node.api().event(*event).unwrap().seats;
+        Vec::from_iter(events.iter().map(seats).map(|it| (it.held, it.sold)))
     };
     let seat_hold = |event_id, idempotency_key, seat| pb::PlaceHoldRequest {
-        event_id,
-        idempotency_key,
-        lines: vec![pb::HoldLine {
-            line: Some(Line::Seats(pb::ChosenSeats {
-                seats: vec![pb::SeatRef { section: 0, seat }],
-            })),
-            tickets: Vec::new(),
-        }],
         member: "season".into(),
-        ..Default::default()
-    };
-    let season_hold = |hold, others: &[u64]| pb::HoldSeasonRequest {
-        hold: Some(hold),
-        other_event_ids: others.to_vec(),
+        ..hold_request(event_id, idempotency_key, seat)
     };
     let in_event = |reason: &str, event| (reason.to_owned(), Some(event));
 
     // The seat is taken in one event, so no event keeps a hold, and a retry does not recreate the holds.
-    let single = sales
-        .place_hold(seat_hold(events[2], id(), 0))
-        .await
-        .unwrap();
+    let single = seat_hold(events[2], id(), 0);
+    let single = sales.place_hold(single).await.unwrap();
     let taken = season_hold(seat_hold(event_id, id(), 0), &others);
     let refused = refusal(seasons.hold_season(taken.clone()).await);
     assert_eq!(refused, in_event("SEAT_TAKEN", events[2]));
@@ -118,14 +129,16 @@ async fn season_is_held_bought_read_and_cancelled_atomically() {
     let single = release(events[2], id(), single.into_inner().hold_id);
     sales.release_hold(single).await.unwrap();
     assert!(seasons.hold_season(taken).await.is_err());
+
+    // The price limit applies to the whole season.
     let capped = pb::PlaceHoldRequest {
-        total_max: Some(17_999),
+        total_max: Some(MEMBER_TOTAL - 1),
         ..seat_hold(event_id, id(), 1)
     };
-    assert_eq!(
-        refusal(seasons.hold_season(season_hold(capped, &others)).await).0,
-        "PRICE_ABOVE_MAXIMUM"
-    );
+    let (reason, _) = refusal(seasons.hold_season(season_hold(capped, &others)).await);
+    assert_eq!(reason, "PRICE_ABOVE_MAXIMUM");
+
+    // The list of other events must not be empty, repeat the first event, or name an unknown one.
     for (others, reason) in [
         (&[][..], "BAD_REQUEST"),
         (&[event_id], "BAD_REQUEST"),
@@ -141,15 +154,12 @@ async fn season_is_held_bought_read_and_cancelled_atomically() {
         seat: 0,
     }];
     elsewhere.lines[0].line = Some(Line::Seats(pb::ChosenSeats { seats }));
-    let refused = refusal(
-        seasons
-            .hold_season(season_hold(elsewhere, &[node.event]))
-            .await,
-    );
+    let elsewhere = season_hold(elsewhere, &[node.event]);
+    let refused = refusal(seasons.hold_season(elsewhere).await);
     assert_eq!(refused, in_event("SEASON_SEATS_DIFFER", node.event));
     assert_eq!(held_and_sold(), [(0, 0); 4]);
 
-    // One hold is released before the purchase.
+    // If one event's hold is released first, the purchase and its retry are refused, and the other holds remain.
     let confirm = |idempotency_key, hold_id| pb::ConfirmSeasonRequest {
         event_id,
         idempotency_key,
@@ -185,12 +195,11 @@ async fn season_is_held_bought_read_and_cancelled_atomically() {
     seasons.release_season(remaining).await.unwrap();
     assert_eq!(held_and_sold(), [(0, 0); 4]);
 
-    // A successful purchase: four concerts at 60.00, with a 25% discount.
-    let held = seasons
-        .hold_season(season_hold(seat_hold(event_id, id(), 0), &others))
-        .await;
+    // A purchase succeeds once it has a payment reference, and can be retried.
+    let request = season_hold(seat_hold(event_id, id(), 0), &others);
+    let held = seasons.hold_season(request).await;
     let (held, order_id) = (held.unwrap().into_inner(), id());
-    assert_eq!((held.total, held.prices.len()), (18_000, 4));
+    assert_eq!((held.total, held.prices.len()), (MEMBER_TOTAL, 4));
     let bought = confirm(order_id.clone(), held.hold_id);
     let unpaid = pb::ConfirmSeasonRequest {
         payment_reference: String::new(),
@@ -227,10 +236,7 @@ async fn season_is_held_bought_read_and_cancelled_atomically() {
         let response = response.unwrap().into_inner();
         assert_eq!((response.state(), response.settled), (season, true));
         let parts = response.parts.iter().flat_map(|part| &part.order);
-        assert_eq!(
-            parts.map(|part| part.state()).collect::<Vec<_>>(),
-            [order; 4]
-        );
+        assert_eq!(Vec::from_iter(parts.map(|part| part.state())), [order; 4]);
         seasons.cancel_season(cancel.clone()).await.unwrap();
     }
     assert_eq!(held_and_sold(), [(0, 0); 4]);
@@ -252,26 +258,13 @@ async fn one_payment_buys_a_season_and_parts_are_refunded_through_the_provider()
     let sandbox = Provider::new().unwrap();
     let node = Node::start(|config| sandbox.configure(config));
     let sandbox = node.start_provider(sandbox);
-    let created = apply(&node, ("", "")).unwrap();
-    let events: Vec<u64> = serde_json::from_value(created["event_ids"].clone()).unwrap();
+    let events = create_season(&node);
     let (event_id, other_event_ids) = (events[0], events[1..].to_vec());
     let mut seasons = SeasonServiceClient::with_interceptor(node.channel().await, node.bearer());
     let mut payments = PaymentsServiceClient::with_interceptor(node.channel().await, node.bearer());
     let mut keys = node.keys(1);
     let [hold_id, order_id, cancel_key] = [(); 3].map(|()| Bytes::copy_from_slice(&keys.next_id()));
-    let seats = vec![pb::SeatRef::default()];
-    let hold = pb::HoldSeasonRequest {
-        hold: Some(pb::PlaceHoldRequest {
-            event_id,
-            idempotency_key: hold_id.clone(),
-            lines: vec![pb::HoldLine {
-                line: Some(Line::Seats(pb::ChosenSeats { seats })),
-                tickets: Vec::new(),
-            }],
-            ..Default::default()
-        }),
-        other_event_ids: other_event_ids.clone(),
-    };
+    let hold = season_hold(hold_request(event_id, hold_id.clone(), 0), &other_event_ids);
     seasons.hold_season(hold).await.unwrap();
     let pay = |totals: &[i64]| pb::StartSeasonPaymentRequest {
         payment: Some(pb::StartPaymentRequest {
@@ -299,7 +292,7 @@ async fn one_payment_buys_a_season_and_parts_are_refunded_through_the_provider()
     let refused = refusal(seasons.start_season_payment(cheap).await);
     assert_eq!(refused, ("SEASON_PRICE_DIFFERS".into(), Some(events[2])));
 
-    // One payment buys all four parts. `pay_on_page` pays on the provider's page.
+    // One payment buys all four parts, at 60.00 each.
     let started = seasons.start_season_payment(pay(&[6_000; 4])).await;
     let page = started.unwrap().into_inner().payment.unwrap();
     provider::pay_on_page(&page.url).unwrap();
@@ -343,10 +336,8 @@ async fn one_payment_buys_a_season_and_parts_are_refunded_through_the_provider()
     let statement = sandbox.statement().unwrap();
     let mut amounts: Vec<i64> = statement.iter().map(|row| row.amount).collect();
     amounts.sort_unstable();
-    assert_eq!(
-        (amounts, sold()),
-        (vec![-18_000, -6_000, 24_000], vec![0; 4])
-    );
+    assert_eq!(amounts, [-18_000, -6_000, 24_000]);
+    assert_eq!(sold(), [0; 4]);
 }
 
 #[tokio::test]
@@ -354,24 +345,11 @@ async fn no_payment_starts_if_a_later_event_is_cancelled() {
     let sandbox = Provider::new().unwrap();
     let node = Node::start(|config| sandbox.configure(config));
     let _provider = node.start_provider(sandbox);
-    let created = apply(&node, ("", "")).unwrap();
-    let events: Vec<u64> = serde_json::from_value(created["event_ids"].clone()).unwrap();
+    let events = create_season(&node);
     let mut seasons = SeasonServiceClient::with_interceptor(node.channel().await, node.bearer());
     let mut keys = node.keys(1);
     let [hold_id, order_id] = [(); 2].map(|()| Bytes::copy_from_slice(&keys.next_id()));
-    let seats = vec![pb::SeatRef::default()];
-    let hold = pb::HoldSeasonRequest {
-        hold: Some(pb::PlaceHoldRequest {
-            event_id: events[0],
-            idempotency_key: hold_id.clone(),
-            lines: vec![pb::HoldLine {
-                line: Some(Line::Seats(pb::ChosenSeats { seats })),
-                tickets: Vec::new(),
-            }],
-            ..Default::default()
-        }),
-        other_event_ids: vec![events[1]],
-    };
+    let hold = season_hold(hold_request(events[0], hold_id.clone(), 0), &[events[1]]);
     seasons.hold_season(hold).await.unwrap();
     let later = events[1].to_string();
     let summary: Value = node.ctl(&["events", "show", &later]).unwrap();

@@ -47,10 +47,8 @@ fn every_command_argument_and_value_has_help() {
 fn commands(path: &str, command: &Command) -> Vec<(String, Command)> {
     let mut all = vec![(path.to_owned(), command.clone())];
     for subcommand in command.get_subcommands().filter(|it| !it.is_hide_set()) {
-        all.extend(commands(
-            &format!("{path} {}", subcommand.get_name()),
-            subcommand,
-        ));
+        let path = format!("{path} {}", subcommand.get_name());
+        all.extend(commands(&path, subcommand));
     }
     all
 }
@@ -58,15 +56,9 @@ fn commands(path: &str, command: &Command) -> Vec<(String, Command)> {
 fn section(path: &str, command: &Command) -> String {
     let depth = path.split(' ').count();
     let about = sentence(command.get_long_about().or(command.get_about()));
-    let mut text = format!(
-        "\n{} {path}\n\n{}\n",
-        "#".repeat(depth.max(2)),
-        wrap(&about)
-    );
-    let mut args: Vec<&Arg> = command
-        .get_arguments()
-        .filter(|it| !it.is_hide_set())
-        .collect();
+    let hashes = "#".repeat(depth.max(2));
+    let mut text = format!("\n{hashes} {path}\n\n{}\n", wrap(&about));
+    let mut args = Vec::from_iter(command.get_arguments().filter(|it| !it.is_hide_set()));
     args.sort_by_key(|arg| !arg.is_positional());
     if !args.is_empty() {
         let is_global = args.iter().all(|arg| arg.is_global_set());
@@ -113,12 +105,8 @@ fn description(arg: &Arg) -> String {
     if arg.is_required_set() && !arg.is_positional() {
         text += " Required.";
     }
-    let defaults: Vec<_> = arg
-        .get_default_values()
-        .iter()
-        .map(|it| it.to_string_lossy())
-        .collect();
-    let default = defaults.join(",");
+    let defaults = arg.get_default_values().iter();
+    let default = Vec::from_iter(defaults.map(|it| it.to_string_lossy())).join(",");
     if !default.is_empty() && !arg.is_hide_default_value_set() {
         text += &format!(" Default: `{default}`.");
     }

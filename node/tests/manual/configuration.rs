@@ -48,10 +48,8 @@ fn settings(defaults: &str) -> String {
 
 /// Turns the path of a page at the end of a sentence into a link.
 fn linkify(word: &str) -> String {
-    match word
-        .strip_prefix("docs/")
-        .and_then(|path| path.strip_suffix(".md."))
-    {
+    let file = word.strip_prefix("docs/");
+    match file.and_then(|path| path.strip_suffix(".md.")) {
         Some(path) => format!("[{path}](../{path}.md)."),
         None => word.to_owned(),
     }
@@ -124,11 +122,8 @@ fn explore(document: &str, path: &str, entries: &mut Entries) {
             // An enum that is tagged by `kind`, where each variant has its own keys.
             for kind in valid_names(&parse_error(&table.replace('@', "kind = '?'"))) {
                 entries.insert((path.to_owned(), format!("`{kind}`")));
-                explore_keys(
-                    &table.replace('@', &format!("kind = '{kind}', @")),
-                    path,
-                    entries,
-                );
+                let variant = table.replace('@', &format!("kind = '{kind}', @"));
+                explore_keys(&variant, path, entries);
             }
         } else {
             continue;
@@ -154,10 +149,6 @@ fn parse_error(document: &str) -> String {
 /// Returns the names that a parse error lists as valid.
 fn valid_names(error: &str) -> Vec<String> {
     let (_, names) = error.split_once(", expected ").expect(error);
-    names
-        .split('`')
-        .skip(1)
-        .step_by(2)
-        .map(str::to_owned)
-        .collect()
+    let quoted = names.split('`').skip(1).step_by(2);
+    quoted.map(str::to_owned).collect()
 }

@@ -30,7 +30,10 @@ fn price_list_reference_has_every_key() {
 #[test]
 fn price_list_reference_has_every_kind_of_rule() {
     let error = read_prices(&format!("rule.kind = '{PROBE}'")).unwrap_err();
-    let (kinds, text) = (expected(&error), page("docs/reference/price-lists.md"));
+    let (kinds, text) = (
+        suggested_names(&error),
+        page("docs/reference/price-lists.md"),
+    );
     assert_eq!(first_column(&text, "Kind"), kinds);
     assert!(!kinds.is_empty(), "{error}");
     for kind in kinds {
@@ -111,10 +114,7 @@ fn read_prices(text: &str) -> Result<(), String> {
 
 /// Parses the examples of all pages, and compares the rows of the first page with the parser's keys.
 fn assert_complete(pages: &[&str], read: impl Fn(&str) -> Result<(), String>) {
-    let texts: Vec<String> = pages
-        .iter()
-        .map(|name| page(&format!("docs/{name}.md")))
-        .collect();
+    let texts = Vec::from_iter(pages.iter().map(|name| page(&format!("docs/{name}.md"))));
     let (mut accepted, mut shown) = (BTreeSet::<String>::new(), BTreeSet::new());
     for example in texts.iter().flat_map(|text| examples(text)) {
         let text = toml::to_string(&example).unwrap();
@@ -124,7 +124,11 @@ fn assert_complete(pages: &[&str], read: impl Fn(&str) -> Result<(), String>) {
             // Tables such as [prices] take the organiser's own names.
             let error = read(&text).err().unwrap_or_default();
             if error.contains("unknown key") || error.contains("unknown field") {
-                accepted.extend(expected(&error).iter().map(|key| format!("{prefix}{key}")));
+                accepted.extend(
+                    suggested_names(&error)
+                        .iter()
+                        .map(|key| format!("{prefix}{key}")),
+                );
             }
         }
     }
@@ -180,7 +184,7 @@ fn probes(value: &Value, prefix: &str, shown: &mut BTreeSet<String>) -> Vec<(Str
 }
 
 /// Returns the names that an error offers in place of `PROBE`.
-fn expected(error: &str) -> BTreeSet<String> {
+fn suggested_names(error: &str) -> BTreeSet<String> {
     let (_, rest) = error.split_once(", expected ").unwrap();
     let list = rest.lines().next().unwrap().trim_start_matches("one of");
     let names = list

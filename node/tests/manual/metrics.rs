@@ -52,7 +52,7 @@ async fn reference_lists_every_metric() {
     config.tls.folder = directory.path().join("certs");
     // The HTTP client of `LocalCluster` does not use TLS.
     config.tls.plain_too = true;
-    // A shop with the default settings starts only at its first visit.
+    // A shop with the default settings starts only at its first visit, so change one to get its metrics.
     config.shop.limit_factor = 2;
     let local = crate::support::nodes::start(1, config);
     hold_a_seat(&local).await;

@@ -28,9 +28,8 @@ impl Walk<'_> {
         let mut sums = Balances::new();
         for event in self.events {
             for row in self.site.get(event, route)[list].as_array().unwrap() {
-                *sums
-                    .entry(row["account"].as_str().unwrap().into())
-                    .or_default() += amount(row);
+                let account = row["account"].as_str().unwrap();
+                *sums.entry(account.into()).or_default() += amount(row);
             }
         }
         sums.retain(|_, sum| *sum != 0);
@@ -51,11 +50,7 @@ impl Walk<'_> {
         let prefixes = self.events.map(|event| format!("{event}-"));
         eventually(|| {
             let (ledger, mut rows) = (self.ledger(), self.site.provider.statement()?);
-            rows.retain(|row| {
-                prefixes
-                    .iter()
-                    .any(|prefix| row.payment.starts_with(prefix))
-            });
+            rows.retain(|row| prefixes.iter().any(|it| row.payment.starts_with(it)));
             let stated = rows.iter().map(|row| row.amount).sum::<i64>() - self.dispute_fees();
             let accounts = [
                 "provider:sandbox",
@@ -75,17 +70,10 @@ impl Walk<'_> {
     fn report_total(&self, event: u64, name: &str, heading: &str) -> i64 {
         let report = self.site.get(event, &format!("reports/{name}"));
         let columns = report["columns"].as_array().unwrap();
-        let column = columns
-            .iter()
-            .position(|column| column["name"] == heading)
-            .unwrap();
+        let column = columns.iter().position(|it| it["name"] == heading).unwrap();
         let cents = |row: &Value| {
-            row[column]
-                .as_str()
-                .unwrap()
-                .replace('.', "")
-                .parse::<i64>()
-                .unwrap()
+            let digits = row[column].as_str().unwrap().replace('.', "");
+            digits.parse::<i64>().unwrap()
         };
         report["rows"].as_array().unwrap().iter().map(cents).sum()
     }
@@ -93,7 +81,7 @@ impl Walk<'_> {
     /// Checks all amounts. Returns the valid tickets of each order, and each buyer's payments net of refunds.
     fn compare(&self) -> Result<(Vec<Vec<u32>>, Vec<i64>)> {
         let ledger = self.await_provider(0);
-        let (mut net, mut shown) = (self.paid.clone(), vec![0; self.paid.len()]);
+        let (mut net, mut order_totals) = (self.paid.clone(), vec![0; self.paid.len()]);
         let (mut premiums, mut kept) = (0, 0);
         let (mut cash, mut profit, mut valid) = (self.cash, 0, Vec::new());
         // Add up what the node reports for each order, and check that the expected tickets are valid.
@@ -105,19 +93,16 @@ impl Walk<'_> {
                 order.route()
             );
             net[order.buyer] -= case.returned;
-            shown[order.buyer] += price.total;
+            order_totals[order.buyer] += price.total;
             cash -= case.returned_by_partner;
             profit += case.resale_profit;
             let details = self.site.get(order.event, &order.route());
             kept += details["kept"].as_i64().unwrap();
             // A resale's premium over face value is in the order's total, but not in the sales reports.
             premiums += details["resale_premium"].as_i64().unwrap().min(price.total);
-            let places: Vec<_> = self
-                .site
-                .tickets(order)
-                .iter()
-                .map(|(place, _)| *place)
-                .collect();
+            let tickets = self.site.tickets(order);
+            let places = Vec::from_iter(tickets.iter().map(|(position, _)| *position));
+            // `order.places` is `None` if the walk has no expectation of which tickets are valid.
             ensure!(
                 order.places.iter().all(|expected| *expected == places),
                 "{} has {places:?}",
@@ -126,25 +111,23 @@ impl Walk<'_> {
             valid.push(places);
         }
         // A buyer's orders may be worth less than was paid, because of kept money, but never more.
-        for (buyer, (net, shown)) in net.iter().zip(&shown).enumerate() {
+        for (buyer, (net, total)) in net.iter().zip(&order_totals).enumerate() {
             ensure!(
-                shown <= net,
-                "buyer {buyer} has paid {net}, and the orders show {shown}"
+                total <= net,
+                "buyer {buyer} has paid {net}, and the orders show {total}"
             );
         }
-        // Kept money that pays for a related order's lost discount is reported as sales.
+        // A refund can cost a related order its discount. Money withheld for that is kept according to the order, but
+        // the reports count it as sales.
         let reported = self
             .events
             .map(|event| self.report_total(event, "refunds", "kept"));
         let withheld = kept - reported.iter().sum::<i64>();
         ensure!(withheld >= 0);
         for name in ["sales", "channels"] {
-            let total: i64 = self
-                .events
-                .iter()
-                .map(|event| self.report_total(*event, name, "total"))
-                .sum();
-            ensure!(total + premiums == shown.iter().sum::<i64>() + withheld);
+            let totals = self.events.map(|it| self.report_total(it, name, "total"));
+            let total: i64 = totals.iter().sum();
+            ensure!(total + premiums == order_totals.iter().sum::<i64>() + withheld);
         }
         // The buyers' net payments must equal the money at the provider, the voucher value spent and the shop's cash.
         let by_card = balance(&ledger, "provider:sandbox") + self.dispute_fees();
@@ -160,11 +143,8 @@ impl Walk<'_> {
             settled == ledger,
             "the settlement has {settled:?}, the ledger {ledger:?}"
         );
-        self.compare_revenue(
-            &ledger,
-            net.iter().sum::<i64>() - profit,
-            valid.concat().len(),
-        )?;
+        let revenue = net.iter().sum::<i64>() - profit;
+        self.compare_revenue(&ledger, revenue, valid.concat().len())?;
         Ok((valid, net))
     }
 
@@ -238,10 +218,8 @@ impl Walk<'_> {
         }
         for event in self.events {
             for debt in site.get(event, "debts")["debts"].as_array().unwrap() {
-                let (id, amount) = (
-                    debt["debt_id"].as_str().unwrap(),
-                    debt["amount"].as_i64().unwrap(),
-                );
+                let id = debt["debt_id"].as_str().unwrap();
+                let amount = debt["amount"].as_i64().unwrap();
                 let body = json!({ "kind": debt["kind"], "amount": decimal(amount) });
                 site.post(event, &format!("debts/{id}/paid"), body).unwrap();
                 if debt["kind"] == "voucher" {

@@ -48,10 +48,9 @@ fn cancel_as_staff(walk: &mut Walk<'_>, verb: &str) -> Result<(i64, i64)> {
     let (order, places) = walk.pick_tickets()?;
     let site = walk.site;
     let retained = || {
-        site.price(&order).total
-            + site.get(order.event, &order.route())["kept"]
-                .as_i64()
-                .unwrap()
+        let total = site.price(&order).total;
+        let details = site.get(order.event, &order.route());
+        total + details["kept"].as_i64().unwrap()
     };
     let (returned, total) = (site.case(&order).returned, retained());
     let body = json!({ "places": places, "reason": "complaint" });
@@ -180,10 +179,7 @@ pub fn dispute(walk: &mut Walk<'_>) -> Result<()> {
     walk.await_provider(0);
     if outcome == "lost" {
         walk.paid[order.buyer] -= amount;
-        let affected = walk
-            .orders
-            .iter_mut()
-            .filter(|other| other.buyer == order.buyer);
+        let affected = walk.orders.iter_mut().filter(|it| it.buyer == order.buyer);
         affected.for_each(|other| other.places = None);
         walk.audit();
     }

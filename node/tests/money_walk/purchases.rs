@@ -12,7 +12,7 @@ use super::site::decimal;
 use super::{Order, Walk};
 use crate::support::partner::rpc;
 
-/// Adults, children and infants, on both sides of the discounts' thresholds.
+/// These lie on both sides of the discounts' thresholds.
 const PARTIES: [[u32; 3]; 8] = [
     [1, 0, 0],
     [2, 0, 1],
@@ -81,11 +81,8 @@ impl Walk<'_> {
             codes: basket.codes.clone(),
             ..Default::default()
         };
-        let quoted = rpc!(self.site, Prices.quote_tickets, quote)
-            .unwrap()
-            .price
-            .unwrap()
-            .total;
+        let quote = rpc!(self.site, Prices.quote_tickets, quote).unwrap();
+        let quoted = quote.price.unwrap().total;
         let held = rpc!(self.site, Sales.place_hold, basket).unwrap();
         assert_eq!(held.price.unwrap().total, quoted);
         (held.hold_id, quoted)
@@ -103,11 +100,8 @@ impl Walk<'_> {
     }
 
     fn start_payment(&self, event: u64, hold: Bytes) -> pb::Payment {
-        let started = rpc!(
-            self.site,
-            Payments.start_payment,
-            self.checkout(event, hold)
-        );
+        let request = self.checkout(event, hold);
+        let started = rpc!(self.site, Payments.start_payment, request);
         started.unwrap().payment.unwrap()
     }
 
@@ -122,10 +116,8 @@ impl Walk<'_> {
         let response = rpc!(self.site, AfterSale.make_deal, request)?;
         // A response with seats is already an order, so nothing is left to pay.
         let pending = response.payment.filter(|_| response.seats.is_empty());
-        Ok((
-            response.order_id,
-            pending.map_or(0, |payment| self.site.pay(event, payment)),
-        ))
+        let by_card = pending.map_or(0, |payment| self.site.pay(event, payment));
+        Ok((response.order_id, by_card))
     }
 
     /// Records an order, for a new buyer unless one is given. Returns the buyer.
@@ -191,6 +183,7 @@ pub fn debit(walk: &mut Walk<'_>, clears: bool) -> Result<()> {
     let mut id = debit.order_id.clone();
     submit(&debit.url, "do=debit").unwrap();
     let pending = site.await_payment(event, &id, Processing);
+    // A debit takes days to clear, so the deadline moves by about two weeks.
     assert!(pending.pay_until_ms > debit.pay_until_ms + 13 * 86_400_000);
     walk.await_provider(0);
     let route = format!("payments/{event}-{}/debit", hex::encode(&id));
@@ -315,11 +308,8 @@ pub fn resale(walk: &mut Walk<'_>) -> Result<()> {
         price: Some(price),
     };
     rpc!(site, AfterSale.offer_ticket, offer)?;
-    let (_, ticket) = site
-        .tickets(&old)
-        .into_iter()
-        .find(|(at, _)| *at == place)
-        .unwrap();
+    let mut tickets = site.tickets(&old).into_iter();
+    let (_, ticket) = tickets.find(|(at, _)| *at == place).unwrap();
     let resale = Deal::Resale(pb::Resale {
         ticket,
         price,

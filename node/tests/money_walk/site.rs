@@ -149,10 +149,10 @@ impl Site {
         let tickets = rpc!(self, Tickets.get_tickets, request)
             .unwrap_or_default()
             .tickets;
-        let place = |number: &str| number.split_once('-').unwrap().1.parse().unwrap();
+        let position = |number: &str| number.split_once('-').unwrap().1.parse().unwrap();
         tickets
             .into_iter()
-            .map(|ticket| (place(&ticket.number), ticket.number))
+            .map(|ticket| (position(&ticket.number), ticket.number))
             .collect()
     }
 

@@ -33,10 +33,8 @@ fn assert_status(status: &Status, code: Code, reason: &str) {
 async fn call_without_a_valid_key_is_refused() {
     let node = TestNode::open(1, 5).await;
     let mut sales = SalesServiceClient::new(node.channel.clone());
-    let missing = sales
-        .place_hold(Request::new(new_hold(&node, best(1))))
-        .await
-        .unwrap_err();
+    let request = Request::new(new_hold(&node, best(1)));
+    let missing = sales.place_hold(request).await.unwrap_err();
     assert_status(&missing, Code::Unauthenticated, "API_KEY_MISSING");
     let mut wrong = Request::new(new_hold(&node, best(1)));
     let key = "Bearer onsale_01010101_00000000000000000000000000000000";
@@ -107,10 +105,8 @@ async fn unknown_ids_and_duplicates_are_refused_with_a_reason() {
         (seats(&[(1, 0)]), "WRONG_SECTION_KIND"),
         (best(101), "TOO_MANY_SEATS"),
     ] {
-        let status = sales
-            .place_hold(node.auth(new_hold(&node, lines)))
-            .await
-            .unwrap_err();
+        let request = node.auth(new_hold(&node, lines));
+        let status = sales.place_hold(request).await.unwrap_err();
         assert_status(&status, Code::InvalidArgument, reason);
     }
 }
@@ -134,10 +130,8 @@ async fn an_oversized_message_is_refused() {
     let status = session.responses.message().await.unwrap_err();
     assert_status(&status, Code::InvalidArgument, "TOO_LARGE");
     // The connection is still usable.
-    sales
-        .place_hold(node.auth(new_hold(&node, best(1))))
-        .await
-        .unwrap();
+    let request = node.auth(new_hold(&node, best(1)));
+    sales.place_hold(request).await.unwrap();
 }
 
 #[tokio::test]
@@ -253,10 +247,8 @@ async fn rate_limited_partner_gets_a_retry_delay() {
     let delay = status.get_details_retry_info().unwrap().retry_delay;
     assert!(delay.unwrap() <= Duration::from_secs(1));
     // Other partners are not affected.
-    sales
-        .place_hold(node.auth_as(1, new_hold(&node, best(1))))
-        .await
-        .unwrap();
+    let request = node.auth_as(1, new_hold(&node, best(1)));
+    sales.place_hold(request).await.unwrap();
 }
 
 #[tokio::test]
@@ -288,10 +280,8 @@ async fn paused_sale_reports_its_phase() {
     let node = TestNode::open(1, 5).await;
     node.apply(domain::command::Command::PauseSale).await;
     let mut sales = SalesServiceClient::new(node.channel.clone());
-    let status = sales
-        .place_hold(node.auth(new_hold(&node, best(1))))
-        .await
-        .unwrap_err();
+    let request = node.auth(new_hold(&node, best(1)));
+    let status = sales.place_hold(request).await.unwrap_err();
     assert_eq!(status.code(), Code::FailedPrecondition);
     let details = status.get_error_details();
     assert_eq!(details.error_info().unwrap().metadata["phase"], "paused");

@@ -34,20 +34,14 @@ async fn changed_hold_shows_watchers_only_the_seats_that_differ() {
     let node = priced_node().await;
     let mut sales = SalesServiceClient::new(node.channel.clone());
     let request = new_hold(&node, vec![seats(&[1, 2, 3], "adult")]);
-    let held = sales
-        .place_hold(node.auth(request))
-        .await
-        .unwrap()
-        .into_inner();
+    let held = sales.place_hold(node.auth(request)).await;
+    let held = held.unwrap().into_inner();
     let watch = node.auth(WatchSeatsRequest {
         event_id: EVENT,
         from_revision: held.revision,
     });
-    let mut changes = SeatsServiceClient::new(node.channel.clone())
-        .watch_seats(watch)
-        .await
-        .unwrap()
-        .into_inner();
+    let mut watcher = SeatsServiceClient::new(node.channel.clone());
+    let mut changes = watcher.watch_seats(watch).await.unwrap().into_inner();
     // The change swaps seat 1 for seat 4, and makes seat 2 a child's. An invalid change must have no effect.
     let change = |code: &str| ChangeHoldRequest {
         event_id: EVENT,
@@ -57,26 +51,16 @@ async fn changed_hold_shows_watchers_only_the_seats_that_differ() {
         codes: vec![code.into()],
         ..Default::default()
     };
-    sales
-        .change_hold(node.auth(change("wrong")))
-        .await
-        .unwrap_err();
+    let unknown_code = node.auth(change("wrong"));
+    assert!(sales.change_hold(unknown_code).await.is_err());
     let without_lines = ChangeHoldRequest {
         lines: Vec::new(),
         ..change("friends")
     };
-    assert_eq!(
-        sales
-            .change_hold(node.auth(without_lines))
-            .await
-            .unwrap_err()
-            .code(),
-        Code::InvalidArgument
-    );
-    sales
-        .change_hold(node.auth(change("ｆｒｉｅｎｄｓ")))
-        .await
-        .unwrap();
+    let refused = sales.change_hold(node.auth(without_lines)).await;
+    assert_eq!(refused.unwrap_err().code(), Code::InvalidArgument);
+    let full_width_code = node.auth(change("ｆｒｉｅｎｄｓ"));
+    sales.change_hold(full_width_code).await.unwrap();
 
     let updates = changes.message().await.unwrap().unwrap().changes;
     let updates: Vec<_> = updates
@@ -91,10 +75,8 @@ async fn changed_hold_shows_watchers_only_the_seats_that_differ() {
     };
     let hold = sales.get_hold(node.auth(read)).await.unwrap().into_inner();
     let price = hold.price.unwrap();
-    assert_eq!(
-        (hold.tickets[0].seat, &*price.tickets[0].ticket_type),
-        (Some(2), "child")
-    );
+    assert_eq!(hold.tickets[0].seat, Some(2));
+    assert_eq!(price.tickets[0].ticket_type, "child");
     assert_eq!((price.total, hold.deadline_ms), (14_600, held.deadline_ms));
     assert_eq!(hold.codes, ["FRIENDS"]);
 }
@@ -114,12 +96,8 @@ async fn node_without_a_provider_sells_only_free_tickets() {
             source: String::new(),
         };
         node.apply(Command::SetPrices(Arc::new(list))).await;
-        let hold_id = sales
-            .place_hold(node.auth(new_hold(&node, best(1))))
-            .await
-            .unwrap()
-            .into_inner()
-            .hold_id;
+        let held = sales.place_hold(node.auth(new_hold(&node, best(1)))).await;
+        let hold_id = held.unwrap().into_inner().hold_id;
         let start = StartPaymentRequest {
             event_id: EVENT,
             idempotency_key: node.key(),

@@ -245,11 +245,9 @@ impl TestCluster {
         wait_for("all nodes know the event", async || {
             let knows = |node: &Node| {
                 let map = node.cluster.map();
+                let sale = map.sales.get(&EVENT);
                 map.keys.len() == 1
-                    && map
-                        .sales
-                        .get(&EVENT)
-                        .is_some_and(|sale| sale.state == cluster::map::SaleState::Opened)
+                    && sale.is_some_and(|it| it.state == cluster::map::SaleState::Opened)
             };
             self.nodes.iter().all(knows).then_some(())
         })
@@ -315,20 +313,14 @@ async fn any_node_forwards_writes_and_reads_to_the_owner() {
             name_seats: false,
         };
         let mut sales = SalesServiceClient::new(node.channel.clone());
-        let hold = sales
-            .get_hold(cluster.auth(request))
-            .await
-            .unwrap()
-            .into_inner();
+        let response = sales.get_hold(cluster.auth(request)).await;
+        let hold = response.unwrap().into_inner();
         assert_eq!(hold.seats, held.seats);
 
         let request = GetEventRequest { event_id: EVENT };
         let mut catalogue = CatalogueServiceClient::new(node.channel.clone());
-        let event = catalogue
-            .get_event(cluster.auth(request))
-            .await
-            .unwrap()
-            .into_inner();
+        let response = catalogue.get_event(cluster.auth(request)).await;
+        let event = response.unwrap().into_inner();
         assert_eq!(event.event.unwrap().seats.unwrap().held, 3);
 
         let mut seats = SeatsServiceClient::new(node.channel.clone());
@@ -336,20 +328,14 @@ async fn any_node_forwards_writes_and_reads_to_the_owner() {
             event_id: EVENT,
             linearizable: true,
         };
-        let snapshot = seats
-            .get_seats(cluster.auth(request))
-            .await
-            .unwrap()
-            .into_inner();
+        let response = seats.get_seats(cluster.auth(request)).await;
+        let snapshot = response.unwrap().into_inner();
         let request = WatchSeatsRequest {
             event_id: EVENT,
             from_revision: 0,
         };
-        let mut changes = seats
-            .watch_seats(cluster.auth(request))
-            .await
-            .unwrap()
-            .into_inner();
+        let response = seats.watch_seats(cluster.auth(request)).await;
+        let mut changes = response.unwrap().into_inner();
         let mut change_count = 0;
         loop {
             let next = changes.message().await.unwrap().unwrap();
@@ -373,8 +359,9 @@ async fn streams_survive_an_election_and_end_on_a_stale_node() {
     let cluster = TestCluster::start(3, 3).await;
     let group = cluster.nodes[0].cluster.map().sales[&EVENT].group;
     let leader = wait_for("a leader", async || cluster.nodes[0].cluster.leader(group)).await;
-    // A node's index is its ID minus one, so step 2 is the leader. The streams run on `node`, a follower.
-    let [leader, other, node] = [2, 0, 1].map(|step| &cluster.nodes[(leader as usize + step) % 3]);
+    // The streams run on `node`, a follower.
+    let leader_index = leader as usize - 1;
+    let [leader, other, node] = [0, 1, 2].map(|step| &cluster.nodes[(leader_index + step) % 3]);
     let mut sales = SalesServiceClient::new(node.channel.clone());
     let mut seats = SeatsServiceClient::new(node.channel.clone());
     let mut room = AdmissionServiceClient::new(node.channel.clone());
@@ -493,11 +480,11 @@ async fn an_event_of_a_season_is_gone_only_if_the_root_group_says_so() {
         round: 0,
     };
     for node in &cluster.nodes {
-        let reach = Arc::new(SaleAccess {
+        let access = Arc::new(SaleAccess {
             gateway: node.gateway.clone(),
             cluster: node.cluster.clone(),
         });
-        let events = OtherEvents::through(&reach);
+        let events = OtherEvents::through(&access);
         assert_eq!(
             events.ask(SaleId(unfinished), &command).await,
             StepReply::Nothing

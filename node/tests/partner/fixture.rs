@@ -320,9 +320,9 @@ impl TestNode {
     ) -> TestNode {
         let metrics = SaleMetrics::new(&prometheus::Registry::new()).unwrap();
         let faults = Faults::default();
-        let sales = Sales::start(actors_config, Arc::new(FixedClock), metrics, faults, 77)
-            .await
-            .unwrap();
+        let (clock, proposer_id) = (Arc::new(FixedClock), 77);
+        let sales = Sales::start(actors_config, clock, metrics, faults, proposer_id);
+        let sales = sales.await.unwrap();
         // Start the fake log, with this node leading group 1 in term 1.
         let (proposals, queue) = mpsc::channel(64);
         let (committing, enabled) = watch::channel(true);
@@ -415,7 +415,6 @@ impl TestNode {
         endpoint.connect().await.unwrap()
     }
 
-    /// Opens another connection.
     pub async fn connect(&self) -> Channel {
         self.endpoint.connect().await.unwrap()
     }

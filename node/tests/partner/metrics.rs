@@ -38,14 +38,10 @@ async fn calls_are_counted_by_method_and_code_and_timed() {
     assert_eq!(requests("place_hold", "OK"), 3.0);
     assert_eq!(requests("place_hold", "UNAUTHENTICATED"), 1.0);
     assert_eq!(requests("place_hold", "INVALID_ARGUMENT"), 1.0);
-    assert_eq!(
-        value(&text, "onsale_rpc_seconds_count{method=\"place_hold\"}"),
-        5.0
-    );
-    assert_eq!(
-        value(&text, "onsale_rpc_in_flight{method=\"place_hold\"}"),
-        0.0
-    );
+    let timed = "onsale_rpc_seconds_count{method=\"place_hold\"}";
+    assert_eq!(value(&text, timed), 5.0);
+    let in_flight = "onsale_rpc_in_flight{method=\"place_hold\"}";
+    assert_eq!(value(&text, in_flight), 0.0);
     let answered = "onsale_gateway_answer_seconds_count{command=\"hold\",entry=\"unary\"}";
     assert_eq!(value(&text, answered), 3.0);
 }
@@ -110,8 +106,6 @@ async fn sessions_are_counted_by_message_and_when_they_end() {
     session.responses.message().await.unwrap_err();
     let text = node.scrape();
     assert_eq!(value(&text, ended), 1.0);
-    assert_eq!(
-        value(&text, "onsale_rpc_in_flight{method=\"session\"}"),
-        0.0
-    );
+    let in_flight = "onsale_rpc_in_flight{method=\"session\"}";
+    assert_eq!(value(&text, in_flight), 0.0);
 }

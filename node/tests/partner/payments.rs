@@ -94,15 +94,10 @@ async fn hold_can_be_paid_by_bank_transfer_after_an_abandoned_payment() {
         order_id: card.idempotency_key.clone(),
     };
     payments.start_payment(node.auth(card)).await.unwrap();
-    let foreign = payments
-        .abandon_payment(node.auth_as(1, abandon.clone()))
-        .await;
-    assert_eq!(error_reason(foreign), "UNKNOWN_PAYMENT");
-    let ended = payments
-        .abandon_payment(node.auth(abandon))
-        .await
-        .unwrap()
-        .into_inner();
+    let by_other_partner = payments.abandon_payment(node.auth_as(1, abandon.clone()));
+    assert_eq!(error_reason(by_other_partner.await), "UNKNOWN_PAYMENT");
+    let ended = payments.abandon_payment(node.auth(abandon)).await;
+    let ended = ended.unwrap().into_inner();
     assert_eq!(ended.payment.unwrap().state(), PaymentState::Closing);
 
     let transfer = || StartPaymentRequest {
@@ -119,12 +114,8 @@ async fn hold_can_be_paid_by_bank_transfer_after_an_abandoned_payment() {
         .into();
     node.apply(domain::command::Service::SetPolicy { policy }.into())
         .await;
-    let started = payments
-        .start_payment(node.auth(transfer()))
-        .await
-        .unwrap()
-        .into_inner();
-    let started = started.payment.unwrap();
+    let started = payments.start_payment(node.auth(transfer())).await;
+    let started = started.unwrap().into_inner().payment.unwrap();
     assert_eq!(started.state(), PaymentState::Processing);
     assert_eq!(started.pay_until_ms, started.started_at_ms + 3_600_000);
     assert_eq!(started.transfer.unwrap().iban, "GB82WEST12345698765432");
@@ -138,10 +129,8 @@ async fn hold_becomes_an_order_when_its_charge_arrives() {
     let request = start_request(&node, &hold_id);
     let started = payments.start_payment(node.auth(request.clone())).await;
     let started = started.unwrap().into_inner().payment.unwrap();
-    assert_eq!(
-        (started.state(), started.amount),
-        (PaymentState::Awaiting, 14_600)
-    );
+    assert_eq!(started.state(), PaymentState::Awaiting);
+    assert_eq!(started.amount, 14_600);
     let url = &started.url;
     let page = "https://pay.example/pay?payment=4711-";
     assert!(url.starts_with(page), "{url}");
@@ -177,10 +166,8 @@ async fn hold_becomes_an_order_when_its_charge_arrives() {
     };
     sales.cancel_order(node.auth(cancel)).await.unwrap();
     let ended = get_payment(&node, 0, &started.order_id).await.unwrap();
-    assert_eq!(
-        (ended.state(), ended.refund_due),
-        (PaymentState::Over, 14_600)
-    );
+    assert_eq!(ended.state(), PaymentState::Over);
+    assert_eq!(ended.refund_due, 14_600);
 }
 
 /// A buyer who released seats does not get them back by paying on a page that was left open.
@@ -206,10 +193,8 @@ async fn charge_for_a_released_hold_is_refunded() {
     assert_eq!(closing.state(), PaymentState::Closing);
     record_charge(&node, &order_id, "ch_1", 14_600).await;
     let ended = get_payment(&node, 0, &order_id).await.unwrap();
-    assert_eq!(
-        (ended.state(), ended.refund_due),
-        (PaymentState::Over, 14_600)
-    );
+    assert_eq!(ended.state(), PaymentState::Over);
+    assert_eq!(ended.refund_due, 14_600);
 }
 
 /// A large partner starts many payments at once, and gets the same results as from unary calls.
@@ -309,11 +294,8 @@ async fn order_feed_reports_a_partners_own_orders_and_their_changes() {
         position: position.to_owned(),
         heartbeats: false,
     };
-    let mut feed = sales
-        .watch_orders(node.auth(follow("")))
-        .await
-        .unwrap()
-        .into_inner();
+    let feed = sales.watch_orders(node.auth(follow(""))).await;
+    let mut feed = feed.unwrap().into_inner();
     let first = feed.message().await.unwrap().unwrap();
     let ids: Vec<&Bytes> = first.orders.iter().map(|order| &order.order_id).collect();
     assert_eq!(ids, [&orders[0], &orders[2]]);
@@ -330,23 +312,15 @@ async fn order_feed_reports_a_partners_own_orders_and_their_changes() {
     assert_eq!(second.orders[0].state(), OrderState::Cancelled);
 
     // A client that reconnects resumes from its last position.
-    let mut resumed = sales
-        .watch_orders(node.auth(follow(&first.position)))
-        .await
-        .unwrap()
-        .into_inner();
+    let resumed = sales.watch_orders(node.auth(follow(&first.position))).await;
+    let mut resumed = resumed.unwrap().into_inner();
     let missed = resumed.message().await.unwrap().unwrap();
     assert_eq!(missed, second);
     let mut with_heartbeats = follow(&first.position);
     with_heartbeats.heartbeats = true;
     let stream = sales.watch_orders(node.auth(with_heartbeats)).await;
-    let backlog = stream
-        .unwrap()
-        .into_inner()
-        .message()
-        .await
-        .unwrap()
-        .unwrap();
+    let mut stream = stream.unwrap().into_inner();
+    let backlog = stream.message().await.unwrap().unwrap();
     assert_eq!(backlog.orders, missed.orders);
     assert!(backlog.caught_up && !missed.caught_up);
     for position in ["soon", "1.0.0.0"] {

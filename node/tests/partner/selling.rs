@@ -103,40 +103,30 @@ async fn hold_becomes_an_order_and_cancelling_it_frees_the_seats() {
     let node = TestNode::open(2, 50).await;
     let mut sales = SalesServiceClient::new(node.channel.clone());
     let request = new_hold(&node, best(4));
-    let held = sales
-        .place_hold(node.auth(request.clone()))
-        .await
-        .unwrap()
-        .into_inner();
+    let response = sales.place_hold(node.auth(request.clone())).await;
+    let held = response.unwrap().into_inner();
     assert_eq!(held.hold_id, request.idempotency_key);
     assert_eq!(held.deadline_ms, NOW_MS + 60_000);
     assert_eq!(held.seats.iter().map(|run| run.count).sum::<u32>(), 4);
 
     // A retry gets the first answer.
-    let retry = sales
-        .place_hold(node.auth(request))
-        .await
-        .unwrap()
-        .into_inner();
+    let response = sales.place_hold(node.auth(request)).await;
+    let retry = response.unwrap().into_inner();
     assert_eq!(
         (retry.hold_id, retry.seats, retry.revision),
         (held.hold_id.clone(), held.seats.clone(), held.revision)
     );
 
+    // Only the partner that placed the hold can read it.
     let hold = GetHoldRequest {
         event_id: EVENT,
         hold_id: held.hold_id.clone(),
         name_seats: false,
     };
-    let stored = sales
-        .get_hold(node.auth(hold.clone()))
-        .await
-        .unwrap()
-        .into_inner();
-    assert_eq!(
-        (stored.deadline_ms, &stored.seats),
-        (held.deadline_ms, &held.seats)
-    );
+    let response = sales.get_hold(node.auth(hold.clone())).await;
+    let stored = response.unwrap().into_inner();
+    assert_eq!(stored.deadline_ms, held.deadline_ms);
+    assert_eq!(stored.seats, held.seats);
     let foreign = sales.get_hold(node.auth_as(1, hold)).await.unwrap_err();
     assert_eq!(foreign.code(), Code::PermissionDenied);
 
@@ -152,6 +142,7 @@ async fn hold_becomes_an_order_and_cancelling_it_frees_the_seats() {
         .into_inner();
     assert_eq!(extended.deadline_ms, NOW_MS + 120_000);
 
+    // Confirming the hold creates a paid order with the same seats.
     let confirmed = sales
         .confirm_hold(node.auth(ConfirmHoldRequest {
             event_id: EVENT,
@@ -169,11 +160,8 @@ async fn hold_becomes_an_order_and_cancelling_it_frees_the_seats() {
         order_id: confirmed.order_id.clone(),
         name_seats: true,
     };
-    let stored = sales
-        .get_order(node.auth(order.clone()))
-        .await
-        .unwrap()
-        .into_inner();
+    let response = sales.get_order(node.auth(order.clone())).await;
+    let stored = response.unwrap().into_inner();
     assert_eq!(stored.state(), OrderState::Paid);
     assert_eq!(stored.payment_reference, "pay-1");
     let held: u32 = stored.seats.iter().map(|run| run.count).sum();
@@ -181,6 +169,7 @@ async fn hold_becomes_an_order_and_cancelling_it_frees_the_seats() {
     assert_eq!(named, held);
     assert_eq!(stored.names[0].section, "Section 0");
 
+    // Cancelling the order makes all 70 places available again.
     sales
         .cancel_order(node.auth(CancelOrderRequest {
             event_id: EVENT,
@@ -189,11 +178,8 @@ async fn hold_becomes_an_order_and_cancelling_it_frees_the_seats() {
         }))
         .await
         .unwrap();
-    let stored = sales
-        .get_order(node.auth(order))
-        .await
-        .unwrap()
-        .into_inner();
+    let response = sales.get_order(node.auth(order)).await;
+    let stored = response.unwrap().into_inner();
     assert_eq!(stored.state(), OrderState::Cancelled);
     let event = CatalogueServiceClient::new(node.channel.clone())
         .get_event(node.auth(GetEventRequest { event_id: EVENT }))
@@ -381,5 +367,5 @@ async fn call_waits_for_a_new_leader() {
         node.set_leader(true).await;
     };
     let (held, ()) = tokio::join!(call, election);
-    held.unwrap();
+    held.expect("the call succeeds once there is a leader");
 }

@@ -88,7 +88,10 @@ fn failed_with(answer: &Answer, expected: FailureReason) -> bool {
     matches!(answer, Answer::Failed { reason, .. } if *reason == expected)
 }
 
-/// Encodes a packed call: a 32-byte header, followed by the body. Kind 1 places a hold, and kind 4 confirms one.
+const PLACE_HOLD: u8 = 1;
+const CONFIRM_HOLD: u8 = 4;
+
+/// Encodes a packed call: a 32-byte header, followed by the body.
 fn pack(kind: u8, call_id: u32, key: &[u8], body: &[u8]) -> Vec<u8> {
     let mut bytes = Vec::new();
     bytes.extend((32 + body.len() as u16).to_le_bytes());
@@ -109,13 +112,13 @@ pub fn hold_one(call_id: u32, key: &Bytes) -> Vec<u8> {
     body.extend(1_u16.to_le_bytes()); // quantity
     body.extend(u16::MAX.to_le_bytes()); // any category
     body.extend([0, 0]); // no flags, no sections
-    pack(1, call_id, key, &body)
+    pack(PLACE_HOLD, call_id, key, &body)
 }
 
 /// Encodes a packed confirmation. `key` is also the order's ID, and the payment reference is length-prefixed.
 fn confirm(call_id: u32, key: &[u8], hold: &[u8]) -> Vec<u8> {
     let body = [hold, key, &[3], b"pay"].concat();
-    pack(4, call_id, key, &body)
+    pack(CONFIRM_HOLD, call_id, key, &body)
 }
 
 #[tokio::test]
@@ -359,7 +362,7 @@ async fn throttled_session_does_not_slow_other_partners() {
         refused += decode(&response.unwrap().packed).count();
     }
     let mut other = Session::open_as(1, &node, node.connect().await, None).await;
-    // The other partner's refusals are counted separately, and its call that fits in the queue succeeds.
+    // The other partner's batch of 11 overflows the queue of 10 and is refused promptly. Its single call succeeds.
     let many = (0..11).flat_map(|id| hold_one(id, &node.key())).collect();
     other.send(vec![], many).await;
     other.send(vec![], hold_one(11, &node.key())).await;

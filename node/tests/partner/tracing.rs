@@ -85,10 +85,8 @@ async fn one_trace_covers_the_node_that_was_called_and_the_owner() {
     let entry = (owner + 1) % 3;
     let mut sales = SalesServiceClient::new(cluster.nodes[entry].channel.clone());
     // Warm up with an untraced call, because the connection between the two nodes may not be open yet.
-    sales
-        .place_hold(cluster.auth(cluster.hold_request()))
-        .await
-        .unwrap();
+    let warm_up = cluster.auth(cluster.hold_request());
+    sales.place_hold(warm_up).await.unwrap();
     let request = traced(cluster.auth(cluster.hold_request()), true);
     let response = sales.place_hold(request).await.unwrap();
     let parent = traceparent(response.metadata()).unwrap();
@@ -227,10 +225,8 @@ async fn malformed_message_is_traced_only_if_authenticated() {
         let is_anonymous = request.metadata().get("authorization").is_none();
         client.ready().await.unwrap();
         let codec: ProstCodec<Unreadable, PlaceHoldResponse> = ProstCodec::default();
-        let refused = client
-            .unary(traced(request, true), path.clone(), codec)
-            .await;
-        let refused = refused.unwrap_err();
+        let call = client.unary(traced(request, true), path.clone(), codec);
+        let refused = call.await.unwrap_err();
         assert_eq!(refused.code() == Code::Unauthenticated, is_anonymous);
         assert_eq!(traceparent(refused.metadata()).is_none(), is_anonymous);
     }

@@ -116,7 +116,7 @@ const GROWTH_KIB_MAX: u64 = 32 << 10;
 
 /// Reruns the current test in a child process, so that no other test affects its memory use. Returns `true` in the
 /// child, and `false` in the parent once the child has passed.
-fn isolate() -> bool {
+fn rerun_in_child() -> bool {
     const ALONE: &str = "ONSALE_TEST_ALONE";
     if std::env::var_os(ALONE).is_some() {
         return true;
@@ -138,7 +138,7 @@ fn isolate() -> bool {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "slow: sends a million calls"]
 async fn joins_for_unknown_events_leave_no_state() {
-    if !isolate() {
+    if !rerun_in_child() {
         return;
     }
     let node = TestNode::open(1, 1).await;
@@ -210,10 +210,8 @@ async fn visitor_keys_are_scoped_to_their_partner() {
     let first = places(&node, 0, &[7]).await;
     let second = places(&node, 1, &[7]).await;
     assert_eq!(first[0].phase(), VisitorPhase::Left);
-    assert_eq!(
-        (second[0].phase(), second[0].number),
-        (VisitorPhase::Lobby, 1)
-    );
+    assert_eq!(second[0].phase(), VisitorPhase::Lobby);
+    assert_eq!(second[0].number, 1);
 }
 
 /// Two partners that share buyer keys add the same hundred visitors concurrently. Each visitor belongs to exactly one.
@@ -281,10 +279,8 @@ async fn visitor_who_rejoins_goes_to_the_back() {
             joined.unwrap();
         }
         let place = places(&node, 0, &[1]).await[0];
-        assert_eq!(
-            (place.phase(), place.number),
-            (VisitorPhase::Lobby, 3 + round)
-        );
+        assert_eq!(place.phase(), VisitorPhase::Lobby);
+        assert_eq!(place.number, 3 + round);
     }
     let others = places(&node, 0, &[2, 3]).await;
     assert_eq!([others[0].number, others[1].number], [1, 2]);
@@ -381,15 +377,15 @@ fn trust(purpose: Purpose) -> Trust {
 async fn required_enqueue_token_is_checked_on_every_kind_of_join() {
     let (node, mut client) = open_lobby().await;
     node.trust(EVENT, 1, trust(Purpose::Enqueue));
-    let with = |visitor: u128, token: String| JoinRequest {
+    let join_with = |visitor: u128, token: String| JoinRequest {
         enqueue_token: token,
         ..join(EVENT, visitor)
     };
     let without = client.join(node.auth(join(EVENT, 1))).await;
     assert_eq!(error_reason(without), "PASS_INVALID");
-    let foreign = client.join(node.auth(with(1, token(2)))).await;
+    let foreign = client.join(node.auth(join_with(1, token(2)))).await;
     assert_eq!(error_reason(foreign), "PASS_INVALID");
-    let joined = client.join(node.auth(with(1, token(1)))).await;
+    let joined = client.join(node.auth(join_with(1, token(1)))).await;
     joined.unwrap();
 
     let many = |visitors: &[u128], tokens: Vec<String>| JoinManyRequest {
@@ -420,7 +416,11 @@ async fn required_enqueue_token_is_checked_on_every_kind_of_join() {
 
     // In a session, only visitor 8 has a valid token. Visitor 11 joins in the packed binary form, without one.
     let mut session = Session::open(&node).await;
-    let nested = [with(8, token(8)), with(9, token(8)), join(EVENT, 10)];
+    let nested = [
+        join_with(8, token(8)),
+        join_with(9, token(8)),
+        join(EVENT, 10),
+    ];
     let nested = (8..).zip(nested).map(|(call_id, join)| SessionCall {
         call_id,
         call: Some(Call::Join(join)),

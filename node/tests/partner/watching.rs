@@ -19,6 +19,13 @@ fn watch(from_revision: u64) -> WatchSeatsRequest {
     }
 }
 
+/// Holds the best `quantity` seats.
+async fn hold(node: &TestNode, quantity: u32) {
+    let mut sales = SalesServiceClient::new(node.channel.clone());
+    let request = node.auth(new_hold(node, best(quantity)));
+    sales.place_hold(request).await.unwrap();
+}
+
 async fn snapshot(node: &TestNode) -> GetSeatsResponse {
     SeatsServiceClient::new(node.channel.clone())
         .get_seats(node.auth(GetSeatsRequest {
@@ -40,18 +47,11 @@ fn held(snapshot: &GetSeatsResponse) -> Vec<u32> {
 #[tokio::test]
 async fn snapshot_plus_changes_equals_the_next_snapshot() {
     let node = TestNode::open(4, 5).await;
-    let mut sales = SalesServiceClient::new(node.channel.clone());
-    sales
-        .place_hold(node.auth(new_hold(&node, best(3))))
-        .await
-        .unwrap();
+    hold(&node, 3).await;
     let before = snapshot(&node).await;
     assert_eq!((before.sections.len(), held(&before).len()), (2, 3));
     for quantity in 1..=4 {
-        sales
-            .place_hold(node.auth(new_hold(&node, best(quantity))))
-            .await
-            .unwrap();
+        hold(&node, quantity).await;
     }
     let after = snapshot(&node).await;
     let mut changes = SeatsServiceClient::new(node.channel.clone())
@@ -78,10 +78,7 @@ async fn snapshot_plus_changes_equals_the_next_snapshot() {
     assert_eq!((revision, seats), (after.revision, held(&after)));
 
     // Later changes arrive on the same stream.
-    sales
-        .place_hold(node.auth(new_hold(&node, best(1))))
-        .await
-        .unwrap();
+    hold(&node, 1).await;
     let next = changes.next().await.unwrap().unwrap();
     assert_eq!(next.changes.len(), 1);
 }
@@ -115,12 +112,8 @@ async fn watch_from_a_compacted_or_future_revision_is_refused() {
         ..actors::Config::default()
     };
     let node = TestNode::open_with(onsale_grpc::Config::default(), actors_config, 4, 5).await;
-    let mut sales = SalesServiceClient::new(node.channel.clone());
     for _ in 0..8 {
-        sales
-            .place_hold(node.auth(new_hold(&node, best(1))))
-            .await
-            .unwrap();
+        hold(&node, 1).await;
     }
     let mut seats = SeatsServiceClient::new(node.channel.clone());
     let status = seats.watch_seats(node.auth(watch(0))).await.unwrap_err();

@@ -92,11 +92,8 @@ fn accounts_of_every_kind_sell_after_a_restart_and_keep_their_secrets() {
         let path = format!("/v1/payment-accounts/{}", env.config.name);
         site.ok(&opera.key, &format!("POST {path}/test"), form(env));
         site.ok(&opera.key, &format!("PUT {path}"), form(env));
-        site.ok(
-            &opera.key,
-            &format!("PUT {path}"),
-            json!({ "label": "主账户" }),
-        );
+        let relabel = json!({ "label": "主账户" });
+        site.ok(&opera.key, &format!("PUT {path}"), relabel);
     }
     site.local.kill(0);
     site.local.restart(0).unwrap();
@@ -131,12 +128,8 @@ fn account_serves_only_the_events_of_its_organiser() {
         [json!(["opera"]), json!(["sandbox"])]
     );
     site.fails(&club.key, SAVE_ACCOUNT, form(&club_env), "already in use");
-    site.fails(
-        &club.key,
-        "PUT /v1/payment-accounts/Sandbox",
-        form(&club_env),
-        "already in use",
-    );
+    let reserved_name = "PUT /v1/payment-accounts/Sandbox";
+    site.fails(&club.key, reserved_name, form(&club_env), "already in use");
     assert_eq!(
         site.ok(&club.key, "GET /v1/payment-accounts", Null)["accounts"],
         json!([])
@@ -145,12 +138,8 @@ fn account_serves_only_the_events_of_its_organiser() {
 
     // Club's account can neither be attached to Opera's event, nor pay for it with a genuine charge.
     let bind = format!("PUT /v1/events/{}/payment-accounts", opera.event);
-    site.fails(
-        &site.operator,
-        &bind,
-        json!({ "accounts": ["club"] }),
-        "event's organiser",
-    );
+    let foreign = json!({ "accounts": ["club"] });
+    site.fails(&site.operator, &bind, foreign, "event's organiser");
     for other in ["club", "sandbox"] {
         assert_eq!(
             site.start_payment(opera.event, other).unwrap_err().code(),
@@ -163,11 +152,8 @@ fn account_serves_only_the_events_of_its_organiser() {
     assert_eq!(site.state(opera.event, &payment), PaymentState::Awaiting);
 
     // The same merchant under a second name does not make a second charge.
-    site.ok(
-        &opera.key,
-        "PUT /v1/payment-accounts/again",
-        form(&opera_env),
-    );
+    let save_again = "PUT /v1/payment-accounts/again";
+    site.ok(&opera.key, save_again, form(&opera_env));
     site.pay(&opera_env, &payment);
     site.deliver(&opera_env, &["again", "opera"]);
     let usage = site.ok(&opera.key, &bind.replace("PUT", "GET"), Null)["usage"].take();
@@ -175,25 +161,17 @@ fn account_serves_only_the_events_of_its_organiser() {
         usage,
         json!({ "opera": { "paid_orders": 1, "unfinished_payments": 0 } })
     );
-    site.fails(
-        &opera.key,
-        &bind,
-        json!({ "accounts": ["sandbox"] }),
-        "event's organiser",
-    );
-    site.ok(
-        &site.operator,
-        &bind,
-        json!({ "accounts": ["Sandbox", "opera", "opera"] }),
-    );
+
+    // Only an operator can attach the sandbox. Names ignore case, and duplicates are dropped.
+    let sandbox = json!({ "accounts": ["sandbox"] });
+    site.fails(&opera.key, &bind, sandbox, "event's organiser");
+    let repeated = json!({ "accounts": ["Sandbox", "opera", "opera"] });
+    site.ok(&site.operator, &bind, repeated);
     assert_eq!(site.offered(opera.event), json!(["sandbox", "opera"]));
 
-    // After a transfer, the former account refunds its own payments and cannot claim new ones.
-    site.ok(
-        &site.operator,
-        &format!("PATCH /v1/events/{}", opera.event),
-        json!({ "organiser": "Club" }),
-    );
+    // After the event passes to Club, the former account refunds its own payments and cannot claim new ones.
+    let edit_event = format!("PATCH /v1/events/{}", opera.event);
+    site.ok(&site.operator, &edit_event, json!({ "organiser": "Club" }));
     assert_eq!(site.offered(opera.event), json!(["club"]));
     let later = site.start_payment(opera.event, "").unwrap();
     pay_elsewhere(&opera_env, opera.event, &later);
@@ -243,11 +221,8 @@ fn removed_account_stays_until_its_refunds_are_done() {
     site.ok(&opera.key, SAVE_ACCOUNT, form(&env));
     let payment = site.buy(opera.event, &env, "opera");
     let remove = |query: &str| {
-        site.ok(
-            &opera.key,
-            &format!("DELETE /v1/payment-accounts/opera{query}"),
-            Null,
-        )
+        let route = format!("DELETE /v1/payment-accounts/opera{query}");
+        site.ok(&opera.key, &route, Null)
     };
     // A paid order may still need a refund, so the account only stops taking new payments.
     assert_eq!(

@@ -44,10 +44,8 @@ fn a_burst_of_buyers_waits_and_opens_no_breaker() {
     wait_for("every 429 is counted", || {
         (venue.metric("onsale_provider_rate_limited_total") >= refused).then_some(())
     });
-    assert_eq!(
-        venue.metric("onsale_breaker_deferred_calls_total{kind=\"payment\"}"),
-        0
-    );
+    let deferred = venue.metric("onsale_breaker_deferred_calls_total{kind=\"payment\"}");
+    assert_eq!(deferred, 0);
     assert_eq!(venue.env.server.store().trades.len(), 100);
 }
 
@@ -108,16 +106,15 @@ fn benchmark_buyers_with_5000_payments_open() {
         venue.env.server.limits.enable();
         let polls = || venue.metric("onsale_provider_requests_total{priority=\"poll\"}");
         let (buyers, polls_before) = (venue.start_payments(800), polls());
+        // 20 buyers arrive per second.
         let waits = open_links(&venue, &buyers, Duration::from_millis(50));
         let (polls, refused) = (polls() - polls_before, venue.env.server.limits.refused());
+        let (p50, p99) = (waits[waits.len() / 2], waits[waits.len() * 99 / 100]);
         println!(
-            "{nodes} nodes: no error page, p50 {:?}, p99 {:?}, {polls} polls, {refused} HTTP 429",
-            waits[400], waits[792]
+            "{nodes} nodes: no error page, p50 {p50:?}, p99 {p99:?}, {polls} polls, {refused} HTTP 429"
         );
-        let open = venue
-            .events
-            .iter()
-            .map(|it| venue.local.api().payments(*it).unwrap().open);
+        let events = venue.events.iter();
+        let open = events.map(|it| venue.local.api().payments(*it).unwrap().open);
         assert_eq!(open.sum::<u32>(), 5_800);
         assert!(polls > 0);
     }

@@ -268,12 +268,8 @@ fn assert_return_completes_order(node: &TestNode, env: &TestEnv) {
     let Some(NextAction::Address(back)) = back else {
         panic!("{back:?}")
     };
-    let path = back
-        .strip_prefix(PUBLIC_URL)
-        .unwrap()
-        .split('?')
-        .next()
-        .unwrap();
+    let relative_url = back.strip_prefix(PUBLIC_URL).unwrap();
+    let path = relative_url.split('?').next().unwrap();
     assert!(
         attributes.contains(&format!("Path={path};")) && attributes.contains("Secure"),
         "{attributes}"
@@ -295,10 +291,8 @@ fn assert_link_expires_with_hold(node: &TestNode, env: &TestEnv) {
     let tampered = payment.url.replace("/page/A", "/page/B");
     assert_eq!(node.visit("GET", &tampered, &empty).status, 404);
     let hold = uuid::Uuid::from_slice(&payment.hold_id).unwrap();
-    node.run(
-        env,
-        &format!("ctl holds release {hold} --event {}", node.event),
-    );
+    let release = format!("ctl holds release {hold} --event {}", node.event);
+    node.run(env, &release);
     let redirect = next_step(&node.visit("GET", &payment.url, &empty));
     assert!(
         matches!(&redirect, Some(NextAction::Address(url)) if url.starts_with(PUBLIC_URL) && url.contains("/back/")),

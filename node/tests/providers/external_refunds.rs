@@ -80,11 +80,8 @@ fn refund_discovers_a_dashboard_refund_whose_webhook_was_lost() {
         refund_in_dashboard(&env, 1_000);
         let account = new_client(&env, 0);
         let charge = account.refund(&refund).unwrap().charges.remove(0);
-        assert_eq!(
-            (charge.remaining_amount(), charge.refunds.len()),
-            (9_000, 0),
-            "{name}"
-        );
+        assert_eq!(charge.remaining_amount(), 9_000, "{name}");
+        assert_eq!(charge.refunds, [], "{name}");
         (refund.number, refund.amount) = (1, 9_000);
         account.refund(&refund).unwrap();
         assert_eq!(env.tally(&refund.terms).refunds, [1_000, 9_000], "{name}");
@@ -108,11 +105,8 @@ fn lost_dispute_has_the_amount_that_moved() {
             _ => paypal_dispute(&env),
         };
         let dispute = charge_from(&env, &webhook).dispute.unwrap();
-        assert_eq!(
-            (dispute.state, dispute.amount),
-            (DisputeState::Lost, 2_000),
-            "{name}"
-        );
+        assert_eq!(dispute.state, DisputeState::Lost, "{name}");
+        assert_eq!(dispute.amount, 2_000, "{name}");
     }
 }
 
@@ -122,14 +116,11 @@ fn paypal_dispute_counts_once_and_a_further_refund_is_added() {
         let (env, _) = paid_order("paypal");
         env.server.store().quirk = "dispute RESOLVED_BUYER_FAVOUR";
         env.server.store().settled = Some(2_000);
-        assert_eq!(
-            charge_from(&env, &report(&env, 2_000)).remaining_amount(),
-            8_000
-        );
-        assert_eq!(
-            charge_from(&env, &refund_in_dashboard(&env, 500)).remaining_amount(),
-            7_500
-        );
+        // PayPal reports the disputed 20.00 a second time, as a refund or a reversal.
+        let charge = charge_from(&env, &report(&env, 2_000));
+        assert_eq!(charge.remaining_amount(), 8_000);
+        let charge = charge_from(&env, &refund_in_dashboard(&env, 500));
+        assert_eq!(charge.remaining_amount(), 7_500);
     }
 }
 

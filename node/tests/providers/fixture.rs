@@ -32,7 +32,7 @@ pub struct Venue {
     pub events: Vec<u64>,
     pub partner_key: String,
     keys: Mutex<IdGenerator>,
-    visits: AtomicUsize,
+    next_node: AtomicUsize,
 }
 
 impl Venue {
@@ -50,7 +50,7 @@ impl Venue {
             events: Vec::new(),
             partner_key: api.create_partner("A shop").unwrap().key,
             keys: Mutex::new(new_keys(7)),
-            visits: AtomicUsize::new(0),
+            next_node: AtomicUsize::new(0),
         };
         for node in 1..=nodes as u64 {
             let created = venue.ctl("--json events create --name Concert --plan plan.toml");
@@ -78,7 +78,7 @@ impl Venue {
             .arg("ctl")
             .args(args.split(' '))
             .current_dir(self.env.dir.path())
-            .env("ONSALE_URL", self.url())
+            .env("ONSALE_URL", self.next_url())
             .env("ONSALE_KEY", self.local.operator_key())
             .output()
             .unwrap();
@@ -128,15 +128,12 @@ impl Venue {
     }
 
     pub fn visit(&self, payment: &Payment, message: &Message) -> Reply {
-        browser::send(
-            "GET",
-            &payment.url.replacen(PUBLIC_URL, &self.url(), 1),
-            message,
-        )
+        let url = payment.url.replacen(PUBLIC_URL, &self.next_url(), 1);
+        browser::send("GET", &url, message)
     }
 
     pub fn deliver(&self, webhook: &Message) -> u16 {
-        let url = format!("{}/payments/{}/news", self.url(), self.env.config.name);
+        let url = format!("{}/payments/{}/news", self.next_url(), self.env.config.name);
         browser::send("POST", &url, webhook).status
     }
 
@@ -150,9 +147,9 @@ impl Venue {
         values.sum()
     }
 
-    fn url(&self) -> String {
+    fn next_url(&self) -> String {
         let nodes = self.local.nodes();
-        let node = &nodes[self.visits.fetch_add(1, Relaxed) % nodes.len()];
+        let node = &nodes[self.next_node.fetch_add(1, Relaxed) % nodes.len()];
         format!("http://{}", node.http_address)
     }
 }

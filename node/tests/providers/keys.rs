@@ -27,7 +27,8 @@ impl Key {
     fn from_primes(a: u16, b: u16) -> Key {
         let below = |by: u16| [&by.wrapping_neg().to_le_bytes()[..], &[0xff; 126]].concat();
         let (p, q) = (below(a), below(b));
-        // The fields of a PKCS #1 private key. The last is the inverse of p modulo q, and p mod q is `b - a`.
+        // The fields of a PKCS #1 private key: version, modulus, public and private exponent, both primes, their
+        // exponents, and the inverse of p modulo q, where p mod q is `b - a`.
         let numbers = [
             vec![0],
             multiply(&p, &q),
@@ -107,12 +108,11 @@ impl Key {
 fn multiply(a: &[u8], b: &[u8]) -> BigInt {
     let mut carry = 0;
     let digit = |place: usize| {
-        let pairs =
-            (a.iter().enumerate()).filter_map(|(at, a)| Some((a, b.get(place.checked_sub(at)?)?)));
-        let sum = carry
-            + pairs
-                .map(|(a, b)| u64::from(*a) * u64::from(*b))
-                .sum::<u64>();
+        let products = a.iter().enumerate().filter_map(|(at, a)| {
+            let b = b.get(place.checked_sub(at)?)?;
+            Some(u64::from(*a) * u64::from(*b))
+        });
+        let sum = carry + products.sum::<u64>();
         carry = sum >> 8;
         sum as u8
     };
@@ -156,12 +156,8 @@ fn der(tag: u8, content: &[u8]) -> Vec<u8> {
 }
 
 fn integer(number: &[u8]) -> Vec<u8> {
-    let mut bytes: Vec<u8> = number
-        .iter()
-        .rev()
-        .copied()
-        .skip_while(|byte| *byte == 0)
-        .collect();
+    let big_endian = number.iter().rev().copied();
+    let mut bytes: Vec<u8> = big_endian.skip_while(|byte| *byte == 0).collect();
     // DER integers are signed, so a leading zero keeps this one positive.
     if bytes.first().is_none_or(|first| *first >= 0x80) {
         bytes.insert(0, 0);

@@ -54,10 +54,8 @@ impl MockApi for LimitedPaypal {
 
 #[test]
 fn busy_day_is_split_without_gaps_or_overlaps() {
-    let (mut env, server) = (
-        TestEnv::new("paypal"),
-        Server::start(|_| Arc::new(LimitedPaypal)),
-    );
+    let mut env = TestEnv::new("paypal");
+    let server = Server::start(|_| Arc::new(LimitedPaypal));
     let account = LimitedPaypal.account(&server.store().api, env.dir.path());
     env.restart(|config| config.account = account);
     let file = env

@@ -49,10 +49,8 @@ pub trait MockApi: Send + Sync {
 
     fn tally(&self, store: &Store, payment: PaymentId) -> Tally {
         let trades = store.trades.iter().filter(|trade| trade.payment == payment);
-        let refunds = store
-            .refunds
-            .iter()
-            .filter(|refund| store.trades[refund.trade].payment == payment);
+        let refunds = store.refunds.iter();
+        let refunds = refunds.filter(|refund| store.trades[refund.trade].payment == payment);
         Tally {
             created: trades.clone().count(),
             charges: trades
@@ -96,6 +94,7 @@ pub fn config(name: &str, mock: &dyn MockApi, api: &str, dir: &Path) -> Provider
     if config.account.is_some() {
         return config;
     }
+    // Only the sandbox has no account. It is configured by its address.
     ProviderConfig {
         page: api.into(),
         address: api.replace("http://", ""),
@@ -273,10 +272,8 @@ impl Store {
     }
 
     fn paid(&self) -> impl Iterator<Item = (usize, &Trade)> {
-        self.trades
-            .iter()
-            .enumerate()
-            .filter(|(_, trade)| trade.state == State::Paid)
+        let trades = self.trades.iter().enumerate();
+        trades.filter(|(_, trade)| trade.state == State::Paid)
     }
 }
 

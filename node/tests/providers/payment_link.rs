@@ -54,10 +54,10 @@ fn a_phone_gets_a_link_to_wechat_pay_instead_of_a_code() {
         (0, phone, "redirect_url="),
         (1, computer, "1 × Concert"),
     ] {
-        let headers = Reply::text(0, "").header("user-agent", agent).header(
-            "x-forwarded-for",
-            "unknown, 192.168.1.4, 203.0.113.9, 10.0.0.1",
-        );
+        // `Reply` only serves to build the headers. The provider must get the first public address of the proxy chain.
+        let proxy_chain = "unknown, 192.168.1.4, 203.0.113.9, 10.0.0.1";
+        let headers = Reply::text(0, "").header("user-agent", agent);
+        let headers = headers.header("x-forwarded-for", proxy_chain);
         let page = venue.visit(&payments[payment], &headers.message);
         assert!(text(&page).contains(expected), "{agent}: {}", text(&page));
     }

@@ -95,6 +95,7 @@ fn a_refund_at_stripe_is_found_without_its_key_and_may_fail_after_it_was_done() 
     let env = TestEnv::new("stripe");
     let terms = env.terms(5_000, "EUR");
     let charge = env.buy(&terms);
+    // Refund 0 is repeated after Stripe has forgotten its idempotency key, and must not be paid twice.
     for number in [0, 1, 0] {
         assert_eq!(env.refund(&terms, &charge, number, 1_000), Some(Some(true)));
         env.server.store().refunds[0].key.clear();
@@ -145,11 +146,8 @@ fn dispute_webhook_reports_the_current_state() {
             panic!("{result:?}")
         };
         let dispute = status.charges[0].dispute;
-        assert_eq!(
-            dispute.map(|it| (it.state, it.fee)),
-            expected,
-            "{name} {quirk}"
-        );
+        let actual = dispute.map(|it| (it.state, it.fee));
+        assert_eq!(actual, expected, "{name} {quirk}");
         assert!(dispute.is_none_or(|it| it.amount == 5_000));
     }
 }
@@ -180,11 +178,8 @@ fn paypal_certificates_are_fetched_only_from_the_configured_api() {
         // The last header is the certificate's URL. Only its file name may be used, never its host.
         webhook.headers.last_mut().unwrap().1 =
             format!("{}/v1/notifications/certs/{name}", other.server.store().api);
-        assert_eq!(
-            env.receive(&terms, &webhook).is_some(),
-            is_accepted,
-            "{name}"
-        );
+        let commands = env.receive(&terms, &webhook);
+        assert_eq!(commands.is_some(), is_accepted, "{name}");
     }
     assert_eq!(other.server.store().requests, 0);
 }
@@ -198,11 +193,8 @@ fn payment_to_another_merchant_is_ignored() {
         assert!(env.pay(&env.begin(&terms).unwrap()));
         // PayPal reports money only after the capture.
         env.poll(&terms);
-        assert_eq!(
-            env.receive(&terms, &env.webhook()).unwrap_or_default(),
-            [],
-            "{name}"
-        );
+        let commands = env.receive(&terms, &env.webhook());
+        assert_eq!(commands.unwrap_or_default(), [], "{name}");
     }
 }
 
@@ -345,10 +337,8 @@ fn wechat_pay_abnormal_refund_stays_pending_and_corrupt_statement_is_rejected() 
     env.server.store().quirk = "abnormal";
     assert_eq!(env.refund(&terms, &charge, 0, 1_000), Some(None));
     let webhook = env.server.refund_webhook(0).unwrap();
-    assert_eq!(
-        refund_result(&env.receive(&terms, &webhook).unwrap(), 0),
-        None
-    );
+    let commands = env.receive(&terms, &webhook).unwrap();
+    assert_eq!(refund_result(&commands, 0), None);
     env.server.store().quirk = "damages the bill";
     let bill = env
         .provider()
@@ -363,6 +353,7 @@ fn retry_after_pauses_all_requests() {
     for name in ["stripe", "alipay"] {
         let mut env = TestEnv::new(name);
         let terms = env.terms(5_000, "CNY");
+        // The first request gets a 429 with a `Retry-After` of one hour.
         env.server.store().fault = Some((1, Fault::Busy(429, 3_600)));
         assert_eq!(env.poll(&terms), None);
         assert_eq!(env.poll(&env.terms(100, "CNY")), None);
@@ -383,7 +374,7 @@ fn invalid_account_setting_is_named_and_secrets_are_not_printed() {
         ..Config::default()
     })
     .unwrap();
-    let read = |from: &str, to: &str| {
+    let load_with_replacement = |from: &str, to: &str| {
         assert!(text.contains(from));
         let config = Config::parse(&text.replace(from, to), "node.toml".as_ref())
             .map_err(|error| error.to_string())?;
@@ -393,7 +384,11 @@ fn invalid_account_setting_is_named_and_secrets_are_not_printed() {
             .map_err(|error| error.to_string())?;
         Ok::<_, String>(format!("{config:?}"))
     };
-    assert!(!read("", "").unwrap().contains("0123456789abcdef"));
+    assert!(
+        !load_with_replacement("", "")
+            .unwrap()
+            .contains("0123456789abcdef")
+    );
     for (from, to, expected) in [
         (
             "api = \"http://127.0.0.1",
@@ -410,7 +405,7 @@ fn invalid_account_setting_is_named_and_secrets_are_not_printed() {
         ),
         ("wechatpay.pem", "merchant.pem", "is not an RSA public key"),
     ] {
-        let error = read(from, to).unwrap_err();
+        let error = load_with_replacement(from, to).unwrap_err();
         assert!(error.contains(expected), "{error}");
     }
 }

@@ -88,11 +88,8 @@ fn refund_errors_are_classified_and_explained() {
 fn failed_stripe_refund_has_its_reason() {
     let (env, refund) = paid_order("stripe");
     env.server.store().new_refunds = RefundState::Failed;
-    let charge = new_client(&env, 0)
-        .refund(&refund)
-        .unwrap()
-        .charges
-        .remove(0);
+    let mut status = new_client(&env, 0).refund(&refund).unwrap();
+    let charge = status.charges.remove(0);
     assert_eq!(
         charge.refund_failure.unwrap(),
         "expired_or_canceled_card: refund re_000000"

@@ -83,10 +83,8 @@ impl Server {
         if request.header(BUYER).is_empty() && request.path() != "/news" {
             store.requests += 1;
             let number = store.requests;
-            fault = store
-                .fault
-                .take_if(|(at, _)| *at == number)
-                .map(|(_, fault)| fault);
+            let due = store.fault.take_if(|(at, _)| *at == number);
+            fault = due.map(|(_, fault)| fault);
         }
         let mut reply = match fault {
             _ if !is_allowed => Reply::text(429, ""),

@@ -198,6 +198,7 @@ pub fn pending_refund_finishes_later(name: &str) {
         assert_eq!(env.refund(&terms, &charge, 0, 2_000), Some(None));
         let mut store = env.server.store();
         store.new_refunds = RefundState::Done;
+        // Finish the mock's latest refund, and build its webhook if the provider sends one.
         let webhook = store.refunds.len().checked_sub(1).map(|last| {
             drop(store);
             assert_eq!(

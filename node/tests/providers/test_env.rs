@@ -1,7 +1,7 @@
 //! Connects the node's client for one payment provider to a mock of that provider, without running a node.
 //!
 //! The client turns the provider's responses and webhooks into commands for the sale, and tests inspect those commands.
-//! `Terms` are a payment's ID and amount. `provider.real()` is `None` for Onsale's own sandbox provider.
+//! `provider.live_account()` is `None` for Onsale's own sandbox provider.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -189,10 +189,9 @@ impl TestEnv {
     /// Passes a webhook to the client. Returns the resulting commands, or `None` if its signature is rejected.
     pub fn receive(&self, terms: &PaymentTerms, webhook: &Message) -> Option<Vec<Record>> {
         let provider = self.provider();
-        let (payment, commands) = match provider
-            .live_account()
-            .map(|real| self.runtime.block_on(real.parse_webhook(webhook.clone())))
-        {
+        let account = provider.live_account();
+        let parsed = account.map(|it| self.runtime.block_on(it.parse_webhook(webhook.clone())));
+        let (payment, commands) = match parsed {
             // A webhook has either the payment's current status, or a buyer's approval, which a poll then captures.
             Some(Ok((WebhookEvent::Stands(status), _))) => provider.commands(&status).unwrap(),
             Some(Ok((WebhookEvent::Approved(payment), _))) if payment == terms.id => {

@@ -22,8 +22,8 @@ pub const FLOOD: usize = 21;
 const RELEASES: u32 = 10;
 
 /// Too many joins from one address trigger a challenge, and solving it lets the visitor join.
-pub async fn check_address_flood(event_id: u64, crowd: &Partner, keys: &mut IdGenerator) {
-    let mut node = crowd.nodes[1].clone();
+pub async fn check_address_flood(event_id: u64, partner: &Partner, keys: &mut IdGenerator) {
+    let mut node = partner.nodes[1].clone();
     let mut join = JoinRequest {
         event_id,
         address_hash: b"one address".to_vec().into(),
@@ -52,7 +52,7 @@ pub async fn check_address_flood(event_id: u64, crowd: &Partner, keys: &mut IdGe
 
 /// Sends many joins from one device in a single session message, and solves one challenge. Returns how many visitors
 /// joined.
-pub async fn check_device_flood(event_id: u64, crowd: &Partner, keys: &mut IdGenerator) -> usize {
+pub async fn check_device_flood(event_id: u64, partner: &Partner, keys: &mut IdGenerator) -> usize {
     let join = |call_id, visitor: &Id, answer: &[u8]| SessionCall {
         call_id,
         call: Some(session_call::Call::Join(JoinRequest {
@@ -69,7 +69,7 @@ pub async fn check_device_flood(event_id: u64, crowd: &Partner, keys: &mut IdGen
         calls: calls.collect(),
         ..SessionRequest::default()
     };
-    let (results, _) = exchange(crowd, message).await;
+    let (results, _) = exchange(partner, message).await;
     let joined = results.values().filter(|it| matches!(it, Outcome::Done(_)));
     let joined = joined.count();
     let last = flood.len() as u32 - 1;
@@ -82,7 +82,7 @@ pub async fn check_device_flood(event_id: u64, crowd: &Partner, keys: &mut IdGen
         calls: vec![join(1, visitor, &answer)],
         ..SessionRequest::default()
     };
-    let (results, _) = exchange(crowd, message).await;
+    let (results, _) = exchange(partner, message).await;
     assert!(matches!(results[&1], Outcome::Done(_)), "{results:?}");
     joined + 1
 }
@@ -90,16 +90,16 @@ pub async fn check_device_flood(event_id: u64, crowd: &Partner, keys: &mut IdGen
 /// Every node challenges a visitor who repeatedly holds and releases seats.
 pub async fn check_hold_churn(
     event_id: u64,
-    crowd: &Partner,
+    partner: &Partner,
     keys: &mut IdGenerator,
     (visitor, pass): &(Id, Pass),
 ) {
     for _ in 0..RELEASES {
         let hold = keys.next_id();
-        let held = crowd.hold(event_id, hold, *visitor, &pass.text, 1).await;
+        let held = partner.hold(event_id, hold, *visitor, &pass.text, 1).await;
         assert_eq!(held, Ok(()));
         let release = Call::ReleaseHold { hold };
-        let released = crowd
+        let released = partner
             .client
             .call(event_id, keys.next_id(), release, TIMEOUT);
         let released = released.await.unwrap();
@@ -111,7 +111,7 @@ pub async fn check_hold_churn(
         ..JoinRequest::default()
     };
     let deadline = Instant::now() + TIMEOUT;
-    for node in &crowd.nodes {
+    for node in &partner.nodes {
         let mut node = node.clone();
         // Nodes learn of the released holds with a short delay.
         while node.join(join.clone()).await.is_ok() {

@@ -46,7 +46,8 @@ pub async fn fill_lobby(
     let numbers: BTreeSet<u32> = places.iter().map(|place| place.number).collect();
     assert_eq!(numbers.len(), CROWD, "visitor numbers are unique");
     assert!(places.iter().all(|it| it.phase() == VisitorPhase::Lobby));
-    // One member leaves, so that the evidence has a removal. These clients do not retry, so try each node in turn.
+    // One member leaves, so that the room's published audit data has a removal. These clients do not retry, so try each
+    // node in turn.
     let leave = LeaveRequest {
         event_id: event,
         visitor: club.ids[0].to_vec().into(),
@@ -139,8 +140,8 @@ pub async fn check_watch_until_close(
     crowd: &Partner,
     before: &BTreeMap<Id, Place>,
 ) {
-    let last = before.iter().max_by_key(|(_, place)| place.place);
-    let (visitor, _) = last.unwrap();
+    let last_in_queue = before.iter().max_by_key(|(_, place)| place.place);
+    let (visitor, _) = last_in_queue.unwrap();
     let watch = WatchPlaceRequest {
         event_id,
         visitor: visitor.to_vec().into(),
@@ -149,13 +150,8 @@ pub async fn check_watch_until_close(
     let mut stream = node.watch_place(watch).await.unwrap().into_inner();
     let place = stream.message().await.unwrap().unwrap();
     let place = place.place.unwrap();
-    assert!(
-        matches!(
-            place.phase(),
-            VisitorPhase::Waiting | VisitorPhase::Shuffled
-        ),
-        "{place:?}"
-    );
+    let queued_phases = [VisitorPhase::Waiting, VisitorPhase::Shuffled];
+    assert!(queued_phases.contains(&place.phase()), "{place:?}");
     api.command(event_id, "close").unwrap();
     let drain = async {
         let mut last = place;

@@ -18,7 +18,7 @@ use super::Partner;
 pub const JOINED: usize = 2;
 
 /// Uses both forms of call: nested protobuf messages, and the packed binary format.
-pub async fn check_calls(event_id: u64, crowd: &Partner, keys: &mut IdGenerator) {
+pub async fn check_calls(event_id: u64, partner: &Partner, keys: &mut IdGenerator) {
     let (single, party) = (keys.next_id(), keys.next_id());
     let mut writer = Writer::default();
     let head = |call_id, key| CallHeader {
@@ -59,12 +59,12 @@ pub async fn check_calls(event_id: u64, crowd: &Partner, keys: &mut IdGenerator)
     let message = SessionRequest {
         calls: vec![
             call(3, join),
-            call(4, status(vec![bytes(&crowd.ids[0]), bytes(&[9; 16])])),
+            call(4, status(vec![bytes(&partner.ids[0]), bytes(&[9; 16])])),
             call(5, status(Vec::new())),
         ],
         packed: writer.take(),
     };
-    let (nested, packed) = exchange(crowd, message).await;
+    let (nested, packed) = exchange(partner, message).await;
     assert!(packed[&1].starts_with("Done"), "{packed:?}");
     let invalid = format!("reason: {}", RejectionReason::PassInvalid as i32);
     assert!(packed[&2].contains(&invalid), "{packed:?}");
@@ -75,7 +75,7 @@ pub async fn check_calls(event_id: u64, crowd: &Partner, keys: &mut IdGenerator)
     let phases: Vec<VisitorPhase> = status.places.iter().map(Place::phase).collect();
     assert_eq!(phases, [VisitorPhase::Lobby, VisitorPhase::Unknown]);
     assert!(matches!(nested[&5], Outcome::Failed(_)), "{nested:?}");
-    let places = crowd.visitors.places(event_id, &[single, party]).await;
+    let places = partner.visitors.places(event_id, &[single, party]).await;
     let parties: Vec<u32> = places.unwrap().iter().map(|p| p.party_size).collect();
     assert_eq!(parties, [1, 3]);
 }
@@ -83,12 +83,12 @@ pub async fn check_calls(event_id: u64, crowd: &Partner, keys: &mut IdGenerator)
 /// Sends one session message. Returns the results of its nested calls and the debug text of its packed calls' results,
 /// by call ID.
 pub async fn exchange(
-    crowd: &Partner,
+    partner: &Partner,
     message: SessionRequest,
 ) -> (BTreeMap<u32, Outcome>, BTreeMap<u32, String>) {
     let (requests, queued) = tokio::sync::mpsc::channel(1);
     requests.send(message).await.unwrap();
-    let mut session = crowd.session.clone();
+    let mut session = partner.session.clone();
     let stream = tokio_stream::wrappers::ReceiverStream::new(queued);
     let mut responses = session.session(stream).await.unwrap().into_inner();
     drop(requests);

@@ -1,5 +1,5 @@
 //! The steps of the waiting-room test that check passes, which let an admitted visitor hold seats, and the tokens that
-//! a partner signs with its own trusted key.
+//! a partner signs with its own trusted key. `crowd` and `club` are the test's two partners.
 
 use std::time::{Duration, Instant};
 

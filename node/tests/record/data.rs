@@ -131,8 +131,9 @@ fn record_nodes(number: u16, name: &str, nodes: u16, snapshots: bool) {
     let mut steps: Vec<Step> = RELEASE.lines("history.jsonl");
     steps.retain(|step| snapshots || !step.causes_snapshots);
     play(&mut player, steps);
-    let events = HttpClient::new(&player.local.nodes()[0].http_address);
-    let events = events.read(player.local.operator_key(), "/v1/events");
+    let client = HttpClient::new(&player.local.nodes()[0].http_address);
+    let events = client.read(player.local.operator_key(), "/v1/events");
+    // The scenario calls this halfway, so that the data has both a snapshot and later log entries.
     let midway = |local: &LocalCluster| {
         if snapshots {
             wait_for_archive(local);
@@ -171,9 +172,9 @@ fn record_nodes(number: u16, name: &str, nodes: u16, snapshots: bool) {
     if name == data_dirs::BACKED_UP {
         pack_without(directory, "node-1", "backup");
         let counts = data_dirs::verify_backup(RELEASE, &program(), directory);
-        // The second count is the number of snapshots.
+        let snapshot_count = counts[1];
         assert_eq!(
-            counts[1], 0,
+            snapshot_count, 0,
             "the backup must be replayed from its first entry"
         );
         write_lines("backup.json", &[counts]);
@@ -192,9 +193,8 @@ fn read_history(player: &Player, events: &Value, recording: &mut Value) {
         let id = &event["event_id"];
         // Reading the offline bundle (`gate/kit`) is logged, which would change the digest of an archived event.
         let is_closed = recording["answers"][format!("/v1/events/{id}")]["phase"] == "closed";
-        let parts = EVENT_READS
-            .iter()
-            .filter(|part| !is_closed || **part != "gate/kit");
+        let is_safe = |part: &&str| !is_closed || *part != "gate/kit";
+        let parts = EVENT_READS.into_iter().filter(is_safe);
         queries.extend(parts.map(|part| format!("/v1/events/{id}/{part}")));
         for order in orders.iter().filter(|order| order["event_id"] == *id) {
             let order_id = order["order_id"].as_str().unwrap();

@@ -26,16 +26,14 @@ impl Browser {
             path.clone_into(&mut self.url);
         }
         let mut form = form.as_object().map(|typed| self.fill_in(typed));
-        let (caller, origin) = (
-            HttpClient::without_redirects(shop),
-            format!("http://{shop}"),
-        );
+        let client = HttpClient::without_redirects(shop);
+        let origin = format!("http://{shop}");
         for _ in 0..REDIRECTS_MAX {
             let cookies = self.cookies.join("; ");
             let headers = [("content-type", FORM), ("cookie", &cookies)];
             let method = if form.is_some() { "POST" } else { "GET" };
             let body = form.take().unwrap_or_default();
-            let response = caller.send("", method, &self.url, &headers, body.as_bytes());
+            let response = client.send("", method, &self.url, &headers, body.as_bytes());
             for cookie in response.headers.get_all("set-cookie") {
                 self.set_cookie(cookie.to_str().unwrap());
             }

@@ -171,7 +171,8 @@ fn losses(old: &Argument, arg: &Arg) -> Vec<String> {
     let shorts = arg.get_all_short_aliases().unwrap_or_default();
     let is_short = |short| new.short == Some(short) || shorts.contains(&short);
     let max = |argument: &Argument| argument.takes.1.unwrap_or(usize::MAX);
-    // clap has one variable for each argument, so the commands read this released one themselves. `edge::cli` tests it.
+    // clap allows only one environment variable per argument, so the commands read the old name themselves. `edge::cli`
+    // tests that.
     let is_env_renamed = old.env.as_deref() == Some("ONSALE_AUTHORITY")
         && new.env.as_deref() == Some("ONSALE_CA_CERT");
     #[rustfmt::skip] // A table.

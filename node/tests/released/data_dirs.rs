@@ -4,7 +4,6 @@
 //! The events that are named here come from `scenario.rs` and `history.jsonl`. A release is named by its commit hash.
 //! In its JSON *recording*, `answers` maps each query to the response, `keys` has the API keys, and `known` has the
 //! script's variables. A *digest* is a hash of a sale's state, and the *log level* is the version of the log's rules.
-//! `event_linearizable` is a linearizable read.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -210,13 +209,9 @@ pub fn remove_field(value: &mut Value, field: &str) {
     match value {
         Value::Object(fields) => {
             fields.remove(field);
-            fields
-                .values_mut()
-                .for_each(|value| remove_field(value, field));
+            fields.values_mut().for_each(|it| remove_field(it, field));
         }
-        Value::Array(values) => values
-            .iter_mut()
-            .for_each(|value| remove_field(value, field)),
+        Value::Array(values) => values.iter_mut().for_each(|it| remove_field(it, field)),
         _ => {}
     }
 }
@@ -294,12 +289,8 @@ fn season_file_applies_during_an_upgrade_and_links_its_events_afterwards() {
 fn three_nodes_of_de4af26_open_with_a_sold_out_event() {
     let shared = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/data/released");
     let packed = shared.join(DE4AF26.0).join("three-nodes.tar.zst");
-    let fixture = Fixture::start_in(
-        DE4AF26,
-        unpack_temp(&packed),
-        Value::Null,
-        Path::new(ONSALE),
-    );
+    let directory = unpack_temp(&packed);
+    let fixture = Fixture::start_in(DE4AF26, directory, Value::Null, Path::new(ONSALE));
     let api = fixture.local().api();
     let caller = HttpClient::new(&fixture.local().nodes()[0].http_address);
     let read = |path: &str| caller.read(fixture.local().operator_key(), path);

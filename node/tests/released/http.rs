@@ -101,15 +101,9 @@ impl HttpClient {
 }
 
 fn read_reply(mut response: Response<ureq::Body>) -> Reply {
-    let content_type = response.headers().get("content-type");
-    let content_type = content_type
-        .and_then(|content_type| content_type.to_str().ok())
-        .unwrap_or_default();
-    let content_type = content_type
-        .split(';')
-        .next()
-        .unwrap_or_default()
-        .to_owned();
+    let header = response.headers().get("content-type");
+    let header = header.and_then(|it| it.to_str().ok()).unwrap_or_default();
+    let content_type = header.split(';').next().unwrap_or_default().to_owned();
     let body = if content_type == "text/event-stream" {
         let lines = BufReader::new(response.body_mut().as_reader()).lines();
         let mut lines = lines.map(|line| line.expect("the stream is readable"));

@@ -53,17 +53,14 @@ fn parse(text: &str) -> Metrics {
         } else if let Some((name, labels)) = line.split_once('{').filter(|_| !line.starts_with('#'))
         {
             // A histogram's samples add a suffix to the name in its TYPE line.
-            let base = ["_bucket", "_sum", "_count"]
-                .iter()
-                .find_map(|end| name.strip_suffix(end));
-            let family = base
-                .filter(|base| metrics.contains_key(*base))
-                .unwrap_or(name);
+            let suffixes = ["_bucket", "_sum", "_count"];
+            let base = suffixes.iter().find_map(|end| name.strip_suffix(end));
+            let base = base.filter(|base| metrics.contains_key(*base));
+            let family = base.unwrap_or(name);
             let (_, label_names) = metrics.get_mut(family).expect("the TYPE line comes first");
-            // A label's value may contain commas, but not `="`.
-            let names = labels
-                .split("=\"")
-                .map(|part| part.rsplit([',', '"']).next().unwrap_or(part));
+            // Each label's name is the text just before a `="`. Splitting at commas would fail, as values contain them.
+            let parts = labels.split("=\"");
+            let names = parts.map(|part| part.rsplit([',', '"']).next().unwrap_or(part));
             let count = labels.matches("=\"").count();
             let names = names.take(count).filter(|name| *name != "le");
             label_names.extend(names.map(str::to_owned));

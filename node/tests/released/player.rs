@@ -137,12 +137,8 @@ impl Player {
                 actual == self.fill_value(value)
             }
         };
-        let has_text = |text: &String| {
-            answer
-                .body
-                .to_string()
-                .contains(&self.fill_placeholders(text))
-        };
+        let body = answer.body.to_string();
+        let has_text = |text: &String| body.contains(&self.fill_placeholders(text));
         step.until.iter().all(has_value) && step.contains.iter().all(has_text)
     }
 
@@ -170,10 +166,8 @@ impl Player {
             Some(Outcome::new(status, &webhook.content_type, webhook.payload))
         } else if let Some((method, path)) = step.call.split_once(' ') {
             let (kind, body) = self.body(step);
-            let (http, path) = (
-                HttpClient::new(&node.http_address),
-                self.fill_placeholders(path),
-            );
+            let http = HttpClient::new(&node.http_address);
+            let path = self.fill_placeholders(path);
             let mut headers = vec![("content-type", kind)];
             headers.extend(step.headers.iter().map(|(name, value)| (&**name, &**value)));
             let answer = http.send(&key(operator), method, &path, &headers, &body);
@@ -232,10 +226,9 @@ impl Player {
 
     fn browse(&mut self, step: &Step) -> Outcome {
         let config = Config::read(&self.local.folder().join("node-1.toml")).unwrap();
-        let (path, form) = (
-            self.fill_placeholders(&step.shop),
-            self.fill_value(&step.form),
-        );
+        let path = self.fill_placeholders(&step.shop);
+        let form = self.fill_value(&step.form);
+        // On the storefront, `step.by` names a browser that keeps its cookies between steps.
         let browser = match &step.by {
             Some(name) => self.browsers.entry(name.clone()).or_default(),
             None => &mut Browser::default(),
@@ -263,17 +256,12 @@ impl Player {
 
     fn fill_value(&self, value: &Value) -> Value {
         match value {
-            Value::String(text) => match text
-                .strip_prefix('{')
-                .and_then(|name| name.strip_suffix('}'))
+            Value::String(text) => match text.strip_prefix('{').and_then(|it| it.strip_suffix('}'))
             {
                 Some(name) => self.placeholder_value(name),
                 None => value.clone(),
             },
-            Value::Array(elements) => elements
-                .iter()
-                .map(|element| self.fill_value(element))
-                .collect(),
+            Value::Array(items) => items.iter().map(|it| self.fill_value(it)).collect(),
             Value::Object(fields) => {
                 let filled = fields
                     .iter()
@@ -314,8 +302,8 @@ impl Player {
             ["buy", id] => self.buy(event(id)),
             ["trickle", id] => self.trickle(event(id)),
             ["come", id] => self.add_visitors(event(id)),
-            ["join"] => self.join("west"),
-            ["join", site] => self.join(site),
+            ["join"] => self.add_node("west"),
+            ["join", site] => self.add_node(site),
             ["examples"] => self.unpack_examples(),
             ["write", file] => self.write(file, self.fill_value(body).as_str().unwrap()),
             ["provider"] => {
@@ -358,7 +346,7 @@ impl Player {
         }
     }
 
-    fn join(&mut self, site: &str) {
+    fn add_node(&mut self, site: &str) {
         let joined = (self.local).join_with(|config| config.node.site = site.to_owned());
         let index = joined.expect("another node joins");
         let node = &self.local.nodes()[index];
@@ -416,15 +404,13 @@ impl Player {
 
     fn add_visitors(&mut self, event: u64) {
         let mut shop = self.shop();
-        let visitors: Vec<_> = (0..6).map(|_| (shop.new_id(), 1)).collect();
-        let joined = self
-            .runtime
-            .block_on(shop.visitors.join(event, &visitors, 0));
-        joined.unwrap();
-        self.vars
-            .insert("visitor".to_owned(), hex(&visitors[0].0).into());
-        self.vars
-            .insert("other_visitor".to_owned(), hex(&visitors[1].0).into());
+        let (party_size, public_class) = (1, 0);
+        let visitors: Vec<_> = (0..6).map(|_| (shop.new_id(), party_size)).collect();
+        let join = shop.visitors.join(event, &visitors, public_class);
+        self.runtime.block_on(join).unwrap();
+        for (name, (id, _)) in ["visitor", "other_visitor"].into_iter().zip(&visitors) {
+            self.vars.insert(name.to_owned(), hex(id).into());
+        }
     }
 }
 

@@ -110,9 +110,9 @@ impl Partner {
         let request = self.encode(&format!(".{PACKAGE}.{method}Request"), request);
         let response = self.runtime.block_on(async {
             // `TicketClient` is the load tool's partner client, which adds the API key and retries.
-            let counter = TicketClient::new(&[node.to_owned()], key, 0, 0)?;
+            let partner = TicketClient::new(&[node.to_owned()], key, 0, 0)?;
             let call = (format!("/{PACKAGE}.{rpc}"), request);
-            let response = counter.call(call, |node, (path, request)| async move {
+            let response = partner.call(call, |node, (path, request)| async move {
                 let mut client = tonic::client::Grpc::new(node);
                 let ready = client.ready().await;
                 ready.map_err(|error| Status::unavailable(error.to_string()))?;

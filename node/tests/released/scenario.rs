@@ -180,12 +180,8 @@ impl Scenario<'_> {
         let pass = shop::external_pass(event, &visitor);
         let deadline = Instant::now() + TIMEOUT;
         // A node may learn of the key with a short delay.
-        while self
-            .web_shop
-            .buy(event, (visitor, &pass), Line::best(1))
-            .await
-            .is_err()
-        {
+        let (web_shop, buyer) = (&mut self.web_shop, (visitor, pass.as_str()));
+        while web_shop.buy(event, buyer, Line::best(1)).await.is_err() {
             assert!(Instant::now() < deadline, "the partner's pass is refused");
         }
     }

@@ -125,6 +125,7 @@ pub fn compare(released: &Value, current: &Value, path: &str, broken: &mut Vec<S
             for (name, (shape, required)) in fields(released) {
                 let path = format!("{path}.{name}");
                 match current.get(name) {
+                    // An optional field may be `null` instead of absent.
                     Some((Value::String(null), _)) if !required && null == "null" => {}
                     Some((current, still_required)) => {
                         if required && !still_required {

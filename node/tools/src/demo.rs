@@ -112,6 +112,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         return season::run(&args);
     }
     let venue = load_venue(&args)?;
+    // Fail now, rather than after the sale, if the report cannot be written.
     if let Some(file) = &args.json
         && file.as_os_str() != "-"
     {

@@ -419,10 +419,7 @@ impl LocalCluster {
         config.log.sync_max_ms = config.log.sync_max_ms.max(SYNC_MAX_MS);
         config.node.data_dir = self.dir.join(format!("node-{}", node.id));
         config.node.peer_address.clone_from(&node.peer_address);
-        config
-            .node
-            .partner_address
-            .clone_from(&node.partner_address);
+        config.node.partner_address = node.partner_address.clone();
         config.node.http_address.clone_from(&node.http_address);
         if config.tls.is_on() {
             config.tls.folder = certificates(&self.base, node.id)?;

@@ -112,6 +112,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         let key = Key::read(&secret);
         let sandbox = Data::new(Sandbox {
             webhooks: Webhooks::new(targets, key.secret().to_vec()),
+            // IDs start at the current time, so that a restarted sandbox does not reuse them.
             ledger: Mutex::new(Ledger::new(switches, seed, now_s() * 1_000_000)),
             key,
             secret,

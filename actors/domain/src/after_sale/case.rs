@@ -27,7 +27,7 @@ pub struct Case {
     pub profit: i64,
     /// The timestamp and amount of each refund that the partner must pay from money that it collected.
     pub at_partner: Vec<(u64, i64)>,
-    /// Inherited in an exchange: see `Sale::chosen_at_ms`.
+    /// When the buyer chose the tickets, if this order inherited that time in an exchange. See `Sale::chosen_at_ms`.
     pub chosen_at_ms: Option<u64>,
     pub referral: String,
     /// The number of the envelope with the buyer's addresses.

@@ -13,7 +13,8 @@ use crate::price::sum;
 /// The purpose that blocks the seats of cancelled tickets whose visitors are inside.
 pub const OCCUPIED: &str = "occupied";
 
-/// Exists from log level 3 on. Amounts are in minor units.
+/// Exists from log level (log format version) 3 on. Amounts are in minor units. *Leased* tickets are those that a box
+/// office took to sell offline.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct OrderMoney {
     /// The ledger shares that are posted for the order's funds.
@@ -72,7 +73,7 @@ pub struct Reversal {
     pub resale_profit: Option<i64>,
     /// The section and the seat of each ticket.
     pub seats: Vec<(u16, u32)>,
-    /// The number of the envelope with the explanation that staff gave.
+    /// The number of the encrypted record (*envelope*) that holds the explanation given by staff.
     pub note: Option<u32>,
 }
 

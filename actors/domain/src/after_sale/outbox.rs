@@ -128,7 +128,7 @@ pub struct OutboxCursor {
     pub previous: u32,
     /// The sequence numbers of messages that the destination refused before log level 3.
     pub set_aside: Vec<u32>,
-    /// The messages up to `next` that are still to be sent, by sequence number.
+    /// The messages before `next` that await a retry, ordered by sequence number.
     pub retrying: Vec<UndeliveredMessage>,
     /// The messages that failed permanently, by sequence number.
     pub failed: Vec<UndeliveredMessage>,
@@ -179,7 +179,8 @@ pub enum Anomaly {
     SharedAddress { orders: u32 },
 }
 
-// An entry begins with a timestamp, which is far too small to be mistaken for the marker of added fields.
+// `stored!` defines a type's binary encoding, with later fields behind the marker `added N`. An entry begins with a
+// timestamp, which is far too small to be mistaken for that marker.
 stored!(OutboxEntry: at_ms subject what; added 61: delivered);
 stored!(OutboxTopic: 1 Placed, 2 Addressed { paper invoice }, 3 Reissued, 20 CodeChanged { place cause },
     4 Returned { amount credit }, 5 PaymentChanged, 6 EventMoved,

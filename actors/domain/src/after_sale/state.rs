@@ -15,7 +15,8 @@ use crate::price::ShortString;
 use crate::schedule::Timetable;
 
 /// The stored form of `AfterSale`, which documents the fields. Some have older names here: `desk` is the header,
-/// `stubs` are the ticket records, `watched` counts payment tries, and `news` is the outbox.
+/// `stubs` are the ticket records, `watched` counts payment tries, `news` is the outbox, and `gatherings` are the
+/// deadlines of group purchases.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AfterSaleState {
     pub desk: AfterSaleHeader,
@@ -55,7 +56,7 @@ pub(crate) struct AfterSaleImage {
     outbox: ChunkedVec<OutboxEntry>,
     forfeits: Vec<Forfeit>,
     groups: Slab<Group>,
-    gatherings: ChunkedVec<(u64, OrderId)>,
+    group_deadlines: ChunkedVec<(u64, OrderId)>,
 }
 
 impl AfterSale {
@@ -74,7 +75,7 @@ impl AfterSale {
             outbox: self.outbox.clone(),
             forfeits,
             groups: self.groups.slab(),
-            gatherings: self.group_deadlines.clone(),
+            group_deadlines: self.group_deadlines.clone(),
         }
     }
 
@@ -144,7 +145,7 @@ impl AfterSaleImage {
             news: self.outbox.iter().copied().collect(),
             forfeits: self.forfeits.clone(),
             groups: rows(&self.groups),
-            gatherings: self.gatherings.iter().copied().collect(),
+            gatherings: self.group_deadlines.iter().copied().collect(),
         }
     }
 }

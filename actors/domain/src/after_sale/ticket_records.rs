@@ -89,9 +89,9 @@ impl TicketRecord {
         }
     }
 
-    fn marks(&self) -> impl Iterator<Item = TicketIndexKey> {
+    fn index_keys(&self) -> impl Iterator<Item = TicketIndexKey> {
         let is_offline = self.scans.iter().any(|scan| scan.is_offline);
-        let marks = [
+        let index_keys = [
             self.holder.map(TicketIndexKey::Holder),
             (!self.medium.is_empty()).then(|| TicketIndexKey::medium(&self.medium)),
             self.offer.map(|_| TicketIndexKey::Offered),
@@ -99,7 +99,7 @@ impl TicketRecord {
             is_offline.then_some(TicketIndexKey::Offline),
             (self.barcode != 0).then_some(TicketIndexKey::Barcode(self.barcode)),
         ];
-        marks.into_iter().flatten()
+        index_keys.into_iter().flatten()
     }
 }
 
@@ -110,11 +110,11 @@ pub(crate) struct TicketRecords {
     index: BTreeSet<(TicketIndexKey, TicketNumber)>,
 }
 
-fn key(TicketNumber { order, place }: TicketNumber) -> u128 {
+fn pack(TicketNumber { order, place }: TicketNumber) -> u128 {
     u128::from(order) << 16 | u128::from(place)
 }
 
-fn number(key: u128) -> TicketNumber {
+fn unpack(key: u128) -> TicketNumber {
     TicketNumber {
         order: (key >> 16) as u32,
         place: key as u16,
@@ -123,43 +123,45 @@ fn number(key: u128) -> TicketNumber {
 
 impl TicketRecords {
     pub(super) fn new(records: IdTable<TicketRecord>) -> TicketRecords {
-        let marks = records
-            .entries()
-            .flat_map(|(key, record)| record.marks().map(move |mark| (mark, number(key))));
+        let index_keys = records.entries().flat_map(|(key, record)| {
+            record
+                .index_keys()
+                .map(move |index_key| (index_key, unpack(key)))
+        });
         TicketRecords {
-            index: marks.collect(),
+            index: index_keys.collect(),
             records,
         }
     }
 
     pub(crate) fn get(&self, ticket: TicketNumber) -> Option<&TicketRecord> {
-        self.records.get(key(ticket))
+        self.records.get(pack(ticket))
     }
 
     pub(crate) fn all(&self) -> impl Iterator<Item = (TicketNumber, &TicketRecord)> {
         self.records
             .entries()
-            .map(|(key, record)| (number(key), record))
+            .map(|(key, record)| (unpack(key), record))
     }
 
-    /// Returns the tickets that have `mark`, starting at `from`.
+    /// Returns the tickets that have `index_key`, starting at `from`.
     pub(crate) fn indexed_under(
         &self,
-        mark: TicketIndexKey,
+        index_key: TicketIndexKey,
         from: TicketNumber,
     ) -> impl Iterator<Item = TicketNumber> {
-        let range = (mark.clone(), from)..=(mark, number(u128::MAX));
+        let range = (index_key.clone(), from)..=(index_key, unpack(u128::MAX));
         self.index.range(range).map(|(_, ticket)| *ticket)
     }
 
     pub(crate) fn update(&mut self, ticket: TicketNumber, update: impl FnOnce(&mut TicketRecord)) {
         let index = &mut self.index;
-        self.records.update(key(ticket), |record| {
-            for mark in record.marks() {
-                index.remove(&(mark, ticket));
+        self.records.update(pack(ticket), |record| {
+            for index_key in record.index_keys() {
+                index.remove(&(index_key, ticket));
             }
             update(record);
-            index.extend(record.marks().map(|mark| (mark, ticket)));
+            index.extend(record.index_keys().map(|index_key| (index_key, ticket)));
         });
     }
 }

@@ -1,4 +1,4 @@
-//! The messages that a destination's position has passed without delivering them: those to retry, and those that failed.
+//! Tracks the outbox messages that a destination has not received: those to retry, and those that failed for good.
 //!
 //! A *destination* is a webhook endpoint, email server or SMS service, and its *position* is its progress through the
 //! outbox. `OutboxCursor::set_aside` is the list of failed messages that older releases (log level 2) wrote.

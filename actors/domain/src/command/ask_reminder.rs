@@ -1,8 +1,7 @@
 //! `AskReminder`: subscribes a visitor to a reminder before the sale opens. Subscribing twice yields one reminder.
 //!
 //! An *envelope* is an encrypted record of personal data in the sale's vault. Its `tags` are keyed hashes of single
-//! fields (0 if absent), and `print` is a hash of all its contents. The flag that accompanies the partner ID says
-//! whether staff entered the data.
+//! fields (0 if absent), and `print` is a hash of all its contents.
 
 use std::sync::Arc;
 
@@ -56,7 +55,9 @@ impl Sale {
         self.changing = true;
         let origin = Origin::Reminder { row };
         let replaces = self.after_sale.reminders.get(row).copied();
-        let number = self.store_envelope((partner, false), origin, contact, replaces, Vec::new());
+        let by_staff = false;
+        let owner = (partner, by_staff);
+        let number = self.store_envelope(owner, origin, contact, replaces, Vec::new());
         self.after_sale.reminders.update(row, |it| *it = number);
         no_seats()
     }

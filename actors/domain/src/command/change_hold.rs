@@ -112,10 +112,8 @@ impl Sale {
         self.changing = true;
         let owner = self.seating.buyer(old.partner, old.buyer);
         let detached = self.seating.detach(old.id)?;
-        let old_price = self
-            .orders
-            .prices_mut()
-            .and_then(|prices| prices.release(old.id, owner));
+        let prices = self.orders.prices_mut();
+        let old_price = prices.and_then(|prices| prices.release(old.id, owner));
         let (picked, price) = match pick(self, old_price.as_deref()) {
             Ok(picked) => picked,
             Err(rejection) => {
@@ -217,11 +215,8 @@ impl Sale {
             self.seating
                 .check_composed_terms(cmd, old.channel, now_ms)?;
             let channel = Some(old.channel);
-            return self.seating.compose(
-                cmd,
-                &self.exclusions(cmd),
-                SaleContext { channel, now_ms },
-            );
+            let context = SaleContext { channel, now_ms };
+            return self.seating.compose(cmd, &self.exclusions(cmd), context);
         }
         if cmd.wishes.is_some_and(|options| options.trip.is_some()) {
             return Err(Rejection::TripInvalid);

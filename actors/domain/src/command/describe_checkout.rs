@@ -1,8 +1,8 @@
-//! `DescribeCheckout`: stores the contact and the holders of an order that is not paid yet. It precedes the command that
-//! starts the payment. The command that places the order applies them; otherwise `DropCheckouts` removes them.
+//! `DescribeCheckout`: stores the buyer's contact and the ticket holders before an order's payment starts. These
+//! details are attached to the order when it is placed. If it never is, `DropCheckouts` removes them.
 //!
-//! An *envelope* is an encrypted record of personal data in the sale's vault. The flag that accompanies the partner ID
-//! says whether staff entered the data. A ticket's *place* is its index in its order.
+//! An *envelope* is an encrypted record of personal data in the sale's vault. A ticket's *place* is its index in its
+//! order. `group` is the buying group that the order will join, or 0 for none.
 
 use std::sync::Arc;
 
@@ -52,7 +52,8 @@ impl Sale {
                 place,
                 group,
             };
-            self.store_envelope((partner, false), origin, envelope, None, Vec::new());
+            let by_staff = false;
+            self.store_envelope((partner, by_staff), origin, envelope, None, Vec::new());
         }
         no_seats()
     }
@@ -72,9 +73,11 @@ impl Sale {
                 continue;
             }
             // A rejection is harmless: the order is another partner's, or an exchange has kept the ticket's holder.
-            let (partner, person) = (entry.partner, Some(&entry.envelope));
+            let (partner, by_staff, person) = (entry.partner, false, Some(&entry.envelope));
             let _refusal = match place {
-                Some(place) => self.describe_ticket((partner, false), (order, place), person, None),
+                Some(place) => {
+                    self.describe_ticket((partner, by_staff), (order, place), person, None)
+                }
                 None => self.describe_order(partner, order, person, &String::new()),
             };
         }

@@ -1,8 +1,7 @@
 //! `DescribeOrder`: sets an order's referral code and the buyer's contact details, which triggers its notifications.
 //!
 //! An order's *case* is its after-sale record. An *envelope* is an encrypted record of personal data in the sale's
-//! vault. Its `tags` are keyed hashes of single fields (0 if absent), and `print` is a hash of all its contents. The
-//! flag that accompanies the partner ID says whether staff entered the data.
+//! vault. Its `tags` are keyed hashes of single fields (0 if absent), and `print` is a hash of all its contents.
 
 use std::sync::Arc;
 
@@ -27,26 +26,27 @@ impl Sale {
         let number = self.orders.check_paid(order, partner)?.index();
         contact.map_or(Ok(()), |contact| self.check_invoice_address(order, contact))?;
         let old_case = self.case(order).cloned().unwrap_or_default();
-        let is_referred = !referral.is_empty() && !old_case.referral.eq_ignore_ascii_case(referral);
-        if is_referred && !old_case.referral.is_empty() {
+        let has_new_referral =
+            !referral.is_empty() && !old_case.referral.eq_ignore_ascii_case(referral);
+        if has_new_referral && !old_case.referral.is_empty() {
             return Err(Rejection::AlreadyNamed);
         }
         let policy = self.after_sale.policy_at(number);
-        if is_referred && policy.referral(referral).is_none() {
+        if has_new_referral && policy.referral(referral).is_none() {
             return Err(Rejection::UnknownReferral);
         }
 
         self.changing = true;
         // A referral earns commission, which changes how the order's price is divided among the ledger's accounts. Post
         // the difference: from the recorded division if the order has a money history, and otherwise from its price.
-        if is_referred && self.has(Feature::Reversals) && self.has_money_history(order) {
+        if has_new_referral && self.has(Feature::Reversals) && self.has_money_history(order) {
             let mut money = self.money_of(order);
             self.change_case(order, |case| case.referral.clone_from(referral));
             let before = core::mem::replace(&mut money.posted, self.earned_shares(order));
             self.draft_debits(&before.minus(&money.posted));
             self.put_money(order, money);
             self.post(Cause::Referral, order);
-        } else if is_referred {
+        } else if has_new_referral {
             let (before, currency) = (self.shares_of(order), self.currency());
             self.change_case(order, |case| case.referral.clone_from(referral));
             self.shares_of(order)
@@ -65,9 +65,10 @@ impl Sale {
                 .map(|(new, _)| new)
                 .collect();
             let origin = Origin::Order { order };
-            let number =
-                self.store_envelope((partner, false), origin, contact, old_case.contact, counted);
-            self.set_contact(order, number);
+            let by_staff = false;
+            let source = (partner, by_staff);
+            let envelope = self.store_envelope(source, origin, contact, old_case.contact, counted);
+            self.set_contact(order, envelope);
             // Counting the change invalidates the links that were sent to the old email address.
             if self.has(Feature::EmailChanges) && old_case.contact.is_some() && new.mail != old.mail
             {
@@ -89,6 +90,8 @@ impl Sale {
         let old = tags(self);
         self.change_case(order, |case| case.contact = Some(envelope));
         let new = tags(self);
+        // A new postal address asks for paper tickets. Before stored invoices, a new invoice address asked for an
+        // invoice.
         let paper = old.paper_to != new.paper_to;
         let invoice = old.invoice_to != new.invoice_to && !self.has(Feature::StoredInvoices);
         self.notify(order, OutboxTopic::Addressed { paper, invoice });

@@ -57,11 +57,13 @@ impl Sale {
         let number = ticket.number;
         let old_id = self.ticket_record(number).and_then(|record| record.holder);
         let current = self.holder(number);
+        // After an erasure, `old_id` remains but `current` is gone, so every name counts as another person.
         let is_other =
             |new: &Arc<Envelope>| current.is_none_or(|old| !adds_to(&new.tags, &old.tags));
         if old_id.is_some() && holder.is_some_and(is_other) {
             return Err(Rejection::AlreadyNamed);
         }
+        // An unchanged holder is not stored again.
         let holder = holder.filter(|new| current.is_none_or(|old| old.print != new.print));
         holder.map_or(Ok(()), |holder| self.check_document(&ticket, holder))?;
         // A wristband or card can belong to only one ticket.

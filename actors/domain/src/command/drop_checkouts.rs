@@ -42,10 +42,8 @@ impl Sale {
         let abandoned = page.filter(|(_, _, entry)| self.is_abandoned(entry, now_ms));
         let mut orders: Vec<OrderId> = abandoned.map(|(order, ..)| order).collect();
         orders.dedup();
-        (
-            orders,
-            entries.map(|(order, ..)| order).find(|order| *order > from),
-        )
+        let next_page = entries.map(|(order, ..)| order).find(|order| *order > from);
+        (orders, next_page)
     }
 
     fn is_abandoned(&self, entry: &VaultEntry, now_ms: u64) -> bool {

@@ -1,8 +1,7 @@
 //! `GiveTicket`: transfers a ticket to a new holder with a new code. The old code and wristband stop working at once.
 //!
-//! An *envelope* is an encrypted record of personal data in the sale's vault. The flag that accompanies the partner ID
-//! says whether staff entered the data. A ticket's *place* is its index in its order. `planted(..)` enables a
-//! deliberate bug for mutation tests, and is always false in production.
+//! An *envelope* is an encrypted record of personal data in the sale's vault. A ticket's *place* is its index in its
+//! order. `planted(..)` enables a deliberate bug for mutation tests, and is always false in production.
 
 use std::sync::Arc;
 
@@ -27,18 +26,19 @@ impl Sale {
         let (ticket, _) = self.check_transferable(partner, (order, place), TransferPolicy::Gift)?;
 
         self.changing = true;
-        if let Some(contact) = self
-            .ticket_record(ticket.number)
-            .and_then(|record| record.recipient)
-        {
+        // If the ticket was itself a gift, tell its previous recipient that it has been passed on.
+        let previous = self.ticket_record(ticket.number);
+        if let Some(contact) = previous.and_then(|record| record.recipient) {
             self.notify(order, OutboxTopic::GiftPassedOn { place, contact });
         }
         let origin = Origin::Ticket { order, place };
-        let holder = holder
-            .map(|holder| self.store_envelope((partner, false), origin, holder, None, Vec::new()));
+        let is_by_staff = false;
+        let source = (partner, is_by_staff);
+        let holder = holder.map(|it| self.store_envelope(source, origin, it, None, Vec::new()));
         let records = &mut self.after_sale.ticket_records;
         records.update(ticket.number, |record| {
             (record.holder, record.recipient) = (holder, None);
+            // Unlink the wristband or card (`medium`), and withdraw any resale offer.
             (record.medium, record.offer, record.is_given) = (String::new(), None, true);
         });
         if !planted(Bug::OldCodeLives) {

@@ -129,7 +129,7 @@ impl Sale {
             };
             let done = sale
                 .replace_contents(old, changes, |sale, old_price| Ok(pick(sale, old_price)?.1))?;
-            // Each change restarts the hold's timer.
+            // Each change restarts the hold's timer (a TTL of 0 means the default). A reservation keeps its deadline.
             if let Ok(held) = sale.seating.check_hold(old.id, old.partner)
                 && let Ok(deadline_ms) = sale.seating.check_extension(&held, 0, sale.now_ms)
                 && !sale.is_reservation(old)
@@ -200,12 +200,10 @@ impl Sale {
         } = self.pick_places(cmd, channel, is_exempt)?;
         // Zero tickets skips the buyer's limit. The places still count against the channel's quota.
         let tickets = if is_exempt { 0 } else { weight.tickets };
-        let limits = self.seating.check_limits(
-            partner,
-            cmd.buyer,
-            channel,
-            LimitUsage { tickets, ..weight },
-        );
+        let usage = LimitUsage { tickets, ..weight };
+        let limits = self
+            .seating
+            .check_limits(partner, cmd.buyer, channel, usage);
         let priced = limits.and_then(|()| {
             if cart.is_complimentary {
                 let prices = self.orders.prices();
@@ -213,7 +211,7 @@ impl Sale {
                     .map(|prices| prices.complimentary(&cart.options, &heads, self.now_ms))
                     .transpose();
             }
-            // Complimentary tickets lock no price.
+            // A changed cart keeps its earlier prices, unless it was complimentary.
             let old_price = old_price.filter(|price| price.total > 0);
             self.price_replacing(old_price, request, cmd, |_, places| *places = heads, trip)
         });

@@ -19,6 +19,7 @@ use crate::sale::Sale;
 const BATCHES_MAX: usize = 20_000;
 /// The most batches that one command applies, so that buyers' commands are not delayed.
 const APPLY_MAX: usize = 4;
+/// The number of finished imports whose outcome is remembered.
 const ENDED_MAX: usize = 1_000;
 
 impl Sale {

@@ -21,7 +21,7 @@ use crate::vault::{Envelope, Origin};
 const HEAD_START_MS: u64 = 30 * 60 * 1000;
 /// The oldest entries that one round considers.
 const ROUND_MAX: usize = 2_000;
-/// How many of the newest vault entries with the same address are searched for an earlier subscription.
+/// The most entries examined when looking for an earlier subscription, or counting resale offers.
 const SEARCH_MAX: usize = 100;
 
 impl Sale {

@@ -41,7 +41,8 @@ impl Sale {
         let status = room.status(visitor, request.partner);
         let status = status.filter(|it| it.turn != QueueState::Left);
         if status.is_some_and(|it| it.partner != request.partner || !room.is_present(it.number)) {
-            // This never creates a position: either it is rejected, or the visitor must leave first.
+            // The visitor joined through another partner, or their turn is over. Answer as for an ordinary join, which
+            // creates no new position until the visitor has left, so there are no names to store.
             return self
                 .join_room(request, visitor, class, party)
                 .and(no_seats());
@@ -53,7 +54,7 @@ impl Sale {
             if earlier.any(|other| other.tags.document == document) {
                 return Err(Rejection::DocumentQueued { at });
             }
-            match (status, self.entry_of_document(document)) {
+            match (status, self.registration_of(document)) {
                 // A visitor who joins again must repeat the same names.
                 (Some(status), Some(entry))
                     if (entry.visitor, entry.name, party)
@@ -75,6 +76,7 @@ impl Sale {
         if status.is_some() {
             return no_seats();
         }
+        // The number that the new visitor is about to get.
         let number = room.visitor_counts().joined as u32;
         self.join_room(request, visitor, class, party)?;
 
@@ -98,7 +100,7 @@ impl Sale {
                 .any(|it| self.ticket(it).is_ok())
     }
 
-    fn entry_of_document(&self, document: Tag) -> Option<Registration> {
+    fn registration_of(&self, document: Tag) -> Option<Registration> {
         self.vault.tagged(document, 0).find_map(|envelope| {
             let entry = self.vault.get(envelope)?;
             let Origin::Entrant { number } = entry.origin else {

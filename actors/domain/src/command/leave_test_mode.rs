@@ -26,6 +26,7 @@ impl Sale {
         self.changing = true;
         self.release_all_holds(request, changes);
         self.orders.end_test_payments(self.hash_seed);
+        // Force a phase in which `reopen_sale` can reset the sale. The final phase is set below.
         self.phase = Phase::Open;
         let reset = self.reopen_sale(changes);
         assert!(reset.is_ok(), "an open sale in test mode can be reset");
@@ -42,7 +43,8 @@ impl Sale {
         rules.test_mode = false;
         self.seating.set_rules(&rules);
         self.emit(changes, Fact::RulesSet);
-        // A sales window that has begun would open an announced sale at once.
+        // Going live must not start selling. If the sales window has begun, an announced sale would open at once, so
+        // pause it instead.
         let phase = match self.sale_opens_ms() {
             Some(at_ms) if at_ms <= self.now_ms => Phase::Paused,
             _ => Phase::Announced,

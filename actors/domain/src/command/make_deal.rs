@@ -104,6 +104,7 @@ impl Sale {
         let hold = self.seating.hold(cmd.hold).unwrap_or(&checked.owner);
         let slow = self.check_slow_payment((cmd.order, hold), provider, Some(&cmd.deal))?;
 
+        // All checks have passed, and the state changes from here on.
         self.changing = true;
         let money = Money {
             currency: self.currency(),
@@ -167,8 +168,12 @@ impl Sale {
         }
         // 2. Consume the voucher or the old tickets, and collect the funds and details that move to the new order.
         let partner = owner.partner;
-        let (mut amount, mut inherited, mut holders) = (due, None, Vec::new());
-        let (mut chosen_at_ms, mut premium) = (None, None);
+        // The new money that pays for the tickets themselves, without any resale premium.
+        let mut amount = due;
+        let (mut inherited, mut holders, mut chosen_at_ms) = (None, Vec::new(), None);
+        // Set by a resale: the seller's order and profit.
+        let mut premium = None;
+        // Set by an exchange: the old order with its goodwill refunds, and the premium that it carried.
         let (mut exchanged, mut moved_premium) = (None, None);
         let (cause, mut funds) = match trade {
             Redemption::Voucher { key, credit } => {
@@ -198,7 +203,7 @@ impl Sale {
                 (Cause::Exchange, funds)
             }
             Redemption::Resold { old, profit } => {
-                // The inherited price has the time of the first purchase.
+                // An inherited price has the time of the first purchase, so record when this buyer chose the ticket.
                 chosen_at_ms = lineage.is_some().then_some(self.now_ms);
                 premium = Some((old.order.id, profit));
                 amount = due.saturating_sub(profit);
@@ -269,6 +274,7 @@ impl Sale {
         }
         let group = self.checkout_group(order);
         self.apply_checkout(order);
+        // Inherit the old contact, unless the checkout supplied a new one or the old one has been erased.
         let contact = contact.filter(|_| self.contact(order).is_none());
         if let Some(contact) = contact.filter(|number| self.vault.get(*number).is_some()) {
             self.set_contact(order, contact);
@@ -299,6 +305,7 @@ impl Sale {
                 None => others.push(record),
             }
         }
+        // Tickets without a match of their type are paired in order.
         for (ticket, old) in pairs.into_iter().chain(new.into_iter().zip(others)) {
             if let Some(old) = old {
                 let record = TicketRecord {

@@ -45,7 +45,7 @@ impl Sale {
         if let PaymentNote::Refused { reason } = note {
             check_texts([reason])?;
         }
-        // Bank transfers have no provider that could send updates.
+        // Only the provider of an open, unpaid payment can update it. A bank transfer has no such provider.
         let applies = |it: &&Payment| {
             it.is_open
                 && it.provider == provider
@@ -73,7 +73,7 @@ impl Sale {
     }
 
     fn note_pending(&mut self, payment: &Payment, changes: &mut Vec<Change>) {
-        // A buyer may finish just as the hold expires.
+        // A buyer may finish just as the hold expires, so try to restore an expired hold.
         let keeps_seats = self.now_ms < payment.keep_until_ms()
             && match &payment.lapsed {
                 Some(lapsed) => self.restore_hold(payment, lapsed, changes).is_some(),

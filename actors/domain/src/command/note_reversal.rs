@@ -3,8 +3,8 @@
 //!
 //! A note can name a person, so it is kept in the vault and is erased with any other personal data of its order.
 //!
-//! An *envelope* is an encrypted record of personal data in the sale's vault. The flag that accompanies the partner ID
-//! says whether staff entered the data. An order's *case* is its after-sale record.
+//! An *envelope* is an encrypted record of personal data in the sale's vault. An order's *case* is its after-sale
+//! record.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -16,7 +16,8 @@ use crate::sale::Sale;
 use crate::vault::{Envelope, Origin};
 
 impl Sale {
-    /// Without an index, the note goes on the latest reversal, unless that already has one.
+    /// Sets a reversal's note, or removes it if `note` is `None`. Without an index, the note goes on the latest
+    /// reversal, unless that already has one.
     pub(super) fn note_reversal(
         &mut self,
         order: OrderId,
@@ -61,8 +62,9 @@ impl Sale {
             self.vault.remove(old);
         }
         let origin = Origin::Note { order };
-        let number =
-            note.map(|note| self.store_envelope((partner, true), origin, note, None, Vec::new()));
+        let by_staff = true;
+        let owner = (partner, by_staff);
+        let number = note.map(|note| self.store_envelope(owner, origin, note, None, Vec::new()));
         self.change_case(order, |case| {
             let money = case.money.as_mut();
             if let Some(reversal) = money.and_then(|it| it.reversals.get_mut(index)) {

@@ -1,9 +1,9 @@
 //! `OfferTicket`: offers a ticket for resale, or withdraws the offer if there is no price. Both give the ticket a new
 //! code, and it cannot be checked in while it is offered. `MakeDeal` buys it.
 //!
-//! `priced.by` is the price list that priced an order. An order's *funds* are the amounts that pay for its tickets, by
-//! source. Amounts must be multiples of the price list's *step*, to which `round_down_to_step` rounds down. *High-demand mode*
-//! forbids transfers and resales. An offer's `taker` is the order that is paying for it.
+//! `priced.by` is the price list that priced an order, and amounts are multiples of its *step*. An order's *funds* are
+//! the amounts that pay for its tickets. *High-demand mode* forbids transfers and resales. An offer's `taker` is the
+//! order that is paying for it.
 
 use super::service::{SeatsResult, no_seats};
 use crate::after_sale::{CodeChange, Fund, Offer};
@@ -56,6 +56,7 @@ impl Sale {
         } else {
             self.resale_cap(&ticket).unwrap_or(0).max(face.price)
         };
+        let record = self.ticket_record(ticket.number);
         match price {
             // The price must be within the cap, and a multiple of the step unless it is exactly the face value.
             Some(price)
@@ -66,10 +67,7 @@ impl Sale {
                     most: max.unsigned_abs(),
                 });
             }
-            None if self
-                .ticket_record(ticket.number)
-                .is_none_or(|it| it.offer.is_none()) =>
-            {
+            None if record.is_none_or(|it| it.offer.is_none()) => {
                 return Err(Rejection::NotOnOffer);
             }
             _ => {}

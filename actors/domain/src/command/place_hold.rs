@@ -52,7 +52,6 @@ impl Sale {
         cmd: &PlaceHold<'_>,
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
-        // Sections have roles only under inventory rules.
         if self.seating.has_inventory() {
             return self.place_composed_hold(request, cmd, changes);
         }
@@ -81,6 +80,7 @@ impl Sale {
         (picked, price): (Picked, Option<NewPrice>),
         changes: &mut Vec<Change>,
     ) -> Done {
+        // All checks have passed, and the state changes from here on.
         self.changing = true;
         let deadline_ms = self.now_ms.saturating_add(u64::from(ttl_ms));
         let (hold, buyer) = (cmd.hold, cmd.buyer);
@@ -167,7 +167,7 @@ impl Sale {
                 Ok(None)
             };
         }
-        let (mut places, mut spots) = core::mem::take(&mut self.pricing_buffers);
+        let (mut places, mut locations) = core::mem::take(&mut self.pricing_buffers);
         places.clear();
         fill(&self.seating, &mut places);
         if places.len() > TICKETS_MAX {
@@ -176,12 +176,12 @@ impl Sale {
                 max: TICKETS_MAX as u32,
             });
         }
-        spots.clear();
-        spots.extend(places.iter().map(|place| PriceLocation {
+        locations.clear();
+        locations.extend(places.iter().map(|place| PriceLocation {
             category: self.category(*place),
             section: Some(place.section),
         }));
-        let fares = self.fares(&spots, trip);
+        let fares = self.fares(&locations, trip);
         let default = PurchaseOptions::default();
         let options = cmd.wishes.unwrap_or(&default);
         let query = PriceQuery {
@@ -189,7 +189,7 @@ impl Sale {
             channel: request.channel,
             buyer: self.seating.buyer(request.partner, cmd.buyer),
             options,
-            spots: &spots,
+            spots: &locations,
             fares: &fares,
             add_ons: &self.add_ons(),
         };
@@ -209,7 +209,7 @@ impl Sale {
             order.sort_by_key(|at| places.get(usize::from(*at)));
             price.reorder(&order);
         }
-        self.pricing_buffers = (places, spots);
+        self.pricing_buffers = (places, locations);
         Ok(Some(price))
     }
 

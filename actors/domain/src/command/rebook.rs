@@ -30,7 +30,7 @@ pub enum RebookStep {
         payment: PaymentReference,
         rebooking: Box<Rebooking>,
     },
-    /// The old event takes its tickets back and returns their seats, or refuses permanently and returns no seats.
+    /// The old event takes its tickets back, and responds with their seats. No seats means a permanent refusal.
     Decide { trade_in: Box<TradeIn> },
     /// The new event sends the tickets, or voids the sale.
     Finish { order: OrderId, is_agreed: bool },
@@ -251,9 +251,8 @@ impl Sale {
     fn copy_personal_data(&mut self, partner: PartnerId, order: OrderId, rebooking: Rebooking) {
         let mut tickets = self.tickets(order).unwrap_or_default();
         for (kind, holder) in rebooking.holders.iter().take(tickets.len()) {
-            let at = tickets
-                .iter()
-                .position(|it| self.ticket_class(it).kind == kind);
+            let has_same_type = |it: &crate::Ticket| self.ticket_class(it).kind == kind;
+            let at = tickets.iter().position(has_same_type);
             let place = tickets.remove(at.unwrap_or(0)).number.place;
             if holder.is_some() {
                 let _refusal =

@@ -1,11 +1,8 @@
 //! `RecordCharge` for a bank transfer, where the buyer chooses the amount.
 //!
-//! Instalments add up in one unmatched charge, which has the name of the first. It pays for the order when it reaches the
-//! price. Any excess becomes a charge of its own that is owed back, as does money after the payment has ended.
-//!
-//! A charge's `lot` says how it is used: it pays for the order, is owed back, was refunded, or is unmatched.
-//! `update_payment_and_draft` changes a payment and drafts the matching ledger entries, which `post` then writes. `Cause::Stray` marks
-//! postings of money that pays for no order. A *booking* is one line of a bank statement.
+//! A *booking* is one line of a bank statement. Instalments add up in one unmatched charge, which takes the first
+//! booking's reference, and pays for the order once it reaches the price. Any excess becomes a separate charge that is
+//! owed back, as does money that arrives after the payment has ended.
 
 use super::service::check_len;
 use crate::after_sale::SlowPaymentStage;
@@ -24,7 +21,8 @@ impl Payment {
     /// Returns the part of a bank transfer that has arrived and waits for the rest.
     pub fn instalments(&self) -> Option<(ChargeName, Money)> {
         let bookings = &self.transfer()?.bookings;
-        // Find the unmatched charge that came from this transfer, and has no refund or dispute (`later`).
+        // Find this transfer's unmatched charge. It has no refund or dispute (`later`), and no other provider
+        // (`elsewhere`).
         let charge = self.charges.iter().find(|it| {
             it.lot == ChargeDisposition::Unmatched
                 && it.later.is_none()
@@ -51,9 +49,11 @@ impl Sale {
         let bookings = payment.transfer().map_or(&[][..], |it| &it.bookings);
         let used = payment.charges.iter().map(|charge| &charge.reference);
         let used = Vec::from_iter(used.chain(bookings.iter().map(|(used, _)| used)));
+        // Statements overlap, so a booking that is already recorded changes nothing.
         if used.contains(&&name.reference) {
             return Ok(self.done(0, SeatRuns::default()));
         }
+        // Such an amount cannot be an instalment, so it is handled like any other provider's charge.
         if money.currency != payment.money.currency || money.amount <= 0 {
             return self.apply_charge(order, name, money, true, changes);
         }
@@ -76,22 +76,15 @@ impl Sale {
             // No seats are waiting for this money any more.
             self.store_unused_charge(order, name, (money, ChargeDisposition::Owed));
         } else if excess < 0 {
-            self.store_unused_charge(
-                order,
-                &first,
-                (money_of(total), ChargeDisposition::Unmatched),
-            );
+            let instalments = (money_of(total), ChargeDisposition::Unmatched);
+            self.store_unused_charge(order, &first, instalments);
             self.notify_payer(order, SlowPaymentStage::Underpaid);
         } else {
-            seats = self
-                .apply_charge(order, &first, payment.money, false, changes)?
-                .seats;
+            let done = self.apply_charge(order, &first, payment.money, false, changes)?;
+            seats = done.seats;
             if excess > 0 {
-                self.store_unused_charge(
-                    order,
-                    &excess_name,
-                    (money_of(excess), ChargeDisposition::Owed),
-                );
+                let owed = (money_of(excess), ChargeDisposition::Owed);
+                self.store_unused_charge(order, &excess_name, owed);
             }
         }
         self.change_payment(order, |payment| {
@@ -104,7 +97,8 @@ impl Sale {
         Ok(self.done(0, seats))
     }
 
-    /// Adds or replaces a charge that does not pay for its order, and posts the difference.
+    /// Adds or replaces a charge that does not pay for its order, and posts the difference to the ledger as stray
+    /// money.
     pub(crate) fn store_unused_charge(
         &mut self,
         order: OrderId,

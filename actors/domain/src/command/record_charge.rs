@@ -4,8 +4,7 @@
 //! gets the same places if they are still available. Any other money is refunded, or left unmatched for staff to
 //! review.
 //!
-//! A payment's `lapsed` holds the seats and price of its expired hold, which late money can still buy. `update_payment_and_draft`
-//! changes a payment and drafts the matching ledger entries, which `post` then writes. `Cause::Stray` marks postings of
+//! `is_open` says whether the provider may still collect more for this payment. `Cause::Stray` marks ledger postings of
 //! money that pays for no order. A *deal* is an exchange, a resale, a voucher payment or a season ticket.
 
 use super::make_deal::CheckedDeal;
@@ -42,6 +41,7 @@ impl Sale {
         let was_processing = payment.is_some_and(Payment::is_processing);
         let transfer = payment.filter(|it| it.transfer().is_some() && it.provider == name.provider);
         let done = match transfer.cloned() {
+            // A bank transfer may arrive in several parts, which are added up first.
             Some(payment) => self.record_booking(&payment, name, money, changes),
             None => self.apply_charge(order, name, money, is_open, changes),
         }?;
@@ -78,7 +78,8 @@ impl Sale {
                 None => {
                     let held = self.seating.check_hold(payment.hold, payment.partner)?;
                     match self.check_checkout(held.hold()) {
-                        // The cancellation refunds this order like all others.
+                        // Create the order even if the event is cancelled, because the cancellation then refunds it
+                        // like all others.
                         Ok(()) | Err(Rejection::EventCancelled) => Ok(Purchase::Hold(held)),
                         Err(_) => Err(ChargeDisposition::Owed),
                     }
@@ -99,15 +100,15 @@ impl Sale {
             {
                 Err(ChargeDisposition::Owed)
             }
-            (ChargeMatch::Late(lapsed), Some(payment)) => {
-                let held = self.restore_hold(payment, &lapsed, changes);
+            (ChargeMatch::Late(expired), Some(payment)) => {
+                let held = self.restore_hold(payment, &expired, changes);
                 held.map(Purchase::Hold).ok_or(ChargeDisposition::Owed)
             }
             (ChargeMatch::Unused(disposition), _) => Err(disposition),
             (ChargeMatch::Pays | ChargeMatch::Late(_), None) => Err(ChargeDisposition::Unmatched),
         };
 
-        // Store the charge, and then complete the purchase.
+        // Store the charge and draft its ledger entries. Then complete the purchase, which posts them.
         self.changing = true;
         self.has_after_sale = true;
         let disposition = purchase
@@ -150,32 +151,32 @@ impl Sale {
     pub(super) fn restore_hold(
         &mut self,
         payment: &Payment,
-        lapsed: &ExpiredHold,
+        expired: &ExpiredHold,
         changes: &mut Vec<Change>,
     ) -> Option<CheckedHold> {
         let on_sale =
-            self.check_places_on_sale(SaleAction::Purchase, &lapsed.seats, Some(&lapsed.price));
+            self.check_places_on_sale(SaleAction::Purchase, &expired.seats, Some(&expired.price));
         if on_sale.is_err() || self.seating.hold(payment.hold).is_some() {
             return None;
         }
         let (buyer, partner, channel) = (payment.buyer, payment.partner, payment.channel);
         let owner = self.seating.buyer(partner, buyer);
-        let price = self.orders.prices()?.check_late(&lapsed.price, owner)?;
-        self.check_sellable(&lapsed.seats, &[], channel).ok()?;
+        let price = self.orders.prices()?.check_late(&expired.price, owner)?;
+        self.check_sellable(&expired.seats, &[], channel).ok()?;
         // The inventory may have changed while nothing was held.
-        if self.seating.tickets_in(&lapsed.seats) as usize != lapsed.price.tickets.len() {
+        if self.seating.tickets_in(&expired.seats) as usize != expired.price.tickets.len() {
             return None;
         }
-        let weight = self.seating.limit_usage(&lapsed.seats);
-        let count = weight.tickets;
-        let limits = self.seating.check_limits(partner, buyer, channel, weight);
+        let usage = self.seating.limit_usage(&expired.seats);
+        let count = usage.tickets;
+        let limits = self.seating.check_limits(partner, buyer, channel, usage);
         limits.ok()?;
         let hold = self.transient_hold(payment.hold, buyer, partner, channel);
-        let exact = self.exact_seats(&lapsed.seats);
+        let exact = self.exact_seats(&expired.seats);
         self.check_pass(&exact.to_request(&hold), partner, count)
             .ok()?;
         let held = self
-            .hold_exact_seats(hold, &lapsed.seats, None, changes)
+            .hold_exact_seats(hold, &expired.seats, None, changes)
             .ok()?;
 
         if let Some(prices) = self.orders.prices_mut() {

@@ -7,7 +7,7 @@
 //!
 //! A charge's `lot` says how it is used: it pays for the order, is owed back, was refunded, or is unmatched. An order's
 //! *funds* are the amounts that pay for its tickets, by source. A *premium* is the amount paid above face value for a
-//! resold ticket. `update_payment_and_draft` changes a payment and drafts the matching ledger entries, which `post` then writes.
+//! resold ticket. Ledger entries are first drafted, and then written by `post`.
 
 use super::service::{SeatsResult, no_seats};
 use crate::after_sale::{Fund, FundSource, OutboxTopic, ReversalReason};
@@ -45,27 +45,24 @@ impl Sale {
             return no_seats();
         }
         let pays = charge.lot == ChargeDisposition::Pays;
-        let owed = charge.owed();
+        let owed_before = charge.owed();
         let record = self.orders.get(order);
         let is_orders_payment = record.is_some_and(|it| it.payment == name.reference);
         let settles_loss = self.has(Feature::DisputeSettlement)
             && dispute.stage == DisputeStage::Lost
             && is_orders_payment;
-        // Find the orders that the charge pays for, including through exchanges, each with its amount.
         let related = self.orders_funded_by(order);
-        let funded = related.iter().filter_map(|id| {
-            let source = self.premium_source(*id);
-            let premium = source.map(|source| Fund { source, amount: 0 });
-            let mut funds = self.funds(*id).into_iter().chain(premium);
-            let fund = funds.find(|fund| pays && fund.source == FundSource::Payment { order })?;
-            Some((*id, fund.amount))
-        });
-        let funded: Vec<(OrderId, i64)> = funded.collect();
+        let funded = if pays {
+            self.amounts_paid_by(order, &related)
+        } else {
+            Vec::new()
+        };
 
         self.changing = true;
         let (mut premium, mut premium_order) = (0, None);
         if settles_loss && pays {
-            // Money that was retained at log level 2 can be derived only before the charge is lost.
+            // Orders from log level 2 do not store their retained money. It is derived from the charge, so store it
+            // before the charge is marked as lost.
             self.put_money(order, self.money_of(order));
             let mut ids = funded.iter().map(|(id, _)| *id);
             premium_order = ids.find(|id| self.has_premium_from(*id, order));
@@ -100,17 +97,14 @@ impl Sale {
             if dispute.stage == DisputeStage::Lost
                 && let Ok(mut plan) = self.check_removal(id, &[], Repricing::Keep)
             {
-                plan.premium = if Some(id) == premium_order {
-                    premium
-                } else {
-                    0
-                };
+                let has_premium = Some(id) == premium_order;
+                plan.premium = if has_premium { premium } else { 0 };
                 self.apply_removal(plan.with_reason(ReversalReason::Dispute), 0, changes);
             }
         }
         if settles_loss && pays {
             let disputed = self.charge_at(order, index).map_or(0, Charge::disputed);
-            let excess = disputed.saturating_sub(owed).saturating_sub(claimed);
+            let excess = disputed.saturating_sub(owed_before).saturating_sub(claimed);
             self.reverse_excess(order, &related, excess);
         }
         // The organiser bears any loss that the cancellations do not cover.
@@ -120,16 +114,28 @@ impl Sale {
         self.post(Cause::Dispute, order);
         let seats = self.revoke_if_charged_back(order, changes);
         if settles_loss && let Some(charge) = self.charge_at(order, index) {
-            // The other events of a season ticket correct their own refunds.
+            // Update the orders' refunded totals, except for the shares that a season ticket's other events update.
             let elsewhere = self
                 .season(order)
                 .map_or(0, |it| it.dispute.on_hold_for_others);
-            let change = charge.owed().saturating_sub(owed);
-            self.correct_returned(&related, change.saturating_add(elsewhere));
+            let change = charge.owed().saturating_sub(owed_before);
+            self.adjust_refunded_totals(&related, change.saturating_add(elsewhere));
         }
         // Refunds that were made at the provider may now offset what the charge owes.
         self.assign_advance(order, index, changes)?;
         seats
+    }
+
+    /// Returns the `related` orders that a payment pays for, each with its amount: 0 if it pays only for a premium.
+    fn amounts_paid_by(&self, payment: OrderId, related: &[OrderId]) -> Vec<(OrderId, i64)> {
+        let funded = related.iter().filter_map(|id| {
+            let source = self.premium_source(*id);
+            let premium = source.map(|source| Fund { source, amount: 0 });
+            let mut funds = self.funds(*id).into_iter().chain(premium);
+            let fund = funds.find(|fund| fund.source == FundSource::Payment { order: payment })?;
+            Some((*id, fund.amount))
+        });
+        funded.collect()
     }
 
     pub(super) fn has_premium_from(&self, order: OrderId, payment: OrderId) -> bool {
@@ -154,9 +160,9 @@ impl Sale {
         }
     }
 
-    /// Counts the `change` that a lost dispute made to the refunds that a charge owes. It is positive if the tickets cost
-    /// more than was disputed, and negative if the dispute replaced refunds that were waiting.
-    fn correct_returned(&mut self, related: &[OrderId], mut change: i64) {
+    /// Adjusts the orders' refunded totals by `change` after a lost dispute. It is positive if the tickets cost more
+    /// than was disputed, and negative if the dispute replaced refunds that were waiting.
+    fn adjust_refunded_totals(&mut self, related: &[OrderId], mut change: i64) {
         let now_ms = self.now_ms;
         for &order in related {
             self.change_case(order, |case| {

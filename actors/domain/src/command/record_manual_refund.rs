@@ -1,7 +1,8 @@
-//! `RecordManualRefund`: staff have paid a buyer from other funds, or in the dashboard of a provider that does not report it.
+//! `RecordManualRefund`: records that staff have refunded a buyer themselves, either in the dashboard of a provider
+//! that does not report it (`at_provider`), or from other funds, such as cash.
 //!
-//! A charge is *lost* if its dispute was lost. `at_provider` selects the dashboard. A *stopped* refund is one that the
-//! provider has refused and that is no longer retried.
+//! *Unmatched* money was received, but pays for no order. A *stopped* refund is one that the provider has refused and
+//! that is no longer retried. A charge is *lost* if its dispute was lost.
 
 use super::record_outside_refund::ENTRIES_MAX;
 use super::service::{SeatsResult, check_len, check_texts, no_seats};
@@ -48,7 +49,8 @@ impl Sale {
         if charge.is_disputed() && !force {
             return Err(Rejection::OrderDisputed);
         }
-        // Staff most likely mean a refund that is counted already.
+        // The provider has reported a dashboard refund for this charge. Staff most likely mean that same refund, which
+        // must not be counted twice.
         if at_provider && !force && outside.reported() > 0 {
             return Err(Rejection::AmountNotAllowed { most: 0 });
         }

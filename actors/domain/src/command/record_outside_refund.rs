@@ -5,9 +5,8 @@
 //! arrive twice and in any order.
 //!
 //! A charge's `lot` says how it is used: it pays for the order, is owed back, was refunded, or is unmatched. A charge
-//! is *lost* if its dispute was lost. `update_payment_and_draft` changes a payment and drafts the matching ledger entries, which
-//! `post` then writes. An order's *funds* are the amounts that pay for its tickets, by source. *Goodwill* is a refund
-//! that leaves the tickets valid.
+//! is *lost* if its dispute was lost. An order's *funds* are the amounts that pay for its tickets, by source.
+//! *Goodwill* is a refund that leaves the tickets valid.
 
 use super::service::{SeatsResult, check_len, check_texts, no_seats};
 use crate::after_sale::{FundSource, OutboxTopic, ReversalReason};
@@ -33,11 +32,10 @@ impl Sale {
     ) -> SeatsResult {
         check_texts([&refund.reference])?;
         let (index, charge) = self.orders.payments_mut()?.charge(order, name)?;
-        let others = charge
-            .outside_refunds()
-            .refunds
-            .iter()
-            .filter(|(_, it)| it.reference.is_empty() || it.reference != refund.reference);
+        // A repeated webhook has the same reference, and does not count towards the limit again.
+        let recorded = charge.outside_refunds().refunds.iter();
+        let others =
+            recorded.filter(|(_, it)| it.reference.is_empty() || it.reference != refund.reference);
         check_len(others.count().saturating_add(1), ENTRIES_MAX)?;
         if !(1..=charge.money.amount).contains(&refund.amount) {
             return Err(Rejection::AmountNotAllowed {
@@ -103,19 +101,19 @@ impl Sale {
         let charge = self.charge_at(order, index);
         let pays = charge.is_some_and(|it| it.lot == ChargeDisposition::Pays);
         let payment = self.payment(order).filter(|_| pays);
-        let left = payment.map_or(0, Payment::refundable);
+        let refundable = payment.map_or(0, Payment::refundable);
         let (amount, mut seats) = (advance(self), SeatRuns::default());
-        // Then take the rest from the tickets, and cancel them if it covers all that is `left` of the payment. A season
-        // ticket's `kept` lists each event's unrefunded share.
-        if amount > 0 && left > 0 {
+        // Then take the rest from the tickets, and cancel them if it covers all that is refundable. A season ticket's
+        // `kept` lists each event's unrefunded share.
+        if amount > 0 && refundable > 0 {
             if let Some(season) = self.season(order).filter(|it| !it.kept.is_empty()).cloned() {
-                if amount < left {
+                if amount < refundable {
                     self.refund_first_share(order, &season, amount);
                     return no_seats();
                 }
                 seats = self.end_refunded_season(order, season, changes)?;
             } else {
-                if amount >= left && !self.is_waived_surcharge(order, index) {
+                if amount >= refundable && !self.is_waived_surcharge(order, index) {
                     seats = self.end_refunded_orders(order, changes);
                 }
                 for id in self.orders_funded_by(order) {
@@ -134,10 +132,8 @@ impl Sale {
     /// Charges the organiser for refunding money that was retained at log level 2, of which no order has a record.
     fn refund_unrecorded(&mut self, order: OrderId, advance: i64) {
         let payment = self.payment(order).filter(|it| !it.is_for_season());
-        let (amount, now_ms) = (
-            advance.min(payment.map_or(0, Payment::refundable)),
-            self.now_ms,
-        );
+        let amount = advance.min(payment.map_or(0, Payment::refundable));
+        let now_ms = self.now_ms;
         if amount > 0 {
             self.update_payment_and_draft(order, |orders| {
                 if let Ok(payments) = orders.payments_mut() {
@@ -191,10 +187,8 @@ impl Sale {
 
     /// Takes a partial refund of a season ticket off this event's share. The rest stays an advance on later refunds.
     fn refund_first_share(&mut self, order: OrderId, season: &Season, advance: i64) {
-        let Some(share) = season
-            .share
-            .filter(|_| season.standing == SeasonStatus::Sold)
-        else {
+        let is_sold = season.standing == SeasonStatus::Sold;
+        let Some(share) = season.share.filter(|_| is_sold) else {
             return;
         };
         // Skip the part that a pending `RefundShare` will offset, for tickets that were already returned.

@@ -18,15 +18,15 @@ pub(super) const SCANS_MAX: usize = 1_000;
 
 impl Sale {
     pub(super) fn check_issued(&self, number: TicketNumber) -> Result<(), Rejection> {
-        let issued = self
-            .nth_order(number.order)
-            .map_or(0, |it| self.issued_ticket_count(it));
+        let order = self.nth_order(number.order);
+        let issued = order.map_or(0, |it| self.issued_ticket_count(it));
         if u32::from(number.place) >= issued {
             return Err(Rejection::UnknownTicket);
         }
         Ok(())
     }
 
+    /// `generation` is the version of the scanned code, which a reissue raises. `no_seats()` is plain success.
     pub(super) fn record_scan(
         &mut self,
         number: TicketNumber,
@@ -35,20 +35,16 @@ impl Sale {
     ) -> SeatsResult {
         check_texts([&scan.gate])?;
         self.check_issued(number)?;
+        let record = self.ticket_record(number);
         // A scan that staff have undone must not come back through a retry or a repeated upload.
-        if self
-            .ticket_record(number)
-            .is_some_and(|it| it.has_undone(scan))
-        {
+        if record.is_some_and(|it| it.has_undone(scan)) {
             return if scan.is_offline {
                 no_seats()
             } else {
                 Err(Rejection::EntryRefused)
             };
         }
-        let before = self
-            .ticket_record(number)
-            .map_or(&[][..], |record| &record.scans);
+        let before = record.map_or(&[][..], |record| &record.scans);
         if before.iter().any(|it| it.is_same(scan)) && !planted(Bug::UploadCountsTwice) {
             return no_seats();
         }
@@ -60,32 +56,29 @@ impl Sale {
             self.now_ms
         };
         // A code that was valid when it was scanned counts, or reissuing the ticket would make it unused again.
-        let was_valid = ticket == Err(Reason::Revoked)
-            && self
-                .ticket_record(number)
-                .is_some_and(|it| at_ms < it.reissued_ms);
+        let was_valid =
+            ticket == Err(Reason::Revoked) && record.is_some_and(|it| at_ms < it.reissued_ms);
         let scan = Scan {
             at_ms,
             fault: ticket.err().filter(|_| !was_valid),
             ..scan.clone()
         };
-        let entry = &self.policy().entry;
-        let passes = ticket.is_ok_and(|ticket| {
-            entry
-                .evaluate(self.ticket_class(&ticket), before, &scan)
-                .is_ok()
+        let entry_rules = &self.policy().entry;
+        let is_allowed = ticket.is_ok_and(|ticket| {
+            let class = self.ticket_class(&ticket);
+            entry_rules.evaluate(class, before, &scan).is_ok()
         });
-        if !passes && !scan.is_offline {
+        if !is_allowed && !scan.is_offline {
             return Err(Rejection::EntryRefused);
         }
-        let is_first = scan.is_entry() && !before.iter().any(Scan::is_entry);
+        let is_first_entry = scan.is_entry() && !before.iter().any(Scan::is_entry);
 
         self.changing = true;
         let tally = &mut self.after_sale.header.tally;
-        tally.entered = tally.entered.saturating_add(is_first.into());
+        tally.entered = tally.entered.saturating_add(is_first_entry.into());
         self.after_sale.ticket_records.update(number, |record| {
             // A used ticket can no longer be resold.
-            record.offer.take_if(|_| is_first);
+            record.offer.take_if(|_| is_first_entry);
             record.scans.reserve_exact(1);
             record.scans.push(scan);
             // Within one millisecond, offline scans come first, by ID, and online scans keep their log order.

@@ -51,6 +51,7 @@ impl Sale {
         self.orders.prices().ok_or(Rejection::NoPrices)?;
         let (id, hash) = (hash_key(reference), hash_key((transfer, amount).to_bytes()));
         match self.after_sale.transfers.get(id) {
+            // The same reference with the same content is a retry, which succeeds without posting again.
             Some(existing) if *existing == hash => return no_seats(),
             Some(_) => return Err(Rejection::ReferenceInUse),
             None => check_len(self.after_sale.transfers.len(), ROWS_MAX)?,
@@ -71,13 +72,13 @@ impl Sale {
                 most: max.unsigned_abs(),
             });
         }
-        let sold = match transfer {
+        let sold_voucher = match transfer {
             Transfer::VoucherSold { key, .. } if self.has(Feature::VoucherSales) && amount > 0 => {
                 Some(key)
             }
             _ => None,
         };
-        if sold.is_some() {
+        if sold_voucher.is_some() {
             check_len(reference.len(), TEXT_MAX)?;
             if self.after_sale_header().fate == EventStatus::Cancelled {
                 return Err(Rejection::EventCancelled);
@@ -85,19 +86,20 @@ impl Sale {
         }
 
         self.changing = true;
-        if let Some(key) = sold {
-            self.after_sale
-                .voucher_labels
-                .update(key, |label| label.reference = reference.into());
+        if let Some(key) = sold_voucher {
+            let labels = &mut self.after_sale.voucher_labels;
+            labels.update(key, |label| label.reference = reference.into());
         }
         let after_sale = &mut *self.after_sale;
         after_sale.transfers.insert(id, hash);
-        let mut account = |name| Account::Provider {
+        let mut provider_account = |name| Account::Provider {
             provider: after_sale.ledger.provider(name),
         };
         let (debit, credit) = match transfer {
-            Transfer::ProviderFee { provider } => (Account::ProviderCost, account(provider)),
-            Transfer::ProviderPayout { provider } => (Account::Bank, account(provider)),
+            Transfer::ProviderFee { provider } => {
+                (Account::ProviderCost, provider_account(provider))
+            }
+            Transfer::ProviderPayout { provider } => (Account::Bank, provider_account(provider)),
             Transfer::OrganiserPaid => (Account::Organiser, Account::Bank),
             Transfer::PartnerPaid { partner } => (Account::Partner { partner }, Account::Bank),
             Transfer::CommissionBack { partner } => {
@@ -109,7 +111,10 @@ impl Sale {
                 after_sale
                     .vouchers
                     .update(key, |left| *left = left.wrapping_add(amount));
-                (provider.map_or(Account::Bank, account), Account::Vouchers)
+                (
+                    provider.map_or(Account::Bank, provider_account),
+                    Account::Vouchers,
+                )
             }
         };
         self.draft(debit, amount);

@@ -72,15 +72,14 @@ impl Sale {
             RefundTerms::Void => {
                 let plan = self.check_staff_refund(order, places)?;
                 self.check_unused(order, &plan.tickets)?;
-                // The new order of an exchange has no such entry, or a void would bypass the policy.
+                // An order from an exchange has no `Sale` entry in the till, so it cannot be voided, which would bypass
+                // the refund policy.
                 let sold = self
                     .till_entries(order)
                     .find(|entry| entry.purpose == Purpose::Sale);
                 let until_ms = sold.map_or(0, |entry| entry.at_ms.saturating_add(VOIDABLE_MS));
-                if now_ms >= until_ms
-                    || !plan.remaining.is_empty()
-                    || !self.reversals(order).is_empty()
-                {
+                let is_partial = !plan.remaining.is_empty();
+                if now_ms >= until_ms || is_partial || !self.reversals(order).is_empty() {
                     return Err(Rejection::NotReturnable { until_ms });
                 }
                 Ok(plan)
@@ -101,7 +100,7 @@ impl Sale {
         } else {
             Purpose::Refund
         };
-        let is_free_void =
+        let is_void_without_payout =
             purpose == Purpose::Void && (quote.at_counter == 0 || cmd.tender.defers_refund);
 
         let seats = self.with_reversal_note(cmd.order, cmd.note.as_ref(), |sale| {
@@ -110,7 +109,7 @@ impl Sale {
             })
         })?;
         // Every void is on record, even if no money changes hands.
-        if is_free_void {
+        if is_void_without_payout {
             self.add_till_entry(&cmd.tender, purpose, cmd.order, 0);
         }
         Ok(seats)

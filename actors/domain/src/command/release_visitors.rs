@@ -1,4 +1,5 @@
 //! `ReleaseVisitors`: admits visitors from the waiting room until the total number admitted reaches `up_to`.
+//! Nobody is admitted unless the sale is open.
 
 use crate::outcome::Done;
 use crate::rejection::{Phase, Rejection};

@@ -48,11 +48,12 @@ impl Sale {
     fn reopen_after_sale(&mut self) {
         let policy = self.after_sale.header.policies.pop();
         let schedule = self.after_sale_header().schedule;
-        // Other events may still ask how an import ended.
+        // Keep the records of imports, because other events may still query their outcome.
         let imports = self.after_sale_header().imports.clone();
         let default_email = self.after_sale_header().default_email.clone();
         let room_options = self.after_sale_header().room_options.clone();
-        // Providers keep their numbers, so the order in which payments are visited does not matter.
+        // Keep the ledger's numbering of payment providers. Otherwise the loop below would number them in the order in
+        // which it happens to visit the payments.
         let state = AfterSaleState {
             providers: self.ledger().providers().to_vec(),
             ..AfterSaleState::default()

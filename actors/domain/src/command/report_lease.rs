@@ -35,7 +35,7 @@ impl Sale {
         let tickets = self.tickets(order).unwrap_or_default();
 
         self.changing = true;
-        let mut lost = Vec::new();
+        let mut newly_lost = Vec::new();
         self.change_lease(order, |lease| {
             if planted(Bug::EarlierReportForgotten) {
                 lease.sold.clear();
@@ -44,6 +44,7 @@ impl Sale {
                 let is_valid = tickets
                     .binary_search_by_key(place, |ticket| ticket.number.place)
                     .is_ok();
+                // A ticket that is gone is lost, unless an earlier report had already listed it as sold.
                 let is_sold = is_valid || lease.sold.binary_search(place).is_ok();
                 let list = if is_sold {
                     &mut lease.sold
@@ -52,11 +53,11 @@ impl Sale {
                 };
                 if let Err(at) = list.binary_search(place) {
                     list.insert(at, *place);
-                    lost.extend((!is_sold).then_some(*place));
+                    newly_lost.extend((!is_sold).then_some(*place));
                 }
             }
         });
-        self.owe_for_lost(order, &lost);
+        self.owe_for_lost(order, &newly_lost);
         if is_open && is_last {
             return self.close_lease(order, LeaseStage::Reported, changes);
         }

@@ -4,8 +4,7 @@
 //! A reservation is a hold in every other way. Its contact is stored as the checkout of an order with the hold's ID, so
 //! `DropCheckouts` removes it after the hold has ended.
 //!
-//! An *envelope* is an encrypted record of personal data in the sale's vault. The flag that accompanies the partner ID
-//! says whether staff entered the data.
+//! An *envelope* is an encrypted record of personal data in the sale's vault.
 
 use std::sync::Arc;
 
@@ -47,6 +46,7 @@ impl Sale {
         }
 
         self.changing = true;
+        // Discard any earlier contact.
         self.take_reservation_contact(id);
         let origin = Origin::Checkout {
             order: OrderId(id.0),
@@ -54,7 +54,8 @@ impl Sale {
             place: None,
             group: 0,
         };
-        self.store_envelope((partner, true), origin, contact, None, Vec::new());
+        let by_staff = true;
+        self.store_envelope((partner, by_staff), origin, contact, None, Vec::new());
         Ok(self.move_deadline(held, until_ms, changes))
     }
 

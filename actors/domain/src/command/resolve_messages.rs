@@ -31,12 +31,14 @@ impl Sale {
         let messages = match resolution.sequence {
             Some(sequence) => Vec::from_iter(self.undelivered(position, sequence)),
             None => {
+                // Take only as many as the retry queue has room for.
                 let mut failed = self.failed_messages(position);
                 failed.truncate(RETRYING_MAX.saturating_sub(position.retrying.len()));
                 failed
             }
         };
         if let Some(contact) = &resolution.contact {
+            // A contact can be corrected only for a single message. Sequence numbers count from 1.
             let message = resolution.sequence.and(messages.first());
             let message = message.ok_or(Rejection::UnknownOrder)?;
             match self.outbox_entry(message.sequence.saturating_sub(1)) {

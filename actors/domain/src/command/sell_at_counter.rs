@@ -26,6 +26,7 @@ impl Sale {
         })
     }
 
+    /// `voucher` is a voucher's key, and the most that the buyer has agreed to pay on top of it.
     pub(super) fn sell_at_counter(
         &mut self,
         request: &Request<'_>,

@@ -62,6 +62,7 @@ impl Sale {
         self.after_sale.header.room_options.alias_secret = Some(alias_secret);
         let mut rules = self.seating.rules().clone();
         let limit = u32::from(HIGH_DEMAND_TICKETS);
+        // A buyer limit of 0 means unlimited, so it is tightened too.
         if !(1..=limit).contains(&rules.buyer_limit) {
             rules.buyer_limit = limit;
             self.seating.set_rules(&rules);

@@ -1,6 +1,7 @@
 //! `SettleDebts`: staff record that they have paid refunds or voucher balances out. All of them are recorded, or none.
 //!
-//! A partner's account was credited with the refund already, so only vouchers and resale profits need a posting.
+//! Only vouchers and resale profits need a ledger posting. A buyer's refund was credited to the partner's account when
+//! it became due.
 //!
 //! An order's *case* is its after-sale record. `fate` is the event's status: as planned, postponed or cancelled. Ledger
 //! entries are first *drafted*, and `post` then writes them as one posting. A resale profit is *unmarked* until it is
@@ -95,6 +96,7 @@ impl Sale {
         let mut balances = self.ledger().balances();
         let balance = balances.find(|leg| leg.account == Account::ResaleProfit);
         let balance = balance.map_or(0, |leg| leg.amount);
+        // A debt is a credit, so `balance` is negative. It is net of overpayments, which are added back.
         self.after_sale.overpaid_profit.saturating_sub(balance)
     }
 
@@ -112,6 +114,7 @@ impl Sale {
         let mut left = BTreeMap::new();
         for &(creditor, amount) in debts {
             let owed = left.entry(creditor).or_insert_with(|| self.debt(creditor));
+            // A partial payment must be a multiple of the price list's rounding step.
             let is_on_step = amount == *owed || self.is_multiple_of_step(creditor.order(), amount);
             if !(1..=*owed).contains(&amount) || !is_on_step {
                 return Err(Rejection::AmountNotAllowed {

@@ -1,7 +1,7 @@
 //! `SkipGap`: advances log time across a jump of the wall clock, once that jump has been confirmed.
 //!
-//! From `since_ms` until then, the sale ran on provisional time. Holds placed in that period, and their pending
-//! payments, keep the time that they had left. For older holds, the gap counts as elapsed time.
+//! From `since_ms` until the confirmation, the sale ignored the jump and ran on provisional time. Holds placed in that
+//! period, and their pending payments, keep the time that they had left. For older holds, the gap counts as elapsed.
 
 use std::collections::BTreeSet;
 
@@ -24,7 +24,7 @@ impl Sale {
         if gap_ms == 0 {
             return no_seats();
         }
-        // A pinned hold has no deadline.
+        // A deadline above `TIME_MAX_MS` marks a hold that never expires, so there is nothing to postpone.
         let is_recent =
             |hold: &Hold| hold.placed_at_ms > since_ms && hold.deadline_ms <= TIME_MAX_MS;
         let payments = self.orders.payments().into_iter().flat_map(Payments::all);
@@ -33,7 +33,8 @@ impl Sale {
             .filter(|payment| self.seating.hold(payment.hold).is_some_and(is_recent))
             .map(|payment| (payment.order, payment.hold))
             .unzip();
-        // A reservation ends on the date that the clerk chose.
+        // A box-office reservation ends on the date that the clerk chose, so it is not postponed. It is recognised by
+        // having no buyer (ID 0), outliving normal holds, and not waiting for a payment.
         let is_reservation = |hold: &Hold| {
             hold.buyer.0 == 0 && self.seating.is_overlong(hold) && !awaited.contains(&hold.id)
         };

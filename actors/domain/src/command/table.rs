@@ -1,7 +1,8 @@
 //! The table of commands. One row declares a command; the file named in the row carries it out.
 //!
-//! A row begins with the number, the kind and the columns of `CommandInfo`: name, caller, effect on seats, retries, load and
-//! log level. After `=>` follow:
+//! A row begins with the number, the kind and the columns of `CommandInfo`: the name, who sends it, whether it can take
+//! or free seats, whether a retry gets the `Remembered` result or is safely `Repeated`, its category in metrics, and
+//! the log level (format version) that introduced it. After `=>` follow:
 //!
 //! - the fields of its `Service` variant, in their stored order. A place is a ticket's index in its order.
 //! - optionally, fields added after its release, each with a number and a feature: `[1 note: String => ScanNotes]`.

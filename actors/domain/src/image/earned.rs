@@ -1,8 +1,8 @@
 //! Sums the earnings of paid orders by category, ticket type and channel. A cancelled order adds only the money that
 //! was *withheld* from its refund to pay for a discount that related orders no longer qualify for.
 //!
-//! An order's *case* is its after-sale record. A ticket that spans several places, such as a festival pass, is
-//! identified by the first one, its *head*.
+//! An order's *case* is its after-sale record. A ticket that spans several places, such as a festival pass, is counted
+//! under its first, or *primary*, place.
 
 use std::collections::BTreeMap;
 
@@ -53,6 +53,7 @@ impl SaleImage {
         };
         let state = prices.state();
         let (lists, prices) = (state.lists, state.of_orders);
+        // Logs written before `NetOrderPrices` count the original prices, so their cases are ignored.
         let is_net = Feature::NetOrderPrices.is_active_at(self.level);
         let after_sale = self.after_sale.iter().filter(|_| is_net);
         let cases: BTreeMap<_, _> = after_sale.flat_map(|image| image.cases()).collect();
@@ -60,6 +61,7 @@ impl SaleImage {
             earnings.total = earnings.total.saturating_add(case.withheld());
             earnings.tax = earnings.tax.saturating_add(case.withheld_tax());
         }
+        // Collect one row for each ticket.
         let mut earned = Vec::new();
         for order in self.orders() {
             if order.state != OrderState::Paid {
@@ -73,6 +75,7 @@ impl SaleImage {
             let Some((_, price)) = prices.get(at) else {
                 continue;
             };
+            // Price list versions count from 1.
             let Some(version) = lists.get((price.version as usize).wrapping_sub(1)) else {
                 continue;
             };
@@ -81,8 +84,8 @@ impl SaleImage {
             let price = version.list.net_price(price, paid, order.channel);
             earnings.total = earnings.total.saturating_add(price.total);
             earnings.tax = earnings.tax.saturating_add(price.tax);
-            let heads = self.seating.primary_places(&order.seats);
-            let places = heads.iter().flat_map(|run| {
+            let runs = self.seating.primary_places(&order.seats);
+            let places = runs.iter().flat_map(|run| {
                 let is_general = matches!(
                     self.venue.sections.get(usize::from(run.section)),
                     Some(SectionPlan::General { .. })
@@ -92,14 +95,14 @@ impl SaleImage {
                     seat: run.first.saturating_add(if is_general { 0 } else { at }),
                 })
             });
-            for (place, paid) in places.zip(&price.tickets) {
+            for (place, ticket) in places.zip(&price.tickets) {
                 earned.push(EarningsLine {
                     category: category(place),
                     channel: order.channel,
-                    kind: paid.kind,
+                    kind: ticket.kind,
                     list_version: price.version,
                     tickets: 1,
-                    amount: paid.price,
+                    amount: ticket.price,
                 });
             }
         }

@@ -17,16 +17,11 @@ use crate::violation::InvariantReporter;
 impl Sale {
     pub(crate) fn check_after_sale(&self, claim: &mut InvariantReporter<'_>) {
         let mut check = |invariant, violation: Option<String>| {
-            claim(
-                invariant,
-                violation.is_none(),
-                violation.unwrap_or_default(),
-            );
+            let holds = violation.is_none();
+            claim(invariant, holds, violation.unwrap_or_default());
         };
-        let unbalanced = self
-            .ledger()
-            .postings()
-            .find(|posting| !posting.is_balanced());
+        let mut postings = self.ledger().postings();
+        let unbalanced = postings.find(|posting| !posting.is_balanced());
         check(
             "each posting sums to zero",
             unbalanced.map(|posting| format!("{posting:?}")),
@@ -87,11 +82,11 @@ impl Sale {
                 return Some(format!("{id:?} {funds:?}"));
             }
             let money = self.recorded_money(id).into_iter();
-            let others = money.flat_map(|it| {
+            let retained_and_premium = money.flat_map(|it| {
                 let premium = it.premium.map(|premium| premium.fund);
                 it.kept.iter().copied().chain(premium)
             });
-            for fund in others
+            for fund in retained_and_premium
                 .filter(|it| !self.has_lost_dispute(it.source))
                 .chain(funds)
             {
@@ -108,6 +103,7 @@ impl Sale {
         overdrawn.map(|payment| format!("{payment:?}"))
     }
 
+    /// Reports a negative voucher balance, or a ledger account (a credit, so negative) that does not offset their sum.
     fn voucher_mismatch(&self) -> Option<String> {
         let left = || self.after_sale.vouchers.iter().copied();
         let balances = self.ledger().balances();

@@ -52,7 +52,7 @@ impl Sale {
         }
         let money = self.recorded_money(order)?;
         let kept = Fund::total(&money.kept);
-        // The platform may fund all of a valid ticket.
+        // A valid ticket that the platform funds entirely has postings, although the buyer paid nothing.
         let is_free = self.is_paid(order) && self.listed_price_of_order(order)?.price.total == 0;
         let posted = money.posted.plus(&money.posted_for_kept);
         if (funds, kept) == (0, 0) && !is_free && posted != PostedShares::default() {
@@ -81,10 +81,8 @@ impl Sale {
             .collect();
         for (order, record) in self.orders.records() {
             let (money, partner) = (self.money_of(order), record.partner);
-            let collected = sum(self
-                .partner_cash_flows(order)
-                .into_iter()
-                .map(|(_, amount)| amount));
+            let cash_flows = self.partner_cash_flows(order).into_iter();
+            let collected = sum(cash_flows.map(|(_, amount)| amount));
             amounts.extend(money.posted.credits());
             amounts.extend(money.posted_for_kept.credits());
             if let Some(imported) = self.case(order).and_then(|case| case.imported.as_deref()) {

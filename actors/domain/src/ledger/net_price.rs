@@ -1,6 +1,6 @@
 //! Scales a price down to the money that still pays for it, after a lost discount or a goodwill refund.
 //!
-//! A ticket is *underpaid* if it is marked to bear its order's shortfall. `off` lists a price's discounts.
+//! An order's *funds* are that money. The tickets marked as *underpaid* absorb a shortfall before any others do.
 
 use std::sync::Arc;
 
@@ -31,26 +31,27 @@ impl List {
             return best;
         }
         let is_waived = self.waives_fees(price, channel);
-        let whole = sum(price.tickets.iter().map(|paid| paid.price));
+        let all_tickets = sum(price.tickets.iter().map(|paid| paid.price));
         let others = price.tickets.iter().filter(|paid| !paid.marks.is_underpaid);
         let others = sum(others.map(|paid| paid.price));
-        let (mut low, mut high) = (0, whole);
+        // Search for the lowest sum of ticket prices whose total, with fees and tax, still reaches `funds`.
+        let (mut low, mut high) = (0, all_tickets);
         while low < high {
             let amount = i64::midpoint(low, high);
             let mut tickets = price.tickets.clone();
-            let underpaid = whole.saturating_sub(others);
+            let underpaid = all_tickets.saturating_sub(others);
             // Divide the candidate amount: the other tickets get their full prices first, and underpaid ones the rest.
-            for (is_underpaid, amount, whole) in [
+            for (is_underpaid, group_amount, group_price) in [
                 (false, amount.min(others), others),
                 (true, amount.saturating_sub(others).max(0), underpaid),
             ] {
                 // Rounding the running total keeps rounding errors from adding up.
                 let (mut running, mut assigned) = (0_i64, 0);
                 let group = tickets.iter_mut();
-                for paid in group.filter(|paid| paid.marks.is_underpaid == is_underpaid) {
-                    running = running.saturating_add(paid.price);
-                    let due = self.round_down_to_step(prorate(amount, running, whole));
-                    (paid.price, assigned) = (due.saturating_sub(assigned), due);
+                for ticket in group.filter(|ticket| ticket.marks.is_underpaid == is_underpaid) {
+                    running = running.saturating_add(ticket.price);
+                    let due = self.round_down_to_step(prorate(group_amount, running, group_price));
+                    (ticket.price, assigned) = (due.saturating_sub(assigned), due);
                 }
             }
             let mut guess = self.price_without_fees(price.version, price.at_ms, tickets);
@@ -64,8 +65,8 @@ impl List {
                 low = amount.saturating_add(1);
             }
         }
-        for off in &mut best.off {
-            off.amount = prorate(off.amount, funds, price.total);
+        for discount in &mut best.off {
+            discount.amount = prorate(discount.amount, funds, price.total);
         }
         best
     }

@@ -1,4 +1,6 @@
 //! Splits a price among tax, partners, the platform and the organiser, who absorbs rounding differences.
+//!
+//! To *draft* an amount is to add it to the ledger's next posting. An `(i64, u32)` pair is an amount and its tax rate.
 
 use std::sync::Arc;
 
@@ -123,7 +125,8 @@ impl Shares {
         shares.add_commissions(list, &full, sections, parties);
         shares.tickets.add_taxes(list, full, 1);
         if shares.fees.whole != 0 {
-            // The order's tax was rounded over tickets and fees together.
+            // The order's tax was rounded over tickets and fees together, so the fees' tax is that total minus the
+            // tickets' tax.
             let mut all = paid.clone();
             let fees = list.fee_lines(&price.tickets, parties.channel);
             all.extend(fees.map(|line| (line.amount, line.fee.tax_ppm)));

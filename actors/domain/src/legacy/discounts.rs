@@ -24,7 +24,8 @@ impl Terms {
                 }
                 continue;
             }
-            // Rules in one best-of group all start from the same prices, and only the largest discount applies.
+            // Rules in one best-of group all start from the same prices, and only the largest discount applies. `best`
+            // is that discount with its rule's number, and `scratch.best` keeps its amounts per ticket.
             let mut best = result.ok().map(|sum| (sum, number));
             core::mem::swap(&mut scratch.off, &mut scratch.best);
             let mut skipped = [None; RULES_MAX];
@@ -103,14 +104,15 @@ impl Terms {
     ) -> Result<i64, Skip> {
         let Scratch {
             off,
-            order,
-            rests,
+            order: indexes,
+            rests: remainders,
             weights,
             shares,
             ..
         } = scratch;
         off.clear();
         off.resize(tickets.len(), 0);
+        // First check the rule's conditions, then compute the discount for its kind, and finally check its budget.
         rule.check_open(number, inputs)?;
         let stock = inputs.stock_of(number);
         let is_of_type =
@@ -143,7 +145,7 @@ impl Terms {
                 .zip(tickets)
                 .filter(|(_, ticket)| is_eligible(ticket))
         };
-        let mut set = |at: u16, amount: i64| {
+        let mut set_off = |at: u16, amount: i64| {
             if let Some(off) = off.get_mut(usize::from(at)) {
                 *off = amount.max(0);
             }
@@ -151,10 +153,10 @@ impl Terms {
         match &rule.kind {
             Kind::Percent { off_ppm } => {
                 indexed()
-                    .for_each(|(at, ticket)| set(at, self.percent_off(ticket.price, *off_ppm)));
+                    .for_each(|(at, ticket)| set_off(at, self.percent_off(ticket.price, *off_ppm)));
             }
             Kind::Set { price } => {
-                indexed().for_each(|(at, ticket)| set(at, ticket.price.saturating_sub(*price)));
+                indexed().for_each(|(at, ticket)| set_off(at, ticket.price.saturating_sub(*price)));
             }
             Kind::First { until_sold, price } => {
                 // An early-bird tier. Tickets that remain after a return (`are_rest`) keep it if they had it, even if
@@ -172,7 +174,7 @@ impl Terms {
                     ticket.price > *price && (!inputs.are_rest || had_rule(ticket))
                 });
                 for (at, ticket) in pricier.take(left) {
-                    set(at, ticket.price.saturating_sub(*price));
+                    set_off(at, ticket.price.saturating_sub(*price));
                 }
             }
             Kind::Cheapest {
@@ -182,16 +184,18 @@ impl Terms {
             } => {
                 // As in "three for two": discount `per_group` of the cheapest tickets for each complete group.
                 let groups = count.checked_div(usize::from(*group)).unwrap_or(0);
-                order.clear();
-                order.extend(indexed().map(|(at, _)| at));
+                indexes.clear();
+                indexes.extend(indexed().map(|(at, _)| at));
                 let price = |at: &u16| tickets.get(usize::from(*at)).map_or(0, |it| it.price);
-                order.sort_by_key(price);
+                indexes.sort_by_key(price);
                 let reduced = groups.saturating_mul(usize::from(*per_group));
-                for at in order.iter().take(reduced) {
-                    set(*at, self.percent_off(price(at), *off_ppm));
+                for at in indexes.iter().take(reduced) {
+                    set_off(*at, self.percent_off(price(at), *off_ppm));
                 }
             }
             Kind::Amount { off } => {
+                // A fixed amount, divided by price. With `gives_rest`, the last of the budget is granted as a smaller
+                // discount.
                 let amount = (*off).min(total);
                 let amount = match stock.budget {
                     Some(budget) if amount > budget && rule.gives_rest => budget,
@@ -200,17 +204,17 @@ impl Terms {
                 };
                 weights.clear();
                 weights.extend(indexed().map(|(_, ticket)| ticket.price));
-                share(amount, weights, rests, shares);
+                share(amount, weights, remainders, shares);
                 indexed()
                     .zip(shares.iter())
-                    .for_each(|((at, _), share)| set(at, *share));
+                    .for_each(|((at, _), share)| set_off(at, *share));
             }
             Kind::Bundle {
                 of: contents,
                 price,
             } => {
                 // Fill one bundle with the first tickets of each type, and divide its saving among them by price.
-                let chosen = order;
+                let chosen = indexes;
                 chosen.clear();
                 for (kind, count) in contents {
                     let of_kind = indexed().filter(|(_, ticket)| ticket.kind == *kind);
@@ -230,11 +234,11 @@ impl Terms {
                 if amount == 0 {
                     return check_budget(stock.budget, 0);
                 }
-                share(amount, weights, rests, shares);
+                share(amount, weights, remainders, shares);
                 chosen
                     .iter()
                     .zip(shares.iter())
-                    .for_each(|(at, share)| set(*at, *share));
+                    .for_each(|(at, share)| set_off(*at, *share));
             }
         }
         let sum = off.iter().fold(0_i64, |sum, off| sum.saturating_add(*off));

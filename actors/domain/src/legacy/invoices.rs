@@ -27,10 +27,9 @@ impl Sale {
             return (first.kind == InvoiceKind::CarriedOver).then(|| first.clone());
         }
         let customer = self.case(order)?.contact?;
-        // The address may have been erased or removed since.
-        let is_invoiced = self
-            .contact(order)
-            .is_some_and(|it| it.tags.invoice_to != 0)
+        // The contact's invoice address may have been erased since, so also look for a request in the outbox.
+        let contact = self.contact(order);
+        let is_invoiced = contact.is_some_and(|it| it.tags.invoice_to != 0)
             || self.level_2_entries(order).next().is_some();
         is_invoiced.then(|| Invoice {
             kind: InvoiceKind::CarriedOver,
@@ -63,7 +62,8 @@ impl Sale {
         let later = Vec::from_iter(later.map(|(_, topic)| credited(topic)));
         let balance =
             InvoiceAmounts::sum(later.iter().chain([&remainder.amounts]).map(|it| (1, it)));
-        // A change of address has one entry, which cannot be both a credit note and an invoice. It gets no amounts.
+        // The first entry is the invoice, and later returns are credit notes. A later change of address would need both
+        // documents, but has only one entry, so `credited` gives it no amounts.
         let amounts = if is_first {
             balance.clone()
         } else {
@@ -81,6 +81,7 @@ impl Sale {
         };
         Some(IssuedInvoice {
             order,
+            // The invoice is the order's document 0, and every later entry refers to it.
             number: is_first.then_some(0),
             refers_to: (!is_first).then_some(0),
             document: Invoice {
@@ -93,7 +94,8 @@ impl Sale {
         })
     }
 
-    /// Divides a return among the tax rates in the same proportion as the tickets that stayed, or else the last ones.
+    /// Divides a return among the tax rates, in proportion to the order's remaining tickets. If none remain, it uses
+    /// the order's last listed price instead.
     fn level_2_credit(
         &self,
         order: OrderId,
@@ -111,9 +113,8 @@ impl Sale {
         let rates = if items.any(|item| matches!(item, InvoiceItem::Ticket { .. })) {
             remainder.by_rate()
         } else {
-            let total = self
-                .listed_price_of_order(order)
-                .map_or(0, |it| it.price.total);
+            let listed = self.listed_price_of_order(order);
+            let total = listed.map_or(0, |it| it.price.total);
             self.itemise(order, total).unwrap_or_default().by_rate()
         };
         let weights = rates.into_iter().map(|(rate_ppm, it)| (rate_ppm, it.gross));

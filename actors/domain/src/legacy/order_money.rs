@@ -10,7 +10,7 @@ use crate::price::sum;
 use crate::sale::Sale;
 
 impl Sale {
-    /// Adjusts `money` for the amounts that returns at log level 2 posted and retained.
+    /// Corrects `money` from the ledger, because returns at log level 2 did not record what they posted and retained.
     pub(crate) fn recover_level_2_money(&self, order: OrderId, money: &mut OrderMoney) {
         if self.has_money_history(order)
             && let Some(posted) = self.posted_in_ledger(order)
@@ -36,11 +36,8 @@ impl Sale {
             return None;
         };
         let face_value = self.orders.price_of(order)?.total;
-        let amount = payment
-            .paying_charge()?
-            .money
-            .amount
-            .saturating_sub(face_value);
+        let paid = payment.paying_charge()?.money.amount;
+        let amount = paid.saturating_sub(face_value);
         let (seller, source) = (self.nth_order(ticket.order)?, FundSource::Payment { order });
         (amount > 0).then_some(Premium {
             seller,
@@ -61,10 +58,8 @@ impl Sale {
         let later = index.range((order, 0)..=(order, u32::MAX));
         let later = later.filter_map(|(_, number)| ledger.posting(*number));
         let returns = later.clone().filter(|it| it.cause == Cause::Return);
-        let collected = self
-            .partner_cash_flows(order)
-            .into_iter()
-            .map(|(_, amount)| amount);
+        let cash_flows = self.partner_cash_flows(order);
+        let collected = cash_flows.into_iter().map(|(_, amount)| amount);
         // More partner refunds than return postings means that one was part of an exchange or a resale.
         if collected.clone().filter(|amount| *amount < 0).count() > returns.count() {
             return None;
@@ -73,7 +68,7 @@ impl Sale {
         let credits = legs
             .filter(|leg| leg.account.has_price_share())
             .map(|leg| (leg.account, leg.amount.wrapping_neg()));
-        // The partner's account also has the money that the partner collected.
+        // The partner's account mixes its share with the money that it collected, so cancel out the latter.
         let partner = record.partner;
         let correction = (Account::Partner { partner }, sum(collected));
         Some(credits.chain([correction]).collect())
@@ -83,6 +78,7 @@ impl Sale {
     fn sole_source(&self, order: OrderId, amount: i64) -> Option<FundSource> {
         let case = self.case(order)?;
         if let Some(payment) = self.payment(order) {
+            // The heirs are the orders that this one was exchanged for.
             let is_sole = case.heirs.is_empty() && !payment.is_for_season();
             return (is_sole && payment.refundable() == amount)
                 .then_some(FundSource::Payment { order });

@@ -1,9 +1,10 @@
 //! Returns and refunds tickets as releases before `Feature::Reversals` did.
 //!
-//! A *log level* is a version of the replicated log's rules. An order's *funds* are the amounts that pay for its
-//! tickets, by source. An order's *shares* are the parts of its price that go to the organiser, partners, tax and the
-//! platform. An order's *case* is its after-sale record. `planted(..)` enables a deliberate bug for mutation tests, and
-//! is always false in production.
+//! Those releases ran at *log level* 2, a version of the replicated log's rules. Their logs must still replay to the
+//! same state, so this behaviour cannot change.
+//!
+//! An order's *funds* are the amounts that paid for it, by source. Its *shares* are the parts of its price that go to
+//! the organiser, partners, tax and the platform. Its *case* is its after-sale record.
 
 use crate::after_sale::{Fund, FundSource, OutboxTopic};
 use crate::bugs::{Bug, planted};
@@ -19,21 +20,22 @@ impl Sale {
     /// Returns the released seats, and the funds that make up the `credit` for an exchange.
     pub(crate) fn take_back_at_level_2(
         &mut self,
-        plan: Removal,
+        removal: Removal,
         credit: i64,
         changes: &mut Vec<Change>,
     ) -> (SeatRuns, Vec<Fund>) {
-        let (id, partner) = (plan.order.id, plan.order.partner);
+        let (id, partner) = (removal.order.id, removal.order.partner);
         let mut funds = self.funds(id);
-        // `withdraw_funds` takes an amount out of the funds: first the refund, then the credit, and last the money that is
-        // retained.
-        let repaid = withdraw_funds(&mut funds, plan.refund().saturating_sub(credit));
+        // Take the refund out of the funds first, then the credit, and last the money that the organiser retains.
+        let repaid = withdraw_funds(&mut funds, removal.refund().saturating_sub(credit));
         let credited = withdraw_funds(&mut funds, credit);
+        // `planted` enables a deliberate bug for mutation tests, and is always false in production.
         if !planted(Bug::KeptFeeRefundedLater) {
-            withdraw_funds(&mut funds, plan.retained());
+            withdraw_funds(&mut funds, removal.retained());
         }
         let amount = sum(repaid.iter().map(|fund| fund.amount));
         let now_ms = self.now_ms;
+        // The partner itself pays back what it collected, so record that as a negative cash flow (`at_partner`).
         let by_partner = repaid
             .iter()
             .filter(|fund| fund.source == FundSource::Partner);
@@ -44,13 +46,13 @@ impl Sale {
             case.returned = case.returned.saturating_add(amount);
         });
         let currency = self.currency();
-        plan.shares.debit(
+        removal.shares.debit(
             &mut self.after_sale.ledger,
             currency,
-            plan.ticket_refund,
-            plan.fee_refund,
+            removal.ticket_refund,
+            removal.fee_refund,
         );
-        let seats = self.vacate(plan, changes);
+        let seats = self.vacate(removal, changes);
         for fund in repaid {
             self.repay(partner, fund);
         }
@@ -62,22 +64,23 @@ impl Sale {
     pub(crate) fn shares_beyond_at_level_2(
         &self,
         order: OrderId,
-        rest: Option<&Price>,
+        remaining_price: Option<&Price>,
         sections: &[u16],
     ) -> Shares {
-        let remaining = rest.and_then(|rest| self.shares(order, rest, sections));
+        let remaining = remaining_price.and_then(|rest| self.shares(order, rest, sections));
         self.shares_of(order).minus(&remaining.unwrap_or_default())
     }
 
-    /// Returns whether tickets were returned at log level 2, which did not record what that left on the accounts.
+    /// Returns whether any ticket was returned at log level 2. Later levels record a reversal for each return, so this
+    /// is the case if the order has lost more tickets than its reversals account for.
     pub(crate) fn lost_tickets_at_level_2(&self, order: OrderId) -> bool {
         self.case(order).is_some_and(|case| {
-            let lost = if self.is_paid(order) {
+            let removed_tickets = if self.is_paid(order) {
                 case.gone.len() as u32
             } else {
                 self.issued_ticket_count(order)
             };
-            lost > self.reversals(order).iter().map(|it| it.tickets).sum()
+            removed_tickets > self.reversals(order).iter().map(|it| it.tickets).sum()
         })
     }
 }

@@ -70,17 +70,17 @@ impl Orders {
 
     /// Returns at most `max` updates after a cursor. A cursor of another epoch, or beyond the end, starts from the
     /// beginning.
-    pub(crate) fn orders_after(&self, mark: OrderCursor, max: usize) -> OrderUpdates {
+    pub(crate) fn orders_after(&self, cursor: OrderCursor, max: usize) -> OrderUpdates {
         let epoch = self.feed.epoch;
-        let is_valid = mark.trials == epoch
-            && mark.placed as usize <= self.len()
-            && mark.changed as usize <= self.feed.changes.len();
-        let mark = if is_valid {
-            mark
+        let is_valid = cursor.trials == epoch
+            && cursor.placed as usize <= self.len()
+            && cursor.changed as usize <= self.feed.changes.len();
+        let cursor = if is_valid {
+            cursor
         } else {
             OrderCursor::default()
         };
-        let (placed, changed) = (mark.placed, mark.changed);
+        let (placed, changed) = (cursor.placed, cursor.changed);
         let changes = (changed as usize..self.feed.changes.len()).take(max);
         let changed = changed.saturating_add(changes.len() as u32);
         let numbers = changes.filter_map(|at| self.feed.changes.get(at).copied());

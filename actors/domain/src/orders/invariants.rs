@@ -1,6 +1,6 @@
 //! Checks the invariants of prices and discount usage by recounting them. See `crate::invariants`.
 //!
-//! `claim` takes an invariant's name, whether it holds, and details for the report.
+//! `claim` takes an invariant's name, whether it holds, and details for the report. A *place* is one ticket.
 
 // This never runs while a command is applied, and an overflow here would itself reveal a violation.
 #![allow(clippy::arithmetic_side_effects)]
@@ -14,19 +14,19 @@ use crate::violation::InvariantReporter;
 impl Orders {
     pub(crate) fn check(&self, seating: &Seating, claim: &mut InvariantReporter<'_>) {
         let Some(prices) = self.prices() else { return };
-        let fits = |places: Option<u32>, tickets: usize| {
+        let counts_match = |places: Option<u32>, tickets: usize| {
             places.is_some_and(|places| places as usize == tickets)
         };
         for (id, price) in prices.hold_prices() {
             let places = seating.hold(id).map(|hold| seating.tickets_in(&hold.seats));
-            let is_valid = fits(places, price.tickets.len());
+            let is_valid = counts_match(places, price.tickets.len());
             let detail = format!("{id:?} {price:?}");
             claim("a hold has a price for each place", is_valid, detail);
         }
         for (id, price) in prices.order_prices() {
             let sold = self.get(id).and_then(|record| seating.sold(record.sold));
             let places = sold.map(|sold| seating.tickets_in(&sold.seats));
-            let is_valid = fits(places, price.tickets.len());
+            let is_valid = counts_match(places, price.tickets.len());
             let detail = format!("{id:?} {price:?}");
             claim("an order has a price for each place", is_valid, detail);
         }
@@ -46,7 +46,7 @@ impl Orders {
         );
         // Count by partner, because buyers that were merged into one person later may together exceed the limit.
         for usage in prices.recounted_by(&owners, Buyer::partner_scoped).usage() {
-            if let Some(limit) = prices.overspent(usage) {
+            if let Some(limit) = prices.exceeded_limit(usage) {
                 let detail = format!("{usage:?} {limit}");
                 claim("no discount gives away more than it may", false, detail);
             }
@@ -56,9 +56,10 @@ impl Orders {
 
 impl Prices {
     /// Returns the name of a limit that a rule exceeds even in the most generous version of the price list.
-    fn overspent(&self, usage: &RuleUsage) -> Option<&'static str> {
+    fn exceeded_limit(&self, usage: &RuleUsage) -> Option<&'static str> {
         // `None` means unlimited, and `zip` keeps it that way once any version has no limit.
-        let (mut budget, mut uses, mut tier, mut per_buyer) = (Some(0), Some(0), Some(0), Some(0));
+        let (mut budget, mut uses, mut tier_tickets, mut per_buyer) =
+            (Some(0), Some(0), Some(0), Some(0));
         for version in 1..=self.version() {
             let Some(prices) = self.list(version) else {
                 continue;
@@ -72,7 +73,7 @@ impl Prices {
                 budget = budget.zip(limits.budget).map(|(a, b)| a.max(b));
                 uses = uses.zip(limits.uses).map(|(a, b)| a.max(b));
                 per_buyer = (per_buyer.zip(limits.uses_per_buyer)).map(|(a, b)| a.max(b));
-                tier = tier.zip(until_sold).map(|(a, b)| a.max(b));
+                tier_tickets = tier_tickets.zip(until_sold).map(|(a, b)| a.max(b));
             }
         }
         match usage {
@@ -81,7 +82,7 @@ impl Prices {
             _ if per_buyer.is_some_and(|uses| usage.max_per_buyer() > uses) => {
                 Some("uses per buyer")
             }
-            _ if tier.is_some_and(|tier| usage.tickets() > tier) => Some("tier"),
+            _ if tier_tickets.is_some_and(|tier| usage.tickets() > tier) => Some("tier"),
             _ => None,
         }
     }

@@ -127,8 +127,10 @@ pub struct Payment {
     pub stage: Stage,
     /// Whether the provider may still collect money.
     pub is_open: bool,
+    /// The hold's seats and price, kept after it expires in case the money arrives late.
     pub lapsed: Option<Box<ExpiredHold>>,
     pub charges: Vec<Charge>,
+    /// The exchange, voucher, resale or season ticket that is part of this purchase, if any.
     pub deal: Option<Box<Deal>>,
     pub details: Option<Box<PaymentDetails>>,
 }
@@ -139,10 +141,8 @@ impl Payment {
 
     /// Returns whether a refund is due or stopped.
     pub(crate) fn is_owing(&self) -> bool {
-        self.charges
-            .iter()
-            .any(|it| it.due_refunds().next().is_some())
-            || self.has_stopped_refund()
+        let has_due_refund = |charge: &Charge| charge.due_refunds().next().is_some();
+        self.charges.iter().any(has_due_refund) || self.has_stopped_refund()
     }
 
     /// Returns when a deal without a hold has to be paid. Other payments end with their hold.
@@ -184,8 +184,8 @@ impl Payment {
 
     /// Bank transfers are evicted last, because only their reference identifies late money.
     fn eviction_key(&self) -> (u64, OrderId) {
-        let last = u64::from(self.transfer().is_some()) << 63;
-        (self.asked_at_ms | last, self.order)
+        let evict_last_bit = u64::from(self.transfer().is_some()) << 63;
+        (self.asked_at_ms | evict_last_bit, self.order)
     }
 
     fn index_of(&self, name: &ChargeName) -> Option<usize> {
@@ -229,7 +229,7 @@ pub(crate) struct Payments {
     unmatched: BTreeSet<OrderId>,
     /// Payments that closed without any charge, in eviction order.
     ended: BTreeSet<(u64, OrderId)>,
-    /// The slow payments whose wait is running, by the time at which they need `SweepOrders`.
+    /// Pending bank transfers and direct debits, by the time at which `SweepOrders` must next handle them.
     slow: BTreeSet<(u64, OrderId)>,
 }
 
@@ -457,7 +457,7 @@ impl Payments {
         &mut self,
         order: OrderId,
         name: &ChargeName,
-        (money, lot): (Money, ChargeDisposition),
+        (money, disposition): (Money, ChargeDisposition),
         at_ms: u64,
     ) {
         // Money for an unknown order gets a placeholder payment, whose IDs are all 0.
@@ -480,7 +480,7 @@ impl Payments {
             });
         }
         self.update(order, |payment| {
-            if lot == ChargeDisposition::Pays {
+            if disposition == ChargeDisposition::Pays {
                 payment.stage = Stage::Paid;
                 payment.lapsed = None;
             }
@@ -493,7 +493,7 @@ impl Payments {
                 elsewhere: (name.provider != payment.provider).then(|| Box::new(name.provider)),
                 reference: name.reference.clone(),
                 money,
-                lot,
+                lot: disposition,
                 failed: 0,
                 later: None,
             });
@@ -516,18 +516,20 @@ impl Payments {
         true
     }
 
-    /// Returns the inconsistent payments. `pays` says whether a payment matches its hold or order.
+    /// Returns the inconsistent payments. `matches_purchase` compares a payment with its hold or order.
     pub(super) fn inconsistent(
         &self,
-        pays: impl Fn(&Payment) -> bool,
+        matches_purchase: impl Fn(&Payment) -> bool,
     ) -> impl Iterator<Item = &Payment> {
         self.all().filter(move |payment| {
             let charges = payment.charges.iter();
             let mut paying = charges.filter(|charge| charge.lot == ChargeDisposition::Pays);
             // A paid payment has exactly one paying charge, for the full price. No other payment has any.
             let fits = match (payment.stage, paying.next()) {
-                (Stage::Paid, Some(charge)) => charge.money == payment.money && pays(payment),
-                (Stage::Awaiting, None) => payment.is_open && pays(payment),
+                (Stage::Paid, Some(charge)) => {
+                    charge.money == payment.money && matches_purchase(payment)
+                }
+                (Stage::Awaiting, None) => payment.is_open && matches_purchase(payment),
                 (Stage::Over | Stage::Unknown, None) => true,
                 _ => false,
             };

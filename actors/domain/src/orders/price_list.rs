@@ -37,6 +37,7 @@ impl PriceList {
         let all = types.chain(list.limits.iter_mut().map(|rule| &mut rule.who));
         for audience in all.filter(|audience| audience.needs_code()) {
             audience.codes = Vec::new();
+            // With its codes gone, this limit is what keeps `needs_code` true.
             audience.uses_per_code.get_or_insert(UNLIMITED);
         }
         PriceList {
@@ -57,15 +58,12 @@ impl PriceList {
     }
 
     pub(super) fn size_bytes(&self) -> usize {
-        let codes = self
-            .audiences()
-            .map(|it| it.codes.len().saturating_mul(TEXT_WEIGHT));
+        let code_counts = self.audiences().map(|it| it.codes.len());
+        let codes = code_counts.map(|count| count.saturating_mul(TEXT_WEIGHT));
         let rows = self.list.prices.iter();
         let table = rows.map(|row| row.len().saturating_mul(NUMBER_WEIGHT));
-        codes
-            .chain(table)
-            .chain([self.source.len(), self.abridged_size_bytes()])
-            .sum()
+        let rest = [self.source.len(), self.abridged_size_bytes()];
+        codes.chain(table).chain(rest).sum()
     }
 
     pub(super) fn abridged_size_bytes(&self) -> usize {
@@ -83,6 +81,7 @@ impl PriceList {
             .flat_map(|rule| [&rule.types, &rule.sections])
             .chain(fees.iter().map(|fee| &fee.channels))
             .chain(self.audiences().map(|it| &it.channels));
+        // The price list itself counts as one item, and each ID in `lists` takes two bytes.
         let items = [1, types.len(), fees.len(), terms.rules().len()];
         texts
             .map(|text| text.len().saturating_add(TEXT_WEIGHT))
@@ -91,6 +90,7 @@ impl PriceList {
             .sum()
     }
 
+    /// Returns the conditions on who may use each ticket type and each discount rule.
     fn audiences(&self) -> impl Iterator<Item = &Audience> {
         let types = self.list.types.iter().map(|kind| &kind.who);
         types.chain(self.list.limits.iter().map(|rule| &rule.who))

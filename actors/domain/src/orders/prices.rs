@@ -312,7 +312,7 @@ impl Prices {
         let mut stock = Vec::new();
         self.count_stock(self.version(), None, &[], &mut stock);
         for rule in &mut stock {
-            // `is_had` means that the per-buyer limit is reached, which is assumed for an unknown buyer.
+            // Without a buyer, `count_stock` marks per-buyer limits as reached (`is_had`). A new buyer has not.
             rule.is_had = false;
         }
         stock
@@ -385,7 +385,7 @@ impl Prices {
             self.settle_codes(Arc::make_mut(&mut price), None);
         }
         self.count(&price, Some(buyer), true);
-        // A price that has more owners than this hold and the cache is shared already.
+        // Save memory by reusing an equal recent price, unless this one has more owners than this hold and the cache.
         if Arc::strong_count(&price) <= 2 {
             match self.recent.find(|stored| *stored == price) {
                 Some(stored) => price = Arc::clone(stored),

@@ -1,8 +1,7 @@
 //! Carries discounts over to the new tickets of an exchange, and reclaims those for which tickets no longer qualify.
 //!
 //! `Price::off` lists the discounts, by rule and ticket. Sets of rules are bit masks, and `Price::open` has those for
-//! which the buyer was eligible. A `PricedTicket` is one ticket's type (`kind`) and price, and its *marks* are flags such as
-//! waived fees.
+//! which the buyer was eligible. A ticket's `kind` is its type, and its `marks` are flags such as waived fees.
 
 use core::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -44,17 +43,18 @@ fn covers(rule: &Rule, section: u16) -> bool {
 fn pair_tickets(old: &Price, new: &[PricedTicket]) -> Vec<Option<usize>> {
     let listed = old.list_prices();
     let mut unpaired: BTreeMap<u16, Vec<usize>> = BTreeMap::new();
-    for (at, paid) in old.tickets.iter().enumerate() {
-        unpaired.entry(paid.kind).or_default().push(at);
+    for (at, priced) in old.tickets.iter().enumerate() {
+        unpaired.entry(priced.kind).or_default().push(at);
     }
-    unpaired
-        .values_mut()
-        .for_each(|all| all.sort_by_key(|at| (listed.get(*at), Reverse(*at))));
+    // Sort each type's old tickets so that `pop` yields the most expensive one, and the earliest among equals.
+    for indexes in unpaired.values_mut() {
+        indexes.sort_by_key(|at| (listed.get(*at), Reverse(*at)));
+    }
     let mut pairs = vec![None; new.len()];
     let mut waiting: Vec<_> = new.iter().zip(&mut pairs).collect();
-    waiting.sort_by_key(|(paid, _)| Reverse(paid.price));
-    waiting.retain_mut(|(paid, old)| {
-        **old = unpaired.get_mut(&paid.kind).and_then(Vec::pop);
+    waiting.sort_by_key(|(priced, _)| Reverse(priced.price));
+    waiting.retain_mut(|(priced, old)| {
+        **old = unpaired.get_mut(&priced.kind).and_then(Vec::pop);
         old.is_none()
     });
     // New tickets without an old one of their type take any that is left.
@@ -67,14 +67,17 @@ fn pair_tickets(old: &Price, new: &[PricedTicket]) -> Vec<Option<usize>> {
 impl List {
     /// Gives new tickets the marks of those that they replace, and adds their price up.
     pub(crate) fn inherit_marks(&self, old: &Price, new: &mut Price, channel: ChannelId) {
-        let waives_order_fee = old.tickets.iter().any(|paid| paid.marks.waives_order_fee);
+        let waives_order_fee = old
+            .tickets
+            .iter()
+            .any(|priced| priced.marks.waives_order_fee);
         let listed = new.tickets.iter().zip(new.list_prices());
         let listed =
-            Vec::from_iter(listed.map(|(paid, price)| PricedTicket::new(paid.kind, price)));
-        for (paid, from) in new.tickets.iter_mut().zip(pair_tickets(old, &listed)) {
+            Vec::from_iter(listed.map(|(priced, price)| PricedTicket::new(priced.kind, price)));
+        for (priced, from) in new.tickets.iter_mut().zip(pair_tickets(old, &listed)) {
             let source = from.and_then(|at| old.tickets.get(at));
-            paid.marks = source.map(|source| source.marks).unwrap_or_default();
-            paid.marks.waives_order_fee = waives_order_fee;
+            priced.marks = source.map(|source| source.marks).unwrap_or_default();
+            priced.marks.waives_order_fee = waives_order_fee;
         }
         self.recompute_totals(new, channel);
     }
@@ -98,8 +101,9 @@ impl List {
         self.price_remaining(&new.price, &sections, channel, &[], add_ons)
     }
 
-    /// Applies the discounts of `old`, which this list priced, to the list prices of `new`, which `newer` priced. The
-    /// caller computes the totals. Returns `None` if this list lacks one of the new ticket types.
+    /// Applies the discounts of the `old` tickets to the list prices of the `new` ones. `self` is the price list of the
+    /// original purchase, and `newer` is the one that priced the new tickets. The caller computes the totals. Returns
+    /// `None` if `self` lacks one of the new ticket types.
     pub(crate) fn carry_over_discounts(
         &self,
         old: &PriceWithSections,
@@ -107,29 +111,30 @@ impl List {
         newer: &List,
     ) -> Option<Price> {
         let (old, old_sections) = (&old.price, &old.sections);
-        let place_rules = self.place_rules(old, newer, new.price.at_ms);
+        let gainable = self.gainable_rules(old, newer, new.price.at_ms);
         // Start from the new list prices, with the ticket types renumbered for this list.
-        let undiscounted = |(paid, price): (&PricedTicket, i64)| {
-            let id = &newer.types.get(usize::from(paid.kind))?.id;
+        let undiscounted = |(priced, price): (&PricedTicket, i64)| {
+            let id = &newer.types.get(usize::from(priced.kind))?.id;
             let mut types = self.types.iter();
             let kind = types.position(|kind| kind.id.eq_ignore_ascii_case(id))? as u16;
             Some(PricedTicket::new(kind, price))
         };
         let tickets = new.price.tickets.iter().zip(new.price.list_prices());
         let mut tickets: Vec<PricedTicket> = tickets.map(undiscounted).collect::<Option<_>>()?;
-        let (listed, prior, mut off) = (old.list_prices(), old.discounts_by_ticket(), Vec::new());
+        let (old_list_prices, prior, mut off) =
+            (old.list_prices(), old.discounts_by_ticket(), Vec::new());
         let pairs = pair_tickets(old, &tickets).into_iter().zip(&new.sections);
         // Replay each old ticket's rules on its replacement, with those that it gains in its new section. `source`
         // tracks the old ticket's price before each rule.
-        for ((ticket, paid), (from, section)) in (0..=u16::MAX).zip(&mut tickets).zip(pairs) {
+        for ((ticket, priced), (from, section)) in (0..=u16::MAX).zip(&mut tickets).zip(pairs) {
             let Some(from) = from else { continue };
             let mut source = PricedTicket {
-                price: *listed.get(from)?,
+                price: *old_list_prices.get(from)?,
                 ..*old.tickets.get(from)?
             };
             let prior = prior.get(from)?;
             let moved = (*old_sections.get(from)?, *section);
-            let gained = self.gained_rules(place_rules, prior, paid.kind, moved);
+            let gained = self.gained_rules(gainable, prior, priced.kind, moved);
             let rules = prior
                 .iter()
                 .fold(gained, |rules, prior| rules | bit(prior.rule));
@@ -137,20 +142,19 @@ impl List {
                 let prior = prior.iter().find(|prior| prior.rule == rule);
                 let amount = match (prior, &terms.kind) {
                     (Some(prior), _) => self
-                        .carried_amount(*prior, source, *paid, *section, newer)
+                        .carried_amount(*prior, source, *priced, *section, newer)
                         .unwrap_or(0),
                     (None, Kind::Percent { off_ppm }) => {
-                        self.terms.percent_off(paid.price, *off_ppm)
+                        self.terms.percent_off(priced.price, *off_ppm)
                     }
-                    (None, Kind::Set { price }) => paid.price.saturating_sub(*price),
+                    (None, Kind::Set { price }) => priced.price.saturating_sub(*price),
                     (None, _) => 0,
                 };
-                let amount = amount.min(paid.price.saturating_sub(self.terms.floor));
-                source.price = source
-                    .price
-                    .saturating_sub(prior.map_or(0, |prior| prior.amount));
+                let amount = amount.min(priced.price.saturating_sub(self.terms.floor));
+                let prior_amount = prior.map_or(0, |prior| prior.amount);
+                source.price = source.price.saturating_sub(prior_amount);
                 if amount > 0 {
-                    paid.price = paid.price.saturating_sub(amount);
+                    priced.price = priced.price.saturating_sub(amount);
                     off.push(AppliedDiscount {
                         rule,
                         ticket,
@@ -170,8 +174,9 @@ impl List {
         })
     }
 
-    /// Returns the rules for single tickets that were open to a purchase and that `newer` still offers without limits.
-    fn place_rules(&self, old: &Price, newer: &List, now_ms: u64) -> u64 {
+    /// Returns the mask of rules that a ticket may gain in a new section. They have no minimum or restriction, applied
+    /// at the time of the purchase, still apply now, and are unchanged in `newer`.
+    fn gainable_rules(&self, old: &Price, newer: &List, now_ms: u64) -> u64 {
         let is_open = |number, rule: &Rule, now_ms| {
             let inputs = RuleInputs {
                 now_ms,
@@ -205,6 +210,7 @@ impl List {
         let prior = prior.iter().fold(0, |rules, prior| rules | bit(prior.rule));
         let applies = |(_, rule): &(u8, &Rule)| covers(rule, to) && rule.is_for_type(kind);
         let retained = self.terms.rules_in_mask(prior).filter(applies);
+        // Rules in the same `best_of` group compete: a ticket gets at most one of them.
         let mut groups = BTreeSet::from_iter(retained.filter_map(|(_, rule)| rule.best_of));
         let new = self.terms.rules_in_mask(rules).filter(applies);
         new.filter(|(_, rule)| {
@@ -226,10 +232,10 @@ impl List {
     ) -> Option<i64> {
         let at = usize::from(prior.rule);
         let (rule, limits) = (self.terms.rules.get(at)?, self.limits.get(at)?);
-        // An add-on follows the slots of the other tickets, which `unearned` checks.
+        // An add-on without a time slot qualifies through the order's other tickets, which `unearned` checks later.
         let slots = rule.add_on_slots.as_ref();
-        let follows = slots.is_some_and(|it| it.untimed.binary_search(&section).is_ok());
-        if !(follows || covers(rule, section)) || !rule.is_for_type(new.kind) {
+        let is_untimed_add_on = slots.is_some_and(|it| it.untimed.binary_search(&section).is_ok());
+        if !(is_untimed_add_on || covers(rule, section)) || !rule.is_for_type(new.kind) {
             return None;
         }
         let is_unlimited = || {
@@ -268,7 +274,7 @@ impl List {
             let amount = by_rule.entry(off.rule).or_default();
             *amount = amount.saturating_add(off.amount);
         }
-        // A limited rule that the tickets do not have may be used up.
+        // Do not count on a restricted rule that the tickets do not already have, because it may be used up.
         for (rule, limits) in (0_u8..).zip(&self.limits) {
             if limits.is_restricted() && !by_rule.contains_key(&rule) {
                 all.price.open &= !bit(rule);
@@ -327,8 +333,8 @@ impl UnearnedDiscounts {
             for left in [excess, &mut self.net, &mut off.amount] {
                 *left = left.saturating_sub(amount);
             }
-            if let Some(paid) = price.tickets.get_mut(usize::from(off.ticket)) {
-                paid.price = paid.price.saturating_add(amount);
+            if let Some(priced) = price.tickets.get_mut(usize::from(off.ticket)) {
+                priced.price = priced.price.saturating_add(amount);
             }
         }
         price.off.retain(|off| off.amount > 0);

@@ -29,7 +29,7 @@ pub(super) struct Context<'a> {
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Item {
     /// Its index in the order.
-    pub at: u16,
+    pub index: u16,
     /// The number of its group; 0 if it is in none.
     pub group: u16,
     /// The planned rules that its group does not get.
@@ -39,7 +39,7 @@ pub(super) struct Item {
     /// The rules whose types and sections include it.
     pub matches: u64,
     /// The rules towards whose group size it also counts.
-    pub counts: u64,
+    pub counted_by: u64,
     /// The rules that it had before other tickets were returned.
     pub prior_rules: u64,
     pub is_bundled: bool,
@@ -261,11 +261,11 @@ impl Pricing<'_> {
                 for_add_ons
             };
             Item {
-                at,
+                index: at,
                 kind: ticket.kind,
                 price: ticket.price,
                 matches,
-                counts,
+                counted_by: counts,
                 prior_rules: ticket.rules,
                 ..Item::default()
             }
@@ -275,7 +275,7 @@ impl Pricing<'_> {
         }
         items
             .iter_mut()
-            .for_each(|item| item.counts &= item.matches);
+            .for_each(|item| item.counted_by &= item.matches);
         let planned = self.plannable(context);
         self.activate(self.active, |number, rule| rule.check_size(number, items));
         self.planned = planned & self.active;
@@ -369,16 +369,18 @@ impl Pricing<'_> {
     ) {
         let groups = self.terms.rules_in_mask(rules & self.grouping);
         let amounts = groups.filter(|(_, rule)| matches!(rule.kind, Kind::Amount { .. }));
-        let amounts = amounts.fold(0, |amounts, (number, _)| amounts | bit(number));
+        let amount_rules = amounts.fold(0, |amount_rules, (number, _)| amount_rules | bit(number));
         let mut deferred = 0;
         while rules != 0 {
             let stage = rules & self.terms.competing_rules(rules.trailing_zeros() as u8);
             rules &= !stage;
             self.offer_by_group(stage & self.planned, items);
+            // Defer the stage's fixed amounts, unless a rule for the whole order beats them.
             if !self.offer_for_order(stage & !self.planned, items) {
-                deferred |= stage & amounts;
+                deferred |= stage & amount_rules;
             }
             for item in items.iter_mut() {
+                // Withdraw the deferred offers for now. They are made again once no planned rule is left.
                 item.best.take_if(|(rule, _)| deferred & bit(*rule) != 0);
                 self.accept(item, emit);
             }
@@ -399,14 +401,14 @@ impl Pricing<'_> {
                     reason = Skip::BestOf;
                 } else if let Ok(sum) = self.offer(number, rule, group, budget) {
                     (budget, reason) = (budget.saturating_sub(sum), Skip::BestOf);
-                    for item in group
-                        .iter_mut()
-                        .filter(|item| item.offer > item.best.map(|best| best.1))
-                    {
-                        item.best = item.offer.map(|amount| (number, amount));
+                    for item in group.iter_mut() {
+                        if item.offer > item.best.map(|(_, amount)| amount) {
+                            item.best = item.offer.map(|amount| (number, amount));
+                        }
                     }
                 }
             }
+            // The rules that form groups get their reason from `explain_groups`.
             if self.grouping & bit(number) == 0 {
                 self.note_skip(number, reason);
             }
@@ -449,7 +451,7 @@ impl Pricing<'_> {
         }
         if amount > 0 {
             item.price = item.price.saturating_sub(amount);
-            let ticket = item.at;
+            let ticket = item.index;
             emit(AppliedDiscount {
                 rule,
                 ticket,

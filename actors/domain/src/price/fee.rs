@@ -23,7 +23,7 @@ pub struct Fee {
     pub channels: Vec<u16>,
     /// The ticket types that pay it, sorted; empty: all.
     pub types: Vec<u16>,
-    /// Whether the list asks for it on free tickets too. See `List::charges_free_tickets`.
+    /// Whether free tickets pay it too. See `List::charges_free_tickets`.
     pub on_free_tickets: bool,
     /// Whether only tickets that are sent on paper pay it.
     pub by_post: bool,
@@ -39,6 +39,7 @@ pub struct FeeLine<'a> {
 }
 
 impl Fee {
+    /// Returns whether it uses a setting that needs version 3 of the replicated log's commands.
     pub(crate) fn has_level_3_keys(&self) -> bool {
         self.share_ppm > 0 || !self.types.is_empty() || self.on_free_tickets || self.by_post
     }
@@ -51,7 +52,8 @@ impl Fee {
 }
 
 impl List {
-    /// Returns whether a ticket that costs nothing pays this fee.
+    /// Returns whether a free ticket pays this fee. Under the uncorrected calculation of release 0.2, it pays every
+    /// fee.
     pub fn charges_free_tickets(&self, fee: &Fee) -> bool {
         fee.on_free_tickets || fee.by_post || !self.terms.is_corrected()
     }
@@ -77,16 +79,18 @@ impl List {
 
     /// Returns one charge for these tickets together, or `None` if none of them pays the fee.
     fn fee_on(&self, fee: &Fee, tickets: &[PricedTicket]) -> Option<i64> {
-        let paying = tickets.iter().filter(|paid| {
-            !paid.marks.waives_fees
-                && (paid.marks.by_post || !fee.by_post)
-                && (paid.price > 0 || self.charges_free_tickets(fee))
-                && (fee.types.is_empty() || fee.types.binary_search(&paid.kind).is_ok())
+        let paying = tickets.iter().filter(|ticket| {
+            !ticket.marks.waives_fees
+                && (ticket.marks.by_post || !fee.by_post)
+                && (ticket.price > 0 || self.charges_free_tickets(fee))
+                && (fee.types.is_empty() || fee.types.binary_search(&ticket.kind).is_ok())
         });
-        let base = paying.map(|paid| paid.price).reduce(i64::saturating_add)?;
+        let base = paying
+            .map(|ticket| ticket.price)
+            .reduce(i64::saturating_add)?;
         // The fixed part of a per-order fee is not charged again after an exchange.
         let is_waived =
-            fee.per == FeePer::Order && tickets.iter().all(|paid| paid.marks.waives_order_fee);
+            fee.per == FeePer::Order && tickets.iter().all(|ticket| ticket.marks.waives_order_fee);
         let fixed = (!is_waived).then_some(fee.amount);
         if fee.share_ppm == 0 {
             return fixed;

@@ -19,7 +19,7 @@ pub(super) const VISIT_COST: usize = 16;
 pub(super) struct Group {
     /// Their indices among the items.
     pub members: Vec<usize>,
-    /// See `Item::waived`.
+    /// The mask of the rules that do not apply to these tickets.
     pub waived: u64,
 }
 
@@ -43,7 +43,7 @@ impl Order<'_> {
     fn copies(&self, members: &[usize]) -> Vec<Item> {
         let copy = |at: &usize| {
             Some(Item {
-                at: *at as u16,
+                index: *at as u16,
                 ..*self.items.get(*at)?
             })
         };
@@ -55,7 +55,7 @@ impl Pricing<'_> {
     /// Sets each ticket's `group` and `waived`.
     pub(super) fn form_groups(&mut self, items: &mut [Item], rules: u64) {
         self.explain_groups(items);
-        items.sort_unstable_by_key(|item| (item.rank(), item.at));
+        items.sort_unstable_by_key(|item| (item.rank(), item.index));
         let mut order = Order {
             items,
             alone: Vec::new(),
@@ -63,7 +63,7 @@ impl Pricing<'_> {
         };
         // The baseline is each ticket's price without any group-forming rule.
         let mut alone = self.items_after(&order, &Vec::from_iter(0..items.len()), !self.grouping);
-        alone.sort_unstable_by_key(|item| item.at);
+        alone.sort_unstable_by_key(|item| item.index);
         order.alone = alone.iter().map(|item| item.price).collect();
         let (saving, mut groups) = self.group_greedily(&order);
         if self.offers_compete(rules) {
@@ -91,31 +91,34 @@ impl Pricing<'_> {
             }
             _ => false,
         };
-        // Greedy grouping is optimal only if an offer has no rival or later rule, and the minimum price does not cap
-        // it.
-        self.terms
-            .rules_in_mask(self.grouping)
-            .any(|(number, rule)| {
-                rules & !self.rules_before(number) != bit(number) || undercuts_floor(rule)
-            })
+        // Greedy grouping is optimal only if an offer has no rival or later rule, and is not capped by the floor price.
+        let mut offers = self.terms.rules_in_mask(self.grouping);
+        offers.any(|(number, rule)| {
+            let has_rival_or_later_rule = rules & !self.rules_before(number) != bit(number);
+            has_rival_or_later_rule || undercuts_floor(rule)
+        })
     }
 
     /// Lets each offer in turn take the most expensive tickets that are left. Returns the saving too.
     fn group_greedily(&mut self, order: &Order<'_>) -> (i64, Vec<Group>) {
         let (mut saving, mut groups) = (0_i64, Vec::new());
-        let mut left = Vec::from_iter(0..order.items.len());
+        let mut ungrouped = Vec::from_iter(0..order.items.len());
         for (number, rule) in self.terms.rules_in_mask(self.grouping) {
             if self.effort == 0 {
                 break;
             }
-            let mut items =
-                self.items_after(order, &left, self.rules_before(number) & !self.grouping);
-            items.sort_unstable_by_key(|item| (item.rank(), item.at));
-            let (waived, mut budget, mut grouped) =
-                (self.excluded_by(number), self.budget(number), Vec::new());
+            let mut items = self.items_after(
+                order,
+                &ungrouped,
+                self.rules_before(number) & !self.grouping,
+            );
+            items.sort_unstable_by_key(|item| (item.rank(), item.index));
+            let (waived, mut budget) = (self.excluded_by(number), self.budget(number));
+            let mut grouped = Vec::new();
             for chosen in rule.groups(number, &items) {
                 let members = chosen.iter().filter_map(|at| items.get(*at));
-                let members = Vec::from_iter(members.map(|item| usize::from(item.at)));
+                let members = Vec::from_iter(members.map(|item| usize::from(item.index)));
+                // Keep the group if it saves money, and its discount fits into the rule's remaining budget.
                 let estimate = self.try_group(order, &members, waived);
                 if estimate.saving > 0 && estimate.off <= budget {
                     saving = saving.saturating_add(estimate.saving);
@@ -125,7 +128,7 @@ impl Pricing<'_> {
                 }
             }
             grouped.sort_unstable();
-            left.retain(|at| grouped.binary_search(at).is_err());
+            ungrouped.retain(|at| grouped.binary_search(at).is_err());
         }
         (saving, groups)
     }
@@ -166,12 +169,10 @@ impl Pricing<'_> {
     /// Applies rules to copies of some tickets. Returns the copies, and the discount from group-forming rules.
     fn simulate(&mut self, order: &Order<'_>, members: &[usize], rules: u64) -> (Vec<Item>, i64) {
         let (mut items, rules) = (order.copies(members), order.rules & rules);
-        let visits = items
-            .len()
-            .saturating_mul(rules.count_ones().max(1) as usize);
-        self.effort = self
-            .effort
-            .saturating_sub(visits.saturating_mul(VISIT_COST));
+        let rule_count = rules.count_ones().max(1) as usize;
+        let visits = items.len().saturating_mul(rule_count);
+        let cost = visits.saturating_mul(VISIT_COST);
+        self.effort = self.effort.saturating_sub(cost);
         let (grouping, mut discount) = (self.grouping, 0_i64);
         self.apply_rules(&mut items, rules, &mut |off| {
             if grouping & bit(off.rule) != 0 {
@@ -183,8 +184,8 @@ impl Pricing<'_> {
 }
 
 impl Rule {
-    /// Forms the rule's groups from tickets in the given order, and returns their indices. All repetitions of an amount
-    /// are one group.
+    /// Forms the groups of this rule, whose bit is `number`, from tickets in the given order, and returns their
+    /// indices. An item's `counted_by` has the rules that it counts towards, and `matches` those that may discount it.
     pub(super) fn groups(&self, number: u8, items: &[Item]) -> Vec<Vec<usize>> {
         let pool = |predicate: &dyn Fn(&Item) -> bool| {
             let indexed = items.iter().enumerate();
@@ -193,7 +194,7 @@ impl Rule {
         };
         let chunks = |kind: Option<u16>, size: u16| {
             let pool = pool(&|item| {
-                item.counts & bit(number) != 0 && kind.is_none_or(|kind| kind == item.kind)
+                item.counted_by & bit(number) != 0 && kind.is_none_or(|kind| kind == item.kind)
             });
             Vec::from_iter(pool.chunks_exact(size.max(1).into()).map(<[usize]>::to_vec))
         };
@@ -208,6 +209,7 @@ impl Rule {
                 })
                 .unwrap_or_default(),
             Kind::Cheapest { group, .. } => chunks(None, *group),
+            // An amount off forms a single group, however often it is repeated.
             _ => vec![pool(&|item| item.matches & bit(number) != 0)],
         }
     }

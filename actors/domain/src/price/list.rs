@@ -1,4 +1,6 @@
 //! A price list: the price of each ticket type in each category, eligibility, discount rules, fees and taxes.
+//!
+//! A numeric `kind` is the index of a ticket type. The *log level* is the version of the replicated log's format.
 
 use super::options::{PurchaseOptions, ShortString};
 use super::{AMOUNT_MAX, Fee, Kind, Price, TaxRounding, TaxRoundingLevel, Taxes, Terms, WHOLE_PPM};
@@ -26,6 +28,7 @@ pub struct List {
     pub fees: Vec<Fee>,
     /// One entry for each rule of `terms`, in the same order.
     pub limits: Vec<Limits>,
+    /// The discount rules.
     pub terms: Terms,
 }
 
@@ -208,6 +211,7 @@ impl List {
         }
     }
 
+    /// Returns whether the list uses any setting that was introduced at log level 3.
     fn has_level_3_keys(&self) -> bool {
         self.fees.iter().any(Fee::has_level_3_keys)
             || self.limits_codes()
@@ -271,6 +275,7 @@ impl List {
         for (at, choice) in (0_u16..).zip(&options.tickets) {
             let mut types = (0_u16..).zip(&self.types);
             let found = match choice.kind.as_str() {
+                // An empty name selects the default type.
                 "" => Some(0),
                 _ => types
                     .find(|(_, it)| choice.kind.is(&it.id))
@@ -326,13 +331,11 @@ impl List {
         channel: ChannelId,
         codes: &EnteredCodes,
     ) -> u64 {
-        let open = (0_u32..)
-            .zip(&self.limits)
-            .filter(|(_, limits)| limits.who.admits(channel, options))
-            .filter(|(_, limits)| {
-                !limits.who.needs_code() || codes.unlocks(TargetKind::Rule, &limits.id)
-            });
-        open.fold(0, |open, (rule, _)| open | 1_u64.wrapping_shl(rule))
+        let eligible = (0_u32..).zip(&self.limits).filter(|(_, limits)| {
+            limits.who.admits(channel, options)
+                && (!limits.who.needs_code() || codes.unlocks(TargetKind::Rule, &limits.id))
+        });
+        eligible.fold(0, |mask, (rule, _)| mask | 1_u64.wrapping_shl(rule))
     }
 
     /// Returns a channel's mandatory fees, without those for delivery by post.

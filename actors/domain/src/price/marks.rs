@@ -29,7 +29,7 @@ impl PricedTicket {
         }
     }
 
-    /// Returns the type and the marks as they are stored. Without marks that is the type, as at log level 2.
+    /// Returns the stored form: the ticket type, with the flags in the top four bits. Log level 2 has no flags.
     pub fn packed_kind(&self) -> u16 {
         let bit = |is_set, bit| if is_set { bit } else { 0 };
         self.kind
@@ -56,18 +56,18 @@ impl PricedTicket {
 
 impl Price {
     pub fn is_by_post(&self) -> bool {
-        self.tickets.iter().any(|paid| paid.marks.by_post)
+        self.tickets.iter().any(|ticket| ticket.marks.by_post)
     }
 
     /// Sets the delivery method. The caller must recompute the totals.
     pub(crate) fn set_by_post(&mut self, by_post: bool) {
-        for paid in &mut self.tickets {
-            paid.marks.by_post = by_post;
+        for ticket in &mut self.tickets {
+            ticket.marks.by_post = by_post;
         }
     }
 
     pub(crate) fn count_underpaid(&self) -> usize {
         let tickets = self.tickets.iter();
-        tickets.filter(|paid| paid.marks.is_underpaid).count()
+        tickets.filter(|ticket| ticket.marks.is_underpaid).count()
     }
 }

@@ -1,8 +1,9 @@
 //! Computes a single rule's *offer*: the discount that it would give each ticket. Offers are multiples of the list's
 //! price step, and never take a ticket below the minimum price (the floor).
 //!
-//! An item's `matches` and `counts` are bit masks of the rules that cover it, and of those towards whose group size it
-//! counts. Its *room* is the discount that it can still take above the floor.
+//! An `Item` is a ticket, whose `kind` is its ticket type. Its `matches` is a bit mask of the rules that cover it, and
+//! `counted_by` of those towards whose group size it counts. Its *room* is the discount that it can still take. A `Skip` is
+//! the reason why a rule does not apply.
 
 use core::cmp::Reverse;
 
@@ -18,7 +19,7 @@ impl Item {
             Reverse(self.price),
             self.kind,
             self.matches,
-            self.counts,
+            self.counted_by,
             state,
         )
     }
@@ -26,8 +27,10 @@ impl Item {
 
 impl Rule {
     /// Checks that the order has enough tickets for the rule.
-    pub(super) fn check_size(&self, number: u8, items: &[Item]) -> Result<(), Skip> {
-        let matching = items.iter().filter(|item| item.matches & bit(number) != 0);
+    pub(super) fn check_size(&self, rule_index: u8, items: &[Item]) -> Result<(), Skip> {
+        let matching = items
+            .iter()
+            .filter(|item| item.matches & bit(rule_index) != 0);
         let prices = matching.map(|item| item.price);
         let Some(total) = prices.reduce(i64::saturating_add) else {
             let has_type = items.iter().any(|item| self.is_for_type(item.kind));
@@ -37,7 +40,11 @@ impl Rule {
                 Skip::Incomplete
             });
         };
-        let members = || items.iter().filter(|item| item.counts & bit(number) != 0);
+        let members = || {
+            items
+                .iter()
+                .filter(|item| item.counted_by & bit(rule_index) != 0)
+        };
         let count = members().count();
         let is_complete = || match &self.kind {
             Kind::Cheapest { group, .. } => count >= usize::from(*group),
@@ -75,28 +82,29 @@ impl Pricing<'_> {
     /// Sets each ticket's `offer` and returns their sum, which is positive. Sorts the tickets.
     pub(super) fn offer(
         &mut self,
-        number: u8,
+        rule_index: u8,
         rule: &Rule,
         items: &mut [Item],
         budget: i64,
     ) -> Result<i64, Skip> {
-        let counted = items.iter().filter(|item| item.counts & bit(number) != 0);
+        let counted = items
+            .iter()
+            .filter(|item| item.counted_by & bit(rule_index) != 0);
         let count = counted.count();
-        items.sort_unstable_by_key(|item| (item.rank(), item.at));
+        items.sort_unstable_by_key(|item| (item.rank(), item.index));
         items.iter_mut().for_each(|item| item.offer = None);
-        let (terms, stock) = (self.terms, self.inputs.stock_of(number));
-        let is_matching = |item: &Item| item.matches & bit(number) != 0;
+        let (terms, stock) = (self.terms, self.inputs.stock_of(rule_index));
+        let is_matching = |item: &Item| item.matches & bit(rule_index) != 0;
         let matching = items.iter_mut().filter(|item| is_matching(item));
-        let down_to =
+        let discount_to =
             |item: &Item, price: i64| terms.cap_discount(item, item.price.saturating_sub(price));
         match rule.kind {
             Kind::Percent { off_ppm } => percent(terms, matching, off_ppm),
             Kind::Set { price } => {
-                matching.for_each(|item| item.offer = Some(down_to(item, price)))
+                matching.for_each(|item| item.offer = Some(discount_to(item, price)))
             }
             Kind::First { until_sold, price } => {
-                // An early-bird tier. Tickets that remain after a return keep it if they had it, even if it is sold
-                // out.
+                // An early-bird tier. Tickets that remain after a return keep it, even if it has since sold out.
                 let is_remainder = self.inputs.are_rest;
                 let left = if is_remainder {
                     u32::MAX
@@ -106,10 +114,10 @@ impl Pricing<'_> {
                 if left == 0 {
                     return Err(Skip::Budget);
                 }
-                let entitled =
-                    matching.filter(|item| !is_remainder || item.prior_rules & bit(number) != 0);
+                let entitled = matching
+                    .filter(|item| !is_remainder || item.prior_rules & bit(rule_index) != 0);
                 for item in entitled.take(left as usize) {
-                    item.offer = Some(down_to(item, price));
+                    item.offer = Some(discount_to(item, price));
                 }
             }
             Kind::Cheapest {
@@ -117,13 +125,13 @@ impl Pricing<'_> {
                 take,
                 off_ppm,
             } => {
-                let members = matching.filter(|item| item.counts & bit(number) != 0);
+                let members = matching.filter(|item| item.counted_by & bit(rule_index) != 0);
                 cheapest(terms, members.collect(), group, take, off_ppm, budget)?;
             }
             Kind::Amount { off } => {
                 // As a group offer, the amount repeats for every `min_count` tickets. Otherwise it applies once.
                 let groups = count.checked_div(rule.min_count.into());
-                let times = groups.filter(|_| self.grouping & bit(number) != 0);
+                let times = groups.filter(|_| self.grouping & bit(rule_index) != 0);
                 let room = matching.map(|item| terms.cap_discount(item, i64::MAX));
                 let amount = off
                     .saturating_mul(times.unwrap_or(1) as i64)
@@ -131,6 +139,7 @@ impl Pricing<'_> {
                 if terms.in_steps(budget) == 0 && amount > 0 {
                     return Err(Skip::Budget);
                 }
+                // With `gives_rest`, a budget that is too small is used up instead of making the rule fail.
                 let amount = if rule.gives_rest {
                     amount.min(budget)
                 } else {
@@ -141,7 +150,7 @@ impl Pricing<'_> {
                 self.spread(amount, &chosen.collect::<Vec<_>>(), items);
             }
             Kind::Bundle { price, .. } => {
-                self.bundle(rule.groups(number, items), price, items, budget)?
+                self.bundle(rule.groups(rule_index, items), price, items, budget)?
             }
         }
         let offers = items.iter().filter_map(|item| item.offer);
@@ -160,6 +169,7 @@ impl Pricing<'_> {
         items: &mut [Item],
         budget: i64,
     ) -> Result<(), Skip> {
+        // The reason to report if no group gets a discount.
         let mut skip = if groups.is_empty() {
             Skip::BestOf
         } else {
@@ -229,7 +239,8 @@ fn percent<'a>(terms: &Terms, items: impl Iterator<Item = &'a mut Item>, off_ppm
     }
 }
 
-/// Forms groups from the highest price down, which is the best that separate orders could achieve.
+/// Discounts the `take` cheapest tickets in each group of `size`, as in "3 for 2". Groups are formed from the highest
+/// price down, which is the best that a buyer could achieve with separate orders.
 fn cheapest(
     terms: &Terms,
     mut members: Vec<&mut Item>,
@@ -239,13 +250,13 @@ fn cheapest(
     budget: i64,
 ) -> Result<(), Skip> {
     let off = |item: &Item| terms.cap_discount(item, terms.percent_off(item.price, off_ppm));
-    let (mut left, mut is_short) = (budget, false);
+    let (mut left, mut is_over_budget) = (budget, false);
     for group in members.chunks_exact_mut(size.max(1).into()) {
         group.sort_by_key(|item| item.price);
         let offers = group.iter().take(take.into()).map(|item| off(item));
         let sum = offers.fold(0, i64::saturating_add);
         if sum > left {
-            is_short = true;
+            is_over_budget = true;
             continue;
         }
         left = left.saturating_sub(sum);
@@ -253,7 +264,7 @@ fn cheapest(
             item.offer = Some(off(item));
         }
     }
-    if is_short && left == budget {
+    if is_over_budget && left == budget {
         return Err(Skip::Budget);
     }
     Ok(())

@@ -108,9 +108,9 @@ stored!(PurchaseOptions: tickets codes member total_max trip);
 stored!(TicketChoice: kind count);
 
 stored_as! {
-    ShortString: |text| text.as_str().to_owned(), word(text);
+    ShortString: |text| text.as_str().to_owned(), from_stored(text);
 }
 
-fn word(text: String) -> Option<ShortString> {
+fn from_stored(text: String) -> Option<ShortString> {
     ShortString::new(&text).filter(|word| word.as_str() == text)
 }

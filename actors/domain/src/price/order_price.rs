@@ -115,10 +115,8 @@ impl Price {
             }
         }
         for off in &mut self.off {
-            off.ticket = new_indexes
-                .get(usize::from(off.ticket))
-                .copied()
-                .unwrap_or(0);
+            let new_index = new_indexes.get(usize::from(off.ticket));
+            off.ticket = new_index.copied().unwrap_or(0);
         }
         self.off.sort_by_key(|off| (off.rule, off.ticket));
         self.tickets = tickets;
@@ -226,6 +224,7 @@ impl List {
         stock: &[RuleStock],
         add_ons: &[PriceLocation],
     ) -> Price {
+        // For each ticket, a bit for each rule that discounted it.
         let mut rules = vec![0_u64; price.tickets.len()];
         for off in &price.off {
             if let Some(rules) = rules.get_mut(usize::from(off.ticket)) {
@@ -295,6 +294,7 @@ impl List {
         let original_index = |at: u16| indexes.get(usize::from(at)).copied().unwrap_or(at);
         let off = &mut price.off;
         let context = self.context(add_ons);
+        // Record each discount, and report it with the ticket's index from before the sort.
         self.terms
             .price_in((inputs, &context), &mut tickets, scratch, |step| {
                 on_step(match step {

@@ -90,6 +90,7 @@ impl Pricing<'_> {
 }
 
 impl Packing<'_, '_> {
+    /// Converts an amount to a number of price steps, the unit to which prices are rounded.
     fn steps(&self, amount: i64) -> i64 {
         amount.checked_div(self.pricing.terms.step).unwrap_or(0)
     }
@@ -134,23 +135,23 @@ impl Packing<'_, '_> {
     ) -> Option<Vec<Pattern>> {
         let ranges = classes.iter().filter_map(|class| self.classes.get(class));
         let sizes = Vec::from_iter(ranges.map(Range::len));
-        let mut later: usize = sizes.iter().sum();
-        let mut open = Vec::from_iter(patterns.into_iter().map(|pattern| (pattern, count)));
+        let mut tickets_in_later_classes: usize = sizes.iter().sum();
+        let mut incomplete = Vec::from_iter(patterns.into_iter().map(|pattern| (pattern, count)));
         let mut full = Vec::new();
         for (class, size) in classes.iter().zip(sizes) {
-            later = later.saturating_sub(size);
-            for (pattern, needed) in core::mem::take(&mut open) {
+            tickets_in_later_classes = tickets_in_later_classes.saturating_sub(size);
+            for (pattern, needed) in core::mem::take(&mut incomplete) {
                 // Take at least as many as the later classes cannot supply.
-                for taken in needed.saturating_sub(later)..=needed.min(size) {
+                for taken in needed.saturating_sub(tickets_in_later_classes)..=needed.min(size) {
                     self.spend_effort(1)?;
                     let mut pattern = pattern.clone();
                     pattern.extend((taken > 0).then_some((*class, taken)));
                     match needed.saturating_sub(taken) {
                         0 => full.push(pattern),
-                        needed => open.push((pattern, needed)),
+                        needed => incomplete.push((pattern, needed)),
                     }
                 }
-                if full.len().saturating_add(open.len()) > PATTERNS_MAX {
+                if full.len().saturating_add(incomplete.len()) > PATTERNS_MAX {
                     return None;
                 }
             }
@@ -192,7 +193,7 @@ impl Packing<'_, '_> {
         let mut patterns = vec![Pattern::new()];
         for (kind, count) in contents {
             let classes =
-                self.classes_with(|item| item.kind == *kind && item.counts & bit(number) != 0);
+                self.classes_with(|item| item.kind == *kind && item.counted_by & bit(number) != 0);
             patterns = self.extend(patterns, &classes, (*count).into())?;
         }
         let (waivers, mut costs) = (self.waivers(number), Sum::new());
@@ -224,14 +225,14 @@ impl Packing<'_, '_> {
 
     /// Adds the variables of an offer that discounts the cheapest `take` of every `size` tickets.
     fn add_cheapest(&mut self, number: u8, size: u16, take: u16) -> Option<()> {
-        let classes = self.classes_with(|item| item.counts & bit(number) != 0);
-        let others = size.saturating_sub(take);
+        let classes = self.classes_with(|item| item.counted_by & bit(number) != 0);
+        let members_per_core = size.saturating_sub(take);
         let mut rankings = Vec::new();
         for waived in self.waivers(number) {
             let rules = self.pricing.rules_before(number) & !waived;
             let mut items = self.pricing.items_after(self.order, &classes, rules);
-            items.sort_unstable_by_key(|item| (item.price, item.rank(), item.at));
-            let ranking = Vec::from_iter(items.iter().map(|item| usize::from(item.at)));
+            items.sort_unstable_by_key(|item| (item.price, item.rank(), item.index));
+            let ranking = Vec::from_iter(items.iter().map(|item| usize::from(item.index)));
             // Waiving more rules helps only if other tickets are then the cheapest.
             if rankings
                 .iter()
@@ -240,7 +241,7 @@ impl Packing<'_, '_> {
                 continue;
             }
             let mut offer = Offer {
-                per_core: Some(others.into()),
+                per_core: Some(members_per_core.into()),
                 ..Offer::default()
             };
             let mut patterns =
@@ -255,15 +256,15 @@ impl Packing<'_, '_> {
                 let first_new = offer.cores.len();
                 while let Some(core) = patterns.pop_if(|core| core.contains_key(class)) {
                     self.spend_effort(1)?;
-                    let tickets = [expand(&core), vec![*class; others.into()]].concat();
+                    let tickets = [expand(&core), vec![*class; members_per_core.into()]].concat();
                     let estimate = self.pricing.try_group(self.order, &tickets, waived);
                     // The members have their own variables, so leave their saving out of the core's.
                     let saving = estimate
                         .saving
-                        .saturating_sub(saving.saturating_mul(others.into()));
+                        .saturating_sub(saving.saturating_mul(members_per_core.into()));
                     if saving > 0 {
                         let core = self.add_choice(core, waived, saving);
-                        shortage.insert(core.variable, others.into());
+                        shortage.insert(core.variable, members_per_core.into());
                         offer.cores.push(core);
                     }
                 }
@@ -282,10 +283,8 @@ impl Packing<'_, '_> {
     /// Adds the variables of an offer that takes `off` off for every `size` tickets.
     fn add_amount(&mut self, number: u8, off: i64, size: u16) -> Option<()> {
         let (waived, off) = (self.pricing.excluded_by(number), self.steps(off));
-        let (times, lost) = (
-            self.program.add_variable(off),
-            self.program.add_variable(-1),
-        );
+        let times = self.program.add_variable(off);
+        let lost = self.program.add_variable(-1);
         // Each repetition needs `size` members, and any discount beyond what their prices allow is lost.
         let mut shortage = Sum::from([(times, size.into())]);
         let mut excess = Sum::from([(times, off), (lost, -1)]);
@@ -294,11 +293,9 @@ impl Packing<'_, '_> {
             self.spend_effort(1)?;
             let (member, _) = self.add_member(number, class, waived);
             let rules = !(waived | bit(number));
-            let item = self
-                .pricing
-                .items_after(self.order, &[class], rules)
-                .pop()?;
-            shortage.extend((item.counts & bit(number) != 0).then_some((member.variable, -1)));
+            let mut items = self.pricing.items_after(self.order, &[class], rules);
+            let item = items.pop()?;
+            shortage.extend((item.counted_by & bit(number) != 0).then_some((member.variable, -1)));
             let room = self.steps(self.pricing.terms.cap_discount(&item, i64::MAX));
             excess.insert(member.variable, room.saturating_neg());
             offer.members.push(member);
@@ -311,10 +308,8 @@ impl Packing<'_, '_> {
 
     /// Lets the solver branch on the number of these groups. The best gain from `first` on sets the branch's priority.
     fn add_branch(&mut self, cores: &[Choice], first: usize) {
-        let gains = cores
-            .iter()
-            .skip(first)
-            .filter_map(|core| self.program.gains.get(core.variable));
+        let new_cores = cores.iter().skip(first);
+        let gains = new_cores.filter_map(|core| self.program.gains.get(core.variable));
         let sum = cores.iter().map(|core| (core.variable, 1)).collect();
         self.counts.extend(gains.max().map(|gain| (*gain, sum)));
     }
@@ -375,7 +370,8 @@ impl Packing<'_, '_> {
                 amounts.push((offer, draw(members.collect(), member.waived)?));
             }
         }
-        // Remaining tickets share in an amount unless they would lose by it.
+        // Tickets that are still ungrouped join the group of an amount-off offer, unless they would lose another
+        // discount.
         for (offer, mut group) in amounts {
             let loses_nothing =
                 |member: &&Choice| self.program.gains.get(member.variable) == Some(&0);

@@ -1,4 +1,5 @@
-//! Pricing without discount rules, for leased and resold tickets and the rest of their orders, and shared arithmetic.
+//! Price arithmetic that evaluates no discount rules. It prices tickets that are resold or *leased* (consigned to an
+//! offline box office), and the tickets that remain in their orders.
 
 use super::{AppliedDiscount, List, Price, PricedTicket};
 use crate::ids::ChannelId;
@@ -22,7 +23,7 @@ impl List {
         price.tickets.iter().map(with_rate).collect()
     }
 
-    /// Returns the sum of amounts with their tax.
+    /// Returns the total, including tax, of pairs of an amount and its tax rate.
     pub(crate) fn gross(&self, taxed: &[(i64, u32)]) -> i64 {
         let added = if self.taxes.included {
             0
@@ -65,27 +66,20 @@ impl List {
         selected: &[Option<u16>],
         channel: ChannelId,
     ) -> Price {
-        let all = price
-            .tickets
-            .iter()
-            .zip(price.discounts_by_ticket())
-            .zip(selected);
-        let (mut tickets, mut off) = (Vec::new(), Vec::new());
-        for (ticket, ((paid, prior), _)) in
-            (0..=u16::MAX).zip(all.filter(|(_, selected)| selected.is_some()))
-        {
+        let all = price.tickets.iter().zip(price.discounts_by_ticket());
+        let subset = all.zip(selected).filter(|(_, selected)| selected.is_some());
+        let (mut tickets, mut discounts) = (Vec::new(), Vec::new());
+        for (ticket, ((paid, applied), _)) in (0..=u16::MAX).zip(subset) {
             tickets.push(*paid);
-            off.extend(
-                prior
-                    .into_iter()
-                    .map(|off| AppliedDiscount { ticket, ..off }),
-            );
+            // A discount refers to its ticket by index, so give it the ticket's index in the subset.
+            let renumber = |discount: AppliedDiscount| AppliedDiscount { ticket, ..discount };
+            discounts.extend(applied.into_iter().map(renumber));
         }
-        off.sort_by_key(|off| (off.rule, off.ticket));
+        discounts.sort_by_key(|discount| (discount.rule, discount.ticket));
         let mut rest = Price {
             open: price.open,
             codes: price.codes.clone(),
-            off,
+            off: discounts,
             ..self.price_without_fees(price.version, price.at_ms, tickets)
         };
         if !self.waives_fees(price, channel) {
@@ -94,14 +88,14 @@ impl List {
         rest
     }
 
-    /// Returns whether a fixed fee, the floor or the amount of a rule is not a multiple of the step.
+    /// Returns whether a fixed fee, the minimum price or a rule's amount is not a multiple of the rounding step.
     #[doc(hidden)]
     pub fn has_off_step_amount(&self) -> bool {
-        let of_rules = self.terms.rules().iter().map(|rule| rule.kind.amount());
+        let rule_amounts = self.terms.rules().iter().map(|rule| rule.kind.amount());
         let fees = self.fees.iter().map(|fee| fee.amount);
         self.terms.step > 1
             && fees
-                .chain(of_rules)
+                .chain(rule_amounts)
                 .chain([self.terms.floor()])
                 .any(|amount| self.round_down_to_step(amount) != amount)
     }

@@ -147,6 +147,7 @@ impl Program {
 }
 
 impl Tableau {
+    /// Counts the cells, with `basis` and `values` as two more columns.
     fn size(&self) -> usize {
         self.basis
             .len()
@@ -173,14 +174,10 @@ impl Tableau {
     /// Adds the constraint `sign * sum <= sign * limit`.
     fn constrain(&mut self, sum: &Sum, sign: i128, limit: i128) -> Option<()> {
         let weights = self.weights(sum);
-        let columns = self.columns.iter_mut();
-        let columns = columns.map(|column| {
-            (
-                sum.get(&column.variable)
-                    .map_or(0, |weight| i128::from(*weight)),
-                column.denominator,
-                &mut column.cells,
-            )
+        // The new row expresses the sum in non-basic variables, by substituting the rows of the basic ones.
+        let columns = self.columns.iter_mut().map(|column| {
+            let weight = sum.get(&column.variable).map_or(0, |it| i128::from(*it));
+            (weight, column.denominator, &mut column.cells)
         });
         for (weight, denominator, cells) in
             columns.chain([(limit, self.denominator, &mut self.values)])
@@ -199,21 +196,14 @@ impl Tableau {
     fn maximise(&mut self, effort: &mut usize) -> Option<()> {
         for pivots in 0.. {
             let costs = self.columns.iter().map(|column| {
-                (
-                    column.variable,
-                    cell(&column.cells, 0)
-                        .checked_div_euclid(column.denominator)
-                        .unwrap_or(0),
-                )
+                let cost = cell(&column.cells, 0).checked_div_euclid(column.denominator);
+                (column.variable, cost.unwrap_or(0))
             });
             let Some(column) = most_negative(costs, pivots) else {
                 break;
             };
-            let rows = self
-                .basis
-                .iter()
-                .zip(&self.values)
-                .zip(&self.columns.get(column)?.cells);
+            let entering = &self.columns.get(column)?.cells;
+            let rows = self.basis.iter().zip(&self.values).zip(entering);
             let row =
                 lowest_ratio(rows.map(|((variable, value), cell)| (*variable, *value, *cell)))?;
             self.pivot(row, column, effort)?;
@@ -245,7 +235,7 @@ impl Tableau {
     /// Swaps the variable of `column` into the basis in place of the variable of `row`.
     fn pivot(&mut self, row: usize, column: usize, effort: &mut usize) -> Option<()> {
         *effort = effort.checked_sub(self.columns.len())?;
-        let old = self.denominator;
+        let old_denominator = self.denominator;
         // The leaving variable takes over the column, starting from its unit vector.
         let Column {
             variable,
@@ -255,7 +245,7 @@ impl Tableau {
         core::mem::swap(variable, self.basis.get_mut(row)?);
         let entering = cells.iter_mut().map(|cell| {
             core::mem::take(cell)
-                .checked_mul(old)?
+                .checked_mul(old_denominator)?
                 .checked_div(*denominator)
         });
         let entering: Vec<i128> = entering.collect::<Option<_>>()?;
@@ -279,7 +269,9 @@ impl Tableau {
                     *cell = scaled.checked_div(*denominator)?;
                 }
             }
-            *cells.get_mut(row)? = factor.checked_mul(old)?.checked_div(*denominator)?;
+            *cells.get_mut(row)? = factor
+                .checked_mul(old_denominator)?
+                .checked_div(*denominator)?;
             *denominator = pivot;
         }
         Some(())
@@ -308,9 +300,11 @@ fn most_negative(entries: impl Iterator<Item = (usize, i128)>, pivots: usize) ->
 /// Returns the position of the lowest ratio with a positive divisor, given each variable, dividend and divisor.
 fn lowest_ratio(ratios: impl Iterator<Item = (usize, i128, i128)>) -> Option<usize> {
     let compare = |a: (usize, i128, i128), b: (usize, i128, i128)| -> Ordering {
+        let ((a_variable, a_dividend, a_divisor), (b_variable, b_dividend, b_divisor)) = (a, b);
         // Cross-multiply to compare the ratios without dividing. Ties go to the lower variable.
-        (a.1.saturating_mul(b.2), a.0).cmp(&(b.1.saturating_mul(a.2), b.0))
+        let a_key = (a_dividend.saturating_mul(b_divisor), a_variable);
+        a_key.cmp(&(b_dividend.saturating_mul(a_divisor), b_variable))
     };
-    let positive = ratios.enumerate().filter(|(_, ratio)| ratio.2 > 0);
+    let positive = ratios.enumerate().filter(|(_, (.., divisor))| *divisor > 0);
     positive.min_by(|a, b| compare(a.1, b.1)).map(|(at, _)| at)
 }

@@ -28,7 +28,7 @@ pub enum TaxRounding {
 
 impl List {
     /// Returns the tax on these amounts, each paired with its rate in millionths. Added tax is part of the amount to
-    /// pay, so a list with `is_corrected` rounds it to the list's price step.
+    /// pay, so it is rounded to the list's price step. Older lists, which lack `is_corrected`, round to the minor unit.
     pub fn tax(&self, amounts: &[(i64, u32)]) -> i64 {
         let uses_step = self.terms.is_corrected && !self.taxes.included;
         self.taxes
@@ -65,6 +65,7 @@ impl Taxes {
         }
     }
 
+    /// Returns the tax on one price, rounded to a multiple of `step`.
     fn tax(&self, price: i64, rate_ppm: u32, step: i64) -> i64 {
         let rate = i128::from(rate_ppm);
         let divisor = if self.included {

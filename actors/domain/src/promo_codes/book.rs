@@ -1,8 +1,8 @@
 //! Looks up the promo codes that a buyer entered, and counts their uses. The counts are rebuilt from the prices of
 //! holds and orders, so snapshots omit them.
 //!
-//! A code unlocks a *target*: a discount rule or a ticket type. A *serial* identifies one use of a code. Orders that
-//! descend from one purchase share it, so they count as one use.
+//! A code unlocks a *target*: a discount rule or a ticket type. A *serial* identifies one use of a code, and is 0 until
+//! that use is counted. Orders that descend from one purchase share it, so they count as one use.
 
 use std::collections::BTreeMap;
 
@@ -71,12 +71,10 @@ impl CodeBook {
                 let mut chosen = kinds
                     .iter()
                     .filter_map(|at| list.types.get(usize::from(*at)));
+                let unlocks_target = |it: &EnteredCode| it.is_counted() && it.target == target;
                 let state = if self.is_used_up(&target, &code, audience) {
                     CodeState::UsedUp
-                } else if entered
-                    .iter()
-                    .any(|it| it.is_counted() && it.target == target)
-                {
+                } else if entered.iter().any(unlocks_target) {
                     CodeState::Redundant
                 } else if kind == TargetKind::TicketType
                     && !chosen.any(|it| target.matches(kind, &it.id))
@@ -118,7 +116,8 @@ impl CodeBook {
         let mut codes = core::mem::take(&mut price.codes);
         for entry in codes.all_mut() {
             let (has_effect, target) = (entry.has_effect_on(price, list), &entry.target);
-            // If the remaining tickets would cost more than was paid, the buyer still has some of the discount.
+            // After a return, a code stays spent if its target does not give uses back, or if the remaining tickets
+            // would cost more than was paid, so that the buyer still has some of the discount.
             let is_spent =
                 paid.is_some_and(|paid| price.total > paid.total || !target.reopens_in(list));
             // A code that no longer affects the price gives up its use, unless it is a discount code that is spent.
@@ -136,13 +135,11 @@ impl CodeBook {
             if !entry.is_counted() {
                 entry.serial = 0;
             } else if entry.serial == 0 {
-                let last = self
-                    .serials(target, &entry.code)
-                    .and_then(|it| it.keys().next_back());
-                // The time keeps uses apart when orders from a backup are merged in.
-                entry.serial = last
-                    .map_or(1, |last| last.saturating_add(1))
-                    .max(price.at_ms);
+                let serials = self.serials(target, &entry.code);
+                let last = serials.and_then(|it| it.keys().next_back());
+                let next = last.map_or(1, |last| last.saturating_add(1));
+                // Starting from the time of pricing keeps serials distinct when orders from a backup are merged in.
+                entry.serial = next.max(price.at_ms);
             }
             // Another buyer may take a limited code now, so its rule must not apply when this price is recalculated.
             if matches!(entry.state, CodeState::Skipped { .. })

@@ -57,10 +57,8 @@ impl EnteredCode {
         if let Some(rule) = self.target.rule_in(list) {
             return price.off.iter().any(|off| off.rule == rule);
         }
-        let mut types = price
-            .tickets
-            .iter()
-            .filter_map(|paid| list.types.get(usize::from(paid.kind)));
+        let tickets = price.tickets.iter();
+        let mut types = tickets.filter_map(|paid| list.types.get(usize::from(paid.kind)));
         types.any(|it| self.target.matches(TargetKind::TicketType, &it.id))
     }
 }
@@ -106,10 +104,9 @@ impl EnteredCodes {
         if self.unlocks(TargetKind::TicketType, id) {
             return Ok(());
         }
-        let entry = self
-            .all()
-            .iter()
-            .find(|it| it.target.matches(TargetKind::TicketType, id));
+        // If a code for this type was entered but does not count, it has no uses left.
+        let mut entries = self.all().iter();
+        let entry = entries.find(|it| it.target.matches(TargetKind::TicketType, id));
         Err(entry.map_or(PricingError::ForOthers { kind }, |it| {
             PricingError::CodeUsedUp { at: it.at }
         }))
@@ -170,11 +167,7 @@ impl EnteredCodes {
 
     /// Returns the uses that end when the order is cancelled.
     pub(crate) fn released_on_cancel(&self, list: &List) -> EnteredCodes {
-        EnteredCodes::new(
-            self.counted()
-                .filter(|it| it.target.reopens_in(list))
-                .cloned()
-                .collect(),
-        )
+        let released = self.counted().filter(|it| it.target.reopens_in(list));
+        EnteredCodes::new(released.cloned().collect())
     }
 }

@@ -53,7 +53,7 @@ pub enum DetailValue {
     Pass(PassFault),
 }
 
-macro_rules! facts {
+macro_rules! impl_from_for_detail {
     ($( $kind:ident of $type:ty ),*) => {
         $(
             impl From<$type> for DetailValue {
@@ -65,8 +65,10 @@ macro_rules! facts {
     };
 }
 
-facts!(Number of u16, Number of u32, Number of u64, Seat of SeatRef, Phase of Phase, Pass of PassFault);
+impl_from_for_detail!(Number of u16, Number of u32, Number of u64, Seat of SeatRef, Phase of Phase, Pass of PassFault);
 
+/// Each row reads `number Name { detail: Type => slot } Class Retry "message";`. The details are optional, and `slot`
+/// says where one is stored in `Packed`, the compact encoding of a rejection.
 macro_rules! rejections {
     ($(
         $(#[$doc:meta])*

@@ -1,8 +1,8 @@
 //! Read access to the after-sale state: the policy, the ledger, per-order records, the outbox of notifications, and the
 //! background work that the leader has left to do.
 //!
-//! That work is done in batches by the command `SweepOrders`. A `OutboxCursor` is a notification destination's cursor in
-//! the outbox. The event's `fate` says whether it is postponed or cancelled.
+//! That work is done in batches by the command `SweepOrders`. An `OutboxCursor` is a notification destination's
+//! position in the outbox. The event's `fate` says whether it is postponed or cancelled.
 
 use std::sync::Arc;
 
@@ -79,19 +79,13 @@ impl Sale {
 
     /// Returns the policy under which an order was placed.
     pub fn policy_of_order(&self, order: OrderId) -> Option<&Arc<Policy>> {
-        Some(
-            self.after_sale
-                .policy_at(self.orders.get(order)?.sold.index()),
-        )
+        let sold = self.orders.get(order)?.sold.index();
+        Some(self.after_sale.policy_at(sold))
     }
 
     pub fn outbox_entry(&self, number: u32) -> Option<OutboxEntry> {
-        Some(
-            self.after_sale
-                .outbox
-                .get(number as usize)?
-                .without_id_flag(),
-        )
+        let entry = self.after_sale.outbox.get(number as usize)?;
+        Some(entry.without_id_flag())
     }
 
     /// Returns whether an outbox entry was made with `Feature::StableMessageIds`.
@@ -136,10 +130,8 @@ impl Sale {
 
     /// Returns the cursors of the destinations that have unprocessed outbox entries.
     pub fn pending_destinations(&self) -> impl Iterator<Item = &OutboxCursor> {
-        self.after_sale_header()
-            .positions
-            .iter()
-            .filter(|position| position.oldest_waiting() < self.outbox_len())
+        let cursors = self.after_sale_header().positions.iter();
+        cursors.filter(|cursor| cursor.oldest_waiting() < self.outbox_len())
     }
 
     /// Returns the number of orders that `SweepOrders` has yet to process after a postponement or cancellation.
@@ -193,20 +185,15 @@ impl Sale {
         let waiting = self
             .pending_destinations()
             .filter_map(|position| self.outbox_entry(position.oldest_waiting()));
+        let ages_ms = waiting.map(|entry| now_ms.saturating_sub(entry.at_ms));
+        let failed_counts = header.positions.iter().map(OutboxCursor::failed_count);
         AfterSaleCounts {
             tally: header.tally,
             imbalance: self.ledger().imbalance(),
             unusual: (self.after_sale.unusual.len() as u32).saturating_sub(header.reviewed),
             overdue_leases: overdue.count() as u32,
-            set_aside: header
-                .positions
-                .iter()
-                .map(OutboxCursor::failed_count)
-                .fold(0, u32::saturating_add),
-            post_behind_ms: waiting
-                .map(|entry| now_ms.saturating_sub(entry.at_ms))
-                .max()
-                .unwrap_or(0),
+            set_aside: failed_counts.fold(0, u32::saturating_add),
+            post_behind_ms: ages_ms.max().unwrap_or(0),
         }
     }
 

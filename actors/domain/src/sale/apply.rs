@@ -32,11 +32,11 @@ impl Sale {
         if self.due_ms <= self.now_ms {
             self.run_timers(request, changes);
         }
-        let first = changes.len();
+        let first_change = changes.len();
         let outcome = self.decide_once(request, changes);
         // House seats that the command released must be blocked again before the public can buy them.
         if self.seating.has_lent_seats() {
-            self.recall_house_seats(first, changes);
+            self.recall_house_seats(first_change, changes);
         }
         if !self.after_sale.to_invoice.is_empty() {
             self.issue_invoices();
@@ -50,12 +50,12 @@ impl Sale {
     /// Performs the work that is due by log time, whatever the command is.
     fn run_timers(&mut self, request: &Request<'_>, changes: &mut Vec<Change>) {
         self.changing = true;
-        let first = changes.len();
+        let first_change = changes.len();
         if !planted(Bug::OnlySweepsExpire) || request.command == Command::ExpireHolds {
             self.expire_due(changes);
         }
         if self.seating.has_lent_seats() {
-            self.recall_house_seats(first, changes);
+            self.recall_house_seats(first_change, changes);
         }
         self.run_room_timers(changes);
         self.open_if_due(changes);
@@ -177,7 +177,8 @@ impl Sale {
                 digest = mix(mix(digest ^ kind, first), second ^ self.revision.0);
             }
         }
-        // Replicas raise an idle sale's level at different times, so only a command may change the digest.
+        // The ledger is mixed in here, not when the log level rises: replicas raise an idle sale's level at different
+        // times, so only a command may change the digest.
         if self.has(Feature::LedgerDigest) {
             digest = mix(digest, self.after_sale.ledger.digest());
         }

@@ -44,6 +44,7 @@ impl Sale {
         outcome
     }
 
+    /// Returns a copy of the records and the ledger (`books`). For a test sale, `trial` counts its resets.
     pub fn audit_log(&self) -> AuditLog {
         AuditLog {
             records: self.audit_log.clone(),

@@ -1,6 +1,4 @@
 //! Reads what a shop needs to show a hold as a basket and to change it.
-//!
-//! A ticket's *head* is the seat or standing place that carries its price.
 
 use crate::hold::Hold;
 use crate::ids::{OrderId, SeatRef};
@@ -32,7 +30,7 @@ pub struct HeldTicket {
 
 impl Sale {
     pub fn hold_details(&self, hold: &Hold) -> HoldDetails {
-        let heads = self.seating.primary_places(&hold.seats);
+        let primary_places = self.seating.primary_places(&hold.seats);
         let trip = self.seating.trip_of(&hold.seats);
         let ticket = |place: SeatRef| HeldTicket {
             place,
@@ -41,28 +39,20 @@ impl Sale {
             is_standing: !self.seating.is_seated(place.section),
             is_add_on: self.sells_add_ons_in(place.section),
         };
-        let tickets = self.places_of(&heads).map(ticket).collect();
+        let tickets = self.places_of(&primary_places).map(ticket).collect();
         let total = |by_post| {
             let prices = self.orders.prices()?;
-            let price = prices.check_delivery(
-                prices.clone_hold_price(hold.id)?,
-                hold.channel,
-                by_post,
-                None,
-            );
+            let current = prices.clone_hold_price(hold.id)?;
+            let price = prices.check_delivery(current, hold.channel, by_post, None);
             Some(price.ok()?.total())
         };
+        let (by_post, without_post) = (total(true).unwrap_or(0), total(false).unwrap_or(0));
         HoldDetails {
             tickets,
             trip,
-            awaited: self
-                .orders
-                .payments()
-                .and_then(|payments| payments.awaited_by(hold.id)),
+            awaited: self.orders.payments().and_then(|it| it.awaited_by(hold.id)),
             latest_deadline_ms: self.seating.latest_deadline_ms(hold),
-            postage: total(true)
-                .unwrap_or(0)
-                .saturating_sub(total(false).unwrap_or(0)),
+            postage: by_post.saturating_sub(without_post),
         }
     }
 

@@ -4,7 +4,7 @@
 //! that was entered for a payment is reserved while that payment can be made.
 //!
 //! Documents are compared by `Tag`, a keyed hash of their number. The *vault* stores personal data in encrypted
-//! *envelopes*. A ticket's *head* is the seat or standing place that carries its price.
+//! *envelopes*. A ticket's *primary place* is the seat or standing place that carries its price.
 
 use std::sync::Arc;
 
@@ -66,10 +66,7 @@ impl Sale {
         }
         for (at, (new, document)) in claims.iter().enumerate() {
             // The document may already be used earlier in this request, by another paid ticket, or in a checkout.
-            let earlier = claims
-                .iter()
-                .take(at)
-                .filter(|(_, other)| other == document);
+            let earlier = claims.iter().take(at).filter(|(_, tag)| tag == document);
             let paid = self
                 .tickets_by_holder(*document)
                 .filter_map(|number| Some(Claim::from_ticket(&self.ticket(number).ok()?)));
@@ -89,18 +86,19 @@ impl Sale {
     }
 
     fn unpaid_claim(&self, order: OrderId, hold: Option<HoldId>, place: u16) -> Claim {
-        let heads = hold.and_then(|id| Some(self.seating.primary_places(&self.hold(id)?.seats)));
-        let head = heads
+        let runs = hold.and_then(|id| Some(self.seating.primary_places(&self.hold(id)?.seats)));
+        let seat = runs
             .as_deref()
-            .and_then(|heads| self.places_of(heads).nth(place.into()));
+            .and_then(|runs| self.places_of(runs).nth(place.into()));
         Claim {
             order,
             hold,
             place,
-            section: head.map(|head| head.section),
+            section: seat.map(|seat| seat.section),
         }
     }
 
+    /// Returns the document's claims from checkouts that can still be paid.
     fn unpaid_claims(&self, document: Tag) -> impl Iterator<Item = Claim> {
         self.vault.tagged(document, 0).filter_map(move |number| {
             let Origin::Checkout {
@@ -122,6 +120,7 @@ impl Sale {
     /// Returns whether one document cannot have both tickets, according to the rule at the top of this file.
     fn claims_conflict(&self, old: Claim, new: Claim) -> bool {
         let inventory = self.inventory();
+        // The event has no multi-day passes, time slots or transport line, so all sections are for the same visit.
         let is_one_visit =
             inventory.passes.is_empty() && inventory.slots.is_empty() && inventory.line.is_none();
         let mut sections = old.section.into_iter().chain(new.section);

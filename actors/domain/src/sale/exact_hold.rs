@@ -1,5 +1,5 @@
 //! Places short-lived holds on exact seats that the same command then sells. Late payments, exchanges, resales and
-//! box-office leases use them.
+//! box-office leases use them. A *place* is a seat or a standing place.
 
 use crate::change::{Change, Fact, SeatState};
 use crate::hold::Hold;
@@ -104,16 +104,12 @@ impl Sale {
         let Some((version, current)) = self.price_list() else {
             return Ok(None);
         };
-        let (heads, trip) = (
-            self.seating.primary_places(places),
-            self.seating.trip_of(places),
-        );
-        let tickets = self.places_of(&heads).zip(kinds).map(|(place, name)| {
-            let kind = current
-                .list
-                .types
-                .iter()
-                .position(|kind| name.is_empty() || kind.id.eq_ignore_ascii_case(name));
+        // A ticket may cover several places, such as the legs of a trip. Its primary place carries the price.
+        let primary = self.seating.primary_places(places);
+        let trip = self.seating.trip_of(places);
+        let tickets = self.places_of(&primary).zip(kinds).map(|(place, name)| {
+            let mut types = current.list.types.iter();
+            let kind = types.position(|kind| name.is_empty() || kind.id.eq_ignore_ascii_case(name));
             let kind = kind.ok_or(Rejection::UnknownTicketType { at: 0 })? as u16;
             let category = self.category(place);
             let unsold = Rejection::TicketTypeNotSoldHere {
@@ -157,6 +153,7 @@ impl Sale {
             ..
         } = hold;
         let runs = self.seating.place(picked, hold);
+        // The ID may be that of an expired hold, which must no longer be reported as ended.
         self.seating.forget_ending(id);
         if let Some((prices, price)) = self.orders.prices_mut().zip(price) {
             prices.reserve_unchecked(price, id, self.seating.buyer(partner, buyer));

@@ -3,8 +3,8 @@
 //! Such an order is paid like any other, so its seats are safe. Its tickets are not valid for entry until the group is
 //! complete.
 //!
-//! A `GroupMembership` is one order's wait for its group, stored in its after-sale record (*case*). `group_deadlines` queues the
-//! deadlines of those waits, and `gathered` counts the ones that have been processed.
+//! A `GroupMembership` is one order's wait for its group. It is stored as `gathering` in the order's after-sale record
+//! (*case*). `group_deadlines` queues the deadlines of those waits, and `gathered` counts the processed ones.
 
 use super::Repricing;
 use crate::after_sale::{Group, GroupMembership, GroupStage, hash_key};
@@ -28,13 +28,8 @@ pub struct BuyingGroupView {
 
 /// Returns the key of a partner's group, however its name is typed.
 pub(crate) fn group_key(partner: PartnerId, name: &str) -> u128 {
-    hash_key(
-        [
-            &partner.0.to_le_bytes()[..],
-            normalize_name(name).as_bytes(),
-        ]
-        .concat(),
-    )
+    let (partner, name) = (partner.0.to_le_bytes(), normalize_name(name));
+    hash_key([&partner[..], name.as_bytes()].concat())
 }
 
 impl Sale {
@@ -65,10 +60,7 @@ impl Sale {
 
     /// Refuses an order that waits for its group.
     pub(crate) fn check_not_awaiting_group(&self, order: OrderId) -> Result<(), Rejection> {
-        match self
-            .group_membership(order)
-            .map(|gathering| gathering.stage)
-        {
+        match self.group_membership(order).map(|it| it.stage) {
             Some(GroupStage::Waiting) => Err(Rejection::GroupOpen),
             _ => Ok(()),
         }
@@ -76,20 +68,16 @@ impl Sale {
 
     /// Returns whether an order at this price would have to find a group.
     pub(crate) fn needs_group(&self, price: &Price) -> bool {
-        let price_list = self
-            .orders
-            .prices()
-            .and_then(|prices| prices.list(price.version));
+        let prices = self.orders.prices();
+        let price_list = prices.and_then(|prices| prices.list(price.version));
         let Some((groups, price_list)) = self.policy().groups.as_ref().zip(price_list) else {
             return false;
         };
         let mut kinds = (price.tickets.iter())
             .filter_map(|paid| price_list.list.types.get(usize::from(paid.kind)));
         kinds.any(|kind| {
-            groups
-                .types
-                .iter()
-                .any(|id| id.eq_ignore_ascii_case(&kind.id))
+            let mut group_types = groups.types.iter();
+            group_types.any(|id| id.eq_ignore_ascii_case(&kind.id))
         })
     }
 
@@ -102,28 +90,23 @@ impl Sale {
         if !(self.price_of_order(order)).is_some_and(|priced| self.needs_group(&priced.price)) {
             return;
         }
-        let last_ms = self
-            .after_sale
-            .group_deadlines
-            .last()
-            .map_or(0, |(until_ms, _)| *until_ms);
+        let last_deadline = self.after_sale.group_deadlines.last();
+        let last_ms = last_deadline.map_or(0, |(until_ms, _)| *until_ms);
         // Keep the queue sorted, even if the policy's time limit has been shortened.
         let until_ms = self.now_ms.saturating_add(within_ms).max(last_ms);
         self.after_sale.group_deadlines.push((until_ms, order));
-        let gathering = GroupMembership {
+        let membership = GroupMembership {
             until_ms,
             group: String::new(),
             stage: GroupStage::Waiting,
         };
-        self.change_case(order, |case| case.gathering = Some(Box::new(gathering)));
+        self.change_case(order, |case| case.gathering = Some(Box::new(membership)));
     }
 
     /// Returns the order with the next group deadline, if that deadline has been reached.
     pub(crate) fn due_group_order(&self, now_ms: u64) -> Option<OrderId> {
-        let (until_ms, order) = self
-            .after_sale
-            .group_deadlines
-            .get(self.after_sale_header().gathered as usize)?;
+        let processed = self.after_sale_header().gathered as usize;
+        let (until_ms, order) = self.after_sale.group_deadlines.get(processed)?;
         (*until_ms <= now_ms).then_some(*order)
     }
 
@@ -135,26 +118,28 @@ impl Sale {
             .filter(|_| work < max_orders)
         {
             self.after_sale.header.gathered = self.after_sale_header().gathered.saturating_add(1);
-            let mut orders = vec![order];
+            let mut to_refund = vec![order];
             let waiting =
                 (self.group_membership(order)).filter(|it| it.stage == GroupStage::Waiting);
             let named = waiting
                 .filter(|it| !it.group.is_empty())
                 .zip(self.orders.get(order));
             if let Some(key) = named.map(|(it, record)| group_key(record.partner, &it.group)) {
-                // An order that is older than its group uses the deadline of the group's creator.
+                // The order has joined a group, whose deadline replaces its own. If that is still ahead, refund nobody
+                // yet. Otherwise dissolve the group, and refund all its members.
                 let now_ms = self.now_ms;
                 self.after_sale.groups.update(key, |group| {
                     if group.until_ms > now_ms {
-                        orders.clear();
+                        to_refund.clear();
                     } else if group.stage == GroupStage::Waiting {
                         group.stage = GroupStage::LetGo;
-                        orders.extend(&group.orders);
+                        to_refund.extend(&group.orders);
                     }
                 });
             }
-            work = work.saturating_add(orders.len().max(1) as u32);
-            for order in orders {
+            work = work.saturating_add(to_refund.len().max(1) as u32);
+            // An empty list of tickets means the whole order.
+            for order in to_refund {
                 if self.end_group_wait(order, GroupStage::LetGo)
                     && let Ok(plan) = self.check_removal(order, &[], Repricing::Keep)
                 {

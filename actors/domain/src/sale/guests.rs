@@ -41,10 +41,8 @@ impl Sale {
         let ticket = |place| self.ticket(TicketNumber { order, place }).ok();
         let place = match entry.what {
             OutboxTopic::Admitted { until_ms } | OutboxTopic::AvailableAgain { until_ms } => {
-                return self
-                    .vault
-                    .visitor(entry.subject)
-                    .filter(|_| self.now_ms < until_ms);
+                let contact = self.vault.visitor(entry.subject);
+                return contact.filter(|_| self.now_ms < until_ms);
             }
             // The generation rises when the ticket's code is reissued, which makes this message outdated.
             OutboxTopic::Given { place, generation } if ticket(place)?.generation == generation => {

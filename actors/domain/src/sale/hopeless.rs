@@ -27,13 +27,11 @@ impl Sale {
         if self.idempotency.has_expired(now_ms) {
             return None;
         }
-        if self
-            .idempotency
-            .lookup(request.partner, request.key, request.hash, now_ms)
-            != Lookup::Fresh
-        {
+        let keys = &self.idempotency;
+        if keys.lookup(request.partner, request.key, request.hash, now_ms) != Lookup::Fresh {
             return None;
         }
+        // Some tickets might no longer admit anyone. Consider only those that do, or reject the hold for that reason.
         if self.may_lack_entry(now_ms) || self.entry_misses_event(now_ms) {
             let result = self.with_open_entry(params, now_ms, |sale, params| {
                 Ok(sale.hopeless_hold(request, params, now_ms))

@@ -1,7 +1,7 @@
 //! Queries for the availability of each section and for the places that a ticket covers.
 //!
 //! An event's *inventory* defines passes, trips, tables, add-ons and sales batches. One ticket may then cover several
-//! places, of which the *head* is the one that carries the price.
+//! places, of which the *primary* place carries the price.
 
 use std::collections::BTreeMap;
 
@@ -42,6 +42,7 @@ impl Sale {
         let mut sections = self
             .seating
             .availability(trip, SaleContext { channel, now_ms });
+        // Take a section off sale once the entry rules would no longer admit any ticket for it.
         if self.may_lack_entry(now_ms) {
             for it in sections
                 .iter_mut()
@@ -85,12 +86,12 @@ impl Sale {
         self.seating.limit_usage(places).tickets
     }
 
-    /// Returns the head of each ticket, in the order of `Price::tickets`.
+    /// Returns the primary place of each ticket, in the order of `Price::tickets`.
     pub fn primary_places(&self, places: &SeatRuns) -> SeatRuns {
         self.seating.primary_places(places).into_owned()
     }
 
-    /// Returns all places of a ticket, its head first.
+    /// Returns all places of a ticket, starting with its primary place.
     pub fn places_of_ticket(&self, ticket: &Ticket) -> Vec<SeatRef> {
         self.seating.ticket_places(ticket.place, ticket.trip)
     }
@@ -101,14 +102,14 @@ impl Sale {
         self.seating.runs_of(places)
     }
 
-    /// Returns the heads of the sorted `places`, in the order of `requested`.
+    /// Returns the primary places among the sorted `places`, in the order of `requested`.
     pub(crate) fn primary_places_in_request_order(
         &self,
         requested: &SeatRuns,
         places: &SeatRuns,
     ) -> Vec<SeatRef> {
-        self.partition_places(requested, &self.seating.primary_places(places))
-            .0
+        let (primary, _) = self.partition_places(requested, &self.seating.primary_places(places));
+        primary
     }
 
     /// Returns the places that must be free for an exchange. In an event with an inventory, new tickets may take over
@@ -117,8 +118,8 @@ impl Sale {
         if !self.seating.has_inventory() {
             return new.clone();
         }
-        self.seating
-            .runs_of(self.partition_places(new, old).1.into_iter())
+        let (_, extra) = self.partition_places(new, old);
+        self.seating.runs_of(extra.into_iter())
     }
 
     /// Splits `all` into the places that are also in `subset` and the rest, preserving their order.
@@ -132,13 +133,10 @@ impl Sale {
             let count = counts.entry(place).or_default();
             *count = count.saturating_add(1);
         }
-        // A caller may give a standing place any number.
+        // Standing places are unnumbered, so ignore whatever seat number the caller gave them.
         let normalize = |SeatRef { section, seat }| {
-            let seat = if self.seating.is_seated(section) {
-                seat
-            } else {
-                0
-            };
+            let is_seated = self.seating.is_seated(section);
+            let seat = if is_seated { seat } else { 0 };
             SeatRef { section, seat }
         };
         // Each entry of `subset` matches only once, because a section's standing places all compare equal.

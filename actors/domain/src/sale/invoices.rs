@@ -78,7 +78,8 @@ impl Sale {
         Ok(())
     }
 
-    /// A contact without an invoice address leaves the invoice in force.
+    /// Returns whether `contact` differs from the last invoice's customer. A contact without an invoice address (a tag
+    /// of 0) leaves that invoice in force.
     fn is_new_customer(&self, order: OrderId, contact: &Envelope) -> bool {
         let customer = |it: &Envelope| (it.tags.name, it.tags.invoice_to);
         let previous = self
@@ -105,20 +106,19 @@ impl Sale {
     /// Issues the documents of the marked orders.
     #[cold]
     pub(super) fn issue_invoices(&mut self) {
-        for (order, (contact, reversals)) in core::mem::take(&mut self.after_sale.to_invoice) {
-            self.credit_invoice(order, reversals);
+        for (order, (contact_before, first_new_reversal)) in
+            core::mem::take(&mut self.after_sale.to_invoice)
+        {
+            self.credit_invoice(order, first_new_reversal);
             // If the command changed the customer, cancel any existing invoice and issue a new one.
             if let Some(customer) = self.case(order).and_then(|case| case.contact)
-                && Some(customer) != contact
+                && Some(customer) != contact_before
                 && self
                     .contact(order)
                     .is_some_and(|it| self.is_new_customer(order, it))
             {
-                self.issue_credit_note(
-                    order,
-                    InvoiceKind::Cancellation,
-                    Invoice::balance(self.invoices(order)),
-                );
+                let invoiced = Invoice::balance(self.invoices(order));
+                self.issue_credit_note(order, InvoiceKind::Cancellation, invoiced);
                 self.issue(order, self.new_invoice(order, customer));
             }
         }
@@ -182,14 +182,12 @@ impl Sale {
     pub(crate) fn new_invoice(&self, order: OrderId, customer: u32) -> Invoice {
         let sections = self.sections_of(order).into_iter();
         let slots = sections.filter_map(|section| self.after_sale.timetable.slot(section));
+        let first_slot_ms = slots.map(|slot| slot.starts_ms).min();
         Invoice {
             kind: InvoiceKind::Invoice,
             at_ms: self.now_ms,
             customer,
-            service_at_ms: slots
-                .map(|slot| slot.starts_ms)
-                .min()
-                .or(self.event_starts_ms()),
+            service_at_ms: first_slot_ms.or(self.event_starts_ms()),
             amounts: self.paid_amounts(order),
             status: self.invoiced_order(order),
         }

@@ -7,8 +7,8 @@
 //! a refund by staff, is never charged.
 //!
 //! If the refund is too small to withhold it all, the shortfall is *uncovered*, and is charged to later returns. A
-//! `Removal` is a planned return, and `PriceWithSections` is a set of priced tickets with their sections. *Retained* money
-//! (`kept`) was not refunded when tickets left an order. `round_down_to_step` rounds an amount down to the price list's step.
+//! `Removal` is a planned return. *Retained* money (`kept`) was not refunded when tickets left an order. An order's
+//! *case* is its after-sale record, and `priced.by.list` is the price list under which it was sold.
 
 use crate::after_sale::{EventStatus, Fund, Lineage, ReversalReason};
 use crate::features::Feature;
@@ -33,12 +33,10 @@ impl Sale {
             .unwrap_or(order)
     }
 
-    /// Returns the number of the order whose policy sets the refund terms.
+    /// Returns the number of the order whose policy sets the refund terms, or `u32::MAX` for an unknown order.
     pub(crate) fn terms_number(&self, order: OrderId) -> u32 {
-        let record = self
-            .orders
-            .get(self.first_order(order))
-            .or(self.orders.get(order));
+        let purchase = self.orders.get(self.first_order(order));
+        let record = purchase.or(self.orders.get(order));
         record.map_or(u32::MAX, |record| record.sold.index())
     }
 
@@ -68,10 +66,8 @@ impl Sale {
             return Vec::new();
         };
         let first = self.first_order(order);
-        let later = self
-            .lineage(first)
-            .into_iter()
-            .flat_map(|lineage| &lineage.relatives);
+        let lineage = self.lineage(first);
+        let later = lineage.into_iter().flat_map(|it| &it.relatives);
         let all = [first].into_iter().chain(later.copied());
         all.filter_map(|order| Some((order, price(order)?)))
             .filter(|(_, price)| price.origin == own.origin)
@@ -123,10 +119,8 @@ impl Sale {
     }
 
     fn total_withheld(&self, order: OrderId) -> i64 {
-        sum(self
-            .related_orders(order)
-            .into_iter()
-            .map(|(order, _)| self.withheld(order)))
+        let related = self.related_orders(order).into_iter();
+        sum(related.map(|(order, _)| self.withheld(order)))
     }
 
     /// Returns the unearned discount that earlier returns could not withhold.
@@ -138,10 +132,9 @@ impl Sale {
     /// Returns the purchase's current unearned discount.
     pub(crate) fn unearned_now(&self, order: OrderId) -> i64 {
         let mut all = self.shared_tickets(order, true);
-        if let Some(own) = self
-            .listed_price_of_order(order)
-            .filter(|own| own.price.origin == 0)
-        {
+        // If the order shares no discounts (origin 0), `all` is still empty, and only its own tickets count.
+        let own = self.listed_price_of_order(order);
+        if let Some(own) = own.filter(|own| own.price.origin == 0) {
             all.join(&own.price, &self.sections_of(order));
         }
         self.unearned_discounts(order, all).gross()
@@ -163,19 +156,15 @@ impl Sale {
         channel: ChannelId,
     ) -> Option<Price> {
         let priced = self.listed_price_of_order(order)?;
-        let mut rest = priced
-            .by
-            .list
-            .price_subset(&priced.price, remaining_sections, channel);
+        let list = &priced.by.list;
+        let mut rest = list.price_subset(&priced.price, remaining_sections, channel);
+        // Judge the discounts over all related tickets, and take what is newly unearned from this order's tickets.
         let mut all = self.shared_tickets(order, false);
-        all.join(
-            &rest,
-            &Vec::from_iter(remaining_sections.iter().flatten().copied()),
-        );
-        let mut unearned = self
-            .unearned_discounts(order, all)
-            .minus(self.covered_discount(order));
-        unearned.take_from(&mut rest, &priced.by.list, channel);
+        let sections = Vec::from_iter(remaining_sections.iter().flatten().copied());
+        all.join(&rest, &sections);
+        let unearned = self.unearned_discounts(order, all);
+        let mut chargeable = unearned.minus(self.covered_discount(order));
+        chargeable.take_from(&mut rest, list, channel);
         Some(rest)
     }
 
@@ -184,11 +173,8 @@ impl Sale {
         let order = removal.order.id;
         if self.origin(order).is_some() {
             let unearned = self.unearned_discounts(order, self.remaining_tickets(removal));
-            self.withhold(
-                removal,
-                unearned.minus(self.covered_discount(order)).gross(),
-                0,
-            );
+            let lost = unearned.minus(self.covered_discount(order)).gross();
+            self.withhold(removal, lost, 0);
         }
     }
 
@@ -199,10 +185,8 @@ impl Sale {
             removal.withheld = self.round_down_to_step(order, lost.min(removal.ticket_refund));
         }
         removal.ticket_refund = removal.ticket_refund.saturating_sub(removal.withheld);
-        removal.uncovered = Some(
-            lost.saturating_sub(removal.withheld)
-                .saturating_add(deferred),
-        );
+        let shortfall = lost.saturating_sub(removal.withheld);
+        removal.uncovered = Some(shortfall.saturating_add(deferred));
     }
 
     /// Records the amounts that a return withholds and releases.

@@ -61,6 +61,7 @@ impl Sale {
         match action {
             SaleAction::House if phase == Phase::Announced => Ok(()),
             SaleAction::Purchase | SaleAction::House => Err(Rejection::NotOnSale { phase }),
+            // Older versions of the log allowed the remaining actions in any phase.
             _ if !self.has(Feature::SalesGuard) => Ok(()),
             SaleAction::Checkout | SaleAction::Resale if is_cancelled => {
                 Err(Rejection::EventCancelled)
@@ -106,10 +107,8 @@ impl Sale {
     #[inline]
     pub(crate) fn may_lack_entry(&self, now_ms: u64) -> bool {
         let timetable = &self.after_sale.timetable;
-        (timetable.has_gaps
-            || timetable
-                .first_end_ms
-                .is_some_and(|end_ms| end_ms <= now_ms))
+        let has_ended = |end_ms| end_ms <= now_ms;
+        (timetable.has_gaps || timetable.first_end_ms.is_some_and(has_ended))
             && self.has(Feature::SalesGuard)
     }
 
@@ -122,19 +121,13 @@ impl Sale {
     /// Checks that a hold can be paid at `now_ms`.
     #[inline]
     pub fn check_checkout_at(&self, hold: &Hold, now_ms: u64) -> Result<(), Rejection> {
+        // Fast path: no single ticket can fail the check, so only the sale itself is checked.
         if !self.may_lack_entry(now_ms) && !self.has_unindexed_tickets(hold) {
             return self.check_on_sale(SaleAction::Checkout, [], now_ms);
         }
-        let price = self
-            .orders
-            .prices()
-            .and_then(|prices| prices.hold_price(hold.id));
-        self.check_places_at(
-            SaleAction::Checkout,
-            &hold.seats,
-            price.map(|price| &**price),
-            now_ms,
-        )
+        let price = self.orders.prices().and_then(|it| it.hold_price(hold.id));
+        let price = price.map(|price| &**price);
+        self.check_places_at(SaleAction::Checkout, &hold.seats, price, now_ms)
     }
 
     /// Runs the guard for the tickets on the sorted `places`, taking their types from `price`.
@@ -154,8 +147,8 @@ impl Sale {
         price: Option<&Price>,
         now_ms: u64,
     ) -> Result<(), Rejection> {
-        let heads = self.seating.primary_places(places);
-        let sections = self.places_of(&heads).map(|place| Some(place.section));
+        let primary = self.seating.primary_places(places);
+        let sections = self.places_of(&primary).map(|place| Some(place.section));
         self.check_on_sale(action, self.ticket_classes(sections, price), now_ms)
     }
 

@@ -11,7 +11,7 @@ use crate::sale::Sale;
 pub struct OrderHistory {
     /// Counted from 1.
     pub number: u32,
-    /// `None` while the order has tickets, or if log level 2 did not record the cause.
+    /// `None` while the order has tickets, or if it ended under an older log format that did not record the cause.
     pub ending: Option<OrderEnding>,
     /// The new orders of its exchanges.
     pub successors: Vec<OrderId>,
@@ -50,20 +50,16 @@ impl Sale {
         if self.is_paid(order) {
             return None;
         }
+        // An ended order without an after-sale record was simply cancelled, which counts as a refund.
         let Some(case) = self.case(order) else {
             return Some(OrderEnding::Refunded);
         };
         let mut reversals = self.reversals(order).iter().enumerate();
         let (index, last) = reversals.rfind(|(_, reversal)| reversal.tickets > 0)?;
         // The last tickets may have been exchanged within this event, or rebooked for another one.
-        let is_exchange = case
-            .exchanges
-            .last()
-            .is_some_and(|(at, _)| *at as usize >= index)
-            || case
-                .rebooked
-                .iter()
-                .any(|it| it.reversal == Some(index as u32));
+        let (last_exchange, mut rebookings) = (case.exchanges.last(), case.rebooked.iter());
+        let is_exchange = last_exchange.is_some_and(|(reversal, _)| *reversal as usize >= index)
+            || rebookings.any(|it| it.reversal == Some(index as u32));
         // `Imposed` means that the buyer did not ask for the refund. `LetGo` is a buying group that was dissolved.
         let group = case.gathering.as_ref().map(|gathering| gathering.stage);
         Some(match last.reason {

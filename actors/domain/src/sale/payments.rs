@@ -188,9 +188,8 @@ impl Sale {
 
     /// Counts the orders with a pending refund that does not need staff attention.
     pub(crate) fn pending_refunds(&self) -> u32 {
-        self.payment_counts()
-            .owing
-            .saturating_sub(self.stopped_payments().count() as u32)
+        let needing_staff = self.stopped_payments().count() as u32;
+        self.payment_counts().owing.saturating_sub(needing_staff)
     }
 
     pub fn payment_counts(&self) -> PaymentCounts {
@@ -214,20 +213,17 @@ impl Sale {
     }
 }
 
-/// Returns the `parts` of `Step::Refund`, so that each new refund makes a new step.
+/// Counts a payment's partial and withdrawn refunds. The count is part of `Step::Refund`, so a new refund does not wait
+/// for an earlier one's retry delay.
 fn refund_count(payment: &Payment) -> usize {
-    // A bank transfer often has several charges to refund, and staff should see each one immediately.
+    // For a bank transfer, count full refunds too: it often has several charges, and staff should see each immediately.
     if payment.transfer().is_some() {
         return payment.charges.iter().flat_map(|it| it.refunds()).count();
     }
-    payment
-        .charges
-        .iter()
-        .flat_map(|charge| {
-            charge
-                .partial_refunds()
-                .iter()
-                .chain(&charge.outside_refunds().withdrawn)
-        })
-        .count()
+    let counts = payment.charges.iter().map(|charge| {
+        let withdrawn = &charge.outside_refunds().withdrawn;
+        let requested = charge.partial_refunds().len();
+        requested.saturating_add(withdrawn.len())
+    });
+    counts.sum()
 }

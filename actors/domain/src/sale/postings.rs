@@ -47,14 +47,9 @@ impl Sale {
         if let Some(case) = self.case(order) {
             return case.at_partner.clone();
         }
-        let at_ms = self
-            .orders
-            .get(order)
-            .map_or(0, |record| record.placed_at_ms);
-        let collected = self
-            .funds(order)
-            .into_iter()
-            .filter(|fund| fund.source == FundSource::Partner);
+        let at_ms = self.orders.get(order).map_or(0, |it| it.placed_at_ms);
+        let funds = self.funds(order).into_iter();
+        let collected = funds.filter(|fund| fund.source == FundSource::Partner);
         collected.map(|fund| (at_ms, fund.amount)).collect()
     }
 
@@ -112,16 +107,14 @@ impl Sale {
 
     /// Returns the section of each ticket of an order.
     pub(crate) fn sections_of(&self, order: OrderId) -> Vec<u16> {
-        let sold = self
-            .orders
-            .get(order)
-            .and_then(|record| self.seating.sold(record.sold));
-        let heads = sold.map(|sold| self.seating.primary_places(&sold.seats));
-        let places = heads.iter().flat_map(|heads| self.places_of(heads));
+        let record = self.orders.get(order);
+        let sold = record.and_then(|record| self.seating.sold(record.sold));
+        let primary = sold.map(|sold| self.seating.primary_places(&sold.seats));
+        let places = primary.iter().flat_map(|runs| self.places_of(runs));
         places.map(|place| place.section).collect()
     }
 
-    /// Drafts each party's share of a new order, and returns the order's total.
+    /// Announces a new order in the outbox, drafts each party's share of it, and returns its total.
     pub(crate) fn draft_earnings(&mut self, order: OrderId) -> i64 {
         self.notify(order, OutboxTopic::Placed);
         let currency = self.currency();
@@ -228,6 +221,7 @@ impl Sale {
         result
     }
 
+    /// Drafts the cash that an order's payment holds. A `sign` of 1 adds it, and -1 takes it out.
     pub(crate) fn draft_cash(&mut self, order: OrderId, sign: i64) {
         if let Some(payment) = self.orders.payments().and_then(|it| it.get(order)) {
             self.after_sale.ledger.draft_cash(payment, sign);
@@ -271,7 +265,7 @@ impl Sale {
 
     /// Appends an entry about an order to the outbox.
     pub(crate) fn notify(&mut self, order: OrderId, topic: OutboxTopic) {
-        // Without personal data there is nobody to email.
+        // Skip the entry if nobody could receive it: no buyer has contact details, and no destination was chosen.
         if self.vault.total_stored() == 0 && !self.after_sale_header().has_chosen_destinations() {
             return;
         }

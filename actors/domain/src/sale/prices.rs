@@ -65,6 +65,7 @@ impl Sale {
         places: &SeatRuns,
     ) -> Option<PriceWithList> {
         let is_same = |owner: PartnerId, seats: &SeatRuns| owner == partner && seats == places;
+        // Skip the lookup in a sale without prices.
         self.orders.prices()?;
         match self.look_up_hold(id) {
             HoldLookup::Held(hold) if is_same(hold.partner, &hold.seats) => self.price_of_hold(id),
@@ -145,7 +146,7 @@ impl Sale {
         }
         let is_on_sale = |index: &u16| {
             let ticket = self.ticket_classes([Some(*index)].into_iter(), None);
-            // The ticket has no type yet, which an entry rule may need.
+            // `NoEntry` is tolerated, because an entry rule may depend on the ticket type, which is not known yet.
             matches!(
                 self.check_on_sale(SaleAction::Quote, ticket, now_ms),
                 Ok(()) | Err(Rejection::NoEntry)
@@ -154,10 +155,8 @@ impl Sale {
         // A section affects the price only through the rules that list it, and by being an add-on.
         let price_factors = |index: u16| {
             let lists = list.terms.rules().iter().flat_map(|rule| {
-                let slot_lists = rule
-                    .add_on_slots
-                    .iter()
-                    .flat_map(|slot_lists| [&slot_lists.untimed, &slot_lists.slots]);
+                let add_on_slots = rule.add_on_slots.iter();
+                let slot_lists = add_on_slots.flat_map(|it| [&it.untimed, &it.slots]);
                 slot_lists.chain([&rule.sections])
             });
             let is_add_on = add_ons.iter().any(|spot| spot.section == Some(index));
@@ -166,21 +165,22 @@ impl Sale {
                 .chain([is_add_on])
         };
         // One section can represent a category if all its sections on sale have the same price factors.
-        let typical = |all: Vec<u16>| {
+        let pick_section = |all: Vec<u16>| {
             let mut on_sale = all.iter().copied().filter(is_on_sale);
             let Some(last) = on_sale.next_back() else {
+                // None is on sale. Pick one anyway, so that a quote is rejected with that section's reason.
                 return all.last().copied();
             };
             on_sale
                 .all(|index| price_factors(index).eq(price_factors(last)))
                 .then_some(last)
         };
-        let typical: BTreeMap<_, _> = sections
+        let picked: BTreeMap<_, _> = sections
             .into_iter()
-            .map(|(category, all)| (category, typical(all)))
+            .map(|(category, all)| (category, pick_section(all)))
             .collect();
         let locate = |spot: &PriceLocation| PriceLocation {
-            section: spot.section.or_else(|| *typical.get(&spot.category)?),
+            section: spot.section.or_else(|| *picked.get(&spot.category)?),
             ..*spot
         };
         spots.iter().map(locate).collect()
@@ -256,7 +256,8 @@ impl Sale {
             self.check_on_sale(SaleAction::Quote, tickets, request.now_ms)
         };
         match check(spots) {
-            // A hold would skip the section that was assumed.
+            // No gate admits these tickets to a section that `assign_sections` guessed. A real hold would pick another
+            // one, so check only the sections that the caller named.
             Err(Rejection::NoEntry) => check(requested)?,
             checked => checked?,
         }

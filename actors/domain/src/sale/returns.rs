@@ -51,7 +51,8 @@ pub(crate) struct Removal {
     pub(crate) fee_refund: i64,
     /// The part of a resale premium that is also refunded.
     pub(crate) premium: i64,
-    /// The part of the retained money that pays for related orders' unearned discount. See `lineage`.
+    /// The part of the retained money that repays a discount for which other orders of the same purchase no longer
+    /// qualify. `Lineage` tracks this across exchanges.
     pub(crate) withheld: i64,
     /// The new value of `Lineage::uncovered`.
     pub(super) uncovered: Option<i64>,
@@ -59,6 +60,7 @@ pub(crate) struct Removal {
     pub(crate) released: i64,
     /// The part of `released` that the order still holds.
     pub(crate) released_refund: i64,
+    /// The additional refund to other orders of the same purchase.
     pub(super) related_refund: i64,
     pub(crate) reason: ReversalReason,
     /// A manager has waived the terms of the exchange.
@@ -145,11 +147,8 @@ impl Sale {
             .collect();
         let priced = self.listed_price_of_order(id);
         let paid = priced.iter().flat_map(|priced| &priced.price.tickets);
-        let prices = all
-            .iter()
-            .zip(paid)
-            .filter(|(ticket, _)| is_removed(ticket));
-        let prices = prices
+        let prices = std::iter::zip(&all, paid)
+            .filter(|(ticket, _)| is_removed(ticket))
             .map(|(ticket, paid)| (ticket.number.place, paid.price))
             .collect();
         let (tickets, remaining): (Vec<Ticket>, Vec<Ticket>) =
@@ -261,10 +260,8 @@ impl Sale {
         let (order, retained_shares) = (removal.order.id, removal.retained_shares());
         // Remember the current amounts, so that the retained money can be split by tax rate afterwards.
         let before = (retained_shares.total() > 0).then(|| {
-            (
-                self.funded_amounts(order),
-                reversal.money.retained_by_rate(),
-            )
+            let amounts = self.funded_amounts(order);
+            (amounts, reversal.money.retained_by_rate())
         });
         if !planted(Bug::KeptFeeRefundedLater) {
             reversal.retain(&retained_shares);
@@ -287,12 +284,8 @@ impl Sale {
         let seats = self.vacate(removal, changes);
         money.occupied.extend(self.occupy(&occupied, changes));
         if let Some((amounts, retained)) = before {
-            let added = self.split_retained(
-                order,
-                &amounts,
-                Fund::total(&reversal.funds),
-                &retained_shares,
-            );
+            let funds_left = Fund::total(&reversal.funds);
+            let added = self.split_retained(order, &amounts, funds_left, &retained_shares);
             money.kept_by_rate = [retained, added].concat();
         }
         self.reverse(reversal);
@@ -348,13 +341,8 @@ impl Sale {
         }
         self.mark_order_changed(order.id);
         self.emit_seats(freed.as_slice(), SeatState::Sold, SeatState::Free, changes);
-        self.emit(
-            changes,
-            Fact::OrderShrunk {
-                order: order.id,
-                seats,
-            },
-        );
+        let order = order.id;
+        self.emit(changes, Fact::OrderShrunk { order, seats });
         freed
     }
 }

@@ -1,7 +1,8 @@
 //! Reads the ledger as revenue, for reports. Nothing here is stored, and no decision depends on it.
 //!
-//! A partner's account nets its commission against the money that it collected, and no account has discounts or
-//! tickets. Orders supply those three. From log level 3 on, a later command never changes the lines of an earlier time.
+//! Three figures come from the orders instead: discounts and ticket counts, which have no account, and the money that a
+//! partner collected, which its account mixes with its commission. From log level 3 on, a later command never changes
+//! the lines of an earlier time.
 //!
 //! An order's *case* is its after-sale record. A *reversal* records one refund, exchange or chargeback.
 
@@ -53,16 +54,16 @@ impl Sale {
     pub fn revenue_period_ms(&self) -> RangeInclusive<u64> {
         let posted = self.ledger().posting(0).map(|posting| posting.at_ms);
         let placed = self.nth_order(0).and_then(|order| self.orders.get(order));
-        let first = posted
-            .into_iter()
-            .chain(placed.map(|record| record.placed_at_ms));
-        first.min().unwrap_or(u64::MAX)..=self.now_ms
+        let placed = placed.map(|record| record.placed_at_ms);
+        let first_ms = posted.into_iter().chain(placed).min();
+        first_ms.unwrap_or(u64::MAX)..=self.now_ms
     }
 
     /// Calls `add` with the lines of the postings and orders in `numbers`. Only totals over all numbers are meaningful.
     pub fn revenue_lines(&self, numbers: Range<u32>, add: &mut dyn FnMut(RevenueLine)) {
         let mut add = |at_ms: u64, currency: Currency, item: RevenueItem, amount: i64| {
-            if amount != 0 && currency != [0; 3] {
+            let has_currency = currency != [0; 3];
+            if amount != 0 && has_currency {
                 add(RevenueLine {
                     at_ms,
                     currency,
@@ -100,9 +101,10 @@ impl Sale {
     /// Reports an order's tickets and discounts at the time of its sale, and each returned ticket at its return.
     fn read_tickets(&self, order: OrderId, mut add: impl FnMut(u64, RevenueItem, i64)) {
         let case = self.case(order);
+        // The number originally sold is the tickets that the order still has, plus those of every reversal.
         let mut tickets = if self.is_paid(order) {
-            self.issued_ticket_count(order)
-                .saturating_sub(case.map_or(0, |case| case.gone.len() as u32))
+            let removed = case.map_or(0, |case| case.gone.len() as u32);
+            self.issued_ticket_count(order).saturating_sub(removed)
         } else {
             0
         };
@@ -111,14 +113,12 @@ impl Sale {
             let change = i64::from(reversal.tickets).wrapping_neg();
             add(reversal.at_ms, RevenueItem::Tickets, change);
         }
+        // `chosen_at_ms` marks an order from an exchange or resale. An imported purchase was sold in another system.
         let is_purchase = case.is_none_or(|case| case.chosen_at_ms.is_none());
         if is_purchase && self.is_imported(order) {
             return;
         }
-        let at_ms = self
-            .orders
-            .get(order)
-            .map_or(0, |record| record.placed_at_ms);
+        let at_ms = self.orders.get(order).map_or(0, |it| it.placed_at_ms);
         add(at_ms, RevenueItem::Tickets, tickets.into());
         // An exchanged or resold ticket inherits a discount that is already counted.
         if is_purchase {
@@ -141,12 +141,12 @@ impl Sale {
             }
         }
         for (at_ms, amount) in movements {
-            add(at_ms, direction(amount), amount);
+            add(at_ms, sales_or_refunds(amount), amount);
         }
     }
 }
 
-fn direction(amount: i64) -> RevenueItem {
+fn sales_or_refunds(amount: i64) -> RevenueItem {
     if amount < 0 {
         RevenueItem::Refunds
     } else {
@@ -158,31 +158,35 @@ fn read_posting(posting: &Posting, mut add: impl FnMut(Currency, RevenueItem, i6
     use RevenueItem::*;
     for leg in posting.legs.iter() {
         let (debit, credit) = (leg.amount, leg.amount.wrapping_neg());
-        // The legs that are not shares say where the money is, so they add up to what the buyer paid.
-        let paid = match posting.cause {
+        // A leg either gives a party its share (tax, organiser, fees), or records where the buyer's money is. The
+        // latter legs add up to what the buyer paid or got back, and the posting's cause decides which of the two it
+        // is.
+        let buyer_item = match posting.cause {
             Cause::Opening => return,
             Cause::Transfer => None,
             Cause::Sale | Cause::Referral | Cause::Stray => Some(Sales),
             Cause::Return | Cause::Refund | Cause::Dispute => Some(Refunds),
             // A resale premium is in the payment or refund beside it, and is not revenue.
             Cause::Exchange | Cause::Resale if leg.account == Account::ResaleProfit => {
-                Some(direction(credit))
+                Some(sales_or_refunds(credit))
             }
-            Cause::Exchange | Cause::Resale => Some(direction(debit)),
+            Cause::Exchange | Cause::Resale => Some(sales_or_refunds(debit)),
         };
         match leg.account {
             Account::Vouchers => add(leg.currency, Vouchers, credit),
             Account::ProviderCost => add(leg.currency, ProviderFees, debit),
             _ => {}
         }
-        let Some(paid) = paid else { continue };
+        let Some(buyer_item) = buyer_item else {
+            continue;
+        };
         let (item, amount) = match leg.account {
             Account::Tax { rate_ppm } => (Tax { rate_ppm }, credit),
             Account::Organiser => (Organiser, credit),
             Account::FeeIncome => (Fees, credit),
             Account::Partner { .. } => (Commission, credit),
             Account::PromotionCost => (PlatformDiscounts, credit),
-            _ => (paid, debit),
+            _ => (buyer_item, debit),
         };
         add(leg.currency, item, amount);
     }

@@ -19,12 +19,10 @@ impl Sale {
     /// Returns the end of the last slot or entry rule, or else the organiser's end, or else a day after the start.
     /// `None`: the event never ends.
     pub fn event_ends_ms(&self) -> Option<u64> {
-        self.after_sale.timetable.event_ends_ms(
-            self.event_starts_ms(),
-            self.after_sale_header()
-                .schedule
-                .and_then(|it| it.ends_at_ms),
-        )
+        let schedule = self.after_sale_header().schedule;
+        let explicit_end_ms = schedule.and_then(|it| it.ends_at_ms);
+        let timetable = &self.after_sale.timetable;
+        timetable.event_ends_ms(self.event_starts_ms(), explicit_end_ms)
     }
 
     #[inline]
@@ -32,13 +30,11 @@ impl Sale {
         self.after_sale_header().schedule.as_ref()?.sale_opens_at_ms
     }
 
-    /// Returns the time from which nothing is sold. `None`: only `CloseSale` ends the sale.
+    /// Returns the time from which nothing is sold, or `None` if only `CloseSale` ends the sale.
     pub fn sale_closes_ms(&self) -> Option<u64> {
-        let gates_ms = self
-            .after_sale
-            .timetable
-            .gates_close_ms()
-            .filter(|_| self.has(Feature::SalesGuard));
+        let gates_ms = self.after_sale.timetable.gates_close_ms();
+        // Before this feature, sales continued after the gates had closed.
+        let gates_ms = gates_ms.filter(|_| self.has(Feature::SalesGuard));
         gates_ms.into_iter().chain(self.scheduled_close_ms()).min()
     }
 
@@ -55,8 +51,8 @@ impl Sale {
             })
     }
 
-    /// Returns the phase that buyers see. The stored one stays as it is when the window closes, so that a later date
-    /// resumes the sale and `CloseSale` still ends it.
+    /// Returns the phase that buyers see. The stored phase does not change when the sales window closes, so that moving
+    /// the window to a later date resumes the sale, and `CloseSale` can still end it for good.
     pub fn phase_at(&self, now_ms: u64) -> Phase {
         self.phase_until(self.sale_closes_ms(), now_ms.max(self.now_ms))
     }

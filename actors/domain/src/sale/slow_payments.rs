@@ -71,6 +71,7 @@ impl Sale {
                 true
             }
         };
+        // The buyer's contact is the checkout entry that belongs to no particular ticket (`place`).
         let mut entries = self.vault.checkouts(payment.order..=payment.order);
         let (_, number, record) = entries.find(|(_, _, record)| {
             record.partner == payment.partner
@@ -79,7 +80,7 @@ impl Sale {
         is_current.then_some((number, record))
     }
 
-    /// Money has to arrive before the start or, for an event that is running, before its end.
+    /// Returns when the money must have arrived: by the start or, for an event that is running, by its end.
     fn latest_wait_ms(&self, starts_ms: u64, now_ms: u64) -> u64 {
         if starts_ms > now_ms {
             starts_ms
@@ -102,8 +103,8 @@ impl Sale {
         can_wait.then_some(until_ms)
     }
 
-    /// Decides whether a new payment may be slow. Exchanges, resales and season tickets may not, because they would
-    /// lock other tickets or events as well as the hold.
+    /// Returns the waiting terms of a new payment, or `None` if it may not be slow. Exchanges, resales and season
+    /// tickets may not, because they would lock other tickets or events as well as the hold.
     pub(crate) fn check_slow_payment(
         &self,
         (order, hold): (OrderId, &Hold),
@@ -123,7 +124,8 @@ impl Sale {
             return Ok(None);
         }
         if !provider.is(Payment::BANK_TRANSFER) {
-            // Repeated failed debits must not hold the seats indefinitely.
+            // A hold that is already past its normal lifetime gets no further wait. Otherwise repeated failed debits
+            // could hold the seats indefinitely.
             let until_ms = end(self.policy().slow_payment_ms);
             let until_ms = until_ms.filter(|_| !self.seating.is_overlong(hold));
             return Ok(until_ms.map(|until_ms| details(until_ms, None)));
@@ -183,10 +185,8 @@ impl Sale {
         was_processing: bool,
         changes: &mut Vec<Change>,
     ) {
-        let Some(payment) = self
-            .payment(order)
-            .filter(|_| self.has(Feature::SlowPayments))
-        else {
+        let payment = self.payment(order);
+        let Some(payment) = payment.filter(|_| self.has(Feature::SlowPayments)) else {
             return;
         };
         if payment.stage == Stage::Paid {

@@ -33,10 +33,8 @@ impl Sale {
     /// Returns when the leg of a section departs, if its line has a timetable.
     pub fn departs_ms(&self, section: u16) -> Option<u64> {
         let line = self.inventory().line.as_ref()?;
-        let leg = line
-            .coaches
-            .iter()
-            .find_map(|legs| legs.iter().position(|it| *it == section))?;
+        let mut coaches = line.coaches.iter();
+        let leg = coaches.find_map(|legs| legs.iter().position(|it| *it == section))?;
         let after_ms = u64::from(*line.minutes.get(leg)?).saturating_mul(60_000);
         Some(self.event_starts_ms()?.saturating_add(after_ms))
     }
@@ -66,10 +64,8 @@ impl Sale {
         if record.state != OrderState::Paid {
             return Err(Rejection::OrderCancelled);
         }
-        let sold = self
-            .seating
-            .sold(record.sold)
-            .ok_or(Rejection::UnknownOrder)?;
+        let sold = self.seating.sold(record.sold);
+        let sold = sold.ok_or(Rejection::UnknownOrder)?;
         let price = self.orders.price_of(id);
         let case = self.case(id).filter(|_| !planted(Bug::TicketsRenumbered));
         let removed = case.map_or(&[][..], |case| &case.gone);
@@ -118,10 +114,8 @@ impl Sale {
 
     /// Returns the number of tickets that an order had when it was placed.
     pub fn issued_ticket_count(&self, order: OrderId) -> u32 {
-        let sold = self
-            .orders
-            .get(order)
-            .and_then(|record| self.seating.sold(record.sold));
+        let record = self.orders.get(order);
+        let sold = record.and_then(|record| self.seating.sold(record.sold));
         let removed = self.case(order).map_or(0, |case| case.gone.len() as u32);
         sold.map_or(0, |sold| {
             self.seating.tickets_in(&sold.seats).saturating_add(removed)
@@ -144,13 +138,13 @@ impl Sale {
         self.after_sale.ticket_records.get(ticket)
     }
 
-    /// Returns the tickets that are indexed under `mark`, starting at `from`.
+    /// Returns the tickets that are indexed under `key`, starting at `from`.
     pub fn tickets_indexed_under(
         &self,
-        mark: TicketIndexKey,
+        key: TicketIndexKey,
         from: TicketNumber,
     ) -> impl Iterator<Item = TicketNumber> {
-        self.after_sale.ticket_records.indexed_under(mark, from)
+        self.after_sale.ticket_records.indexed_under(key, from)
     }
 
     /// Returns whether some of the money that pays for an order is disputed.
@@ -160,7 +154,8 @@ impl Sale {
             return true;
         }
         self.funds(order).iter().any(|fund| {
-            // A lost dispute cancels a season ticket only after the current two-phase commit has finished.
+            // A lost dispute or a refund cancels a season ticket only after its current two-phase commit has finished.
+            // Until then, the ticket counts as disputed.
             let is_season = matches!(fund.source, FundSource::Season { .. });
             self.has_open_dispute(fund.source)
                 || is_season
@@ -214,8 +209,8 @@ impl Sale {
             kind: "",
             section: None,
         };
-        let bearer = ticket.map_or(unknown, |ticket| self.ticket_class(&ticket));
-        let mut conflicts = self.policy().entry.conflicts(bearer, scans);
+        let class = ticket.map_or(unknown, |ticket| self.ticket_class(&ticket));
+        let mut conflicts = self.policy().entry.conflicts(class, scans);
         // The type of a returned ticket is no longer known, so ignore conflicts about it.
         conflicts.retain(|conflict| ticket.is_some() || conflict.reason != Reason::Product);
         conflicts

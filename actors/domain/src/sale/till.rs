@@ -61,10 +61,8 @@ impl Sale {
     }
 
     fn net_collected(&self, order: OrderId) -> i64 {
-        sum(self
-            .partner_cash_flows(order)
-            .into_iter()
-            .map(|(_, amount)| amount))
+        let flows = self.partner_cash_flows(order);
+        sum(flows.into_iter().map(|(_, amount)| amount))
     }
 
     pub(crate) fn set_unpaid(&mut self, order: OrderId, unpaid: i64) {
@@ -95,7 +93,8 @@ impl Sale {
             case.till.reserve_exact(1);
             case.till.push(entry);
         });
-        // The ledger has the amount on the account of the order's partner, who never handled it.
+        // The ledger has booked the amount to the order's partner. If another counter handled the money, transfer the
+        // amount to that counter's account.
         if counter_of(partner) != counter_of(tender.seller) {
             let seller = tender.seller;
             self.draft(Account::Partner { partner: seller }, amount);
@@ -103,11 +102,10 @@ impl Sale {
             self.post(Cause::Transfer, order);
             self.change_case(order, |case| {
                 let taken = case.taken_elsewhere.saturating_add(amount.max(0));
-                let direct = case
-                    .funds
-                    .iter()
-                    .filter(|it| it.source == FundSource::Partner);
-                // A partner that collected a part itself pays the refunds that it requests, so no counter owes them.
+                let funds = case.funds.iter();
+                let direct = funds.filter(|it| it.source == FundSource::Partner);
+                // Record the amount only if other counters collected all of the order's direct payments. If the partner
+                // collected a part itself, it pays the refunds that it requests, and no other counter owes them.
                 if sum(direct.map(|fund| fund.amount)) <= taken {
                     case.taken_elsewhere = taken;
                 }

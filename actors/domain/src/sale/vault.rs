@@ -40,15 +40,12 @@ impl Sale {
             EventStatus::Postponed { starts_at_ms, .. } => starts_at_ms,
             EventStatus::AsPlanned | EventStatus::Cancelled => 0,
         };
-        let rules = self.policy().entry.ways.iter();
-        rules
+        let schedule = self.after_sale_header().schedule;
+        let entry_rules = self.policy().entry.ways.iter();
+        entry_rules
             .flat_map(|rule| [rule.from_ms, rule.until_ms])
             .filter(|at_ms| *at_ms < TIME_MAX_MS)
-            .chain(
-                self.after_sale_header()
-                    .schedule
-                    .and_then(|it| it.explicit_end_ms()),
-            )
+            .chain(schedule.and_then(|it| it.explicit_end_ms()))
             .chain([postponed_ms, self.policy().starts_at_ms])
             .fold(starts_at_ms, u64::max)
     }

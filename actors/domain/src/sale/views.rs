@@ -94,7 +94,7 @@ impl Sale {
         (self.due_ms < u64::MAX).then_some(self.due_ms)
     }
 
-    /// Works like `purposes`, without the house seats that are held or sold.
+    /// Works like `purposes`, but omits blocked seats that the organiser has since held or sold.
     pub fn blocked_by_purpose(&self) -> Vec<Purpose> {
         let blocked = self.purposes().iter().map(|purpose| Purpose {
             name: purpose.name.clone(),
@@ -105,7 +105,7 @@ impl Sale {
             .collect()
     }
 
-    /// Returns the blocked seats grouped by purpose, sorted by name. A house seat keeps its purpose while held or sold.
+    /// Returns the blocked seats grouped by the reason for blocking, sorted by name. Seats stay listed if later sold.
     pub fn purposes(&self) -> &[Purpose] {
         self.seating.purposes()
     }

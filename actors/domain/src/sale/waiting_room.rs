@@ -1,8 +1,8 @@
 //! Connects a sale to its waiting room. The sale opens when the room does, and only admitted visitors may hold seats.
 //! Within one partner, a buyer and a visitor with the same ID are the same person.
 //!
-//! An admitted visitor has a *pass* for a number of tickets. A `Token` is a pass from an external queue, which the
-//! `*_outside` methods handle. `planted` switches on a deliberate bug for mutation tests.
+//! An admitted visitor has a *pass* for a number of tickets. A `Token` is a pass from an external queue. `planted`
+//! switches on a deliberate bug for mutation tests.
 
 use crate::bugs::{Bug, planted};
 use crate::change::Change;
@@ -64,6 +64,7 @@ impl Sale {
             }
         };
         result.map_err(|refusal| match refusal {
+            // Until the feature is active, omit the reason, so that older replicas compute the same rejection.
             Refusal::PassInvalid(_) if !self.has(Feature::PassFaults) => Rejection::PassInvalid {
                 fault: PassFault::Unsaid,
             },

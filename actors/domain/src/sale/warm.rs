@@ -37,15 +37,15 @@ impl Sale {
     pub fn prefetch_for(&self, commands: &[Option<PrefetchHint>]) {
         CacheLines::prefetch(|lines| self.collect_lines(commands, lines));
         if commands.len() >= SECOND_PASS_MIN {
-            self.warm_holds(commands);
+            self.prefetch_hold_records(commands);
         }
     }
 
     /// Prefetches the holds themselves. This is a second pass, because finding them needs the index slots from the
     /// first.
-    fn warm_holds(&self, commands: &[Option<PrefetchHint>]) {
+    fn prefetch_hold_records(&self, commands: &[Option<PrefetchHint>]) {
         let touches = commands.iter().flatten().map(|command| command.touches);
-        let new = touches
+        let new_holds = touches
             .clone()
             .filter(|it| matches!(it, PrefetchIds::NewHold(..)))
             .count();
@@ -54,9 +54,9 @@ impl Sale {
                 PrefetchIds::NewOrder(hold, _) => Some(hold),
                 PrefetchIds::Unknown | PrefetchIds::NewHold(..) => None,
             }));
-        self.seating.prefetch_new_holds(new);
+        self.seating.prefetch_new_holds(new_holds);
         if let Some(prices) = self.orders.prices() {
-            prices.prefetch_new_holds(new);
+            prices.prefetch_new_holds(new_holds);
         }
     }
 

@@ -1,4 +1,5 @@
-//! Propagates a dispute over a season ticket's payment from its first event to the others, from log level 3 on.
+//! Propagates a payment dispute to all events of a season ticket. The first event (the *coordinator*) takes the payment
+//! for all of them, so only it hears from the provider.
 //!
 //! A lost dispute stays `Open` here, because the cancellation that follows it informs the other events.
 //!
@@ -61,7 +62,8 @@ impl Sale {
         }
     }
 
-    /// Stops counting the refunds that a lost dispute has replaced. In the first event, `RecordDispute` does that.
+    /// Removes the refunds that were on hold during a dispute from the order's refunded total: the dispute was lost, so
+    /// the chargeback replaces them. In the first event, `RecordDispute` does this instead.
     pub(super) fn drop_refunds_on_hold(&mut self, order: OrderId, season: &Season) {
         if season.is_disputed() && !season.is_coordinator() {
             let amount = sum(self.reversals(order).iter().map(|it| it.on_hold));

@@ -54,7 +54,7 @@ impl Season {
         self.share.filter(|share| share.left < share.reported)
     }
 
-    /// Returns whether a cancellation may begin without a pin.
+    /// Returns whether the first event may cancel the season ticket without first pinning the other parts.
     pub(crate) fn is_revocable(&self) -> bool {
         self.share.is_some() && self.standing != SeasonStatus::Unsold && self.is_idle()
     }
@@ -70,10 +70,8 @@ impl Season {
 
     /// Sets every event's share to 0, and returns their previous total.
     pub(crate) fn take_shares(&mut self) -> i64 {
-        sum(self
-            .kept
-            .iter_mut()
-            .map(|(_, share)| core::mem::take(share)))
+        let shares = self.kept.iter_mut().map(|(_, share)| share);
+        sum(shares.map(core::mem::take))
     }
 }
 

@@ -3,7 +3,7 @@
 //!
 //! Each such commit is a *round*: `PURCHASE_ROUND` is the first, and later ones are attempts to cancel. `SeasonStatus` says
 //! whether the season ticket is unsold, sold or cancelled. A `Share` is this event's portion of a single provider
-//! payment.
+//! payment. The season's *first event* coordinates the commit and holds that payment.
 
 use super::{PINNED_MS, PURCHASE_ROUND, Season, SeasonStatus, Share, Stage};
 use crate::after_sale::{EventStatus, ReversalReason};
@@ -91,7 +91,7 @@ impl Sale {
         season: &Season,
         now_ms: u64,
     ) -> Result<i64, Rejection> {
-        // The first event would refund the whole share, including the money that staff retained.
+        // Refuse if staff have retained money from this part, because the first event would refund the whole share.
         if self.has(Feature::Reversals) && season.share.is_some() && self.retained_amount(order) > 0
         {
             let refund = self.quote_take_back(order, &[]).unwrap_or(0).unsigned_abs();
@@ -113,7 +113,7 @@ impl Sale {
     pub(crate) fn settle_part(
         &mut self,
         (order, season): (OrderId, &mut Season),
-        is_agreed: bool,
+        commits: bool,
         changes: &mut Vec<Change>,
     ) -> Result<SeatRuns, Rejection> {
         let Stage::Pinned { deadline_ms, .. } = season.stage else {
@@ -122,7 +122,7 @@ impl Sale {
         // A cancellation: on commit, refund the part. An abort changes nothing.
         if season.round != PURCHASE_ROUND {
             let is_sold = season.standing == SeasonStatus::Sold;
-            if !is_agreed || !is_sold {
+            if !commits || !is_sold {
                 return Ok(SeatRuns::default());
             }
             season.standing = SeasonStatus::Cancelled;
@@ -151,7 +151,7 @@ impl Sale {
         // pin protected both the hold and the order ID.
         let terms = &season.terms;
         let held = self.seating.check_hold(terms.hold, terms.partner)?;
-        if !is_agreed {
+        if !commits {
             let soonest_ms = self.now_ms.saturating_add(1);
             self.move_deadline(held, deadline_ms.max(soonest_ms), changes);
             return Ok(SeatRuns::default());

@@ -51,10 +51,8 @@ impl SeasonStep {
     /// retried.
     pub fn conclude(&self, replies: &[StepReply], now_ms: u64) -> Option<Service> {
         let by_event = || {
-            let replies = replies
-                .iter()
-                .copied()
-                .chain(core::iter::repeat(StepReply::Nothing));
+            let missing = core::iter::repeat(StepReply::Nothing);
+            let replies = replies.iter().copied().chain(missing);
             self.asks.iter().map(|(event, _)| *event).zip(replies)
         };
         let (round, due_ms) = match &self.goal {
@@ -98,17 +96,20 @@ impl Sale {
     /// Returns the next step for a season ticket. Refunds take priority, because they depend only on the first event.
     pub fn next_season_step(&self, order: OrderId) -> Option<SeasonStep> {
         let season = self.season(order).filter(|season| season.has_step())?;
-        let (home, round) = (season.terms.first, season.round);
+        let (coordinator, round) = (season.terms.first, season.round);
+        // This event's share has fallen to `left`. Ask the coordinator, which holds the payment, to refund the
+        // difference.
         if let Some(Share { event, left, .. }) = season.unreported() {
             return Some(SeasonStep {
                 order,
                 home: event,
-                asks: vec![(home, Service::RefundShare { order, event, left })],
+                asks: vec![(coordinator, Service::RefundShare { order, event, left })],
                 goal: Goal::Record(Service::NoteShare { order, left }),
             });
         }
         let goal = match season.stage {
-            // Send the decision. An external refund must be announced first, or it would look like a chargeback.
+            // Send the decision. If the payment was refunded outside Onsale, the next arm must tell the other events
+            // first, or they would take the cancellation for a chargeback.
             Stage::Decided
                 if !season.is_refunded() || season.dispute.announced == season.dispute.status =>
             {
@@ -118,13 +119,13 @@ impl Sale {
             Stage::AtRest | Stage::Decided => {
                 let note = Service::NoteDispute {
                     order,
-                    first: home,
+                    first: coordinator,
                     status: season.dispute.status,
                 };
                 let requests = season.others.iter().map(|event| (*event, note.clone()));
                 return Some(SeasonStep {
                     order,
-                    home,
+                    home: coordinator,
                     asks: requests.collect(),
                     goal: Goal::Record(note),
                 });
@@ -137,7 +138,7 @@ impl Sale {
         let request = |event: &SaleId| (*event, self.round_command(order, season, *event));
         Some(SeasonStep {
             order,
-            home,
+            home: coordinator,
             asks: season.others.iter().map(request).collect(),
             goal,
         })
@@ -154,11 +155,11 @@ impl Sale {
                 is_agreed: season.refusal.is_none(),
             };
         }
-        let held = self.hold(terms.hold).filter(|_| round == PURCHASE_ROUND);
+        // Only a purchase sends the seats and the event's share of the payment.
+        let is_purchase = round == PURCHASE_ROUND;
+        let held = self.hold(terms.hold).filter(|_| is_purchase);
         let share = season.kept.iter().find(|(it, _)| *it == event);
-        let paid = share
-            .zip(self.payment(order))
-            .filter(|_| round == PURCHASE_ROUND);
+        let paid = share.zip(self.payment(order)).filter(|_| is_purchase);
         Service::PinSeason {
             order,
             round,

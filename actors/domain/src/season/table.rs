@@ -5,8 +5,7 @@
 //!
 //! A season ticket has one order (*part*) in each of its events. The first event coordinates its purchase or
 //! cancellation as a *round* of two-phase commit, in which each part is *pinned* (prepared) until the decision.
-//! `SeasonStatus` says whether the season ticket is unsold, sold or cancelled. `Season::kept` lists each event's unrefunded
-//! share of the payment, and is set only in the first event.
+//! `Season::kept` lists each event's unrefunded share of the payment, and is set only in the first event.
 
 use std::collections::BTreeSet;
 use std::ops::Bound::{Excluded, Unbounded};
@@ -21,7 +20,7 @@ use crate::sale::Sale;
 #[derive(Clone, Debug)]
 pub(crate) struct Seasons {
     rows: IdTable<Season>,
-    /// Index of the orders for which this sale coordinates a round or must report a refund.
+    /// Index of the orders for which this sale has a message to send (see `Season::has_step`).
     pub(super) with_step: BTreeSet<OrderId>,
     /// Index of the orders in a round that another sale coordinates.
     pub(super) awaiting_coordinator: BTreeSet<OrderId>,
@@ -69,7 +68,8 @@ impl Seasons {
 }
 
 impl Season {
-    /// Returns whether this event's leader has something to send.
+    /// Returns whether this event has a message for the other events: the next step of a round that it coordinates, a
+    /// refund that it has not reported, or a dispute status that it has not announced.
     pub(super) fn has_step(&self) -> bool {
         self.is_coordinator() && !self.is_idle()
             || self.unreported().is_some()
@@ -98,7 +98,8 @@ impl Sale {
         self.seasons_or_new().put(order, season);
     }
 
-    /// Enables the season guard, which also protects an import's pinned holds, while an import is in progress.
+    /// Keeps the table allocated during an import, and otherwise drops it if it is empty. Commands are checked against
+    /// pinned holds only while the table exists, and an import pins holds too.
     pub(crate) fn guard_import(&mut self) {
         if self.after_sale_header().imports.current.is_some() {
             self.seasons_or_new();
@@ -146,7 +147,7 @@ impl Sale {
         }
         self.guard_import();
         let mut is_valid = true;
-        self.check_seasons(&mut |_, holds, _| is_valid &= holds);
+        self.check_seasons(&mut |_, is_satisfied, _| is_valid &= is_satisfied);
         is_valid
     }
 }

@@ -53,6 +53,7 @@ pub(crate) struct Finder {
     dirty: [Vec<u32>; TREES],
     /// A bit for each tree that has been built.
     built: u16,
+    /// A reused buffer for the ranges of stretch IDs that match the current request.
     ranges: Vec<(u32, u32)>,
 }
 
@@ -205,18 +206,14 @@ impl Seats {
         long::longest_of(key.unwrap_or(tree::NO_FIT))
     }
 
-    /// Recomputes every leaf that is not marked dirty, and returns the (tree, stretch) of each mismatch.
+    /// Recomputes every leaf that is not marked dirty, and returns the (tree, stretch) of each mismatch. The stretch
+    /// `u32::MAX` means that the tree itself is inconsistent.
     pub(crate) fn stale_leaves(&self) -> Vec<(usize, u32)> {
         let mut stale = Vec::new();
         for (size, tree) in (0_u16..).zip(&self.finder.trees) {
             let Some(tree) = tree else { continue };
             for id in 0..self.layout.stretches.len() as u32 {
-                let dirty_bits = self
-                    .finder
-                    .dirty_bits
-                    .get(id as usize)
-                    .copied()
-                    .unwrap_or(0);
+                let dirty_bits = self.finder.dirty_bits.get(id as usize).map_or(0, |it| *it);
                 if dirty_bits.wrapping_shr(u32::from(size)) & 1 != 0 {
                     continue;
                 }

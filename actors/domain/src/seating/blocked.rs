@@ -40,10 +40,8 @@ impl Seating {
         reject: impl Fn(SeatRef) -> Rejection,
     ) -> Result<CheckedSeats, Rejection> {
         let sorted = self.sort_and_check(seats)?;
-        if let Some(other) = seats
-            .iter()
-            .find(|seat| self.seats.state(**seat) != Some(state))
-        {
+        let is_mismatch = |seat: &&SeatRef| self.seats.state(**seat) != Some(state);
+        if let Some(other) = seats.iter().find(is_mismatch) {
             return Err(reject(*other));
         }
         let mut runs = Vec::new();

@@ -4,8 +4,8 @@
 //! that a burst of purchases does not evict the expired holds that callers ask about. They are scanned only when a hold
 //! is not found.
 //!
-//! A hold ID may be reused after its hold ends; idempotency keys guard against duplicates. From log level 3 on, an ID's
-//! latest ending counts. Before that, any release or expiry hides a confirmation.
+//! A hold ID may be reused after its hold ends; idempotency keys guard against duplicates. From log level 3 (a version
+//! of the log's rules) on, an ID's latest ending counts. Before that, any release or expiry hides a confirmation.
 
 use core::hint::black_box;
 use std::collections::VecDeque;
@@ -41,6 +41,7 @@ pub(crate) struct EndedHolds {
     confirmed: VecDeque<Entry>,
     unpaid: VecDeque<Entry>,
     serial: u64,
+    /// Whether `serial` advances, which it does from log level 3 on.
     pub(super) is_ordered: bool,
 }
 
@@ -75,10 +76,8 @@ impl EndedHolds {
     /// Returns the rejection for a hold that no longer exists.
     pub(crate) fn rejection_for(&self, hold: HoldId) -> Rejection {
         let endings = self.entries().filter(|entry| entry.hold == hold);
-        match endings
-            .max_by_key(|entry| entry.serial)
-            .map(|entry| entry.ending)
-        {
+        let latest = endings.max_by_key(|entry| entry.serial);
+        match latest.map(|entry| entry.ending) {
             Some(Ending::Confirmed) => Rejection::HoldConfirmed,
             Some(Ending::Released) => Rejection::HoldReleased,
             Some(Ending::Expired) => Rejection::HoldExpired,

@@ -1,9 +1,8 @@
 //! The life cycle of holds, which reserve seats until a deadline: placing, extending, shrinking, releasing and
 //! expiring.
 //!
-//! `usage` counts the tickets and places of each buyer and channel, and `limit_usage` returns how many a set of seats adds. A
-//! ticket's *head* is the seat or standing place that carries its price. `Roles` says which sections are multi-day
-//! passes, add-ons, tables or legs of a trip. `planted` switches on a deliberate bug for mutation tests.
+//! `usage` counts the tickets and places of each buyer and channel against their limits. `planted` switches on a
+//! deliberate bug for mutation tests.
 
 use crate::bugs::{Bug, planted};
 use crate::change::SeatState;
@@ -153,10 +152,8 @@ impl Seating {
     ) -> Result<PartialRelease, Rejection> {
         let freed = self.seats.normalize(seats)?;
         let remaining = self.seats.subtract(held.hold.seats.as_slice(), &freed)?;
-        let (freed, remaining) = (
-            SeatRuns::from_slice(&freed),
-            SeatRuns::from_slice(&remaining),
-        );
+        let freed = SeatRuns::from_slice(&freed);
+        let remaining = SeatRuns::from_slice(&remaining);
         if self.has_inventory() && !remaining.as_slice().is_empty() {
             self.check_complete(&freed)?;
             self.check_valid_combination(&remaining)?;
@@ -188,8 +185,10 @@ impl Seating {
     #[inline]
     pub(super) fn insert_hold(&mut self, hold: Hold) {
         let life_ms = hold.deadline_ms.saturating_sub(hold.placed_at_ms);
-        let is_usual = life_ms == u64::from(self.rules.hold_ttl_ms);
-        let slot = self.deadlines.insert(hold.deadline_ms, hold.id, is_usual);
+        let has_default_ttl = life_ms == u64::from(self.rules.hold_ttl_ms);
+        let slot = self
+            .deadlines
+            .insert(hold.deadline_ms, hold.id, has_default_ttl);
         self.holds.insert(hold.id.0, HoldEntry { hold, slot });
     }
 
@@ -244,25 +243,18 @@ impl Seating {
         let mut sections = Vec::new();
         for run in before.as_slice() {
             let section = |remains: bool| remains.then_some(run.section);
-            let released = freed
-                .as_slice()
-                .iter()
-                .filter(|released| released.section == run.section);
+            let freed_runs = freed.as_slice().iter();
+            let freed_runs = freed_runs.filter(|it| it.section == run.section);
             let end = run.first.saturating_add(run.count.into());
             if self.seats.general(run.section).is_some() {
-                let released = released.fold(0_u32, |sum, released| {
-                    sum.saturating_add(released.count.into())
-                });
-                let left = end.saturating_sub(released);
+                let count = freed_runs.fold(0_u32, |sum, it| sum.saturating_add(it.count.into()));
+                let left = end.saturating_sub(count);
                 sections.extend((run.first..end).map(|place| section(place < left)));
                 continue;
             }
             let is_released = |seat: u32| {
-                let mut released = released.clone();
-                released.any(|released| {
-                    (released.first..released.first.saturating_add(released.count.into()))
-                        .contains(&seat)
-                })
+                let mut runs = freed_runs.clone();
+                runs.any(|it| (it.first..it.first.saturating_add(it.count.into())).contains(&seat))
             };
             sections.extend((run.first..end).map(|seat| section(!is_released(seat))));
         }
@@ -312,7 +304,7 @@ impl Seating {
         }
         let mut expired = Vec::with_capacity(due.len());
         for chunk in due.chunks(PREFETCH_CHUNK) {
-            self.warm_due(chunk);
+            self.prefetch_due(chunk);
             for (_, id) in chunk {
                 let Some(HoldEntry { hold, .. }) = self.holds.remove(id.0) else {
                     continue;
@@ -328,7 +320,7 @@ impl Seating {
         expired
     }
 
-    /// Prefetches holds that are about to be sold, then their deadlines and seats. See `Sale::warm_for`.
+    /// Prefetches holds that are about to be sold, then their deadlines and seats. See `Sale::prefetch_for`.
     pub(crate) fn prefetch_holds_to_sell(&self, ids: impl Iterator<Item = HoldId>) {
         let mut holds = [None; crate::prefetch::PREFETCH_SEATS_MAX];
         for (entry, id) in holds.iter_mut().zip(ids) {
@@ -336,7 +328,7 @@ impl Seating {
         }
         let holds = holds.iter().copied().flatten().flatten();
         for (id, entry) in holds.clone() {
-            // A record spans several cache lines.
+            // A record spans several cache lines, so read several of its fields to load them all.
             core::hint::black_box((*id, entry.hold.deadline_ms, entry.slot));
         }
         let mut seats = [SeatRef {
@@ -357,7 +349,7 @@ impl Seating {
     }
 
     /// Prefetches expiring holds, then their buyers. The second pass depends on the reads of the first.
-    fn warm_due(&self, due: &[(u64, HoldId)]) {
+    fn prefetch_due(&self, due: &[(u64, HoldId)]) {
         CacheLines::prefetch(|lines| {
             for (_, id) in due {
                 self.holds.prefetch_id(id.0, lines);

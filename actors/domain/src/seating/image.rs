@@ -1,4 +1,4 @@
-//! A point-in-time copy of the seating. See `crate::image`.
+//! A point-in-time copy of a sale's seats and holds, from which a snapshot is written. See `crate::image`.
 
 use std::sync::Arc;
 
@@ -18,6 +18,7 @@ use crate::seating::sold::{SoldNumber, SoldSeats};
 #[derive(Clone, Debug)]
 pub(crate) struct SeatingImage {
     rules: SaleRules,
+    /// The bitmaps of seat states in each section.
     planes: Vec<SectionPlanes>,
     holds: Slab<HoldEntry>,
     sold: ChunkedVec<SoldSeats>,

@@ -117,12 +117,8 @@ impl Seating {
                 match (kind, &planes) {
                     (Section::General { .. }, SectionPlanes::General { held, sold, .. }) => {
                         let owned: u32 = runs.map(|run| u32::from(run.count)).sum();
-                        let counted = if state == SeatState::Held {
-                            *held
-                        } else {
-                            *sold
-                        };
-                        claim("general admission has owners", owned == counted, detail);
+                        let counted = if state == SeatState::Held { held } else { sold };
+                        claim("general admission has owners", owned == *counted, detail);
                     }
                     (Section::Seated { .. }, SectionPlanes::Seated { held, sold, .. }) => {
                         let plane = if state == SeatState::Held { held } else { sold };

@@ -7,8 +7,8 @@
 //! The counts are derived from holds and orders, and are not stored. Buyers are counted only while the rules limit
 //! them, because that costs a table access on every hold. `buyer.rs` defines which keys are the same person.
 //!
-//! A *corporate* channel has its own hold lifetime and no buyer limit. To *warm* data is to prefetch it into the CPU
-//! cache. `planted` switches on a deliberate bug for mutation tests.
+//! A *corporate* channel has its own hold lifetime and no buyer limit. `planted` switches on a deliberate bug for
+//! mutation tests.
 
 use crate::bugs::{Bug, planted};
 use crate::features::Feature;
@@ -163,11 +163,7 @@ impl Usage {
     }
 
     pub(crate) fn sorted(&self) -> SortedUsage {
-        let mut buyers: Vec<(u128, u32)> = self
-            .buyers
-            .entries()
-            .map(|(id, count)| (id, *count))
-            .collect();
+        let mut buyers = Vec::from_iter(self.buyers.entries().map(|(id, count)| (id, *count)));
         buyers.sort_unstable();
         let channels = self.channels.iter().filter(|(_, used)| *used > 0);
         (buyers, channels.copied().collect())
@@ -223,15 +219,10 @@ impl Seating {
     /// Returns the channel's remaining quota, regardless of whether that many seats are available.
     pub(crate) fn quota_left(&self, channel: ChannelId) -> u32 {
         // The sections of passes and add-ons (`uncounted`) are outside all quotas.
-        let [free, held, sold, _] = self.seats.totals;
-        let mut shared = u64::from(free)
-            .saturating_add(u64::from(held))
-            .saturating_add(u64::from(sold))
-            .saturating_sub(
-                self.roles
-                    .as_ref()
-                    .map_or(0, |roles| roles.uncounted.into()),
-            );
+        let uncounted = self.roles.as_ref().map_or(0, |roles| roles.uncounted);
+        let [free, held, sold, _blocked] = self.seats.totals.map(u64::from);
+        let unblocked = free.saturating_add(held).saturating_add(sold);
+        let mut shared = unblocked.saturating_sub(u64::from(uncounted));
         let mut shared_used = 0_u64;
         for ChannelRules { floor, .. } in &self.rules.channels {
             if !planted(Bug::FloorIgnored) {
@@ -239,9 +230,8 @@ impl Seating {
             }
         }
         for (channel, used) in &self.usage.channels {
-            shared_used = shared_used.saturating_add(u64::from(
-                used.saturating_sub(self.channel_rules(*channel).floor),
-            ));
+            let beyond_floor = used.saturating_sub(self.channel_rules(*channel).floor);
+            shared_used = shared_used.saturating_add(u64::from(beyond_floor));
         }
         let ChannelRules { floor, cap, .. } = self.channel_rules(channel);
         let used = self.usage.of_channel(channel);

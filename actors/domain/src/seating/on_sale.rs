@@ -107,16 +107,11 @@ impl BatchAvailability<'_> {
     /// Deducts places from the batches' stock, or adds them back if `sign` is -1.
     pub(super) fn count(&mut self, runs: &[SeatRun], sign: i64) {
         for run in runs {
-            for batch in self
-                .roles
-                .info(run.section)
-                .into_iter()
-                .flat_map(|info| &info.batches)
-            {
+            let info = self.roles.info(run.section);
+            let deducted = sign.saturating_mul(run.count.into());
+            for batch in info.into_iter().flat_map(|info| &info.batches) {
                 if let Some(stock) = self.stocks.get_mut(*batch) {
-                    stock.places = stock
-                        .places
-                        .saturating_sub(sign.saturating_mul(run.count.into()));
+                    stock.places = stock.places.saturating_sub(deducted);
                 }
             }
         }
@@ -140,13 +135,16 @@ impl Seating {
         }
         let pools = roles.info(section).into_iter().flat_map(|info| &info.pools);
         let tallies = pools.filter_map(|pool| self.seats.tallies.get(*pool));
-        tallies.fold([0; 3], |[free, held, sold], [count, holds, sales, _]| {
-            [
-                free.saturating_add(*count),
-                held.saturating_add(*holds),
-                sold.saturating_add(*sales),
-            ]
-        })
+        tallies.fold(
+            [0; 3],
+            |[free, held, sold], [pool_free, pool_held, pool_sold, _]| {
+                [
+                    free.saturating_add(*pool_free),
+                    held.saturating_add(*pool_held),
+                    sold.saturating_add(*pool_sold),
+                ]
+            },
+        )
     }
 
     pub(super) fn batch_availability<'a>(
@@ -155,6 +153,7 @@ impl Seating {
         context: SaleContext,
     ) -> BatchAvailability<'a> {
         let stocks = roles.inventory.batches.iter().map(|batch| {
+            // An `up_to` of 0 means no limit. `status` ignores the stock of a batch that is not running.
             if batch.up_to == 0 || !batch.is_running(context.now_ms) {
                 return UNLIMITED;
             }
@@ -163,9 +162,8 @@ impl Seating {
                 held: 0,
             };
             for [_, held, sold] in batch.sections.iter().map(|it| self.tally(roles, *it)) {
-                stock.places = stock
-                    .places
-                    .saturating_sub(held.saturating_add(sold).into());
+                let taken = held.saturating_add(sold);
+                stock.places = stock.places.saturating_sub(taken.into());
                 stock.held = stock.held.saturating_add(held);
             }
             stock

@@ -19,8 +19,8 @@ use crate::seating::best_available::{SeatFilter, SplitPlan};
 use crate::seating::runs::{check_distinct, push_seats};
 use crate::seating::seats::{Seats, Section};
 
-/// The temporary state of earlier lines' seats. It is not `Held`, because `SoldOut` reports held seats as ones that may
-/// become available.
+/// The temporary state of earlier lines' seats. With `Held`, a `SoldOut` rejection would report this request's own
+/// seats as ones that may become available again.
 const RESERVED: SeatState = SeatState::Sold;
 
 #[derive(Clone, Debug, Default)]
@@ -128,7 +128,8 @@ impl Seating {
         self.check_section_kinds(params)
     }
 
-    /// Fails as `pick` would for named places, where no two lines share a seat or a standing area.
+    /// Checks that the chosen seats and standing places are available, without reserving them. Lines are checked
+    /// independently, so they must not share a seat or a standing area.
     pub(crate) fn check_available(&self, params: &PlaceHold<'_>) -> Result<(), Rejection> {
         let mut seats = params.seats;
         params.lines.iter().try_for_each(|line| match line {
@@ -401,6 +402,7 @@ impl Seating {
         })
     }
 
+    /// Seats a split party: close together if possible, or else each piece in the best seats for its size.
     fn pick_pieces(&mut self, filter: &SeatFilter<'_>, plan: &SplitPlan) -> Result<(), Rejection> {
         if Feature::NearbySplits.is_active_at(self.level)
             && let Some(places) = self.seats.seat_nearby(filter, plan)

@@ -60,7 +60,8 @@ impl Seating {
         (is_grouped || self.ended.is_ordered) && counts.iter().all(|count| *count <= ENDED_MAX)
     }
 
-    /// Sets the purposes, whose seats must be blocked or be house seats in use.
+    /// Restores the named purposes for which seats are withheld. Each such seat must be blocked, unless it is a house
+    /// seat that is *lent* to a hold or an order.
     pub(crate) fn restore_purposes(&mut self, purposes: Vec<Purpose>) -> bool {
         let Some(purposes) = Purposes::restore(purposes) else {
             return false;
@@ -94,20 +95,22 @@ impl Seating {
                 (
                     Section::Seated { seats, .. },
                     SectionPlanes::Seated {
-                        seats: claimed,
+                        seats: stored_seats,
                         blocked,
                         ..
                     },
                 ) => {
                     let words = seats.div_ceil(64) as usize;
                     // No bit may be set beyond the section's last seat.
-                    let last = match seats & 63 {
+                    let last_word_mask = match seats & 63 {
                         0 => u64::MAX,
                         bits => low_bits(bits),
                     };
-                    claimed == seats
+                    stored_seats == seats
                         && blocked.len() == words
-                        && blocked.last().is_none_or(|word| word & !last == 0)
+                        && blocked
+                            .last()
+                            .is_none_or(|word| word & !last_word_mask == 0)
                 }
                 _ => false,
             };

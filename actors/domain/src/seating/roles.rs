@@ -16,7 +16,7 @@ use crate::venue::{SectionPlan, Venue};
 pub(crate) struct SectionRoles {
     pub(super) inventory: Inventory,
     sections: Vec<SectionInfo>,
-    /// The capacity of the sections that no quota counts.
+    /// The capacity of the pass and add-on sections, which channel quotas do not count.
     pub(super) uncounted: u32,
 }
 
@@ -26,6 +26,7 @@ pub(super) struct SectionInfo {
     pub(super) slot: Option<Slot>,
     /// Indexes into `Inventory::batches`.
     pub(super) batches: Vec<usize>,
+    /// Indexes into `Layout::pools`.
     pub(super) pools: Vec<usize>,
 }
 
@@ -73,6 +74,7 @@ impl SectionRoles {
         }
         for add_on in &inventory.additions {
             let with = add_on.with.clone();
+            // Every qualifying section must exist.
             with.iter().try_for_each(|with| plan(*with).map(drop))?;
             roles.assign(add_on.section, Role::AddOn { with })?;
             roles.uncounted = roles.uncounted.saturating_add(capacity(add_on.section)?);
@@ -101,6 +103,7 @@ impl SectionRoles {
 
     /// Assigns the legs of each coach, which must all have the same number of seats or all be standing room.
     fn assign_legs(&mut self, inventory: &Inventory, layout: &Layout) -> Option<()> {
+        // Returns `None` for a missing section, and `Some(None)` for standing room.
         let seats = |section: &u16| match layout.sections.get(usize::from(*section))? {
             Section::Seated { seats, .. } => Some(Some(*seats)),
             Section::General { .. } => Some(None),
@@ -148,6 +151,7 @@ impl SectionRoles {
     }
 }
 
+/// Treats each row of a seated section as one table.
 fn tables(section: u16, plan: &SectionPlan) -> Option<Vec<SeatRun>> {
     let SectionPlan::Seated { rows, .. } = plan else {
         return None;
@@ -166,7 +170,6 @@ fn tables(section: u16, plan: &SectionPlan) -> Option<Vec<SeatRun>> {
 }
 
 impl Seating {
-    /// Returns whether the event has an inventory.
     #[inline]
     pub(crate) fn has_inventory(&self) -> bool {
         self.roles.is_some()

@@ -66,10 +66,8 @@ impl Seats {
         let mut group_tallies = vec![Tally::default(); layout.groups.len()];
         for stretch in &layout.stretches {
             let len = u32::from(stretch.len);
-            for (bit, word) in (0..len)
-                .step_by(64)
-                .zip(words.iter_mut().skip(stretch.word as usize))
-            {
+            let stretch_words = words.iter_mut().skip(stretch.word as usize);
+            for (bit, word) in (0..len).step_by(64).zip(stretch_words) {
                 *word = [low_bits(len.saturating_sub(bit)), 0, 0, 0];
             }
             add_free(&mut tallies, stretch.pool, len);
@@ -107,7 +105,8 @@ impl Seats {
         self.finder.prefetch();
     }
 
-    /// See `Sale::prefetch_seats`. The second pass depends on the reads of the first.
+    /// Prefetches these seats' bitmaps into the CPU cache. All stretches are looked up first, because the addresses to
+    /// prefetch depend on them.
     pub(crate) fn prefetch_seats(&self, seats: &[SeatRef]) {
         let mut ids = [None; PREFETCH_SEATS_MAX];
         for (id, seat) in ids.iter_mut().zip(seats) {
@@ -117,6 +116,7 @@ impl Seats {
             for id in ids.into_iter().flatten() {
                 self.finder.prefetch_stretch(id);
                 if let Some(stretch) = self.layout.stretches.get(id as usize)
+                    // The first and last planes together cover a word that straddles two cache lines.
                     && let Some([free, .., blocked]) = self.words.get(stretch.word as usize)
                 {
                     lines.add(free);
@@ -226,6 +226,7 @@ impl Seats {
         while let Some(word) = words.next() {
             let free = free_plane(word);
             let after = words.peek().map_or(0, |word| free_plane(word));
+            // Shift in the edge bits of the adjacent words, because neighbours may lie across a word boundary.
             let has_neighbour = (free << 1 | before >> 63) | (free >> 1 | after << 63);
             orphans = orphans.saturating_add((free & !has_neighbour).count_ones());
             before = free;

@@ -24,7 +24,7 @@ pub(crate) struct SoldSeats {
     pub(crate) is_returned: bool,
 }
 
-/// The index of a `Sold` record. Only the seating can create one.
+/// The index of a `SoldSeats` record. Only the seating can create one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct SoldNumber(pub(in crate::seating) u32);
 
@@ -86,7 +86,7 @@ impl Seating {
         self.sold.get(number as usize)
     }
 
-    /// Releases and returns all seats of an order.
+    /// Makes all seats of an order available again. Returns those seats.
     pub(crate) fn release_sold(&mut self, SoldNumber(number): SoldNumber) -> SeatRuns {
         let Some(sold) = self.sold.get_mut(number as usize) else {
             return SeatRuns::default();

@@ -64,6 +64,7 @@ impl Seating {
             } else {
                 self.quota_left(channel)
             },
+            // A corporate channel has no limit per buyer, and its own limit per hold.
             buyer_limit: corporate.map_or(self.rules.buyer_limit, |_| 0),
             hold_seats_max: corporate.map_or(self.rules.hold_seats_max, |terms| terms.tickets_max),
             hold_ttl_ms,

@@ -23,7 +23,7 @@ pub(crate) struct LimitUsage {
 }
 
 impl LimitUsage {
-    /// Returns the weight of ordinary seats, each of which is one ticket.
+    /// Returns the usage of ordinary seats, each of which is one ticket.
     #[inline]
     pub(crate) fn from_seats(seats: u32) -> LimitUsage {
         LimitUsage {
@@ -103,7 +103,7 @@ impl SectionRoles {
     }
 
     #[cold]
-    fn weigh(&self, runs: &[SeatRun]) -> LimitUsage {
+    fn limit_usage(&self, runs: &[SeatRun]) -> LimitUsage {
         let heads = self.primary_places(runs);
         let is_counted = |run: &&SeatRun| {
             !matches!(
@@ -123,6 +123,7 @@ impl SectionRoles {
             let section = run.section;
             match self.role(section) {
                 Role::Tables(tables) => {
+                    // The run must begin where a table begins, and end where one ends.
                     let end = |run: &SeatRun| run.first.saturating_add(run.count.into());
                     let begins = tables.binary_search_by_key(&run.first, |table| table.first);
                     if begins.is_err() || tables.binary_search_by_key(&end(run), end).is_err() {
@@ -130,6 +131,7 @@ impl SectionRoles {
                     }
                 }
                 Role::AddOn { with } => {
+                    // `with` lists the sections whose tickets allow the add-on. Empty means all.
                     let qualifies = |other: &&SeatRun| {
                         !self.is_add_on(other.section)
                             && (with.is_empty() || with.contains(&other.section))
@@ -166,7 +168,7 @@ impl Seating {
     pub(crate) fn limit_usage(&self, places: &SeatRuns) -> LimitUsage {
         match &self.roles {
             None => LimitUsage::from_seats(places.seats()),
-            Some(roles) => roles.weigh(places.as_slice()),
+            Some(roles) => roles.limit_usage(places.as_slice()),
         }
     }
 

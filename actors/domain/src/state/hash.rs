@@ -58,6 +58,7 @@ impl SaleState {
         if !self.trail.is_empty() {
             base = xxh3_64_with_seed(&self.trail.to_bytes(), base);
         }
+        // `legacy_hash` sorts the ended holds, so their actual order is hashed here if it differs.
         if self.ended != self.legacy_ended_holds() {
             let order: Vec<u8> = self.ended.iter().map(|hold| hold.ending as u8).collect();
             base = xxh3_64_with_seed(&order, base);
@@ -67,9 +68,11 @@ impl SaleState {
         let has_payments = !self.payments.is_empty();
         let has_feed = self.feed != FeedState::default();
         let has_seasons = !self.seasons.is_empty();
-        let is_basic = self.purposes.is_empty() && self.note.is_empty() && self.office.is_none();
-        let is_basic = is_basic && self.vault.is_none();
-        if is_basic
+        // Without any of the remaining newer fields, the hash stays what earlier releases computed.
+        if self.purposes.is_empty()
+            && self.note.is_empty()
+            && self.office.is_none()
+            && self.vault.is_none()
             && !has_prices
             && !has_ticket_codes
             && !has_payments
@@ -82,14 +85,11 @@ impl SaleState {
             hasher: Xxh3::with_seed(base),
             buffer: Vec::new(),
         };
-        hash_all(
-            &self.purposes,
-            &mut words,
-            |Purpose { name, seats }, words| {
-                hash_text(name, words);
-                hash_all(seats, words, |run, words| words.add(run.word()));
-            },
-        );
+        hash_all(&self.purposes, &mut words, |purpose, words| {
+            let Purpose { name, seats } = purpose;
+            hash_text(name, words);
+            hash_all(seats, words, |run, words| words.add(run.word()));
+        });
         hash_text(&self.note, &mut words);
         if self.rules.shared_buyers {
             words.add(1);
@@ -176,18 +176,14 @@ impl SaleState {
         hash_all(&self.legacy_ended_holds(), &mut words, hash_ended);
         hash_all(successes, &mut words, hash_success);
         hash_all(rejections, &mut words, hash_rejection);
-        hash_all(
-            watermarks,
-            &mut words,
-            |Watermark {
-                 partner,
-                 made_at_ms,
-             },
-             words| {
-                words.add(u64::from(partner.0));
-                words.add(*made_at_ms);
-            },
-        );
+        hash_all(watermarks, &mut words, |watermark, words| {
+            let Watermark {
+                partner,
+                made_at_ms,
+            } = watermark;
+            words.add(u64::from(partner.0));
+            words.add(*made_at_ms);
+        });
         words.add(u64::from(room.is_some()));
         if let Some(room) = room {
             waiting_room::hash_room(room, &mut words);
@@ -288,21 +284,17 @@ fn hash_rules(rules: &SaleRules, words: &mut WordHasher) {
     ] {
         words.add(u64::from(word));
     }
-    hash_all(
-        channels,
-        words,
-        |ChannelRules {
-             channel,
-             floor,
-             cap,
-             hold_ttl_ms,
-         },
-         words| {
-            for word in [u32::from(channel.0), *floor, *cap, *hold_ttl_ms] {
-                words.add(u64::from(word));
-            }
-        },
-    );
+    hash_all(channels, words, |rules, words| {
+        let ChannelRules {
+            channel,
+            floor,
+            cap,
+            hold_ttl_ms,
+        } = rules;
+        for word in [u32::from(channel.0), *floor, *cap, *hold_ttl_ms] {
+            words.add(u64::from(word));
+        }
+    });
 }
 
 fn hash_planes(planes: &SectionPlanes, words: &mut WordHasher) {
@@ -372,7 +364,7 @@ fn hash_order(order: &Order, words: &mut WordHasher) {
     for id in [id.0, hold.0, buyer.0] {
         words.add_id(id);
     }
-    let paid = match state {
+    let state_code = match state {
         OrderState::Paid => 1,
         OrderState::Cancelled => 2,
     };
@@ -380,7 +372,7 @@ fn hash_order(order: &Order, words: &mut WordHasher) {
         u64::from(partner.0),
         u64::from(channel.0),
         *placed_at_ms,
-        paid,
+        state_code,
     ] {
         words.add(word);
     }

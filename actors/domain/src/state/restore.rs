@@ -2,7 +2,8 @@
 //!
 //! All input is validated: an inconsistent state returns an error and never panics.
 //!
-//! `planted` switches on a deliberate bug for mutation tests.
+//! `planted` is true only when a mutation test switches on that deliberate bug. In the after-sale state, `desk` holds
+//! the event-wide settings, and `cases` each order's record of refunds and exchanges.
 
 use crate::after_sale::AfterSale;
 use crate::bounds::TIME_MAX_MS;
@@ -132,11 +133,14 @@ impl Sale {
         }
         // The inventory defines which places form a ticket, so it must be set before anything is counted.
         if let Some((_, policy)) = after_sale.as_ref().and_then(|it| it.desk.policies.last()) {
-            let roles = policy
+            let section_roles = policy
                 .is_sound()
                 .then(|| sale.seating.check_inventory(&policy.inventory, &venue));
-            sale.seating
-                .set_roles(roles.and_then(Result::ok).ok_or(StateError::Office)?);
+            sale.seating.set_roles(
+                section_roles
+                    .and_then(Result::ok)
+                    .ok_or(StateError::Office)?,
+            );
         }
         // Rebuild the seat states from blocks, holds and orders, and then compare them with the stored bitmaps.
         let restored = sale.seating.restore_blocked(&planes);
@@ -164,6 +168,7 @@ impl Sale {
             return Err(StateError::OwnerlessSeats);
         }
         sale.seating.recount_usage();
+        // Restore the remaining parts, each of which is validated against those before it.
         if !sale.seating.restore_ended(&ended) {
             return Err(StateError::Ended);
         }
@@ -186,7 +191,8 @@ impl Sale {
             return Err(StateError::Purposes);
         }
         sale.note = note;
-        if !(audit_log.iter().map(|record| record.at_ms).chain([now_ms])).is_sorted() {
+        let audit_times = audit_log.iter().map(|record| record.at_ms);
+        if !audit_times.chain([now_ms]).is_sorted() {
             return Err(StateError::Trail);
         }
         sale.audit_log = audit_log.into_iter().collect();
@@ -199,19 +205,13 @@ impl Sale {
                 return Err(StateError::Office);
             }
             for forfeit in &after_sale.forfeits {
-                sale.orders
-                    .prices_mut()
-                    .ok_or(StateError::Office)?
-                    .forfeit(forfeit.clone());
+                let prices = sale.orders.prices_mut().ok_or(StateError::Office)?;
+                prices.forfeit(forfeit.clone());
             }
             *sale.after_sale = AfterSale::new(hash_seed, after_sale);
         }
-        let places = |number| {
-            sale.orders
-                .nth(number)
-                .map(|order| sale.issued_ticket_count(order))
-        };
-        if !ticket_codes.is_valid(places) {
+        let ticket_count = |number| Some(sale.issued_ticket_count(sale.orders.nth(number)?));
+        if !ticket_codes.is_valid(ticket_count) {
             return Err(StateError::Gate);
         }
         sale.ticket_codes = ticket_codes;
@@ -245,7 +245,7 @@ impl Sale {
             seats,
             state,
         } = order;
-        let new = self.orders.check_new(id).ok()?;
+        let vacant_id = self.orders.check_new(id).ok()?;
         let sold = self.seating.restore_sold(SoldSeats {
             partner,
             buyer,
@@ -261,7 +261,7 @@ impl Sale {
             state,
             sold,
         };
-        self.orders.place(new, record);
+        self.orders.place(vacant_id, record);
         Some(())
     }
 }

@@ -58,6 +58,7 @@ where
     T: Stored + Default + PartialEq,
 {
     if has_block && skip(bytes, &tag.to_le_bytes()).is_some() {
+        // A default value is never written, so it is invalid here.
         T::take(bytes).filter(|value| !is_default(value))
     } else {
         Some(T::default())
@@ -97,6 +98,7 @@ macro_rules! put_extensions {
 macro_rules! take_extensions {
     ($bytes:ident, $marker:expr, $( $tag:literal $field:ident )+) => {
         let has_block = $crate::stored::extension::skip($bytes, &$marker).is_some();
+        // An empty block is never written, so it is invalid.
         if has_block && $bytes.starts_with(&$crate::stored::extension::END) {
             return None;
         }

@@ -110,6 +110,7 @@ fn block_holds_only_the_fields_that_are_set() {
     // Tag 1, the value 5 and the end tag come before the released bytes.
     let expected = [&marker[..], &[1, 0, 5, 0, 0], &row(0).to_bytes()].concat();
     assert_eq!(noted(0, 5).to_bytes(), expected);
+    // The marker (0xfe, 2), a tag with its value, the end tag (0, 0), and the released bytes (2, 9).
     assert_eq!(
         coloured(5, false).to_bytes(),
         [0xfe, 2, 1, 0, 5, 0, 0, 2, 9]
@@ -134,6 +135,7 @@ fn key_that_equals_the_marker_stays_a_key() {
 #[test]
 fn unknown_or_redundant_extensions_are_refused() {
     assert_eq!(Row::from_bytes(&noted(0, 5).to_bytes()), None);
+    // `Mark::Plain` has no extension fields, so it cannot have a block.
     assert_eq!(Mark::from_bytes(&[0xfe, 1, 1, 0, 5, 0, 0, 1]), None);
     for (problem, block) in [
         ("empty", &[][..]),

@@ -28,8 +28,7 @@ struct Bucket {
 const _: () = assert!(size_of::<Bucket>() == 64);
 
 impl Bucket {
-    /// Returns a mask with the high bit set in the byte of each occupied slot with this tag. False positives are
-    /// possible.
+    /// Returns a mask with the high bit set in the byte of each used slot with this tag. It may have false positives.
     fn hits(&self, tag: u8) -> u128 {
         const ONES: u128 = u128::from_le_bytes([1; 16]);
         let mut tags = [0; 16];

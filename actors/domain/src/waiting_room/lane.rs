@@ -178,7 +178,8 @@ impl Lane {
 
     /// Estimates how many visitors this lane admits before one in `other` who has `ahead` people in front of them.
     pub(super) fn admitted_before(&self, other: &Lane, ahead: u32) -> u32 {
-        // Turns are spread evenly, so each falls in the middle of its interval.
+        // The visitor is admitted after `ahead + 1/2` turns of `other`, because turns are spread evenly. Meanwhile,
+        // this lane gets turns in the ratio of the two weights.
         let half_turns = u64::from(ahead).saturating_mul(2).saturating_add(1);
         let turns = half_turns
             .saturating_mul(self.weight.unsigned_abs())
@@ -231,29 +232,29 @@ impl Lane {
         }
     }
 
-    /// Returns whether a visitor might be admitted with `left` tickets. Parties beyond the cursor are assumed to fit.
-    pub(super) fn may_admit(&self, left: u32) -> bool {
-        self.cursor < self.members.len() || self.first_skipped(left).is_some()
+    /// Returns whether the remaining tickets might admit a visitor. Parties beyond the cursor are assumed to fit.
+    pub(super) fn may_admit(&self, tickets_left: u32) -> bool {
+        self.cursor < self.members.len() || self.first_skipped(tickets_left).is_some()
     }
 
-    /// Returns the earliest skipped place whose party fits in `left` tickets.
-    fn first_skipped(&self, left: u32) -> Option<u32> {
-        let left = u8::try_from(left).unwrap_or(u8::MAX);
-        let fits = self.skipped.range(..=left);
+    /// Returns the earliest skipped place whose party fits in the remaining tickets.
+    fn first_skipped(&self, tickets_left: u32) -> Option<u32> {
+        let tickets_left = u8::try_from(tickets_left).unwrap_or(u8::MAX);
+        let fits = self.skipped.range(..=tickets_left);
         fits.filter_map(|(_, places)| places.front()).min().copied()
     }
 
-    /// Finds the first visitor whose party fits in `left` tickets. Each larger party on the way is skipped and uses up
-    /// one of `skips`.
+    /// Finds the first visitor whose party fits in the remaining tickets. Each larger party on the way is skipped and
+    /// uses up one of `skips`.
     pub(super) fn find_next(
         &mut self,
-        left: u32,
+        tickets_left: u32,
         visitors: &mut Visitors,
         skips: &mut u32,
     ) -> Option<Next> {
         let shuffle = self.shuffle?;
         // Skipped visitors take priority over everyone beyond the cursor.
-        if let Some(place) = self.first_skipped(left) {
+        if let Some(place) = self.first_skipped(tickets_left) {
             let number = self.members.number(shuffle.rank(place))?;
             return Some(Next { place, number });
         }
@@ -262,13 +263,14 @@ impl Lane {
             if !self.dropped.contains(place) {
                 let number = self.members.number(shuffle.rank(place))?;
                 let party = visitors.get(number)?.party;
-                let fits = u32::from(party) <= left;
-                if fits && !(planted(Bug::PassedOverNeedlessly) && u32::from(party) == left) {
+                let fits = u32::from(party) <= tickets_left;
+                if fits && !(planted(Bug::PassedOverNeedlessly) && u32::from(party) == tickets_left)
+                {
                     return Some(Next { place, number });
                 }
                 *skips = skips.checked_sub(1)?;
                 if !planted(Bug::PassedOverUntold) {
-                    visitors.set_skipped_with(number, left as u8);
+                    visitors.set_skipped_with(number, tickets_left as u8);
                 }
                 self.skipped.entry(party).or_default().push_back(place);
             }

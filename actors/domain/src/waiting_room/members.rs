@@ -29,6 +29,7 @@ impl Members {
             self.words.resize(blocks.saturating_mul(WORDS), 0);
         }
         if let Some(word) = self.words.get_mut(word_of(number)) {
+            // `wrapping_shl` shifts by `number % 64`, which is the bit's position in its word.
             *word |= 1_u64.wrapping_shl(number);
         }
         self.len = self.len.saturating_add(1);

@@ -51,6 +51,7 @@ impl Tree {
         let mut hash = leaf;
         let mut level = 0_u32;
         self.len = self.len.saturating_add(1);
+        // Merge subtrees of equal size, like the carries of a binary increment.
         loop {
             if level == BLOCK_BITS {
                 self.blocks.push(hash);

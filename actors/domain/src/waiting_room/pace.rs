@@ -11,8 +11,8 @@
 //! 3. **Latency.** The rate grows by at most 50% per second, and falls by 20% per second while holds are too slow.
 //!
 //! The controller uses no clock, floats or randomness. The leader's admission task samples about four times per second,
-//! and stops the controller's time while visitors cannot use their passes (`AdmissionPacer::sample_while_paused`). After a failover, the
-//! new leader resumes at the room's recent rate without a burst, and relearns its estimates.
+//! and stops the controller's time while visitors cannot use their passes (`AdmissionPacer::sample_while_paused`).
+//! After a failover, the new leader resumes at the room's recent rate without a burst, and relearns its estimates.
 //!
 //! To *release* a visitor is to admit them, which gives them a *pass* to hold tickets. `at_the_desk` counts unused
 //! passes. `ShowUpEstimator` estimates how many of them will still be used.
@@ -22,10 +22,7 @@ mod presence;
 use presence::{ONE, ShowUpEstimator};
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::LoadSample as Look;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{AdmissionLimits as Ceilings, AdmissionPacer as Pace};
+pub use self::{AdmissionLimits as Ceilings, AdmissionPacer as Pace, LoadSample as Look};
 
 /// The fixed-point unit. Rates and fractions in this file are in thousandths.
 const WHOLE: u64 = 1000;
@@ -124,7 +121,7 @@ pub struct AdmissionPacer {
     effective_rate: u64,
     /// Admissions that have accrued but not been used, in thousandths of a visitor.
     credit: u64,
-    presence: ShowUpEstimator,
+    show_ups: ShowUpEstimator,
     /// The time and `released` count of the last sample.
     last: Option<(u64, u64)>,
     /// The time of the first sample. Earlier passes are not tracked.
@@ -142,7 +139,7 @@ impl AdmissionPacer {
             capacity: 0,
             effective_rate: 0,
             credit: 0,
-            presence: ShowUpEstimator::default(),
+            show_ups: ShowUpEstimator::default(),
             last: None,
             began_ms: 0,
             first_release_ms: None,
@@ -176,24 +173,24 @@ impl AdmissionPacer {
         (self.capacity > 0).then_some(self.capacity)
     }
 
-    /// Processes a sample, and returns the cumulative number of visitors to admit: see `WaitingRoom::record_admitted`.
+    /// Processes a sample, and returns the cumulative number of visitors to admit: see `WaitingRoom::admit_up_to`.
     pub fn sample(&mut self, sample: &LoadSample<'_>) -> u64 {
-        self.presence.set_choosing_time(sample.choosing_ms());
-        self.presence.advance(sample.at_ms);
+        self.show_ups.set_choosing_time(sample.choosing_ms());
+        self.show_ups.advance(sample.at_ms);
         if self.was_paused {
-            self.presence.drop_interrupted(sample.pass_life_ms);
+            self.show_ups.drop_interrupted(sample.pass_life_ms);
         }
-        sample
-            .used
-            .iter()
-            .for_each(|released_ms| self.presence.use_pass(*released_ms));
-        let Some((last_ms, released)) = self.last.replace((sample.at_ms, sample.released)) else {
+        for admitted_ms in sample.used {
+            self.show_ups.use_pass(*admitted_ms);
+        }
+        let Some((last_ms, last_released)) = self.last.replace((sample.at_ms, sample.released))
+        else {
             self.began_ms = sample.at_ms;
             return sample.released;
         };
-        self.presence
-            .record_admitted(sample.released.saturating_sub(released));
-        if sample.released > released {
+        self.show_ups
+            .record_admitted(sample.released.saturating_sub(last_released));
+        if sample.released > last_released {
             self.first_release_ms.get_or_insert(sample.at_ms);
         }
         let elapsed_ms = sample.at_ms.saturating_sub(last_ms);
@@ -223,19 +220,18 @@ impl AdmissionPacer {
         if self.last.is_none() {
             self.began_ms = sample.at_ms;
         }
-        let (last_ms, released) = self.last.replace(now).unwrap_or(now);
+        let (last_ms, last_released) = self.last.replace(now).unwrap_or(now);
         // The admissions decided at the previous sample appear only in this one.
-        if sample.released > released {
-            self.presence
-                .record_admitted(sample.released.saturating_sub(released));
+        if sample.released > last_released {
+            self.show_ups
+                .record_admitted(sample.released.saturating_sub(last_released));
             self.first_release_ms.get_or_insert(last_ms);
         }
-        sample
-            .used
-            .iter()
-            .for_each(|released_ms| self.presence.use_pass(*released_ms));
-        self.presence.skip_time(sample.at_ms);
-        self.presence.drop_interrupted(sample.pass_life_ms);
+        for admitted_ms in sample.used {
+            self.show_ups.use_pass(*admitted_ms);
+        }
+        self.show_ups.skip_time(sample.at_ms);
+        self.show_ups.drop_interrupted(sample.pass_life_ms);
         let halted_ms = sample.at_ms.saturating_sub(last_ms);
         self.began_ms = self.began_ms.saturating_add(halted_ms);
         self.first_release_ms = self.first_release_ms.map(|ms| ms.saturating_add(halted_ms));
@@ -291,7 +287,7 @@ impl AdmissionPacer {
         }
         // Work out how many more purchases would sell out, and how many admissions yield that many.
         let ticket_budget = sample.free.saturating_add(EXCESS_TICKETS);
-        if !self.presence.covers_choosing_time() {
+        if !self.show_ups.covers_choosing_time() {
             // The no-show rate is not known yet, so assume that everyone who is still choosing will buy.
             let passes = ticket_budget.div_ceil(self.tickets_per_chooser(sample));
             return by_operator.min(passes.saturating_sub(self.still_choosing(sample)));
@@ -303,12 +299,13 @@ impl AdmissionPacer {
         let excess = ratio(self.capacity, EXCESS_MS, WHOLE.saturating_mul(1000));
         let excess = excess.min(ratio(sample.uses, EXCESS_SHARE_MAX, WHOLE));
         // The estimate does not know about expired passes, so cap it by the actual number of unused ones.
-        let expected = self.presence.expected().min(sample.at_the_desk);
+        let expected = self.show_ups.expected().min(sample.at_the_desk);
         let more = passes.saturating_add(excess).saturating_sub(expected);
         by_operator.min(ratio(more, ONE, self.turnout()))
     }
 
-    /// Returns the tickets to reserve for each visitor who is choosing: a full pass, until the mean purchase is known.
+    /// Returns the tickets to reserve for each visitor who is choosing: a full pass, until the mean purchase is known
+    /// and the first visitors have had their time to choose.
     fn tickets_per_chooser(&self, sample: &LoadSample<'_>) -> u64 {
         let since_ms = sample
             .at_ms
@@ -323,7 +320,7 @@ impl AdmissionPacer {
     /// Returns how many visitors with an unused pass may still be choosing.
     fn still_choosing(&self, sample: &LoadSample<'_>) -> u64 {
         if sample.at_ms >= self.began_ms.saturating_add(sample.choosing_ms()) {
-            self.presence.choosing().min(sample.at_the_desk)
+            self.show_ups.choosing().min(sample.at_the_desk)
         } else if self.was_paused {
             // `let_in_lately` uses log time, which kept running during the pause.
             sample.at_the_desk
@@ -334,7 +331,7 @@ impl AdmissionPacer {
 
     /// Returns the share of visitors who use their pass, in millionths. Assumes all of them until there is an estimate.
     fn turnout(&self) -> u64 {
-        self.presence.share().unwrap_or(ONE)
+        self.show_ups.share().unwrap_or(ONE)
     }
 
     #[deprecated = "renamed to `sample`"]

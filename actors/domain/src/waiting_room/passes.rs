@@ -1,7 +1,7 @@
 //! A *pass* lets an admitted visitor hold a limited number of tickets until it expires. This file charges holds to
 //! passes, credits unpaid tickets back, and expires passes.
 //!
-//! `census.at_the_desk` counts the passes with no tickets charged to them.
+//! `visitor_counts.at_the_desk` counts the active passes with no tickets charged to them.
 
 use crate::ids::{PartnerId, VisitorId};
 use crate::rejection::PassFault;
@@ -31,11 +31,7 @@ impl WaitingRoom {
     pub fn recent_rate(&self, now_ms: u64) -> u64 {
         let life_ms = u64::from(self.plan.pass_life_ms);
         let since = now_ms.saturating_add(life_ms).saturating_sub(RECENT_MS);
-        // Passes expire in the order they were issued, so the queue is sorted.
-        let before = self
-            .expiries
-            .partition_point(|(ends_ms, _)| *ends_ms <= since);
-        let admitted = self.expiries.len().saturating_sub(before) as u64;
+        let admitted = self.count_expiring_after(since);
         // Convert from visitors per millisecond to thousandths of a visitor per second.
         admitted
             .saturating_mul(1_000_000)
@@ -48,10 +44,15 @@ impl WaitingRoom {
         let life_ms = self.plan.pass_life_ms;
         let ends_ms = now_ms.saturating_add(life_ms.into());
         let since = ends_ms.saturating_sub(super::pace::choosing_ms(life_ms));
-        let before = self
-            .expiries
-            .partition_point(|(ends_ms, _)| *ends_ms <= since);
-        self.expiries.len().saturating_sub(before) as u64
+        self.count_expiring_after(since)
+    }
+
+    /// Counts the passes that expire after a time, and so were issued less than one pass lifetime before it.
+    fn count_expiring_after(&self, at_ms: u64) -> u64 {
+        // Passes expire in the order they were issued, so the queue is sorted.
+        let expiries = &self.expiries;
+        let earlier = expiries.partition_point(|(ends_ms, _)| *ends_ms <= at_ms);
+        expiries.len().saturating_sub(earlier) as u64
     }
 
     /// Checks that a visitor's pass covers this many more tickets.

@@ -72,12 +72,10 @@ mod tests {
     fn ranges_are_counted() {
         let mut set = PositionSet::default();
         let is_set = |index: u32| index.is_multiple_of(7) || (5000..9000).contains(&index);
-        (0..20_000)
-            .filter(|index| is_set(*index))
-            .for_each(|index| {
-                set.insert(index);
-                set.insert(index);
-            });
+        for index in (0..20_000).filter(|index| is_set(*index)) {
+            set.insert(index);
+            set.insert(index);
+        }
         for (first, end) in [
             (0, 0),
             (0, 1),

@@ -21,10 +21,7 @@ use crate::waiting_room::permutation::{Key, Permutation};
 use crate::waiting_room::{Reason, Removal};
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::Mismatch as Misfit;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{EvidenceEntry as Line, published_id as listed_as};
+pub use self::{EvidenceEntry as Line, Mismatch as Misfit, published_id as listed_as};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Seed(pub Hash);
@@ -162,25 +159,29 @@ pub enum Mismatch {
     },
 }
 
-/// Recomputes the queue from the evidence and checks it against `lines`, which must be in arrival order.
-pub fn verify(evidence: &Evidence, lines: &[EvidenceEntry]) -> Result<(), Mismatch> {
+/// Recomputes the queue from the evidence and checks it against `entries`, which must be in arrival order.
+pub fn verify(evidence: &Evidence, entries: &[EvidenceEntry]) -> Result<(), Mismatch> {
     let seed = evidence.seed.ok_or(Mismatch::SeedHidden)?;
     if seed.commitment() != evidence.commitment {
         return Err(Mismatch::Commitment);
     }
-    verify_lobby(evidence, lines)?;
-    let lanes = verify_places(&seed.mixed_with(evidence.beacon.as_ref()), evidence, lines)?;
-    let removed = verify_removals(evidence, lines)?;
+    verify_lobby(evidence, entries)?;
+    let lanes = verify_places(
+        &seed.mixed_with(evidence.beacon.as_ref()),
+        evidence,
+        entries,
+    )?;
+    let removed = verify_removals(evidence, entries)?;
     for lane in lanes {
-        verify_admissions(&lane, lines, &removed)?;
+        verify_admissions(&lane, entries, &removed)?;
     }
     Ok(())
 }
 
-fn verify_lobby(evidence: &Evidence, lines: &[EvidenceEntry]) -> Result<(), Mismatch> {
+fn verify_lobby(evidence: &Evidence, entries: &[EvidenceEntry]) -> Result<(), Mismatch> {
     let mut tree = merkle::Tree::default();
     let lobby = usize::try_from(evidence.lobby_len).map_err(|_| Mismatch::LobbyLen)?;
-    let lobby = lines.get(..lobby).ok_or(Mismatch::LobbyLen)?;
+    let lobby = entries.get(..lobby).ok_or(Mismatch::LobbyLen)?;
     for (number, line) in (0_u32..).zip(lobby) {
         tree.push(leaf(number, line.visitor, line.lane, line.party));
     }
@@ -195,11 +196,11 @@ fn verify_lobby(evidence: &Evidence, lines: &[EvidenceEntry]) -> Result<(), Mism
 fn verify_places(
     shuffled_by: &Seed,
     evidence: &Evidence,
-    lines: &[EvidenceEntry],
+    entries: &[EvidenceEntry],
 ) -> Result<Vec<Vec<u32>>, Mismatch> {
     let mut members: Vec<Vec<u32>> = vec![Vec::new(); evidence.lane_lens.len()];
     let mut lobby_lens = vec![0_u32; evidence.lane_lens.len()];
-    for (number, line) in (0_u32..).zip(lines) {
+    for (number, line) in (0_u32..).zip(entries) {
         let lane = usize::from(line.lane);
         let (Some(members), Some(lobby_len)) = (members.get_mut(lane), lobby_lens.get_mut(lane))
         else {
@@ -222,7 +223,7 @@ fn verify_places(
         let mut queue = vec![u32::MAX; members.len()];
         for (rank, number) in (0_u32..).zip(members) {
             let expected = permutation.place(rank);
-            let claimed = lines.get(*number as usize).map(|line| line.place);
+            let claimed = entries.get(*number as usize).map(|line| line.place);
             if claimed != Some(expected) {
                 let number = *number;
                 return Err(Mismatch::Place { number, expected });
@@ -237,8 +238,8 @@ fn verify_places(
 }
 
 /// Returns whether each visitor left or was removed.
-fn verify_removals(evidence: &Evidence, lines: &[EvidenceEntry]) -> Result<Vec<bool>, Mismatch> {
-    let mut removed = vec![false; lines.len()];
+fn verify_removals(evidence: &Evidence, entries: &[EvidenceEntry]) -> Result<Vec<bool>, Mismatch> {
+    let mut removed = vec![false; entries.len()];
     for Removal { number, reason, .. } in &evidence.removals {
         let entry = match reason {
             Reason::Left | Reason::Rule(_) => removed.get_mut(*number as usize),
@@ -254,23 +255,24 @@ fn verify_removals(evidence: &Evidence, lines: &[EvidenceEntry]) -> Result<Vec<b
 /// Checks that a lane was admitted in queue order, apart from parties that were too large for the remaining tickets.
 fn verify_admissions(
     queue: &[u32],
-    lines: &[EvidenceEntry],
+    entries: &[EvidenceEntry],
     removed: &[bool],
 ) -> Result<(), Mismatch> {
-    let mut last: Option<u64> = None;
+    let mut last_admission: Option<u64> = None;
     let mut has_waiting = false;
     for number in queue {
-        let line = lines.get(*number as usize);
+        let line = entries.get(*number as usize);
         match line.and_then(|line| Some((line.passed_with?, line.party))) {
             Some((left, party)) if left < party => continue,
             Some(_) => return Err(Mismatch::PassedOver { number: *number }),
             None => {}
         }
+        // Admission numbers must rise along the queue, and nobody may be admitted behind a waiting visitor.
         match line.and_then(|line| line.released_as) {
-            Some(at) if has_waiting || last.is_some_and(|last| last >= at) => {
+            Some(at) if has_waiting || last_admission.is_some_and(|last| last >= at) => {
                 return Err(Mismatch::Overtaken { number: *number });
             }
-            Some(at) => last = Some(at),
+            Some(at) => last_admission = Some(at),
             None => has_waiting |= !removed.get(*number as usize).copied().unwrap_or(false),
         }
     }

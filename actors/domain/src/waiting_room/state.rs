@@ -22,10 +22,7 @@ use crate::waiting_room::{
 };
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::RoomError as RoomFault;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::TokenUsageState as OutsideState;
+pub use self::{RoomError as RoomFault, TokenUsageState as OutsideState};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RoomState {
@@ -224,10 +221,7 @@ impl WaitingRoom {
             class: 0,
             party,
         };
-        let previous = self
-            .visitors
-            .find(id, partner)
-            .map(|(previous, _)| previous);
+        let previous = self.visitors.find(id, partner).map(|(number, _)| number);
         let visitor = Visitor::new(&arrival, lane);
         self.visitors.push(visitor, joined_s, previous);
         self.visitors.set_phase(number, phase);
@@ -298,10 +292,8 @@ impl WaitingRoom {
                 _ => return Err(RoomError::Pass { number: *number }),
             }
         }
-        if let Some(pass) = passes
-            .iter()
-            .find(|pass| !self.passes.contains_key(&pass.number))
-        {
+        let is_unclaimed = |pass: &&PassState| !self.passes.contains_key(&pass.number);
+        if let Some(pass) = passes.iter().find(is_unclaimed) {
             let number = pass.number;
             return Err(RoomError::Pass { number });
         }

@@ -52,8 +52,8 @@ impl WaitingRoom {
     pub fn status(&self, visitor: VisitorId, partner: PartnerId) -> Option<Status> {
         let (number, entry) = self.visitors.find(visitor, partner)?;
         let turn = match entry.phase() {
-            VisitorPhase::Waiting => self.waiting(number, entry),
-            VisitorPhase::Admitted => self.admitted(number),
+            VisitorPhase::Waiting => self.waiting_state(number, entry),
+            VisitorPhase::Admitted => self.admitted_state(number),
             _ if self.departed.contains(&number) => QueueState::Left,
             VisitorPhase::Served => QueueState::Served,
             VisitorPhase::Expired => QueueState::Expired,
@@ -73,7 +73,7 @@ impl WaitingRoom {
         })
     }
 
-    fn waiting(&self, number: u32, entry: &Visitor) -> QueueState {
+    fn waiting_state(&self, number: u32, entry: &Visitor) -> QueueState {
         let lane = self.lanes.get(usize::from(entry.lane));
         match lane.and_then(|lane| Some((lane, lane.place(number)?))) {
             Some((lane, place)) => {
@@ -103,7 +103,7 @@ impl WaitingRoom {
         })
     }
 
-    fn admitted(&self, number: u32) -> QueueState {
+    fn admitted_state(&self, number: u32) -> QueueState {
         match self.passes.get(&number) {
             Some(pass) => QueueState::Admitted {
                 ends_ms: pass.ends_ms,
@@ -117,8 +117,8 @@ impl WaitingRoom {
     pub fn evidence_entries(&self) -> Vec<super::shuffle::EvidenceEntry> {
         let mut released_as = vec![None; self.visitor_counts.joined as usize];
         for (ordinal, number) in (0_u64..).zip(&self.admitted_visitors) {
-            if let Some(line) = released_as.get_mut(*number as usize) {
-                *line = Some(ordinal);
+            if let Some(slot) = released_as.get_mut(*number as usize) {
+                *slot = Some(ordinal);
             }
         }
         (0_u32..)

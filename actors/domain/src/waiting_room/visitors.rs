@@ -31,7 +31,7 @@ pub(super) struct Visitor {
     phase: VisitorPhase,
     /// The number of tickets wanted.
     pub(super) party: u8,
-    /// See `VisitorState`.
+    /// The number of tickets left when the visitor was skipped, or 0 if they never were.
     passed_with: u8,
 }
 
@@ -73,7 +73,7 @@ const NUMBER_MAX: u32 = u32::MAX - 1;
 #[derive(Clone, Debug)]
 pub(super) struct Visitors {
     hash_seed: u64,
-    /// See `WaitingRoom::with_own_keys`.
+    /// Whether visitor IDs (*keys*) are scoped to each partner. Otherwise, an ID is the same person at all partners.
     pub(super) own_keys: bool,
     list: VisitorList,
     /// For an ID that joined more than once, this has only the latest number.

@@ -35,18 +35,15 @@ fn small_venue(rng: &mut Rng, seats_max: u64) -> (Venue, Vec<SeatRef>) {
             }
         })
         .collect();
-    let share = 1 + rng.below(4);
+    let blocked_fifths = 1 + rng.below(4);
     let mut blocked = Vec::new();
     for (section, plan) in (0..).zip(&sections) {
         let SectionPlan::Seated { rows, .. } = plan else {
             continue;
         };
         let seats: usize = rows.iter().map(|row| row.seats.len()).sum();
-        blocked.extend(
-            (0..seats as u32)
-                .filter(|_| rng.below(5) < share)
-                .map(|seat| SeatRef { section, seat }),
-        );
+        let chosen = (0..seats as u32).filter(|_| rng.below(5) < blocked_fifths);
+        blocked.extend(chosen.map(|seat| SeatRef { section, seat }));
     }
     (Venue { sections }, blocked)
 }
@@ -159,6 +156,7 @@ fn fewest_pieces(sections: &[Section], n: u32) -> Option<usize> {
         .min()
 }
 
+/// Checks that a party that may split gets as few *pieces* (runs of adjacent seats) as possible.
 fn assert_minimal_split(seed: u64, level: u32) {
     let mut rng = Rng(seed);
     let (venue, blocked) = small_venue(&mut rng, 5);
@@ -208,6 +206,7 @@ fn assert_minimal_split(seed: u64, level: u32) {
                 return;
             }
             assert_eq!(pieces.len(), fewest, "seed {seed}");
+            // If the model fits all pieces into one section, the sale must do so too.
             let (section, sizes) = seating::split(&runs, usize::from(n)).unwrap();
             assert_eq!(pieces.len(), sizes.len(), "seed {seed}");
             if let Some(section) = section {

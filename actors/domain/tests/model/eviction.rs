@@ -143,11 +143,13 @@ fn confirmation_survives_evictions_caused_by_other_buyers() {
             let now = sale.now_ms();
             let late = apply(&mut sale, now, &confirm(11, 2, 2));
             let expired = Outcome::Rejected(Rejection::KeyExpired);
+            // From log level 2 on, a confirmation of an active hold is accepted despite its old key.
             match level {
                 1 => assert_eq!(late, expired),
                 _ => assert!(matches!(late, Outcome::Done(_)), "{late:?}"),
             }
             // The retry of an evicted confirmation reports an expired key. It does not claim that the payment failed.
+            // Only a flood of successes evicts it.
             if !use_rejections {
                 assert_eq!(apply(&mut sale, now, &paid), expired);
             }
@@ -245,6 +247,7 @@ fn forgotten_key_from_the_future_expires_no_new_keys() {
             assert_eq!(apply(&mut sale, at_ms, forgotten), expired);
         }
     }
+    // A key that was created an hour ago is still accepted.
     let outcome = apply(&mut sale, 50 * HOUR_MS, &toggle(48 * HOUR_MS));
     assert!(matches!(outcome, Outcome::Done(_)));
 }

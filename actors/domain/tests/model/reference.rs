@@ -77,13 +77,11 @@ impl Reference {
     }
 
     pub fn apply(&mut self, at_ms: u64, step: &Step) -> Outcome {
-        self.now_ms = self.now_ms.max(at_ms);
+        let now_ms = self.now_ms.max(at_ms);
+        self.now_ms = now_ms;
         self.holds.sort_by_key(|hold| (hold.deadline_ms, hold.id));
-        while self
-            .holds
-            .first()
-            .is_some_and(|hold| hold.deadline_ms <= self.now_ms)
-        {
+        let is_due = |hold: &Hold| hold.deadline_ms <= now_ms;
+        while self.holds.first().is_some_and(is_due) {
             let hold = self.holds.remove(0);
             self.set_state(&hold.runs, State::Held, State::Free);
             self.revision += hold.runs.len() as u64 + 1;
@@ -108,11 +106,8 @@ impl Reference {
         if created_at_ms > self.now_ms + 300_000 {
             return Outcome::Rejected(Rejection::KeyFromFuture);
         }
-        if self
-            .watermarks
-            .get(&step.partner)
-            .is_some_and(|watermark| created_at_ms <= *watermark)
-        {
+        let watermark = self.watermarks.get(&step.partner);
+        if watermark.is_some_and(|watermark| created_at_ms <= *watermark) {
             return Outcome::Rejected(Rejection::KeyExpired);
         }
         let outcome = self.decide(step).unwrap_or_else(Outcome::Rejected);
@@ -206,11 +201,8 @@ impl Reference {
                 Ok(outcome)
             }
             Action::Cancel { order } => {
-                let at = self
-                    .orders
-                    .iter()
-                    .position(|other| other.id == *order)
-                    .ok_or(Rejection::UnknownOrder)?;
+                let at = self.orders.iter().position(|other| other.id == *order);
+                let at = at.ok_or(Rejection::UnknownOrder)?;
                 if self.orders[at].partner != step.partner {
                     return Err(Rejection::OrderOfAnotherPartner);
                 }
@@ -270,26 +262,16 @@ impl Reference {
     }
 
     fn set_rules(&mut self, rules: &SaleRules) -> Result<Outcome, Rejection> {
-        let floors: u64 = rules
-            .channels
-            .iter()
-            .map(|channel| u64::from(channel.floor))
-            .sum();
-        let total: u64 = self
-            .sections
-            .iter()
-            .map(|section| match section {
-                Section::Seats(seats) => seats.len() as u64,
-                Section::General { capacity, .. } => u64::from(*capacity),
-            })
-            .sum();
+        let floors: u64 = rules.channels.iter().map(|it| u64::from(it.floor)).sum();
+        let capacities = self.sections.iter().map(|section| match section {
+            Section::Seats(seats) => seats.len() as u64,
+            Section::General { capacity, .. } => u64::from(*capacity),
+        });
+        let total: u64 = capacities.sum();
         let bad_channel = |channel: &ChannelRules| {
             channel.floor > channel.cap || channel.hold_ttl_ms > rules.hold_life_max_ms
         };
-        let sorted = rules
-            .channels
-            .windows(2)
-            .all(|pair| pair[0].channel < pair[1].channel);
+        let sorted = rules.channels.is_sorted_by(|a, b| a.channel < b.channel);
         if rules.hold_ttl_ms == 0
             || rules.hold_ttl_ms > rules.hold_life_max_ms
             || rules.hold_seats_max == 0
@@ -304,16 +286,13 @@ impl Reference {
         Ok(self.done(0, &[]))
     }
 
-    fn seat_state(&self, seat_state: &SeatRef) -> Result<State, Rejection> {
-        match self.sections.get(usize::from(seat_state.section)) {
-            None => Err(Rejection::UnknownSection {
-                section: seat_state.section,
-            }),
-            Some(Section::General { .. }) => Err(Rejection::WrongSectionKind {
-                section: seat_state.section,
-            }),
-            Some(Section::Seats(seats)) => match seats.get(seat_state.seat as usize) {
-                None => Err(Rejection::UnknownSeat { seat: *seat_state }),
+    fn seat_state(&self, seat: &SeatRef) -> Result<State, Rejection> {
+        let section = seat.section;
+        match self.sections.get(usize::from(section)) {
+            None => Err(Rejection::UnknownSection { section }),
+            Some(Section::General { .. }) => Err(Rejection::WrongSectionKind { section }),
+            Some(Section::Seats(seats)) => match seats.get(seat.seat as usize) {
+                None => Err(Rejection::UnknownSeat { seat: *seat }),
                 Some(found) => Ok(found.state),
             },
         }
@@ -423,11 +402,8 @@ impl Reference {
     }
 
     fn channel(&self, channel: u16) -> ChannelRules {
-        let listed = self
-            .rules
-            .channels
-            .iter()
-            .find(|rules| rules.channel.0 == channel);
+        let mut channels = self.rules.channels.iter();
+        let listed = channels.find(|rules| rules.channel.0 == channel);
         let unlisted = ChannelRules {
             channel: ChannelId(channel),
             floor: 0,
@@ -437,6 +413,7 @@ impl Reference {
         listed.copied().unwrap_or(unlisted)
     }
 
+    /// Returns the requested TTL, or else the channel's, or else the sale's. 0 means that one is not set.
     fn ttl_ms(&self, channel: u16, requested_ms: u32) -> u64 {
         let channel_ms = self.channel(channel).hold_ttl_ms;
         u64::from(match (requested_ms, channel_ms) {
@@ -480,11 +457,8 @@ impl Reference {
 
     fn check_limits(&self, buyer: u128, channel: u16, requested: u32) -> Result<(), Rejection> {
         let usage = self.usage();
-        let already: u32 = usage
-            .iter()
-            .filter(|(other, ..)| *other == buyer)
-            .map(|(.., n)| n)
-            .sum();
+        let of_buyer = usage.iter().filter(|(other, ..)| *other == buyer);
+        let already: u32 = of_buyer.map(|(.., seats)| seats).sum();
         let limit = self.rules.buyer_limit;
         if limit > 0 && already + requested > limit {
             return Err(Rejection::LimitPerBuyer { limit, already });
@@ -493,11 +467,8 @@ impl Reference {
             return Ok(());
         }
         let used_by = |channel: u16| -> i64 {
-            usage
-                .iter()
-                .filter(|(_, other, _)| *other == channel)
-                .map(|(.., n)| i64::from(*n))
-                .sum()
+            let of_channel = usage.iter().filter(|(_, other, _)| *other == channel);
+            of_channel.map(|(.., seats)| i64::from(*seats)).sum()
         };
         let mut channels: Vec<u16> = usage.iter().map(|(_, channel, _)| *channel).collect();
         channels.sort();
@@ -513,12 +484,8 @@ impl Reference {
                 Section::General { capacity, .. } => i64::from(*capacity),
             })
             .sum();
-        let floors: i64 = self
-            .rules
-            .channels
-            .iter()
-            .map(|rules| i64::from(rules.floor))
-            .sum();
+        let channel_rules = self.rules.channels.iter();
+        let floors: i64 = channel_rules.map(|it| i64::from(it.floor)).sum();
         // Each channel is guaranteed its floor. Seats above the floors come from a shared pool.
         let pool_used: i64 = channels
             .iter()
@@ -637,14 +604,10 @@ impl Reference {
         Ok(outcome)
     }
 
+    /// Returns the retry time for a sold-out rejection: the next expiry, or 0 if no matching seat is `held`.
     fn next_deadline_ms(&self, held: u32) -> u64 {
-        let next = self
-            .holds
-            .iter()
-            .map(|hold| hold.deadline_ms)
-            .min()
-            .unwrap_or(0);
-        if held > 0 { next } else { 0 }
+        let next = self.holds.iter().map(|hold| hold.deadline_ms).min();
+        if held > 0 { next.unwrap_or(0) } else { 0 }
     }
 
     /// Picks seats for each line, and marks them as sold so that later lines skip them. The caller must undo the marks.
@@ -685,12 +648,8 @@ impl Reference {
                         });
                     }
                     for seat in &chosen {
-                        self.mark_picked(
-                            usize::from(seat.section),
-                            seat.seat as usize,
-                            1,
-                            &mut picked,
-                        );
+                        let section = usize::from(seat.section);
+                        self.mark_picked(section, seat.seat as usize, 1, &mut picked);
                     }
                 }
                 HoldLine::General { section, quantity } => {
@@ -793,11 +752,7 @@ impl Reference {
     }
 
     pub fn hold_ids(&self) -> Vec<HoldId> {
-        let mut holds: Vec<_> = self
-            .holds
-            .iter()
-            .map(|hold| (hold.deadline_ms, hold.id))
-            .collect();
+        let mut holds = Vec::from_iter(self.holds.iter().map(|it| (it.deadline_ms, it.id)));
         holds.sort();
         holds.into_iter().map(|(_, id)| HoldId(id)).collect()
     }

@@ -37,10 +37,8 @@ fn seat_refs(rng: &mut Rng, venue: &Venue, max: u64) -> Vec<SeatRef> {
     (0..rng.below(max + 1) as u32)
         .map(|at| {
             if neighbours {
-                SeatRef {
-                    seat: first.seat + at,
-                    ..first
-                }
+                let seat = first.seat + at;
+                SeatRef { seat, ..first }
             } else {
                 seat_ref(rng, venue)
             }
@@ -89,14 +87,20 @@ fn random_hold(rng: &mut Rng, venue: &Venue, hold: u128) -> Action {
                 };
                 let listed = if rng.one_in(3) { 1 + rng.below(2) } else { 0 };
                 sections.extend((0..listed).map(|_| pick_section(rng, venue, true)));
-                let n = if rng.one_in(12) {
+                let quantity = if rng.one_in(12) {
                     rng.below(20)
                 } else {
                     1 + rng.below(8)
                 };
                 let accessible = rng.one_in(5);
                 let split = rng.one_in(2);
-                let line = best_line(n as u16, category, listed as usize, accessible, split);
+                let line = best_line(
+                    quantity as u16,
+                    category,
+                    listed as usize,
+                    accessible,
+                    split,
+                );
                 lines.push(line);
             }
         }
@@ -209,11 +213,8 @@ fn assert_same_state(sale: &Sale, reference: &Reference, context: &str) {
                         State::Sold => [false, true, false],
                         State::Blocked => [false, false, true],
                     };
-                    assert_eq!(
-                        [bit(&held), bit(&sold), bit(&blocked)],
-                        expected,
-                        "{context}, seat {at}"
-                    );
+                    let actual = [bit(&held), bit(&sold), bit(&blocked)];
+                    assert_eq!(actual, expected, "{context}, seat {at}");
                 }
             }
             other => panic!("{other:?}"),
@@ -276,19 +277,18 @@ fn walk(seed: u64, steps: usize) {
         let context = format!("seed {seed}, step {number} {step:?}");
         let mut changes = Vec::new();
         let before = sale.revision().0;
-        // `hopeless` predicts a rejection. It must be right, and must not change the sale.
-        let hopeless = sale.clone().early_rejection(&step.request(), at_ms);
+        // `early_rejection` predicts a rejection. It must be right, and must not change the sale.
+        let predicted = sale.clone().early_rejection(&step.request(), at_ms);
         let digest_before = sale.digest();
-        assert_eq!(
-            sale.early_rejection(&step.request(), at_ms),
-            hopeless,
-            "{context}"
-        );
+        let repeated = sale.early_rejection(&step.request(), at_ms);
+        assert_eq!(repeated, predicted, "{context}");
         assert_eq!(sale.digest(), digest_before);
+
+        // Apply the step to the sale and the model, and compare them.
         let outcome = sale.apply(at_ms, &step.request(), &mut changes);
         let expected = reference.apply(at_ms, &step);
         assert_eq!(outcome, expected, "{context}");
-        if let Some(rejection) = hopeless {
+        if let Some(rejection) = predicted {
             // With several lines, the prediction may blame a different line.
             let one_line = matches!(&step.action, Action::Place { lines, .. } if lines.len() == 1);
             assert!(matches!(outcome, Outcome::Rejected(_)), "{context}");
@@ -313,11 +313,8 @@ fn walk(seed: u64, steps: usize) {
                 .unwrap_or_else(|error| panic!("{error:?} {context}"));
         }
         let mut replica_changes = Vec::new();
-        assert_eq!(
-            replica.apply(at_ms, &step.request(), &mut replica_changes),
-            outcome,
-            "{context}"
-        );
+        let replica_outcome = replica.apply(at_ms, &step.request(), &mut replica_changes);
+        assert_eq!(replica_outcome, outcome, "{context}");
         assert_eq!(replica_changes, changes, "{context}");
         assert_eq!(replica.digest(), sale.digest(), "{context}");
         past.push(step);

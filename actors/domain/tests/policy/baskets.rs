@@ -78,9 +78,8 @@ fn change_equals_a_release_and_a_new_hold_or_changes_nothing() {
                 section: rng.below(3) as u16,
                 quantity: 1 + rng.below(3) as u16,
             });
-            let codes = Vec::from_iter(ShortString::new(
-                ["", "HALF", "HALF", "WRONG"][rng.below(4)],
-            ));
+            let code = ["", "HALF", "HALF", "WRONG"][rng.below(4)];
+            let codes = Vec::from_iter(ShortString::new(code));
             let options = PurchaseOptions {
                 codes,
                 ..PurchaseOptions::default()
@@ -89,7 +88,7 @@ fn change_equals_a_release_and_a_new_hold_or_changes_nothing() {
                 wishes: Some(&options),
                 ..change(hold, &lines)
             };
-            // The model releases the hold and places a new one. `to_place_hold` converts the change into that `PlaceHold`.
+            // The model releases the hold and places a new one with the same contents.
             let (before, mut model) = (shop.clone(), shop.clone());
             model.run(Command::ReleaseHold { hold });
             let is_possible = model
@@ -168,7 +167,7 @@ fn payment_joins_the_group_of_its_checkout_unless_that_is_closed() {
         (group.stage, &group.orders[..]),
         (GroupStage::Complete, &orders[..2])
     );
-    // The third buyer paid after the group was complete, so their group purchase (`group_membership`) is in no group.
+    // The third buyer paid after the group was complete, so their order has joined no group.
     assert_eq!(shop.sale.group_membership(orders[2]).unwrap().group, "");
 }
 
@@ -280,7 +279,7 @@ fn document_has_one_ticket_until_that_is_returned_or_left_unpaid() {
     let in_use = |place| Err(Rejection::DocumentInUse { place });
     let (first, second) = (shop.hold(0, 2, ""), shop.hold(1, 1, ""));
     assert_eq!(name_holders(&mut shop, first, &["X1", "X1"]), in_use(2));
-    name_holders(&mut shop, first, &["X1", "X2"]).unwrap();
+    assert_eq!(name_holders(&mut shop, first, &["X1", "X2"]), Ok(()));
     assert_eq!(name_holders(&mut shop, second, &["X1"]), in_use(1));
     let order = start_payment(&mut shop, first);
     shop.pay(order);
@@ -295,6 +294,7 @@ fn document_has_one_ticket_until_that_is_returned_or_left_unpaid() {
         holder: Some(person("X1")),
     };
     assert_eq!(shop.apply(name()), in_use(2));
+    // A refund frees the document, and so does the expiry of an unpaid hold.
     shop.refund(order, &[0]).unwrap();
     name_holders(&mut shop, second, &["X1"]).unwrap();
     shop.now_ms += DAY_MS;
@@ -307,7 +307,7 @@ fn document_limit_spares_add_ons_and_events_without_high_demand() {
     let hold = shop.hold(0, 1, "");
     let lines = [standing(0, 1), standing(2, 1)];
     shop.run(Command::ChangeHold(change(hold, &lines)));
-    name_holders(&mut shop, hold, &["X1", "X1"]).unwrap();
+    assert_eq!(name_holders(&mut shop, hold, &["X1", "X1"]), Ok(()));
 
     for level in [2, 3] {
         let mut shop = with_real_names(level, "");

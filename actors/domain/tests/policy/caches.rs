@@ -8,6 +8,7 @@ use domain::{Sale, invariants};
 
 use crate::policy::shop::{NEWEST_LEVEL, PARTNER, Rng, Shop};
 
+/// A price list that ends in an unfinished rule, which each test case completes.
 const LIST: &str = "currency = 'EUR'\ntax = 7\ntype = [{ id = 'adult' }, { id = 'child' }]
 prices = { A = { adult = 100, child = 40 }, B = { adult = 50, child = 20 }, C = 10 }
 [[rule]]\nid = 'always'\nkind = 'amount'\noff = 1
@@ -25,6 +26,7 @@ impl Replicas {
         let request = Request {
             partner: PARTNER,
             channel: ChannelId(1),
+            // As in a UUIDv7, the top 48 bits are the key's creation time.
             key: IdempotencyKey(u128::from(self.now_ms) << 80 | key),
             hash: 0,
             command,
@@ -80,7 +82,7 @@ fn a_sale_with_caches_decides_like_one_without() {
                 0 => Command::ReleaseHold { hold },
                 _ => Command::ConfirmHold {
                     hold,
-                    // A snapshot lists the prices by ID, which is not the order of the sales.
+                    // Descending IDs make a snapshot, which is sorted by ID, list the orders in reverse.
                     order: OrderId(1_000 - number),
                     payment: PaymentReference::new(b"paid").unwrap(),
                 },

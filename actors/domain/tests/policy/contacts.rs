@@ -29,7 +29,7 @@ pub fn email(address: &str) -> Arc<Envelope> {
 }
 
 /// Returns the command that sets `name` as a checkout's contact, and as the holder of the ticket at `place`.
-fn describe(hold: HoldId, name: &str, place: u16) -> Service {
+fn set_contact(hold: HoldId, name: &str, place: u16) -> Service {
     Service::DescribeCheckout {
         order: OrderId(hold.0),
         hold: Some(hold),
@@ -42,7 +42,7 @@ fn describe(hold: HoldId, name: &str, place: u16) -> Service {
 /// Starts Ada's payment for one ticket. The order has the ID of its hold.
 fn check_out(shop: &mut Shop) -> OrderId {
     let hold = shop.hold(0, 1, "");
-    shop.run(describe(hold, "Ada", 0));
+    shop.run(set_contact(hold, "Ada", 0));
     let (order, provider) = (OrderId(hold.0), charge().provider);
     shop.run(Command::StartPayment {
         hold,
@@ -53,7 +53,7 @@ fn check_out(shop: &mut Shop) -> OrderId {
 }
 
 /// Advances time, drops abandoned checkouts, and returns the number of entries left in the vault of personal data.
-fn entries_after(shop: &mut Shop, days: u64) -> u32 {
+fn purge_after_days(shop: &mut Shop, days: u64) -> u32 {
     shop.now_ms += days * DAY_MS;
     shop.run(Command::ExpireHolds);
     let (orders, _) = shop.sale.abandoned_checkouts(OrderId(0), shop.now_ms);
@@ -87,13 +87,11 @@ fn payment_applies_contact_and_holders_once_even_if_it_is_late() {
     for days in [0, 13] {
         let mut shop = Shop::new(POLICY);
         let order = check_out(&mut shop);
-        assert_eq!(
-            (entries_after(&mut shop, days), confirmations(&shop.sale)),
-            (2, 0)
-        );
+        assert_eq!(purge_after_days(&mut shop, days), 2);
+        assert_eq!(confirmations(&shop.sale), 0);
         shop.pay(order);
         shop.pay(order);
-        entries_after(&mut shop, 20);
+        purge_after_days(&mut shop, 20);
         assert_owned_by_ada(&shop.sale, order);
     }
 }
@@ -118,12 +116,10 @@ fn dropping_unpaid_checkouts_does_not_count_as_an_erasure() {
 
     check_out(&mut shop);
     let never_started = shop.hold(0, 1, "");
-    shop.run(describe(never_started, "Bob", 0));
+    shop.run(set_contact(never_started, "Bob", 0));
     // Each checkout has two envelopes. Bob's go once his hold has expired; Ada's wait two weeks for a late payment.
-    assert_eq!(
-        [0, 1, 13].map(|days| entries_after(&mut shop, days)),
-        [4, 2, 0]
-    );
+    let remaining = [0, 1, 13].map(|days| purge_after_days(&mut shop, days));
+    assert_eq!(remaining, [4, 2, 0]);
     assert_eq!(shop.sale.vault().header().erasures, 0);
 }
 
@@ -135,10 +131,8 @@ fn erased_checkout_stays_erased_after_payment() {
         numbers: vec![0, 1],
     });
     shop.pay(order);
-    assert_eq!(
-        (shop.sale.tickets_sold(), shop.sale.vault().live_count()),
-        (1, 0)
-    );
+    assert_eq!(shop.sale.tickets_sold(), 1);
+    assert_eq!(shop.sale.vault().live_count(), 0);
 }
 
 #[test]
@@ -146,7 +140,7 @@ fn wrong_holders_are_refused_before_payment() {
     let mut shop = Shop::new(POLICY);
     let hold = shop.hold(0, 1, "");
     assert_eq!(
-        shop.apply(describe(hold, "Ada", 1)),
+        shop.apply(set_contact(hold, "Ada", 1)),
         Err(Rejection::UnknownTicket)
     );
     let terms = Arc::new(Terms {
@@ -155,7 +149,7 @@ fn wrong_holders_are_refused_before_payment() {
     });
     shop.run(Service::SetPrivacy { terms });
     assert_eq!(
-        shop.apply(describe(hold, "Ada", 0)),
+        shop.apply(set_contact(hold, "Ada", 0)),
         Err(Rejection::DocumentNeeded)
     );
     assert_eq!(shop.sale.vault().live_count(), 0);
@@ -167,7 +161,7 @@ fn exchange_takes_a_new_contact_but_no_new_holder() {
     let old = check_out(&mut shop);
     shop.pay(old);
     let hold = shop.hold(1, 1, "");
-    shop.run(describe(hold, "Bob", 0));
+    shop.run(set_contact(hold, "Bob", 0));
     let (order, provider) = (OrderId(hold.0), charge().provider);
     let deal = Deal::Exchange {
         old,
@@ -228,12 +222,8 @@ fn latest_recipient_gets_each_code_and_each_change_of_the_event() {
     }
     // Each transfer or reissue increments the `generation` of the ticket's code.
     let gift = |generation| (OutboxTopic::Given { place, generation }, email("Eve"));
-    let passed_on = || {
-        (
-            OutboxTopic::GiftPassedOn { place, contact: 0 },
-            email("Bob"),
-        )
-    };
+    let passed_on_topic = OutboxTopic::GiftPassedOn { place, contact: 0 };
+    let passed_on = || (passed_on_topic, email("Bob"));
     assert_eq!(guest_messages(&shop.sale), [passed_on(), gift(2)]);
     shop.run(Command::ReissueTicket { order, place });
     shop.run(Service::PostponeEvent {
@@ -241,23 +231,12 @@ fn latest_recipient_gets_each_code_and_each_change_of_the_event() {
         answer_until_ms: START_MS,
     });
     shop.run(Service::SweepOrders);
-    assert_eq!(
-        guest_messages(&shop.sale),
-        [
-            passed_on(),
-            gift(3),
-            (OutboxTopic::GiftMoved { place }, email("Eve"))
-        ]
-    );
+    let moved = (OutboxTopic::GiftMoved { place }, email("Eve"));
+    assert_eq!(guest_messages(&shop.sale), [passed_on(), gift(3), moved]);
     shop.run(Service::CancelEvent);
     shop.run(Service::SweepOrders);
-    assert_eq!(
-        guest_messages(&shop.sale),
-        [
-            passed_on(),
-            (OutboxTopic::GiftCancelled { place }, email("Eve"))
-        ]
-    );
+    let cancelled = (OutboxTopic::GiftCancelled { place }, email("Eve"));
+    assert_eq!(guest_messages(&shop.sale), [passed_on(), cancelled]);
 }
 
 #[test]
@@ -286,9 +265,8 @@ fn visitors_are_notified_of_their_turn_and_of_returned_tickets() {
             weight: 1,
         }],
     };
-    shop.run(Command::SetPrices(
-        Shop::new("").sale.price_list().unwrap().1,
-    ));
+    let (_, prices) = Shop::new("").sale.price_list().unwrap();
+    shop.run(Command::SetPrices(prices));
     shop.run(Command::OpenRoom(Box::new(plan)));
     shop.now_ms += 1;
     let until_ms = shop.now_ms + 60_000;
@@ -318,16 +296,14 @@ fn visitors_are_notified_of_their_turn_and_of_returned_tickets() {
         visitor: VisitorId(2),
     });
     let mut expected = vec![(OutboxTopic::Admitted { until_ms }, email("Ada"))];
-    assert_eq!(
-        (&guest_messages(&shop.sale), shop.sale.vault().live_count()),
-        (&expected, 2)
-    );
+    assert_eq!(guest_messages(&shop.sale), expected);
+    assert_eq!(shop.sale.vault().live_count(), 2);
 
     // Releasing the hold makes room for Bob's party.
     shop.run(Command::ReleaseHold { hold });
     shop.run(Command::ReleaseVisitors { up_to: 9 });
     expected.push((OutboxTopic::AvailableAgain { until_ms }, email("Bob")));
     assert_eq!(guest_messages(&shop.sale), expected);
-    entries_after(&mut shop, 1);
+    purge_after_days(&mut shop, 1);
     assert_eq!(guest_messages(&shop.sale), []);
 }

@@ -168,6 +168,7 @@ fn refused_change_keeps_the_cart_and_its_price() {
     let online = event.hold(&[BasketItem::Seats(0, 3..4)]).unwrap();
     let own = hold(&mut event, complimentary(cart(0..2))).unwrap();
     hold(&mut event, replacing(own, cart(1..3))).unwrap();
+    // The house seat that left the cart is blocked again.
     assert_eq!(event.sale.counts().blocked, 1);
     assert!(hold(&mut event, replacing(own, complimentary(cart(0..4)))).is_err());
     assert_eq!(
@@ -176,10 +177,8 @@ fn refused_change_keeps_the_cart_and_its_price() {
     );
     assert_eq!(reserve(&mut event, online), Err(Rejection::UnknownHold));
     let order = sell(&mut event, own).unwrap();
-    assert_eq!(
-        (event.total(order), event.sale.counts().blocked),
-        (16_400, 1)
-    );
+    assert_eq!(event.total(order), 2 * 8_200);
+    assert_eq!(event.sale.counts().blocked, 1);
 }
 
 #[test]
@@ -197,14 +196,10 @@ fn reservation_lasts_until_it_is_collected_or_due() {
     assert!(hold(&mut event, replacing(collected, cart(2..4))).is_err());
     hold(&mut event, replacing(collected, cart(1..2))).unwrap();
     let order = sell(&mut event, collected).unwrap();
-    assert_eq!(
-        (event.sale.contact(order), event.sale.vault().live_count()),
-        (Some(&named("Ada")), 1)
-    );
+    assert_eq!(event.sale.contact(order), Some(&named("Ada")));
+    assert_eq!(event.sale.vault().live_count(), 1);
     event.now_ms += DAY_MS;
     assert_eq!(sell(&mut event, forgotten), Err(Rejection::HoldExpired));
-    assert_eq!(
-        (event.sale.reservations().len(), event.sale.counts().blocked),
-        (0, 1)
-    );
+    assert_eq!(event.sale.reservations().len(), 0);
+    assert_eq!(event.sale.counts().blocked, 1);
 }

@@ -73,11 +73,9 @@ fn sell(shop: &mut Shop, quantity: u16, is_complimentary: bool) -> OrderId {
 
 /// Returns the net amount that the counter has collected by this payment method.
 fn takings(shop: &Shop, method: Method) -> i64 {
-    shop.sale
-        .all_till_entries()
-        .filter(|it| it.tender.method == method)
-        .map(|it| it.amount)
-        .sum()
+    let entries = shop.sale.all_till_entries();
+    let by_method = entries.filter(|it| it.tender.method == method);
+    by_method.map(|it| it.amount).sum()
 }
 
 /// Refunds tickets at the counter. The sale refuses if `amount` is not the refund that it computes.
@@ -184,25 +182,14 @@ fn begin_rebooking(
 
 /// Completes an exchange between events, and returns whether the old event agreed to it.
 fn finish_rebooking(old: &mut Shop, new: &mut Shop, trade_in: &TradeIn) -> bool {
-    apply_twice(
-        old,
-        RebookStep::Decide {
-            trade_in: Box::new(trade_in.clone()),
-        },
-    );
-    let is_agreed = old
-        .sale
-        .rebooked(trade_in.order, trade_in.new_order)
-        .unwrap()
-        .reversal
-        .is_some();
-    apply_twice(
-        new,
-        RebookStep::Finish {
-            order: trade_in.new_order,
-            is_agreed,
-        },
-    );
+    let decide = RebookStep::Decide {
+        trade_in: Box::new(trade_in.clone()),
+    };
+    apply_twice(old, decide);
+    let order = trade_in.new_order;
+    let decision = old.sale.rebooked(trade_in.order, order).unwrap();
+    let is_agreed = decision.reversal.is_some();
+    apply_twice(new, RebookStep::Finish { order, is_agreed });
     assert!(new.sale.after_sale_header().rebookings.is_empty());
     is_agreed
 }
@@ -228,6 +215,7 @@ fn void_undoes_only_a_whole_fresh_counter_sale() {
     refund(&mut shop, fresh, &[], RefundTerms::Void, 20_600).unwrap();
     shop.now_ms += 1;
     assert!(is_refused(&mut shop, stale));
+    // The two remaining tickets and the exchange fee.
     assert_eq!(takings(&shop, Method::Cash), 20_800);
     assert!(!shop.sale.has_debts());
 }
@@ -252,10 +240,8 @@ fn refund_pays_the_quoted_amount_by_the_original_method() {
         refund(&mut shop, order, &[1], RefundTerms::Policy, 5_000).unwrap();
         refund(&mut shop, order, &[2], RefundTerms::Full, 10_300).unwrap();
     }
-    assert_eq!(
-        (takings(&shop, Method::Cash), shop.owed(online)),
-        (15_600, 15_300)
-    );
+    assert_eq!(takings(&shop, Method::Cash), 3 * 10_300 - 15_300);
+    assert_eq!(shop.owed(online), 15_300);
 }
 
 #[test]
@@ -300,13 +286,12 @@ fn erasing_a_buyer_erases_the_notes_of_all_their_orders() {
     }
     let has_notes = |shop: &Shop| {
         [order, successor, other].map(|it| {
-            shop.sale
-                .vault()
-                .envelope(shop.sale.reversals(it)[0].note)
-                .is_some()
+            let note = shop.sale.reversals(it)[0].note;
+            shop.sale.vault().envelope(note).is_some()
         })
     };
     assert_eq!(has_notes(&shop), [true; 3]);
+    // Envelope 0 has the first buyer's contact.
     shop.run(Service::EraseEnvelopes { numbers: vec![0] });
     assert_eq!(has_notes(&shop), [false, false, true]);
 }

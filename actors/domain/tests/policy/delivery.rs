@@ -31,16 +31,12 @@ fn buy_with_address(shop: &mut Shop) -> OrderId {
 }
 
 fn destinations(shop: &Shop) -> Vec<&str> {
-    shop.sale
-        .after_sale_header()
-        .positions
-        .iter()
-        .map(|it| &*it.destination)
-        .collect()
+    let cursors = &shop.sale.after_sale_header().positions;
+    cursors.iter().map(|it| &*it.destination).collect()
 }
 
 /// Returns the delivery progress of the first destination.
-fn position(shop: &Shop) -> &OutboxCursor {
+fn cursor(shop: &Shop) -> &OutboxCursor {
     &shop.sale.after_sale_header().positions[0]
 }
 
@@ -117,10 +113,8 @@ fn undelivered_messages_survive_a_new_default_and_a_policy_that_names_it() {
     set_default(&mut shop, "relay");
     set_default(&mut shop, "mail");
     shop.set_policy("notifications = ['mail']");
-    assert_eq!(
-        (&position(&shop).retrying, &position(&shop).failed),
-        (&attempts.retrying, &attempts.failed)
-    );
+    assert_eq!(cursor(&shop).retrying, attempts.retrying);
+    assert_eq!(cursor(&shop).failed, attempts.failed);
     assert_eq!(shop.sale.pending_destinations().count(), 1);
 }
 
@@ -137,14 +131,9 @@ fn a_correction_queues_the_same_message_and_no_other() {
         shop.sale.contact(attempts.failed[0].order.unwrap()),
         contact.as_ref()
     );
-    assert_eq!(
-        (
-            position(&shop).oldest_waiting(),
-            position(&shop).failed_count(),
-            shop.sale.outbox_len()
-        ),
-        (0, 0, 2)
-    );
+    assert_eq!(cursor(&shop).oldest_waiting(), 0);
+    assert_eq!(cursor(&shop).failed_count(), 0);
+    assert_eq!(shop.sale.outbox_len(), 2);
 }
 
 #[test]
@@ -168,10 +157,8 @@ fn a_late_record_undoes_neither_a_dismissal_nor_a_redelivery() {
         next: 0,
     });
     shop.run(late);
-    assert_eq!(
-        (position(&shop).next, position(&shop).failed_count()),
-        (0, 0)
-    );
+    assert_eq!(cursor(&shop).next, 0);
+    assert_eq!(cursor(&shop).failed_count(), 0);
 }
 
 #[test]
@@ -184,6 +171,7 @@ fn resent_confirmation_is_a_new_message_with_its_own_delivery() {
     let attempts = Attempts {
         destination: "mail".into(),
         next: 3,
+        // These are sequences. 0 and 99 do not exist, and must be ignored.
         delivered: vec![0, 2, 3, 99],
         channel: 1,
         ..Attempts::default()

@@ -28,14 +28,8 @@ fn check_entry(rules: &str, kind: &str, scans: &[Scan]) -> Result<(), EntryViola
         .unwrap()
         .entry;
     let (last, before) = scans.split_last().unwrap();
-    entry.evaluate(
-        TicketClass {
-            kind,
-            section: Some(0),
-        },
-        before,
-        last,
-    )
+    let section = Some(0);
+    entry.evaluate(TicketClass { kind, section }, before, last)
 }
 
 /// The file gives each rule in pretix's JSON logic. This test restates it as a policy.
@@ -131,11 +125,8 @@ fn festival_day_ends_at_its_local_hour_across_a_clock_change() {
     for six in ["2026-10-24T06:00:00+02:00", "2026-10-25T06:00:00+01:00"] {
         let six_ms = parse_time(six).unwrap() as u64;
         let reenter = |at_ms| {
-            check_entry(
-                rules,
-                "",
-                &[scan("a", six_ms - 10 * HOUR_MS), scan("a", at_ms)],
-            )
+            let previous_evening = scan("a", six_ms - 10 * HOUR_MS);
+            check_entry(rules, "", &[previous_evening, scan("a", at_ms)])
         };
         assert_eq!(
             [reenter(six_ms - 1), reenter(six_ms)],
@@ -151,13 +142,9 @@ fn conflicts_are_independent_of_upload_order_and_repeats() {
         let mut shop = Shop::new("entry.in_and_out = true");
         shop.buy(1, "");
         for at in sequence.repeat(2) {
-            let scan = Scan {
-                is_offline: true,
-                ..scan(
-                    ["north", "out", "east", "south"][at],
-                    shop.now_ms - HOUR_MS + at as u64,
-                )
-            };
+            let gate = ["north", "out", "east", "south"][at];
+            let mut scan = scan(gate, shop.now_ms - HOUR_MS + at as u64);
+            scan.is_offline = true;
             shop.run(Service::RecordScan {
                 ticket,
                 generation: 0,

@@ -1,7 +1,7 @@
 //! Tests that exchanges and resales preserve a purchase's discounts and refund terms, and never duplicate them.
 //!
 //! A `Deal` creates a new order from existing tickets. A `place` is the index of a ticket within its order. Some tests
-//! also run at log level 2, whose older results must stay the same for replay.
+//! run at log levels (command versions) 3 and 2, because the older results must stay the same for replay.
 //!
 //! `Shop` is the fixture: `buy` takes a quantity and a promo code, `hold` takes a section before those, and `run`
 //! applies a command that must succeed. Amounts are in cents. `owed` is the refund that is due to an order's card. A
@@ -44,12 +44,9 @@ fn spent(shop: &Shop) -> i64 {
             Account::Provider { .. } | Account::Partner { .. } | Account::RefundsDue { .. }
         )
     };
-    shop.sale
-        .ledger()
-        .balances()
-        .filter(|leg| is_payment(leg.account))
-        .map(|leg| leg.amount)
-        .sum()
+    let balances = shop.sale.ledger().balances();
+    let payments = balances.filter(|leg| is_payment(leg.account));
+    payments.map(|leg| leg.amount).sum()
 }
 
 /// Makes a deal for which the partner collects the payment.
@@ -107,7 +104,7 @@ fn face_value(shop: &Shop, order: OrderId, place: u16) -> i64 {
     shop.sale.price_of_order(order).unwrap().price.tickets[at].price / 5 * 5
 }
 
-/// Resells a ticket to its own buyer at face value.
+/// Resells a ticket to its own buyer at face value. `_section` gives it the same signature as the exchanges.
 fn resell_to_self(
     shop: &mut Shop,
     order: OrderId,
@@ -234,6 +231,7 @@ fn split_orders_are_one_use_until_the_last_ticket_is_returned() {
                 let old = shop.buy(2, "X");
                 let new = split(&mut shop, old, 0, 0).unwrap();
                 assert_eq!(price_with_code(&shop), next_price, "{limit}");
+                // An empty list of tickets refunds the whole order.
                 shop.refund(old, &[]).unwrap();
                 assert_eq!(price_with_code(&shop), next_price, "{limit}");
                 shop.refund(new, &[]).unwrap();

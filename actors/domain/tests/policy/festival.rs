@@ -172,6 +172,7 @@ fn returned_pass_frees_its_days_and_cannot_leave_camping_alone() {
             BasketItem::Standing(camping, 1),
         ])
         .unwrap();
+    // Tickets 0 and 1 are the passes, at 180.00 each. Ticket 3 is camping, at 35.00.
     assert_eq!(event.refund(order, &[0]), Ok(18_000));
     assert_eq!(
         ["Friday", "Sunday", "Weekend"].map(|name| event.left(name)),
@@ -179,13 +180,8 @@ fn returned_pass_frees_its_days_and_cannot_leave_camping_alone() {
     );
     assert_eq!(event.refund(order, &[1]), alone.map(|_: OrderId| 0));
     assert_eq!(event.refund(order, &[1, 3]), Ok(21_500));
-    assert_eq!(
-        (
-            event.sale.counts().sold,
-            event.sale.after_sale_header().tally.returned
-        ),
-        (1, 3)
-    );
+    assert_eq!(event.sale.counts().sold, 1);
+    assert_eq!(event.sale.after_sale_header().tally.returned, 3);
 }
 
 #[test]
@@ -299,7 +295,7 @@ fn batch_is_limited_by_start_time_channel_and_count() {
     let mut event = TestEvent::example("festival", rules, "2083-01-10T08:59Z").open();
     let section = event.section("Weekend");
     let weekend = |event: &TestEvent, count| [event.standing("Weekend", count)];
-    let from = |text| {
+    let not_on_sale_until = |text| {
         Err(SectionNotOnSale {
             section,
             from_ms: at(text),
@@ -307,20 +303,24 @@ fn batch_is_limited_by_start_time_channel_and_count() {
     };
     // The first batch is a presale of 300 passes in channel 2. The public batch opens a week later.
     event.channel = 2;
-    assert_eq!(event.buy(&weekend(&event, 1)), from("2083-01-10T09:00Z"));
-    // Only VIP passes and tables are on sale, so a waiting room would admit visitors only for those.
     assert_eq!(
-        event.sale.tickets_left(event.now_ms),
-        (150 + 72, 1_200 + 6_000)
+        event.buy(&weekend(&event, 1)),
+        not_on_sale_until("2083-01-10T09:00Z")
     );
+    // Only VIP passes and tables are on sale, so a waiting room would admit visitors only for those.
+    let (on_sale, on_sale_later) = event.sale.tickets_left(event.now_ms);
+    assert_eq!((on_sale, on_sale_later), (150 + 72, 1_200 + 6_000));
     event.now_ms = at("2083-01-10T09:00Z");
     event.buy(&weekend(&event, 299)).unwrap();
     assert_eq!(
         event.buy(&[weekend(&event, 1), weekend(&event, 1)].concat()),
-        from("2083-01-17T09:00Z")
+        not_on_sale_until("2083-01-17T09:00Z")
     );
     event.channel = 1;
-    assert_eq!(event.buy(&weekend(&event, 1)), from("2083-01-17T09:00Z"));
+    assert_eq!(
+        event.buy(&weekend(&event, 1)),
+        not_on_sale_until("2083-01-17T09:00Z")
+    );
     event.now_ms = at("2083-01-17T09:00Z");
     event.buy(&weekend(&event, 2)).unwrap();
     assert!(matches!(

@@ -110,6 +110,7 @@ fn incomplete_group_is_fully_refunded_at_its_founders_deadline() {
 fn group_ticket_cannot_bypass_refund_tiers_or_the_group_size() {
     let mut event = festival(SaleRules::default());
     let policy = crate::policy::test_event::file("policies", "festival");
+    // Comment out the policy's `never` setting, so that it does not cause the rejections below.
     event.set_policy(&policy.replace("never = ", "# ")).unwrap();
     let old = event.buy(&[event.standing("Weekend", 1)]).unwrap();
     assert_eq!(join(&mut event, old, "g"), Err(NotForGroups));

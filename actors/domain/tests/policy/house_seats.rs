@@ -58,14 +58,10 @@ fn house_seat_is_blocked_again_however_it_comes_back() {
                 }
             }
         }
-        assert!(
-            event.hold(&[BasketItem::Seats(0, 1..2)]).is_err(),
-            "{ending}"
-        );
-        assert!(
-            event.hold(&[BasketItem::Seats(0, 2..3)]).is_ok(),
-            "{ending}"
-        );
+        let house_seat = event.hold(&[BasketItem::Seats(0, 1..2)]);
+        assert!(house_seat.is_err(), "{ending}");
+        let public_seat = event.hold(&[BasketItem::Seats(0, 2..3)]);
+        assert!(public_seat.is_ok(), "{ending}");
         assert_eq!(event.sale.blocked_by_purpose(), before, "{ending}");
     }
 }
@@ -110,10 +106,8 @@ fn held_house_seat_of_an_unblocked_purpose_becomes_public_on_release() {
     let released = event.apply(Command::UnblockPurpose {
         purpose: "Director",
     });
-    assert_eq!(
-        (released.unwrap().seats(), event.sale.counts().held),
-        (1, 1)
-    );
+    assert_eq!(released.unwrap().seats(), 1);
+    assert_eq!(event.sale.counts().held, 1);
     event.run(Command::ReleaseHold { hold });
     assert_eq!(event.sale.counts().free, 6);
 }

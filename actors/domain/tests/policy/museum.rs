@@ -18,6 +18,7 @@ fn museum() -> TestEvent {
 fn slot_sells_and_admits_only_within_its_local_time_windows() {
     let mut event = museum();
     let order = event.buy(&[event.standing(SLOT, 2)]).unwrap();
+    // A ticket admits once, from 10 minutes before the slot until 30 minutes after its start. The sale ends at 11:15.
     assert!(!event.enters(order, 0, "door", "2083-03-02T10:49+01:00"));
     assert!(event.enters(order, 0, "door", "2083-03-02T10:50+01:00"));
     assert!(!event.enters(order, 0, "door", "2083-03-02T10:51+01:00"));
@@ -63,10 +64,10 @@ fn annual_pass_admits_once_a_day_on_twelve_days() {
 
 #[test]
 fn plan_may_have_1000_slots_but_not_1100() {
-    let sketch = |times: u32| {
+    let plan_for_100_days = |slots_per_day: u32| {
         let days =
             (1..=10).flat_map(|month| (1..=10).map(move |day| format!("'2083/{month}/{day}'")));
-        let times = (0..times).map(|hour| format!("'{}:30'", 8 + hour));
+        let times = (0..slots_per_day).map(|hour| format!("'{}:30'", 8 + hour));
         let days = days.collect::<Vec<_>>().join(",");
         let times = times.collect::<Vec<_>>().join(",");
         format!(
@@ -74,9 +75,21 @@ fn plan_may_have_1000_slots_but_not_1100() {
         )
     };
     let (policy, now) = (file("policies", "museum"), "2082-12-01T00:00Z");
-    let event = TestEvent::new("museum", &sketch(10), &policy, SaleRules::default(), now);
+    let event = TestEvent::new(
+        "museum",
+        &plan_for_100_days(10),
+        &policy,
+        SaleRules::default(),
+        now,
+    );
     assert_eq!(event.left("Entry 2083-10-09 08:30"), 5);
-    let event = TestEvent::new("museum", &sketch(11), "", SaleRules::default(), now);
+    let event = TestEvent::new(
+        "museum",
+        &plan_for_100_days(11),
+        "",
+        SaleRules::default(),
+        now,
+    );
     let error = event.parse_policy(&policy).unwrap_err();
     assert!(error.contains("the plan has 1100"));
 }

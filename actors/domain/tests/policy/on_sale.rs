@@ -295,10 +295,8 @@ impl Case {
         };
         let early = self.shop.sale.early_rejection(&request, self.shop.now_ms);
         let outcome = self.shop.apply(request.command);
-        assert_eq!(
-            early,
-            outcome.err().filter(|_| "NEG".contains(letter(outcome)))
-        );
+        let expected = outcome.err().filter(|_| "NEG".contains(letter(outcome)));
+        assert_eq!(early, expected);
         outcome
     }
 }
@@ -391,10 +389,8 @@ fn a_season_part_is_returned_alone_only_after_a_postponement() {
         let refund = |shop: &Shop| {
             let quote = shop.sale.quote_return(order, &[], PARTNER, shop.now_ms);
             assert_eq!(shop.clone().refund(order, &[]).err(), quote.err());
-            assert_eq!(
-                shop.clone().apply(Command::CancelOrder { order }).err(),
-                quote.err()
-            );
+            let cancelled = shop.clone().apply(Command::CancelOrder { order });
+            assert_eq!(cancelled.err(), quote.err());
             quote.map(|quote| quote.refund)
         };
         assert_eq!(refund(&shop), refused);
@@ -444,22 +440,22 @@ fn every_operation_respects_the_sales_window() {
 
 #[test]
 fn an_entry_rule_that_misses_the_event_is_noticed() {
-    let is_late = |rule: &str| {
+    let misses = |rule: &str| {
         let policy = format!("time_zone = 'Europe/Berlin'\n[[entry]]\n{rule}");
         Shop::at_level(NEWEST_LEVEL, PRICES, &policy)
             .sale
             .has_entry_only_after_event()
     };
-    assert!(is_late("from = 2028-01-01T00:00:00Z"));
-    assert!(!is_late(
+    assert!(misses("from = 2028-01-01T00:00:00Z"));
+    assert!(!misses(
         "from = 2028-01-01T00:00:00Z\nuntil = 2028-01-02T00:00:00Z"
     ));
-    assert!(!is_late("types = 'adult'"));
+    assert!(!misses("types = 'adult'"));
     // An event without an end lasts 24 hours, here from Friday to Saturday.
     let days = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
     let missed = days
         .iter()
-        .filter(|day| is_late(&format!("weekdays = ['{day}']")));
+        .filter(|day| misses(&format!("weekdays = ['{day}']")));
     assert_eq!(missed.count(), 5);
 }
 

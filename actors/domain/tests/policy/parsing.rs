@@ -143,6 +143,7 @@ fn empty_lists_and_impossible_periods_are_errors_only_in_strict_mode() {
 
 #[test]
 fn never_list_without_tiers_restricts_only_its_types() {
+    // Log level 2 keeps the old rule, under which a `never` list without refund tiers forbids every return.
     for (level, never, refund) in [
         (3, "child", Some(11_000)),
         (3, "adult", None),

@@ -34,11 +34,8 @@ impl Shop {
             *actual.entry(kind.into()).or_default() += leg.amount;
         }
         let legs = legs.split(", ").map(|leg| leg.split_once(' ').unwrap());
-        assert_eq!(
-            actual,
-            legs.map(|(name, amount)| (name.into(), amount.parse().unwrap()))
-                .collect()
-        );
+        let expected = legs.map(|(name, amount)| (name.into(), amount.parse().unwrap()));
+        assert_eq!(actual, expected.collect());
     }
 
     fn record(&mut self, transfer: Transfer, amount: i64) -> &Shop {
@@ -72,7 +69,8 @@ fn refund_that_fails_after_confirmation_is_due_again() {
     let (mut shop, order) = sell_one();
     shop.refund(order, &[]).unwrap();
     shop.assert_posted("Organiser 7600, Partner 400, Tax 560, RefundsDue -8560");
-    // Attempt 0 is confirmed and then fails. A stale confirmation of it posts nothing, and attempt 1 succeeds.
+    // Attempt 0 is confirmed and then fails. A stale confirmation of it posts nothing, so the third row repeats the
+    // posting of the second. Then attempt 1 succeeds.
     for (number, is_done, legs) in [
         (0, true, "RefundsDue 8560, Provider -8560"),
         (0, false, "Provider 8560, RefundsDue -8560"),
@@ -120,6 +118,7 @@ fn a_partial_refund_keeps_its_time_until_it_gets_a_new_number() {
 #[test]
 fn upgrade_posts_the_difference() {
     let (mut shop, old) = sell_one();
+    // An empty list of `places` means all tickets of the order.
     let places = vec![];
     let new = shop.deal(Deal::Exchange { old, places }, 1).unwrap();
     assert!(shop.sale.tickets(old).is_ok() && shop.sale.tickets(new).is_err());
@@ -186,10 +185,9 @@ fn each_payout_is_posted_once() {
     shop.run(payout(9_500));
     shop.assert_posted("Organiser 9500, Bank -9500");
     shop.record(Transfer::PartnerPaid { partner: PARTNER }, 500);
-    assert_eq!(
-        (shop.apply(payout(9_500)), shop.apply(payout(1))),
-        (Ok(()), Err(Rejection::ReferenceInUse))
-    );
+    // Neither a retry nor a reuse of the reference posts anything, so the partner's payout stays the latest posting.
+    assert_eq!(shop.apply(payout(9_500)), Ok(()));
+    assert_eq!(shop.apply(payout(1)), Err(Rejection::ReferenceInUse));
     shop.assert_posted("Partner 500, Bank -500");
 }
 

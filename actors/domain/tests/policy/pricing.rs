@@ -3,9 +3,8 @@
 //! A price list's `step` is its rounding increment. An amount that is not a multiple of it is *off the step*.
 //!
 //! A `level` is the version of the log's rules; older levels keep their old results so that old logs replay. `Shop` is
-//! the fixture: `buy` takes a quantity and a promo code, `hold` takes a section before those, and `run` applies a
-//! command that must succeed. `refund` takes the indexes of tickets within an order. Amounts are in cents. An `QuoteQuery`
-//! asks for a quote, with one `PriceLocation` per ticket.
+//! the fixture: `buy` takes a quantity and a promo code, `refund` takes the indexes of tickets within an order, and
+//! `run` applies a command that must succeed. Amounts are in cents.
 
 use std::sync::Arc;
 
@@ -61,37 +60,18 @@ fn orders_keep_their_arithmetic_across_the_upgrade() {
 #[test]
 fn add_ons_count_only_for_rules_that_ask_for_them() {
     // The basket has two tickets and two add-ons of the type `add_on`. `expected` is its total at levels 2 and 3.
+    let four_or_more = "kind = 'percent', off = 10, min_count = 4";
+    let two_or_more = "kind = 'percent', off = 10, min_count = 2";
+    let three_for_two = "kind = 'cheapest', group = 3, types = 'adult'";
+    let adults_bundle = "kind = 'bundle', of = { adult = 4 }, price = 200";
+    let car_bundle = "kind = 'bundle', of = { adult = 2, car = 1 }, price = 200";
     for (rule, add_on, expected) in [
-        (
-            "kind = 'percent', off = 10, min_count = 4",
-            "adult",
-            [19_800, 22_000],
-        ),
-        (
-            "kind = 'percent', off = 10, min_count = 4",
-            "car",
-            [19_800, 22_000],
-        ),
-        (
-            "kind = 'percent', off = 10, min_count = 2",
-            "adult",
-            [19_800, 19_800],
-        ),
-        (
-            "kind = 'cheapest', group = 3, types = 'adult'",
-            "adult",
-            [21_000, 22_000],
-        ),
-        (
-            "kind = 'bundle', of = { adult = 4 }, price = 200",
-            "adult",
-            [20_000, 22_000],
-        ),
-        (
-            "kind = 'bundle', of = { adult = 2, car = 1 }, price = 200",
-            "car",
-            [21_000, 21_000],
-        ),
+        (four_or_more, "adult", [19_800, 22_000]),
+        (four_or_more, "car", [19_800, 22_000]),
+        (two_or_more, "adult", [19_800, 19_800]),
+        (three_for_two, "adult", [21_000, 22_000]),
+        (adults_bundle, "adult", [20_000, 22_000]),
+        (car_bundle, "car", [21_000, 21_000]),
     ] {
         let prices = format!("{BASE}rule = {{ id = 'group', {rule} }}");
         let tickets = ["adult", add_on].map(|kind| TicketChoice {
@@ -99,7 +79,7 @@ fn add_ons_count_only_for_rules_that_ask_for_them() {
             count: 2,
         });
         for has_sections in [true, false] {
-            let enquiry = QuoteQuery {
+            let query = QuoteQuery {
                 now_ms: 0,
                 partner: PARTNER,
                 channel: ChannelId(1),
@@ -108,6 +88,7 @@ fn add_ons_count_only_for_rules_that_ask_for_them() {
                     tickets: tickets.into(),
                     ..PurchaseOptions::default()
                 },
+                // Two tickets in category A, and two add-ons in category C.
                 spots: &[0, 0, 2, 2].map(|category| PriceLocation {
                     category,
                     section: has_sections.then_some(category),
@@ -115,7 +96,7 @@ fn add_ons_count_only_for_rules_that_ask_for_them() {
             };
             let totals = [2, 3].map(|level| {
                 let shop = Shop::at_level(level, &prices, "addition = { section = 'C' }");
-                shop.sale.quote(&enquiry, |_| {}).unwrap().price.total
+                shop.sale.quote(&query, |_| {}).unwrap().price.total
             });
             assert_eq!(totals, expected, "{rule}");
         }
@@ -201,11 +182,8 @@ fn add_on_follows_the_slot_of_its_ticket_in_holds_and_previews() {
         let lines = Vec::from_iter(lines);
         let order = event.buy(&lines).unwrap();
         let paid = event.sale.price_of_order(order).unwrap().price.total;
-        assert_eq!(
-            [preview.total, paid],
-            [total; 2],
-            "{conditions}: {sections:?}"
-        );
+        assert_eq!(preview.total, total, "{conditions}: {sections:?}");
+        assert_eq!(paid, total, "{conditions}: {sections:?}");
     }
 }
 
@@ -213,7 +191,7 @@ fn add_on_follows_the_slot_of_its_ticket_in_holds_and_previews() {
 fn quote_without_a_section_uses_the_slots_on_sale() {
     let (event, _) = exhibition("slot.weekdays = 6");
     let quote = |now| {
-        let enquiry = QuoteQuery {
+        let query = QuoteQuery {
             now_ms: at(now),
             partner: PARTNER,
             channel: ChannelId(1),
@@ -224,11 +202,10 @@ fn quote_without_a_section_uses_the_slots_on_sale() {
                 section: None,
             }],
         };
-        event
-            .sale
-            .quote(&enquiry, |_| {})
-            .map(|priced| priced.price.total)
+        let quote = event.sale.quote(&query, |_| {});
+        quote.map(|priced| priced.price.total)
     };
+    // Before Tuesday, its full price is quoted. Then only Saturday's half price remains, and finally nothing.
     assert_eq!(quote("2083-03-01T10:00Z"), Ok(2_000));
     assert_eq!(quote("2083-03-03T10:00Z"), Ok(1_000));
     assert!(matches!(
@@ -239,6 +216,7 @@ fn quote_without_a_section_uses_the_slots_on_sale() {
 
 #[test]
 fn equal_baskets_of_one_batch_use_up_their_discounts() {
+    // Each order has two tickets. Every rule runs out with the fourth order, whose total is `last_discounted`.
     for (rule, last_discounted) in [
         ("kind = 'first', until_sold = 7, price = 80", 18_000),
         ("kind = 'percent', off = 20, uses = 4", 16_000),
@@ -270,10 +248,8 @@ fn fee_off_the_step_is_returned_with_its_ticket() {
         let mut shop = Shop::at_level(level, &prices, policy);
         let order = shop.buy(2, "");
         shop.assert_posted("Provider 20300, Organiser -20000, FeeIncome -300");
-        assert_eq!(
-            [0, 1].map(|place| shop.refund(order, &[place]).unwrap()),
-            expected
-        );
+        let refunds = [0, 1].map(|ticket| shop.refund(order, &[ticket]).unwrap());
+        assert_eq!(refunds, expected);
     }
 }
 

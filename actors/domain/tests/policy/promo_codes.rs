@@ -47,8 +47,9 @@ fn set_prices(shop: &mut Shop, text: &str, source: String) -> Result<(), Rejecti
     shop.apply(Command::SetPrices(Arc::new(PriceList { list, source })))
 }
 
-/// Holds one ticket. Returns its price in euros, and why codes had no effect.
-fn hold(shop: &mut Shop, kind: &str, codes: &str) -> Result<(i64, Vec<CodeState>), Rejection> {
+/// Holds one ticket of type `kind` ("" for the default) with space-separated `codes`. Returns its price in euros, and
+/// why codes had no effect.
+fn hold_one(shop: &mut Shop, kind: &str, codes: &str) -> Result<(i64, Vec<CodeState>), Rejection> {
     let options = PurchaseOptions {
         tickets: vec![TicketChoice {
             kind: ShortString::new(kind).unwrap(),
@@ -90,12 +91,15 @@ fn one_place(section: u16) -> SeatRun {
 fn hold_reserves_its_code_until_it_ends() {
     let shop = &mut shop();
     let first = shop.hold(0, 1, "a");
-    assert_eq!(hold(shop, "", "A"), Ok((100, vec![CodeState::UsedUp])));
-    assert_eq!(hold(shop, "", "A B"), Ok((50, vec![CodeState::UsedUp])));
+    assert_eq!(hold_one(shop, "", "A"), Ok((100, vec![CodeState::UsedUp])));
+    assert_eq!(hold_one(shop, "", "A B"), Ok((50, vec![CodeState::UsedUp])));
     shop.run(Command::ReleaseHold { hold: first });
-    assert_eq!(hold(shop, "", "A A"), Ok((50, vec![])));
+    assert_eq!(hold_one(shop, "", "A A"), Ok((50, vec![])));
     shop.now_ms += DAY_MS;
-    assert_eq!(hold(shop, "", "A B"), Ok((50, vec![CodeState::Redundant])));
+    assert_eq!(
+        hold_one(shop, "", "A B"),
+        Ok((50, vec![CodeState::Redundant]))
+    );
     assert_eq!(uses(shop, "half", "B"), 0);
 }
 
@@ -103,12 +107,12 @@ fn hold_reserves_its_code_until_it_ends() {
 fn ticket_type_needs_a_code_with_a_use_left() {
     let shop = &mut shop();
     assert_eq!(
-        hold(shop, "adult", "G"),
+        hold_one(shop, "adult", "G"),
         Ok((100, vec![CodeState::TypeNotChosen]))
     );
-    assert_eq!(hold(shop, "guest", "G"), Ok((100, vec![])));
+    assert_eq!(hold_one(shop, "guest", "G"), Ok((100, vec![])));
     assert_eq!(
-        hold(shop, "guest", "A G"),
+        hold_one(shop, "guest", "A G"),
         Err(Rejection::CodeUsedUp { at: 1 })
     );
 }
@@ -119,7 +123,7 @@ fn code_without_effect_is_not_used() {
     let skipped = CodeState::Skipped {
         why: Skip::MinCount,
     };
-    assert_eq!(hold(shop, "", "T"), Ok((100, vec![skipped])));
+    assert_eq!(hold_one(shop, "", "T"), Ok((100, vec![skipped])));
     let (hold, seats) = (shop.hold(0, 3, "T"), SeatRuns::from_slice(&[one_place(0)]));
     assert!(shop.apply(Command::ReleaseSeats { hold, seats }).is_err());
     assert_eq!(uses(shop, "trio", "T"), 1);
@@ -202,19 +206,22 @@ fn late_payment_needs_its_code_to_be_available() {
 #[test]
 fn added_codes_and_their_uses_outlive_versions_and_removal() {
     let (shop, target) = (&mut shop(), Target::new(TargetKind::Rule, "waiting"));
-    assert_eq!(hold(shop, "", ""), Ok((100, vec![])));
+    assert_eq!(hold_one(shop, "", ""), Ok((100, vec![])));
     let add = Service::AddCodes {
         target: target.clone(),
         codes: [("w1".into(), "W-1".into())].into(),
     };
     shop.run(add.clone());
     set_prices(shop, &LIST.replace("A = 100", "A = 200"), String::new()).unwrap();
-    assert_eq!(hold(shop, "", "w1"), Ok((160, vec![])));
+    assert_eq!(hold_one(shop, "", "w1"), Ok((160, vec![])));
     shop.run(Service::RemoveCodes { target, keys: None });
-    assert_eq!(hold(shop, "", "w1"), Err(Rejection::UnknownCode { at: 0 }));
+    assert_eq!(
+        hold_one(shop, "", "w1"),
+        Err(Rejection::UnknownCode { at: 0 })
+    );
     set_prices(shop, LIST, String::new()).unwrap();
     shop.run(add);
-    assert_eq!(hold(shop, "", "w1"), Ok((100, vec![CodeState::UsedUp])));
+    assert_eq!(hold_one(shop, "", "w1"), Ok((100, vec![CodeState::UsedUp])));
 }
 
 #[test]

@@ -81,13 +81,16 @@ fn set_high_demand(shop: &mut Shop, is_on: bool) -> Result<(), Rejection> {
     })
 }
 
+/// Returns a person's envelope with a name and an identity document, whose tag differs from the name's.
+fn with_document(name: &str) -> Arc<Envelope> {
+    envelope(name, |tags, tag| {
+        (tags.name, tags.document) = (tag, tag ^ 1)
+    })
+}
+
 /// Joins the room with a party of these names, each with an identity document of its own.
 fn join(shop: &mut Shop, visitor: u128, names: &[&str]) -> Result<(), Rejection> {
-    let holders = names.iter().map(|name| {
-        envelope(name, |tags, tag| {
-            (tags.name, tags.document) = (tag, tag ^ 1)
-        })
-    });
+    let holders = names.iter().map(|name| with_document(name));
     shop.apply(Service::JoinWithNames {
         visitor: VisitorId(visitor),
         class: 0,
@@ -125,10 +128,8 @@ fn expired_visitor_can_leave_and_rejoin_from_level_3() {
             matches!(status.turn, QueueState::Admitted { .. }),
             shop.sale.has(Feature::RejoiningQueue)
         );
-        assert_eq!(
-            (room.visitor_counts().expired, room.visitor_counts().left),
-            (1, 0)
-        );
+        assert_eq!(room.visitor_counts().expired, 1);
+        assert_eq!(room.visitor_counts().left, 0);
         shuffle::verify(&room.evidence(), &room.evidence_entries()).unwrap();
     }
 }
@@ -172,10 +173,8 @@ fn evidence_of_high_demand_lists_aliases_that_each_visitor_can_check() {
 
     let restored = Sale::restore(shop.sale.export()).unwrap();
     let room = restored.room().unwrap();
-    assert_eq!(
-        (room.evidence(), room.evidence_entries()),
-        (evidence, lines)
-    );
+    assert_eq!(room.evidence(), evidence);
+    assert_eq!(room.evidence_entries(), lines);
 }
 
 #[test]
@@ -183,22 +182,18 @@ fn high_demand_tightens_the_rules_and_needs_an_empty_room() {
     let mut shop = with_lobby(NEWEST_LEVEL);
     set_high_demand(&mut shop, true).unwrap();
     let plan = shop.sale.room().unwrap().plan();
-    let lanes: Vec<_> = plan
-        .lanes
-        .iter()
-        .map(|lane| (lane.class, lane.weight))
-        .collect();
+    // Suspected bots (class 255) get one admission for every 1,000 of the other visitors.
+    let lanes = Vec::from_iter(plan.lanes.iter().map(|lane| (lane.class, lane.weight)));
     assert_eq!(lanes, [(Some(255), 1), (None, 1_000)]);
     assert_eq!((plan.pass_tickets, shop.sale.rules().buyer_limit), (4, 4));
     assert!(shop.sale.vault().terms().real_names);
 
+    // A document that is already on a ticket cannot queue, and tickets cannot be given away.
     join(&mut shop, 1, &["Ada"]).unwrap();
     set_high_demand(&mut shop, true).unwrap();
     admit(&mut shop);
     let order = shop.buy(1, "");
-    let holder = Some(envelope("Bob", |tags, tag| {
-        (tags.name, tags.document) = (tag, tag ^ 1)
-    }));
+    let holder = Some(with_document("Bob"));
     shop.run(Service::DescribeTicket {
         order,
         place: 0,
@@ -260,10 +255,8 @@ fn notify(shop: &mut Shop) -> Vec<Arc<Envelope>> {
     assert!(shop.sale.has_background_work() && shop.sale.is_sweep_due(shop.now_ms));
     shop.run(Service::SweepOrders);
     assert!(!shop.sale.is_sweep_due(shop.now_ms));
-    guest_messages(&shop.sale)
-        .into_iter()
-        .map(|(_, contact)| contact)
-        .collect()
+    let messages = guest_messages(&shop.sale);
+    messages.into_iter().map(|(_, contact)| contact).collect()
 }
 
 #[test]

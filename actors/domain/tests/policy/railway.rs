@@ -85,10 +85,8 @@ fn invalid_trip_and_release_of_one_leg_are_rejected() {
         event.trip = trip;
         assert_eq!(event.hold(&[best(1)]), Err(TripInvalid), "{trip:?}");
     }
-    assert_eq!(
-        event.hold(&[BasketItem::Seats(0, 0..1), BasketItem::Seats(1, 0..1)]),
-        Err(TripInvalid)
-    );
+    let legs_without_trip = [BasketItem::Seats(0, 0..1), BasketItem::Seats(1, 0..1)];
+    assert_eq!(event.hold(&legs_without_trip), Err(TripInvalid));
     event.trip = Some(("Hamburg", "Frankfurt"));
     let hold = event.hold(&[best(2)]).unwrap();
     let seats = SeatRuns::One(SeatRun {
@@ -96,32 +94,27 @@ fn invalid_trip_and_release_of_one_leg_are_rejected() {
         count: 2,
         first: 0,
     });
-    assert!(matches!(
-        event.apply(Command::ReleaseSeats { hold, seats }),
-        Err(NotWhole { .. })
-    ));
+    let release_one_leg = event.apply(Command::ReleaseSeats { hold, seats });
+    assert!(matches!(release_one_leg, Err(NotWhole { .. })));
 
     let sketch = "[[section]]\nname = 'Second'\nrows = 1\nseats = 1";
     let now = "2083-03-01T00:00Z";
-    let mut plain = TestEvent::new("railway", sketch, "", SaleRules::default(), now).open();
-    plain.trip = event.trip;
-    assert_eq!(plain.hold(&[best(1)]), Err(TripInvalid));
+    let mut without_stops = TestEvent::new("railway", sketch, "", SaleRules::default(), now).open();
+    without_stops.trip = event.trip;
+    assert_eq!(without_stops.hold(&[best(1)]), Err(TripInvalid));
 }
 
 #[test]
 fn short_trip_prefers_a_partly_sold_seat() {
     let mut event = train(1, 1, 2);
+    // With seat 1 sold up to Kassel, the next trip takes it too, which leaves seat 0 free for all six legs.
     travel(&mut event, (0, 2), BasketItem::Seats(0, 1..2)).unwrap();
     assert_eq!(travel(&mut event, (2, 3), best(1)).unwrap()[0].first, 1);
     assert_eq!(travel(&mut event, (0, 6), best(1)).unwrap().len(), 6);
-    assert!(matches!(
-        travel(&mut event, (1, 4), BasketItem::Seats(5, 1..2)),
-        Err(SeatTaken { .. })
-    ));
-    assert!(matches!(
-        travel(&mut event, (2, 4), best(1)),
-        Err(SoldOut { free: 0, .. })
-    ));
+    let chosen_seat = travel(&mut event, (1, 4), BasketItem::Seats(5, 1..2));
+    assert!(matches!(chosen_seat, Err(SeatTaken { .. })));
+    let any_seat = travel(&mut event, (2, 4), best(1));
+    assert!(matches!(any_seat, Err(SoldOut { free: 0, .. })));
 }
 
 #[test]
@@ -147,18 +140,11 @@ fn party_is_split_across_aisles_or_coaches_only_on_request() {
             free: 8
         })
     );
-    assert_eq!(
-        travel(&mut event, (0, 1), BasketItem::Split(3))
-            .unwrap()
-            .len(),
-        1
-    );
-    assert_eq!(
-        travel(&mut event, (0, 1), BasketItem::Split(5))
-            .unwrap()
-            .len(),
-        2
-    );
+    // The seats in each coach form one run.
+    let across_aisle = travel(&mut event, (0, 1), BasketItem::Split(3)).unwrap();
+    assert_eq!(across_aisle.len(), 1);
+    let across_coaches = travel(&mut event, (0, 1), BasketItem::Split(5)).unwrap();
+    assert_eq!(across_coaches.len(), 2);
 }
 
 #[test]

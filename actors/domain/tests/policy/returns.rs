@@ -235,13 +235,8 @@ fn lease_ends_only_with_a_report_or_an_accepted_risk() {
         Err(LeaseRunning { until_ms })
     );
     assert_eq!(shop.apply(end(0)), Err(RiskNotAccepted { unreported: 4 }));
-    assert_eq!(
-        (
-            shop.sale.counts().sold,
-            shop.sale.after_sale_counts(shop.now_ms).overdue_leases
-        ),
-        (5, 1)
-    );
+    assert_eq!(shop.sale.counts().sold, 5);
+    assert_eq!(shop.sale.after_sale_counts(shop.now_ms).overdue_leases, 1);
     shop.run(end(4));
     shop.assert_posted("Partner -42800, Organiser 40000, Tax 2800");
     // Ticket 1 is reported as sold after the lease has ended, so it is recorded as `lost`.
@@ -250,13 +245,8 @@ fn lease_ends_only_with_a_report_or_an_accepted_risk() {
         sold: vec![0, 1],
         is_last: true,
     });
-    assert_eq!(
-        (
-            shop.sale.counts().sold,
-            &shop.sale.lease(order).unwrap().lost
-        ),
-        (1, &vec![1])
-    );
+    assert_eq!(shop.sale.counts().sold, 1);
+    assert_eq!(shop.sale.lease(order).unwrap().lost, [1]);
 }
 
 #[test]

@@ -135,6 +135,8 @@ fn cancel_event(shop: &mut Shop) {
 
 #[test]
 fn full_refund_after_a_lost_discount_clears_all_shares() {
+    // Returning one of three tickets loses the discount, so nothing is refunded. Level 2 then reports the full price of
+    // the other two, although the buyer never paid it.
     for (return_level, cancel_level, price) in [(2, 2, 22_000), (2, 3, 11_000), (3, 3, 11_000)] {
         for buy in [Shop::buy, buy_in_cash] {
             let mut shop = Shop::at_level(return_level, PRICES, PARTIES);
@@ -142,15 +144,11 @@ fn full_refund_after_a_lost_discount_clears_all_shares() {
             assert_eq!(shop.refund(order, &[2]), Ok(0));
             refer(&mut shop, order).unwrap();
             shop.sale.raise_level(cancel_level);
-            assert_eq!(
-                (total(&shop, order), shop.sale.image().earnings().total),
-                (price, price)
-            );
+            let earned = shop.sale.image().earnings().total;
+            assert_eq!((total(&shop, order), earned), (price, price));
             cancel_event(&mut shop);
-            assert_eq!(
-                (total(&shop, order), total_refunded(&shop, order)),
-                (price, 11_000)
-            );
+            assert_eq!(total(&shop, order), price);
+            assert_eq!(total_refunded(&shop, order), 11_000);
             assert_eq!(shares(&shop).is_empty(), cancel_level == 3);
         }
     }
@@ -199,10 +197,8 @@ fn retained_fee_can_be_refunded_later() {
             assert_eq!(shop.sale.refundable(order), Ok(2_226));
             goodwill(&mut shop, order, 1_001).unwrap();
             goodwill(&mut shop, order, 1_225).unwrap();
-            assert_eq!(
-                (shares(&shop), total_refunded(&shop, order)),
-                (vec![], 9_930)
-            );
+            assert_eq!(shares(&shop), []);
+            assert_eq!(total_refunded(&shop, order), 9_930);
         }
     }
 }
@@ -216,14 +212,9 @@ fn voided_tickets_bring_no_refund_and_cost_the_platform_nothing() {
         places: vec![],
     });
     shop.assert_posted("Organiser 1000, Tax 70, PromotionCost -1070");
-    assert_eq!(
-        (
-            shop.owed(order),
-            shop.sale.retained_amount(order),
-            shop.sale.counts().sold
-        ),
-        (0, 9_930, 0)
-    );
+    assert_eq!(shop.owed(order), 0);
+    assert_eq!(shop.sale.retained_amount(order), 9_930);
+    assert_eq!(shop.sale.counts().sold, 0);
 }
 
 #[test]
@@ -233,10 +224,8 @@ fn refunds_are_multiples_of_the_step() {
     assert!(goodwill(&mut shop, order, 120).is_err());
     goodwill(&mut shop, order, 100).unwrap();
     let refunds = [0, 1, 2].map(|place| shop.refund(order, &[place]).unwrap());
-    assert_eq!(
-        (refunds.map(|refund| refund % 50), shop.owed(order)),
-        ([0; 3], 33_000)
-    );
+    assert_eq!(refunds.map(|refund| refund % 50), [0; 3]);
+    assert_eq!(shop.owed(order), 33_000);
 }
 
 #[test]
@@ -264,10 +253,8 @@ fn an_occupied_place_is_not_sold_again() {
             order,
             places: vec![],
         });
-        assert_eq!(
-            (shop.sale.counts().sold, disputed.sale.counts().sold),
-            (sold, sold)
-        );
+        assert_eq!(shop.sale.counts().sold, sold);
+        assert_eq!(disputed.sale.counts().sold, sold);
         shop.run(Command::ReopenSale);
         assert_eq!(shop.sale.counts().sold, 0);
     }
@@ -283,10 +270,8 @@ fn disputed_money_does_not_count_as_refunded() {
                 shop.refund(order, &[place]).unwrap();
             }
             lose_dispute(&mut shop, order, disputed);
-            assert_eq!(
-                (total_refunded(&shop, order), shares(&shop)),
-                (refunded, vec![])
-            );
+            assert_eq!(total_refunded(&shop, order), refunded);
+            assert_eq!(shares(&shop), []);
         }
     }
 }
@@ -340,10 +325,8 @@ fn unsold_leased_tickets_are_not_refunded() {
                 is_last,
             });
             cancel_event(&mut shop);
-            assert_eq!(
-                (total_refunded(&shop, order), shares(&shop)),
-                (tickets * 10_700, vec![])
-            );
+            assert_eq!(total_refunded(&shop, order), tickets * 10_700);
+            assert_eq!(shares(&shop), []);
         }
     }
 }
@@ -360,10 +343,8 @@ fn cash_and_vouchers_are_owed_until_they_are_settled() {
     cancel_event(&mut shop);
     assert_eq!(sell_voucher(&mut shop, 9, 1), Err(EventCancelled));
     assert_eq!(shop.sale.reversals(by_voucher)[0].to_voucher, 11_000);
-    let rows = shop
-        .sale
-        .debts()
-        .map(|it| (it.amount, it.partner, it.order, it.reference));
+    let debts = shop.sale.debts();
+    let rows = debts.map(|it| (it.amount, it.partner, it.order, it.reference));
     assert_eq!(
         Vec::from_iter(rows),
         [
@@ -372,21 +353,16 @@ fn cash_and_vouchers_are_owed_until_they_are_settled() {
             (500, None, None, "gift 8".into()),
         ]
     );
+    // After the first 60.00, only 50.00 of the buyer's debt is left for the second settlement.
     let debts = vec![(Creditor::Buyer { order }, 6_000); 2];
     assert_eq!(
         shop.apply(Service::SettleDebts { debts }),
         Err(AmountNotAllowed { most: 5_000 })
     );
-    let debts = shop
-        .sale
-        .debts()
-        .map(|it| (it.creditor, it.amount))
-        .collect();
+    let debts = Vec::from_iter(shop.sale.debts().map(|it| (it.creditor, it.amount)));
     shop.run(Service::SettleDebts { debts });
-    assert_eq!(
-        (shop.sale.has_debts(), shop.sale.ledger().balances().count()),
-        (false, 0)
-    );
+    assert!(!shop.sale.has_debts());
+    assert_eq!(shop.sale.ledger().balances().count(), 0);
 }
 
 #[test]

@@ -56,9 +56,7 @@ pub fn context() -> PolicyContext {
 }
 
 pub fn parse_time(text: &str) -> Option<i64> {
-    text.parse::<jiff::Timestamp>()
-        .ok()
-        .map(|at| at.as_millisecond())
+    Some(text.parse::<jiff::Timestamp>().ok()?.as_millisecond())
 }
 
 /// Returns the provider and reference that identify every test payment.

@@ -1,9 +1,8 @@
 //! Tests payments that take days (bank debits and transfers), and payments that end before their hold does.
 //!
 //! `Shop` is the fixture: `buy` takes a quantity and a promo code, `hold` takes a section before those, and `run`
-//! applies a command that must succeed. Amounts are in cents. A `PaymentNote` is a provider's status report, and a
-//! `SlowPaymentStage` is a kind of message to the buyer. A `level` is the version of the log's rules; older levels keep their
-//! old results so that old logs replay.
+//! applies a command that must succeed. Amounts are in cents. A `SlowPaymentStage` is a kind of message to the buyer. A
+//! `level` is the version of the log's rules; older levels keep their old results so that old logs replay.
 
 use domain::after_sale::SlowPaymentStage::{self, *};
 use domain::after_sale::{Deal, OutboxTopic};
@@ -29,12 +28,12 @@ const CARD: &str = "bank";
 const TRANSFER: &str = Payment::BANK_TRANSFER;
 const PRICE: i64 = 11_000;
 
-fn word(text: &str) -> ShortString {
+fn short_string(text: &str) -> ShortString {
     ShortString::new(text).unwrap()
 }
 
 fn start_payment(shop: &mut Shop, hold: HoldId, provider: &str) -> Result<OrderId, Rejection> {
-    let (order, provider) = (OrderId(shop.next_id()), word(provider));
+    let (order, provider) = (OrderId(shop.next_id()), short_string(provider));
     shop.apply(Service::DescribeCheckout {
         order,
         hold: Some(hold),
@@ -81,7 +80,7 @@ fn close(shop: &mut Shop, order: OrderId) {
 fn receive(shop: &mut Shop, order: OrderId, line: &str, money: Money) {
     let reference = PaymentReference::new(line.as_bytes()).unwrap();
     let charge = Box::new(ChargeName {
-        provider: word(TRANSFER),
+        provider: short_string(TRANSFER),
         reference,
     });
     shop.run(Command::RecordCharge {
@@ -122,7 +121,7 @@ fn messages(shop: &Shop) -> Vec<SlowPaymentStage> {
 }
 
 /// Returns whether the order has tickets, and how much is owed back.
-fn outcome(shop: &Shop, order: OrderId) -> (bool, i64) {
+fn tickets_and_refund(shop: &Shop, order: OrderId) -> (bool, i64) {
     let owed = payment(shop, order).charges.iter().map(Charge::owed).sum();
     (shop.sale.tickets(order).is_ok(), owed)
 }
@@ -147,7 +146,7 @@ fn transfer_from_provisional_time_keeps_its_days_across_the_gap() {
     advance(&mut shop, 6);
     assert!(shop.sale.hold(hold).is_some());
     receive(&mut shop, order, "line 1", euros(PRICE));
-    assert_eq!(outcome(&shop, order), (true, 0));
+    assert_eq!(tickets_and_refund(&shop, order), (true, 0));
 }
 
 #[test]
@@ -169,7 +168,7 @@ fn pending_debit_keeps_its_seats_even_if_the_report_follows_the_expiry() {
         assert_eq!(messages(&shop), [Started]);
         shop.run(Command::CloseSale);
         shop.pay(order);
-        assert_eq!(outcome(&shop, order), (true, 0));
+        assert_eq!(tickets_and_refund(&shop, order), (true, 0));
         assert_eq!(shop.sale.contact(order), Some(&email("Ada")));
     }
 }
@@ -183,7 +182,7 @@ fn debit_keeps_seats_no_longer_than_the_organiser_allows() {
         advance(&mut shop, days);
         assert!(shop.sale.hold(hold).is_none() && payment(&shop, order).is_pending());
         shop.pay(order);
-        assert_eq!(outcome(&shop, order), (true, 0));
+        assert_eq!(tickets_and_refund(&shop, order), (true, 0));
     }
 }
 
@@ -205,7 +204,7 @@ fn failed_debit_leaves_a_day_for_another_method() {
     let second = start_payment(&mut shop, hold, CARD).unwrap();
     assert!(!payment(&shop, second).allows_slow());
     shop.pay(second);
-    assert_eq!(outcome(&shop, second), (true, 0));
+    assert_eq!(tickets_and_refund(&shop, second), (true, 0));
 }
 
 #[test]
@@ -218,7 +217,7 @@ fn abandoned_payment_cannot_take_the_hold_from_the_next() {
     advance(&mut shop, 3);
     receive(&mut shop, second, "a", euros(PRICE));
     assert_eq!(
-        [first, second].map(|it| outcome(&shop, it)),
+        [first, second].map(|it| tickets_and_refund(&shop, it)),
         [(false, PRICE), (true, 0)]
     );
 }
@@ -232,7 +231,7 @@ fn closed_payment_is_final_from_level_3() {
         close(&mut shop, order);
         shop.sale.raise_level(level);
         shop.pay(order);
-        assert_eq!(outcome(&shop, order), expected);
+        assert_eq!(tickets_and_refund(&shop, order), expected);
     }
 }
 
@@ -243,6 +242,7 @@ fn unpaid_transfer_is_reminded_once_and_lapses_after_the_grace() {
         payment(&shop, order).slow_deadline_ms(),
         shop.now_ms + 7 * DAY_MS
     );
+    // No provider is ever polled for a bank transfer.
     assert_eq!(shop.sale.payments_due(u64::MAX, 9, |_, _| true), []);
     advance(&mut shop, 4);
     receive(&mut shop, order, "part", euros(1_000));
@@ -254,16 +254,12 @@ fn unpaid_transfer_is_reminded_once_and_lapses_after_the_grace() {
     }
     advance(&mut shop, 1);
     assert!(shop.sale.hold(hold).is_none() && !payment(&shop, order).is_open);
-    assert_eq!(
-        (messages(&shop), outcome(&shop, order)),
-        (vec![Lapsed], (false, 1_000))
-    );
+    assert_eq!(messages(&shop), [Lapsed]);
+    assert_eq!(tickets_and_refund(&shop, order), (false, 1_000));
     receive(&mut shop, order, "late", euros(PRICE));
     advance(&mut shop, 3);
-    assert_eq!(
-        (outcome(&shop, order), shop.sale.vault().live_count()),
-        ((false, PRICE + 1_000), 0)
-    );
+    assert_eq!(tickets_and_refund(&shop, order), (false, PRICE + 1_000));
+    assert_eq!(shop.sale.vault().live_count(), 0, "the contact is erased");
 }
 
 #[test]
@@ -281,7 +277,7 @@ fn transfers_count_once_and_the_excess_is_owed_back() {
             }
             let total: i64 = amounts.iter().sum();
             assert_eq!(
-                outcome(&shop, order),
+                tickets_and_refund(&shop, order),
                 (total >= PRICE, 0.max(total - PRICE)),
                 "{amounts:?}"
             );
@@ -313,7 +309,7 @@ fn cancelling_the_event_ends_pending_payments() {
             (vec![Cancelled], None)
         );
         receive(&mut shop, order, "a", euros(PRICE));
-        assert_eq!(outcome(&shop, order), (false, PRICE));
+        assert_eq!(tickets_and_refund(&shop, order), (false, PRICE));
     }
 }
 
@@ -322,7 +318,7 @@ fn slow_methods_are_not_offered_for_deals_or_shortly_before_the_event() {
     let refused = Some(Rejection::BankTransferNotOffered);
     let mut shop = Shop::new(POLICY);
     let (old, hold) = (shop.buy(1, ""), shop.hold(1, 1, ""));
-    let (order, provider) = (OrderId(shop.next_id()), word(TRANSFER));
+    let (order, provider) = (OrderId(shop.next_id()), short_string(TRANSFER));
     let deal = Deal::Exchange {
         old,
         places: Vec::new(),
@@ -355,15 +351,8 @@ fn slow_methods_are_not_offered_for_deals_or_shortly_before_the_event() {
 
 #[test]
 fn mistakes_in_the_settings_are_explained() {
-    assert_eq!(
-        parse_policy(POLICY)
-            .unwrap()
-            .bank_transfer
-            .unwrap()
-            .account
-            .iban,
-        "DE89370400440532013000"
-    );
+    let terms = parse_policy(POLICY).unwrap().bank_transfer.unwrap();
+    assert_eq!(terms.account.iban, "DE89370400440532013000");
     for (right, wrong, advice) in [
         ("0532", "0523", "not a valid IBAN"),
         ("de89", "dé€9", "not a valid IBAN"),

@@ -25,10 +25,8 @@ fn test_orders_end_and_their_late_payments_are_refunded() {
     let test_rules = shop.sale.rules().clone();
 
     shop.run(LEAVE);
-    assert_eq!(
-        (shop.sale.phase(), shop.sale.ticket_secret()),
-        (Phase::Announced, Some([2; 32]))
-    );
+    assert_eq!(shop.sale.phase(), Phase::Announced);
+    assert_eq!(shop.sale.ticket_secret(), Some([2; 32]));
     shop.run(Command::OpenSale);
     for order in [paid, expired, pending] {
         shop.pay(order);
@@ -37,6 +35,7 @@ fn test_orders_end_and_their_late_payments_are_refunded() {
     }
     assert_eq!(shop.sale.counts().free, 1_200);
 
+    // Restoring the old rules must not bring test mode back.
     let real = shop.buy(1, "");
     shop.run(Command::SetRules(Box::new(test_rules)));
     assert_eq!(shop.apply(LEAVE), Err(Rejection::OnlyInTestMode));
@@ -90,6 +89,7 @@ fn sales_window_opens_the_real_sale_only_if_it_is_still_ahead() {
         shop.run(Service::SetSchedule { schedule });
         shop.run(LEAVE);
         shop.now_ms += 2_000;
+        // Repeat a command, so that the sale sees the new time.
         shop.run(Service::SetSchedule { schedule });
         assert_eq!(shop.sale.phase(), phase);
     }

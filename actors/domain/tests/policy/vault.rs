@@ -75,15 +75,15 @@ fn retention_counts_from_the_event_by_purpose_and_follows_a_postponement() {
     shop.run(postpone);
     // Returns how many envelopes are left at a time. Holders are kept for 90 days after the event, and contacts for
     // 400. A later `starts_at_ms` delays both.
-    let mut held_at = |now_ms, starts_at_ms| {
+    let mut remaining_at = |now_ms, starts_at_ms| {
         shop.now_ms = now_ms;
         shop.run(ExpireEnvelopes { starts_at_ms });
         shop.sale.vault().live_count()
     };
-    assert_eq!(held_at(later_ms + 90 * DAY_MS - 1, 0), 3);
-    assert_eq!(held_at(later_ms + 90 * DAY_MS, later_ms + 1), 3);
-    assert_eq!(held_at(later_ms + 90 * DAY_MS, 0), 2);
-    assert_eq!(held_at(later_ms + 400 * DAY_MS, 0), 0);
+    assert_eq!(remaining_at(later_ms + 90 * DAY_MS - 1, 0), 3);
+    assert_eq!(remaining_at(later_ms + 90 * DAY_MS, later_ms + 1), 3);
+    assert_eq!(remaining_at(later_ms + 90 * DAY_MS, 0), 2);
+    assert_eq!(remaining_at(later_ms + 400 * DAY_MS, 0), 0);
     assert_eq!(shop.sale.vault().header().expired, 3);
     assert!(shop.sale.contact(order).is_none() && shop.sale.tickets(order).is_ok());
 }
@@ -98,20 +98,16 @@ fn erasure_removes_tags_and_does_not_allow_a_transfer() {
     let ticket = TicketNumber { order: 0, place: 0 };
     assert_eq!(Vec::from_iter(shop.sale.tickets_by_holder(tag)), [ticket]);
 
+    // The repeated and the unknown envelope number are ignored.
     let numbers = vec![0, 1, 1, 9];
     shop.run(EraseEnvelopes { numbers });
     assert_eq!(shop.sale.vault().header().erased, 2);
     assert_eq!(shop.sale.tickets_by_holder(tag).count(), 0);
-    assert_eq!(
-        shop.apply(set_holder(order, named("Bob"))),
-        Err(AlreadyNamed)
-    );
+    let renamed = shop.apply(set_holder(order, named("Bob")));
+    assert_eq!(renamed, Err(AlreadyNamed));
     shop.run(set_email(other, "ada@example.org"));
-    assert_eq!(
-        shop.sale.flagged_order(0),
-        None,
-        "the address is not remembered"
-    );
+    let flagged = shop.sale.flagged_order(0);
+    assert_eq!(flagged, None, "the address is not remembered");
 }
 
 #[test]
@@ -119,10 +115,8 @@ fn sale_accepts_only_data_encrypted_under_one_master_key() {
     let mut shop = Shop::new("");
     let [order, other] = [(); 2].map(|()| shop.buy(1, ""));
     assert_eq!(shop.sale.export().vault, None);
-    assert_eq!(
-        shop.apply(set_holder(order, Arc::default())),
-        Err(NotSealed)
-    );
+    let unencrypted = set_holder(order, Arc::default());
+    assert_eq!(shop.apply(unencrypted), Err(NotSealed));
     shop.run(set_holder(order, named("Ada")));
     let foreign = Envelope {
         master: 2,
@@ -186,10 +180,8 @@ fn real_name_needs_a_document_and_guesses_are_rate_limited() {
         ..Terms::default()
     });
     shop.run(SetPrivacy { terms });
-    assert_eq!(
-        shop.apply(set_holder(order, named("Ada"))),
-        Err(DocumentNeeded)
-    );
+    let without_document = set_holder(order, named("Ada"));
+    assert_eq!(shop.apply(without_document), Err(DocumentNeeded));
     shop.run(set_holder(order, with_document("Ada")));
     let again = shop.apply(set_holder(order, with_document("Ada")));
     assert_eq!(again, Err(AlreadyNamed), "renaming must not reveal a match");
@@ -197,6 +189,7 @@ fn real_name_needs_a_document_and_guesses_are_rate_limited() {
         envelope: 0,
         is_match,
     };
+    // Guess wrongly for a whole day, and wait out each lockout.
     let (ends_ms, mut guesses) = (shop.now_ms + DAY_MS, 0);
     while shop.now_ms < ends_ms {
         match shop.apply(check(false)) {

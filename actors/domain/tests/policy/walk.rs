@@ -143,6 +143,7 @@ fn step(event: &mut TestEvent, rng: &mut StdRng) -> Option<(&'static str, Result
                     provider,
                 })
                 .ok()?;
+            // Let the hold expire before the money arrives.
             event.now_ms += 2_000_000;
             let money = event.sale.payment(order)?.money;
             event
@@ -174,7 +175,7 @@ fn check_tickets(event: &TestEvent) {
 
 #[test]
 fn no_sequence_of_commands_breaks_a_ticket_apart() {
-    let resale = |name| {
+    let resale_policy = |name| {
         format!(
             "handover = 'free'\n{}",
             file("policies", name).replace("48 h", "2 h")
@@ -189,10 +190,10 @@ fn no_sequence_of_commands_breaks_a_ticket_apart() {
         buyer_limit: 6,
         ..SaleRules::default()
     };
-    let (policy, now) = (resale("festival"), "2083-03-02T00:00Z");
+    let (policy, now) = (resale_policy("festival"), "2083-03-02T00:00Z");
     let festival = TestEvent::new("festival", &sketch, &policy, rules, now).open();
     let mut railway = train(2, 2, 4);
-    railway.set_policy(&resale("railway")).unwrap();
+    railway.set_policy(&resale_policy("railway")).unwrap();
     for (name, empty) in [("festival", festival), ("railway", railway)] {
         let mut counts: BTreeMap<&str, u32> = BTreeMap::new();
         for seed in 0..12 {

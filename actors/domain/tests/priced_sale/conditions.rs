@@ -33,20 +33,14 @@ fn rule_applies_only_to_its_sections() {
     event.run(release_seat(1, 1, 0));
     assert_eq!(paid(&event.price(1)), prices[..2]);
 
-    let spot = |section| PriceLocation {
-        category: 1,
-        section,
+    let quote_in = |section| {
+        let category = 1;
+        event.quote(&[PriceLocation { category, section }], &no_options())
     };
     let skipped = vec![(0, Skip::Section)];
-    assert_eq!(
-        event.quote(&[spot(Some(1))], &no_options()),
-        (2_200, vec![])
-    );
-    assert_eq!(
-        event.quote(&[spot(Some(0))], &no_options()),
-        (4_200, skipped.clone())
-    );
-    assert_eq!(event.quote(&[spot(None)], &no_options()), (4_200, skipped));
+    assert_eq!(quote_in(Some(1)), (2_200, vec![]));
+    assert_eq!(quote_in(Some(0)), (4_200, skipped.clone()));
+    assert_eq!(quote_in(None), (4_200, skipped));
 }
 
 /// Of two equally priced tickets in different sections, the same one always gets the tier price.

@@ -54,15 +54,13 @@ fn release_that_would_raise_the_total_is_rejected() {
     let three = event.hold(1, &[0, 1, 2], &no_options()).unwrap();
     assert_eq!(three.total, 9_600);
     let reason = Rejection::PriceAboveMaximum { total: 12_400 };
-    assert_eq!(
-        event.apply(release_seat(1, 0, 2)),
-        Outcome::Rejected(reason)
-    );
+    let outcome = event.apply(release_seat(1, 0, 2));
+    assert_eq!(outcome, Outcome::Rejected(reason));
     assert_eq!(event.price(1), three);
     event.run(Command::ReleaseHold { hold: HoldId(1) });
 }
 
-/// The ticket that had the tier keeps it, whichever seat it has.
+/// The early-bird price stays with the remaining tickets, whichever seat is released.
 #[test]
 fn remaining_seats_cost_the_same_as_a_new_hold() {
     let bundle = Kind::Bundle {

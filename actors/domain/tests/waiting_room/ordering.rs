@@ -3,12 +3,11 @@
 //! Visitors who join before the opening form the *lobby*, which is shuffled. Each *lane* is a separate queue with a
 //! weighted share of admissions. An admitted visitor gets a *pass* for a limited number of tickets.
 //!
-//! To `admit_up_to` a visitor is to admit them, and `QueueState` is a visitor's state. A waiting visitor has a `place` in their
-//! lane, with `ahead` visitors in front of them there and an estimated `before` across all lanes. In the room's
-//! counters (`census`), `at_the_desk` counts admitted visitors who have not held seats yet.
+//! A waiting visitor has a `place` in their lane, with `ahead` visitors in front of them there and an estimated
+//! `before` across all lanes. `at_the_desk` counts admitted visitors who have not held seats yet.
 //!
-//! The evidence comes with one `EvidenceEntry` per visitor, whose `released_as` is their admission number. A *beacon* is a
-//! public random value that is mixed into the shuffle. *Outside* tokens come from a partner's own waiting room.
+//! `released` lists the admitted visitors, and `released_as` is a visitor's admission number. A *beacon* is a public
+//! random value that is mixed into the shuffle. `outside` tracks the tokens from a partner's own waiting room.
 
 use domain::ids::{ChannelId, PartnerId, VisitorId};
 use domain::rejection::PassFault;
@@ -194,11 +193,9 @@ fn pass_is_limited_in_tickets_and_time() {
         statuses,
         [QueueState::Served, QueueState::Served, QueueState::Expired]
     );
-    let census = room.visitor_counts();
-    assert_eq!(
-        (census.served, census.expired, census.at_the_desk),
-        (2, 1, 0)
-    );
+    let counts = room.visitor_counts();
+    assert_eq!((counts.served, counts.expired), (2, 1));
+    assert_eq!(counts.at_the_desk, 0);
 }
 
 #[test]
@@ -379,96 +376,88 @@ fn busy_room() -> WaitingRoom {
 #[test]
 fn evidence_verifies_unless_it_is_altered() {
     let room = busy_room();
-    let (evidence, lines) = (room.evidence(), room.evidence_entries());
-    assert_eq!(verify(&evidence, &lines), Ok(()));
-    let fails =
-        |evidence: &Evidence, lines: &[EvidenceEntry]| assert!(verify(evidence, lines).is_err());
+    let (evidence, entries) = (room.evidence(), room.evidence_entries());
+    assert_eq!(verify(&evidence, &entries), Ok(()));
+    let fails = |evidence: &Evidence, entries: &[EvidenceEntry]| {
+        assert!(verify(evidence, entries).is_err())
+    };
     // Alter the inputs of the shuffle.
     for byte in 0..32 {
         let mut forged = evidence.clone();
         forged.commitment[byte] ^= 1;
-        fails(&forged, &lines);
+        fails(&forged, &entries);
         let mut forged = evidence.clone();
         forged.lobby_root[byte] ^= 0x80;
-        fails(&forged, &lines);
+        fails(&forged, &entries);
         let mut seed = Seed([7; 32]);
         seed.0[byte] ^= 4;
         let mut forged = evidence.clone();
         forged.seed = Some(seed);
-        fails(&forged, &lines);
+        fails(&forged, &entries);
     }
     let mut forged = evidence.clone();
     forged.beacon = Some([0; 32]);
-    fails(&forged, &lines);
+    fails(&forged, &entries);
     let mut forged = evidence.clone();
     forged.lobby_len -= 1;
-    fails(&forged, &lines);
+    fails(&forged, &entries);
     let hidden = Evidence {
         seed: None,
         ..evidence.clone()
     };
-    assert_eq!(verify(&hidden, &lines), Err(Mismatch::SeedHidden));
+    assert_eq!(verify(&hidden, &entries), Err(Mismatch::SeedHidden));
     // Omit or duplicate a removal.
     for at in (0..evidence.removals.len()).step_by(3) {
         let mut forged = evidence.clone();
         forged.removals.remove(at);
         let number = evidence.removals[at].number as usize;
         // An omitted removal may go unnoticed only if that visitor was admitted, or no one behind them was.
-        if lines[number].released_as.is_none() && verify(&forged, &lines).is_ok() {
-            let lane = lines[number].lane;
-            let behind = lines
+        if entries[number].released_as.is_none() && verify(&forged, &entries).is_ok() {
+            let lane = entries[number].lane;
+            let behind = entries
                 .iter()
-                .filter(|line| line.lane == lane && line.place > lines[number].place);
+                .filter(|line| line.lane == lane && line.place > entries[number].place);
             assert!(behind.clone().all(|line| line.released_as.is_none()));
         }
         let mut forged = evidence.clone();
         forged.removals.push(evidence.removals[at]);
-        fails(&forged, &lines);
+        fails(&forged, &entries);
     }
     // Alter one visitor. Only the IDs of the lobby are covered by the Merkle root.
-    for at in (0..lines.len()).step_by(7) {
-        let mut forged = lines.clone();
+    for at in (0..entries.len()).step_by(7) {
+        let mut forged = entries.clone();
         forged[at].visitor.0 ^= 1;
         if (at as u64) < evidence.lobby_len {
             fails(&evidence, &forged);
         }
-        let mut forged = lines.clone();
+        let mut forged = entries.clone();
         forged[at].place ^= 1;
         fails(&evidence, &forged);
-        let mut forged = lines.clone();
+        let mut forged = entries.clone();
         forged[at].lane ^= 1;
         fails(&evidence, &forged);
     }
     // Claim that the last visitor of a lane was admitted ahead of the others.
-    let mut forged = lines.clone();
-    let last = forged
-        .iter()
-        .filter(|line| line.lane == 2)
-        .max_by_key(|line| line.place)
-        .unwrap()
-        .visitor;
-    let last = forged
-        .iter_mut()
-        .rfind(|line| line.visitor == last)
-        .unwrap();
+    let mut forged = entries.clone();
+    let lane = forged.iter().filter(|it| it.lane == 2);
+    let visitor = lane.max_by_key(|it| it.place).unwrap().visitor;
+    let last = forged.iter_mut().rfind(|it| it.visitor == visitor).unwrap();
     assert_eq!(last.released_as, None);
     last.released_as = Some(9_999);
-    assert!(matches!(
-        verify(&evidence, &forged),
-        Err(Mismatch::Overtaken { .. })
-    ));
+    let result = verify(&evidence, &forged);
+    assert!(matches!(result, Err(Mismatch::Overtaken { .. })));
 }
 
 #[test]
 fn only_lobby_visitors_get_an_inclusion_proof() {
     let room = busy_room();
     let evidence = room.evidence();
-    let lines = room.evidence_entries();
+    let entries = room.evidence_entries();
     for visitor in [1, 2, 1_500, 2_899] {
         let (number, path) = room
             .inclusion_proof(VisitorId(visitor), PartnerId(1))
             .unwrap();
-        let lane = lines[number as usize].lane;
+        let lane = entries[number as usize].lane;
         let line = leaf(number, VisitorId(visitor), lane, 1);
         let (len, root) = (evidence.lobby_len, &evidence.lobby_root);
         let index = u64::from(number);
@@ -537,6 +526,7 @@ fn restore_refuses_an_inconsistent_state() {
         pass.unwrap().ends_ms = 1;
     };
     rejects(&ends_first, RoomError::Pass { number });
+    // A removed visitor cannot still be waiting.
     let number = state.removals[0].number;
     let error = RoomError::Removal { number };
     rejects(
@@ -556,6 +546,7 @@ fn the_recent_rate_is_that_of_the_last_half_minute() {
     room.run_timers(OPEN_MS);
     assert_eq!(room.recent_rate(OPEN_MS), 0);
     room.admit_up_to(200, u32::MAX, OPEN_MS, |_| {});
+    // 200 visitors in 30 seconds.
     assert_eq!(room.recent_rate(OPEN_MS), 6_666);
     for second in 1..=60 {
         room.admit_up_to(200 + second, u32::MAX, OPEN_MS + 1000 * second, |_| {});

@@ -6,8 +6,7 @@
 //!
 //! In a `LoadSample`, `released` is the total admitted, `let_in_lately` those who may still be choosing seats, `uses`
 //! the total who have bought, and `used` the admission times of the latest buyers. `busy` is the utilisation in
-//! thousandths. `AdmissionPacer::sample` returns the new total to admit, `effective_rate` is the target rate, and `sample_while_paused` reports a
-//! halt.
+//! thousandths. `AdmissionPacer::sample` returns the new total to admit.
 //!
 //! `cargo test -p domain waiting_room::pace -- --nocapture` prints a table of the results.
 
@@ -75,10 +74,17 @@ struct Stats {
     peak_shoppers: u64,
 }
 
+/// Adds a count to a sliding window of `(time, count)` pairs, and returns the window's total.
+fn slide(window: &mut VecDeque<(u64, u64)>, width_ms: u64, now_ms: u64, count: u64) -> u64 {
+    window.push_back((now_ms, count));
+    window.retain(|(at_ms, _)| at_ms + width_ms > now_ms);
+    window.iter().map(|(_, count)| count).sum()
+}
+
 /// Simulates the sale in ticks until it sells out.
 fn simulate(case: &Scenario) -> Stats {
     let mut rng = Random::new(case.seed);
-    let mut pace = AdmissionPacer::new(case.ceilings);
+    let mut pacer = AdmissionPacer::new(case.ceilings);
     let mut buyers_admitted_at: Vec<u64> = Vec::new();
     let mut sample = LoadSample {
         waiting: 100_000_000,
@@ -106,11 +112,11 @@ fn simulate(case: &Scenario) -> Stats {
         now_ms += TICK_MS;
         assert!(now_ms < 40 * stats.ideal_ms, "never sold out: {case:?}");
         // Admitted visitors reach the sale, and unused passes expire.
-        while let Some(Reverse((at_ms, since_ms))) = arrivals.peek().copied()
+        while let Some(Reverse((at_ms, admitted_ms))) = arrivals.peek().copied()
             && at_ms <= now_ms
         {
             arrivals.pop();
-            queue.push_back((at_ms, since_ms));
+            queue.push_back((at_ms, admitted_ms));
         }
         while expiries.front().is_some_and(|end_ms| *end_ms <= now_ms) {
             expiries.pop_front();
@@ -123,7 +129,7 @@ fn simulate(case: &Scenario) -> Stats {
         );
         let mut served_now = 0;
         while serving_budget >= 1.0
-            && let Some((at_ms, since_ms)) = queue.pop_front()
+            && let Some((at_ms, admitted_ms)) = queue.pop_front()
         {
             serving_budget -= 1.0;
             served_now += 1;
@@ -134,7 +140,7 @@ fn simulate(case: &Scenario) -> Stats {
                 0 => stats.turned_away += 1,
                 _ => {
                     sample.uses += 1;
-                    buyers_admitted_at.push(since_ms);
+                    buyers_admitted_at.push(admitted_ms);
                     sample.tickets += tickets;
                     sample.free -= tickets;
                     sample.at_the_desk -= 1;
@@ -143,14 +149,7 @@ fn simulate(case: &Scenario) -> Stats {
         }
         // Track the throughput of the last two seconds.
         served_in_sample += served_now;
-        served.push_back((now_ms, served_now));
-        while served
-            .front()
-            .is_some_and(|(at_ms, _)| at_ms + 2_000 <= now_ms)
-        {
-            served.pop_front();
-        }
-        let served_recently: u64 = served.iter().map(|(_, count)| count).sum();
+        let served_recently = slide(&mut served, 2_000, now_ms, served_now);
         if served_recently as f64 >= 0.9 * 2.0 * case.capacity {
             stats.at_capacity_ms.get_or_insert(now_ms);
         }
@@ -179,7 +178,7 @@ fn simulate(case: &Scenario) -> Stats {
         waits.clear();
         served_in_sample = 0;
         // Admit as many as the controller decides. Each either arrives later or lets the pass expire.
-        let up_to = pace.sample(&current);
+        let up_to = pacer.sample(&current);
         buyers_admitted_at.clear();
         let admitted = up_to - sample.released;
         for _ in 0..admitted {
@@ -194,14 +193,7 @@ fn simulate(case: &Scenario) -> Stats {
         sample.waiting -= admitted;
         sample.at_the_desk += admitted;
         stats.peak_shoppers = stats.peak_shoppers.max(sample.at_the_desk);
-        last_minute.push_back((now_ms, admitted));
-        while last_minute
-            .front()
-            .is_some_and(|(at_ms, _)| at_ms + 60_000 <= now_ms)
-        {
-            last_minute.pop_front();
-        }
-        let per_minute = last_minute.iter().map(|(_, count)| count).sum();
+        let per_minute = slide(&mut last_minute, 60_000, now_ms, admitted);
         stats.peak_per_minute = stats.peak_per_minute.max(per_minute);
     }
     stats.sold_out_ms = now_ms;
@@ -280,7 +272,7 @@ fn long_pass_lifetime_delays_the_sell_out_only_once() {
 /// Every fifth visitor is a bot that buys at once, from a sale that could serve everybody in a second.
 #[test]
 fn seats_are_kept_for_people_who_are_still_choosing() {
-    let mut pace = AdmissionPacer::new(AdmissionLimits::default());
+    let mut pacer = AdmissionPacer::new(AdmissionLimits::default());
     let mut sample = LoadSample {
         waiting: 1_000_000,
         free: 20_000,
@@ -291,7 +283,7 @@ fn seats_are_kept_for_people_who_are_still_choosing() {
     let mut used = Vec::new();
     while sample.at_ms < 100_000 {
         sample.at_ms += SAMPLE_MS;
-        let up_to = pace.sample(&LoadSample {
+        let up_to = pacer.sample(&LoadSample {
             used: &used,
             busy: 5,
             let_in_lately: sample.released,
@@ -310,7 +302,7 @@ fn seats_are_kept_for_people_who_are_still_choosing() {
 
 #[test]
 fn new_leader_reserves_seats_for_admitted_visitors() {
-    let mut pace = AdmissionPacer::new(AdmissionLimits::default()).resume(1_000_000);
+    let mut pacer = AdmissionPacer::new(AdmissionLimits::default()).resume(1_000_000);
     let mut sample = LoadSample {
         at_ms: 5_000_000,
         waiting: 1_000_000,
@@ -323,12 +315,12 @@ fn new_leader_reserves_seats_for_admitted_visitors() {
         ..LoadSample::default()
     };
     for _ in 0..=400 {
-        assert_eq!(pace.sample(&sample), 9_000);
+        assert_eq!(pacer.sample(&sample), 9_000);
         sample.at_ms += SAMPLE_MS;
     }
     sample.let_in_lately = 200;
     assert_eq!(
-        pace.sample(&sample),
+        pacer.sample(&sample),
         9_053,
         "earlier visitors have timed out"
     );
@@ -337,7 +329,7 @@ fn new_leader_reserves_seats_for_admitted_visitors() {
 /// Every visitor buys two tickets after a minute, so the controller never sees anyone use all their time to choose.
 #[test]
 fn large_passes_slow_a_small_event_only_at_first() {
-    let mut pace = AdmissionPacer::new(AdmissionLimits::default());
+    let mut pacer = AdmissionPacer::new(AdmissionLimits::default());
     let mut sample = LoadSample {
         waiting: 1_000,
         free: 640,
@@ -356,7 +348,7 @@ fn large_passes_slow_a_small_event_only_at_first() {
         sample.free = 640_u64.saturating_sub(sample.tickets);
         sample.at_the_desk = choosing.len() as u64;
         sample.let_in_lately = sample.released;
-        let up_to = pace.sample(&LoadSample {
+        let up_to = pacer.sample(&LoadSample {
             used: &used,
             ..sample
         });
@@ -396,7 +388,7 @@ fn few_admitted_visitors_find_the_event_sold_out() {
 
 #[test]
 fn stalled_sale_gets_few_visitors() {
-    let mut pace = AdmissionPacer::new(scenario(1.0).ceilings);
+    let mut pacer = AdmissionPacer::new(scenario(1.0).ceilings);
     let mut sample = LoadSample {
         waiting: 1_000_000,
         free: 1_000_000,
@@ -405,10 +397,10 @@ fn stalled_sale_gets_few_visitors() {
     };
     for _ in 0..400 {
         sample.at_ms += SAMPLE_MS;
-        sample.released = pace.sample(&sample);
+        sample.released = pacer.sample(&sample);
     }
-    assert_eq!(pace.rate(), 1_000, "one a second");
-    assert_eq!(pace.capacity(), None);
+    assert_eq!(pacer.rate(), 1_000, "one a second");
+    assert_eq!(pacer.capacity(), None);
     // The rate starts at 50 per second and falls by a fifth each second, so about 250 are admitted before it reaches 1.
     assert!(sample.released < 400, "{}", sample.released);
 }
@@ -417,7 +409,7 @@ fn stalled_sale_gets_few_visitors() {
 #[test]
 fn expired_passes_reserve_no_seats() {
     const PASS_LIFE_MS: u64 = 10_000;
-    let mut pace = AdmissionPacer::new(scenario(1.0).ceilings);
+    let mut pacer = AdmissionPacer::new(scenario(1.0).ceilings);
     let mut admissions: Vec<(u64, u64)> = Vec::new();
     let mut sample = LoadSample {
         waiting: 1_000,
@@ -427,12 +419,9 @@ fn expired_passes_reserve_no_seats() {
     for _ in 0..240 {
         sample.at_ms += SAMPLE_MS;
         let has_pass = |(then_ms, _): &&(u64, u64)| then_ms + PASS_LIFE_MS > sample.at_ms;
-        sample.at_the_desk = admissions
-            .iter()
-            .filter(has_pass)
-            .map(|(_, admitted)| admitted)
-            .sum();
-        let up_to = pace.sample(&sample);
+        let with_pass = admissions.iter().filter(has_pass);
+        sample.at_the_desk = with_pass.map(|(_, admitted)| admitted).sum();
+        let up_to = pacer.sample(&sample);
         admissions.push((sample.at_ms, up_to - sample.released));
         sample.released = up_to;
     }
@@ -441,7 +430,7 @@ fn expired_passes_reserve_no_seats() {
 
 #[test]
 fn admission_needs_visitors_tickets_and_elapsed_time() {
-    let mut pace = AdmissionPacer::new(scenario(1.0).ceilings);
+    let mut pacer = AdmissionPacer::new(scenario(1.0).ceilings);
     let sample = |at_ms, waiting, free| LoadSample {
         at_ms,
         waiting,
@@ -449,61 +438,65 @@ fn admission_needs_visitors_tickets_and_elapsed_time() {
         released: 7,
         ..LoadSample::default()
     };
-    assert_eq!(pace.sample(&sample(0, 50, 50)), 7, "only a baseline");
-    assert_eq!(pace.sample(&sample(1_000, 3, 50)), 10, "three wait");
-    assert_eq!(pace.sample(&sample(1_000, 50, 50)), 7, "no time has passed");
-    assert_eq!(pace.sample(&sample(2_000, 50, 0)), 7, "nothing is left");
-    assert_eq!(pace.sample(&sample(1_500, 50, 9)), 7, "time went back");
+    assert_eq!(pacer.sample(&sample(0, 50, 50)), 7, "only a baseline");
+    assert_eq!(pacer.sample(&sample(1_000, 3, 50)), 10, "three wait");
+    assert_eq!(
+        pacer.sample(&sample(1_000, 50, 50)),
+        7,
+        "no time has passed"
+    );
+    assert_eq!(pacer.sample(&sample(2_000, 50, 0)), 7, "nothing is left");
+    assert_eq!(pacer.sample(&sample(1_500, 50, 9)), 7, "time went back");
 }
 
 /// An alert compares the target rate with the actual admissions.
 #[test]
 fn target_rate_excludes_visitors_who_are_held_back_deliberately() {
-    let mut pace = AdmissionPacer::new(scenario(1.0).ceilings);
+    let mut pacer = AdmissionPacer::new(scenario(1.0).ceilings);
     let mut sample = LoadSample {
         waiting: 10_000_000,
         free: 1_000,
         ..LoadSample::default()
     };
-    pace.sample(&sample);
+    pacer.sample(&sample);
     assert_eq!(
-        pace.effective_rate(),
+        pacer.effective_rate(),
         0,
         "the first sample is only a baseline"
     );
     for _ in 0..80 {
         sample.at_ms += SAMPLE_MS;
-        let up_to = pace.sample(&sample);
+        let up_to = pacer.sample(&sample);
         sample.at_the_desk += up_to - sample.released;
         sample.released = up_to;
     }
     assert_eq!(sample.released, 1_010, "all available seats are promised");
     assert!(
-        pace.rate() > 50_000,
+        pacer.rate() > 50_000,
         "a lack of seats does not cut the rate"
     );
-    assert_eq!(pace.effective_rate(), 0);
+    assert_eq!(pacer.effective_rate(), 0);
 
     // Ten seats become available, and then more than the rate can fill.
     sample.at_ms += SAMPLE_MS;
     sample.free += 10;
-    assert_eq!(pace.sample(&sample), 1_020);
+    assert_eq!(pacer.sample(&sample), 1_020);
     assert_eq!(
-        pace.effective_rate(),
+        pacer.effective_rate(),
         40_000,
         "ten in a quarter of a second"
     );
     sample.at_ms += SAMPLE_MS;
     sample.free = 1_000_000;
-    pace.sample(&sample);
-    assert_eq!(pace.effective_rate(), pace.rate());
+    pacer.sample(&sample);
+    assert_eq!(pacer.effective_rate(), pacer.rate());
 
     // Only a few visitors are waiting.
     sample.at_ms += SAMPLE_MS;
     sample.waiting = 5;
-    pace.sample(&sample);
+    pacer.sample(&sample);
     assert_eq!(
-        pace.effective_rate(),
+        pacer.effective_rate(),
         20_000,
         "five in a quarter of a second"
     );
@@ -514,7 +507,7 @@ fn target_rate_excludes_visitors_who_are_held_back_deliberately() {
 /// expired. The sale serves 100 per second.
 fn admitted_after_halt(halt_ms: u64, is_reported: bool) -> u64 {
     const LIFE_MS: u64 = 60_000;
-    let mut pace = AdmissionPacer::new(AdmissionLimits {
+    let mut pacer = AdmissionPacer::new(AdmissionLimits {
         at_the_desk: Some(100_000),
         ..AdmissionLimits::default()
     });
@@ -531,8 +524,8 @@ fn admitted_after_halt(halt_ms: u64, is_reported: bool) -> u64 {
         sample.at_ms += SAMPLE_MS;
         let is_halted = halt.contains(&sample.at_ms);
         if is_halted && is_reported {
-            pace.sample_while_paused(&sample);
-            assert_eq!(pace.effective_rate(), 0);
+            pacer.sample_while_paused(&sample);
+            assert_eq!(pacer.effective_rate(), 0);
             continue;
         }
         // Forty samples make the ten seconds that a buyer takes.
@@ -546,7 +539,7 @@ fn admitted_after_halt(halt_ms: u64, is_reported: bool) -> u64 {
         }
         sample.uses += used.len() as u64;
         sample.tickets = sample.uses;
-        let up_to = pace.sample(&LoadSample {
+        let up_to = pacer.sample(&LoadSample {
             used: &used,
             busy: used.len() as u64 * 40,
             ..sample
@@ -557,7 +550,7 @@ fn admitted_after_halt(halt_ms: u64, is_reported: bool) -> u64 {
         if sample.at_ms == halt.end {
             before = sample.released;
             // No burst: the first sample after the halt admits at most a quarter of a second's worth.
-            assert!(!is_reported || up_to - before <= pace.rate() / 4_000 + 1);
+            assert!(!is_reported || up_to - before <= pacer.rate() / 4_000 + 1);
         }
         sample.released = up_to;
     }
@@ -577,7 +570,7 @@ fn halt_neither_causes_a_burst_nor_counts_as_low_turnout() {
 
 #[test]
 fn leader_elected_during_a_halt_reserves_seats_for_admitted_visitors() {
-    let mut pace = AdmissionPacer::new(AdmissionLimits::default());
+    let mut pacer = AdmissionPacer::new(AdmissionLimits::default());
     let mut sample = LoadSample {
         at_ms: 5_000_000,
         waiting: 1_000_000,
@@ -590,11 +583,11 @@ fn leader_elected_during_a_halt_reserves_seats_for_admitted_visitors() {
     };
     for _ in 0..1_000 {
         sample.at_ms += SAMPLE_MS;
-        pace.sample_while_paused(&sample);
+        pacer.sample_while_paused(&sample);
     }
     let samples = (1..1_000).find(|_| {
         sample.at_ms += SAMPLE_MS;
-        pace.sample(&sample) > 9_000
+        pacer.sample(&sample) > 9_000
     });
     assert_eq!(samples, Some(120_000 / SAMPLE_MS), "their time to choose");
 }

@@ -1,8 +1,7 @@
 //! Compares the waiting room with a naive reference model.
 //!
 //! `Release` admits up to `count` parties while `left` tickets remain. `Spend` and `GiveBack` charge and credit an
-//! admitted visitor's pass. `census` returns the room's counters, and `lines` each visitor's lane and `place`
-//! (position) in it.
+//! admitted visitor's pass. `evidence_entries` lists each visitor's lane and `place` (position) in it.
 
 use std::collections::BTreeMap;
 
@@ -160,10 +159,10 @@ proptest! {
                     room.run_timers(now_ms);
                 }
             }
-            let census = room.visitor_counts();
+            let counts = room.visitor_counts();
             let waiting = model.visitors.iter().filter(|(_, is_waiting)| *is_waiting).count();
-            prop_assert_eq!(census.waiting as usize, waiting);
-            prop_assert_eq!(census.joined as usize, model.visitors.len());
+            prop_assert_eq!(counts.waiting as usize, waiting);
+            prop_assert_eq!(counts.joined as usize, model.visitors.len());
         }
         check_restore(&room, now_ms)?;
         if room.is_open() {

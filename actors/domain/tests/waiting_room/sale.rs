@@ -1,8 +1,8 @@
 //! Tests a sale with a waiting room. The room opens the sale, and only admitted visitors may hold seats. Holds count
 //! against the visitor's *pass*, which is credited again when they end unpaid.
 //!
-//! `QueueState` is a visitor's state, and `census().released` the number admitted. A *beacon* is a public random value for
-//! which the shuffle can wait. The tests apply `ExpireHolds` to make the sale notice that time has passed.
+//! `visitor_counts().released` is the number of visitors admitted. A *beacon* is a public random value for which the
+//! queue's shuffle can wait. The tests apply `ExpireHolds` to make the sale notice that time has passed.
 
 use domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request, SetRoom};
 use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, VisitorId};
@@ -175,9 +175,8 @@ fn pass_is_spent_by_holds_and_credited_on_release() {
     event.admit(1);
     event.hold(1, 1, 3).unwrap();
     assert_eq!(event.hold(2, 1, 2), Err(Rejection::PassSpent { left: 1 }));
-    event
-        .apply(1, Command::ReleaseHold { hold: HoldId(1) })
-        .unwrap();
+    let release = Command::ReleaseHold { hold: HoldId(1) };
+    event.apply(1, release).unwrap();
     event.hold(3, 1, 4).unwrap();
     assert_eq!(event.hold(4, 1, 1), Err(Rejection::PassSpent { left: 0 }));
     let (hold, order) = (HoldId(3), OrderId(1));
@@ -262,13 +261,13 @@ fn visitor_ids_are_scoped_to_their_partner() {
     for partner in [1, 2, 3, 2] {
         event.apply(partner, join.clone()).unwrap();
     }
-    let number = |event: &TestEvent, partner| {
+    let number_and_partner = |event: &TestEvent, partner| {
         let room = event.sale.room().unwrap();
         let status = room.status(visitor, PartnerId(partner));
         status.map(|status| (status.number, status.partner.0))
     };
-    assert_eq!(number(&event, 2), Some((1, 2)));
-    assert_eq!(number(&event, 4), None);
+    assert_eq!(number_and_partner(&event, 2), Some((1, 2)));
+    assert_eq!(number_and_partner(&event, 4), None);
     event.apply(3, Command::LeaveRoom { visitor }).unwrap();
     event.now_ms = OPEN_MS;
     event.apply(0, Command::ExpireHolds).unwrap();
@@ -281,17 +280,15 @@ fn visitor_ids_are_scoped_to_their_partner() {
         partner: partner.map(PartnerId),
         reason: 5,
     };
-    assert_eq!(
-        event.apply(0, remove(None)),
-        Err(Rejection::SeveralVisitors)
-    );
+    let ambiguous = event.apply(0, remove(None));
+    assert_eq!(ambiguous, Err(Rejection::SeveralVisitors));
     let result = event.apply(0, remove(Some(4)));
     assert_eq!(result, Err(Rejection::UnknownVisitor));
     event.apply(0, remove(Some(2))).unwrap();
     let removed = Rejection::VisitorRemoved { reason: 5 };
     assert_eq!(event.apply(2, join.clone()), Err(removed));
     event.apply(1, join).unwrap();
-    assert_eq!(number(&event, 1), Some((0, 1)));
+    assert_eq!(number_and_partner(&event, 1), Some((0, 1)));
 }
 
 /// With `shared_buyers`, an ID has one position in the queue across all partners.
@@ -367,10 +364,7 @@ fn room_is_created_rescheduled_paused_and_closed_with_its_sale() {
     assert_eq!(event.join(9), Err(Rejection::NotOnSale { phase }));
     let result = event.apply(0, Command::ReleaseVisitors { up_to: 3 });
     assert_eq!(result, Err(Rejection::NotOnSale { phase }));
-    assert!(matches!(
-        event.sale.room().unwrap().visitor_counts().waiting,
-        2
-    ));
+    assert_eq!(event.sale.room().unwrap().visitor_counts().waiting, 2);
 }
 
 #[test]
@@ -419,6 +413,7 @@ fn seats_released_after_a_sell_out_go_to_the_first_party_that_fits() {
     let hold = HoldId(26);
     event.apply(1, Command::ReleaseHold { hold }).unwrap();
     event.admit(27);
+    // Visitor 30's party of four does not fit the two free tickets. It is skipped, but stays first in line.
     let place = match event.status(30) {
         QueueState::Waiting {
             ahead, passed_with, ..

@@ -1,7 +1,5 @@
 //! Encodes the purchase options that follow a hold's lines from log level 2: ticket types, promo codes, a trip and a
-//!
-//! A `ShortString` is a short string, which is stored after a length byte.
-//! maximum total.
+//! maximum total. A *word* is a `ShortString`, encoded as a length byte and its text.
 
 use domain::price::{PurchaseOptions, ShortString, TicketChoice};
 

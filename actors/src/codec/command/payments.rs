@@ -67,13 +67,13 @@ pub(super) fn decode(kind: CommandKind, fields: &mut FieldReader<'_>) -> Option<
             order: OrderId(fields.id()?),
             money: money(fields)?,
             is_open: flag(fields)?,
-            charge: charge(fields)?,
+            charge: read_charge(fields)?,
         },
         CommandKind::RecordRefund => Command::RecordRefund {
             order: OrderId(fields.id()?),
             number: fields.u16()?,
             is_done: flag(fields)?,
-            charge: charge(fields)?,
+            charge: read_charge(fields)?,
         },
         CommandKind::ClosePayment => Command::ClosePayment {
             order: OrderId(fields.id()?),
@@ -87,18 +87,16 @@ pub(super) fn decode(kind: CommandKind, fields: &mut FieldReader<'_>) -> Option<
     })
 }
 
-fn put_charge(
-    ChargeName {
+fn put_charge(name: &ChargeName, out: &mut Vec<u8>) {
+    let ChargeName {
         provider,
         reference,
-    }: &ChargeName,
-    out: &mut Vec<u8>,
-) {
+    } = name;
     put_word(provider, out);
     put_reference(reference, out);
 }
 
-fn charge(fields: &mut FieldReader<'_>) -> Option<Box<ChargeName>> {
+fn read_charge(fields: &mut FieldReader<'_>) -> Option<Box<ChargeName>> {
     Some(Box::new(ChargeName {
         provider: word(fields)?,
         reference: reference(fields)?,

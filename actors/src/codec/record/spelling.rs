@@ -1,8 +1,9 @@
 //! The trailer of a record whose names or codes may differ from those that the caller typed.
 //!
 //! The leader replaces a typed name such as "cafe" with the sale's own spelling before it logs the command. The trailer
-//! has any candidate voucher keys (16 bytes each), the original request's hash, and the number of keys. An audit
-//! *principal*, the person who issued the command, may follow it. Byte 3 of the record has the flags for both.
+//! holds any candidate voucher keys (16 bytes each), the original request's hash, and the number of keys. An audit
+//! *principal*, the person who issued the command, may follow it. Bytes 0-1 of the record are its length, and byte 3
+//! has the flags for both trailers.
 
 use domain::Feature;
 use domain::command::Request;
@@ -42,11 +43,11 @@ impl<'a> NormalizationTrailer<'a> {
         let (count, rest) = rest.split_last()?;
         let (rest, hash) = rest.split_last_chunk()?;
         let (body, keys) = rest.split_at(rest.len().checked_sub(16 * usize::from(*count))?);
-        let spelling = NormalizationTrailer {
+        let trailer = NormalizationTrailer {
             hash: u64::from_le_bytes(*hash),
             voucher_keys: keys.as_chunks().0,
         };
-        Some((body, spelling))
+        Some((body, trailer))
     }
 
     /// Returns the keys that a voucher code may have, the closest spelling first. The leader never sees the code.
@@ -68,6 +69,7 @@ pub fn with_normalized_request(
     out.push(voucher_keys.len().try_into().ok()?);
     let len = u16::try_from(out.len()).ok()?;
     out[..2].copy_from_slice(&len.to_le_bytes());
+    // The principal must come last. `with_principal` appends it and sets its flag again.
     out[3] = (out[3] & !HAS_PRINCIPAL) | HAS_NORMALIZATION;
     match principal(record) {
         [] => Some(out),
@@ -106,15 +108,9 @@ mod tests {
         let record = with_normalized_request(&typed, &resolved, &[5, 6]).unwrap();
         assert_eq!(decode(&record, &mut scratch).unwrap(), resolved);
         assert_eq!(principal(&record), b"clerk");
-        assert!(
-            NormalizationTrailer::of(&record)
-                .unwrap()
-                .voucher_keys()
-                .eq([5, 6])
-        );
-        assert_eq!(
-            [&typed, &record].map(|it| split(it).unwrap().0.level()),
-            [2, 3]
-        );
+        let trailer = NormalizationTrailer::of(&record).unwrap();
+        assert!(trailer.voucher_keys().eq([5, 6]));
+        let level = |record: &[u8]| split(record).unwrap().0.level();
+        assert_eq!((level(&typed), level(&record)), (2, 3));
     }
 }

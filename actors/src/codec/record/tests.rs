@@ -146,6 +146,7 @@ fn every_command_round_trips() {
         sections: &[5, 6],
     };
     round_trip(Command::PlaceHold(place_hold));
+    // Holds with purchase options, and with a waiting-room token.
     let word = |text| ShortString::new(text).expect("short");
     let choice = |kind, count| TicketChoice {
         kind: word(kind),
@@ -179,6 +180,7 @@ fn every_command_round_trips() {
     put_token(&mut actual, 1, token);
     encode(&request(with_token), &mut expected).expect("encodes");
     assert_eq!(actual, expected);
+    // The rest of a purchase, and its payment.
     round_trip(Command::ExtendHold {
         hold: HoldId(1),
         ttl_ms: 5000,
@@ -229,6 +231,7 @@ fn every_command_round_trips() {
         provider: word("sandbox"),
     });
     round_trip(Command::RefundCharge { order, reference });
+    // Sale administration and the waiting room.
     round_trip(Command::BlockSeats { seats: &seats });
     round_trip(Command::UnblockSeats { seats: &[] });
     round_trip(Command::SetRules(Box::new(SaleRules {

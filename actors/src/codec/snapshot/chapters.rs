@@ -39,7 +39,8 @@ const PURPOSES: u32 = 5;
 const PRICES: u32 = 6;
 const TICKET_CODES: u32 = 7;
 const PAYMENTS: u32 = 8;
-/// The feed of order changes: its epoch (`trials`) and the order of each change (`later`).
+/// The feed of order changes: the number of test-mode resets (`trials`), and which order each change after a purchase
+/// concerns (`later`).
 const FEED: u32 = 9;
 const AFTER_SALE: u32 = 10;
 const SEASONS: u32 = 11;
@@ -192,6 +193,7 @@ pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, SnapshotDecodeError>
             (kind, version) => return Err(SnapshotDecodeError::Later { kind, version }),
         }
     }
+    // The first three chapters are required. Any other that is missing stands for empty state.
     let log::SaleChapter {
         venue: stored_venue,
         rules: stored_rules,
@@ -214,54 +216,51 @@ pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, SnapshotDecodeError>
         rejections,
         watermarks,
     } = keys.ok_or(SnapshotDecodeError::Chapters(KEYS))?;
-    let field = SnapshotDecodeError::Field;
+    let invalid = SnapshotDecodeError::Field;
     let planes = planes.iter().map(planes_from_proto).collect::<Option<_>>();
     let stored_venue = stored_venue.as_ref().and_then(venue::from_proto);
     let stored_rules = stored_rules.as_ref().and_then(rules::from_proto);
     let phase = Phase::from_number(u64::from(phase));
-    let room = stored_room.map(|stored| waiting_room::from_proto(&stored).ok_or(field("room")));
+    let room = stored_room.map(|stored| waiting_room::from_proto(&stored).ok_or(invalid("room")));
     let log::FeedChapter { trials, later } = stored_feed.unwrap_or_default();
     let log::PaymentsChapter { payments } = stored_payments.unwrap_or_default();
     let log::PurposesChapter { purposes } = purposes.unwrap_or_default();
-    let purposes = purposes
-        .iter()
-        .map(purpose_from_proto)
-        .collect::<Option<_>>();
+    let purposes: Option<_> = purposes.iter().map(purpose_from_proto).collect();
     Ok(SaleState {
-        venue: stored_venue.ok_or(field("venue"))?,
-        rules: stored_rules.ok_or(field("rules"))?,
+        venue: stored_venue.ok_or(invalid("venue"))?,
+        rules: stored_rules.ok_or(invalid("rules"))?,
         hash_seed,
-        phase: phase.ok_or(field("phase"))?,
+        phase: phase.ok_or(invalid("phase"))?,
         now_ms,
         revision: Revision(revision),
         digest,
         level: log_level,
-        planes: planes.ok_or(field("planes"))?,
-        holds: unpack(&holds, hold).ok_or(field("holds"))?,
-        orders: unpack(&orders, order).ok_or(field("orders"))?,
-        ended: unpack(&ended, ended_hold).ok_or(field("ended"))?,
-        successes: unpack(&successes, success).ok_or(field("successes"))?,
-        rejections: unpack(&rejections, remembered_rejection).ok_or(field("rejections"))?,
-        watermarks: unpack(&watermarks, watermark).ok_or(field("watermarks"))?,
+        planes: planes.ok_or(invalid("planes"))?,
+        holds: unpack(&holds, hold).ok_or(invalid("holds"))?,
+        orders: unpack(&orders, order).ok_or(invalid("orders"))?,
+        ended: unpack(&ended, ended_hold).ok_or(invalid("ended"))?,
+        successes: unpack(&successes, success).ok_or(invalid("successes"))?,
+        rejections: unpack(&rejections, remembered_rejection).ok_or(invalid("rejections"))?,
+        watermarks: unpack(&watermarks, watermark).ok_or(invalid("watermarks"))?,
         room: room.transpose()?,
-        purposes: purposes.ok_or(field("purposes"))?,
+        purposes: purposes.ok_or(invalid("purposes"))?,
         note,
         trail: match audit_log {
-            Some(stored) => Stored::from_bytes(&stored.records).ok_or(field("trail"))?,
+            Some(stored) => Stored::from_bytes(&stored.records).ok_or(invalid("trail"))?,
             None => Vec::new(),
         },
-        prices: prices_from_proto(&stored_prices.unwrap_or_default()).ok_or(field("prices"))?,
-        gate: codes_from_proto(&ticket_codes.unwrap_or_default()).ok_or(field("gate"))?,
-        payments: unpack(&payments, payment).ok_or(field("payments"))?,
+        prices: prices_from_proto(&stored_prices.unwrap_or_default()).ok_or(invalid("prices"))?,
+        gate: codes_from_proto(&ticket_codes.unwrap_or_default()).ok_or(invalid("gate"))?,
+        payments: unpack(&payments, payment).ok_or(invalid("payments"))?,
         feed: FeedState { trials, later },
         office: after_sale
-            .map(|stored| Stored::from_bytes(&stored.office).ok_or(field("office")))
+            .map(|stored| Stored::from_bytes(&stored.office).ok_or(invalid("office")))
             .transpose()?,
         vault: vault
-            .map(|stored| Stored::from_bytes(&stored.vault).ok_or(field("vault")))
+            .map(|stored| Stored::from_bytes(&stored.vault).ok_or(invalid("vault")))
             .transpose()?,
         seasons: match seasons {
-            Some(stored) => Stored::from_bytes(&stored.seasons).ok_or(field("seasons"))?,
+            Some(stored) => Stored::from_bytes(&stored.seasons).ok_or(invalid("seasons"))?,
             None => Vec::new(),
         },
     })

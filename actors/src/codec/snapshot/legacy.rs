@@ -1,8 +1,7 @@
 //! The snapshot format before `Feature::SnapshotChapters`: one `onsale.log.v1.SaleContents` message for a whole sale.
 //!
-//! `legacy_hash` and `legacy_ended_holds` compute the state's hash and order its ended holds exactly as the first
-//! release did. `planes` are the seat bitmaps, and `successes`, `rejections` and `watermarks` the state of the
-//! idempotency keys.
+//! `legacy_hash` and `legacy_ended_holds` reproduce the first release's hash and its order of ended holds. `planes` are
+//! the seat bitmaps. `successes`, `rejections` and `watermarks` make up the idempotency table.
 
 use domain::ids::Revision;
 use domain::rejection::Phase;
@@ -89,15 +88,11 @@ pub fn restore(contents: &log::SaleContents) -> Result<Sale, SnapshotDecodeError
         full_hash,
         room: stored_room,
     } = contents;
+    let venue = stored_venue.as_ref().and_then(venue::from_proto);
+    let rules = stored_rules.as_ref().and_then(rules::from_proto);
     let state = SaleState {
-        venue: stored_venue
-            .as_ref()
-            .and_then(venue::from_proto)
-            .ok_or(SnapshotDecodeError::Field("venue"))?,
-        rules: stored_rules
-            .as_ref()
-            .and_then(rules::from_proto)
-            .ok_or(SnapshotDecodeError::Field("rules"))?,
+        venue: venue.ok_or(SnapshotDecodeError::Field("venue"))?,
+        rules: rules.ok_or(SnapshotDecodeError::Field("rules"))?,
         hash_seed: *hash_seed,
         phase: Phase::from_number(u64::from(*phase)).ok_or(SnapshotDecodeError::Field("phase"))?,
         now_ms: *now_ms,

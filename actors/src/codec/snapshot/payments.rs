@@ -93,6 +93,7 @@ pub(super) fn payment(fields: &mut FieldReader<'_>) -> Option<Payment> {
         lapsed: if flag(fields)? {
             let seats = runs(fields)?;
             let (id, price) = price(fields)?;
+            // The stored price must belong to this order.
             (id == order.0).then_some(())?;
             Some(Box::new(ExpiredHold { seats, price }))
         } else {

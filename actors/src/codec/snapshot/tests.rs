@@ -1,7 +1,6 @@
 //! Tests that snapshots round-trip in both formats, and that those of earlier releases stay readable.
 //!
-//! The log `level` selects the format: legacy `contents` at level 1, and `chapters` from level 2. `legacy_hash` and
-//! `legacy_ended_holds` give the state's hash and its ended holds as the first release computed them.
+//! The log `level` selects the format: legacy `contents` at level 1, and `chapters` from level 2.
 
 use std::sync::Arc;
 

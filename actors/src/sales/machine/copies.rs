@@ -1,5 +1,5 @@
-//! Applies the steps of moves between groups, and tracks this group's copies of incoming and outgoing sales. `moves`
-//! chooses the steps.
+//! Applies the steps that move a sale between Raft groups, and tracks this group's copies of incoming and outgoing
+//! sales. The `moves` module chooses the steps.
 //!
 //! A sale's moves are numbered from 1. `came_by` is the move that brought the sale here, and `fenced_by` is the move
 //! that has stopped its writes in order to take it away.
@@ -160,6 +160,7 @@ impl GroupSales {
         self.has_moves.store(true, Ordering::Release);
         let step = step.ok_or_else(|| unreadable(NEWER_VERSION_ERROR.into()))?;
         match (step, handle, arrival) {
+            // Move numbers start at 1, and 0 would match the `fenced_by` of an unfenced sale.
             _ if number == 0 => {}
             // Steps on the target, which has no actor for the sale yet.
             (Step::Piece(piece), None, Some(arrival)) => arrival.add(piece, at_ms),
@@ -198,10 +199,8 @@ impl GroupSales {
                 self.publish_fence(registry, &handle).await?;
             }
             (Step::Discard(_), Some(handle), _) if moved.fenced_by == number => {
-                let part = handle
-                    .request_snapshot_part()
-                    .await
-                    .map_err(|_| MachineError::Stopped)?;
+                let pending = handle.request_snapshot_part().await;
+                let part = pending.map_err(|_| MachineError::Stopped)?;
                 let part = part.await.map_err(|_| MachineError::Stopped)?;
                 // A frozen sale's journal may hold personal data that its checkpoint does not show.
                 if part.body.has_vault() || part.body.is_frozen() {
@@ -277,14 +276,10 @@ impl GroupSales {
             return Vec::new();
         }
         let Copies { moved, arrivals } = &self.registry.lock().await.copies;
-        let moved = moved
-            .iter()
-            .filter(|(_, it)| include_finished || it.fenced_by > 0);
-        moved
-            .map(|(id, _)| id)
-            .chain(arrivals.keys())
-            .copied()
-            .collect()
+        let moved = moved.iter();
+        let selected = moved.filter(|(_, it)| include_finished || it.fenced_by > 0);
+        let ids = selected.map(|(id, _)| id);
+        ids.chain(arrivals.keys()).copied().collect()
     }
 
     pub(crate) async fn sale(&self, id: SaleId) -> Option<SaleHandle> {
@@ -301,10 +296,8 @@ impl GroupSales {
             registry.copies.arrivals.get(&id)?.pieces()
         };
         let read = move || Some(read_head(&pieces)?.rules().test_mode);
-        self.sales
-            .background()
-            .run_blocking("arrival", read)
-            .await?
+        let background = self.sales.background();
+        background.run_blocking("arrival", read).await?
     }
 
     pub(crate) async fn copy_state(&self, id: SaleId) -> CopyState {

@@ -15,31 +15,63 @@ use super::Registry;
 
 pub(super) struct Forecast(BTreeMap<u64, State>);
 
-/// The state of one copy. `came_by` is the number of the move that brought it here, and `by` that of the current move.
+/// The state of a sale's copy in this group. Moves are numbered from 1. `origin_move` brought the copy here (0 if it
+/// was created here), and `current_move` is in progress.
 #[derive(Clone, Copy)]
 enum State {
-    Active { came_by: u32 },
-    Fenced { came_by: u32, by: u32, at_ms: u64 },
-    Arriving { by: u32, received: u64 },
-    Arrived { by: u32, at_ms: u64 },
+    Active {
+        origin_move: u32,
+    },
+    Fenced {
+        origin_move: u32,
+        current_move: u32,
+        at_ms: u64,
+    },
+    Arriving {
+        current_move: u32,
+        received: u64,
+    },
+    Arrived {
+        current_move: u32,
+        at_ms: u64,
+    },
 }
 
 impl Forecast {
     pub fn new(registry: &Registry) -> Forecast {
         let sales = registry.sales.keys().map(|id| {
             let moved = registry.copies.get(*id);
-            let (came_by, at_ms) = (moved.came_by, moved.fenced_at_ms);
+            let (origin_move, at_ms) = (moved.came_by, moved.fenced_at_ms);
             match moved.fenced_by {
-                0 => (id.0, State::Active { came_by }),
-                by => (id.0, State::Fenced { came_by, by, at_ms }),
+                0 => (id.0, State::Active { origin_move }),
+                current_move => (
+                    id.0,
+                    State::Fenced {
+                        origin_move,
+                        current_move,
+                        at_ms,
+                    },
+                ),
             }
         });
         let arrivals = registry.copies.arrivals.iter().map(|(id, arrival)| {
-            let (by, received, at_ms) = (arrival.number, arrival.received, arrival.at_ms);
+            let (current_move, received, at_ms) = (arrival.number, arrival.received, arrival.at_ms);
             if arrival.is_complete {
-                (id.0, State::Arrived { by, at_ms })
+                (
+                    id.0,
+                    State::Arrived {
+                        current_move,
+                        at_ms,
+                    },
+                )
             } else {
-                (id.0, State::Arriving { by, received })
+                (
+                    id.0,
+                    State::Arriving {
+                        current_move,
+                        received,
+                    },
+                )
             }
         });
         Forecast(sales.chain(arrivals).collect())
@@ -48,7 +80,7 @@ impl Forecast {
     pub fn apply(&mut self, part: log::Part) {
         let state = self.0.remove(&part.sale_id);
         let next = match part.body {
-            Some(Body::CreateSale(_)) => state.or(Some(State::Active { came_by: 0 })),
+            Some(Body::CreateSale(_)) => state.or(Some(State::Active { origin_move: 0 })),
             Some(Body::MoveStep(log::MoveStep {
                 number,
                 step: Some(step),
@@ -58,19 +90,26 @@ impl Forecast {
         self.0.extend(next.map(|next| (part.sale_id, next)));
     }
 
-    /// Lists the complete copies. `stopped_by` is the move that keeps a copy from selling, or 0.
+    /// Lists the complete copies. `came_by` is the origin move, and `stopped_by` keeps the copy from selling, or is 0.
     pub fn inventory(self) -> Inventory {
         let sales = self.0.into_iter().filter_map(|(sale_id, state)| {
-            let (came_by, stopped_by, stopped_at_ms) = match state {
-                State::Active { came_by } => (came_by, 0, 0),
-                State::Fenced { came_by, by, at_ms } => (came_by, by, at_ms),
-                State::Arrived { by, at_ms } => (by, by, at_ms),
+            let (origin_move, stopped_by, stopped_at_ms) = match state {
+                State::Active { origin_move } => (origin_move, 0, 0),
+                State::Fenced {
+                    origin_move,
+                    current_move,
+                    at_ms,
+                } => (origin_move, current_move, at_ms),
+                State::Arrived {
+                    current_move,
+                    at_ms,
+                } => (current_move, current_move, at_ms),
                 State::Arriving { .. } => return None,
             };
             let is_arrival = matches!(state, State::Arrived { .. });
             Some(WholeSale {
                 sale_id,
-                came_by,
+                came_by: origin_move,
                 stopped_by,
                 stopped_at_ms,
                 is_arrival,
@@ -83,36 +122,61 @@ impl Forecast {
     }
 }
 
-/// Returns a copy's state after a step of move number `by`.
-fn next_state(state: Option<State>, by: u32, step: Step, at_ms: u64) -> Option<State> {
+/// Returns a copy's state after a step that belongs to the move numbered `step_move`.
+fn next_state(state: Option<State>, step_move: u32, step: Step, at_ms: u64) -> Option<State> {
     let receive = |piece: log::MovePiece| {
         let received = piece.offset + piece.bytes.len() as u64;
         Some(match piece.digest {
-            Some(_) => State::Arrived { by, at_ms },
-            None => State::Arriving { by, received },
+            Some(_) => State::Arrived {
+                current_move: step_move,
+                at_ms,
+            },
+            None => State::Arriving {
+                current_move: step_move,
+                received,
+            },
         })
     };
     match (step, state) {
         (Step::Piece(piece), None) if piece.offset == 0 => receive(piece),
-        (Step::Fence(fence), Some(State::Active { came_by })) if fence.came_by == came_by => {
-            Some(State::Fenced { came_by, by, at_ms })
+        (Step::Fence(fence), Some(State::Active { origin_move }))
+            if fence.came_by == origin_move =>
+        {
+            Some(State::Fenced {
+                origin_move,
+                current_move: step_move,
+                at_ms,
+            })
         }
         // A step of any other move than the current one has no effect.
         (
             _,
             Some(
-                State::Fenced { by: current, .. }
-                | State::Arriving { by: current, .. }
-                | State::Arrived { by: current, .. },
+                State::Fenced {
+                    current_move: current,
+                    ..
+                }
+                | State::Arriving {
+                    current_move: current,
+                    ..
+                }
+                | State::Arrived {
+                    current_move: current,
+                    ..
+                },
             ),
-        ) if current != by => state,
+        ) if current != step_move => state,
         (Step::Piece(piece), Some(State::Arriving { received, .. }))
             if piece.offset == received =>
         {
             receive(piece)
         }
-        (Step::Open(_), Some(State::Arrived { .. })) => Some(State::Active { came_by: by }),
-        (Step::Lift(_), Some(State::Fenced { came_by, .. })) => Some(State::Active { came_by }),
+        (Step::Open(_), Some(State::Arrived { .. })) => Some(State::Active {
+            origin_move: step_move,
+        }),
+        (Step::Lift(_), Some(State::Fenced { origin_move, .. })) => {
+            Some(State::Active { origin_move })
+        }
         (
             Step::Discard(_),
             Some(State::Fenced { .. } | State::Arriving { .. } | State::Arrived { .. }),

@@ -23,7 +23,7 @@ use tokio::time::sleep;
 use crate::solo::{TestNode, hold_one};
 
 pub const SALE: SaleId = SaleId(7);
-/// A command with this key freezes the sale.
+/// A command with this key panics, which freezes the sale. As in any UUIDv7, the top 48 bits are a timestamp.
 pub const POISON: IdempotencyKey =
     IdempotencyKey((crate::solo::NOW_MS as u128) << 80 | 0xbad << 40);
 
@@ -176,10 +176,8 @@ impl MoveFixture {
             let other = 3 - assignment.group;
             let sales = &self.groups[other as usize - 1].sales;
             let has_left = !sales.has_copy(other, SALE).await;
-            if let Some(sale) = self
-                .routed_sale()
-                .filter(|_| has_left && assignment.moving.is_none())
-            {
+            let has_ended = has_left && assignment.moving.is_none();
+            if let Some(sale) = self.routed_sale().filter(|_| has_ended) {
                 return sale;
             }
             sleep(Duration::from_millis(100)).await;

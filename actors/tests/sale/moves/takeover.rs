@@ -81,7 +81,8 @@ async fn inventory_predicts_the_effect_of_unapplied_entries() {
         let log = old.group.log().clone();
         let (mut forecasts, machine) = (Vec::new(), &new.machine);
         for applied in 0..=log.len() {
-            // A replica's machine may have applied more entries than the replica reports.
+            // Also start at `applied / 2`, because a replica may report entries as unapplied that its machine already
+            // has.
             for (from, end) in
                 (applied..=log.len()).flat_map(|end| [(applied, end), (applied / 2, end)])
             {
@@ -111,10 +112,8 @@ async fn sale_not_reported_as_endangered_keeps_all_holds_up_to_the_shortest_log(
     let initial = fixture.log_lengths();
     move_to(&fixture, 2).await;
     move_to(&fixture, 1).await;
-    let (last, crash_points) = (
-        fixture.log_lengths(),
-        fixture.crash_points.lock().unwrap().clone(),
-    );
+    let last = fixture.log_lengths();
+    let crash_points = fixture.crash_points.lock().unwrap().clone();
     // Logs that all end at the same moment, as in a crash, never endanger the sale.
     for (cut, _) in crash_points
         .iter()
@@ -145,13 +144,8 @@ async fn sale_not_reported_as_endangered_keeps_all_holds_up_to_the_shortest_log(
             .filter(|(at, _)| (0..3).all(|log| at[log] <= cut[log]));
         let acknowledged = before.map(|(_, acknowledged)| *acknowledged).max().unwrap();
         let _movers = restarted.movers();
-        let counts = restarted
-            .wait_for_move()
-            .await
-            .summary()
-            .await
-            .unwrap()
-            .counts;
+        let summary = restarted.wait_for_move().await.summary().await;
+        let counts = summary.unwrap().counts;
         assert!(
             counts.held as usize >= acknowledged,
             "{cut:?}: {} of {acknowledged}",
@@ -169,12 +163,8 @@ async fn sale_is_lost_only_if_neither_group_has_a_complete_copy() {
     let activated = move_to(&fixture, 2).await;
 
     // The target has lost the whole move, but the source still has the copy that it fenced at `NOW_MS`.
-    let fenced = fixture
-        .restarted(
-            ONE_NODE,
-            [activated[SOURCE], initial[TARGET], activated[MAP]],
-        )
-        .await;
+    let cut = [activated[SOURCE], initial[TARGET], activated[MAP]];
+    let fenced = fixture.restarted(ONE_NODE, cut).await;
     assert!(!is_endangered(&fenced, NOW_MS).await);
     assert!(
         is_endangered(&fenced, NOW_MS + 1).await,
@@ -183,27 +173,16 @@ async fn sale_is_lost_only_if_neither_group_has_a_complete_copy() {
     assert_eq!(fenced.movers()[0].lost().await, []);
 
     // The source has discarded its copy. The target's is complete, and lacks only the entry that activates it.
-    let arrived = fixture
-        .restarted(
-            ONE_NODE,
-            [
-                fixture.log_lengths()[SOURCE],
-                activated[TARGET] - 1,
-                initial[MAP],
-            ],
-        )
-        .await;
+    let source_end = fixture.log_lengths()[SOURCE];
+    let cut = [source_end, activated[TARGET] - 1, initial[MAP]];
+    let arrived = fixture.restarted(ONE_NODE, cut).await;
     assert!(arrived.groups[1].sales.get(SALE).is_none());
     assert_eq!(arrived.movers()[0].lost().await, []);
 
     // The source has discarded its copy, and the target has at most the first piece.
     for target in [initial[TARGET], initial[TARGET] + 1] {
-        let discarded = fixture
-            .restarted(
-                ONE_NODE,
-                [fixture.log_lengths()[SOURCE], target, initial[MAP]],
-            )
-            .await;
+        let cut = [fixture.log_lengths()[SOURCE], target, initial[MAP]];
+        let discarded = fixture.restarted(ONE_NODE, cut).await;
         assert!(is_endangered(&discarded, 0).await);
         assert_eq!(discarded.movers()[0].lost().await, [SALE]);
     }
@@ -215,11 +194,8 @@ async fn sale_missing_from_the_map_is_relisted_at_any_stage_of_a_move() {
     let initial = fixture.log_lengths();
     fixture.is_buying.store(false, Ordering::SeqCst);
     let activated = move_to(&fixture, 2).await;
-    let (fenced, discarded, arrived) = (
-        activated[SOURCE],
-        fixture.log_lengths()[SOURCE],
-        activated[TARGET] - 1,
-    );
+    let (fenced, discarded) = (activated[SOURCE], fixture.log_lengths()[SOURCE]);
+    let arrived = activated[TARGET] - 1;
     // Each case has the lengths of the source's and target's logs, and the group that must end up with the sale.
     for (source, target, group) in [
         (fenced, initial[TARGET], 1),
@@ -241,12 +217,8 @@ async fn sale_missing_from_the_map_is_relisted_at_any_stage_of_a_move() {
         );
         assert_eq!(summary.counts.held, 1);
         // The map must name the right move, or it could not translate the sale's log index.
-        assert!(
-            restarted
-                .assignment()
-                .group_index(summary.applied_index)
-                .is_some()
-        );
+        let group_index = restarted.assignment().group_index(summary.applied_index);
+        assert!(group_index.is_some());
         assert!(restarted.buy().await);
     }
 }

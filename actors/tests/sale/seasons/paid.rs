@@ -253,11 +253,8 @@ fn a_part_that_is_taken_back_during_a_cancellation_is_not_refunded_twice() {
             // The purchase has already used the first `COMMANDS` command numbers.
             sim.interference = Some((COMMANDS + at, event, interfere));
             begin(&mut sim, CANCEL, &crashes);
-            assert_eq!(
-                sim.settle_refunds().iter().sum::<i64>(),
-                TOTAL,
-                "{crashes:?}"
-            );
+            let refunded: i64 = sim.settle_refunds().iter().sum();
+            assert_eq!(refunded, TOTAL, "{crashes:?}");
             assert_eq!(sim.orders(), [Some(Cancelled); EVENTS]);
         }
     }

@@ -1,5 +1,6 @@
-//! A deterministic simulation of three sales, in which a leader can crash at any command between them. The season
-//! coordinator's steps, the records and the snapshots are real. There is no clock or scheduler.
+//! A deterministic simulation of buying a season ticket across three events' sales. A coordinator sends commands
+//! between the sales in a *round*, and a leader can crash at any of them. Its steps, the records and the snapshots are
+//! real. There is no clock or scheduler.
 
 use std::sync::{Arc, Mutex};
 
@@ -59,7 +60,7 @@ pub struct Simulation {
     pub down: Option<usize>,
     /// A command number, an event, and an action to run on that event just before the command.
     pub interference: Option<(usize, usize, Interference)>,
-    keys: u128,
+    keys_issued: u128,
 }
 
 /// An action on one event, concurrent with a round.
@@ -99,7 +100,7 @@ impl Simulation {
             crashes: Vec::new(),
             down: None,
             interference: None,
-            keys: 0,
+            keys_issued: 0,
         };
         for event in 0..EVENTS {
             // Season tickets need version 2 of the log format.
@@ -135,8 +136,8 @@ impl Simulation {
     }
 
     pub fn key(&mut self) -> IdempotencyKey {
-        self.keys += 1;
-        IdempotencyKey(u128::from(self.now_ms) << 80 | self.keys)
+        self.keys_issued += 1;
+        IdempotencyKey(u128::from(self.now_ms) << 80 | self.keys_issued)
     }
 
     pub fn apply_ok<'a>(&mut self, event: usize, command: impl Into<Command<'a>>) {

@@ -119,6 +119,7 @@ impl Search<'_, '_> {
         }
         let ordinary = steps(state, self.item, self.pending, gap);
         let mut steps: Vec<(Step, u64)> = ordinary.collect();
+        // Placing or expiring a hold consumes one revision, plus one for each run of seats.
         if self.phantoms {
             for runs in state.phantoms() {
                 steps.push((Step::ExpirePhantom(*runs), runs + 1));
@@ -127,15 +128,15 @@ impl Search<'_, '_> {
                 steps.extend((1..gap).map(|runs| (Step::PlacePhantom(runs), runs + 1)));
             }
         }
-        for (step, width) in steps {
-            if width > gap || self.is_exhausted() {
+        for (step, revisions) in steps {
+            if revisions > gap || self.is_exhausted() {
                 continue;
             }
             self.tries += 1;
             let mut next = state.clone();
             if apply(&mut next, &[step], self.pending).is_ok() {
                 path.push(step);
-                self.explore(&next, gap - width, path);
+                self.explore(&next, gap - revisions, path);
                 path.pop();
             }
         }
@@ -153,34 +154,34 @@ fn steps<'a>(
     let expiry = state
         .next_expiry()
         .filter(move |(deadline_ms, _)| is_due(*deadline_ms))
-        .map(|(_, width)| (Step::Expire, width));
+        .map(|(_, revisions)| (Step::Expire, revisions));
     let unknown = state
         .unknown_expiries()
-        .map(|(id, width)| (Step::ExpireUnknown(id), width));
+        .map(|(id, revisions)| (Step::ExpireUnknown(id), revisions));
     let calls = state.open_calls.iter().filter_map(move |at| {
         let call = pending.get(*at)?;
-        let width = width_of(state, call)?;
-        (call.invoke <= item.returned).then_some((Step::Apply(*at), width))
+        let revisions = revisions_consumed(state, call)?;
+        (call.invoke <= item.returned).then_some((Step::Apply(*at), revisions))
     });
     let all = expiry.into_iter().chain(unknown).chain(calls);
-    all.filter(move |(_, width)| *width <= gap)
+    all.filter(move |(_, revisions)| *revisions <= gap)
 }
 
 /// Returns a path of only expiries, if one consumes exactly `gap` revisions.
 fn expiries(state: &State, gap: u64) -> Option<Vec<Step>> {
     let (mut remaining, mut path) = (gap, Vec::new());
-    for width in state.expiry_widths() {
+    for revisions in state.expiry_widths() {
         if remaining == 0 {
             break;
         }
-        remaining = remaining.checked_sub(width)?;
+        remaining = remaining.checked_sub(revisions)?;
         path.push(Step::Expire);
     }
     (remaining == 0).then_some(path)
 }
 
 /// Returns the number of revisions that the call would consume now, or `None` if it cannot take effect.
-fn width_of(state: &State, call: &Pending<'_>) -> Option<u64> {
+fn revisions_consumed(state: &State, call: &Pending<'_>) -> Option<u64> {
     let runs = match call.call {
         Call::Place { .. } => call.runs?,
         Call::Extend { hold } | Call::Release { hold } | Call::Confirm { hold, .. } => {

@@ -364,7 +364,7 @@ impl State {
         };
         let is_absent = !self.holds.contains_key(&hold);
         let cause = self.hold_ends.get(&hold).copied();
-        let is_true = match reason {
+        let is_justified = match reason {
             Reason::SeatTaken { section, seat } => match self.sections.get(usize::from(*section)) {
                 Some(Section::Seats(seats)) => {
                     let current = seats.get(*seat as usize);
@@ -384,7 +384,7 @@ impl State {
             Reason::OrderCancelled => matches!(self.orders.get(&order), Some((_, false))),
             Reason::Other { .. } => true,
         };
-        if is_true {
+        if is_justified {
             Ok(())
         } else {
             Err(format!(

@@ -1,4 +1,6 @@
-//! Generates the hold requests of each kind of buyer.
+//! Generates the hold requests of each kind of buyer. Each kind, such as `FAMILIES`, has its own partner ID.
+//!
+//! `Crowd::sections` has the number of seats in each section, or `None` for a standing section.
 
 use domain::command::{CategoryChoice, HoldLine};
 use domain::ids::SeatRef;
@@ -15,6 +17,7 @@ impl Crowd {
             ttl_ms: match self.rng.random_range(0..12) {
                 0 => self.rng.random_range(1..700_000),
                 1 if partner == HOARDERS => u32::MAX,
+                // Use the sale's default lifetime.
                 _ => 0,
             },
             lines: Vec::with_capacity(1),
@@ -24,7 +27,8 @@ impl Crowd {
         match partner {
             FAMILIES => {
                 let quantity = self.rng.random_range(3..=8);
-                self.add_best(&mut request, quantity, 12, 60);
+                let (accessible_percent, split_percent) = (12, 60);
+                self.add_best(&mut request, quantity, accessible_percent, split_percent);
                 if self.rng.random_range(0..4) == 0 {
                     let quantity = self.rng.random_range(1..=3);
                     self.add_best(&mut request, quantity, 0, 50);
@@ -152,6 +156,7 @@ impl Crowd {
     /// Returns a section, usually of the requested kind if the venue has one.
     fn section(&mut self, seated: bool) -> u16 {
         let roll = self.rng.random_range(0..self.sections.len());
+        // Occasionally return a section of any kind, or one that does not exist.
         if self.rng.random_range(0..50) == 0 {
             return roll as u16 + self.rng.random_range(0..2);
         }

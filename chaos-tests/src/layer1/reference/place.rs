@@ -18,7 +18,7 @@ struct Picked {
 }
 
 impl Reference {
-    pub(super) fn request(
+    pub(super) fn place_hold(
         &mut self,
         call: &Call,
         request: &HoldRequest,
@@ -51,6 +51,7 @@ impl Reference {
             }
         }
         self.check_limits(request.buyer, call.channel, total)?;
+        // Undo the temporary marks whether or not picking succeeds, so that a rejection changes nothing.
         let mut picked = Picked::default();
         let result = self.pick(request, &mut picked);
         self.put_back(&picked);

@@ -18,6 +18,7 @@ impl Harness {
         match active.kind {
             Kind::ClockForward => self.cluster.shift_clock(index, &format!("+{TWO_HOURS_S}")),
             Kind::ClockBackward => self.cluster.shift_clock(index, &format!("-{TWO_HOURS_S}")),
+            // `ClockStrobe` alternates between ten minutes ahead and ten minutes behind.
             _ => {
                 for flip in 0..FLIPS {
                     let sign = if flip % 2 == 0 { '+' } else { '-' };
@@ -68,10 +69,8 @@ fn httpdate_now() -> String {
 /// Returns the minutes since midnight in an HTTP date.
 fn minutes(date: &str) -> u32 {
     let clock = date.split(' ').find(|word| word.contains(':'));
-    let mut parts = clock
-        .unwrap_or("")
-        .split(':')
-        .map(|part| part.parse::<u32>().unwrap_or(0));
+    let parts = clock.unwrap_or("").split(':');
+    let mut parts = parts.map(|part| part.parse::<u32>().unwrap_or(0));
     parts.next().unwrap_or(0) * 60 + parts.next().unwrap_or(0)
 }
 

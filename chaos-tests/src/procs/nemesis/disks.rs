@@ -1,4 +1,5 @@
-//! Injects disk faults: power cuts, and full, slow or hung disks.
+//! Injects disk faults: power cuts, and full, slow or hung disks. A function that ends a fault returns 1 if the fault
+//! took effect, otherwise 0.
 
 use std::time::Duration;
 

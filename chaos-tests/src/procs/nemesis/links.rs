@@ -27,9 +27,8 @@ impl Harness {
         match active.kind {
             Kind::ConnectionsReset => return network.reset(nodes[0]),
             Kind::PacketLoss => {
-                return nodes
-                    .iter()
-                    .try_for_each(|index| network.drop_packets(*index, percent));
+                let mut nodes = nodes.iter();
+                return nodes.try_for_each(|index| network.drop_packets(*index, percent));
             }
             _ => {}
         }

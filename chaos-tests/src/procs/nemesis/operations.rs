@@ -109,11 +109,8 @@ impl Harness {
         self.cluster.launch(old)?;
         self.shop.context().connections.exclude(old);
         self.reset_attempts()?;
-        let others: Vec<usize> = self
-            .healthy()
-            .into_iter()
-            .filter(|index| *index != old)
-            .collect();
+        let healthy = self.healthy().into_iter();
+        let others: Vec<usize> = healthy.filter(|index| *index != old).collect();
         let api = self.cluster.api_of(&others);
         let (started, from) = (Instant::now(), self.shop.recorder().now_ns());
         api.replace(id)?;
@@ -168,10 +165,7 @@ impl Harness {
         self.wait("the drained node has no replicas", |_| {
             let groups = api.groups()?;
             let mut groups = groups.iter().filter(|group| group.group_id != 0);
-            Ok(
-                groups
-                    .all(|group| !group.voters.contains(&node) && !group.learners.contains(&node)),
-            )
+            Ok(groups.all(|it| !it.voters.contains(&node) && !it.learners.contains(&node)))
         })
     }
 

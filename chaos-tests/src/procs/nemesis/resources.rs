@@ -37,12 +37,10 @@ impl Harness {
             let limits = &self.cluster.nodes[index].limits;
             let usage = limits.get(Controller::Memory, USAGE)?;
             let usage: u64 = usage.trim().parse()?;
-            // The kernel refuses a limit that it cannot meet by reclaiming pages.
-            let _ = limits.set(
-                Controller::Memory,
-                LIMIT,
-                &usage.saturating_sub(256 << 10).to_string(),
-            );
+            // Squeeze out 256 KiB of reclaimable pages, and then forbid growth beyond the earlier usage. Either call
+            // may fail, because the kernel refuses a limit that it cannot meet.
+            let squeezed = usage.saturating_sub(256 << 10);
+            let _ = limits.set(Controller::Memory, LIMIT, &squeezed.to_string());
             let _ = limits.set(Controller::Memory, LIMIT, &usage.to_string());
             // Make the node allocate. It may be killed before it responds.
             let _ = api::metrics(&self.cluster.nodes[index].http_address);
@@ -70,12 +68,12 @@ impl Harness {
         self.throttle_count(index)
     }
 
+    /// Lifts the quota. Returns 1 if the node was throttled during the fault, otherwise 0.
     pub(super) fn unlimit_cpu(&mut self, active: &ActiveFault) -> Result<u64, BoxError> {
         let index = active.nodes[0];
         let throttled = self.throttle_count(index)?;
-        self.cluster.nodes[index]
-            .limits
-            .set(Controller::Cpu, QUOTA, "-1")?;
+        let limits = &self.cluster.nodes[index].limits;
+        limits.set(Controller::Cpu, QUOTA, "-1")?;
         // The node may have mistaken the delay for a hung disk, and exited.
         self.ensure_running(index)?;
         self.cluster.wait_one_ready(index, READY_TIMEOUT)?;
@@ -83,9 +81,8 @@ impl Harness {
     }
 
     fn throttle_count(&self, index: usize) -> Result<u64, BoxError> {
-        let text = self.cluster.nodes[index]
-            .limits
-            .get(Controller::Cpu, CPU_STAT)?;
+        let limits = &self.cluster.nodes[index].limits;
+        let text = limits.get(Controller::Cpu, CPU_STAT)?;
         let mut lines = text.lines();
         let line = lines.find_map(|line| line.strip_prefix("nr_throttled "));
         let count = line.ok_or_else(|| box_error("cpu.stat has no nr_throttled"))?;

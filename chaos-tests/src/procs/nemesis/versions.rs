@@ -45,7 +45,8 @@ impl Harness {
         self.wait_digests_agree()
     }
 
-    /// Returns all nodes to this version, which must read the data that the older one wrote.
+    /// Returns all nodes to this version, which must read the data that the older one wrote. Returns 1, because this
+    /// fault always takes effect.
     pub(super) fn unmix_versions(&mut self, active: &ActiveFault) -> Result<u64, BoxError> {
         let (current, _) = self.binaries()?;
         for index in &active.nodes {
@@ -78,6 +79,7 @@ impl Harness {
             if number + 1 < nodes.len() {
                 self.check_finish_refused(*index)?;
             }
+            // Once is enough to show that both versions compute the same state, and the wait is slow.
             if number == 0 {
                 self.wait_digests_agree()?;
             }
@@ -129,7 +131,7 @@ impl Harness {
         }
         if !Feature::BlockPurposes.is_active_at(upgrade.log_level) {
             refusals.push(("a note", api.set_note(event, "too early").err()));
-            let blocked = api.block_for(event, PURPOSE, vec![last_seat(0)]);
+            let blocked = api.block_for(event, PURPOSE, vec![back_row_seat(0)]);
             refusals.push(("a purpose", blocked.err()));
         }
         for (feature, refusal) in refusals {
@@ -173,7 +175,7 @@ impl Harness {
             let note = format!("through node {}", index + 1);
             let api = self.cluster.api_of(&[*index]);
             api.set_note(event, &note)?;
-            let seat = last_seat(*index as u32);
+            let seat = back_row_seat(*index as u32);
             let invoke = self.shop.recorder().now_ns();
             let applied = api.block_for(event, PURPOSE, vec![seat])?;
             // Blocking a seat creates a revision, and the history checker needs a call to explain each one.
@@ -247,13 +249,9 @@ impl Harness {
         self.wait("the digests of all replicas agree", |_| {
             let groups = api.groups()?;
             for group in &groups {
-                let before = initial
-                    .iter()
-                    .find(|before| before.group_id == group.group_id);
-                let applied = before
-                    .into_iter()
-                    .flat_map(|before| before.members.iter().map(|member| member.applied));
-                let min_index = applied.max().unwrap_or(0);
+                let before = initial.iter().find(|it| it.group_id == group.group_id);
+                let members = before.into_iter().flat_map(|it| &it.members);
+                let min_index = members.map(|it| it.applied).max().unwrap_or(0);
                 for voter in &group.voters {
                     let member = group.members.iter().find(|member| member.node_id == *voter);
                     let Some(member) = member else {
@@ -275,7 +273,7 @@ impl Harness {
     }
 }
 
-fn last_seat(number: u32) -> Span {
+fn back_row_seat(number: u32) -> Span {
     Span {
         section: SEATED,
         seat: BACK_ROW + number,

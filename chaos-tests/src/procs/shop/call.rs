@@ -110,8 +110,8 @@ impl ShopContext {
         result
     }
 
-    /// Makes and records one attempt. Returns its outcome, and whether to stop retrying although that is unknown.
-    /// `uncertain` means that an earlier attempt may still take effect.
+    /// Makes and records one attempt. Returns its outcome, and `true` if the outcome is unknown but retrying cannot
+    /// resolve it. `uncertain` means that an earlier attempt may still take effect.
     async fn attempt(
         &self,
         index: usize,
@@ -147,6 +147,7 @@ impl ShopContext {
             }
         };
         if !sent_once {
+            // Index 0 tells the checker that the entry is unknown.
             match &mut outcome {
                 Outcome::Done(done) => (done.index, done.at_ms) = (0, None),
                 Outcome::Rejected(rejected) => rejected.index = 0,
@@ -196,10 +197,8 @@ impl ShopContext {
                     lines: write.lines.clone(),
                     ..Default::default()
                 };
-                let reply = sales
-                    .place_hold(self.connections.request(body, timeout))
-                    .await?;
-                let reply = reply.into_inner();
+                let request = self.connections.request(body, timeout);
+                let reply = sales.place_hold(request).await?.into_inner();
                 Done {
                     at_ms: reply.deadline_ms.checked_sub(u64::from(write.ttl_s) * 1000),
                     deadline_ms: reply.deadline_ms,
@@ -213,10 +212,8 @@ impl ShopContext {
                     hold_id: id(hold.0),
                     ttl_s: write.ttl_s,
                 };
-                let reply = sales
-                    .extend_hold(self.connections.request(body, timeout))
-                    .await?;
-                let reply = reply.into_inner();
+                let request = self.connections.request(body, timeout);
+                let reply = sales.extend_hold(request).await?.into_inner();
                 Done {
                     deadline_ms: reply.deadline_ms,
                     ..done(reply.log_index, reply.revision, known_seats())
@@ -228,10 +225,8 @@ impl ShopContext {
                     idempotency_key,
                     hold_id: id(hold.0),
                 };
-                let reply = sales
-                    .release_hold(self.connections.request(body, timeout))
-                    .await?;
-                let reply = reply.into_inner();
+                let request = self.connections.request(body, timeout);
+                let reply = sales.release_hold(request).await?.into_inner();
                 done(reply.log_index, reply.revision, runs(&reply.seats))
             }
             Call::Confirm { hold, order } => {
@@ -242,10 +237,8 @@ impl ShopContext {
                     order_id: id(order.0),
                     payment_reference: "paid".into(),
                 };
-                let reply = sales
-                    .confirm_hold(self.connections.request(body, timeout))
-                    .await?;
-                let reply = reply.into_inner();
+                let request = self.connections.request(body, timeout);
+                let reply = sales.confirm_hold(request).await?.into_inner();
                 done(reply.log_index, reply.revision, runs(&reply.seats))
             }
             Call::Cancel { order } => {
@@ -254,10 +247,8 @@ impl ShopContext {
                     idempotency_key,
                     order_id: id(order.0),
                 };
-                let reply = sales
-                    .cancel_order(self.connections.request(body, timeout))
-                    .await?;
-                let reply = reply.into_inner();
+                let request = self.connections.request(body, timeout);
+                let reply = sales.cancel_order(request).await?.into_inner();
                 done(reply.log_index, reply.revision, runs(&reply.seats))
             }
             Call::Block | Call::Unblock | Call::Govern | Call::Read { .. } => {

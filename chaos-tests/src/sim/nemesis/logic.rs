@@ -42,7 +42,7 @@ pub(super) struct LogicFaults {
     poisoned: BTreeSet<u64>,
     /// Nodes that have skipped a command. Each does so only once.
     diverged: BTreeSet<NodeId>,
-    /// Whether a release had an unknown outcome, and so may still take effect at any time.
+    /// Whether a request to unfreeze a sale had an unknown outcome, and so may still take effect at any time.
     is_uncertain: bool,
     /// By sale, the log index of the last freeze whose release was requested. A lagging replica may still show it.
     released: BTreeMap<u64, u64>,

@@ -30,7 +30,8 @@ impl Moves {
 
 impl Nemesis {
     pub(super) fn begin_move(&mut self, sim: &Simulator) {
-        // The divergence fault tracks its replica by group, so sales must not move meanwhile.
+        // `lacks_a_voter` is true while an injected divergence has disabled a replica. That fault tracks its replica by
+        // group, so sales must not move meanwhile.
         if !self.plan.faults.contains(&Kind::MoveSale)
             || sim.elapsed() < self.moves.next_at
             || self.logic.lacks_a_voter()
@@ -75,12 +76,9 @@ impl Nemesis {
         let newest = handles
             .map(|handle| handle.cluster.map())
             .max_by_key(|map| map.version);
-        // `stays` maps each sale to its group assignment.
         self.moves.in_progress = newest.and_then(|map| {
-            let (sale, assignment) = map
-                .stays
-                .iter()
-                .find(|(_, assignment)| assignment.moving.is_some())?;
+            let mut assignments = map.stays.iter();
+            let (sale, assignment) = assignments.find(|(_, it)| it.moving.is_some())?;
             Some(format!(
                 "the move of sale {sale} does not end: {assignment:?}"
             ))

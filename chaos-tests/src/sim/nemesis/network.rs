@@ -41,6 +41,7 @@ impl Nemesis {
                 LinkFault::Cut(cut)
             }
             Kind::PartitionBridge => {
+                // Two halves cannot reach each other, but both reach the bridge node.
                 let (bridge, rest) = nodes.split_first()?;
                 let (left, right) = rest.split_at(rest.len() / 2);
                 if bridge.is_empty() || left.is_empty() {

@@ -17,6 +17,7 @@ use crate::sim::simulator::Simulator;
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(4);
 
 impl Nemesis {
+    /// Injects a fault, and returns its description for the trace, or `None` if it is not possible now.
     pub(super) fn inject_node_fault(&mut self, sim: &mut Simulator, kind: Kind) -> Option<String> {
         match kind {
             Kind::KillNode | Kind::KillLeader => {
@@ -135,11 +136,9 @@ impl Nemesis {
             let mut up = cut.nodes.iter().filter(|node| sim.is_up(**node));
             cut.deadline <= now || up.any(|node| sim.computers[node].log_disk.has_unsynced())
         };
-        let (due, waiting) = std::mem::take(&mut self.power_cuts)
-            .into_iter()
-            .partition(is_due);
+        let pending = std::mem::take(&mut self.power_cuts);
+        let (due, waiting): (Vec<_>, Vec<_>) = pending.into_iter().partition(is_due);
         self.power_cuts = waiting;
-        let due: Vec<PowerCut> = due;
         for PowerCut { kind, nodes, .. } in due {
             let mut cut = 0;
             for node in nodes {

@@ -58,6 +58,7 @@ pub async fn listen(net: SimNet, handle: NodeHandle) {
     let _ = http::serve(&net, &local, handler).await;
 }
 
+/// Returns the call's result, or `None` if this node cannot give one, which becomes a 503.
 async fn execute(handle: &NodeHandle, body: &[u8]) -> Option<Value> {
     let (key, service) = match serde_json::from_slice(body).ok()? {
         GateCall::Find { order } => {

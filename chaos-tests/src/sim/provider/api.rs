@@ -92,15 +92,9 @@ impl ProviderState {
             _ => (Done, None),
         };
         let is_new = self.ledger.refund(id, &request, state)?;
-        // The sale may have replaced this refund meanwhile, and then never asks about it again.
-        if is_new
-            && self
-                .ledger
-                .status(id)
-                .charges
-                .iter()
-                .any(is_reversed_outside)
-        {
+        // If a charge was also reversed outside the sale, the sale may have replaced this refund and stopped polling
+        // for it. Only a webhook that is sure to arrive then reports it.
+        if is_new && (self.ledger.status(id).charges.iter()).any(is_reversed_outside) {
             self.notify_reliably(now_ms, id);
         }
         if let (true, Some(state)) = (is_new, later_state) {

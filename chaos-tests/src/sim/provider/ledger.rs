@@ -81,7 +81,7 @@ impl ProviderLedger {
         self.accounts.entry(id).or_insert(debit).is_debit
     }
 
-    pub fn bounce(&mut self, id: PaymentId) {
+    pub fn fail_debit(&mut self, id: PaymentId) {
         self.accounts.entry(id).or_default().pending_charges = 0;
     }
 
@@ -89,7 +89,8 @@ impl ProviderLedger {
         self.accounts.get_mut(&id)?.charges.first_mut()
     }
 
-    /// Refunds a fraction of what is left, and returns whether there was anything.
+    /// Refunds `1 / divisor` of the first charge's remainder, as staff would in the provider's dashboard. Returns
+    /// whether there was enough left.
     pub fn refund_outside(&mut self, id: PaymentId, divisor: i64) -> bool {
         let Some(charge) = self
             .first_charge(id)
@@ -233,24 +234,15 @@ mod tests {
     #[test]
     fn double_refund_is_detected() {
         let mut ledger = charged_ledger();
-        assert_eq!(
-            ledger.refund(ID, &request(0), RefundState::Done),
-            Some(true)
-        );
-        assert_eq!(
-            ledger.refund(ID, &request(0), RefundState::Done),
-            Some(false)
-        );
+        let refund = |ledger: &mut ProviderLedger, number| {
+            ledger.refund(ID, &request(number), RefundState::Done)
+        };
+        assert_eq!(refund(&mut ledger, 0), Some(true));
+        assert_eq!(refund(&mut ledger, 0), Some(false));
         ledger.end_refund(ID, &request(0), RefundState::Failed);
-        assert_eq!(
-            ledger.refund(ID, &request(1), RefundState::Done),
-            Some(true)
-        );
+        assert_eq!(refund(&mut ledger, 1), Some(true));
         assert!(ledger.violations.is_empty(), "{:?}", ledger.violations);
-        assert_eq!(
-            ledger.refund(ID, &request(2), RefundState::Done),
-            Some(true)
-        );
+        assert_eq!(refund(&mut ledger, 2), Some(true));
         assert_eq!(ledger.violations.len(), 1);
     }
 }

@@ -79,23 +79,23 @@ impl Provider {
             ("webhook-signature", signature.as_str()),
         ];
         let headers = headers.map(|(name, value)| (name.to_owned(), value.to_owned()));
-        let hop = ForwardedRequest {
+        let request = ForwardedRequest {
             method: "POST".into(),
             path_and_query: PATH.replace("{provider}", HOST),
             headers: headers.to_vec(),
             body: webhook.body.clone(),
         };
-        let result = timeout(TIMEOUT, forward.send(&address(node), hop)).await;
+        let result = timeout(TIMEOUT, forward.send(&address(node), request)).await;
         let status = match result {
             Ok(Ok(response)) => response.status,
             Ok(Err(_)) | Err(_) => 0,
         };
         self.trace("news", format_args!("to n{node}: {status}"));
         let now_ms = self.inner.now.ms();
-        let mut bank = self.bank();
-        bank.in_flight -= 1;
+        let mut state = self.bank();
+        state.in_flight -= 1;
         if !(200..300).contains(&status) {
-            bank.retry_later(now_ms, webhook);
+            state.retry_later(now_ms, webhook);
         }
     }
 }

@@ -29,7 +29,7 @@ impl ChargeBefore {
             let hold = sale.hold(payment.hold);
             let has_ended = hold.is_none_or(|hold| hold.deadline_ms <= at_ms.max(sale.now_ms()));
             match payment.stage {
-                // The hold ends with this command.
+                // The hold is overdue, so applying this command expires it before the charge is recorded.
                 Stage::Awaiting if has_ended => Stage::Over,
                 stage => stage,
             }

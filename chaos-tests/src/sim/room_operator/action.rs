@@ -80,8 +80,8 @@ impl RoomOperator {
         if self.rooms[slot].pending.is_some() || self.rooms[slot].next_action_at > now {
             return;
         }
-        let pause = self.rng.random_range(500..4_000);
-        self.rooms[slot].next_action_at = now + Duration::from_millis(pause);
+        let delay_ms = self.rng.random_range(500..4_000);
+        self.rooms[slot].next_action_at = now + Duration::from_millis(delay_ms);
         let Some(action) = self.choose_action(sim, slot) else {
             return;
         };
@@ -102,6 +102,8 @@ impl RoomOperator {
         );
     }
 
+    /// Picks a random action. Once the time `until` has passed, it picks only actions that the run still lacks, and
+    /// when the run is ending, it only resumes and reopens rooms.
     fn choose_action(&mut self, sim: &Simulator, slot: usize) -> Option<Action> {
         let RoomState { sale, expected, .. } = &self.rooms[slot];
         let (sale, expected) = (*sale, expected.as_ref()?);
@@ -161,8 +163,8 @@ impl RoomOperator {
         if present.is_empty() {
             return None;
         }
-        let slot = self.rng.random_range(0..present.len());
-        let ((_, visitor), record) = &mut present[slot];
+        let chosen = self.rng.random_range(0..present.len());
+        let ((_, visitor), record) = &mut present[chosen];
         let reason = self.rng.random_range(1..=REMOVAL_RULES);
         record.removal = Some(reason);
         let visitor = *visitor;
@@ -274,7 +276,8 @@ impl RoomOperator {
         };
         expected.index = log_index;
         self.counts.add(action.kind(), 1);
-        // Forget the recorded number of admitted or joined visitors. It is constant only within one pause or closure.
+        // The checks expect `released` (admitted visitors) to stay constant during a pause, and `joined` during a
+        // closure. Each new pause or closure needs a fresh baseline.
         match action {
             Action::Pause(is_paused) => (expected.is_paused, expected.released) = (is_paused, None),
             Action::Close(is_closed) => {

@@ -26,20 +26,20 @@ pub const SLOW_LANE: u8 = 0;
 pub const SHOP: u16 = 1;
 /// The partner that only brings visitors, and its channel.
 pub const CLUB: u16 = 2;
-const SEED: u64 = 0x726f_6f6d_7300_0001;
+const SEED_SALT: u64 = 0x726f_6f6d_7300_0001;
 
 /// The priority class of suspected bots.
 pub const SLOW_CLASS: u8 = 255;
 
 /// Returns the map change that installs the first key for signing passes.
 pub fn pass_key(seed: u64, now_ms: u64) -> Change {
-    let mut rng = StdRng::seed_from_u64(seed ^ SEED);
+    let mut rng = StdRng::seed_from_u64(seed ^ SEED_SALT);
     install_key(PassKey::new(rng.random(), START_MS + now_ms))
 }
 
 /// Returns the key that a rotation installs.
 pub fn second_pass_key(seed: u64, made_at_ms: u64) -> PassKey {
-    let mut rng = StdRng::seed_from_u64(seed ^ SEED ^ 1);
+    let mut rng = StdRng::seed_from_u64(seed ^ SEED_SALT ^ 1);
     PassKey::new(rng.random(), START_MS + made_at_ms)
 }
 
@@ -74,15 +74,14 @@ impl PartnerKeys {
         if !plan.operators || !plan.room_ids().any(|id| id == sale) {
             return PartnerKeys::default();
         }
-        let mut rng = StdRng::seed_from_u64(plan.seed ^ SEED ^ sale << 16);
+        let mut rng = StdRng::seed_from_u64(plan.seed ^ SEED_SALT ^ sale << 16);
         let mut key = || PassKey::new(rng.random(), START_MS);
-        let keys = [key(), key()];
-        // Each pair says whether the partner uses the key, and then has the key.
-        let [own_room, enqueue] = keys.map(|key| (rng.random_bool(0.5), key));
+        let (room_key, enqueue_key) = (key(), key());
+        let (has_own_room, needs_token) = (rng.random_bool(0.5), rng.random_bool(0.5));
         PartnerKeys {
             // The hoarding bot needs these tokens to place holds.
-            own_room: (own_room.0 || plan.detects_bots()).then_some(own_room.1),
-            enqueue: enqueue.0.then_some(enqueue.1),
+            own_room: (has_own_room || plan.detects_bots()).then_some(room_key),
+            enqueue: needs_token.then_some(enqueue_key),
         }
     }
 }
@@ -122,7 +121,7 @@ pub fn enable(sim: &mut Simulator, plan: &Arc<Plan>, sale: u64) -> Result<(), St
 
 /// Draws a room's settings. Its times are relative to when it is enabled.
 pub fn draw(plan: &Plan, sale: u64) -> RoomPlan {
-    let mut rng = StdRng::seed_from_u64(plan.seed ^ SEED ^ sale << 8);
+    let mut rng = StdRng::seed_from_u64(plan.seed ^ SEED_SALT ^ sale << 8);
     let lobby_at_ms = rng.random_range(0..2_000);
     let lobby_ms = rng.random_range(2_000..=plan.fault_phase.as_millis() as u64 / 2);
     let mut room = RoomPlan {
@@ -132,7 +131,7 @@ pub fn draw(plan: &Plan, sale: u64) -> RoomPlan {
         waits_for_beacon: false,
         pass_life_ms: rng.random_range(2_000..=15_000),
         pass_tickets: rng.random_range(PARTY_MAX..=6),
-        ceilings: ceilings(&mut rng),
+        ceilings: admission_limits(&mut rng),
         lanes: lanes(&mut rng),
     };
     // The beacon is a public random value for the shuffle. Only an operator can publish it.
@@ -149,7 +148,7 @@ pub fn draw(plan: &Plan, sale: u64) -> RoomPlan {
 }
 
 /// Draws optional limits on admissions per minute, and on visitors who are checking out at once (`at_the_desk`).
-fn ceilings(rng: &mut StdRng) -> AdmissionLimits {
+fn admission_limits(rng: &mut StdRng) -> AdmissionLimits {
     AdmissionLimits {
         per_minute: rng.random_bool(0.3).then(|| rng.random_range(30..=600)),
         at_the_desk: rng.random_bool(0.3).then(|| rng.random_range(1..=10)),

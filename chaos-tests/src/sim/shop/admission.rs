@@ -87,7 +87,7 @@ impl Shop {
         let node = self.random_node(rng);
         let event_id = message.event_id;
         let revision = self.known_revision(event_id);
-        // The club only brings visitors, and does not use sessions.
+        // Only the shop uses sessions. The other partner, a club, just sends visitors to the waiting room.
         let in_session = self.inner.plan.operators
             && partner == Partner::Shop
             && self.random_transport(rng) == Transport::Session;
@@ -291,8 +291,8 @@ impl Shop {
         record.is_some_and(|record| record.may_be_gone())
     }
 
-    pub fn report_violation(&self, report_violation: String) {
-        self.history().violations.push(report_violation);
+    pub fn report_violation(&self, violation: String) {
+        self.history().violations.push(violation);
     }
 
     /// Traces the outcome of joining or leaving, and records a successful join.

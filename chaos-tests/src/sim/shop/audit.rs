@@ -46,13 +46,13 @@ impl Shop {
 
     async fn find_order(
         &self,
-        number: usize,
+        node_offset: usize,
         sale: u64,
         order: u128,
     ) -> Result<Option<OrderView>, String> {
         let mut last_error = String::new();
         for attempt in 0..ATTEMPTS {
-            let node = self.nth_node(number + attempt);
+            let node = self.nth_node(node_offset + attempt);
             match self.read_order(node, sale, order).await {
                 Ok(view) => return Ok(view),
                 Err(status) => last_error = format!("n{node}: {status}"),

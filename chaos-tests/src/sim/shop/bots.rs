@@ -69,24 +69,22 @@ pub async fn run(shop: &Shop, number: u64, sale: u64) {
 }
 
 impl Shop {
-    /// Joins from one device on two nodes until both issue a challenge, then tries a wrong and a correct solution.
+    /// Joins from one device on two nodes, which count joins separately, until both issue a challenge. Then tries a
+    /// wrong and a correct solution.
     async fn test_shared_device(&self, rng: &mut StdRng, sale: u64) {
         let is_healed = self.is_healed();
         let (device, visitor) = (self.key(), self.key());
         let mut others = self.nodes();
-        let first = others.swap_remove(rng.random_range(0..others.len()));
-        // Each node keeps its own counts.
-        let Some(second) = others.get(rng.random_range(0..others.len().max(1))) else {
+        let first_node = others.swap_remove(rng.random_range(0..others.len()));
+        let Some(second_node) = others.get(rng.random_range(0..others.len().max(1))) else {
             return;
         };
-        let nodes = [first, *second];
+        let nodes = [first_node, *second_node];
         let start_ms = self.now_ms();
         let mut challenges: Vec<Challenge> = Vec::new();
         for node in nodes {
-            match self
-                .provoke_challenge(node, sale, device, visitor, is_healed)
-                .await
-            {
+            let challenge = self.provoke_challenge(node, sale, device, visitor, is_healed);
+            match challenge.await {
                 Some(challenge) => challenges.push(challenge),
                 None => return,
             }
@@ -167,10 +165,8 @@ impl Shop {
     async fn test_slow_lane(&self, rng: &mut StdRng, node: NodeId, sale: u64, device: u128) {
         // `slow_beyond` is the multiple of the device limit beyond which visitors go to the slow lane.
         for _ in 0..BOT_LIMITS.device_per_min * BOT_LIMITS.slow_beyond {
-            if let Join::Unknown = self
-                .try_join(node, sale, self.key(), Some(device), b"")
-                .await
-            {
+            let join = self.try_join(node, sale, self.key(), Some(device), b"");
+            if let Join::Unknown = join.await {
                 return;
             }
         }
@@ -325,13 +321,10 @@ impl Shop {
 
 fn parse_challenge(status: &Status) -> Option<Challenge> {
     let info = status.get_details_error_info()?;
+    let hardness = info.metadata.get("hardness").and_then(|it| it.parse().ok());
     (info.reason == "CHALLENGE_REQUIRED").then(|| Challenge {
         text: info.metadata.get("challenge").cloned().unwrap_or_default(),
-        hardness: info
-            .metadata
-            .get("hardness")
-            .and_then(|hardness| hardness.parse().ok())
-            .unwrap_or(0),
+        hardness: hardness.unwrap_or(0),
     })
 }
 

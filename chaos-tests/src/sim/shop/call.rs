@@ -33,7 +33,8 @@ impl Transport {
     }
 }
 
-/// The outcome of one attempt.
+/// The outcome of one attempt. `Rejected` is the sale's decision, while `Failed` means that the call was not applied
+/// and may be retried.
 pub(super) enum Attempt {
     Done(Receipt),
     Rejected(String),
@@ -57,6 +58,7 @@ impl Shop {
         intent: Intent,
     ) -> Outcome {
         let key = match intent {
+            // A new hold's ID is its idempotency key.
             Intent::Place { .. } => hold,
             _ => self.key(),
         };
@@ -67,7 +69,7 @@ impl Shop {
         } else {
             rng.random_range(2..=ATTEMPTS_MAX)
         };
-        let mut uncertain = false;
+        let mut may_have_applied = false;
         let mut outcome = Outcome::Failed("not tried".into());
         for attempt in 0..attempts {
             if attempt > 0 {
@@ -75,26 +77,24 @@ impl Shop {
             }
             let node = only.unwrap_or_else(|| self.random_node(rng));
             let transport = self.random_transport(rng);
-            match self
-                .attempt(transport, node, sale, key, hold, &intent)
-                .await
-            {
+            let response = self.attempt(transport, node, sale, key, hold, &intent);
+            match response.await {
                 Attempt::Done(receipt) => {
                     outcome = Outcome::Done(receipt);
                     break;
                 }
                 // These rejections are not stored under the key, so an earlier attempt may still succeed.
-                Attempt::Rejected(reason) if uncertain && leaves_no_record(&reason) => {
+                Attempt::Rejected(reason) if may_have_applied && leaves_no_record(&reason) => {
                     outcome = Outcome::Unknown;
                 }
                 Attempt::Rejected(reason) => {
                     outcome = Outcome::Rejected(reason);
                     break;
                 }
-                Attempt::Failed(_) if uncertain => outcome = Outcome::Unknown,
+                Attempt::Failed(_) if may_have_applied => outcome = Outcome::Unknown,
                 Attempt::Failed(reason) => outcome = Outcome::Failed(reason),
                 Attempt::Unknown => {
-                    uncertain = true;
+                    may_have_applied = true;
                     outcome = Outcome::Unknown;
                 }
             }
@@ -132,14 +132,8 @@ impl Shop {
         }
         let node = self.random_node(rng);
         let transport = self.random_transport(rng);
-        let attempt = self.attempt(
-            transport,
-            node,
-            call.sale,
-            call.key,
-            call.hold,
-            &call.intent,
-        );
+        let (sale, key, hold) = (call.sale, call.key, call.hold);
+        let attempt = self.attempt(transport, node, sale, key, hold, &call.intent);
         let mismatch = match attempt.await {
             // The log index may differ, because it belongs to the entry that produced this response.
             Attempt::Done(second) if second.same_as(receipt) => None,
@@ -150,7 +144,6 @@ impl Shop {
         let mut history = self.history();
         history.duplicates += 1;
         if let Some(mismatch) = mismatch {
-            let CallRecord { sale, key, .. } = call;
             let name = call.intent.name();
             history.violations.push(format!(
                 "sale {sale}: {name} {key:x} was answered {receipt:?} and, repeated, {mismatch}"
@@ -199,13 +192,11 @@ impl Shop {
         };
         if let Attempt::Rejected(reason) | Attempt::Failed(reason) = &attempt {
             let elapsed_ms = self.now_ms() - sent_ms;
+            let name = intent.name();
             self.inner.trace.event(
                 SHOP,
                 "answer",
-                format_args!(
-                    "n{node} {} {key:x} {reason} after {elapsed_ms} ms",
-                    intent.name()
-                ),
+                format_args!("n{node} {name} {key:x} {reason} after {elapsed_ms} ms"),
             );
         }
         attempt
@@ -252,7 +243,7 @@ impl Shop {
         let site_lost_ms = self.history().site_lost_ms;
         let result = timeout(limit + GRACE, call).await;
         if self.history().site_lost_ms != site_lost_ms {
-            // The answer could be from either site's history.
+            // A standby site took over during the call, so the response could come from either the old or the new site.
             return Err(Status::cancelled("the shop has changed sites"));
         }
         let result = result.unwrap_or_else(|_| {

@@ -76,7 +76,8 @@ impl<'a> Patron<'a> {
 
     /// Buys four tickets, and tests a different case with each. Returns `None` if the visit ends early.
     async fn visit(&mut self) -> Option<()> {
-        let hold = self.hold(2, 2).await?;
+        let (adults, children) = (2, 2);
+        let hold = self.hold(adults, children).await?;
         let order = self.shop.key();
         let url = self.start_payment(hold, order).await?;
         let number = self.pay(order, Some(url)).await?;
@@ -120,9 +121,12 @@ impl<'a> Patron<'a> {
 
     async fn scan(&mut self, ticket: TicketNumber) {
         let (id, was_cancelled) = (self.rng.random(), self.is_cancelled());
-        let passes = self.retry_gate(|| scan_call(ticket, id, None)).await;
-        self.shop.history().tickets.note_scan(ticket, id, passes);
-        if passes && was_cancelled {
+        let is_admitted = self.retry_gate(|| scan_call(ticket, id, None)).await;
+        self.shop
+            .history()
+            .tickets
+            .note_scan(ticket, id, is_admitted);
+        if is_admitted && was_cancelled {
             self.shop
                 .report_violation(format!("{ticket:?} enters a cancelled event"));
         }

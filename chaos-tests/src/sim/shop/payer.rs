@@ -16,11 +16,11 @@ use crate::sim::provider::{PayResult, Provider};
 use crate::sim::setup::prices::{COUPON, LUCKY};
 
 const SEED: u64 = 0x7061_7965_7200_0000;
-/// How often a buyer polls a payment.
+/// How many times a buyer polls a payment.
 const POLLS: usize = 30;
 /// The number of orders that a buyer keeps without cancelling one.
 const ORDERS_MAX: usize = 2;
-/// How often a buyer tries the payment page during an outage.
+/// How many times a buyer tries the payment page during an outage.
 const TRIES: usize = 6;
 
 /// Buys until the shop closes.

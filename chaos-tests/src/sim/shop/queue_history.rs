@@ -184,7 +184,7 @@ impl QueueHistory {
         &mut self,
         sale: u64,
         visitor: u128,
-        now: Progress,
+        reported: Progress,
         previous: Option<Progress>,
     ) -> Option<String> {
         let record = self.visitors.get_mut(&(sale, visitor))?;
@@ -192,27 +192,33 @@ impl QueueHistory {
             return None;
         }
         let progress = &mut record.progress;
-        progress.phase = progress.phase.max(now.phase);
-        let least = [progress.ahead, now.ahead].into_iter().flatten().min();
+        progress.phase = progress.phase.max(reported.phase);
+        let least = [progress.ahead, reported.ahead].into_iter().flatten().min();
         progress.ahead = least;
         let previous = previous?;
-        let more = |(ahead, previous)| ahead > previous;
-        let has_regressed =
-            now.phase < previous.phase || now.ahead.zip(previous.ahead).is_some_and(more);
+        let has_more_ahead = |(ahead, previous)| ahead > previous;
+        let has_regressed = reported.phase < previous.phase
+            || reported
+                .ahead
+                .zip(previous.ahead)
+                .is_some_and(has_more_ahead);
         has_regressed.then(|| {
-            format!("is at {now:?} in a linearizable read, but was at {previous:?} before")
+            format!("is at {reported:?} in a linearizable read, but was at {previous:?} before")
         })
     }
 
     /// Records a room's public values. Returns a violation if they contradict earlier ones.
-    pub fn record_publication(&mut self, sale: u64, now: Publication) -> Option<String> {
-        let previous = self.publications.entry(sale).or_insert_with(|| now.clone());
-        let lobbies = previous.closed.as_ref().zip(now.closed.as_ref());
-        if previous.commitment != now.commitment || lobbies.is_some_and(|(a, b)| a != b) {
-            return Some(format!("published {previous:?} and now {now:?}"));
+    pub fn record_publication(&mut self, sale: u64, reported: Publication) -> Option<String> {
+        let previous = self
+            .publications
+            .entry(sale)
+            .or_insert_with(|| reported.clone());
+        let lobbies = previous.closed.as_ref().zip(reported.closed.as_ref());
+        if previous.commitment != reported.commitment || lobbies.is_some_and(|(a, b)| a != b) {
+            return Some(format!("published {previous:?} and now {reported:?}"));
         }
         if previous.closed.is_none() {
-            previous.closed = now.closed;
+            previous.closed = reported.closed;
         }
         None
     }
@@ -222,8 +228,13 @@ impl QueueHistory {
     }
 
     /// Records a visitor's queue entry. Returns a violation if it contradicts an earlier response.
-    pub fn record_position(&mut self, sale: u64, visitor: u128, now: Position) -> Option<String> {
-        let number = now.number;
+    pub fn record_position(
+        &mut self,
+        sale: u64,
+        visitor: u128,
+        reported: Position,
+    ) -> Option<String> {
+        let number = reported.number;
         if let Some(record) = self.visitors.get_mut(&(sale, visitor)) {
             let before = record.number.replace(number);
             if let Some(before) = before.filter(|before| !record.may_be_gone() && *before != number)
@@ -233,9 +244,9 @@ impl QueueHistory {
         }
         let new = ReportedEntry {
             visitor,
-            lane: now.lane,
-            place: now.place,
-            pass_ends_ms: now.pass_ends_ms,
+            lane: reported.lane,
+            place: reported.place,
+            pass_ends_ms: reported.pass_ends_ms,
         };
         let previous = self.entries.entry((sale, number)).or_insert(new.clone());
         let differs = |previous: Option<u64>, new: Option<u64>| {
@@ -243,14 +254,14 @@ impl QueueHistory {
                 .zip(new)
                 .is_some_and(|(previous, new)| previous != new)
         };
-        let has_changed = (previous.visitor, previous.lane) != (visitor, now.lane)
-            || differs(previous.place.map(u64::from), now.place.map(u64::from))
-            || differs(previous.pass_ends_ms, now.pass_ends_ms);
+        let has_changed = (previous.visitor, previous.lane) != (visitor, reported.lane)
+            || differs(previous.place.map(u64::from), reported.place.map(u64::from))
+            || differs(previous.pass_ends_ms, reported.pass_ends_ms);
         if has_changed {
             return Some(format!("number {number} was {previous:?} and is {new:?}"));
         }
-        previous.place = previous.place.or(now.place);
-        previous.pass_ends_ms = previous.pass_ends_ms.or(now.pass_ends_ms);
+        previous.place = previous.place.or(reported.place);
+        previous.pass_ends_ms = previous.pass_ends_ms.or(reported.pass_ends_ms);
         None
     }
 }

@@ -264,6 +264,7 @@ fn proof_error(visitor: u128, proof: &pb::ProofResponse) -> Option<String> {
     if number >= len && !path.is_empty() {
         return Some(format!("line {number} has a path in a list of {len}"));
     }
+    // The seed stays secret until the lobby closes, so there may be none to check.
     let seed = hash(&proof.seed)?;
     (Seed(seed).commitment()[..] != proof.commitment[..])
         .then(|| "the seed does not match its commitment".into())

@@ -68,16 +68,16 @@ async fn join(shop: &Shop, rng: &mut StdRng, sale: u64, partner: Partner) -> Opt
     if shop.needs_token(partner, sale) && rng.random_bool(0.2) {
         shop.join_without_token(rng, partner, sale, group[0]).await;
     }
-    let is_alone = group.len() == 1 && rng.random_bool(0.7);
-    let mut missing = group.clone();
+    let uses_single_join = group.len() == 1 && rng.random_bool(0.7);
+    let mut not_joined = group.clone();
     for _ in 0..ATTEMPTS_MAX {
         let sent_ms = shop.now_ms();
-        let outcomes = if is_alone {
+        let outcomes = if uses_single_join {
             vec![shop.join(rng, partner, sale, group[0]).await]
         } else {
-            shop.join_many(rng, partner, sale, &missing).await
+            shop.join_many(rng, partner, sale, &not_joined).await
         };
-        for (visitor, outcome) in missing.iter().zip(&outcomes) {
+        for (visitor, outcome) in not_joined.iter().zip(&outcomes) {
             if *outcome == QueueOutcome::Rejected("ROOM_CLOSED".into())
                 && shop.history().queue.may_be_closed(sale, sent_ms)
             {
@@ -86,14 +86,14 @@ async fn join(shop: &Shop, rng: &mut StdRng, sale: u64, partner: Partner) -> Opt
             check_rejection(shop, sale, *visitor, outcome, &["LOBBY_NOT_OPEN"]);
         }
         let mut outcomes = outcomes.into_iter();
-        missing.retain(|_| outcomes.next() != Some(QueueOutcome::Done));
-        if missing.is_empty() || shop.is_closing() {
+        not_joined.retain(|_| outcomes.next() != Some(QueueOutcome::Done));
+        if not_joined.is_empty() || shop.is_closing() {
             break;
         }
         sleep(Duration::from_millis(rng.random_range(50..600))).await;
     }
     let mut present = group.into_iter();
-    let id = present.find(|visitor| !missing.contains(visitor))?;
+    let id = present.find(|visitor| !not_joined.contains(visitor))?;
     let visitor = Visitor { sale, id, partner };
     maybe_rejoin(shop, rng, &visitor).await;
     Some(visitor)
@@ -272,13 +272,13 @@ pub(super) async fn buy(shop: &Shop, rng: &mut StdRng, sale: u64, admitted: &Adm
         vec![Line::Standing(rng.random_range(1..=3))]
     };
     let hold = shop.key();
-    let place = Intent::Place {
+    let place_hold = Intent::Place {
         lines,
         ttl_s: shop.inner.plan.hold_ttl_s,
         admitted: Some(admitted.clone()),
         basket: None,
     };
-    match shop.send(rng, sale, hold, place).await {
+    match shop.send(rng, sale, hold, place_hold).await {
         Outcome::Done(_) | Outcome::Unknown => {}
         Outcome::Rejected(reason) => return check_hold_rejection(shop, sale, admitted, &reason),
         Outcome::Failed(_) => return,

@@ -143,7 +143,7 @@ impl MoneyView {
     fn compare(&self, sale: u64, ledger: &ProviderLedger) -> Vec<String> {
         let mut errors = self.reconcile(sale, ledger);
         if sale == THEATRE {
-            // Its charges are refunded in parts and pay for several orders, so `tickets` checks the remainder.
+            // The theatre's charges are refunded in parts and pay for several orders. The `tickets` module checks them.
             return errors;
         }
         // Pair each of the provider's charges with the sale's record. A record that is left over has no real charge.
@@ -191,8 +191,7 @@ impl MoneyView {
     }
 }
 
-/// Checks the sale's record of a charge against the provider's. `charge.lot` says what the sale did with the money, and
-/// `actual.left()` is the amount that the provider still holds.
+/// Checks the sale's record of a charge against the provider's. `charge.lot` says what the sale did with the money.
 fn charge_error(
     actual: &ProviderCharge,
     charge: Option<&Charge>,
@@ -256,7 +255,7 @@ pub fn check(
         } = replica;
         let mismatches = money.iter().flat_map(|money| money.compare(*sale, ledger));
         errors.extend(mismatches.map(|error| format!("sale {sale} on n{node}: {error}")));
-        // In a rush, more buyers try the coupon than its limit allows, so it must run out.
+        // More buyers try the coupon than its limit allows, so it must run out.
         if let (true, Some(money)) = (plan.is_coupon_race, money)
             && !money.discounts.values().any(DiscountUsage::is_used_up)
         {
@@ -268,10 +267,8 @@ pub fn check(
     }
     // The status that a buyer saw must hold in the end. `is_over` means that the payment ended unpaid.
     for ((sale, order), payment) in &history.payments {
-        let view = history
-            .orders
-            .get(&(*sale, *order))
-            .and_then(Option::as_ref);
+        let view = history.orders.get(&(*sale, *order));
+        let view = view.and_then(Option::as_ref);
         let is_paid = view.is_some_and(|view| view.is_paid);
         if payment.is_over && is_paid {
             errors.push(format!(

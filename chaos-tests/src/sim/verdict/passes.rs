@@ -22,11 +22,7 @@ pub fn check(plan: &Plan, replicas: &[Replica], history: &History, errors: &mut 
     let rooms: BTreeSet<u64> = plan.room_ids().collect();
     let mut spans: BTreeMap<(u64, u128), Vec<HoldSpan>> = BTreeMap::new();
     let end_revisions = end_revisions(history);
-    for call in history
-        .records
-        .iter()
-        .filter(|call| rooms.contains(&call.sale))
-    {
+    for call in history.records.iter().filter(|it| rooms.contains(&it.sale)) {
         let (Intent::Place { admitted, .. }, Outcome::Done(receipt)) =
             (&call.intent, &call.outcome)
         else {
@@ -49,13 +45,11 @@ pub fn check(plan: &Plan, replicas: &[Replica], history: &History, errors: &mut 
                 "sale {sale}: visitor {visitor:x} was removed at {removed_ms} ms and placed hold {hold:x} after it"
             ));
         }
+        let end_revision = end_revisions.get(&(*sale, *hold)).copied();
         let span = HoldSpan {
             from: receipt.revision,
             // The revision at which a hold expired is unknown, so assume the earliest.
-            until: end_revisions
-                .get(&(*sale, *hold))
-                .copied()
-                .unwrap_or(receipt.revision),
+            until: end_revision.unwrap_or(receipt.revision),
             tickets: receipt.seats.iter().map(|run| run.count).sum(),
         };
         spans
@@ -100,11 +94,8 @@ fn peak_tickets(holds: &[HoldSpan]) -> u32 {
         let active = holds.iter().filter(is_active);
         active.map(|span| span.tickets).sum()
     };
-    holds
-        .iter()
-        .map(|span| tickets_at(span.from))
-        .max()
-        .unwrap_or(0)
+    let totals = holds.iter().map(|span| tickets_at(span.from));
+    totals.max().unwrap_or(0)
 }
 
 /// Returns whether a visitor's latest queue entry was removed by an operator.

@@ -2,8 +2,8 @@
 //! Admissions are never undone, no pass exceeds its allowance, and the evidence reproduces the queue order.
 //!
 //! The *lobby* is everyone who joined before the opening. It is shuffled with a secret seed and, optionally, a public
-//! random value (the *beacon*). The *evidence* lets anyone recompute that shuffle. A `EvidenceEntry` is one visitor's queue
-//! entry, whose `released_as` is set on admission. An admitted visitor gets a *pass* for a number of tickets.
+//! random value (the *beacon*). The *evidence* lets anyone recompute that shuffle. An `EvidenceEntry` is one visitor's
+//! queue entry, whose `released_as` is set on admission. An admitted visitor gets a *pass* for a number of tickets.
 
 use std::collections::BTreeMap;
 
@@ -35,7 +35,7 @@ pub struct RoomView {
     pub can_admit: bool,
     pub evidence: Evidence,
     /// The queue entries by number. Empty until the lobby is shuffled.
-    pub lines: Vec<EvidenceEntry>,
+    pub entries: Vec<EvidenceEntry>,
     /// Indexed by queue number.
     pub visitors: Vec<VisitorState>,
     /// Tickets that were ever paid for, by buyer.
@@ -57,7 +57,7 @@ impl RoomView {
             slow_lane: slow_lane(room.plan()),
             can_admit: room.can_admit(sale.counts().free),
             evidence: room.evidence(),
-            lines: room.evidence_entries(),
+            entries: room.evidence_entries(),
             visitors: room.export().visitors.iter().collect(),
             bought,
         })
@@ -65,8 +65,9 @@ impl RoomView {
 
     /// Returns the total number of tickets that a visitor's passes allow.
     pub fn allowance(&self, visitor: VisitorId) -> u32 {
-        let lines = self.lines.iter();
-        let passes = lines.filter(|line| line.visitor == visitor && line.released_as.is_some());
+        let entries = self.entries.iter();
+        let passes =
+            entries.filter(|entry| entry.visitor == visitor && entry.released_as.is_some());
         passes.count() as u32 * u32::from(self.pass_tickets)
     }
 
@@ -83,8 +84,9 @@ pub fn check(replicas: &[Replica], queue: &QueueHistory, violations: &mut Vec<St
         let mut errors = check_room(replica.sale, room, queue);
         let first = firsts.entry(replica.sale).or_insert(replica);
         let first_room = first.room.as_ref();
-        let is_same = first_room
-            .is_some_and(|first| (&first.evidence, &first.lines) == (&room.evidence, &room.lines));
+        let is_same = first_room.is_some_and(|first| {
+            (&first.evidence, &first.entries) == (&room.evidence, &room.entries)
+        });
         if !is_same {
             errors.push(format!("its evidence is not that of n{}", first.node));
         }
@@ -100,18 +102,18 @@ fn check_room(sale: u64, room: &RoomView, queue: &QueueHistory) -> Vec<String> {
         errors.push("it never opened".into());
         return errors;
     }
-    if let Err(error) = shuffle::verify(&room.evidence, &room.lines) {
+    if let Err(error) = shuffle::verify(&room.evidence, &room.entries) {
         errors.push(format!("its evidence is invalid: {error:?}"));
     }
     let mut numbers: BTreeMap<VisitorId, Vec<usize>> = BTreeMap::new();
-    for (number, line) in room.lines.iter().enumerate() {
-        numbers.entry(line.visitor).or_default().push(number);
+    for (number, entry) in room.entries.iter().enumerate() {
+        numbers.entry(entry.visitor).or_default().push(number);
     }
     // Every removal was requested, by the visitor or by an operator.
-    let mut is_gone = vec![false; room.lines.len()];
+    let mut is_gone = vec![false; room.entries.len()];
     for removal in &room.evidence.removals {
-        let line = room.lines.get(removal.number as usize);
-        let record = line.and_then(|line| queue.visitors.get(&(sale, line.visitor.0)));
+        let entry = room.entries.get(removal.number as usize);
+        let record = entry.and_then(|entry| queue.visitors.get(&(sale, entry.visitor.0)));
         let was_requested = record.is_some_and(|record| match removal.reason {
             Reason::Left => record.has_left,
             Reason::Rule(rule) => record.removal == Some(rule),
@@ -132,27 +134,27 @@ fn check_room(sale: u64, room: &RoomView, queue: &QueueHistory) -> Vec<String> {
     }
     // The room agrees with the responses that clients received, by visitor and by queue number.
     for ((_, visitor), record) in queue.visitors.range((sale, 0)..=(sale, u128::MAX)) {
-        let entries = numbers.get(&VisitorId(*visitor));
-        let entries = entries.map_or(&[][..], Vec::as_slice);
-        if let Some(reason) = visitor_error(room, record, entries) {
+        let queue_numbers = numbers.get(&VisitorId(*visitor));
+        let queue_numbers = queue_numbers.map_or(&[][..], Vec::as_slice);
+        if let Some(reason) = visitor_error(room, record, queue_numbers) {
             errors.push(format!(
-                "visitor {visitor:x} {reason}: {record:?}, {entries:?}"
+                "visitor {visitor:x} {reason}: {record:?}, {queue_numbers:?}"
             ));
         }
     }
     for ((_, number), reported) in queue.entries.range((sale, 0)..=(sale, u32::MAX)) {
-        let line = room.lines.get(*number as usize);
-        if let Some(reason) = entry_error(reported, line) {
-            errors.push(format!("number {number} {reason}: {reported:?}, {line:?}"));
+        let entry = room.entries.get(*number as usize);
+        if let Some(reason) = entry_error(reported, entry) {
+            errors.push(format!("number {number} {reason}: {reported:?}, {entry:?}"));
         }
     }
     // Only suspected bots are in the slow lane.
-    let is_slow = |line: &&EvidenceEntry| room.slow_lane == Some(line.lane);
-    let is_suspect = |line: &&EvidenceEntry| queue.suspects.contains(&(sale, line.visitor.0));
-    let slow = room.lines.iter().filter(is_slow);
+    let is_slow = |entry: &&EvidenceEntry| room.slow_lane == Some(entry.lane);
+    let is_suspect = |entry: &&EvidenceEntry| queue.suspects.contains(&(sale, entry.visitor.0));
+    let slow = room.entries.iter().filter(is_slow);
     errors.extend(
-        slow.filter(|line| !is_suspect(line))
-            .map(|line| format!("{line:?} is in the slow lane without being suspect")),
+        slow.filter(|entry| !is_suspect(entry))
+            .map(|entry| format!("{entry:?} is in the slow lane without being suspect")),
     );
     errors.extend(publication_error(&room.evidence, sale, queue));
     // Nobody bought more than their passes and admission tokens allow.
@@ -176,7 +178,7 @@ fn slow_lane(plan: &domain::waiting_room::Plan) -> Option<u8> {
 fn visitor_error(
     room: &RoomView,
     record: &VisitorRecord,
-    entries: &[usize],
+    queue_numbers: &[usize],
 ) -> Option<&'static str> {
     let VisitorRecord {
         partner,
@@ -186,17 +188,15 @@ fn visitor_error(
         removed_ms,
         ..
     } = *record;
-    if has_joined && entries.is_empty() {
+    if has_joined && queue_numbers.is_empty() {
         return Some("is missing after an acknowledged join");
     }
     let expected = match partner {
         Partner::Shop => PartnerId(1),
         Partner::Club => PartnerId(CLUB.into()),
     };
-    if entries
-        .iter()
-        .any(|it| room.visitors[*it].partner != expected)
-    {
+    let has_other_partner = |number: &usize| room.visitors[*number].partner != expected;
+    if queue_numbers.iter().any(has_other_partner) {
         return Some("came through another partner");
     }
     if has_left {
@@ -205,10 +205,10 @@ fn visitor_error(
     }
     let phase = |it: &usize| room.visitors[*it].phase;
     let is_present = |it| matches!(phase(it), VisitorPhase::Waiting | VisitorPhase::Admitted);
-    if removed_ms.is_some() && entries.iter().any(is_present) {
+    if removed_ms.is_some() && queue_numbers.iter().any(is_present) {
         return Some("is present after an acknowledged removal");
     }
-    if entries.len() > 1 {
+    if queue_numbers.len() > 1 {
         return Some("has more than one queue entry");
     }
     let is_gone = |it: &usize| match phase(it) {
@@ -216,10 +216,8 @@ fn visitor_error(
         VisitorPhase::Removed => removal.is_none(),
         _ => false,
     };
-    entries
-        .iter()
-        .any(is_gone)
-        .then_some("is gone without a request")
+    let has_vanished = queue_numbers.iter().any(is_gone);
+    has_vanished.then_some("is gone without a request")
 }
 
 /// Checks that the evidence contains the acknowledged beacon, and the values that were published with proofs.
@@ -242,25 +240,25 @@ fn publication_error(evidence: &Evidence, sale: u64, queue: &QueueHistory) -> Op
         .then(|| format!("was published as {publication:?}, and its evidence is {evidence:?}"))
 }
 
-fn entry_error(reported: &ReportedEntry, line: Option<&EvidenceEntry>) -> Option<&'static str> {
+fn entry_error(reported: &ReportedEntry, entry: Option<&EvidenceEntry>) -> Option<&'static str> {
     let ReportedEntry {
         visitor,
         lane,
         place,
         pass_ends_ms,
     } = reported;
-    let Some(line) = line else {
+    let Some(entry) = entry else {
         return Some("was reported but does not exist");
     };
-    if (line.visitor.0, u32::from(line.lane)) != (*visitor, *lane) {
+    if (entry.visitor.0, u32::from(entry.lane)) != (*visitor, *lane) {
         return Some("has another visitor or lane");
     }
-    if u32::from(line.party) != party_size_of(*visitor) {
+    if u32::from(entry.party) != party_size_of(*visitor) {
         return Some("has another party size");
     }
-    if place.is_some_and(|place| place != line.place) {
+    if place.is_some_and(|place| place != entry.place) {
         return Some("was reported at another position");
     }
-    let was_admitted = line.released_as.is_some();
+    let was_admitted = entry.released_as.is_some();
     (pass_ends_ms.is_some() && !was_admitted).then_some("has lost its admission")
 }

@@ -112,17 +112,13 @@ impl TicketHistory {
         for record in self.tickets.values() {
             let has_entered = !record.admitted.is_empty();
             coverage.add(Activity::Enter, has_entered.into());
-            coverage.add(
-                Activity::RefuseEntry,
-                (has_entered && !record.refused.is_empty()).into(),
-            );
+            let was_refused_reentry = has_entered && !record.refused.is_empty();
+            coverage.add(Activity::RefuseEntry, was_refused_reentry.into());
             coverage.add(Activity::Upload, record.uploaded.len() as u64);
             coverage.add(Activity::Return, record.is_returned.into());
             coverage.add(Activity::Exchange, record.is_exchanged.into());
-            coverage.add(
-                Activity::Sweep,
-                (self.is_cancelled && !record.may_be_gone).into(),
-            );
+            let was_swept = self.is_cancelled && !record.may_be_gone;
+            coverage.add(Activity::Sweep, was_swept.into());
         }
         coverage
     }
@@ -182,13 +178,9 @@ impl TicketsView {
             ..TicketsView::default()
         };
         for order in 0..sale.orders_placed() {
-            let issued = sale
-                .nth_order(order)
-                .map_or(0, |id| sale.issued_ticket_count(id));
-            let reversals = sale
-                .nth_order(order)
-                .into_iter()
-                .flat_map(|id| sale.reversals(id));
+            let order_id = sale.nth_order(order);
+            let issued = order_id.map_or(0, |id| sale.issued_ticket_count(id));
+            let reversals = order_id.into_iter().flat_map(|id| sale.reversals(id));
             for refund in reversals.filter(|it| it.reason == ReversalReason::Goodwill) {
                 *view.goodwill_cents.entry(order).or_default() += refund.amount();
                 // Goodwill goes only to one-ticket orders. A voided ticket is worth nothing, so there is nothing to

@@ -75,6 +75,7 @@ impl Inode {
         self.durable[byte] ^= 1 << bit;
     }
 
+    /// Models a misdirected write: the data lands at sector `actual`, and leaves zeros at `intended`.
     pub fn misdirect(&mut self, intended: usize, actual: usize, sectors: usize) {
         let bytes = |at: usize| at * SECTOR..(at + sectors) * SECTOR;
         for copy in [&mut self.cached, &mut self.durable] {

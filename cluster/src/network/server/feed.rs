@@ -1,6 +1,8 @@
-//! The server side of a lane's pipelined append streams. The client numbers each stream with an *epoch*, and each
-//! group's newest epoch feeds one `Raft::stream_append`. Frames of older epochs are dropped, as are frames after a
-//! conflict has ended the stream, until the client starts a new epoch.
+//! The follower's side of pipelined log replication over a *lane*, a connection that several Raft groups share.
+//!
+//! The client numbers each stream with an *epoch*, and each group's newest epoch feeds one `Raft::stream_append`.
+//! Frames of older epochs are dropped, as are frames after a conflict has ended the stream, until the client starts a
+//! new epoch.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, PoisonError};

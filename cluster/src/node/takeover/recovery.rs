@@ -58,7 +58,9 @@ impl Node {
         let reports =
             reports.map_err(|reason| format!("{reason}. Start that node, or add it to --lost"))?;
         // The survivors may be at any site, so the site name is empty.
-        self.force(&map, "", nodes, reports, loss).await.map(Some)
+        self.expel_others(&map, "", nodes, reports, loss)
+            .await
+            .map(Some)
     }
 
     /// Returns whether every group has a majority without `lost`, both as placed in the map and in its actual voters.

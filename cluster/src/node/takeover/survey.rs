@@ -27,7 +27,7 @@ pub struct SiteProgress {
     pub missing: Vec<GroupId>,
     /// Whether a forced takeover has begun and is not finished.
     pub is_unfinished: bool,
-    /// Each responding node's slowest group, as the time up to which it is complete and its ID.
+    /// For each responding node, the `(complete_until_ms, group)` of its least current copy.
     oldest: BTreeMap<NodeId, (u64, GroupId)>,
 }
 
@@ -153,7 +153,8 @@ impl SiteProgress {
     }
 }
 
-/// Chooses the longest log of the latest term, among those that contain all that any copy knows to be committed.
+/// Chooses the log with the highest last term and index, among those that contain the highest entry that any copy knows
+/// to be committed.
 fn best(copies: &[(NodeId, &pb::GroupCopy)]) -> Option<BestCopy> {
     let committed = copies.iter().filter_map(|(_, copy)| copy.committed);
     let committed = committed.max_by_key(|id| id.index);
@@ -206,10 +207,8 @@ pub(super) fn partition_members(
             fencing.merge(&Fencing::from_proto(unfinished));
         }
     }
-    match voters
-        .iter()
-        .find(|it| fencing.is_expelled(it.node_id, it.life))
-    {
+    let is_expelled = |voter: &&pb::Member| fencing.is_expelled(voter.node_id, voter.life);
+    match voters.iter().find(is_expelled) {
         Some(voter) => Err(format!(
             "an earlier attempt has expelled node {}: stop it, and exclude it with \
              --without",
@@ -256,18 +255,13 @@ mod tests {
     fn the_best_copy_is_the_longest_that_contradicts_no_commit() {
         let chosen =
             |on_node_4, on_node_5| best(&[(4, &on_node_4), (5, &on_node_5)]).map(|copy| copy.node);
-        assert_eq!(
-            chosen(copy((1, 9), &[(1, 12)]), copy((1, 10), &[(1, 10)])),
-            Some(4)
-        );
-        assert_eq!(
-            chosen(copy((1, 9), &[(1, 20)]), copy((1, 9), &[(1, 10), (2, 11)])),
-            Some(5)
-        );
+        let (longer, shorter) = (copy((1, 9), &[(1, 12)]), copy((1, 10), &[(1, 10)]));
+        assert_eq!(chosen(longer, shorter), Some(4));
+        let (longer, later_term) = (copy((1, 9), &[(1, 20)]), copy((1, 9), &[(1, 10), (2, 11)]));
+        assert_eq!(chosen(longer, later_term), Some(5));
         // Figure 8 of the Raft paper: an entry of term 2 was committed where node 5 has one of term 3.
-        assert_eq!(
-            chosen(copy((2, 10), &[(2, 10)]), copy((1, 9), &[(1, 9), (3, 10)])),
-            Some(4)
-        );
+        let committed = copy((2, 10), &[(2, 10)]);
+        let conflicting = copy((1, 9), &[(1, 9), (3, 10)]);
+        assert_eq!(chosen(committed, conflicting), Some(4));
     }
 }

@@ -50,6 +50,7 @@ fn silent_node_gets_no_vote() {
 
 #[test]
 fn draining_node_gives_up_one_of_two_replicas_but_not_one_of_three() {
+    // Plans for one sale group, group 1, which node 1 leads and which should have three replicas.
     let next = |nodes: &[(NodeId, NodeState)], replicas: &[NodeId]| {
         let map = map(nodes, &[(1, replicas)]);
         plan(&map, &observed(&map, &[(1, 1)]), 1, 3)
@@ -72,7 +73,7 @@ proptest! {
             map.descriptions.entry(*node).or_default().zone = ["", "a", "b", "c"][zone].into();
         }
         let voters: BTreeSet<NodeId> = (1..=voters.min(nodes.len() as u64)).collect();
-        // Without a drain, three voters may take the place of five that would not survive a zone.
+        // Without a drain, the planner may replace five voters with three, if the five would not survive a zone outage.
         prop_assume!(voters.iter().any(|node| map.nodes[node].state == D));
         if let Some(wanted) = spread_root_members(&map, &voters, &alive) {
             prop_assert!(tolerated_failures(wanted.voters.len()) >= tolerated_failures(voters.len()), "{wanted:?}");

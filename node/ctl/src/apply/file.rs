@@ -76,10 +76,8 @@ impl EventFile {
 
     /// Gives every time the venue's offset, if the file has a time zone.
     fn localise(&mut self) -> anyhow::Result<()> {
-        let listing_zone = self
-            .listing
-            .as_mut()
-            .map(|listing| std::mem::take(&mut listing.zone));
+        // The time zone may also be given as `listing.zone`. It is moved from there to `time_zone`.
+        let listing_zone = self.listing.as_mut().map(|it| std::mem::take(&mut it.zone));
         let listing_zone = listing_zone.filter(|zone| !zone.is_empty());
         let Some(name) = self.time_zone.as_ref().or(listing_zone.as_ref()) else {
             return Ok(());
@@ -238,6 +236,7 @@ fn check(spec: &EventFile) -> anyhow::Result<()> {
             parse_time(key, time)?;
         }
     }
+    // The conversions below run only for their validation.
     if starts_at.is_some() {
         spec.details().create(spec.starts_at.as_deref())?;
     }

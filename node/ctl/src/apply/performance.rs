@@ -30,13 +30,12 @@ pub fn difference(spec: &EventFile, current: &EventEntry) -> ChangeEvent {
         new.clone()
             .filter(|_| start_changed || unix_ms(new) != unix_ms(old))
     };
-    // Earlier versions did not keep the offset of the start.
+    // Earlier versions dropped the start's UTC offset and stored the event in UTC. Resending the start restores it.
+    let file_zone = spec.starts_at.as_deref().and_then(Zone::of_timestamp);
     let lacks_offset = current.time_zone.as_deref() == Some("UTC")
-        && spec
-            .starts_at
-            .as_deref()
-            .and_then(Zone::of_timestamp)
-            .is_some_and(|zone| zone.name() != "UTC");
+        && file_zone.is_some_and(|zone| zone.name() != "UTC");
+    let sends_start = start_changed || lacks_offset;
+    let current_zone = current.time_zone.as_deref().unwrap_or_default();
     let venue = changed_text(&spec.venue, &current.venue);
     // The node removes the address if a new venue comes without one.
     let kept_address = current.address.as_deref().filter(|_| venue.is_none());
@@ -44,14 +43,8 @@ pub fn difference(spec: &EventFile, current: &EventEntry) -> ChangeEvent {
         name: (spec.name.trim() != current.name.trim()).then(|| spec.name.clone()),
         venue,
         organiser: changed_text(&spec.organiser, &current.organiser),
-        starts_at: spec
-            .starts_at
-            .clone()
-            .filter(|_| start_changed || lacks_offset),
-        time_zone: changed_text(
-            &spec.time_zone,
-            current.time_zone.as_deref().unwrap_or_default(),
-        ),
+        starts_at: spec.starts_at.clone().filter(|_| sends_start),
+        time_zone: changed_text(&spec.time_zone, current_zone),
         address: changed_text(
             &spec.address.as_deref().map(one_line),
             kept_address.unwrap_or_default(),
@@ -88,7 +81,7 @@ pub fn describe(change: &ChangeEvent) -> String {
 /// Refuses to reschedule an event if its policy file still has the entry times of the old date.
 pub fn check_entry(
     policy: &str,
-    is_unchanged: bool,
+    is_same_policy: bool,
     spec: &EventFile,
     current: &EventEntry,
 ) -> anyhow::Result<()> {
@@ -96,7 +89,8 @@ pub fn check_entry(
         unix_ms(start).is_some_and(|at_ms| suits_start(policy, timestamp::parse, at_ms))
     };
     // The policy is stale if it does not fit the new start, and either was not edited or still fits the old one.
-    if !fits_entry_times(&spec.starts_at) && (is_unchanged || fits_entry_times(&current.starts_at))
+    if !fits_entry_times(&spec.starts_at)
+        && (is_same_policy || fits_entry_times(&current.starts_at))
     {
         bail!(
             "starts_at has changed, but the entry rules in the policy file are still those of the old date. Update \

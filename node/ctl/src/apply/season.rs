@@ -31,10 +31,7 @@ pub struct SeasonEvent {
 /// Checks all events of the file, and then applies one after the other.
 pub fn run(client: &Client, path: &Path, spec: &EventFile, yes: bool) -> anyhow::Result<Output> {
     check(spec).with_context(|| path.display().to_string())?;
-    let all = spec
-        .season
-        .iter()
-        .map(|season_event| read(path, season_event));
+    let all = spec.season.iter().map(|event| read(path, event));
     let all: Vec<DesiredEvent> = all.collect::<anyhow::Result<_>>()?;
     for desired in &all {
         let planned = match super::find(client, &desired.spec)?.0 {
@@ -69,7 +66,8 @@ pub fn run(client: &Client, path: &Path, spec: &EventFile, yes: bool) -> anyhow:
     Ok(Output::new(&report, tables.join("\n\n"))?.unchanged_if(is_unchanged, reason))
 }
 
-/// Names an event's season. During an upgrade it returns a warning instead, because the file must still apply.
+/// Sets the name of the season that an event belongs to. If the cluster's upgrade is unfinished, it returns a warning
+/// instead of failing, so that the rest of the file still applies.
 pub fn link(client: &Client, event: u64, name: &str) -> anyhow::Result<Option<String>> {
     // A node of an earlier release does not know the field.
     let is_too_early = |problem: &Problem| {

@@ -207,6 +207,7 @@ pub fn plan_update(
             desired.places
         );
     }
+    // Note the differences that cannot be applied.
     let mut plan = Plan::default();
     if spec.test_mode != event.entry.test_mode {
         let mode = if event.entry.test_mode { "on" } else { "off" };
@@ -220,6 +221,7 @@ pub fn plan_update(
              file";
         plan.skipped.push(note.to_owned());
     }
+    // Plan the details, rules, prices, policy and waiting room, in the order in which they are applied.
     let steps = &mut plan.steps;
     let mut change = Box::new(performance::difference(spec, &event.entry));
     // An opening time in the past opens the sale at once, so defer it until the prices and the policy are set.
@@ -293,10 +295,8 @@ pub fn plan_update(
     }
     plan.steps.extend(opens_at.map(Step::OpenAt));
     // `open = true` opens the sale now only if no opening is scheduled.
-    let scheduled_opening = spec
-        .sale_opens_at
-        .as_ref()
-        .or(event.entry.sale_opens_at.as_ref());
+    let stored_opening = event.entry.sale_opens_at.as_ref();
+    let scheduled_opening = spec.sale_opens_at.as_ref().or(stored_opening);
     if spec.open && event.phase == "announced" && scheduled_opening.is_none_or(String::is_empty) {
         plan.steps.push(Step::Open);
     }
@@ -378,11 +378,8 @@ fn price_changes(from: &PriceList, to: &PriceList) -> Vec<String> {
     // Compare every category and ticket type of either list, so that added and removed prices are reported too.
     let [before, after] = [from, to].map(|list| units::text::Names::new(&list.categories));
     let ((mut categories, mut types), (old_categories, old_types)) = (names(to), names(from));
-    categories.extend(
-        old_categories
-            .into_iter()
-            .filter(|name| after.find(name).is_none()),
-    );
+    let old_categories = old_categories.into_iter();
+    categories.extend(old_categories.filter(|name| after.find(name).is_none()));
     types.extend(old_types);
     let mut seen = HashSet::new();
     types.retain(|kind| seen.insert(kind.clone()));

@@ -136,7 +136,8 @@ fn mark_paid(
     amount: &str,
 ) -> anyhow::Result<Applied> {
     let id = percent_encode(id);
-    // Box offices and organisers may use only the first route.
+    // Refunds use the order's route, because box offices and organisers lack the permission for the general debts
+    // route.
     if kind == DebtKind::Refund {
         let path = format!("/v1/events/{event}/orders/{id}/refund-paid");
         client.post(&path, &json!({ "amount": amount }))

@@ -12,6 +12,7 @@ use crate::reports::report;
 /// The amount fields of an account, from its opening balance (`before`) to its closing one (`owed`).
 const SUMS: &str = "before sold returned transferred owed";
 
+/// Sums the events' settlements by account, party, payout and debt, and renders them as JSON and as tables.
 pub fn combine(events: &[Value], catalogue: &Catalogue) -> Output {
     let total = |list, keys, sums| add_up(events, list, keys, sums);
     let accounts = total("accounts", "currency account name", SUMS);
@@ -22,6 +23,7 @@ pub fn combine(events: &[Value], catalogue: &Catalogue) -> Output {
         "payouts": total("payouts", "organiser currency", "owed counter_cash net"),
         "debts": total("debts", "organiser kind currency", "count amount"),
     });
+    // Only the tables get a total per currency, and each event's title and local times.
     let mut totals = total("accounts", "currency", SUMS);
     for row in &mut totals {
         row["account"] = "total".into();
@@ -31,10 +33,9 @@ pub fn combine(events: &[Value], catalogue: &Catalogue) -> Output {
         let id = event["event_id"].as_u64().unwrap_or(0);
         event["performance"] = catalogue.title(id).into();
         for field in ["from", "until"] {
-            event[field] = event[field]
-                .as_str()
-                .map(|at| catalogue.local_time(id, at))
-                .into();
+            let time = event[field].as_str();
+            let local_time = time.map(|at| catalogue.local_time(id, at));
+            event[field] = local_time.into();
         }
     }
     let mut table = report(

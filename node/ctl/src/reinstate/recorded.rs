@@ -27,10 +27,8 @@ pub fn reapply(
     report: &mut Report,
 ) -> anyhow::Result<Vec<Line>> {
     // Pair each recording with the lines that it covers.
-    let mut events: BTreeMap<_, _> = recordings
-        .iter()
-        .map(|it| (it.event_id, (it, Vec::new())))
-        .collect();
+    let pairs = recordings.iter().map(|it| (it.event_id, (it, Vec::new())));
+    let mut events: BTreeMap<_, _> = pairs.collect();
     let mut unrecorded = Vec::new();
     for line in lines {
         match events.get_mut(&line.event_id) {
@@ -57,7 +55,8 @@ pub fn reapply(
         anyhow::Ok(response.unwrap_or_else(|reason| refused(recorded, &reason)))
     };
 
-    // Skipping an order can cause further conflicts, so repeat the dry runs until no new one appears.
+    // Skipping an order can cause conflicts in other events, so repeat the dry runs until no new one appears. A single
+    // event needs none.
     let mut omitted = Omitted::new();
     let mut is_settled = recordings.len() < 2;
     while !is_settled {
@@ -72,6 +71,7 @@ pub fn reapply(
         is_settled = omitted.len() == before;
     }
 
+    // Replay each recording, and report the outcome of each of its lines.
     let has_line = |event_id: u64, id: &String| {
         recordings
             .iter()
@@ -111,7 +111,7 @@ pub fn reapply(
         report.other_changes += result.changed.difference(&recorded.ids).count();
         report.repeat_erasures |= result.repeat_erasures;
         // Orders without a line can conflict or get new codes too.
-        let unlisted = |(id, reason): (String, String)| {
+        let remark_if_unlisted = |(id, reason): (String, String)| {
             (!listed.contains(&id)).then(|| Remark {
                 event_id,
                 id,
@@ -119,14 +119,15 @@ pub fn reapply(
                 ..Remark::default()
             })
         };
+        let conflicts = result.unfit.into_iter();
         report
             .unfit
-            .extend(result.unfit.into_iter().filter_map(unlisted));
-        let new_codes = result
+            .extend(conflicts.filter_map(remark_if_unlisted));
+        let reissued_ids = result.new_codes.into_iter();
+        let new_codes = reissued_ids.map(|id| (id, NEW_CODES.into()));
+        report
             .new_codes
-            .into_iter()
-            .map(|id| (id, NEW_CODES.into()));
-        report.new_codes.extend(new_codes.filter_map(unlisted));
+            .extend(new_codes.filter_map(remark_if_unlisted));
     }
     Ok(unrecorded)
 }

@@ -106,10 +106,7 @@ impl Health {
         self.check_healthy()?;
         let root = self.groups.iter().find(|group| group.group_id == 0);
         let root_leader = root.and_then(|root| root.leader);
-        let due = self
-            .nodes
-            .iter()
-            .filter(|node| remaining.contains(&node.id));
+        let due = self.nodes.iter().filter(|it| remaining.contains(&it.id));
         let node = due.min_by_key(|node| (Some(node.id) == root_leader, node.id));
         let node = node.context("the remaining nodes are no longer in the cluster")?;
         let loses_majority =

@@ -75,7 +75,7 @@ pub fn charges(payments: &[Payment]) -> String {
         }
         for it in charges {
             table.add_row(row(it.amount, &it.currency, &it.charge, &it.state));
-            for note in refunds(it) {
+            for note in refund_notes(it) {
                 notes += &format!("\n{order_id}: {note}");
             }
         }
@@ -85,7 +85,7 @@ pub fn charges(payments: &[Payment]) -> String {
 }
 
 /// Describes the refunds that have stopped, are delayed, or were made outside Onsale.
-fn refunds(charge: &Charge) -> Vec<String> {
+fn refund_notes(charge: &Charge) -> Vec<String> {
     let mut notes = Vec::new();
     for (state, refunds) in [
         ("has stopped", &charge.stopped_refunds),

@@ -91,16 +91,10 @@ impl Dashboard {
         attention.extend(active_controls(now));
         attention.extend(backup_lag(now));
         attention.extend(platform_problems(now));
-        for Event {
-            entry, problems, ..
-        } in &now.events
-        {
-            let id = entry.event_id;
-            attention.extend(
-                problems
-                    .iter()
-                    .map(|problem| format!("event {id}: {problem}")),
-            );
+        for event in &now.events {
+            for problem in &event.problems {
+                attention.push(format!("event {}: {problem}", event.entry.event_id));
+            }
         }
         let events = now.events.iter();
         Dashboard {
@@ -126,7 +120,7 @@ fn node_row(node: &NodeView, before: Option<&Sample>, now: &Sample) -> NodeRow {
     let replicas = members.filter(|member| member.node_id == node_id);
     let lag = replicas.map(|replica| replica.lag.unwrap_or(0)).max();
     let is_silent = now.groups.silent_nodes.contains(&node_id);
-    let has_cpu = latest.and_then(|latest| latest.sum("process_cpu_seconds_total"));
+    let cpu_seconds = latest.and_then(|latest| latest.sum("process_cpu_seconds_total"));
     NodeRow {
         node_id,
         state: if is_silent { "silent" } else { &node.state }.to_owned(),
@@ -137,7 +131,7 @@ fn node_row(node: &NodeView, before: Option<&Sample>, now: &Sample) -> NodeRow {
         undecided_per_s: per_s(ANSWERED, "outcome=\"undecided\""),
         answer_p99_s: (interval.as_ref()).and_then(|it| it.p99("onsale_gateway_answer_seconds")),
         sync_p99_s: (interval.as_ref()).and_then(|it| it.p99("onsale_log_fsync_seconds")),
-        cpus: has_cpu.and(per_s("process_cpu_seconds_total", "")),
+        cpus: cpu_seconds.and(per_s("process_cpu_seconds_total", "")),
         resident_bytes: latest.and_then(|latest| latest.sum("process_resident_memory_bytes")),
         disk_free_bytes: latest.and_then(|latest| latest.sum("onsale_node_disk_free_bytes")),
     }
@@ -180,7 +174,7 @@ fn platform_problems(sample: &Sample) -> impl Iterator<Item = String> {
         .map(|it| format!("{}. {} {}", it.title, it.cause, it.remedy))
 }
 
-/// Reports the largest lag that any node measures. It does not stop a rollout.
+/// Reports the largest lag that any node measures. Unlike `cluster_problems`, it does not stop a rollout.
 fn backup_lag(sample: &Sample) -> Option<String> {
     let scrapes = sample.metrics.values().flatten();
     let lag_s = scrapes
@@ -247,10 +241,8 @@ fn node_problems(node: &NodeView, sample: &Sample) -> Vec<String> {
             messages.extend(problems.map(|(_, text)| (*text).to_owned()));
             // If a node is down, every other node reports a silent peer, which would bury the cause.
             if sample.groups.silent_nodes.is_empty() {
-                messages.extend(connection_problem(
-                    scrape,
-                    sample.metrics.values().flatten(),
-                ));
+                let all_scrapes = sample.metrics.values().flatten();
+                messages.extend(connection_problem(scrape, all_scrapes));
             }
         }
         Some(Err(error)) if !is_silent => messages.push(format!("returns no metrics: {error}")),

@@ -121,12 +121,11 @@ impl Poller {
     fn nodes(&mut self) -> anyhow::Result<NodeList> {
         let nodes: NodeList = match self.client.get("/v1/nodes") {
             Ok(nodes) => nodes,
+            // The node did answer, with an API error, so another node would not help.
             Err(error) if error.is::<Problem>() => return Err(error),
             Err(error) => {
-                let mut fallbacks = self
-                    .fallbacks
-                    .iter()
-                    .map(|address| self.client.for_address(address));
+                let addresses = self.fallbacks.iter();
+                let mut fallbacks = addresses.map(|address| self.client.for_address(address));
                 let reachable =
                     fallbacks.find_map(|client| Some((client.get("/v1/nodes").ok()?, client)));
                 let (nodes, client) = reachable.ok_or(error)?;

@@ -85,11 +85,12 @@ impl<'a> Interval<'a> {
     pub fn p99(&self, histogram: &str) -> Option<f64> {
         let before = self.before.buckets(histogram);
         let before = before.map(|(bound, count)| (bound, -count));
-        // Positive floats are ordered as their bits are.
+        // Subtract the earlier counts. A bound's bits serve as its key, because positive floats sort as their bits do.
         let mut increase: BTreeMap<u64, f64> = BTreeMap::new();
         for (bound, count) in self.after.buckets(histogram).chain(before) {
             *increase.entry(bound.to_bits()).or_default() += count;
         }
+        // Buckets are cumulative, so the last one has the total.
         let all = *increase.values().next_back().filter(|all| **all > 0.0)?;
         let bucket = increase.iter().find(|(_, count)| **count >= 0.99 * all);
         bucket.map(|(bound, _)| f64::from_bits(*bound))

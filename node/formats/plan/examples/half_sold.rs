@@ -92,14 +92,7 @@ impl Hall {
                 let is_table =
                     points.len() <= TABLE_SEATS_MAX && width.min(height) * 3.0 > width.max(height);
                 let table = is_table.then_some(number);
-                let row: Vec<Seat> = points
-                    .iter()
-                    .map(|(x, y)| Seat {
-                        x: *x,
-                        y: *y,
-                        table,
-                    })
-                    .collect();
+                let row: Vec<Seat> = points.iter().map(|&(x, y)| Seat { x, y, table }).collect();
                 let nearest = |seat: &Seat| {
                     let others = row.iter().map(|other| seat.distance(*other));
                     others.filter(|gap| *gap > 0.0).fold(f64::MAX, f64::min)
@@ -285,13 +278,10 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
 /// Draws self-picked seats in grey, each best-available party in its own colour, and a line through each split party.
 fn render_svg(hall: &Hall, run: &RunResult) -> String {
     let all = || hall.sections.iter().flatten();
-    let (left, top) = (all().map(|p| p.x), all().map(|p| p.y));
-    let (left, top) = (left.fold(f64::MAX, f64::min), top.fold(f64::MAX, f64::min));
-    let (right, bottom) = (all().map(|p| p.x), all().map(|p| p.y));
-    let (right, bottom) = (
-        right.fold(f64::MIN, f64::max),
-        bottom.fold(f64::MIN, f64::max),
-    );
+    let left = all().map(|seat| seat.x).fold(f64::MAX, f64::min);
+    let top = all().map(|seat| seat.y).fold(f64::MAX, f64::min);
+    let right = all().map(|seat| seat.x).fold(f64::MIN, f64::max);
+    let bottom = all().map(|seat| seat.y).fold(f64::MIN, f64::max);
     let (pitch, radius) = (hall.pitch, hall.pitch * 0.4);
     let mut svg = format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"{} {} {} {}\" fill=\"none\" stroke-width=\"{}\">\n",
@@ -317,6 +307,7 @@ fn render_svg(hall: &Hall, run: &RunResult) -> String {
         );
     }
     for (number, party) in run.parties.iter().enumerate() {
+        // Steps of the golden angle give consecutive parties distinct hues.
         let colour = format!("hsl({} 60% {}%)", number * 137 % 360, 35 + number % 3 * 12);
         let seats = hall.seats(party);
         for seat in &seats {

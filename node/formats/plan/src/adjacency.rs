@@ -66,6 +66,7 @@ pub(super) fn table_order(seats: &[Point]) -> Option<Vec<usize>> {
     if depth(seats, centre) < pitch * TABLE_DEPTH_PITCHES {
         return None;
     }
+    // Order the seats by their angle around the centre. They form a table only if the ring has no wide gap.
     let angle = |index: &usize| {
         let offset = seats[*index].minus(centre);
         offset.y.atan2(offset.x)
@@ -141,6 +142,7 @@ fn axis_order(seats: &[Point]) -> Vec<usize> {
     let tenths = |value: f64| (value * 10.0).round() as i128;
     let n = seats.len() as i128;
     let (mut x, mut y, mut xx, mut yy, mut xy) = (0, 0, 0, 0, 0);
+    // Sum the coordinates and their products, from which the variances and the covariance follow.
     for seat in seats {
         let point = (tenths(seat.x), tenths(seat.y));
         x += point.0;
@@ -149,10 +151,11 @@ fn axis_order(seats: &[Point]) -> Vec<usize> {
         yy += point.1 * point.1;
         xy += point.0 * point.1;
     }
-    let across = 2 * (n * xy - x * y);
-    let along = (n * xx - x * x) - (n * yy - y * y);
-    let angle = 0.5 * (across as f64).atan2(along as f64);
+    let double_covariance = 2 * (n * xy - x * y);
+    let variance_gap = (n * xx - x * x) - (n * yy - y * y);
+    let angle = 0.5 * (double_covariance as f64).atan2(variance_gap as f64);
     let (sin, cos) = angle.sin_cos();
+    // Sort by the projection onto the axis, and break ties by x and then y.
     let key = |index: &usize| {
         let seat = seats[*index];
         (seat.x * cos + seat.y * sin, seat.x, seat.y)

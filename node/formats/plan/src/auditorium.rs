@@ -64,7 +64,7 @@ pub fn arrange(plan: &mut Plan, stage: &str) {
     add_stage(plan, stage);
 }
 
-/// Removes a word of the last group that has one, and returns that group's index.
+/// Finds the last of `groups` that has a keyword in `words`. Removes the keyword, and returns the group's index.
 fn take_word(words: &mut [String], groups: [&str; 3]) -> Option<usize> {
     groups.iter().rposition(|group| {
         group.split(' ').any(|wanted| {

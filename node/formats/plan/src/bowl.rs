@@ -66,12 +66,8 @@ pub fn bowl(seats: u32) -> Plan {
     if standing > 0 {
         zones.push(terrace(&oval, &tiers(rows)[0], centre, standing));
     }
-    zones.extend(
-        blocks
-            .iter()
-            .filter(|block| block.seats() > 0)
-            .map(|block| block.zone(centre)),
-    );
+    let seated_blocks = blocks.iter().filter(|block| block.seats() > 0);
+    zones.extend(seated_blocks.map(|block| block.zone(centre)));
     Plan {
         name: format!("Stadium of {seats} places"),
         categories: categories(&zones),
@@ -179,23 +175,15 @@ fn terrace(oval: &Oval, tier: &Tier, centre: Point, capacity: u32) -> Zone {
         .into_iter()
         .filter(|sector| sector.terrace)
         .collect();
+    // The outline runs along the inner edge, and back along the outer edge.
     let mut outer = Vec::new();
     let mut points = Vec::new();
     for sector in &sectors {
         for step in 0..=4 {
             let angle = sector.from + (sector.to - sector.from) * f64::from(step) / 4.0;
-            points.push(
-                sector
-                    .at(tier.depth - SEAT_PITCH, angle)
-                    .plus(centre)
-                    .round_to_tenths(),
-            );
-            outer.push(
-                sector
-                    .at(tier.depth_end(), angle)
-                    .plus(centre)
-                    .round_to_tenths(),
-            );
+            let point_at = |depth| sector.at(depth, angle).plus(centre).round_to_tenths();
+            points.push(point_at(tier.depth - SEAT_PITCH));
+            outer.push(point_at(tier.depth_end()));
         }
     }
     points.extend(outer.into_iter().rev());

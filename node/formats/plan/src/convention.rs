@@ -79,7 +79,7 @@ impl SeatFlags {
         SeatFlags(attributes.0 | if is_blocked { SeatFlags::BLOCKED.0 } else { 0 })
     }
 
-    /// Adds these marks to those that a category's name has.
+    /// Adds these flags to those that a category's name has.
     pub fn apply(self, category: &str) -> String {
         let name = parse_category(category);
         let existing = SeatFlags::new(name.attributes, name.blocked);
@@ -97,10 +97,8 @@ impl SeatFlags {
             (SeatFlags::RESTRICTED_VIEW, RESTRICTED_VIEW),
             (SeatFlags::BLOCKED, BLOCKED),
         ];
-        let words = Vec::from_iter(
-            all.into_iter()
-                .filter_map(|(mark, word)| (self.0 & mark.0 != 0).then_some(word)),
-        );
+        let present = all.into_iter().filter(|(flag, _)| self.0 & flag.0 != 0);
+        let words = Vec::from_iter(present.map(|(_, word)| word));
         if words.is_empty() {
             base.to_owned()
         } else {

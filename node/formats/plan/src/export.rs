@@ -11,17 +11,10 @@ use super::model::{Area, Category, Plan, Point, Polygon, Row, Seat, Shape, Size,
 use super::{adjacency, convention};
 
 pub(super) fn export(seat_map: &v1::SeatMap) -> Plan {
-    let mut names = Names::new(&seat_map.categories);
-    let zones = seat_map
-        .sections
-        .iter()
-        .map(|section| zone(section, &mut names));
-    let areas: Vec<Area> = seat_map
-        .stage
-        .iter()
-        .chain(&seat_map.shapes)
-        .map(shape_area)
-        .collect();
+    let mut names = CategoryNames::new(&seat_map.categories);
+    let zones = (seat_map.sections.iter()).map(|section| zone(section, &mut names));
+    let shapes = seat_map.stage.iter().chain(&seat_map.shapes);
+    let areas: Vec<Area> = shapes.map(shape_area).collect();
     let drawing = (!areas.is_empty()).then(|| Zone {
         name: "Drawing".into(),
         areas,
@@ -39,15 +32,16 @@ pub(super) fn export(seat_map: &v1::SeatMap) -> Plan {
     }
 }
 
-/// Names of categories with attributes, declared when they are first used.
-struct Names<'s> {
-    prices: &'s [v1::Category],
+/// A plan encodes seat attributes, such as wheelchair access, in the category's name. This builds those names, and
+/// declares each combination as a category when it is first used.
+struct CategoryNames<'s> {
+    base_categories: &'s [v1::Category],
     declared: Vec<Category>,
     cache: BTreeMap<(u32, u8), Arc<str>>,
 }
 
-impl<'s> Names<'s> {
-    fn new(prices: &'s [v1::Category]) -> Names<'s> {
+impl<'s> CategoryNames<'s> {
+    fn new(base_categories: &'s [v1::Category]) -> CategoryNames<'s> {
         let declare = |category: &v1::Category| Category {
             name: category.name.clone(),
             color: category.color.clone(),
@@ -55,10 +49,10 @@ impl<'s> Names<'s> {
         let name = |(index, category): (usize, &v1::Category)| {
             ((index as u32, 0), Arc::from(category.name.as_str()))
         };
-        Names {
-            prices,
-            declared: prices.iter().map(declare).collect(),
-            cache: prices.iter().enumerate().map(name).collect(),
+        CategoryNames {
+            base_categories,
+            declared: base_categories.iter().map(declare).collect(),
+            cache: base_categories.iter().enumerate().map(name).collect(),
         }
     }
 
@@ -67,13 +61,13 @@ impl<'s> Names<'s> {
             return name.clone();
         }
         // An out-of-range category is not declared. The importer has to deal with it.
-        let price = self.prices.get(category as usize);
-        let base = price.map_or("", |price| price.name.as_str());
+        let base_category = self.base_categories.get(category as usize);
+        let base = base_category.map_or("", |base_category| base_category.name.as_str());
         let name = convention::format_category(base, attributes);
-        if let Some(price) = price {
+        if let Some(base_category) = base_category {
             self.declared.push(Category {
                 name: name.clone(),
-                color: price.color.clone(),
+                color: base_category.color.clone(),
             });
         }
         let name: Arc<str> = name.into();
@@ -82,7 +76,7 @@ impl<'s> Names<'s> {
     }
 }
 
-fn zone(section: &v1::Section, names: &mut Names<'_>) -> Zone {
+fn zone(section: &v1::Section, names: &mut CategoryNames<'_>) -> Zone {
     let v1::Section {
         name,
         rows,
@@ -90,20 +84,14 @@ fn zone(section: &v1::Section, names: &mut Names<'_>) -> Zone {
         category,
         outline,
     } = section;
-    let pitch = adjacency::pitch(
-        rows.iter()
-            .flat_map(|row| adjacency::spacings(&points(row))),
-    );
+    let spacings = (rows.iter()).flat_map(|row| adjacency::spacings(&points(row)));
+    let pitch = adjacency::pitch(spacings);
     Zone {
         name: name.clone(),
         rows: rows.iter().map(|r| row(r, pitch, names)).collect(),
         areas: if rows.is_empty() {
-            vec![standing_area(
-                name,
-                *capacity,
-                &names.get(*category, Attributes(0)),
-                outline,
-            )]
+            let category_name = names.get(*category, Attributes(0));
+            vec![standing_area(name, *capacity, &category_name, outline)]
         } else {
             Vec::new()
         },
@@ -111,7 +99,7 @@ fn zone(section: &v1::Section, names: &mut Names<'_>) -> Zone {
     }
 }
 
-fn row(row: &v1::Row, pitch: Option<f64>, names: &mut Names<'_>) -> Row {
+fn row(row: &v1::Row, pitch: Option<f64>, names: &mut CategoryNames<'_>) -> Row {
     let is_explicit = !follows_from_positions(row, pitch);
     let seats = row.seats.iter().map(|source| Seat {
         aisle_after: is_explicit.then_some(source.aisle_after),
@@ -125,10 +113,7 @@ fn row(row: &v1::Row, pitch: Option<f64>, names: &mut Names<'_>) -> Row {
 }
 
 fn points(row: &v1::Row) -> Vec<Point> {
-    row.seats
-        .iter()
-        .map(|seat| Point::new(seat.x, seat.y))
-        .collect()
+    Vec::from_iter(row.seats.iter().map(|seat| Point::new(seat.x, seat.y)))
 }
 
 /// Returns whether the importer would infer the row's order and aisles correctly.
@@ -146,12 +131,8 @@ fn follows_from_positions(row: &v1::Row, pitch: Option<f64>) -> bool {
             adjacency::aisles(&spacings, pitch),
         ),
     };
-    order.is_sorted()
-        && row
-            .seats
-            .iter()
-            .zip(aisles)
-            .all(|(seat, aisle)| seat.aisle_after == aisle)
+    let mut inferred = row.seats.iter().zip(aisles);
+    order.is_sorted() && inferred.all(|(seat, aisle)| seat.aisle_after == aisle)
 }
 
 pub(super) fn attributes(seat: &v1::Seat) -> Attributes {
@@ -164,7 +145,7 @@ pub(super) fn attributes(seat: &v1::Seat) -> Attributes {
     Attributes(bits.into_iter().map(bit).sum())
 }
 
-fn seat(seat: &v1::Seat, names: &mut Names<'_>) -> Seat {
+fn seat(seat: &v1::Seat, names: &mut CategoryNames<'_>) -> Seat {
     Seat {
         seat_guid: seat.guid.clone(),
         seat_number: seat.number.clone(),

@@ -86,8 +86,9 @@ impl<'p> SeatEntry<'p> {
     }
 
     fn position(&self) -> Point {
-        let row = self.zone.1.position.plus(self.row.1.position);
-        row.plus(self.seat.position).rounded()
+        let ((_, zone), (_, row)) = (self.zone, self.row);
+        let row_origin = zone.position.plus(row.position);
+        row_origin.plus(self.seat.position).rounded()
     }
 }
 
@@ -191,12 +192,13 @@ fn generate_id(
     generated: &mut HashMap<String, u32>,
 ) -> String {
     let Point { x, y } = seat.position();
+    let ((_, zone), (_, row)) = (seat.zone, seat.row);
     let guid = &seat.seat.seat_guid;
     let key = format!(
         "{}\n{}\n{}\n{}\n{guid}\n{x}\n{y}",
-        seat.zone.1.name,
-        seat.zone.1.zone_id.as_deref().unwrap_or_default(),
-        seat.row.1.row_number,
+        zone.name,
+        zone.zone_id.as_deref().unwrap_or_default(),
+        row.row_number,
         seat.seat.seat_number,
     );
     let hash = xxhash_rust::xxh3::xxh3_64(key.as_bytes());

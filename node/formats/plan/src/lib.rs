@@ -61,10 +61,7 @@ pub use stage::{Stage, StageChoice};
 pub use theatre::theatre;
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{PlanError as PlanFault, to_plan_json as drawn};
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::LayoutError as LayoutFault;
+pub use self::{LayoutError as LayoutFault, PlanError as PlanFault, to_plan_json as drawn};
 
 /// The size limit of a plan file.
 pub const BYTES_MAX: usize = 64 << 20;

@@ -57,6 +57,7 @@ impl Point {
 
     /// Rounds to thousandths, which removes floating-point noise from sums of positions.
     pub fn rounded(self) -> Point {
+        // Adding 0.0 turns a negative zero into a positive one.
         let round = |value: f64| (value * 1000.0).round() / 1000.0 + 0.0;
         Point::new(round(self.x), round(self.y))
     }

@@ -9,10 +9,9 @@ use std::ops::Range;
 use proto::channel::v1::{Row, Seat, SeatMap, Section};
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{resolve as numbered, seat_names as named};
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{SeatRange as Numbered, resolve_all as all_numbered};
+pub use self::{
+    SeatRange as Numbered, resolve as numbered, resolve_all as all_numbered, seat_names as named,
+};
 
 /// Consecutive seats of one section, identified by index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -196,7 +195,8 @@ pub fn resolve_all(map: &SeatMap, name: &str) -> Vec<SeatRange> {
     matches.map(|it| it.seats).collect()
 }
 
-/// Returns the matches of the closest spelling that has any.
+/// Returns the matches of the first spelling that has any: as typed, with the only section's name in front, or with the
+/// section respelled. Each is tried exactly, and then without accents and character width.
 fn find_closest(map: &SeatMap, query: &str) -> Vec<Match> {
     let only_section =
         (map.sections.len() == 1).then(|| format!("{}/{query}", map.sections[0].name));
@@ -317,14 +317,13 @@ fn fold(name: &str) -> String {
     words.join(" ").to_lowercase()
 }
 
+/// Names the first part of `query` that the plan lacks (section, row or seat), and lists the alternatives.
 fn unknown_error(map: &SeatMap, name: &str, query: &str) -> NameFault {
     let mut sections = map.sections.iter();
     let section = sections.find_map(|section| {
         let name = fold(&section.name);
-        Some((
-            section,
-            strip_segment(query, &name).or((query == name).then_some(""))?,
-        ))
+        let rest = strip_segment(query, &name).or((query == name).then_some(""))?;
+        Some((section, rest))
     });
     let (kind, names): (_, Vec<&str>) = match section {
         None => (

@@ -88,15 +88,9 @@ pub fn normalise(bytes: &[u8], options: &Options) -> Result<Normalised, PlanErro
         }
     }
     // Declare every category that is now in use.
-    let plain = seat_map
-        .categories
-        .iter()
-        .map(|category| (category.name.as_str(), category));
-    let all = plain.chain(
-        marked
-            .iter()
-            .map(|(name, index)| (&**name, category_at(*index))),
-    );
+    let plain = seat_map.categories.iter().map(|it| (it.name.as_str(), it));
+    let marked = marked.iter().map(|(name, at)| (&**name, category_at(*at)));
+    let all = plain.chain(marked);
     plan.categories = all
         .map(|(name, category)| Category {
             name: name.into(),
@@ -111,6 +105,7 @@ pub fn normalise(bytes: &[u8], options: &Options) -> Result<Normalised, PlanErro
     })
 }
 
+/// Flags the area that the import recognised as the stage, and no other.
 fn mark_stage(plan: &mut Plan, stage: &stage::Stage) {
     let centre = Point::new(stage.x, stage.y);
     let index = stage::areas(plan).position(|(zone, area)| {

@@ -155,10 +155,8 @@ impl Builder {
     fn add(&mut self, line: &Line) -> Result<(), CellError> {
         let entry = cells::read(line, &mut self.previous)?;
         self.seat_count += entry.seats.len();
-        let section = *self
-            .sections
-            .entry(entry.section.to_lowercase())
-            .or_insert(self.zones.len());
+        let section_key = entry.section.to_lowercase();
+        let section = *self.sections.entry(section_key).or_insert(self.zones.len());
         if section == self.zones.len() {
             self.zones.push(Zone {
                 name: entry.section,
@@ -183,10 +181,8 @@ impl Builder {
         if *self.has_positions.get_or_insert(entry.position.is_some()) != entry.position.is_some() {
             return Err((X, message!("plan.positions").into()));
         }
-        let row = *self
-            .rows
-            .entry((section, entry.row.to_lowercase()))
-            .or_insert(zone.rows.len());
+        let row_key = (section, entry.row.to_lowercase());
+        let row = *self.rows.entry(row_key).or_insert(zone.rows.len());
         if row == zone.rows.len() {
             zone.rows.push(Row {
                 row_number: entry.row,

@@ -186,11 +186,8 @@ fn find_by_name(plan: &Plan, name: &str) -> Result<Stage, PlanError> {
         .map(|label| format!("{:?}", shorten(label)))
         .collect();
     labels.dedup();
-    let more = if labels.len() > SUGGESTIONS_MAX {
-        ", …"
-    } else {
-        ""
-    };
+    let is_truncated = labels.len() > SUGGESTIONS_MAX;
+    let more = if is_truncated { ", …" } else { "" };
     labels.truncate(SUGGESTIONS_MAX);
     Err(PlanError::Invalid {
         place: "stage".into(),
@@ -240,6 +237,7 @@ fn detect(plan: &Plan) -> Stage {
         let label = Some(text_of(area))
             .filter(|text| area.stage && !text.is_empty())
             .unwrap_or(label);
+        // `false` sorts first, so a marked stage wins whatever its rank.
         Some(((!area.stage, rank), label, centre_of(zone, area)))
     });
     match ranked.min_by_key(|(rank, ..)| *rank) {

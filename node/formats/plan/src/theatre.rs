@@ -20,17 +20,22 @@ const PRICES: [(&str, &str); 4] = [
     ("Boxes", "#7a5195"),
     ("Balcony", "#4c8f8b"),
 ];
+// Indexes into `PRICES`.
+const STALLS_FRONT: usize = 0;
+const STALLS: usize = 1;
+const BOXES: usize = 2;
+const BALCONY: usize = 3;
 
 pub fn theatre() -> Plan {
     let mut stalls = Vec::new();
     for index in 0..14 {
-        let price = if index < 5 { 0 } else { 1 };
+        let price = if index < 5 { STALLS_FRONT } else { STALLS };
         let half = (10 + index / 2) as u32;
         stalls.push(row("S", index, 150.0, half, price));
     }
     let mut balcony = Vec::new();
     for index in 0..7 {
-        balcony.push(row("B", index, 330.0, 16 + index as u32, 3));
+        balcony.push(row("B", index, 330.0, 16 + index as u32, BALCONY));
     }
     let zones = vec![
         stage(),
@@ -52,9 +57,9 @@ pub fn theatre() -> Plan {
 
 fn categories() -> Vec<Category> {
     let special = [
-        (1, Attributes::ACCESSIBLE),
-        (1, Attributes::COMPANION),
-        (3, Attributes::RESTRICTED_VIEW),
+        (STALLS, Attributes::ACCESSIBLE),
+        (STALLS, Attributes::COMPANION),
+        (BALCONY, Attributes::RESTRICTED_VIEW),
     ];
     let declare = |price: usize, attributes| Category {
         name: convention::format_category(PRICES[price].0, attributes),
@@ -142,7 +147,7 @@ fn boxes(zone: &str, x: f64) -> Vec<Row> {
             90.0 + f64::from(row) * 14.0,
         );
         let guid = format!("{zone}-{row}-{number}");
-        seat(guid, number, at, 2, Attributes::default())
+        seat(guid, number, at, BOXES, Attributes::default())
     };
     let row = |row: u32| Row {
         row_number: row.to_string(),

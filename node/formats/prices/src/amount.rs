@@ -101,7 +101,7 @@ fn minor_units(text: &str, currency: &Currency) -> Result<i64, String> {
         .find(is_digit)
         .zip(text.rfind(is_digit))
         .ok_or(message!("terms.amount"))?;
-    // The full stop belongs to the number in `$.50`, and to the sign in `Rs.50`.
+    // The full stop belongs to the number in `$.50`, but to the currency sign in `Rs.50`.
     if text[..first].ends_with(['.', ','])
         && (text[..first].ends_with(" .") || !signs::matches_currency(code, &text[..first]))
     {
@@ -165,6 +165,7 @@ fn split<'a>(
     // The last separator may group thousands, may start the decimals, or may be able to do either, as in `1,500`.
     match (is_whole(number), may_be_decimal && decimals > 0) {
         (true, false) => Ok((number, "")),
+        // With a currency sign, follow that currency's convention.
         (true, true) if has_unit && signs::thousands_separator(code) == Some(mark) => {
             Ok((number, ""))
         }

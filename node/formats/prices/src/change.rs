@@ -100,6 +100,7 @@ fn scalar(value: &Value<'_>) -> Option<String> {
 
 /// Multiplies `amount` by `to / from`, and rounds half up to a multiple of `step`.
 fn rescale(amount: i64, from: i64, to: i64, step: i64) -> i64 {
+    // The first ticket type's own price becomes exactly `to`. If that type was free, there is no ratio to apply.
     if amount == from || from <= 0 {
         return if amount == from { to } else { amount };
     }

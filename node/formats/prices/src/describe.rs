@@ -90,10 +90,8 @@ impl PriceList {
                 format!("{price} each for the first {until_sold} tickets")
             }
             Kind::Bundle { of, price } => {
-                let parts: Vec<_> = of
-                    .iter()
-                    .map(|(kind, count)| format!("{count} {}", self.type_id(*kind)))
-                    .collect();
+                let parts = of.iter().map(|&(kind, count)| (self.type_id(kind), count));
+                let parts = Vec::from_iter(parts.map(|(id, count)| format!("{count} {id}")));
                 format!("{} for every {}", self.money(*price), parts.join(" + "))
             }
             Kind::Set { price } => format!("lowers each ticket to {}", self.money(*price)),
@@ -102,10 +100,8 @@ impl PriceList {
 
     /// Returns a clause for each condition that an order must meet. `None` stands for one that is not set.
     fn conditions(&self, rule: &Rule) -> Vec<Option<String>> {
-        let sections = rule
-            .sections
-            .iter()
-            .filter_map(|at| self.sections.get(usize::from(*at)));
+        let indexes = rule.sections.iter();
+        let sections = indexes.filter_map(|at| self.sections.get(usize::from(*at)));
         let time = |word: &str, unix_ms: u64| {
             let at = Timestamp::from_millisecond(unix_ms as i64).ok()?;
             (unix_ms > 0).then(|| format!("bought {word} {at}"))
@@ -155,11 +151,8 @@ impl PriceList {
         ]
     }
 
-    fn describe_types(&self, describe_types: &[u16]) -> Option<String> {
-        labelled_list(
-            "only for",
-            describe_types.iter().map(|kind| self.type_id(*kind)),
-        )
+    fn describe_types(&self, types: &[u16]) -> Option<String> {
+        labelled_list("only for", types.iter().map(|kind| self.type_id(*kind)))
     }
 
     fn type_id(&self, kind: u16) -> &str {
@@ -167,11 +160,8 @@ impl PriceList {
     }
 
     fn money(&self, amount: i64) -> String {
-        format!(
-            "{} {}",
-            self.currency().format_amount(amount),
-            self.list.currency
-        )
+        let number = self.currency().format_amount(amount);
+        format!("{number} {}", self.list.currency)
     }
 }
 

@@ -263,11 +263,12 @@ impl<'t> Reader<'t> {
         (from_ms, until_ms.unwrap_or(0))
     }
 
-    /// Reads a list that would lift a restriction if it were empty. `otherwise` completes "or remove the key".
+    /// Reads a list, and warns if it is empty, because it then restricts nothing. The warning suggests removing the
+    /// key, and ends with `removal_effect`.
     pub fn non_empty<'a, 'i>(
         &mut self,
         value: &'a Value<'i>,
-        otherwise: &str,
+        removal_effect: &str,
     ) -> Vec<&'a Value<'i>> {
         let values = self.list(value);
         if values.is_empty() {
@@ -278,7 +279,9 @@ impl<'t> Reader<'t> {
             };
             self.warn(
                 value.span(),
-                format!("the list is empty{result}: add an entry, or remove the key {otherwise}"),
+                format!(
+                    "the list is empty{result}: add an entry, or remove the key {removal_effect}"
+                ),
             );
         }
         values

@@ -1,8 +1,8 @@
 //! Warns of rules that are valid but will hardly ever apply. They are not errors: the list may serve other events too,
 //! fares can multiply its prices, and a budget may have been lowered on purpose.
 //!
-//! Such a rule is called *idle*. A rule's *slot* is the weekdays and hours in which a performance must start. The
-//! *floor* is the price below which no discount may take a ticket.
+//! A rule's *slot* is the weekdays and hours in which a performance must start. The *floor* is the price below which no
+//! discount may take a ticket.
 
 use domain::price::{Audience, Kind, Limits, List, Rule};
 use units::message;
@@ -63,13 +63,12 @@ fn missed_slot(rule: &Rule, event: &Event<'_>) -> Option<&'static str> {
 /// Returns the reason, if the rule cannot lower any list price, or its budget cannot pay for even the smallest
 /// discount.
 fn no_discount(list: &List, rule: &Rule, limits: &Limits) -> Option<&'static str> {
-    let prices = |kind: u16| {
-        list.prices
-            .iter()
-            .filter_map(move |row| row[usize::from(kind)])
+    let prices_of_type = |kind: u16| {
+        let rows = list.prices.iter();
+        rows.filter_map(move |row| row[usize::from(kind)])
     };
-    let kinds = (0..list.types.len() as u16).filter(|kind| rule.is_for_type(*kind));
-    let (eligible_prices, floor) = (kinds.flat_map(prices), list.terms.floor());
+    let ticket_types = (0..list.types.len() as u16).filter(|kind| rule.is_for_type(*kind));
+    let (eligible_prices, floor) = (ticket_types.flat_map(prices_of_type), list.terms.floor());
     let not_sold_warning = Some(message!("terms.idle.type"));
     if eligible_prices.clone().next().is_none() {
         return not_sold_warning;
@@ -101,7 +100,9 @@ fn no_discount(list: &List, rule: &Rule, limits: &Limits) -> Option<&'static str
         Kind::Bundle { of, price } => {
             let (mut lowest, mut highest) = (0_i64, 0_i64);
             for (kind, count) in of {
-                let Some((low, high)) = prices(*kind).min().zip(prices(*kind).max()) else {
+                let Some((low, high)) =
+                    prices_of_type(*kind).min().zip(prices_of_type(*kind).max())
+                else {
                     return not_sold_warning;
                 };
                 lowest = lowest.saturating_add(low * i64::from(*count));

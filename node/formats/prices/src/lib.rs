@@ -37,12 +37,10 @@ pub use section::Section;
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::{
-    ChangeError as Unchanged, Diagnostic as Fault, ParseErrors as Faults, QuoteRequest as Ask,
-    TicketRequest as Asked, TimeParser as Moment, skip_message as said,
+    ChangeError as Unchanged, Diagnostic as Fault, ParseErrors as Faults, QuoteError as NoPrice,
+    QuoteRequest as Ask, TicketRequest as Asked, TimeParser as Moment,
+    lowercase_non_ascii as lower, skip_message as said,
 };
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{QuoteError as NoPrice, lowercase_non_ascii as lower};
 
 /// The size limit of a price list.
 pub const BYTES_MAX: usize = 1 << 20;

@@ -74,6 +74,23 @@ impl PriceList {
     pub fn for_event(&self, event: &Event<'_>) -> (List, Unmatched) {
         let mut unmatched = Unmatched::default();
         let mut list = self.list.clone();
+        list.prices = self.resolve_prices(event, &mut unmatched);
+        let section_indices = self.resolve_sections(event, &mut unmatched);
+        let rules = self.resolve_rules(event, &section_indices);
+        list.terms = list
+            .terms
+            .for_event(|at, _| (rules[at].sections.clone(), rules[at].misses_slot));
+        let add_ons: Vec<_> = rules.into_iter().map(|rule| rule.add_ons).collect();
+        list.terms = list.terms.with_add_on_slots(add_ons);
+        (list, unmatched)
+    }
+
+    /// Returns the price of each ticket type, for each of the plan's categories.
+    fn resolve_prices(
+        &self,
+        event: &Event<'_>,
+        unmatched: &mut Unmatched,
+    ) -> Vec<Vec<Option<i64>>> {
         let unpriced = || vec![None; self.list.types.len()];
         let (priced, in_plan) = (Names::new(&self.categories), Names::new(event.categories));
         let mut is_used = vec![false; self.categories.len()];
@@ -90,20 +107,20 @@ impl PriceList {
                 unpriced()
             })
         });
-        list.prices = prices.collect();
+        let prices = prices.collect();
         let usage = self.categories.iter().zip(is_used);
         let unused = usage.filter(|(_, is_used)| !is_used);
         unmatched.not_in_plan = unused.map(|(name, _)| name.clone()).collect();
+        prices
+    }
 
-        // A name selects every section that has it, with or without a time slot.
-        let in_plan = if self.sections.is_empty() {
-            &[]
-        } else {
-            event.sections
-        };
-        let stems = in_plan
-            .iter()
-            .map(|name| stem_of_section(name).unwrap_or(name));
+    /// Returns the plan's section indices for each of `self.sections`. A name matches a section's full name or stem.
+    fn resolve_sections(&self, event: &Event<'_>, unmatched: &mut Unmatched) -> Vec<Vec<u16>> {
+        if self.sections.is_empty() {
+            return Vec::new();
+        }
+        let in_plan = event.sections;
+        let stems = in_plan.iter().map(|it| stem_of_section(it).unwrap_or(it));
         let (names, stems) = (Names::new(in_plan), Names::new(stems));
         let indices = self.sections.iter().map(|section| {
             let matches = [names.all(&section.name), stems.all(&section.name)].concat();
@@ -112,8 +129,12 @@ impl PriceList {
             }
             matches.iter().map(|at| *at as u16).collect()
         });
-        let indices: Vec<Vec<u16>> = indices.collect();
-        // Work out where each rule applies. Only the corrected calculation considers the start times of timed sections.
+        indices.collect()
+    }
+
+    /// Works out where each rule applies. `indices` is the result of `resolve_sections`.
+    fn resolve_rules(&self, event: &Event<'_>, indices: &[Vec<u16>]) -> Vec<Coverage> {
+        // Only the corrected calculation considers the start times of timed sections.
         let has_slots = self.list.terms.is_corrected() && self.slots.iter().any(Option::is_some);
         let timed = if has_slots { event.sections } else { &[] };
         let starts: Vec<_> = timed.iter().map(|name| start_of_section(name)).collect();
@@ -139,13 +160,7 @@ impl PriceList {
             }
             timed_coverage(slot, sections, &starts, event_matches)
         });
-        let rules: Vec<Coverage> = rules.collect();
-        list.terms = list
-            .terms
-            .for_event(|at, _| (rules[at].sections.clone(), rules[at].misses_slot));
-        let add_ons: Vec<_> = rules.into_iter().map(|rule| rule.add_ons).collect();
-        list.terms = list.terms.with_add_on_slots(add_ons);
-        (list, unmatched)
+        rules.collect()
     }
 }
 

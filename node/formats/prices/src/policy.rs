@@ -133,7 +133,7 @@ impl Parser<'_> {
             ("face value", TransferPolicy::FaceValue),
             ("free", TransferPolicy::Free),
         ];
-        let reminder = self.rows(fields.get("reminder"), 1, |this, fields| {
+        let reminder = self.table(fields.get("reminder"), |this, fields| {
             let mut timestamp = |name| {
                 fields
                     .require(name, &mut this.reader)
@@ -141,26 +141,23 @@ impl Parser<'_> {
             };
             let (at_ms, opens_ms) = timestamp("at").zip(timestamp("sale_opens"))?;
             if at_ms >= opens_ms {
-                this.error(
-                    fields.span(),
-                    "the reminder must come before the sale opens",
-                );
+                let message = "the reminder must come before the sale opens";
+                this.error(fields.span(), message);
             }
             Some((at_ms, opens_ms))
         });
-        let (remind_at_ms, opens_at_ms) = reminder.first().copied().unwrap_or_default();
+        let (remind_at_ms, opens_at_ms) = reminder.unwrap_or_default();
         let mut entry = self.entry(&mut fields);
         let transfer = fields.get_aliased("transfer", "handover", &mut self.reader);
         let destinations = fields.get_aliased("notifications", "post", &mut self.reader);
         let names = self.destinations(destinations);
-        // `rows(.., 1, ..).pop()` reads an optional single table.
         let policy = Policy {
             source: source.to_owned(),
             starts_at_ms: self.cx.starts_at_ms,
             inventory: self.inventory(&mut fields, &mut entry),
-            groups: self.rows(fields.get("groups"), 1, Self::groups).pop(),
+            groups: self.table(fields.get("groups"), Self::groups),
             entry,
-            returns: self.rows(fields.get("returns"), 1, Self::returns).pop(),
+            returns: self.table(fields.get("returns"), Self::returns),
             handover: self.choice(transfer, &transfer_modes).unwrap_or_default(),
             sellers: self.rows(fields.get("sellers"), PARTNERS_MAX, Self::seller),
             referrals: self.rows(fields.get("referrals"), PARTNERS_MAX, Self::referral),
@@ -172,17 +169,13 @@ impl Parser<'_> {
             destinations: names,
             statement_descriptor: self.descriptor(fields.get("statement_descriptor")),
             slow_payment_ms: self
-                .rows(fields.get("slow_payments"), 1, Self::slow_payments)
-                .pop()
+                .table(fields.get("slow_payments"), Self::slow_payments)
                 .unwrap_or(0),
-            bank_transfer: self
-                .rows(fields.get("bank_transfer"), 1, Self::bank_transfer)
-                .pop(),
+            bank_transfer: self.table(fields.get("bank_transfer"), Self::bank_transfer),
             remind_at_ms,
             opens_at_ms,
             watch: self
-                .rows(fields.get("unusual"), 1, Self::unusual_order_thresholds)
-                .pop()
+                .table(fields.get("unusual"), Self::unusual_order_thresholds)
                 .unwrap_or_default(),
         };
         self.check_sale_starts(&mut fields, &policy);
@@ -209,6 +202,15 @@ impl Parser<'_> {
             tries_max: self.count(fields.get("unfinished_payments")),
             per_address_max: self.count(fields.get("orders_per_address")),
         })
+    }
+
+    /// Reads an optional single table.
+    fn table<T>(
+        &mut self,
+        value: Option<&Value<'_>>,
+        read: fn(&mut Self, &mut Fields<'_, '_>) -> Option<T>,
+    ) -> Option<T> {
+        self.rows(value, 1, read).pop()
     }
 
     /// Reads a single table, or an array of at most `max` tables, by calling `row` on each.

@@ -89,14 +89,14 @@ pub struct Preview {
     categories: Vec<String>,
     options: PurchaseOptions,
     /// Each ticket's category and section.
-    spots: Vec<PriceLocation>,
+    locations: Vec<PriceLocation>,
     /// Each rule's assumed usage: tickets sold, budget left, and whether the buyer has reached their limit.
     stock: Vec<RuleStock>,
     channel: ChannelId,
     now_ms: u64,
     /// The promo codes and each ticket's type as they were typed.
     codes: Vec<String>,
-    kinds: Vec<String>,
+    type_names: Vec<String>,
 }
 
 impl PriceList {
@@ -117,7 +117,8 @@ impl PriceList {
             )));
         }
         let options = purchase_options(request, &self.list)?;
-        let in_plan = event.map(|event| Names::new(event.sections));
+        let plan_sections = event.map(|event| Names::new(event.sections));
+        // Without an event, make one up from the categories and sections that the price list and the request name.
         let from_file = Event {
             categories: &Vec::from_iter(self.categories.iter().map(String::as_str)),
             sections: &self.sections_of(request),
@@ -126,14 +127,14 @@ impl PriceList {
         let mut event = *event.unwrap_or(&from_file);
         event.starts_at_ms = request.starts_at_ms.or(event.starts_at_ms);
         let categories = Names::new(event.categories);
-        let spot = |(at, ticket): (usize, &TicketRequest<'_>)| {
+        let locate = |(at, ticket): (usize, &TicketRequest<'_>)| {
             let category = categories.find(ticket.category).ok_or_else(|| {
                 let (name, expected) = (ticket.category, event.categories.join(", "));
                 QuoteError(format!(
                     "unknown category {name:?}, expected one of: {expected}"
                 ))
             })?;
-            let section = match (&in_plan, ticket.section) {
+            let section = match (&plan_sections, ticket.section) {
                 // Without a plan, `sections_of` has listed one section for each ticket, in order.
                 (None, _) => Some(at),
                 (Some(_), None) => None,
@@ -152,18 +153,18 @@ impl PriceList {
             // Whether this buyer has used the rule up.
             is_had: limits.uses_per_buyer.is_some_and(|max| request.used >= max),
         });
-        let spots = request.tickets.iter().enumerate().map(spot);
+        let locations = request.tickets.iter().enumerate().map(locate);
         let kinds = request.tickets.iter().map(|it| it.kind.unwrap_or_default());
         Ok(Preview {
             list: self.for_event(&event).0,
             categories: event.categories.iter().map(|it| (*it).to_owned()).collect(),
             options,
-            spots: spots.collect::<Result<_, _>>()?,
+            locations: locations.collect::<Result<_, _>>()?,
             stock: stock.collect(),
             channel: ChannelId(request.channel.unwrap_or(0)),
             now_ms: request.now_ms,
             codes: request.codes.clone(),
-            kinds: kinds.map(str::to_owned).collect(),
+            type_names: kinds.map(str::to_owned).collect(),
         })
     }
 
@@ -171,13 +172,11 @@ impl PriceList {
     fn sections_of<'a>(&'a self, request: &QuoteRequest<'a>) -> Vec<&'a str> {
         let in_rules = self.sections.iter().map(|it| it.name.as_str());
         let names = Names::new(in_rules.clone());
-        let requested = request
-            .tickets
-            .iter()
-            .map(|requested| requested.section.unwrap_or_default());
-        let requested =
-            requested.map(|name| names.find(name).map_or(name, |at| &self.sections[at].name));
-        // With the rules' own sections present, none of them is mistaken for a similar one.
+        let requested = request.tickets.iter().map(|ticket| {
+            let name = ticket.section.unwrap_or_default();
+            names.find(name).map_or(name, |at| &self.sections[at].name)
+        });
+        // Append the sections that rules name, so that each matches exactly and not a similarly named requested one.
         requested.chain(in_rules).take(u16::MAX.into()).collect()
     }
 }
@@ -195,7 +194,7 @@ impl Preview {
             now_ms: self.now_ms,
             channel,
             wishes: &self.options,
-            spots: &self.spots,
+            spots: &self.locations,
             fares: &[],
             add_ons: &[],
             stock: &self.stock,
@@ -214,26 +213,23 @@ impl Preview {
             None => list.price(&basket, &mut Scratch::default(), on_step),
         };
         let price = price.map_err(|reason| self.describe(reason))?;
-        let tickets = price.tickets.iter().zip(&self.spots);
-        let tickets = tickets.zip(
-            price
-                .list_prices()
+        let (list_prices, discounts) = (price.list_prices(), price.discounts_by_ticket());
+        let tickets = price.tickets.iter().zip(&self.locations);
+        let tickets = tickets.zip(list_prices.into_iter().zip(discounts));
+        let tickets = tickets.map(|((ticket, location), (list_price, discounts))| Quoted {
+            category: self.categories[usize::from(location.category)].clone(),
+            kind: list.types[usize::from(ticket.kind)].id.clone(),
+            list: list_price,
+            off: discounts
                 .into_iter()
-                .zip(price.discounts_by_ticket()),
-        );
-        let tickets = tickets.map(|((paid, spot), (listed, off))| Quoted {
-            category: self.categories[usize::from(spot.category)].clone(),
-            kind: list.types[usize::from(paid.kind)].id.clone(),
-            list: listed,
-            off: off
-                .into_iter()
-                .map(|off| (rule_id(list, off.rule), off.amount))
+                .map(|it| (rule_id(list, it.rule), it.amount))
                 .collect(),
-            price: paid.price,
+            price: ticket.price,
             fees: Vec::new(),
         });
         let (mut tickets, mut fees): (Vec<Quoted>, _) = (tickets.collect(), Vec::new());
         for line in list.fee_lines(&price.tickets, channel) {
+            // A fee belongs either to one ticket or to the whole order.
             let fees = line.ticket.map_or(&mut fees, |at| &mut tickets[at].fees);
             fees.push((line.fee.name.clone(), line.amount));
         }
@@ -253,7 +249,7 @@ impl Preview {
         let id = |kind: u16| &self.list.types[usize::from(kind)].id;
         QuoteError(match reason {
             PricingError::UnknownType { at } => {
-                unknown_type(&self.kinds[usize::from(at)], &self.list.types)
+                unknown_type(&self.type_names[usize::from(at)], &self.list.types)
             }
             PricingError::UnknownCode { at } => message!("terms.code", self.codes[usize::from(at)]),
             PricingError::CodeUsedUp { at } => message!("terms.used", self.codes[usize::from(at)]),
@@ -281,11 +277,9 @@ fn purchase_options(
     let audiences = type_audiences.chain(list.limits.iter().map(|limits| &limits.who));
     let types = Vec::from_iter(list.types.iter().map(|kind| &kind.id));
     let members = Vec::from_iter(audiences.clone().flat_map(|it| &it.members));
-    let codes = Vec::from_iter(
-        audiences
-            .filter(|_| !request.codes.is_empty())
-            .flat_map(|it| &it.codes),
-    );
+    // A list may have many promo codes, so collect them only if the request has one to look up.
+    let audiences = audiences.filter(|_| !request.codes.is_empty());
+    let codes = Vec::from_iter(audiences.flat_map(|it| &it.codes));
     // Pair each list of spellings with an index that finds them from inexact input.
     let (types, members) = ((Names::new(&types), types), (Names::new(&members), members));
     let codes = (Names::of_codes(&codes), codes);
@@ -302,24 +296,18 @@ fn purchase_options(
         let kind = canonical(ticket.kind.unwrap_or_default(), &types)?;
         Ok(TicketChoice { kind, count: 1 })
     };
+    let choices = request.tickets.iter().map(choice);
+    let (code_index, _) = &codes;
+    let promo_codes = request.codes.iter().map(|code| {
+        // A code that is not in the list may be a generated or imported one, which a sale stores in folded form.
+        let folded = fold(code);
+        let is_unlisted = code_index.find(code).is_none() && !folded.is_empty();
+        canonical(if is_unlisted { &folded } else { code }, &codes)
+    });
     Ok(PurchaseOptions {
         trip: None,
-        tickets: request
-            .tickets
-            .iter()
-            .map(choice)
-            .collect::<Result<_, _>>()?,
-        codes: request
-            .codes
-            .iter()
-            .map(|code| match fold(code) {
-                // A sale keeps its generated and imported codes in this form.
-                folded if codes.0.find(code).is_none() && !folded.is_empty() => {
-                    canonical(&folded, &codes)
-                }
-                _ => canonical(code, &codes),
-            })
-            .collect::<Result<_, _>>()?,
+        tickets: choices.collect::<Result<_, _>>()?,
+        codes: promo_codes.collect::<Result<_, _>>()?,
         member: canonical(request.member.unwrap_or_default(), &members)?,
         total_max: None,
     })

@@ -55,10 +55,8 @@ pub fn contradiction(rule: &Rule, audience: &Audience, types: &[TicketType]) -> 
         _ => {}
     }
     // One order must be able to hold that many tickets of the types that have no obstacle.
-    let mut matching = (0..)
-        .zip(types)
-        .filter(|(at, _)| rule.is_for_type(*at))
-        .map(|(_, kind)| kind);
+    let eligible = (0..).zip(types).filter(|(at, _)| rule.is_for_type(*at));
+    let mut matching = eligible.map(|(_, kind)| kind);
     let sold = matching.clone().filter(|kind| obstacle(kind).is_none());
     match sold.map(max_per_order).sum::<usize>().min(TICKETS_MAX) {
         0 => matching.find_map(obstacle),

@@ -62,7 +62,7 @@ fn price_list(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<Pri
     let prices = fields.require("prices", reader);
     let fees = tables(fields.get("fee"), FEES_MAX, reader);
     let zone = fields.get("zone");
-    let values = tables(fields.get("rule"), RULES_MAX, reader);
+    let rule_tables = tables(fields.get("rule"), RULES_MAX, reader);
     let mut scope = Scope {
         currency: &currency,
         types: &types,
@@ -72,9 +72,8 @@ fn price_list(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<Pri
         has_zone: zone.is_some(),
         is_in_steps: true.into(),
     };
-    let floor = floor
-        .and_then(|floor| scope.discount_amount(floor, reader))
-        .unwrap_or(0);
+    let floor = floor.and_then(|floor| scope.discount_amount(floor, reader));
+    let floor = floor.unwrap_or(0);
     let (categories, prices) = categories(prices, &scope, reader);
     let fees = fees.into_iter();
     let fees = fees
@@ -85,9 +84,11 @@ fn price_list(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<Pri
         zone.map_err(|reason| reader.error(value.span(), reason))
             .ok()
     });
+
+    // Read the discount rules into parallel lists, with one element for each rule.
     let (mut limits, mut rules, mut slots) = (Vec::new(), Vec::new(), Vec::new());
     let mut spans = Vec::new();
-    for value in values {
+    for value in rule_tables {
         if let Some(parsed) = rule::read(value, &mut scope, reader) {
             let id = &parsed.limits.id;
             let is_same = |other: &Limits| other.id.eq_ignore_ascii_case(id);
@@ -102,14 +103,14 @@ fn price_list(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<Pri
     }
     let sections = scope.sections.finish(reader);
     fields.finish(reader);
+
+    // Check the rules against each other.
     let terms = Terms::new(currency.step, floor, rules);
     let terms = terms.map_err(|error| match error {
         price::TermsError::BestOfApart { rule } => {
             let span = spans.get(rule).cloned().unwrap_or(0..0);
-            reader.error(
-                span,
-                "rules with the same best_of must be next to each other",
-            );
+            let message = "rules with the same best_of must be next to each other";
+            reader.error(span, message);
         }
         // Both have already been reported at their position in the file.
         price::TermsError::TooManyRules | price::TermsError::Amount => reader.error(
@@ -118,8 +119,8 @@ fn price_list(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<Pri
         ),
     });
     let mut terms = terms.ok()?;
-    // The current ("corrected") arithmetic discounts in whole steps. A list with other amounts keeps that of release
-    // 0.2.
+    // If every discount amount is a multiple of the step, use the current ("corrected") arithmetic, which discounts in
+    // whole steps. Otherwise keep the arithmetic of release 0.2.
     terms.set_corrected(scope.is_in_steps.get());
     let list = List {
         currency: currency.code,
@@ -358,6 +359,7 @@ fn by_type(value: &Value<'_>, scope: &Scope<'_>, reader: &mut Reader<'_>) -> Vec
 
 fn price_in_steps(value: &Value<'_>, currency: &Currency, reader: &mut Reader<'_>) -> Option<i64> {
     let price = reader.amount(value, currency)?;
+    // A list that is already stored must stay readable, so only new lists are checked.
     if let Some(reason) = currency.step_error(price).filter(|_| !reader.is_stored()) {
         reader.error(value.span(), reason);
     }

@@ -16,6 +16,8 @@ use super::slot::Slot;
 use super::{Currency, reach};
 
 const COUNT_MAX: u32 = 1_000;
+/// The valid values of a limit on uses or on tickets sold.
+const LIMIT_RANGE: std::ops::Range<u32> = 1..10_000_001;
 
 /// The parts of a price list that rules and fees refer to.
 pub struct Scope<'a> {
@@ -58,6 +60,7 @@ pub struct ParsedRule {
     pub slot: Option<Slot>,
 }
 
+/// Parses one rule. An invalid field is reported and replaced by a placeholder, so that all errors are found at once.
 pub fn read(
     value: &Value<'_>,
     scope: &mut Scope<'_>,
@@ -89,12 +92,9 @@ pub fn read(
         from_ms,
         until_ms,
         min_count: count(fields.get("min_count"), reader),
-        min_total: {
-            let total = fields.get("min_total");
-            total
-                .and_then(|total| reader.amount(total, scope.currency))
-                .unwrap_or(0)
-        },
+        min_total: (fields.get("min_total"))
+            .and_then(|total| reader.amount(total, scope.currency))
+            .unwrap_or(0),
         best_of: fields.get("best_of").and_then(|name| {
             let name = reader.text(name)?;
             let at = scope.best_of.iter().position(|it| *it == name);
@@ -118,12 +118,12 @@ pub fn read(
         id: id.unwrap_or_default(),
         who: audience(&mut fields, reader),
         budget: budget.and_then(|budget| reader.amount(budget, scope.currency)),
-        uses: uses.and_then(|uses| reader.count(uses, 1..10_000_001)),
-        uses_per_buyer: uses_per_buyer.and_then(|uses| reader.count(uses, 1..10_000_001)),
+        uses: uses.and_then(|uses| reader.count(uses, LIMIT_RANGE)),
+        uses_per_buyer: uses_per_buyer.and_then(|uses| reader.count(uses, LIMIT_RANGE)),
         // Whether returned tickets restore the rule's limits.
         reopens: reopens.and_then(|flag| reader.flag(flag)).unwrap_or(true),
     };
-    // After an error, the rule holds placeholders that could contradict each other.
+    // Warn of settings that have no effect, unless there was an error, whose placeholders could cause false warnings.
     if reader.error_count() == errors {
         if let Some(reason) = reach::contradiction(&rule, &limits.who, scope.types) {
             let message = format!("the rule {:?} can never apply: {reason}", limits.id);
@@ -172,12 +172,9 @@ fn kind(fields: &mut Fields<'_, '_>, scope: &Scope<'_>, reader: &mut Reader<'_>)
             },
         },
         "first" => Kind::First {
-            until_sold: {
-                let until = fields.require("until_sold", reader);
-                until
-                    .and_then(|until| reader.count(until, 1..10_000_001))
-                    .unwrap_or(0)
-            },
+            until_sold: (fields.require("until_sold", reader))
+                .and_then(|until| reader.count(until, LIMIT_RANGE))
+                .unwrap_or(0),
             price: money(fields.require("price", reader), reader),
         },
         "bundle" => Kind::Bundle {
@@ -269,7 +266,7 @@ pub fn audience(fields: &mut Fields<'_, '_>, reader: &mut Reader<'_>) -> Audienc
                 Some(word) if word.eq_ignore_ascii_case("unlimited") => {
                     Some(domain::promo_codes::UNLIMITED)
                 }
-                _ => reader.count(uses, 1..10_000_001),
+                _ => reader.count(uses, LIMIT_RANGE),
             }),
         channels: channels(fields.get("channels"), reader),
         members: fields.get("members").map_or(Vec::new(), |names| {
@@ -288,19 +285,16 @@ pub fn audience(fields: &mut Fields<'_, '_>, reader: &mut Reader<'_>) -> Audienc
     }
 }
 
-/// Reads promo codes or member classes. `otherwise` says what leaving the key out means.
+/// Reads promo codes or member classes. For an empty list, `otherwise` completes the advice to omit the key.
 fn ids(value: &Value<'_>, otherwise: &str, reader: &mut Reader<'_>) -> Vec<String> {
     reader.non_empty(value, otherwise);
     reader.ids(value)
 }
 
 pub fn channels(value: Option<&Value<'_>>, reader: &mut Reader<'_>) -> Vec<u16> {
-    let values = value
-        .map_or(Vec::new(), |value| {
-            reader.non_empty(value, "to include every channel")
-        })
-        .into_iter();
-    let channels = values.filter_map(|value| reader.count(value, 0..65_536));
+    let otherwise = "to include every channel";
+    let values = value.map_or(Vec::new(), |value| reader.non_empty(value, otherwise));
+    let channels = (values.into_iter()).filter_map(|value| reader.count(value, 0..65_536));
     let mut unique = BTreeSet::new();
     channels
         .map(|channel| channel as u16)

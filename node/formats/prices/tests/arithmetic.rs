@@ -268,6 +268,7 @@ fn likely_mistakes_are_errors_in_forms_and_warnings_in_files() {
             warnings[0].starts_with("line 4:") && warnings[0].contains(cause),
             "{warnings:?}"
         );
+        // Despite the warning, the list can price a basket.
         totals(&text, "3 A adult, 2 A child");
     }
     let fee = "fee = { name = 'a', amount = '150%' }";
@@ -318,7 +319,7 @@ fn rules_that_give_no_discount_get_a_warning() {
         starts_at_ms: parse_time("2027-03-01T10:00:00Z"),
     };
     // Each case has the start of a rule, a value that makes it useless, a value that works, and a part of the warning.
-    for (rule, idle, useful, cause) in [
+    for (rule, useless, useful, cause) in [
         ("kind = 'amount', off = 10, budget =", "5", "10", "`budget`"),
         ("kind = 'percent', off = 50, budget =", "3", "0", "`budget`"),
         ("kind = 'set', price =", "100", "99", "`price`"),
@@ -342,15 +343,15 @@ fn rules_that_give_no_discount_get_a_warning() {
             "time slots",
         ),
     ] {
-        let [idle, useful] = [idle, useful].map(|value| {
+        let [useless, useful] = [useless, useful].map(|value| {
             read(&(rules(&[format!("{rule} {value}")]) + "zone = 'UTC'"))
                 .unwrap()
                 .rule_warnings(Some(&event))
                 .concat()
         });
         assert!(
-            idle.contains(cause) && useful.is_empty(),
-            "{rule}: {idle}{useful}"
+            useless.contains(cause) && useful.is_empty(),
+            "{rule}: {useless}{useful}"
         );
     }
 }

@@ -132,7 +132,6 @@ fn every_error_is_reported_with_its_position() {
     }
 }
 
-/// Locating the errors must take a single pass over the file.
 #[test]
 fn totals_saturate_and_long_error_lists_are_truncated() {
     let expensive =
@@ -142,6 +141,7 @@ fn totals_saturate_and_long_error_lists_are_truncated() {
     let request = order(&[("A", None); 1_000]);
     assert_eq!(list.quote(&request).expect("has a price").total, i64::MAX);
 
+    // With this many errors, locating them is fast enough only if it takes a single pass over the file.
     let keys: String = (0..60_000).map(|key| format!("k{key}=1\n")).collect();
     let errors = parse_errors(&keys);
     assert!(errors.ends_with("and 59953 more"), "{errors}");
@@ -327,10 +327,8 @@ fn section_names_resolve_against_the_event() {
 
     let mut request = order(&[("A", None); 2]);
     request.tickets[0].section = Some("GALLERY");
-    assert_eq!(
-        list.quote(&request).expect("has a price").total,
-        2_800 + 3_500
-    );
+    let quote = list.quote(&request).expect("has a price");
+    assert_eq!(quote.total, 2_800 + 3_500);
     request.tickets.remove(0);
     let quote = list.quote(&request).expect("has a price");
     assert!(quote.skipped[0].why.contains("sections"), "{quote:?}");

@@ -11,6 +11,7 @@ use rand::{RngExt as _, SeedableRng as _};
 
 use crate::arithmetic::rules;
 
+/// In the lists from which `pick` draws, a repeated value is more likely.
 const TYPES: [&str; 5] = ["adult", "adult", "child", "child", "baby"];
 /// The category of free tickets.
 const FREE: u16 = 3;
@@ -48,6 +49,7 @@ fn group_rule(rng: &mut StdRng) -> String {
     rule + pick(rng, &["", "", "", ", sections = 'Stalls'"])
 }
 
+/// Prices a basket, and asserts that each ticket respects the list price, the rounding step and the floor.
 fn total(list: &List, tickets: &[Ticket]) -> i64 {
     let choice = |(_, kind): &Ticket| TicketChoice {
         kind: ShortString::new(kind).unwrap(),
@@ -105,7 +107,7 @@ fn assert_fair(size: usize, floors: &[u32], draw_rules: impl Fn(&mut StdRng) -> 
                 .map(|_| (rng.random_range(0..=FREE), pick(rng, &TYPES)))
                 .collect::<Vec<_>>()
         });
-        // Also compare a large order with the same order after splitting off a few tickets.
+        // Merge three kinds of pairs: an order and a free ticket, the two baskets, and a large and a small part.
         let both = [&left[..], &right].concat();
         let (few, most) = both.split_at(rng.random_range(1..both.len().min(7)));
         let free = [(FREE, "adult"), (FREE, "child"), (0, "baby")];
@@ -120,11 +122,8 @@ fn assert_fair(size: usize, floors: &[u32], draw_rules: impl Fn(&mut StdRng) -> 
             );
         }
         // The order of the tickets must not matter.
-        assert_eq!(
-            total(&list, &both),
-            total(&list, &[right, left].concat()),
-            "seed {seed}"
-        );
+        let swapped = [right, left].concat();
+        assert_eq!(total(&list, &both), total(&list, &swapped), "seed {seed}");
     }
 }
 

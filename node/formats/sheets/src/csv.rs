@@ -30,6 +30,7 @@ pub(crate) fn read(file: &[u8]) -> io::Result<Sheet> {
         rest = &rest[read..];
         let record_end = match result {
             ReadFieldResult::Field { record_end } => record_end,
+            // The text ends with a newline, so a field is unfinished at the end only if a quote was never closed.
             _ if written == 0 => break,
             _ => {
                 return Err(io::Error::other(units::message!("import.quote", line)));
@@ -49,6 +50,7 @@ pub(crate) fn read(file: &[u8]) -> io::Result<Sheet> {
             check_cell_count(cells.len())?;
         }
         if record_end {
+            // The row's number and width are known only now. The reader has already moved to the next line.
             for cell in &mut cells[row_start..] {
                 cell.row = reader.line() as u32 - 1;
                 cell.row_width = column;
@@ -68,12 +70,12 @@ pub(crate) fn read(file: &[u8]) -> io::Result<Sheet> {
 /// Returns the delimiter that most of the first lines have outside quotes. Commas lose a tie, as they occur in names.
 fn delimiter(text: &str) -> u8 {
     let lines_with = |delimiter: &u8| {
-        let has_it = |line: &&str| {
+        let has_unquoted = |line: &&str| {
             line.split('"')
                 .step_by(2)
                 .any(|part| part.as_bytes().contains(delimiter))
         };
-        text.lines().take(100).filter(has_it).count()
+        text.lines().take(100).filter(has_unquoted).count()
     };
     let best = b"|,;\t".iter().copied().max_by_key(lines_with);
     best.unwrap_or(b',')

@@ -91,10 +91,8 @@ impl Table {
                 .unwrap_or_default(),
             None => find_header(&sheet, &headings),
         };
-        let header_row = options
-            .header_row
-            .or(header.first().map(|cell| cell.row))
-            .unwrap_or(0);
+        let found_row = header.first().map(|cell| cell.row);
+        let header_row = options.header_row.or(found_row).unwrap_or(0);
         let mut columns = match_columns(header, &headings);
         // The caller's choices replace the detected columns, and column 0 drops a field.
         columns.retain(|_, column| !options.columns.values().any(|chosen| *chosen == *column));
@@ -250,19 +248,15 @@ fn find_header<'a>(sheet: &'a Sheet, headings: &Headings) -> &'a [Cell] {
     // The number of cells in a row of data, sampled at the bottom, away from any titles.
     let typical = median(rows(sheet).rev().take(1_000).map(<[Cell]>::len));
     // A row is full if it is as wide as the data, and more than half as wide as the widest row near the top.
-    let first_full = top
-        .iter()
-        .position(|row| row.len() >= typical.max(widest / 2 + 1))
-        .unwrap_or(0);
+    let full_width = typical.max(widest / 2 + 1);
+    let first_full = top.iter().position(|row| row.len() >= full_width);
+    let first_full = first_full.unwrap_or(0);
     // A single match can also be a title, or a value in a table whose headings are unknown. So it counts only in a
     // one-column table, or in a row of several cells that is no lower than the first full row or follows a blank row.
     let is_plausible = |at: &usize| match scores[*at] {
         0 => false,
-        1 => {
-            typical == 1
-                || top[*at].len() > 1
-                    && (*at <= first_full || top[*at - 1][0].row + 1 < top[*at][0].row)
-        }
+        1 if typical == 1 => true,
+        1 => top[*at].len() > 1 && (*at <= first_full || follows_blank_row(&top, *at)),
         _ => true,
     };
     let best = (0..top.len())
@@ -283,31 +277,31 @@ fn find_header<'a>(sheet: &'a Sheet, headings: &Headings) -> &'a [Cell] {
     }
 }
 
+/// Returns whether a blank row precedes `rows[at]`. Blank rows are not stored, so they leave a gap in the numbers.
+fn follows_blank_row(rows: &[&[Cell]], at: usize) -> bool {
+    rows[at - 1][0].row + 1 < rows[at][0].row
+}
+
 /// Returns the cells of each row of data, and the numbers of the other rows besides the header.
 fn split_rows(sheet: &Sheet, header_row: u32, header: &[Cell]) -> (Vec<Range<usize>>, Vec<u32>) {
     // A footer such as "Printed on 3 May" stands alone, below a blank row.
-    let is_remark = |row: &[Cell]| matches!(row, [only] if only.text.contains(' ') && only.text.contains(|it: char| it.is_numeric() || it == ':'));
+    let is_digit_or_colon = |it: char| it.is_numeric() || it == ':';
+    let is_remark = |row: &[Cell]| match row {
+        [only] => only.text.contains(' ') && only.text.contains(is_digit_or_colon),
+        _ => false,
+    };
     let all = Vec::from_iter(rows(sheet));
-    let remarks = all
-        .iter()
-        .rev()
-        .take_while(|row| header.len() > 1 && is_remark(row))
-        .count();
-    // The footer starts at the first trailing remark that follows a gap in the row numbers.
-    let footer = ((all.len() - remarks).max(1)..all.len())
-        .find(|at| all[at - 1][0].row + 1 < all[*at][0].row);
+    let from_bottom = all.iter().rev();
+    let remarks = from_bottom.take_while(|row| header.len() > 1 && is_remark(row));
+    let first_remark = (all.len() - remarks.count()).max(1);
+    let footer = (first_remark..all.len()).find(|at| follows_blank_row(&all, *at));
     let (mut data, mut skipped, mut start) = (Vec::new(), Vec::new(), 0);
     for (at, row) in all.iter().enumerate() {
         let number = row[0].row;
-        let is_header = row
-            .iter()
-            .map(|cell| &cell.text)
-            .eq(header.iter().map(|cell| &cell.text));
-        if number > header_row
-            && !is_header
-            && !is_total(&row[0])
-            && footer.is_none_or(|first| at < first)
-        {
+        let texts = row.iter().map(|cell| &cell.text);
+        let repeats_header = texts.eq(header.iter().map(|cell| &cell.text));
+        let is_footer = footer.is_some_and(|first| at >= first);
+        if number > header_row && !repeats_header && !is_total(&row[0]) && !is_footer {
             data.push(start..start + row.len());
         } else if number != header_row {
             skipped.push(number);
@@ -321,10 +315,8 @@ fn is_total(cell: &Cell) -> bool {
     if cell.text.len() > HEADING_BYTES_MAX {
         return false;
     }
-    let words = cell
-        .text
-        .split([' ', ':', '：', '(', ')'])
-        .filter(|word| !word.starts_with(char::is_numeric));
+    let words = cell.text.split([' ', ':', '：', '(', ')']);
+    let words = words.filter(|word| !word.starts_with(char::is_numeric));
     let text = words.collect::<String>().to_lowercase();
     TOTALS.split(' ').any(|word| word == text)
 }

@@ -145,8 +145,9 @@ impl Workbook<'_> {
         Ok(styles)
     }
 
-    /// Reads a sheet. Each `<c>` is a cell, whose `t` is its type: `s` for a shared string, `str` or `inlineStr` for
-    /// other text, `n` or nothing for a number, `d` for a date, and `e` for an error.
+    /// Reads a sheet. Each `<c>` is a cell, with its value in `<v>` or `<t>` and its formula in `<f>`. Its attributes
+    /// are its address `r`, its style `s`, and its type `t`: `s` for a shared string, `str` or `inlineStr` for other
+    /// text, `n` or nothing for a number, `d` for a date, and `e` for an error.
     fn cells(
         &mut self,
         path: &str,
@@ -173,7 +174,8 @@ impl Workbook<'_> {
                 ("v" | "t", Tag::Close(text)) => value.push_str(text),
                 ("f", Tag::Close(text)) => formula = Some(format!("={text:.40}")),
                 ("c", Tag::Close(_)) => {
-                    // Libraries that write formulas leave the result empty, or 0.
+                    // Libraries write formulas without computing them, leaving the result empty or 0. Treat such a cell
+                    // as an error, and show its formula.
                     if let Some(formula) = formula.take()
                         && kind != "str"
                         && matches!(value.as_str(), "" | "0")

@@ -29,7 +29,7 @@ pub fn svg(code: &str) -> Option<String> {
 pub fn png(code: &str) -> Option<Vec<u8>> {
     let (width, modules) = modules(code)?;
     let side = width + 2 * QUIET_ZONE;
-    // A row starts with its filter type, and a module is one byte wide.
+    // At one bit per pixel, a module is one byte wide. Each row starts with its PNG filter type, 0 for none.
     let mut blank = vec![0xff; 1 + side];
     blank[0] = 0;
     let margin = blank.repeat(8 * QUIET_ZONE);
@@ -64,6 +64,7 @@ pub(crate) fn modules(code: &str) -> Option<(usize, Vec<Color>)> {
 /// Encodes a square greyscale PNG from rows that each start with their filter type.
 pub(crate) fn grey_png(side: u32, bit_depth: u8, rows: &[u8]) -> Vec<u8> {
     let side = side.to_be_bytes();
+    // Width, height and depth, then zeros for greyscale, standard compression and filtering, and no interlacing.
     let header = [&side[..], &side, &[bit_depth, 0, 0, 0, 0]].concat();
     let mut png = PNG_SIGNATURE.to_vec();
     for (kind, content) in [

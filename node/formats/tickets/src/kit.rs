@@ -1,6 +1,6 @@
 //! The *offline bundle* (`Kit` in the API): the keys, entry rules and tickets that a scanner needs without a network.
-//! `docs/reference/ticket-codes.md` defines its JSON. In the API's names, a `Way` is an entry rule, and a `Passage` is
-//! one scan at a gate.
+//! `docs/reference/ticket-codes.md` defines its JSON. In the API's names, a `Way` is an entry rule, a `Passage` is one
+//! scan at a gate, a `place` is a seat's label, and a `medium` is a linked wristband or card.
 
 use domain::entry;
 use schemars::JsonSchema;
@@ -21,6 +21,7 @@ pub struct Kit {
     /// The ticket types of the current price list.
     pub types: Vec<String>,
     pub ways: Vec<Way>,
+    // Pairs of a timestamp and the offset of the event's local day from then on.
     pub offsets: Vec<(u64, i64)>,
     /// The number of orders that the bundle covers. Any of their tickets that is not listed was returned.
     pub orders: u32,
@@ -93,11 +94,9 @@ struct WayFields {
 impl Listed {
     /// Builds the entry for a ticket. The caller fills in `place` and `holder`.
     pub fn of(sale: &domain::Sale, ticket: &domain::Ticket) -> Listed {
-        let record = sale
-            .ticket_record(ticket.number)
-            .cloned()
-            .unwrap_or_default();
-        let counted = record.scans.iter().filter(|scan| scan.used_valid_code());
+        let record = sale.ticket_record(ticket.number);
+        let record = record.cloned().unwrap_or_default();
+        let valid_scans = record.scans.iter().filter(|scan| scan.used_valid_code());
         Listed {
             id: crate::TicketId::from(ticket).to_string(),
             kind: sale.ticket_class(ticket).kind.to_owned(),
@@ -105,7 +104,7 @@ impl Listed {
             place: String::new(),
             is_blocked: sale.entry_block_reason(ticket).is_some(),
             is_rotating_only: sale.is_rotating_only(ticket.order),
-            scans: counted.map(Passage::from).collect(),
+            scans: valid_scans.map(Passage::from).collect(),
             holder: String::new(),
             medium: record.medium,
             barcode: match record.barcode {

@@ -37,10 +37,10 @@ use rotating::Rotating;
 use units::message;
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{CodeError as Fault, VerifiedCode as Said};
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{DocumentError as DocumentFault, NAME_MATCHES_MAX as NAMESAKES_MAX};
+pub use self::{
+    CodeError as Fault, DocumentError as DocumentFault, NAME_MATCHES_MAX as NAMESAKES_MAX,
+    VerifiedCode as Said,
+};
 
 /// The secret from which all of an event's ticket codes are derived.
 #[derive(Clone)]

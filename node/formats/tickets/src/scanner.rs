@@ -20,7 +20,7 @@ const CLOCK_SLACK_S: u64 = 120;
 
 pub struct Scanner {
     keys: CodeKeys,
-    entry: CheckInPolicy,
+    policy: CheckInPolicy,
     is_cancelled: bool,
     /// Whether attendees must show an identity document.
     real_names: bool,
@@ -48,7 +48,7 @@ impl Scanner {
     pub fn new(bundle: Kit) -> Option<Scanner> {
         let mut scanner = Scanner {
             keys: CodeKeys::from_bundle(&bundle)?,
-            entry: CheckInPolicy {
+            policy: CheckInPolicy {
                 ways: bundle.ways.into_iter().map(|rule| rule.0).collect(),
                 offsets: bundle.offsets,
             },
@@ -87,11 +87,8 @@ impl Scanner {
 
     /// Verifies a code, or looks it up among the imported barcodes.
     pub fn read(&self, code: &str, now_ms: u64) -> Result<Claim, CodeError> {
-        let claim = self
-            .keys
-            .verify(code, now_ms, CLOCK_SLACK_S)
-            .map(Claim::Code);
-        claim.or_else(|error| {
+        let verified = self.keys.verify(code, now_ms, CLOCK_SLACK_S);
+        verified.map(Claim::Code).or_else(|error| {
             let id = self.imported.get(&barcode_key(code));
             id.copied().map(Claim::imported).ok_or(error)
         })
@@ -126,7 +123,7 @@ impl Scanner {
                 (exact.unwrap_or_else(|| self.find_similar(name)), false)
             }
         };
-        let verdict = Verdict::decide(claim, &matches, was_issued, &self.entry, scan);
+        let verdict = Verdict::decide(claim, &matches, was_issued, &self.policy, scan);
         if !self.real_names || !verdict.passes || scan.exit {
             return verdict;
         }
@@ -153,13 +150,9 @@ impl Scanner {
     /// Returns the tickets whose holder's name matches in any spelling.
     fn find_similar(&self, name: &str) -> Vec<Listed> {
         let keys = person::keys(name).into_iter().map(SearchKey::Similar);
-        let numbers: BTreeSet<_> = keys
-            .filter_map(|key| self.index.get(&key))
-            .flatten()
-            .collect();
-        let tickets = numbers
-            .into_iter()
-            .filter_map(|number| self.tickets.get(number));
+        let matches = keys.filter_map(|key| self.index.get(&key));
+        let numbers: BTreeSet<_> = matches.flatten().collect();
+        let tickets = numbers.into_iter().filter_map(|it| self.tickets.get(it));
         let tickets = tickets.filter(|ticket| person::same(name, &ticket.holder));
         tickets.take(NAME_MATCHES_MAX).cloned().collect()
     }
@@ -193,7 +186,7 @@ impl Scanner {
         if let Some(mut listed) = self.ticket_for(id).filter(|listed| listed.id == *ticket) {
             let earlier: Vec<Scan> = listed.scans.iter().map(Scan::from).collect();
             let passage = Passage {
-                gate: crate::gate_name(&self.entry, &earlier, &Scan::from(passage)),
+                gate: crate::gate_name(&self.policy, &earlier, &Scan::from(passage)),
                 ..*passage
             };
             listed

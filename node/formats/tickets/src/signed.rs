@@ -86,6 +86,7 @@ const KEY_HEADER: [u8; 12] = [
     0x30, 0x2a, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x03, 0x21, 0x00,
 ];
 
+/// Encodes a public key as scanners expect it: a PEM document, encoded in base64 once more.
 pub(super) fn scanner_key(public: &[u8; 32]) -> String {
     let der = [&KEY_HEADER[..], public].concat();
     let body = STANDARD.encode(der);

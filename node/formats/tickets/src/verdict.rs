@@ -1,8 +1,7 @@
 //! Decides whether a scanned ticket is admitted, and explains a refusal to the gate staff. Nodes and offline scanners
 //! share this code.
 //!
-//! `Listed` is a ticket with its earlier scans, and `Passage` is one scan at a gate. A *way* is an entry rule, and an
-//! `EntryViolation` is the reason why the rules refuse entry.
+//! `Listed` is a ticket with its earlier scans, `Passage` is one scan at a gate, and a *way* is an entry rule.
 //!
 //! The door page repeats it in `node/interfaces/http/console/door/judge.js`, and a browser test compares the two.
 
@@ -202,15 +201,15 @@ fn check_ticket(
     if ticket.is_blocked {
         return Verdict::refusal(Reason::Blocked, message!("gate.blocked"));
     }
-    let bearer = TicketClass {
+    let class = TicketClass {
         kind: &ticket.kind,
         section: ticket.section,
     };
-    match policy.evaluate(bearer, &history, &scan) {
+    match policy.evaluate(class, &history, &scan) {
         Ok(()) => passes,
-        Err(obstacle) => Verdict::refusal(
-            obstacle.reason(),
-            advice(obstacle, policy, &history, scan.at_ms),
+        Err(violation) => Verdict::refusal(
+            violation.reason(),
+            advice(violation, policy, &history, scan.at_ms),
         ),
     }
 }
@@ -222,7 +221,7 @@ fn any_of(choices: &[impl ToString]) -> String {
 }
 
 fn advice(
-    obstacle: EntryViolation,
+    violation: EntryViolation,
     policy: &CheckInPolicy,
     history: &[Scan],
     now_ms: u64,
@@ -237,7 +236,7 @@ fn advice(
     let entered = last.map_or_else(String::new, |last| {
         message!("gate.entered", last.gate, duration(last.at_ms))
     });
-    match obstacle {
+    match violation {
         EntryViolation::Door { way: rule } => {
             message!("gate.door", any_of(&policy.ways[rule].doors))
         }

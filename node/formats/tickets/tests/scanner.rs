@@ -94,12 +94,11 @@ fn scanner_handles_tickets_issued_before_and_after_its_bundle() {
 #[test]
 fn rotating_code_tolerates_clock_skew_but_still_expires() {
     let code = key().rotating(id("1-1-0")).at(NOW_MS / 1_000);
-    let is_valid = [-120_000, 134_000, 181_000].map(|skew_ms| {
-        scanner()
-            .read(&code, NOW_MS.saturating_add_signed(skew_ms))
-            .is_ok()
-    });
-    assert_eq!(is_valid, [true, true, false]);
+    let is_valid = |skew_ms: i64| {
+        let scanned_at_ms = NOW_MS.saturating_add_signed(skew_ms);
+        scanner().read(&code, scanned_at_ms).is_ok()
+    };
+    assert!(is_valid(-120_000) && is_valid(134_000) && !is_valid(181_000));
 }
 
 #[test]
@@ -147,11 +146,9 @@ fn rotating_only_ticket_refuses_its_static_code() {
         ..key().code_keys().to_bundle()
     })
     .unwrap();
-    let reasons = [
-        key().code(ticket, 0),
-        key().rotating(ticket).at(NOW_MS / 1_000),
-    ]
-    .map(|code| {
+    let static_code = key().code(ticket, 0);
+    let rotating_code = key().rotating(ticket).at(NOW_MS / 1_000);
+    let reasons = [static_code, rotating_code].map(|code| {
         let claim = scanner.read(&code, NOW_MS).unwrap();
         scan(&mut scanner, &claim, NOW_MS)
     });

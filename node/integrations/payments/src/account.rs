@@ -30,10 +30,10 @@ use crate::signature::VerifyError;
 use wire::Message;
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{NextAction as Begun, RefundRequest as Refunding, WebhookEvent as Heard};
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{AccountContext as Shop, PaymentTerms as Terms};
+pub use self::{
+    AccountContext as Shop, NextAction as Begun, PaymentTerms as Terms, RefundRequest as Refunding,
+    WebhookEvent as Heard,
+};
 
 /// An order number that is never used, for testing credentials.
 const PROBE_ORDER_ID: &str = "OnsaleCredentialsTest";

@@ -9,10 +9,10 @@ use ring::hmac;
 use serde::{Deserialize, Serialize};
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{LinkError as AskFault, PaymentRequest as Ask, PaymentStatus as Standing};
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::CreateRefund as AskRefund;
+pub use self::{
+    CreateRefund as AskRefund, LinkError as AskFault, PaymentRequest as Ask,
+    PaymentStatus as Standing,
+};
 
 /// The path of the payment page.
 pub const PAGE: &str = "/pay";
@@ -136,19 +136,15 @@ pub enum DisputeState {
 impl Charge {
     /// Returns the remaining amount after refunds and disputes, including pending ones.
     pub fn remaining_amount(&self) -> i64 {
-        let refunds = self
-            .refunds
-            .iter()
-            .filter(|refund| refund.state != RefundState::Failed);
-        let disputed = self
-            .dispute
-            .filter(|dispute| dispute.state != DisputeState::Won);
+        let refunds = (self.refunds.iter()).filter(|it| it.state != RefundState::Failed);
+        let disputed = self.dispute.filter(|it| it.state != DisputeState::Won);
         let outside = |overlaps: bool| -> i64 {
             (self.outside.iter())
                 .filter(|it| it.state != RefundState::Failed && it.overlaps_dispute == overlaps)
                 .map(|it| it.amount)
                 .sum()
         };
+        // Outside refunds that overlap the dispute are the same money, so only the greater of the two is subtracted.
         self.amount
             - refunds.map(|refund| refund.amount).sum::<i64>()
             - outside(false)

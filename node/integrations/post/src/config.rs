@@ -158,10 +158,8 @@ impl DestinationConfig {
     }
 
     fn error(&self, key_and_cause: &str) -> String {
-        format!(
-            "notifications.destinations[{:?}].{key_and_cause}",
-            self.name
-        )
+        let name = &self.name;
+        format!("notifications.destinations[{name:?}].{key_and_cause}")
     }
 }
 

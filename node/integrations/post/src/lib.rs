@@ -37,10 +37,7 @@ pub use sms::{SmsService, Template, TemplateKind, Variable};
 pub use smtp::{OAuthConfig, Security};
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::Notification as Letter;
-
-#[doc(hidden)] // Former names, kept for compatibility.
 pub use self::{
-    DeliveryError as Undelivered, NoticeKind as About, PayloadKind as Carries,
-    TemplateKind as Occasion,
+    DeliveryError as Undelivered, NoticeKind as About, Notification as Letter,
+    PayloadKind as Carries, TemplateKind as Occasion,
 };

@@ -120,6 +120,7 @@ impl Adapter for Sms {
             SmsService::Vonage => vonage::build_request(&self.config, &message),
             SmsService::Aliyun => match aliyun::build_request(&self.config, &self.uri, &message)? {
                 Some(call) => call,
+                // No template is configured for this kind of message, so nothing is sent.
                 None => return Ok(Receipt::default()),
             },
         };

@@ -50,12 +50,8 @@ impl Adapter for Webhook {
             .header("webhook-id", &notification.id)
             .header("webhook-timestamp", now_s)
             .header("webhook-signature", signature);
-        interpret(
-            request
-                .send(&body)
-                .map_err(DeliveryError::retryable)?
-                .into(),
-        )
+        let response = request.send(&body).map_err(DeliveryError::retryable)?;
+        interpret(response.into())
     }
 }
 

@@ -52,29 +52,8 @@ pub fn compare<'a>(
         .filter(|movement| movement.kind != Kind::Refund || movement.amount != 0)
         .map(|movement| (movement, coverage.scope(movement.at_ms)))
         .collect();
-    // A dispute that is settled in part takes the whole claim and gives some back. We record only the result.
-    let is_dispute = |entry: &&Entry| {
-        entry.row.matches_kind(Kind::Dispute) || entry.row.matches_kind(Kind::DisputeWon)
-    };
-    let net: i128 = rows
-        .iter()
-        .copied()
-        .filter(is_dispute)
-        .map(|entry| i128::from(entry.row.amount))
-        .sum();
-    if rows
-        .iter()
-        .any(|entry| entry.row.matches_kind(Kind::DisputeWon))
-        && let Some(at) = unmatched
-            .iter()
-            .position(|(ours, _)| ours.kind == Kind::Dispute && i128::from(ours.amount) == net)
-    {
-        unmatched.remove(at);
-        verdicts.extend(
-            rows.extract_if(.., |entry| is_dispute(entry))
-                .map(|_| Verdict::Matched),
-        );
-    }
+    verdicts.extend(match_partly_won_dispute(&mut unmatched, &mut rows));
+
     // Match the movements that must appear in the statements first.
     unmatched.sort_by_key(|(movement, scope)| (*scope != Scope::Covered, !movement.is_done));
     // Pair movements with rows, using the strongest evidence first.
@@ -94,6 +73,7 @@ pub fn compare<'a>(
             false
         });
     }
+
     // Explain the movements that have no row, and then the rows that have no movement.
     for (movement, scope) in unmatched {
         let has_failed = |row: &Row| {
@@ -120,16 +100,15 @@ pub fn compare<'a>(
     for entry in rows {
         verdicts.push(Verdict::Extra(entry, explain_extra(order, &entry.row)));
     }
+
     let has_gap = verdicts
         .iter()
         .any(|it| matches!(it, Verdict::Extra(..) | Verdict::Absent(_, Scope::Covered)));
     // Leave the ticket check of an order that lies wholly in another period to that period's reconciliation.
+    let mut times = order.movements.iter().map(|movement| movement.at_ms);
     let is_in_period = order.movements.is_empty()
         || !entries.is_empty()
-        || order
-            .movements
-            .iter()
-            .any(|movement| coverage.period.contains(&movement.at_ms));
+        || times.any(|at_ms| coverage.period.contains(&at_ms));
     // Our balance says nothing about the tickets while one side lacks a movement.
     if is_in_period && !has_gap {
         verdicts.extend(check_tickets(order).map(Verdict::Tickets));
@@ -137,6 +116,29 @@ pub fn compare<'a>(
     verdicts
 }
 
+/// For a dispute that is won in part, the provider lists the whole claim and the part that it gives back, while we
+/// record only the net amount. If the two agree, this removes the movement and its rows, and returns the rows'
+/// verdicts.
+fn match_partly_won_dispute<'a>(
+    unmatched: &mut Vec<(&Movement, Scope)>,
+    rows: &mut Vec<&Entry>,
+) -> Vec<Verdict<'a>> {
+    let is_won = |row: &Row| row.matches_kind(Kind::DisputeWon);
+    let is_dispute = |row: &Row| row.matches_kind(Kind::Dispute) || is_won(row);
+    let disputes = rows.iter().filter(|entry| is_dispute(&entry.row));
+    let net: i128 = disputes.map(|entry| i128::from(entry.row.amount)).sum();
+    let is_net = |ours: &Movement| ours.kind == Kind::Dispute && i128::from(ours.amount) == net;
+    if rows.iter().any(|entry| is_won(&entry.row))
+        && let Some(at) = unmatched.iter().position(|(ours, _)| is_net(ours))
+    {
+        unmatched.remove(at);
+        let matched = rows.extract_if(.., |entry| is_dispute(&entry.row));
+        return matched.map(|_| Verdict::Matched).collect();
+    }
+    Vec::new()
+}
+
+/// Removes and returns the first entry whose row matches.
 fn take<'a>(entries: &mut Vec<&'a Entry>, matches: impl Fn(&Row) -> bool) -> Option<&'a Entry> {
     let index = entries.iter().position(|entry| matches(&entry.row))?;
     Some(entries.remove(index))
@@ -185,10 +187,8 @@ impl MatchBy {
 /// Returns the first disagreement only, because a wrong currency or amount also changes the fee.
 fn disagreement(ours: &Movement, row: &Row) -> Option<Finding> {
     let detail = || {
-        let (row, amount) = (
-            row.describe(),
-            money::format_amount(ours.amount, &ours.currency),
-        );
+        let row = row.describe();
+        let amount = money::format_amount(ours.amount, &ours.currency);
         format!("the provider has a {row}, and we have {amount}")
     };
     if ours.currency != row.currency {

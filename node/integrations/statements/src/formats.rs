@@ -1,4 +1,5 @@
-//! Recognises a table by its header and feeds its records to the provider's reader.
+//! Reads a payment provider's CSV statement: recognises the format by its header, and passes each record to that
+//! format's reader.
 
 mod alipay;
 mod bank;
@@ -51,7 +52,8 @@ pub struct Context<'a> {
     date_order: Option<DateOrder>,
 }
 
-/// Reads a table whose header is within `start`. Returns false if no header is known.
+/// Reads the table in `text`. `start` is a copy of its beginning, in which the header is sought. Returns false if no
+/// header is known.
 pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> io::Result<bool> {
     let Some(layout) = detect(start)? else {
         return Ok(false);
@@ -60,9 +62,8 @@ pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> i
     // Unless it is configured, infer whether the day or the month comes first from the dates at the start of the file.
     context.date_order = context.options.date_order.or_else(|| {
         let mut splitter = Splitter::new(delimiter);
-        let rows = start
-            .split(['\r', '\n'])
-            .filter_map(|line| splitter.split(line));
+        let lines = start.split(['\r', '\n']);
+        let rows = lines.filter_map(|line| splitter.split(line));
         let cells = rows.flat_map(|row| row.into_iter().enumerate());
         let dates = cells.filter(|(index, _)| format.may_hold_date(*index));
         DateOrder::infer(&Vec::from_iter(dates.map(|(_, cell)| cell)))
@@ -82,10 +83,8 @@ pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> i
             } else if !values.iter().all(String::is_empty)
                 && !format.read_metadata(cells, context)?
             {
-                match cells
-                    .check_width()
-                    .and_then(|()| format.row(cells, context))
-                {
+                let width_check = cells.check_width();
+                match width_check.and_then(|()| format.row(cells, context)) {
                     Ok(row) => context.emit_row(row),
                     Err(cause) if is_below_header && !cells.is_remark() => return Err(cause),
                     // People write titles above the header, and totals below the rows.
@@ -121,12 +120,8 @@ fn detect(start: &str) -> io::Result<Option<Layout>> {
     for delimiter in *b",;\t|" {
         let mut splitter = Splitter::new(delimiter);
         for line in start.split(['\r', '\n']).take(200) {
-            let mut header: Vec<_> = splitter
-                .split(line)
-                .unwrap_or_default()
-                .iter()
-                .map(|name| normalize_column(name))
-                .collect();
+            let names = splitter.split(line).unwrap_or_default();
+            let mut header = Vec::from_iter(names.iter().map(|name| normalize_column(name)));
             while header.pop_if(|name| name.is_empty()).is_some() {}
             let count = |name: &str| header.iter().filter(|it| *it == name).count();
             let formats: [Box<dyn Format>; 5] = [
@@ -139,11 +134,8 @@ fn detect(start: &str) -> io::Result<Option<Layout>> {
             let bank = bank::Bank::new(&header).map(|bank| Box::new(bank) as Box<dyn Format>);
             for format in formats.into_iter().chain(bank) {
                 let columns = format.columns();
-                let missing: Vec<_> = columns
-                    .iter()
-                    .copied()
-                    .filter(|names| !names.split('|').any(|name| count(name) == 1))
-                    .collect();
+                let is_missing = |names: &&str| !names.split('|').any(|name| count(name) == 1);
+                let missing: Vec<_> = columns.iter().copied().filter(is_missing).collect();
                 if missing.is_empty() {
                     return Ok(Some(Layout {
                         format,
@@ -192,10 +184,10 @@ impl<'a> Context<'a> {
         time::parse(text, zone, self.date_order)
     }
 
-    fn emit_row(&mut self, emit_row: Row) {
+    fn emit_row(&mut self, row: Row) {
         (self.emit)(Item::Row(Row {
             line: self.line,
-            ..emit_row
+            ..row
         }));
     }
 

@@ -62,10 +62,8 @@ impl Join {
 
     pub fn add_order(&mut self, order: &Order) -> io::Result<()> {
         let ids = order.movements.iter().map(|movement| &movement.theirs);
-        for name in ids
-            .chain([&order.reference])
-            .filter(|name| !name.is_empty())
-        {
+        let names = ids.chain([&order.reference]);
+        for name in names.filter(|name| !name.is_empty()) {
             self.names
                 .push(partition_of(name), &(name.clone(), order.reference.clone()))?;
         }
@@ -75,6 +73,7 @@ impl Join {
     pub fn add_row(&mut self, entry: &Entry) -> io::Result<()> {
         let row = &entry.row;
         let part = match row.reference.as_str() {
+            // Partition by content, so that copies of the row in overlapping files still meet.
             "" => partition_of(&format!("{}{}{}", row.theirs, row.hints, row.at_ms)),
             reference => partition_of(reference),
         };
@@ -100,7 +99,7 @@ impl Join {
         let (owners, mut entries) = (self.owners(part)?, self.rows.load(part)?);
         // The finished copy of a refund wins over the pending one.
         entries.sort_by_key(|entry| entry.row.is_pending);
-        let mut orphans = 0;
+        let mut orphan_index = 0;
         for (is_repeated, entry) in repeats(&entries).into_iter().zip(entries) {
             if is_repeated {
                 emit(Joined::Repeated);
@@ -113,10 +112,10 @@ impl Join {
             } else {
                 for (rank, name) in entry.row.identifiers().enumerate() {
                     self.lookups
-                        .push(partition_of(name), &(name.into(), part, orphans, rank))?;
+                        .push(partition_of(name), &(name.into(), part, orphan_index, rank))?;
                 }
                 self.orphans.push(part, &entry)?;
-                orphans += 1;
+                orphan_index += 1;
             }
         }
         Ok(())
@@ -186,8 +185,7 @@ fn repeats(entries: &[Entry]) -> Vec<bool> {
             row.amount,
             &row.currency,
         );
-        // For each distinct row: the file that last had it, its occurrences in that file, and the copies accepted so
-        // far.
+        // For each distinct row: the last file that had it, its count in that file, and the copies accepted so far.
         let (last_file, in_file, counted) = counts.entry(key).or_insert((*file, 0, 0));
         *in_file = if last_file == file { *in_file + 1 } else { 1 };
         *last_file = *file;

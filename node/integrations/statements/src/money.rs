@@ -24,6 +24,7 @@ pub(crate) enum Unit<'a> {
 impl Unit<'_> {
     pub(crate) fn parse(self, text: &str) -> Result<i64, String> {
         let Unit::Major(currency, decimals) = self else {
+            // Minor units are whole numbers, so a dot or comma can only be a thousands separator.
             let last_group = text.rsplit_once(['.', ',']);
             if last_group.is_some_and(|(_, group)| group.len() != 3) {
                 return Err(format!(
@@ -32,14 +33,14 @@ impl Unit<'_> {
             }
             return parse(text, 0);
         };
-        // If that fails, retry without the currency's sign, which may precede or follow the digits but not split them.
+        // If the text is not a plain number, retry without a currency symbol before or after its digits.
         parse(text, decimals).or_else(|cause| {
             let is_number = |letter: char| letter.is_ascii_digit() || "+-−()".contains(letter);
             let mut parts = text.split(is_number);
-            let sign =
+            let symbol =
                 parts.find(|part| units::currency::signs::matches_currency(currency, part.trim()));
-            let (before, after) = sign
-                .and_then(|sign| text.split_once(sign))
+            let (before, after) = symbol
+                .and_then(|symbol| text.split_once(symbol))
                 .filter(|(before, after)| {
                     matches!(*after, "" | ")") || !before.contains(char::is_numeric)
                 })
@@ -60,33 +61,38 @@ pub fn parse(text: &str, decimals: usize) -> Result<i64, String> {
         Some(digits) => (-1, digits),
         None => (1, text.strip_prefix('+').unwrap_or(text)),
     };
-    // In a currency without decimals, 8,000 has only one meaning.
-    let (whole, mut part) = digits
+    // The last dot or comma is the decimal mark, unless the currency has no decimals and it looks like a thousands
+    // separator: three digits follow it, and the number starts with at most three, without a leading 0.
+    let (whole, mut fraction) = digits
         .rsplit_once(['.', ','])
-        .filter(|(whole, part)| {
-            decimals > 0 || part.len() != 3 || whole.starts_with('0') || is_long(whole)
+        .filter(|(whole, fraction)| {
+            decimals > 0 || fraction.len() != 3 || whole.starts_with('0') || starts_ungrouped(whole)
         })
         .unwrap_or((digits, ""));
     // The decimal mark, which cannot also be a thousands separator.
     let mark = digits[whole.len()..].chars().next();
-    if part.len() == 3 && decimals < 3 && part.bytes().all(|byte| byte.is_ascii_digit()) {
+    if fraction.len() == 3 && decimals < 3 && fraction.bytes().all(|byte| byte.is_ascii_digit()) {
         return Err(format!(
             "{text:?} is ambiguous: write at most {decimals} decimals and no thousands separator"
         ));
     }
-    part = part.trim_end_matches('0');
+    fraction = fraction.trim_end_matches('0');
     let groups =
         whole.split(|c: char| Some(c) != mark && (c.is_whitespace() || ".,'’".contains(c)));
     if digits.is_empty()
         || whole.is_empty()
-        || part.len() > decimals
+        || fraction.len() > decimals
         || groups.clone().skip(1).any(|group| group.len() != 3)
     {
         return Err(invalid());
     }
-    let zeros = std::iter::repeat_n('0', decimals - part.len());
+    let zeros = std::iter::repeat_n('0', decimals - fraction.len());
     let mut value = 0;
-    for digit in groups.flat_map(str::chars).chain(part.chars()).chain(zeros) {
+    for digit in groups
+        .flat_map(str::chars)
+        .chain(fraction.chars())
+        .chain(zeros)
+    {
         value = value * 10 + i64::from(digit.to_digit(10).ok_or_else(invalid)?);
         if value > 1_000_000_000_000_000 {
             return Err(format!("{text:?} is too large"));
@@ -96,7 +102,7 @@ pub fn parse(text: &str, decimals: usize) -> Result<i64, String> {
 }
 
 /// Returns whether a number starts with more than three digits, so that no thousands separator can follow.
-fn is_long(number: &str) -> bool {
+fn starts_ungrouped(number: &str) -> bool {
     number.bytes().take_while(u8::is_ascii_digit).count() > 3
 }
 
@@ -106,10 +112,8 @@ pub fn round(milli: i128) -> i64 {
 }
 
 pub fn format_amount(amount: i64, currency: &str) -> String {
-    format!(
-        "{} {currency}",
-        format_decimal(amount.into(), decimals(currency))
-    )
+    let number = format_decimal(amount.into(), decimals(currency));
+    format!("{number} {currency}")
 }
 
 /// Prints a result of [`parse`].

@@ -42,6 +42,7 @@ pub fn read_upload(file: &[u8], options: &Options, mut emit: impl FnMut(Item)) -
 }
 
 fn unpack(mut file: impl BufRead + Seek, context: &mut Context<'_>) -> io::Result<()> {
+    // The magic numbers are those of gzip, ZIP, XLS and PDF.
     match file.fill_buf()? {
         [] => Err(io::Error::other(units::message!("import.empty"))),
         [0x1f, 0x8b, ..] => decode(&mut flate2::bufread::MultiGzDecoder::new(file), context),
@@ -66,6 +67,7 @@ fn unzip(file: impl Read + Seek, context: &mut Context<'_>) -> io::Result<()> {
     for index in 0..archive.len() {
         let member = archive.by_index(index)?;
         let (name, ..) = encoding(member.name_raw()).decode(member.name_raw());
+        // UnionPay's transaction files have both of these markers in their names.
         if name.contains("INN") && name.contains("ZM_") && !name.contains("__MACOSX") {
             unionpay_files.push(index);
         }

@@ -19,7 +19,7 @@ pub fn partition_of(key: &str) -> usize {
 pub struct Spill<T> {
     file: File,
     parts: Vec<Part>,
-    record: Vec<u8>,
+    buffer: Vec<u8>,
     kind: PhantomData<T>,
 }
 
@@ -27,6 +27,7 @@ pub struct Spill<T> {
 struct Part {
     /// The offset and the length of each chunk in the file.
     chunks: Vec<(u64, usize)>,
+    /// The newest records, which are not in the file yet. It always includes the last record pushed.
     tail: Vec<u8>,
 }
 
@@ -35,23 +36,23 @@ impl<T: Serialize + DeserializeOwned> Spill<T> {
         Ok(Self {
             file: tempfile::tempfile_in(dir)?,
             parts: vec![Part::default(); PARTITIONS],
-            record: Vec::new(),
+            buffer: Vec::new(),
             kind: PhantomData,
         })
     }
 
     pub fn push(&mut self, part: usize, record: &T) -> io::Result<()> {
-        self.record.clear();
-        self.record =
-            postcard::to_extend(record, std::mem::take(&mut self.record)).map_err(invalid)?;
+        self.buffer.clear();
+        self.buffer =
+            postcard::to_extend(record, std::mem::take(&mut self.buffer)).map_err(invalid)?;
         let Part { chunks, tail } = &mut self.parts[part];
-        if tail.len() + self.record.len() > CHUNK_BYTES {
+        if tail.len() + self.buffer.len() > CHUNK_BYTES {
             chunks.push((self.file.seek(SeekFrom::End(0))?, tail.len()));
             self.file.write_all(tail)?;
             tail.clear();
         }
         tail.reserve_exact(CHUNK_BYTES - tail.len());
-        tail.extend_from_slice(&self.record);
+        tail.extend_from_slice(&self.buffer);
         Ok(())
     }
 
@@ -81,10 +82,10 @@ impl<T: Serialize + DeserializeOwned> Spill<T> {
         };
         let Part { chunks, tail } = &self.parts[part];
         for &(offset, length) in chunks {
-            self.record.resize(length, 0);
+            self.buffer.resize(length, 0);
             self.file.seek(SeekFrom::Start(offset))?;
-            self.file.read_exact(&mut self.record)?;
-            decode(&self.record)?;
+            self.file.read_exact(&mut self.buffer)?;
+            decode(&self.buffer)?;
         }
         decode(tail)
     }

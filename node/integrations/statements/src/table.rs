@@ -14,7 +14,7 @@ const CELL_LINES_MAX: usize = 32;
 pub struct Table<'a> {
     text: &'a mut dyn BufRead,
     splitter: Splitter,
-    width: usize,
+    column_count: usize,
     ahead: VecDeque<String>,
     line: u64,
 }
@@ -26,11 +26,11 @@ pub struct Record {
 }
 
 impl<'a> Table<'a> {
-    pub fn new(text: &'a mut dyn BufRead, delimiter: u8, width: usize) -> Self {
+    pub fn new(text: &'a mut dyn BufRead, delimiter: u8, column_count: usize) -> Self {
         Self {
             text,
             splitter: Splitter::new(delimiter),
-            width,
+            column_count,
             ahead: VecDeque::new(),
             line: 0,
         }
@@ -59,7 +59,7 @@ impl<'a> Table<'a> {
         self.look_ahead(CELL_LINES_MAX)?;
         for (index, next) in self.ahead.iter().enumerate() {
             let cells = self.splitter.split(next);
-            if cells.is_some_and(|cells| cells.len() >= self.width) {
+            if cells.is_some_and(|cells| cells.len() >= self.column_count) {
                 break;
             }
             text.extend(["\n", next]);
@@ -78,10 +78,8 @@ impl<'a> Table<'a> {
             let mut line = Vec::new();
             loop {
                 let bytes = self.text.fill_buf()?;
-                let length = bytes
-                    .iter()
-                    .position(|byte| matches!(byte, b'\r' | b'\n'))
-                    .unwrap_or(bytes.len());
+                let line_end = bytes.iter().position(|byte| matches!(byte, b'\r' | b'\n'));
+                let length = line_end.unwrap_or(bytes.len());
                 let end = bytes.get(length).copied();
                 line.extend_from_slice(&bytes[..length.min(LINE_BYTES_MAX - line.len())]);
                 self.text.consume(length + usize::from(end.is_some()));
@@ -119,7 +117,8 @@ impl Splitter {
         if text.is_empty() {
             return Some(Vec::new());
         }
-        // WeChat Pay does not quote cells, so a quote in a product name is an ordinary character.
+        // WeChat Pay prefixes each cell with a backtick instead of quoting it, so a quote in a product name is an
+        // ordinary character. If the backtick cells are quoted after all, the line is parsed as CSV below.
         if text.starts_with('`') && !text.contains(&format!("{delimiter}\"`")) {
             return Some(backtick_values(text.split(delimiter)));
         }

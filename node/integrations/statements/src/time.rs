@@ -116,9 +116,8 @@ fn to_iso(text: &str, order: DateOrder) -> Option<String> {
         return None;
     };
     let month_index = |part: &str| {
-        MONTHS
-            .iter()
-            .position(|name| part.len() >= 3 && name.starts_with(part))
+        let mut months = MONTHS.iter();
+        months.position(|name| part.len() >= 3 && name.starts_with(part))
     };
     // A month's name, a leading year or dots (always day-first) decide the order. Otherwise `order` does.
     let (year, month, day) = if month_index(first).is_some() {
@@ -138,11 +137,8 @@ fn to_iso(text: &str, order: DateOrder) -> Option<String> {
         (false, false) => hour,
         (_, is_afternoon) => hour % 12 + 12 * u8::from(is_afternoon),
     };
-    let rest = rest
-        .replace("am", "")
-        .replace("pm", "")
-        .replace(' ', "")
-        .replace("utc", "Z");
+    let rest = rest.replace("am", "").replace("pm", "");
+    let rest = rest.replace(' ', "").replace("utc", "Z");
     Some(format!(
         "{century}{year}-{month:02}-{day:0>2}T{hour:02}:{rest}"
     ))

@@ -237,13 +237,18 @@ fn name_bookings(findings: &mut [&mut Finding], order: &Expected) {
 
 /// Keeps money that staff have recorded from counting again, which would make it look like a second payment to refund.
 fn find_manual_bookings(findings: &mut [&mut Finding], order: &Expected) {
-    let manual = order
-        .bookings
-        .iter()
-        .filter(|(name, _)| name.starts_with(MANUAL_PREFIX));
-    // Each entry is (day, recorded amount, amount not yet matched with a line).
-    let mut manual =
-        Vec::from_iter(manual.map(|(name, amount)| (day_of_name(name), *amount, *amount)));
+    struct ManualBooking {
+        day: Option<Date>,
+        amount: i64,
+        /// The part of `amount` that no line of the statement has matched yet.
+        unmatched: i64,
+    }
+    let entries = (order.bookings.iter()).filter(|(name, _)| name.starts_with(MANUAL_PREFIX));
+    let mut manual = Vec::from_iter(entries.map(|(name, amount)| ManualBooking {
+        day: day_of_name(name),
+        amount: *amount,
+        unmatched: *amount,
+    }));
     // The first pass matches equal amounts. While the order is awaited, a line booked long after the manual entry is a
     // further instalment, so it does not match. The second pass accepts any amount, but only for an order that awaits
     // no more money.
@@ -254,16 +259,16 @@ fn find_manual_bookings(findings: &mut [&mut Finding], order: &Expected) {
         {
             let row = &finding.row;
             let earliest = day_of(row).saturating_sub(BOOKING_DELAY);
-            let booking = manual.iter_mut().find(|(day, _, left)| {
+            let booking = manual.iter_mut().find(|it| {
                 if needs_same_amount {
-                    *left == row.amount && (!order.is_awaited || *day >= Some(earliest))
+                    it.unmatched == row.amount && (!order.is_awaited || it.day >= Some(earliest))
                 } else {
-                    *left > 0 && !order.is_awaited
+                    it.unmatched > 0 && !order.is_awaited
                 }
             });
-            if let Some((_, amount, left)) = booking {
-                *left -= row.amount;
-                finding.verdict = Verdict::RecordedByHand(*amount);
+            if let Some(booking) = booking {
+                booking.unmatched -= row.amount;
+                finding.verdict = Verdict::RecordedByHand(booking.amount);
             }
         }
     }

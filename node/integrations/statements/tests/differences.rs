@@ -46,6 +46,7 @@ fn charge(name: &str, at_ms: u64) -> String {
     format!("{at_ms},charge,{name},ch_{name},5000,EUR,30\n")
 }
 
+/// Returns a refund's row if the amount is negative, or else the row with which a failed refund comes back.
 fn refund(name: &str, amount: i64) -> String {
     let kind = if amount < 0 {
         "refund"
@@ -132,10 +133,8 @@ fn ten_discrepancies_are_found_among_many_correct_payments() {
     assert_eq!(diffs[1].proposal.as_deref(), Some("b, ch_b"));
     assert_eq!(diffs[7].theirs, "ch_again");
     assert_eq!((summary.rows, summary.matched), (30_011, 30_005));
-    assert_eq!(
-        serde_json::to_value(&summary).unwrap()["differences"]["with_us_only"],
-        1
-    );
+    let json = serde_json::to_value(&summary).unwrap();
+    assert_eq!(json["differences"]["with_us_only"], 1);
 }
 
 #[test]
@@ -208,10 +207,8 @@ fn ids_find_orders_and_prefixes_skip_other_events() {
     };
     let (diffs, summary) = run_with(&rows, &[refunded("x1", -100, true)], &options);
     assert_eq!(kinds(&diffs), [("x2", AtProviderOnly)]);
-    assert_eq!(
-        (summary.matched, summary.skipped, summary.fees["EUR"]),
-        (2, 1, 60)
-    );
+    assert_eq!((summary.matched, summary.skipped), (2, 1));
+    assert_eq!(summary.fees["EUR"], 60);
 }
 
 #[test]

@@ -68,11 +68,8 @@ fn assert_survives_resaving(text: &str) {
             .into(),
     ];
     for (index, form) in forms.iter().enumerate() {
-        assert_eq!(
-            read(form).unwrap(),
-            read(text).unwrap(),
-            "form {index} of {text}"
-        );
+        let resaved = read(form).unwrap();
+        assert_eq!(resaved, read(text).unwrap(), "form {index} of {text}");
     }
 }
 
@@ -173,7 +170,7 @@ fn titles_accents_and_cells_of_two_lines_are_read() {
 }
 
 #[test]
-fn a_transfer_in_version_02_is_found_by_its_text() {
+fn transfer_in_camt_version_02_is_matched_by_its_remittance_text() {
     let mut file = tempfile::NamedTempFile::new().unwrap();
     let text = "<Document><BkToCstmrStmt><Stmt><Ntry><Amt Ccy='CHF'>12.5</Amt><CdtDbtInd>CRDT</CdtDbtInd><Sts>BOOK</Sts>\
         <BookgDt><Dt>2026-09-01</Dt></BookgDt><NtryDtls><TxDtls><RmtInf><Ustrd>Rock &amp; roll ORDER77, thanks</Ustrd>\
@@ -203,6 +200,7 @@ fn unionpay_has_fixed_widths_no_year_and_short_references() {
     let short = payment.short().unwrap();
     let (charge, charge_fee) = ("762512312359580000001", "D000000000077");
     let (refund, refund_fee) = ("762601021000000000002", "C000000000017");
+    // A charge, its partial refund, and two broken lines: a decimal amount and a truncated record.
     let text = [
         line(["0101000003", "12800", charge, &short, charge_fee, "01", ""]),
         line(["0102100000", "2800", refund, "R1", refund_fee, "04", charge]),
@@ -261,20 +259,17 @@ fn paypal_report_has_hundredths_of_yen_and_older_headers() {
             text.replace(it, &format!("{it}00"))
         });
     let (rows, errors) = read(yen).unwrap();
-    assert_eq!(
-        (rows[0].amount, rows[0].fee_milli, rows[1].amount, errors),
-        (100, 284_000, -133, vec![])
-    );
+    assert_eq!((rows[0].amount, rows[0].fee_milli), (100, 284_000));
+    assert_eq!((rows[1].amount, errors), (-133, vec![]));
 }
 
 #[test]
 fn wechat_refund_that_failed_is_not_pending() {
     let text = text(&samples().join("wechatpay_trade.csv"));
-    assert!(read(&text).unwrap().0[2].is_pending);
-    assert_eq!(
-        read(text.replace("PROCESSING", "FAIL")).unwrap().0[2].kind,
-        statements::RowKind::RefundFailed
-    );
+    let (rows, _) = read(&text).unwrap();
+    assert!(rows[2].is_pending);
+    let (rows, _) = read(text.replace("PROCESSING", "FAIL")).unwrap();
+    assert_eq!(rows[2].kind, statements::RowKind::RefundFailed);
 }
 
 #[test]
@@ -283,10 +278,9 @@ fn spreadsheet_spellings_give_the_same_row() {
         read(format!("Type;Source;Amount;Fee;Currency;Created (UTC);order (metadata)\nrefund;re_1;{amount};0;jpy;{time};A\nTotal;;{amount};;;;")).unwrap()
     };
     let plain = row("2026-09-13 18:00:00", "-8000");
-    assert_eq!(
-        (plain.0[0].amount, &*plain.0[0].reference, plain.1.len()),
-        (-8000, "A", 0)
-    );
+    let (rows, errors) = &plain;
+    assert_eq!((rows[0].amount, &*rows[0].reference), (-8000, "A"));
+    assert!(errors.is_empty());
     for time in [
         "13.09.26 18:00",
         "9/13/2026 6:00 PM",
@@ -303,6 +297,7 @@ fn spreadsheet_spellings_give_the_same_row() {
 
 #[test]
 fn one_clear_date_decides_the_order_of_the_others() {
+    // Returns how the ambiguous date 01/09/2026 is read, given the date in the other row.
     let first = |other: &str| {
         let (rows, _) = read(format!(
             "Date,Amount (EUR),Memo\n01/09/2026,5,25/12/2026\n{other},5,x"
@@ -375,8 +370,7 @@ fn archive_of_camt_files_counts_each_booking_once() {
         ("copy.xml", &day),
         ("2.XML", &day.replace("09-04", "09-05")),
     ]);
-    assert_eq!(
-        read(archive).unwrap().0.len(),
-        2 * read(day).unwrap().0.len()
-    );
+    let (archive_rows, _) = read(archive).unwrap();
+    let (day_rows, _) = read(day).unwrap();
+    assert_eq!(archive_rows.len(), 2 * day_rows.len());
 }

@@ -25,10 +25,7 @@ fn verdicts(file: &str, bookings: &[(&str, i64)]) -> Vec<(Option<usize>, Verdict
         ..Options::default()
     };
     let findings = match_statement(file.as_bytes(), &options, &expected).unwrap();
-    findings
-        .into_iter()
-        .map(|it| (it.order, it.verdict))
-        .collect()
+    Vec::from_iter(findings.into_iter().map(|it| (it.order, it.verdict)))
 }
 
 fn csv(amount: &str, text: &str) -> String {

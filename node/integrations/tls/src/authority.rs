@@ -15,10 +15,7 @@ use rustls::pki_types::pem::PemObject as _;
 use crate::names::{Name, Owner, PEER_DNS_NAME};
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::IssueError as NotMade;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{CaKind as Signs, PemPair as Pair, VALIDITY_DAYS as DAYS};
+pub use self::{CaKind as Signs, IssueError as NotMade, PemPair as Pair, VALIDITY_DAYS as DAYS};
 
 const DAY_S: u64 = 86_400;
 /// Certificates are backdated, because the clocks of newly installed machines may be wrong.
@@ -89,7 +86,7 @@ pub struct Authority {
 impl Authority {
     /// Creates a CA for a cluster. It also returns the certificate and key, which the caller must store.
     pub fn make(
-        signs: CaKind,
+        kind: CaKind,
         cluster: &str,
         now_s: u64,
     ) -> Result<(Authority, PemPair), IssueError> {
@@ -98,7 +95,7 @@ impl Authority {
             return Err(IssueError::Name(cluster.to_owned()));
         }
         let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?;
-        let mut params = authority_params(signs, cluster)?;
+        let mut params = authority_params(kind, cluster)?;
         (params.not_before, params.not_after) = validity(now_s, AUTHORITY_DAYS);
         let pair = PemPair {
             certificate: params.self_signed(&key)?.pem(),
@@ -116,14 +113,14 @@ impl Authority {
         let certificate = CertificateDer::from_pem_slice(pair.certificate.as_bytes());
         let certificate = certificate.map_err(|error| IssueError::Other(error.to_string()))?;
         let Name { cluster, owner } = Name::of(&certificate).ok_or(IssueError::Foreign)?;
-        let signs = match owner {
+        let kind = match owner {
             Owner::Nodes => CaKind::Nodes,
             Owner::Callers => CaKind::Callers,
             Owner::Node(_) | Owner::Key(_) => return Err(IssueError::Foreign),
         };
         let key = KeyPair::from_pem(&pair.key)?;
         Ok(Authority {
-            issuer: Issuer::new(authority_params(signs, &cluster)?, key),
+            issuer: Issuer::new(authority_params(kind, &cluster)?, key),
             cluster,
         })
     }
@@ -176,14 +173,14 @@ impl Authority {
 }
 
 /// Returns a CA's parameters. They are deterministic, so that certificates issued later name the same issuer.
-fn authority_params(signs: CaKind, cluster: &str) -> Result<CertificateParams, IssueError> {
+fn authority_params(kind: CaKind, cluster: &str) -> Result<CertificateParams, IssueError> {
     let mut params = CertificateParams::default();
     let name = Name {
         cluster: cluster.to_owned(),
-        owner: signs.owner(),
+        owner: kind.owner(),
     };
     params.subject_alt_names = vec![uri(&name)?];
-    params.distinguished_name = common_name(match signs {
+    params.distinguished_name = common_name(match kind {
         CaKind::Nodes => format!("{cluster} nodes"),
         CaKind::Callers => format!("{cluster} callers"),
     });

@@ -21,10 +21,10 @@ use crate::names::{Name, Owner, PEER_DNS_NAME};
 use crate::verifier::ClientVerifier;
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{Expiry as Life, LoadError as Fault, TlsSettings as Place};
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{CALLER_CA_FILE as CALLERS, NODE_CA_FILE as NODES};
+pub use self::{
+    CALLER_CA_FILE as CALLERS, Expiry as Life, LoadError as Fault, NODE_CA_FILE as NODES,
+    TlsSettings as Place,
+};
 
 /// The CA certificate for nodes. During a rotation, the file holds both the old and the new one.
 pub const NODE_CA_FILE: &str = "nodes.pem";
@@ -145,6 +145,7 @@ impl Files {
             None
         };
 
+        // The peer port accepts only other nodes.
         let mut peers = ServerConfig::builder_with_provider(Arc::clone(&provider))
             .with_protocol_versions(&[&TLS13])
             .map_err(invalid(PEER_CERTIFICATE))?
@@ -152,6 +153,7 @@ impl Files {
             .with_cert_resolver(Arc::new(SingleCertAndKey::from(peer.clone())));
         peers.alpn_protocols = vec![HTTP_2.to_vec()];
 
+        // The partner and HTTP ports accept both API callers and other nodes.
         let resolver = SniResolver {
             peer: Arc::new(peer.clone()),
             server: Arc::new(server.clone()),
@@ -165,6 +167,7 @@ impl Files {
         let mut http = partners.clone();
         http.alpn_protocols = vec![HTTP_1.to_vec()];
 
+        // As a client of other nodes, this node presents its peer certificate.
         let mut to_peers = ClientConfig::builder_with_provider(provider)
             .with_protocol_versions(&[&TLS13])
             .map_err(invalid(PEER_CERTIFICATE))?
@@ -249,9 +252,8 @@ impl Files {
         match Name::of(&chain[0]).map(|name| name.owner) {
             Some(Owner::Node(id)) if id == node => {}
             Some(Owner::Node(id)) => {
-                return Err(invalid(format!(
-                    "belongs to node {id}, but this is node {node}"
-                )));
+                let reason = format!("belongs to node {id}, but this is node {node}");
+                return Err(invalid(reason));
             }
             _ => return Err(invalid("does not contain a node ID".into())),
         }

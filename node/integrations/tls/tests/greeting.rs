@@ -146,12 +146,8 @@ async fn peer_listener_refuses_caller_certificate() {
     let dir = authorities.issue_caller("00ab12cd", now_s()).unwrap();
     let (certificate, key) = (dir.join(CALLER_CERTIFICATE), dir.join(CALLER_KEY));
     let ca_cert = certs.path(1).join("nodes.pem");
-    let caller = Client::new(
-        Arc::new(Pinned(address)),
-        &ca_cert,
-        Some((&certificate, &key)),
-    )
-    .unwrap();
+    let net = Arc::new(Pinned(address));
+    let caller = Client::new(net, &ca_cert, Some((&certificate, &key))).unwrap();
     let (client, server) = ping(caller.dial("peer.onsale:1"), &mut incoming).await;
     assert!(client.is_err());
     let reason = tls::explain(&server.unwrap_err());
@@ -189,17 +185,11 @@ fn node_reports_problems_with_its_own_certificate() {
     assert_fails(&["does not contain a node ID"]);
 
     let other = Certs::new("west");
-    std::fs::copy(
-        other.path(1).join("peer.pem"),
-        certs.path(1).join("peer.pem"),
-    )
-    .unwrap();
+    let copy_foreign =
+        |file: &str| std::fs::copy(other.path(1).join(file), certs.path(1).join(file));
+    copy_foreign("peer.pem").unwrap();
     assert_fails(&["does not match its private key", "`onsale certs node`"]);
-    std::fs::copy(
-        other.path(1).join("peer.key"),
-        certs.path(1).join("peer.key"),
-    )
-    .unwrap();
+    copy_foreign("peer.key").unwrap();
     assert_fails(&["another cluster"]);
     std::fs::remove_file(certs.path(1).join("peer.pem")).unwrap();
     assert_fails(&["is missing", "`onsale certs init`"]);
@@ -211,18 +201,13 @@ async fn reload_accepts_renewed_pair_and_rejects_mismatched_pair() {
     let node_1 = certs.open(1);
     assert!(!node_1.reload().unwrap(), "nothing has changed");
     let before = node_1.expiries();
-    certs
-        .authorities
-        .issue_node(1, &[], now_s() + 1000)
-        .unwrap();
+    let later_s = now_s() + 1000;
+    certs.authorities.issue_node(1, &[], later_s).unwrap();
     assert!(node_1.reload().unwrap(), "the certificates were renewed");
     assert!(node_1.expiries()[0].ends_s > before[0].ends_s);
 
-    std::fs::copy(
-        certs.path(2).join("peer.key"),
-        certs.path(1).join("peer.key"),
-    )
-    .unwrap();
+    let key_file = |node| certs.path(node).join("peer.key");
+    std::fs::copy(key_file(2), key_file(1)).unwrap();
     node_1
         .reload()
         .expect_err("the key belongs to another node");

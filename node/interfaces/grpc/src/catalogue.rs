@@ -117,11 +117,8 @@ impl CatalogueService for Catalogue {
             let events = self.port.router().events_after(after, page_size + 1);
             let Some(last) = events.last() else { break };
             after = last.sale;
-            entries.extend(
-                events
-                    .into_iter()
-                    .filter(|event| reader.bound.can_access(&event.organiser)),
-            );
+            let is_visible = |event: &EventEntry| reader.bound.can_access(&event.organiser);
+            entries.extend(events.into_iter().filter(is_visible));
         }
         let has_more = entries.len() > page_size;
         entries.truncate(page_size);
@@ -154,11 +151,8 @@ impl CatalogueService for Catalogue {
         let by_id = !request.get_ref().event_ids.is_empty();
         // Drafts are hidden from searches, but can be looked up by ID.
         let is_shown = |entry: &EventEntry| {
-            reader.bound.can_access(&entry.organiser)
-                && entry
-                    .listing
-                    .as_ref()
-                    .is_none_or(|listing| by_id || !listing.is_draft)
+            let is_draft = entry.listing.as_ref().is_some_and(|it| it.is_draft);
+            reader.bound.can_access(&entry.organiser) && (by_id || !is_draft)
         };
         let router = self.port.router().as_ref();
         let result = self
@@ -176,15 +170,8 @@ impl CatalogueService for Catalogue {
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Reporting, &request)?;
         let message = request.into_inner();
         let sale = SaleId(message.event_id);
-        let replica = match reads::find_replica(
-            &self.port,
-            reader,
-            sale,
-            Consistency::Any,
-            deadline,
-        )
-        .await?
-        {
+        let location = reads::find_replica(&self.port, reader, sale, Consistency::Any, deadline);
+        let replica = match location.await? {
             Location::Local(replica) => replica,
             Location::Remote(channel) => {
                 let request = peer_request(message, reader, Some(deadline));
@@ -193,13 +180,13 @@ impl CatalogueService for Catalogue {
             }
         };
         let channel = (reader != ReaderIdentity::staff()).then_some(reader.channel);
-        // An archived sale is answered from its cached note, so that it need not be loaded.
+        // An archived sale is answered from its cached summary, so that it need not be loaded.
         let read = replica.read_or_cached(
             move |sale, now_ms| {
                 let summary = SaleSummary::for_channel(sale, channel, now_ms);
                 (summary, sale.rules().test_mode)
             },
-            |note: &ArchiveSummary| Some((note.figures.clone(), note.test_mode)),
+            |cached: &ArchiveSummary| Some((cached.figures.clone(), cached.test_mode)),
         );
         let (summary, test_mode) = reads::await_local(deadline, read).await?;
         let event = match self.port.router().event(sale) {
@@ -220,15 +207,8 @@ impl CatalogueService for Catalogue {
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Reporting, &request)?;
         let message = request.into_inner();
         let sale = SaleId(message.event_id);
-        let replica = match reads::find_replica(
-            &self.port,
-            reader,
-            sale,
-            Consistency::Any,
-            deadline,
-        )
-        .await?
-        {
+        let location = reads::find_replica(&self.port, reader, sale, Consistency::Any, deadline);
+        let replica = match location.await? {
             Location::Local(replica) => replica,
             Location::Remote(channel) => {
                 let request = peer_request(message, reader, Some(deadline));

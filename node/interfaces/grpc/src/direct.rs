@@ -53,13 +53,9 @@ where
             return Ok(tonic::Request::from_http(request.map(|_| message)));
         }
     }
-    let frames = stream::iter(first.into_iter().chain(second));
-    Err(request.map(|rest| {
-        Body::new(StreamBody::new(stream::StreamExt::chain(
-            frames,
-            BodyStream::new(rest),
-        )))
-    }))
+    let consumed = stream::iter(first.into_iter().chain(second));
+    let replay = |rest| stream::StreamExt::chain(consumed, BodyStream::new(rest));
+    Err(request.map(|rest| Body::new(StreamBody::new(replay(rest)))))
 }
 
 fn data<E>(frame: &Option<Result<Frame<Bytes>, E>>) -> Option<&Bytes> {

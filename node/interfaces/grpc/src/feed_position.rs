@@ -14,10 +14,11 @@ use crate::status;
 pub struct Position {
     /// The numbers of new orders (`placed`) and later changes (`changed`) read so far, and an epoch (`trials`) that
     /// changes with a test-data reset or a restore.
-    mark: OrderCursor,
-    /// The hash of the history before the mark. Positions from release 0.3 and earlier have none.
-    history: Option<u32>,
-    /// The term of the last forced takeover or recovery, or 0. Every survivor knows it before any group sells again.
+    cursor: OrderCursor,
+    /// The hash of the history before the cursor. Positions from release 0.3 and earlier have none.
+    history_hash: Option<u32>,
+    /// The Raft term of the last forced takeover or recovery, or 0. Either can lose orders. Every remaining node learns
+    /// the term before sales resume.
     takeover: Term,
 }
 
@@ -30,19 +31,17 @@ impl Position {
         if text.is_empty() {
             return Ok(position);
         }
-        let numbers: Vec<u64> = text
-            .split('.')
-            .map_while(|part| part.parse().ok())
-            .collect();
+        let parts = text.split('.');
+        let numbers: Vec<u64> = parts.map_while(|part| part.parse().ok()).collect();
         let narrow = |number: u64| u32::try_from(number).unwrap_or(u32::MAX);
         match numbers[..] {
             [event_id, trials, placed, changed] if event_id == event.0 => {
-                position.mark = OrderCursor {
+                position.cursor = OrderCursor {
                     trials: narrow(trials),
                     placed: narrow(placed),
                     changed: narrow(changed),
                 };
-                position.history = text
+                position.history_hash = text
                     .split_once(".h")
                     .and_then(|(_, hash)| hash.parse().ok());
                 Ok(position)
@@ -60,40 +59,43 @@ impl Position {
             trials,
             placed,
             changed,
-        } = self.mark;
-        let history = self.history.unwrap_or_default();
+        } = self.cursor;
+        let history = self.history_hash.unwrap_or_default();
         format!("{event}.{trials}.{placed}.{changed}.h{history}")
     }
 
     /// Returns whether this replica has passed the position. If not, it is behind or history was rewound.
     pub fn is_known_to(self, sale: &Sale) -> bool {
-        let is_same_history = match self.history {
-            Some(hash) => hash == self.hash_before(self.mark, sale),
+        let is_same_history = match self.history_hash {
+            Some(hash) => hash == self.hash_before(self.cursor, sale),
             // An old position has no hash, so it is trusted only if there has never been a takeover.
             None => self.takeover == 0,
         };
-        // The start of the feed is always valid. Otherwise, an empty read must leave the mark unchanged.
-        self.mark.placed == 0
-            || (is_same_history && sale.orders_after(self.mark, 0).next == self.mark)
+        // The start of the feed is always valid. Any other cursor is valid if reading zero orders returns it unchanged.
+        self.cursor.placed == 0
+            || (is_same_history && sale.orders_after(self.cursor, 0).next == self.cursor)
     }
 
     /// Returns the next orders and the position after them. An unknown position starts from the first order.
     pub fn advance(mut self, sale: &Sale, limit: usize) -> (Vec<OrderId>, Position) {
         let from = if self.is_known_to(sale) {
-            self.mark
+            self.cursor
         } else {
             OrderCursor::default()
         };
         let updates = sale.orders_after(from, limit);
-        self.history = Some(self.hash_before(updates.next, sale));
-        self.mark = updates.next;
+        self.history_hash = Some(self.hash_before(updates.next, sale));
+        self.cursor = updates.next;
         (updates.orders, self)
     }
 
-    /// Hashes the takeover term and the last order before `mark`. The order reveals a rewind that happened outside
+    /// Hashes the takeover term and the last order before `cursor`. The order reveals a rewind that happened outside
     /// Onsale, such as a return to a disk snapshot.
-    fn hash_before(self, mark: OrderCursor, sale: &Sale) -> u32 {
-        let last = mark.placed.checked_sub(1).and_then(|it| sale.nth_order(it));
+    fn hash_before(self, cursor: OrderCursor, sale: &Sale) -> u32 {
+        let last = cursor
+            .placed
+            .checked_sub(1)
+            .and_then(|it| sale.nth_order(it));
         xxh3_64_with_seed(&last.map_or(0, |id| id.0).to_le_bytes(), self.takeover) as u32
     }
 }
@@ -135,10 +137,8 @@ mod tests {
         let mut position = Position::parse(SaleId(7), text, None).unwrap();
         position.takeover = takeover;
         let (orders, next) = position.advance(&Sale::restore(state).unwrap(), 9);
-        (
-            orders.iter().map(|id| id.0).collect(),
-            next.encode(SaleId(7)),
-        )
+        let ids = orders.iter().map(|id| id.0).collect();
+        (ids, next.encode(SaleId(7)))
     }
 
     #[test]

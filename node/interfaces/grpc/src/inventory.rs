@@ -141,11 +141,7 @@ pub(crate) fn group(
         state: state.into(),
         until_ms: group.until_ms,
         buyers_needed: group.buyers_needed.into(),
-        order_ids: group
-            .orders
-            .iter()
-            .map(|order| output::id(order.0))
-            .collect(),
+        order_ids: Vec::from_iter(group.orders.iter().map(|order| output::id(order.0))),
     })
 }
 

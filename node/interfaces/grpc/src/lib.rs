@@ -83,10 +83,7 @@ pub use self::metrics::RpcMetrics;
 pub use self::server::{ServeFailure, for_peers, serve};
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::Port as Entrance;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::CallCategory as Lane;
+pub use self::{CallCategory as Lane, Port as Entrance};
 
 /// The state that all services on the partner port share. Cheap to clone.
 #[derive(Clone)]
@@ -176,13 +173,13 @@ impl Partners {
     /// Reports another organiser's event as unknown if the caller is restricted to one organiser.
     fn check_visible(&self, caller: &Caller, sale: SaleId) -> Result<(), Status> {
         // The organiser to which the caller is restricted. The default is unrestricted.
-        let bound = caller.organiser_scope();
+        let scope = caller.organiser_scope();
         let is_visible = || {
             self.router
                 .event(sale)
-                .is_some_and(|event| bound.can_access(&event.organiser))
+                .is_some_and(|event| scope.can_access(&event.organiser))
         };
-        if bound == OrganiserScope::default() || is_visible() {
+        if scope == OrganiserScope::default() || is_visible() {
             Ok(())
         } else {
             Err(status::failed(FailureReason::UnknownEvent, 0))
@@ -243,12 +240,12 @@ impl Port {
     /// Admits a read, and returns the partner for which it is made.
     fn admit_reader<T>(
         &self,
-        lane: CallCategory,
+        category: CallCategory,
         request: &Request<T>,
     ) -> Result<ReaderIdentity, Status> {
         match self {
             Port::Partners(partners) => {
-                let caller = match lane {
+                let caller = match category {
                     CallCategory::Selling => partners.admit(request)?,
                     CallCategory::Reporting => partners.admit_report(request)?,
                 };

@@ -101,7 +101,8 @@ fn http2_builder(partners: &Partners, executor: Executor) -> http2::Builder<Exec
         .initial_stream_window_size(STREAM_WINDOW)
         .initial_connection_window_size(CONNECTION_WINDOW)
         .max_concurrent_streams(partners.config.streams_max)
-        // Late frames of refused calls count as such errors, and a connection lasts for weeks.
+        // Disable the lifetime limit on stream resets. Late frames of refused calls count towards it, and a connection
+        // lasts for weeks.
         .max_local_error_reset_streams(None)
         .keep_alive_interval(KEEPALIVE_INTERVAL)
         .keep_alive_timeout(KEEPALIVE_TIMEOUT);

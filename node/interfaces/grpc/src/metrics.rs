@@ -48,7 +48,8 @@ const BUCKETS: [f64; 12] = [
     0.000_5, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 5.0,
 ];
 
-/// Services and rpcs that many nodes never serve. Their durations, 15 series a method, appear with the first call.
+/// Services and RPCs that many nodes never serve. A duration histogram costs 15 time series, so theirs are created only
+/// by the first call.
 const RARE_SERVICES: [&str; 7] = [
     "/onsale.channel.v1.SalesService/ProbeSales",
     "/onsale.channel.v1.CatalogueService/GetOffer",
@@ -287,10 +288,8 @@ mod tests {
             metrics.observe_end(method, Some(Code::from_i32(number)));
         };
         for number in 0..500_000 {
-            count(
-                Method::from_path(&format!("/odd.v{number}/Call{number}")),
-                number,
-            );
+            let path = format!("/odd.v{number}/Call{number}");
+            count(Method::from_path(&path), number);
         }
         for method in (0..METHOD_COUNT).map(Method) {
             (0..17).for_each(|code| count(method, code));

@@ -45,9 +45,8 @@ pub(crate) async fn get(
     let mut message = request.into_inner();
     let cached_etag = std::mem::take(&mut message.if_none_match);
     let id = SaleId(message.event_id);
-    let (event, mut offer) = match reads::find_replica(port, reader, id, Consistency::Any, deadline)
-        .await?
-    {
+    let location = reads::find_replica(port, reader, id, Consistency::Any, deadline).await?;
+    let (event, mut offer) = match location {
         Location::Remote(channel) => {
             let request = peer_request(message, reader, Some(deadline));
             let mut client = CatalogueServiceClient::new(channel);
@@ -57,7 +56,7 @@ pub(crate) async fn get(
         }
         Location::Local(replica) => {
             let (channel, skip_archive) = (reader.channel, message.skip_archive);
-            // With `skip_archive`, an archived sale is not loaded: its cached note gives a summary without tickets.
+            // With `skip_archive`, an archived sale is not loaded. Its cached summary is used, without any tickets.
             let read = replica.read_or_cached(
                 move |sale, now_ms| {
                     let tickets = Offer::of(sale, channel, now_ms);
@@ -73,10 +72,8 @@ pub(crate) async fn get(
                 let layout = reads::await_local(deadline, replica.layout()).await?;
                 let plan = seat_maps.unpacked(xxh3_128(&layout), &layout).ok();
                 let names = plan.and_then(|plan| PlanNames::decode(plan).ok());
-                add_names(
-                    &mut offer,
-                    names.ok_or_else(|| status::internal("cannot read the event's seat map"))?,
-                );
+                let unreadable = || status::internal("cannot read the event's seat map");
+                add_names(&mut offer, names.ok_or_else(unreadable)?);
                 offer
             } else {
                 let pb::PriceRange {
@@ -173,27 +170,32 @@ fn type_offer(kind: &TicketType) -> pb::TypeOffer {
 }
 
 fn add_names(offer: &mut pb::SaleOffer, names: PlanNames) {
-    let count = offer.categories.len().max(names.categories.len());
-    offer
-        .categories
-        .resize_with(count, pb::CategoryOffer::default);
-    for (category, label) in offer.categories.iter_mut().zip(names.categories) {
+    let categories = &mut offer.categories;
+    let count = categories.len().max(names.categories.len());
+    categories.resize_with(count, pb::CategoryOffer::default);
+    for (category, label) in categories.iter_mut().zip(names.categories) {
         (category.name, category.color) = (label.name, label.color);
     }
-    offer.section_names = names
-        .sections
-        .into_iter()
-        .map(|section| section.name)
-        .collect();
+    offer.section_names = names.sections.into_iter().map(|it| it.name).collect();
 }
 
 /// Adds the parts that depend on the configuration of the node that the partner called.
 fn add_node_settings(offer: &mut pb::SaleOffer, event: &pb::Event, partners: &Partners) {
-    // Offer the event's payment providers, except those that an operator has suspended ("held off") or that lack the
-    // currency. `live_account()` is `None` for a sandbox.
-    let (providers, wallets) = (&partners.config.providers, &partners.config.wallets);
-    let providers = providers.of_event(SaleId(event.event_id));
-    // A configured sandbox replaces the built-in one.
+    add_payment_providers(offer, event, partners);
+    hide_unreliable_bank_transfer(offer, event, partners);
+    let (notifier, wallets) = (&partners.config.notifier, &partners.config.wallets);
+    let destinations = &mut offer.paper_carriers;
+    offer.sends_email &= notifier.sends_email(&event.organiser, destinations);
+    destinations.retain(|name| !offer.rotating_code_only && notifier.carries_paper(name));
+    crate::season::events::add_to(offer, event.event_id, partners);
+    offer.apple_wallet = wallets.signer.is_some() && !offer.rotating_code_only;
+    offer.google_wallet = wallets.account.is_some();
+}
+
+/// Lists the event's providers ahead of bank transfer, except those that are disabled or lack the currency.
+fn add_payment_providers(offer: &mut pb::SaleOffer, event: &pb::Event, partners: &Partners) {
+    let providers = partners.config.providers.of_event(SaleId(event.event_id));
+    // A provider without a live account is a sandbox. A test event without a sandbox gets the built-in one.
     let sandbox = (event.test_mode && providers.iter().all(|it| it.live_account().is_some()))
         .then_some((built_in::NAME, "sandbox"));
     let configured = providers
@@ -214,13 +216,18 @@ fn add_node_settings(offer: &mut pb::SaleOffer, event: &pb::Event, partners: &Pa
             kind: kind.to_owned(),
             pay_within_ms: 0,
         });
-    offer.providers = offered
-        .chain(std::mem::take(&mut offer.providers))
-        .collect();
+    let bank_transfer = std::mem::take(&mut offer.providers);
+    offer.providers = offered.chain(bank_transfer).collect();
+}
+
+/// After a jump in the host's clock, log time (`confirmed_ms`) lags until the jump is confirmed. Meanwhile, this hides
+/// bank transfer (the only method with a `pay_within_ms`) if its deadline is unreliable and there is an alternative.
+fn hide_unreliable_bank_transfer(
+    offer: &mut pb::SaleOffer,
+    event: &pb::Event,
+    partners: &Partners,
+) {
     let clock = &partners.clock;
-    // After a jump in the host's clock, log time (`confirmed_ms`) lags until the jump is confirmed. Meanwhile, hide
-    // bank transfer (the only method with a nonzero `pay_within_ms`) if its deadline is unreliable and there is an
-    // alternative.
     if offer.providers.len() > 1 && !clock.is_confirmed() {
         // The deadline of a bank transfer is in log time, so the buyer could be shown a date that is too close or past.
         let gap_ms = clock.now_ms().saturating_sub(clock.confirmed_ms());
@@ -230,16 +237,7 @@ fn add_node_settings(offer: &mut pb::SaleOffer, event: &pb::Event, partners: &Pa
             let wait = clock.confirmed_ms()..clock.now_ms().saturating_add(within_ms);
             within_ms == 0 || (gap_ms < within_ms / 2 && !wait.contains(&starts_ms))
         };
-        offer
-            .providers
-            .retain(|it| has_reliable_deadline(it.pay_within_ms));
+        let providers = &mut offer.providers;
+        providers.retain(|it| has_reliable_deadline(it.pay_within_ms));
     }
-    let notifier = &partners.config.notifier;
-    offer.sends_email &= notifier.sends_email(&event.organiser, &offer.paper_carriers);
-    offer
-        .paper_carriers
-        .retain(|name| !offer.rotating_code_only && notifier.carries_paper(name));
-    crate::season::events::add_to(offer, event.event_id, partners);
-    offer.apple_wallet = wallets.signer.is_some() && !offer.rotating_code_only;
-    offer.google_wallet = wallets.account.is_some();
 }

@@ -65,7 +65,6 @@ pub(crate) async fn get(
                 EncryptedDetails::read(sale, event_id, id, reader.partner, actions_at_ms)
             });
             let encrypted = reads::await_local(deadline, linearizable(&replica, read)).await?;
-            // `unmasked` means that the decrypted data is not masked.
             let decryptor = Decryptor::unmasked(port.router().master_file(), event_id);
             encrypted
                 .and_then(|it| it.decrypt(&decryptor))
@@ -75,14 +74,10 @@ pub(crate) async fn get(
     if let Port::Partners(partners) = port {
         let config = &partners.config;
         // The receipt from a destination that ships paper tickets is a tracking number.
-        let shipments = details
-            .receipts
-            .iter()
-            .filter(|(name, _)| config.notifier.carries_paper(name));
-        details.tracking_number = shipments
-            .min()
-            .map(|(_, number)| number.clone())
-            .unwrap_or_default();
+        let receipts = details.receipts.iter();
+        let shipments = receipts.filter(|(name, _)| config.notifier.carries_paper(name));
+        let tracking_number = shipments.min().map(|(_, number)| number.clone());
+        details.tracking_number = tracking_number.unwrap_or_default();
         details.has_apple_wallet = config.wallets.signer.is_some() && !details.is_rotating_only;
         details.has_google_wallet = config.wallets.account.is_some();
     }
@@ -117,20 +112,14 @@ impl EncryptedDetails {
         };
         let actions = tickets.iter().enumerate().map(|(index, ticket)| {
             let at_ms = actions_at_ms.filter(|_| index < ACTIONS_MAX);
-            let TicketActions {
-                can_return,
-                can_exchange,
-                can_give,
-                can_resell,
-            } = at_ms
-                .map(|at_ms| sale.ticket_actions(ticket, partner, at_ms))
-                .unwrap_or_default();
+            let allowed = at_ms.map(|at_ms| sale.ticket_actions(ticket, partner, at_ms));
+            let allowed: TicketActions = allowed.unwrap_or_default();
             pb::TicketActions {
                 place: u32::from(ticket.number.place) + 1,
-                can_return,
-                can_exchange,
-                can_give,
-                can_resell,
+                can_return: allowed.can_return,
+                can_exchange: allowed.can_exchange,
+                can_give: allowed.can_give,
+                can_resell: allowed.can_resell,
                 recipient_entry: entry_id(recipient(ticket)),
                 recipient_url: String::new(),
             }
@@ -165,18 +154,13 @@ impl EncryptedDetails {
             is_rotating_only: sale.is_rotating_only(id),
             ..Default::default()
         };
+        let recipients = tickets.iter().map(|ticket| envelope(recipient(ticket)));
+        let customers = case.invoices.iter().map(|it| envelope(Some(it.customer)));
         Ok(EncryptedDetails {
             details,
             contact: envelope(case.contact),
-            recipients: tickets
-                .iter()
-                .map(|ticket| envelope(recipient(ticket)))
-                .collect(),
-            customers: case
-                .invoices
-                .iter()
-                .map(|it| envelope(Some(it.customer)))
-                .collect(),
+            recipients: recipients.collect(),
+            customers: customers.collect(),
         })
     }
 
@@ -222,23 +206,17 @@ fn invoices(sale: &Sale, event_id: u64, order: OrderId) -> Vec<pb::Invoice> {
     Vec::from_iter(documents.iter().enumerate().map(|(index, document)| {
         let amounts = &document.amounts;
         let taxes = amounts.by_rate().into_iter();
+        let lines = amounts.lines.iter().filter_map(|it| invoice_line(it, list));
+        let earlier = &documents[..index];
+        let previous_invoice = earlier.iter().rposition(|it| !it.is_credit_note());
         pb::Invoice {
             id: id(index),
-            // A document refers to the latest invoice before it.
-            refers_to: documents[..index]
-                .iter()
-                .rposition(|it| !it.is_credit_note())
-                .map(id)
-                .unwrap_or_default(),
+            refers_to: previous_invoice.map(id).unwrap_or_default(),
             is_credit_note: document.is_credit_note(),
             issued_at_ms: document.at_ms,
             service_at_ms: document.service_at_ms.unwrap_or(0),
             customer: None,
-            lines: amounts
-                .lines
-                .iter()
-                .filter_map(|it| invoice_line(it, list))
-                .collect(),
+            lines: lines.collect(),
             lines_include_tax: !amounts.is_net,
             taxes: taxes
                 .map(|(tax_ppm, it)| pb::InvoiceTax {

@@ -106,24 +106,24 @@ fn listed_orders(
     details: &pb::GetOrderDetailsResponse,
     entries: &BTreeSet<String>,
 ) -> Vec<pb::ListedOrder> {
-    let own = details
-        .contact
-        .iter()
-        .filter(|_| entries.contains(&details.contact_entry));
-    // Each item is (gift's position in the order, URL, ticket count). Position 0 stands for the buyer's own order.
-    let own = own.map(|contact| (0, &contact.order_url, details.tickets.len() as u32));
-    let gifts = details
-        .tickets
-        .iter()
-        .filter(|ticket| entries.contains(&ticket.recipient_entry));
-    let all = own.chain(gifts.map(|ticket| (ticket.place, &ticket.recipient_url, 1)));
-    Vec::from_iter(
-        all.map(|(gift_place, order_url, ticket_count)| pb::ListedOrder {
-            event_id,
-            order: details.order.clone(),
-            gift_place,
-            order_url: order_url.clone(),
-            ticket_count,
-        }),
-    )
+    let listed = |gift_place, order_url: &str, ticket_count| pb::ListedOrder {
+        event_id,
+        order: details.order.clone(),
+        gift_place,
+        order_url: order_url.to_owned(),
+        ticket_count,
+    };
+    let mut orders = Vec::new();
+    if let Some(contact) = &details.contact
+        && entries.contains(&details.contact_entry)
+    {
+        // A gift's position counts from 1, so 0 stands for the buyer's own order.
+        orders.push(listed(0, &contact.order_url, details.tickets.len() as u32));
+    }
+    for ticket in &details.tickets {
+        if entries.contains(&ticket.recipient_entry) {
+            orders.push(listed(ticket.place, &ticket.recipient_url, 1));
+        }
+    }
+    orders
 }

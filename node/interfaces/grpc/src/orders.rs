@@ -46,7 +46,7 @@ pub async fn watch(port: &Port, request: Request<WatchOrdersRequest>) -> Result<
     let sale = SaleId(event_id);
     let position = Position::parse(sale, &message.position, port.router().cluster())?;
     let mut location = reads::find_replica(port, reader, sale, Consistency::Any, deadline).await?;
-    // This replica may only be behind, which is no reason to send all orders again.
+    // An unknown position restarts the feed from the first order. This replica may merely lag, so ask the leader then.
     if let Location::Local(replica) = &location
         && !message.position.is_empty()
         && !reads::await_local(
@@ -74,6 +74,7 @@ pub async fn watch(port: &Port, request: Request<WatchOrdersRequest>) -> Result<
         }
     };
     let stream = until_ended(orders, end);
+    // A stream that a peer has forwarded is metered by that peer.
     let Port::Partners(partners) = port else {
         return Ok(stream);
     };
@@ -82,7 +83,7 @@ pub async fn watch(port: &Port, request: Request<WatchOrdersRequest>) -> Result<
     Ok(stream.boxed())
 }
 
-/// The next `caught_up` message of a stream.
+/// Schedules a stream's next `caught_up` message, which tells the partner that it has received every order so far.
 struct Heartbeat {
     cluster: Option<Cluster>,
     due: Instant,
@@ -219,10 +220,8 @@ pub(crate) struct OrderExtras {
 pub(crate) fn extras(sale: &Sale, order: OrderId) -> OrderExtras {
     // Until an upgrade is finished, every node must report the same as version 0.2.
     let (premium, history) = if sale.has(Feature::OrderHistory) {
-        (
-            sale.premium(order),
-            sale.order_history(order).unwrap_or_default(),
-        )
+        let history = sale.order_history(order).unwrap_or_default();
+        (sale.premium(order), history)
     } else {
         Default::default()
     };

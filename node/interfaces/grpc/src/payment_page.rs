@@ -31,7 +31,7 @@ pub struct Page {
     options: PageOptions,
     /// How far real time, which the provider uses, is ahead of the sale's log time. It is nonzero only while a jump in
     /// the host's clock is unconfirmed.
-    gap_ms: u64,
+    clock_gap_ms: u64,
 }
 
 impl Page {
@@ -42,7 +42,7 @@ impl Page {
     ) -> Result<Page, Vec<FieldViolation>> {
         let mut violations = Violations::default();
         let mut options = page_options(request, &mut violations);
-        let gap_ms = if partners.clock.is_confirmed() {
+        let clock_gap_ms = if partners.clock.is_confirmed() {
             0
         } else {
             // It is rounded, so that a retry gets the same page.
@@ -58,27 +58,26 @@ impl Page {
                 provider: None,
                 event_id: request.event_id,
                 options,
-                gap_ms,
+                clock_gap_ms,
             });
         }
         if request.provider.eq_ignore_ascii_case(built_in::NAME) {
             let event_id = request.event_id;
             let event = partners.router.event(SaleId(event_id));
             if !event.is_some_and(|event| event.test_mode) {
-                violations.add(
-                    "provider",
-                    "the built-in sandbox is only for events in test mode",
-                );
+                let reason = "the built-in sandbox is only for events in test mode";
+                violations.add("provider", reason);
             }
             request.provider = built_in::NAME.into();
             return violations.finish(Page {
                 provider: None,
                 event_id,
                 options,
-                gap_ms,
+                clock_gap_ms,
             });
         }
         let providers = partners.config.providers.of_event(SaleId(request.event_id));
+        // An empty name selects the event's first provider.
         let provider = providers
             .iter()
             .find(|it| request.provider.is_empty() || it.name.is(&request.provider));
@@ -108,7 +107,7 @@ impl Page {
             provider: Some(Arc::clone(provider)),
             event_id: request.event_id,
             options,
-            gap_ms,
+            clock_gap_ms,
         })
     }
 
@@ -124,11 +123,8 @@ impl Page {
 
     /// Adds the page's URL to a pending payment.
     pub fn add_url(&self, mut payment: Payment) -> Payment {
-        let order = payment
-            .order_id
-            .as_ref()
-            .try_into()
-            .map(u128::from_be_bytes);
+        let order_id = payment.order_id.as_ref();
+        let order = order_id.try_into().map(u128::from_be_bytes);
         let (PaymentState::Awaiting, Ok(order), Some(provider)) =
             (payment.state(), order, &self.provider)
         else {
@@ -153,7 +149,7 @@ impl Page {
             }
         }
         if payment.pay_until_ms > 0 {
-            payment.pay_until_ms += self.gap_ms;
+            payment.pay_until_ms += self.clock_gap_ms;
         }
         let page = provider.checkout_url(terms, payment.pay_until_ms, &options);
         payment.url = page.unwrap_or_else(|| {
@@ -216,10 +212,8 @@ fn page_options(request: &StartPaymentRequest, violations: &mut Violations) -> P
         );
     }
     if return_url.len() > URL_BYTES_MAX {
-        violations.add(
-            "return_url",
-            format!("must be at most {URL_BYTES_MAX} bytes"),
-        );
+        let reason = format!("must be at most {URL_BYTES_MAX} bytes");
+        violations.add("return_url", reason);
     }
     let is_web = |url: &str| {
         let scheme = url.split_once("://").map_or("", |(scheme, _)| scheme);

@@ -47,18 +47,16 @@ impl Payments {
     ) -> Result<Payment, Status> {
         let id = OrderId(parse_id("order_id", &message.order_id)?);
         let sale = SaleId(message.event_id);
-        let replica =
-            match reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline)
-                .await?
-            {
-                Location::Local(replica) => replica,
-                Location::Remote(channel) => {
-                    let request = peer_request(message, reader, Some(deadline));
-                    let mut client = PaymentsServiceClient::new(channel);
-                    let response = reads::await_peer(deadline, client.get_payment(request)).await?;
-                    return Ok(response.into_inner().payment.unwrap_or_default());
-                }
-            };
+        let location = reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline);
+        let replica = match location.await? {
+            Location::Local(replica) => replica,
+            Location::Remote(channel) => {
+                let request = peer_request(message, reader, Some(deadline));
+                let mut client = PaymentsServiceClient::new(channel);
+                let response = reads::await_peer(deadline, client.get_payment(request)).await?;
+                return Ok(response.into_inner().payment.unwrap_or_default());
+            }
+        };
         let read = async {
             replica.read_barrier().await?;
             let read = replica.read(move |sale| payment::status(sale, id, reader.partner));
@@ -78,8 +76,8 @@ impl PaymentsService for Payments {
         let partners = self.port.partners()?;
         let may_be_free = request.get_ref().provider.is_empty()
             && Feature::FreeCheckout.is_active_at(partners.router.log_level());
-        // `page` stays an `Err` if there is no provider. That error is reported only if the order turns out not to be
-        // free.
+        // A free order needs no provider, but only the sale knows the total. So if just the provider is missing, keep
+        // that validation error in `page`, and report it only if the sale finds that the order is not free.
         let page = match Page::new(request.get_mut(), partners) {
             Ok(page) => page.check_available().map(|()| Ok(page))?,
             // Without a provider, the sale accepts only a total of zero.
@@ -92,16 +90,13 @@ impl PaymentsService for Payments {
         };
         contacts::store_for_payment(&self.port, &request, "", request.get_ref()).await?;
         let not_free = Rejection::PriceAboveMaximum { total: 0 };
-        let result = self
-            .sales
-            .execute(request)
-            .await
-            .map_err(|refusal| match &page {
-                Err(violations) if is_rejected_with(&refusal, not_free) => {
-                    status::bad_request(violations.clone())
-                }
-                _ => refusal,
-            })?;
+        let result = self.sales.execute(request).await;
+        let result = result.map_err(|refusal| match &page {
+            Err(violations) if is_rejected_with(&refusal, not_free) => {
+                status::bad_request(violations.clone())
+            }
+            _ => refusal,
+        })?;
         match result.detail {
             Some(AnswerDetail::Payment(payment)) => Ok(Response::new(StartPaymentResponse {
                 payment: Some(match page {

@@ -51,10 +51,8 @@ impl PricesService for Prices {
         // Add the all-in price, which includes fees, to each base price that is on offer.
         for (listed, offered) in list.categories.iter_mut().zip(offer.categories()) {
             for price in &mut listed.prices {
-                let all_in = offered
-                    .prices
-                    .iter()
-                    .find(|it| it.ticket_type == price.ticket_type);
+                let mut on_offer = offered.prices.iter();
+                let all_in = on_offer.find(|it| it.ticket_type == price.ticket_type);
                 price.all_in = all_in.map(|it| it.total);
             }
         }
@@ -90,7 +88,7 @@ impl PricesService for Prices {
                     skipped.push((rule, reason));
                 }
             };
-            let enquiry = QuoteQuery {
+            let query = QuoteQuery {
                 now_ms,
                 partner: reader.partner,
                 channel,
@@ -98,14 +96,14 @@ impl PricesService for Prices {
                 wishes: &options,
                 spots: &spots,
             };
-            let quote = sale.quote(&enquiry, on_step);
+            let quote = sale.quote(&query, on_step);
             quote.map(|priced| (priced, skipped))
         });
         let quote = reads::await_local(deadline, quote).await?;
         let (priced, mut skipped) = quote.map_err(|reason| status::rejected(reason, 0))?;
         // `limits` are the price list's rules, and a rule's `who` says which buyers qualify.
         let rules = &priced.by.list.limits;
-        // The name of a rule must not reveal its promo code to a buyer who has not entered it.
+        // A rule may be named after its promo code, so hide such a rule from a buyer who does not qualify (`NotOpen`).
         skipped.retain(|(rule, reason)| {
             let rule = &rules[usize::from(*rule)];
             let codes = &rule.who.codes;

@@ -130,14 +130,12 @@ impl<'a> SubjectCall<'a> {
         let partners = partners(port)?;
         let caller = partners.admit_report(request)?;
         let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
-        let (query, bound) = (
-            parse_query(person, caller.partner)?,
-            caller.organiser_scope(),
-        );
+        let query = parse_query(person, caller.partner)?;
+        let scope = caller.organiser_scope();
         let router = Arc::clone(&partners.router);
         let search = Search::new(
             router,
-            |organiser| bound.can_access(organiser),
+            |organiser| scope.can_access(organiser),
             Some(caller.partner),
             deadline,
         );
@@ -219,11 +217,8 @@ pub(crate) async fn erase(
     // Some events may already have erased their part, so every failure from here on is an unknown outcome.
     let mut commits = Vec::new();
     for round in call.findings.erasures(router) {
-        commits.extend(
-            call.send(round)
-                .await
-                .map_err(|_| status::unknown_outcome())?,
-        );
+        let result = call.send(round).await;
+        commits.extend(result.map_err(|_| status::unknown_outcome())?);
     }
     // The receipt holds the erasure's log indexes, with which `GetErasure` checks its progress.
     let indexes = privacy_search::scrub_indexes(router, &call.findings, &commits);

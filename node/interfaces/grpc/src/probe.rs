@@ -115,9 +115,8 @@ impl Probe<'_> {
     async fn check_group(&self, id: GroupId) -> Result<(), Status> {
         let group = self.cluster.group(id).ok_or_else(no_leader)?;
         group.read_barrier().await.map_err(|_| no_leader())?;
-        if let Some(sale) = self
-            .latest_event(id)
-            .and_then(|sale| self.router.replica(sale))
+        let latest = self.latest_event(id);
+        if let Some(sale) = latest.and_then(|sale| self.router.replica(sale))
             && let Some(rejection) = sale.key_rejection(self.reader.partner, self.key).await
         {
             return Err(status::rejected(rejection, 0));

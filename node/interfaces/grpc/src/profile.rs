@@ -23,11 +23,9 @@ pub fn get(
     Ok(GetProfileResponse {
         message: profile.message(language).to_owned(),
         footer: profile.footer(language).to_owned(),
-        terms: profile.text(language, |text| &text.terms).to_owned(),
-        privacy: profile.text(language, |text| &text.privacy).to_owned(),
-        accessibility: profile
-            .text(language, |text| &text.accessibility)
-            .to_owned(),
+        terms: profile.text(language, |it| &it.terms).to_owned(),
+        privacy: profile.text(language, |it| &it.privacy).to_owned(),
+        accessibility: profile.text(language, |it| &it.accessibility).to_owned(),
         name: profile.name,
         color: profile.color,
         logo_id: profile.logo.map(|logo| logo.id).unwrap_or_default(),
@@ -60,7 +58,8 @@ pub fn upload(
     })
 }
 
-/// Admits a call, and returns the map and the organiser of an event that the caller may see.
+/// Admits a call, and returns the map and the organiser of an event that the caller may see. An `event_id` of 0 selects
+/// the organiser that the caller is restricted to, or else the default one.
 fn organiser<T>(
     port: &Port,
     request: &Request<T>,
@@ -68,10 +67,8 @@ fn organiser<T>(
 ) -> Result<(Arc<Map>, String), Status> {
     let (reader, _) = reads::admit(port, CallCategory::Reporting, request)?;
     let router = port.router();
-    let map = router
-        .cluster()
-        .map(cluster::Cluster::map)
-        .unwrap_or_default();
+    let cluster = router.cluster();
+    let map = cluster.map(cluster::Cluster::map).unwrap_or_default();
     if event_id == 0 {
         let caller = request.extensions().get::<Caller>();
         let bound = caller.and_then(|caller| caller.organiser.as_deref());
@@ -91,9 +88,6 @@ pub(crate) fn default_organiser(map: &Map) -> &str {
     let organisers = organisers.filter(|name| !name.is_empty());
     let mut names = map.profiles.keys().chain(organisers);
     let first = names.next().map_or("", String::as_str);
-    if names.all(|name| name == first) {
-        first
-    } else {
-        ""
-    }
+    let is_only_one = names.all(|name| name == first);
+    if is_only_one { first } else { "" }
 }

@@ -287,17 +287,15 @@ impl SalesService for Sales {
         let id = HoldId(parse_id("hold_id", &message.hold_id)?);
         let name_seats = message.name_seats;
         let sale = SaleId(message.event_id);
-        let replica =
-            match reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline)
-                .await?
-            {
-                Location::Local(replica) => replica,
-                Location::Remote(channel) => {
-                    let request = peer_request(message, reader, Some(deadline));
-                    let mut client = SalesServiceClient::new(channel);
-                    return reads::await_peer(deadline, client.get_hold(request)).await;
-                }
-            };
+        let location = reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline);
+        let replica = match location.await? {
+            Location::Local(replica) => replica,
+            Location::Remote(channel) => {
+                let request = peer_request(message, reader, Some(deadline));
+                let mut client = SalesServiceClient::new(channel);
+                return reads::await_peer(deadline, client.get_hold(request)).await;
+            }
+        };
         let read = replica.read_now(move |sale, now_ms| {
             let hold = sale.look_up_hold(id);
             let details = match &hold {
@@ -313,7 +311,7 @@ impl SalesService for Sales {
                     .seat_names(name_seats, &replica, &hold.seats, deadline)
                     .await?;
                 let places = self
-                    .seat_names(name_seats, &replica, &details.places, deadline)
+                    .seat_names(name_seats, &replica, &details.end_seats, deadline)
                     .await?;
                 Ok(Response::new(details.with_labels(seats, &places)))
             }
@@ -336,17 +334,15 @@ impl SalesService for Sales {
         let id = OrderId(parse_id("order_id", &message.order_id)?);
         let name_seats = message.name_seats;
         let sale = SaleId(message.event_id);
-        let replica =
-            match reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline)
-                .await?
-            {
-                Location::Local(replica) => replica,
-                Location::Remote(channel) => {
-                    let request = peer_request(message, reader, Some(deadline));
-                    let mut client = SalesServiceClient::new(channel);
-                    return reads::await_peer(deadline, client.get_order(request)).await;
-                }
-            };
+        let location = reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline);
+        let replica = match location.await? {
+            Location::Local(replica) => replica,
+            Location::Remote(channel) => {
+                let request = peer_request(message, reader, Some(deadline));
+                let mut client = SalesServiceClient::new(channel);
+                return reads::await_peer(deadline, client.get_order(request)).await;
+            }
+        };
         let read = replica.read(move |sale| (sale.order(id), orders::extras(sale, id)));
         let (order, extras) = reads::await_local(deadline, linearizable(&replica, read)).await?;
         let order = order.ok_or_else(|| status::rejected(Rejection::UnknownOrder, 0))?;

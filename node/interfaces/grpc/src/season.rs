@@ -57,12 +57,12 @@ impl Seasons {
         others: &[u64],
     ) -> Result<Instant, Status> {
         let partners = self.port.partners()?;
-        let bound = partners.caller(request)?.organiser_scope();
+        let scope = partners.caller(request)?.organiser_scope();
         let mut violations = Violations::default();
         let events = violations.events(first, others);
         for event in violations.finish(events).map_err(status::bad_request)? {
             let entry = partners.router.event(event);
-            if !entry.is_some_and(|entry| bound.can_access(&entry.organiser)) {
+            if !entry.is_some_and(|entry| scope.can_access(&entry.organiser)) {
                 let unknown = status::failed(FailureReason::UnknownEvent, 0);
                 return Err(view::with_event_id(event.0, unknown));
             }

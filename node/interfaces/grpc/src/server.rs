@@ -89,43 +89,28 @@ async fn run(partners: Partners, incoming: Connections<'_>) -> Result<(), ServeF
     let port = Port::Partners(partners.clone());
     let admission = Admission::new(Rooms::new(port.clone(), partners.waits.clone()));
     let bytes_max = config.message_bytes_max;
+    let catalogue = CatalogueServiceServer::new(Catalogue::new(port.clone()));
+    let seats = SeatsServiceServer::new(Seats(port.clone()));
+    let prices = PricesServiceServer::new(Prices(port.clone()));
+    let tickets = TicketsServiceServer::new(Tickets::new(port.clone()));
+    let after_sale = AfterSaleServiceServer::new(AfterSale::new(port.clone()));
+    let payments = PaymentsServiceServer::new(Payments::new(port.clone()));
+    let seasons = SeasonServiceServer::new(Seasons::new(port.clone()));
+    let waiting_room = AdmissionServiceServer::new(admission.clone());
+    let sessions = SessionServiceServer::new(Sessions {
+        partners: partners.clone(),
+        admission,
+    });
     services
-        .add_service(
-            CatalogueServiceServer::new(Catalogue::new(port.clone()))
-                .max_decoding_message_size(bytes_max),
-        )
-        .add_service(
-            SeatsServiceServer::new(Seats(port.clone())).max_decoding_message_size(bytes_max),
-        )
-        .add_service(
-            PricesServiceServer::new(Prices(port.clone())).max_decoding_message_size(bytes_max),
-        )
-        .add_service(
-            TicketsServiceServer::new(Tickets::new(port.clone()))
-                .max_decoding_message_size(bytes_max),
-        )
-        .add_service(
-            AfterSaleServiceServer::new(AfterSale::new(port.clone()))
-                .max_decoding_message_size(bytes_max),
-        )
-        .add_service(
-            PaymentsServiceServer::new(Payments::new(port.clone()))
-                .max_decoding_message_size(bytes_max),
-        )
-        .add_service(
-            SeasonServiceServer::new(Seasons::new(port.clone()))
-                .max_decoding_message_size(bytes_max),
-        )
-        .add_service(
-            AdmissionServiceServer::new(admission.clone()).max_decoding_message_size(bytes_max),
-        )
-        .add_service(
-            SessionServiceServer::new(Sessions {
-                partners: partners.clone(),
-                admission,
-            })
-            .max_decoding_message_size(bytes_max),
-        );
+        .add_service(catalogue.max_decoding_message_size(bytes_max))
+        .add_service(seats.max_decoding_message_size(bytes_max))
+        .add_service(prices.max_decoding_message_size(bytes_max))
+        .add_service(tickets.max_decoding_message_size(bytes_max))
+        .add_service(after_sale.max_decoding_message_size(bytes_max))
+        .add_service(payments.max_decoding_message_size(bytes_max))
+        .add_service(seasons.max_decoding_message_size(bytes_max))
+        .add_service(waiting_room.max_decoding_message_size(bytes_max))
+        .add_service(sessions.max_decoding_message_size(bytes_max));
     let sales = Arc::new(Sales::new(port));
     let mut others = services.routes().prepare();
     // Holds and confirmations are the most frequent calls, so they bypass the router.

@@ -65,7 +65,7 @@ impl SessionService for Sessions {
         let caller = partners.caller(&request)?;
         let timeout = deadline::timeout(request.metadata())?;
         let ending = partner_stream_end(&partners, Method::SESSION, caller.clone(), None, timeout);
-        let stamp = CallerIdentity::of(&caller);
+        let identity = CallerIdentity::of(&caller);
         let header = |name| request.metadata().get(name)?.to_str().ok();
         let trace_parent = partners
             .tracer
@@ -80,14 +80,14 @@ impl SessionService for Sessions {
             end_signal: Box::pin(ending),
             deadline: deadline::for_stream(timeout),
             final_status: None,
-            splitter: Splitter::new(stamp, Arc::clone(&partners.pass_keys)),
+            splitter: Splitter::new(identity, Arc::clone(&partners.pass_keys)),
             admission: self.admission.clone(),
             replies: Replies::new(partners.config.session_calls),
             unpaced_refusals: 0,
             pause: None,
             keys_version: partners.auth.version(),
             caller,
-            stamp,
+            identity,
             scratch: Vec::new(),
             partners,
         }))
@@ -102,7 +102,7 @@ pub struct Session {
     meter: CallMeter,
     caller: Caller,
     /// The partner and channel that are written into each command record.
-    stamp: CallerIdentity,
+    identity: CallerIdentity,
     /// The version of the key set against which the caller's key was last checked.
     keys_version: u64,
     requests: Streaming<SessionRequest>,
@@ -217,7 +217,7 @@ impl Session {
         let mut wait_ms = busy_ms;
         if self.partners.call_limit.is_on() {
             let calls = split::count(packed);
-            if let Err(limit) = self.partners.call_limit.check(self.stamp.partner, calls) {
+            if let Err(limit) = self.partners.call_limit.check(self.identity.partner, calls) {
                 capacity = 0;
                 wait_ms = millis(limit.retry_after);
             }
@@ -247,11 +247,8 @@ impl Session {
     fn handle_nested(&mut self, calls: Vec<SessionCall>) {
         let mut capacity = self.replies.capacity();
         let mut wait_ms = self.partners.config.busy_retry_ms;
-        if let Err(limit) = self
-            .partners
-            .call_limit
-            .check(self.stamp.partner, calls.len())
-        {
+        let call_limit = &self.partners.call_limit;
+        if let Err(limit) = call_limit.check(self.identity.partner, calls.len()) {
             capacity = 0;
             wait_ms = millis(limit.retry_after);
         }
@@ -263,16 +260,7 @@ impl Session {
                     .refuse(call_id, FailureReason::Busy, shed.retry_after_ms);
                 continue;
             }
-            let is_unary_only = match &call {
-                Some(Call::StartPayment(start)) => {
-                    start.contact.is_some() || !start.holders.is_empty()
-                }
-                Some(Call::Join(join)) => {
-                    join.contact.is_some() || !join.holders.is_empty() || join.rejoin
-                }
-                _ => false,
-            };
-            if is_unary_only && capacity > 0 {
+            if call.as_ref().is_some_and(is_unary_only) && capacity > 0 {
                 let reason = "a session does not accept a contact, holders or `rejoin`. Send this request as a unary call";
                 let violations = vec![FieldViolation::new("call", reason)];
                 capacity -= self.refuse(call_id, Refusal::Malformed(violations));
@@ -300,7 +288,7 @@ impl Session {
             if capacity > 0
                 && let Some(Call::Join(join)) = &mut call
             {
-                match self.partners.screen_join(self.stamp, join) {
+                match self.partners.screen_join(self.identity, join) {
                     Ok(captcha) => captcha_check = captcha,
                     Err(error) => {
                         capacity -= self.refuse(call_id, error);
@@ -308,17 +296,6 @@ impl Session {
                     }
                 }
             }
-            let request: Option<&dyn ToRecord> = match &call {
-                Some(Call::PlaceHold(request)) => Some(request),
-                Some(Call::ExtendHold(request)) => Some(request),
-                Some(Call::ReleaseHold(request)) => Some(request),
-                Some(Call::ConfirmHold(request)) => Some(request),
-                Some(Call::CancelOrder(request)) => Some(request),
-                Some(Call::Join(request)) => Some(request),
-                Some(Call::Leave(request)) => Some(request),
-                Some(Call::StartPayment(request)) => Some(request),
-                Some(Call::Status(_)) | None => None,
-            };
             if let Some(Call::Status(request)) = call {
                 capacity =
                     capacity.saturating_sub(self.spawn_status(call_id, request, capacity, wait_ms));
@@ -327,9 +304,9 @@ impl Session {
             // Encode the call as a command record, and collect it for its sale.
             self.scratch.clear();
             let keys = self.partners.pass_keys.as_ref();
-            match request.map(|request| {
+            match call.as_ref().and_then(as_command).map(|request| {
                 let sale = SaleId(request.event_id());
-                input::encode(request, self.stamp, keys, &mut self.scratch).map(|()| sale)
+                input::encode(request, self.identity, keys, &mut self.scratch).map(|()| sale)
             }) {
                 Some(Err(InputError::PassInvalid(fault))) => {
                     self.splitter
@@ -442,8 +419,8 @@ impl Session {
         }
         let responder = self.replies.responder(call_id, calls as u32);
         let reader = ReaderIdentity {
-            partner: self.stamp.partner,
-            channel: self.stamp.channel,
+            partner: self.identity.partner,
+            channel: self.identity.channel,
             // Only a caller that sells for all organisers can open a session.
             bound: OrganiserScope::default(),
         };
@@ -518,11 +495,8 @@ impl Session {
             if self.unpaced_refusals == 0 {
                 return Poll::Ready(());
             }
-            let Partners {
-                refusal_limit: refusals,
-                ..
-            } = &self.partners;
-            match refusals.check(self.stamp.partner, self.unpaced_refusals) {
+            let refusal_limit = &self.partners.refusal_limit;
+            match refusal_limit.check(self.identity.partner, self.unpaced_refusals) {
                 Ok(()) => self.unpaced_refusals = 0,
                 Err(limit) => self.pause = Some(Box::pin(sleep(limit.retry_after))),
             }
@@ -539,6 +513,30 @@ impl Session {
             self.keys_version = version;
         }
         Ok(())
+    }
+}
+
+/// Returns whether the call sets a field that sessions do not support.
+fn is_unary_only(call: &Call) -> bool {
+    match call {
+        Call::StartPayment(start) => start.contact.is_some() || !start.holders.is_empty(),
+        Call::Join(join) => join.contact.is_some() || !join.holders.is_empty() || join.rejoin,
+        _ => false,
+    }
+}
+
+/// Returns `None` for a read.
+fn as_command(call: &Call) -> Option<&dyn ToRecord> {
+    match call {
+        Call::PlaceHold(request) => Some(request),
+        Call::ExtendHold(request) => Some(request),
+        Call::ReleaseHold(request) => Some(request),
+        Call::ConfirmHold(request) => Some(request),
+        Call::CancelOrder(request) => Some(request),
+        Call::Join(request) => Some(request),
+        Call::Leave(request) => Some(request),
+        Call::StartPayment(request) => Some(request),
+        Call::Status(_) => None,
     }
 }
 

@@ -18,6 +18,7 @@ pub(crate) fn send_link(
 ) -> Result<SendLinkResponse, Status> {
     let partners = privacy::partners(port)?;
     let (caller, message) = (partners.admit(request)?, request.get_ref());
+    // Without an event (ID 0), the email comes from the caller's organiser, or else the default one.
     let organiser = if message.event_id == 0 {
         let cluster = partners.router.cluster();
         let map = cluster.map(cluster::Cluster::map).unwrap_or_default();
@@ -73,6 +74,7 @@ fn recipient(message: &SendLinkRequest, violations: &mut Violations) -> Person {
         }
     }
     for (field, error) in to.errors() {
+        // The person's `order_url` is the request's `url`.
         violations.add(field.trim_start_matches("order_"), error);
     }
     to

@@ -20,12 +20,9 @@ use tonic::{Code, Status};
 use tonic_types::{ErrorDetails, FieldViolation, StatusExt as _};
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{describe as said, into_result as of_answer};
-
-#[doc(hidden)] // Former names, kept for compatibility.
 pub use self::{
-    PROVIDER_SUSPENDED_RETRY_MS as HELD_OFF_RETRY_MS, already_ordered as ordered,
-    from_transport_error as of_transport, invalid_input as not_taken,
+    PROVIDER_SUSPENDED_RETRY_MS as HELD_OFF_RETRY_MS, already_ordered as ordered, describe as said,
+    from_transport_error as of_transport, into_result as of_answer, invalid_input as not_taken,
     provider_suspended as provider_held_off, unknown_outcome as unknown,
 };
 
@@ -88,19 +85,14 @@ fn rejected_with(extra: Metadata, rejection: Rejection, now_ms: u64) -> Status {
         .chain(extra)
         .map(|(name, value)| (name.to_owned(), value))
         .collect();
-    metadata.insert(
-        "retry".into(),
-        rejection::retry_name(rejection.retry()).into(),
-    );
+    let retry = rejection::retry_name(rejection.retry());
+    metadata.insert("retry".into(), retry.into());
     let mut details = ErrorDetails::with_error_info(rejection::name(rejection), DOMAIN, metadata);
     if rejection.retry() == Retry::Later {
         details.set_retry_info(Some(retry_delay(rejection, now_ms)));
     }
-    Status::with_error_details(
-        code(about.class),
-        rejection::explanation(rejection),
-        details,
-    )
+    let message = rejection::explanation(rejection);
+    Status::with_error_details(code(about.class), message, details)
 }
 
 /// Reports a call that failed and is certain to have had no effect.
@@ -278,12 +270,8 @@ pub fn unauthenticated(error: Refused) -> Status {
         // This node cannot tell yet whether the key is valid, so the caller should retry.
         Refused::Unknown => {
             let reason = failure_name(FailureReason::NoLeader);
-            return status(
-                Code::Unavailable,
-                reason,
-                &error.to_string(),
-                Some(ELECTION_WAIT),
-            );
+            let message = error.to_string();
+            return status(Code::Unavailable, reason, &message, Some(ELECTION_WAIT));
         }
     };
     status(Code::Unauthenticated, reason, &error.to_string(), None)

@@ -32,7 +32,7 @@ pub fn partner_stream_end(
             Some(event) if !caller.organiser_scope().can_access(&event.organiser) => {
                 Err(FailureReason::UnknownEvent)
             }
-            // Still allowed. The duration is the time until the next check, and `MAX` waits for a change instead.
+            // The caller still has access. `Duration::MAX` means: check again after the next change, not on a timer.
             _ => Ok(Duration::MAX),
         };
         tokio::select! {

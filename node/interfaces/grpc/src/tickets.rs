@@ -185,6 +185,7 @@ impl Tickets {
                     status::internal(&format!("cannot read the event's seat map: {error}"))
                 })?;
                 let name = names.pop().unwrap_or_default();
+                // A ticket can span several seats. The first goes into `seat`, and the others into `also`.
                 match draft.message.seat {
                     None => draft.message.seat = Some(name),
                     Some(_) => draft.message.also.push(name),
@@ -300,6 +301,7 @@ impl TicketsService for Tickets {
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let message = request.into_inner();
         match self.read(&message, reader, deadline).await {
+            // An event gets its ticket secret when its tickets are first read.
             Err(error) if is_rejected_with(&error, Rejection::NoTicketSecret) => {
                 self.make_secret(message.event_id, deadline).await?;
                 self.read(&message, reader, deadline).await

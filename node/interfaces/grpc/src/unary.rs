@@ -23,9 +23,8 @@ pub async fn submit(
     deadline: Instant,
     span: Option<Arc<CallSpan>>,
 ) -> Answer {
-    submit_detailed(gateway, sale, record, deadline, span)
-        .await
-        .0
+    let (answer, _detail) = submit_detailed(gateway, sale, record, deadline, span).await;
+    answer
 }
 
 /// Like `submit`, but also returns the answer's detail, such as a price or a payment.
@@ -85,17 +84,14 @@ pub async fn submit_all(
         missing: count,
         done: Some(done),
     })));
-    gateway.submit_traced(
-        sale,
-        Calls {
-            records: records.into(),
-            call_ids: (0..count as u32).collect(),
-            deadline,
-            answers: Arc::clone(&collector) as _,
-            trace: None,
-        },
-        span,
-    );
+    let calls = Calls {
+        records: records.into(),
+        call_ids: (0..count as u32).collect(),
+        deadline,
+        answers: Arc::clone(&collector) as _,
+        trace: None,
+    };
+    gateway.submit_traced(sale, calls, span);
     let _ = tokio::time::timeout_at(deadline + GRACE, finished).await;
     let mut state = collector.0.lock().unwrap_or_else(PoisonError::into_inner);
     std::mem::take(&mut state.answers)

@@ -79,13 +79,13 @@ impl Admission {
     async fn execute<M: ToRecord>(
         &self,
         message: &M,
-        stamp: CallerIdentity,
+        identity: CallerIdentity,
         deadline: Instant,
         span: Option<Arc<CallSpan>>,
     ) -> Result<(u64, Done), Status> {
         let partners = self.partners()?;
         let mut record = Vec::with_capacity(64);
-        input::encode(message, stamp, partners.pass_keys.as_ref(), &mut record)
+        input::encode(message, identity, partners.pass_keys.as_ref(), &mut record)
             .map_err(status::invalid_input)?;
         let sale = SaleId(message.event_id());
         let answer = unary::submit(&partners.gateway, sale, record, deadline, span).await;
@@ -157,11 +157,11 @@ impl AdmissionService for Admission {
         let holders_call = (!request.get_ref().holders.is_empty()).then(|| Call::new(&request));
         let mut message = request.into_inner();
         partners.check_visible(&caller, SaleId(message.event_id))?;
-        let stamp = CallerIdentity::of(&caller);
+        let identity = CallerIdentity::of(&caller);
         // Screen the join for rate limits and bots. This may leave a CAPTCHA to verify.
-        if let Some(captcha_check) = partners.screen_join(stamp, &mut message)? {
-            // A malformed join must not spend its token.
-            let result = message.to_record(stamp, &mut Vec::new());
+        if let Some(captcha_check) = partners.screen_join(identity, &mut message)? {
+            // Validate the join first, so that a malformed one does not use up its CAPTCHA token.
+            let result = message.to_record(identity, &mut Vec::new());
             result.map_err(status::bad_request)?;
             captcha_check.finish(deadline).await?;
         }
@@ -178,17 +178,17 @@ impl AdmissionService for Admission {
                     visitor: parse_visitor(&message.visitor)?,
                 },
             };
-            Box::pin(self.execute(&end, stamp, deadline, None)).await?;
+            Box::pin(self.execute(&end, identity, deadline, None)).await?;
         }
         let (log_index, _) = match holders_call {
             Some(call) => {
                 let join = Box::pin(people::named_join(&self.rooms.port, &call, &message)).await?;
-                self.execute(&join, stamp, deadline, span).await?
+                self.execute(&join, identity, deadline, span).await?
             }
-            None => self.execute(&message, stamp, deadline, span).await?,
+            None => self.execute(&message, identity, deadline, span).await?,
         };
         if let Some(contact) = contact {
-            self.execute(&contact, stamp, deadline, None).await?;
+            self.execute(&contact, identity, deadline, None).await?;
         }
         Ok(Response::new(JoinResponse { log_index }))
     }
@@ -215,7 +215,7 @@ impl AdmissionService for Admission {
             );
         }
         violations.finish(()).map_err(status::bad_request)?;
-        let stamp = CallerIdentity::of(&caller);
+        let identity = CallerIdentity::of(&caller);
         let parties = party_sizes(&message)?;
         let sale = SaleId(message.event_id);
         partners.check_visible(&caller, sale)?;
@@ -249,7 +249,7 @@ impl AdmissionService for Admission {
                 party_size,
                 ..JoinRequest::default()
             };
-            join.to_record(stamp, &mut records)
+            join.to_record(identity, &mut records)
                 .map_err(status::bad_request)?;
             indexes.push(at);
         }
@@ -336,8 +336,8 @@ impl AdmissionService for Admission {
         let span = crate::call_span(&request);
         let message = request.into_inner();
         partners.check_visible(&caller, SaleId(message.event_id))?;
-        let stamp = CallerIdentity::of(&caller);
-        let (log_index, _) = self.execute(&message, stamp, deadline, span).await?;
+        let identity = CallerIdentity::of(&caller);
+        let (log_index, _) = self.execute(&message, identity, deadline, span).await?;
         Ok(Response::new(LeaveResponse { log_index }))
     }
 
@@ -386,17 +386,16 @@ impl AdmissionService for Admission {
         let (reader, deadline) = reads::admit(&self.rooms.port, CallCategory::Reporting, &request)?;
         let message = request.into_inner();
         let (sale, visitor) = (SaleId(message.event_id), parse_visitor(&message.visitor)?);
-        let replica =
-            match reads::find_replica(&self.rooms.port, reader, sale, Consistency::Any, deadline)
-                .await?
-            {
-                Location::Local(replica) => replica,
-                Location::Remote(channel) => {
-                    let request = peer_request(message, reader, Some(deadline));
-                    let mut client = AdmissionServiceClient::new(channel);
-                    return reads::await_peer(deadline, client.proof(request)).await;
-                }
-            };
+        let location =
+            reads::find_replica(&self.rooms.port, reader, sale, Consistency::Any, deadline);
+        let replica = match location.await? {
+            Location::Local(replica) => replica,
+            Location::Remote(channel) => {
+                let request = peer_request(message, reader, Some(deadline));
+                let mut client = AdmissionServiceClient::new(channel);
+                return reads::await_peer(deadline, client.proof(request)).await;
+            }
+        };
         let proof = reads::await_local(deadline, replica.proof(visitor, reader.partner)).await?;
         let proof = proof
             .filter(|proof| proof.status.partner == reader.partner)

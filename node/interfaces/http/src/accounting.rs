@@ -29,11 +29,8 @@ pub fn routes(routes: &mut RouteTable) {
 }
 
 async fn event_revenue(call: Call) -> Response {
-    let (event_id, period, _permit) = (
-        call.event_id()?,
-        call.query::<LocalPeriod>()?,
-        report_permit(&call)?,
-    );
+    let (event_id, period) = (call.event_id()?, call.query::<LocalPeriod>()?);
+    let _permit = report_permit(&call)?;
     call.reply(move |admin| async move { admin.daily_revenue(event_id, &period).await })
         .await
 }

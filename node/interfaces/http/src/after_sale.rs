@@ -157,7 +157,6 @@ async fn cancel_tickets(
     tracing::info!(target: STAFF_ACTIONS_TARGET, operator, path, ?places, "{log_message}");
     call.reply(move |admin| async move {
         let refund = admin.run_service(event_id, key, service);
-        // Runs the refund, and stores the reason as its note.
         notes::refund_with_note(&admin, (event_id, order), key, &reason, refund).await
     })
     .await

@@ -24,7 +24,7 @@ pub fn rewrite(request: &mut ServiceRequest) {
     if let Some(query) = request.uri().query() {
         target = format!("{target}?{query}");
     }
-    // Only a URI that has become too long fails, and its path stays unknown.
+    // Parsing fails only if the URI has become too long. The request then keeps its path, which matches no route.
     if let Ok(uri) = target.parse::<Uri>() {
         request.match_info_mut().get_mut().update(&uri);
         request.head_mut().uri = uri;

@@ -3,7 +3,7 @@
 //! A handler passes its work to `Call`, which runs it on the main runtime and records it in the audit log. If only
 //! another node can do the work, `Call` forwards the request to that node.
 //!
-//! `Operator` is any authenticated caller, and a `ForwardedRequest` is a forwarded request.
+//! An `Operator` is any authenticated caller.
 
 mod input;
 pub(crate) mod recording;
@@ -474,6 +474,7 @@ impl Call {
             // The other node authorizes the caller again, and writes the audit record.
             author.set_recorded();
         }
+        // Pass the headers on, with this call's own idempotency key, credentials and trace context.
         let headers = self.request.headers().iter();
         let mut headers = ForwardedRequest::forwardable_headers(
             headers.filter_map(|(name, value)| Some((name.as_str(), value.to_str().ok()?))),
@@ -486,24 +487,17 @@ impl Call {
             headers.retain(|(name, _)| name != TRACE_HEADER);
             headers.push((TRACE_HEADER.into(), span.traceparent()));
         }
-        let hop = ForwardedRequest {
+        let path = self.request.uri().path_and_query();
+        let request = ForwardedRequest {
             method: self.request.method().to_string(),
-            path_and_query: self
-                .request
-                .uri()
-                .path_and_query()
-                .map_or("/", |path| path.as_str())
-                .to_owned(),
+            path_and_query: path.map_or("/", |path| path.as_str()).to_owned(),
             headers,
             body: self.body.clone(),
         };
         let forward = self.app.forward.clone();
-        let result = self
-            .app
-            .runtime
-            .spawn(async move { forward.send(&address, hop).await })
-            .await
-            .unwrap_or_else(|error| Err(ForwardError::BrokeOff(error.to_string())));
+        let send = async move { forward.send(&address, request).await };
+        let result = self.app.runtime.spawn(send).await;
+        let result = result.unwrap_or_else(|error| Err(ForwardError::BrokeOff(error.to_string())));
         let unreachable = |failure: ForwardError| {
             Problem::new(Reason::NodeUnreachable, format!("node {node} {failure}"))
                 .with("node_id", node)
@@ -526,13 +520,11 @@ impl Call {
                 if upstream.status != 404 {
                     return Ok(response.streaming(upstream.into_stream()));
                 }
-                let parts: Vec<Bytes> = upstream
-                    .into_stream()
-                    .try_collect()
-                    .await
-                    .map_err(unreachable)?;
+                // Inspect a 404. This node has the route, so if the other node does not, it runs an older version.
+                // Report the unfinished upgrade instead.
+                let stream = upstream.into_stream();
+                let parts: Vec<Bytes> = stream.try_collect().await.map_err(unreachable)?;
                 let body = parts.concat();
-                // This node has the route, so a leader without it runs an older version.
                 if serde_json::from_slice::<Problem>(&body)
                     .is_ok_and(|problem| problem.is(Reason::UnknownPath))
                 {

@@ -58,13 +58,11 @@ pub async fn watch(call: Call) -> Response {
 /// Acquires one of the node's permits for open streams.
 pub fn permit(call: &Call) -> Result<Permit, Problem> {
     let caller = call.caller()?;
-    call.app
-        .feeds
-        .take(caller.tenant(), &caller.key_id)
-        .map_err(|limit| {
-            let detail = format!("{limit} of open streams: close some, or use another node");
-            Problem::new(Reason::Busy, detail)
-        })
+    let permit = call.app.feeds.take(caller.tenant(), &caller.key_id);
+    permit.map_err(|limit| {
+        let detail = format!("{limit} of open streams: close some, or use another node");
+        Problem::new(Reason::Busy, detail)
+    })
 }
 
 async fn pump(

@@ -67,11 +67,10 @@ async fn send_to_provider(request: HttpRequest, app: Data<AppState>) -> Response
     let agent = agent
         .map(|it| String::from_utf8_lossy(it.as_bytes()))
         .unwrap_or_default();
-    if ["Mobi", "Android", "iPhone", "iPad"]
-        .iter()
-        .any(|word| agent.contains(word))
-    {
-        // WeChat's own browser opens neither provider's mobile page, and an order made now would rule that page out.
+    let mobile_markers = ["Mobi", "Android", "iPhone", "iPad"];
+    if mobile_markers.iter().any(|word| agent.contains(word)) {
+        // WeChat's built-in browser cannot open providers' mobile payment pages. Do not start the payment yet, or the
+        // buyer could no longer use the mobile page from another browser.
         if agent.contains("MicroMessenger") && account.real.has_mobile_page() {
             let lines = [
                 "请点击右上角“…”，选择“在浏览器打开”以继续支付。",
@@ -95,10 +94,8 @@ async fn send_to_provider(request: HttpRequest, app: Data<AppState>) -> Response
         purchase: Default::default(),
         ..link.clone()
     };
-    response.insert_header((
-        SET_COOKIE,
-        cookie(&return_url, &account.real.sign_link(&cookie_link)),
-    ));
+    let sealed_link = account.real.sign_link(&cookie_link);
+    response.insert_header((SET_COOKIE, cookie(&return_url, &sealed_link)));
     Ok(match next_step {
         NextAction::Address(url) if account.real.checks_referrer() => {
             response.body(page::link(&url))
@@ -108,17 +105,11 @@ async fn send_to_provider(request: HttpRequest, app: Data<AppState>) -> Response
         NextAction::Form(url, fields) => response.body(page::form(&url, &fields)),
         NextAction::Code(code) => {
             // Show a QR code. The page reloads with the code in its link.
-            let text = page::qr_code(
-                &link.purchase.summary(account.real.title(), usize::MAX),
-                &link.terms,
-                &code,
-                &return_url,
-            );
+            let summary = link.purchase.summary(account.real.title(), usize::MAX);
+            let text = page::qr_code(&summary, &link.terms, &code, &return_url);
             let refresh_url = account.real.checkout_url(&Link { code, ..link });
-            response.insert_header((
-                "refresh",
-                format!("{REFRESH_S}; url={}", escape_url(&refresh_url)),
-            ));
+            let refresh = format!("{REFRESH_S}; url={}", escape_url(&refresh_url));
+            response.insert_header(("refresh", refresh));
             response.body(text)
         }
     })
@@ -128,10 +119,8 @@ async fn send_to_provider(request: HttpRequest, app: Data<AppState>) -> Response
 /// goes only to the provider, which compares it with the one that it sees.
 fn buyer_address(request: &HttpRequest) -> Option<IpAddr> {
     let info = request.connection_info();
-    let lines = request
-        .headers()
-        .get_all("x-forwarded-for")
-        .filter_map(|it| it.to_str().ok());
+    let headers = request.headers().get_all("x-forwarded-for");
+    let lines = headers.filter_map(|it| it.to_str().ok());
     let texts = lines
         .flat_map(|line| line.split(','))
         .chain(info.realip_remote_addr());
@@ -140,11 +129,12 @@ fn buyer_address(request: &HttpRequest) -> Option<IpAddr> {
         with_port.or_else(|_| text.parse()).ok()
     });
     let all = forwarded.chain(request.peer_addr().map(|it| it.ip()));
-    all.map(|it| it.to_canonical())
-        .min_by_key(|address| match address {
-            IpAddr::V4(it) => it.is_loopback() || it.is_private(),
-            IpAddr::V6(it) => it.is_loopback() || it.is_unique_local(),
-        })
+    let is_internal = |address: &IpAddr| match address {
+        IpAddr::V4(it) => it.is_loopback() || it.is_private(),
+        IpAddr::V6(it) => it.is_loopback() || it.is_unique_local(),
+    };
+    // `false` sorts first, so an internal address is chosen only if there is no public one.
+    all.map(|it| it.to_canonical()).min_by_key(is_internal)
 }
 
 /// Tells the buyer whether to wait, to reload, or to choose another method.
@@ -191,23 +181,16 @@ fn failure_page(problem: &Problem, shop: &str) -> HttpResponse {
 
 async fn return_to_shop(request: HttpRequest, app: Data<AppState>) -> Response {
     let (account, Link { terms, .. }) = resolve_link(&request, &app)?;
-    let cookies = request
-        .headers()
-        .get_all(COOKIE)
-        .filter_map(|value| value.to_str().ok());
+    let headers = request.headers().get_all(COOKIE);
+    let cookies = headers.filter_map(|value| value.to_str().ok());
     let shop_link = (cookies.flat_map(|line| line.split(';')))
-        .filter_map(|pair| {
-            account
-                .real
-                .verify_link(pair.trim().strip_prefix(SHOP_COOKIE)?.strip_prefix('=')?)
-        })
+        .filter_map(|pair| pair.trim().strip_prefix(SHOP_COOKIE)?.strip_prefix('='))
+        .filter_map(|sealed| account.real.verify_link(sealed))
         .find(|link| link.terms == terms && !link.back.is_empty());
     let (admin, provider, payment) = (Arc::clone(&app.admin), Arc::clone(&account.real), terms.id);
     // If this fails, the webhook or the payment worker records the payment later, so the buyer is redirected anyway.
-    let _ = app
-        .runtime
-        .spawn(async move { admin.handle_return(&account, terms).await })
-        .await;
+    let record_payment = async move { admin.handle_return(&account, terms).await };
+    let _ = app.runtime.spawn(record_payment).await;
     // PayPal returns a buyer who cancels with a token and without a payer.
     let query = request.query_string();
     let has_cancelled = query.contains("token=") && !query.contains("PayerID=");
@@ -225,10 +208,8 @@ async fn return_to_shop(request: HttpRequest, app: Data<AppState>) -> Response {
 /// Turns a cross-site POST, which arrives without the cookie, into a GET, which carries it.
 async fn redirect_to_get(request: HttpRequest, app: Data<AppState>) -> Response {
     let (account, link) = resolve_link(&request, &app)?;
-    Ok(redirect(
-        html_response(StatusCode::OK),
-        &account.real.back(&link.terms),
-    ))
+    let return_url = account.real.back(&link.terms);
+    Ok(redirect(html_response(StatusCode::OK), &return_url))
 }
 
 fn html_response(status: StatusCode) -> HttpResponseBuilder {

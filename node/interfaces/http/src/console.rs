@@ -33,7 +33,7 @@ fn read(matches: impl Fn(&str) -> bool) -> impl Iterator<Item = Bytes> {
     files
         .filter(move |(name, _)| matches(name))
         .map(|&(name, embedded)| {
-            // A debug build shows an edit at the next reload, and an edited text after a restart.
+            // A debug build prefers the file on disk, so that edits show without rebuilding.
             let edited = cfg!(debug_assertions).then(|| {
                 std::fs::read(format!("{}/console/{name}", env!("CARGO_MANIFEST_DIR"))).ok()
             });

@@ -222,13 +222,13 @@ impl LayoutQuery {
 
 pub async fn layout(call: Call) -> Response {
     let event_id = call.event_id()?;
-    let positions = call.query::<LayoutQuery>()?.wants_positions_only()?;
+    let positions_only = call.query::<LayoutQuery>()?.wants_positions_only()?;
     let layout = call.run(move |admin| async move { admin.read_layout(event_id).await });
     let layout = match layout.await? {
         Handled::Local(layout) => layout,
         Handled::Remote(response) => return Ok(response),
     };
-    let form = if positions { "-p" } else { "" };
+    let form = if positions_only { "-p" } else { "" };
     let etag = EntityTag::new_strong(format!("{}{form}", layout.etag));
     // Compare weakly, because a proxy that compresses the response weakens its ETag.
     let is_cached = match call.request.get_header() {
@@ -243,7 +243,7 @@ pub async fn layout(call: Call) -> Response {
     }
     Ok(HttpResponse::Ok()
         .insert_header(ETag(etag))
-        .json(crate::layout::view(event_id, layout.map, positions)))
+        .json(crate::layout::view(event_id, layout.map, positions_only)))
 }
 
 async fn plan(call: Call) -> Response {

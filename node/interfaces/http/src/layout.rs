@@ -35,21 +35,13 @@ pub fn view(event_id: u64, map: SeatMap, positions_only: bool) -> Layout {
     }
 }
 
-fn shape_view(
-    Shape {
-        outline,
-        label,
-        x,
-        y,
-        color,
-    }: Shape,
-) -> PlanShape {
+fn shape_view(shape: Shape) -> PlanShape {
     PlanShape {
-        outline,
-        label,
-        x,
-        y,
-        color,
+        outline: shape.outline,
+        label: shape.label,
+        x: shape.x,
+        y: shape.y,
+        color: shape.color,
     }
 }
 

@@ -73,11 +73,8 @@ struct Topics {
 impl Topics {
     fn parse(text: &str) -> Result<Topics, Problem> {
         let mut topics = Topics::default();
-        for topic in text
-            .split(',')
-            .map(str::trim)
-            .filter(|topic| !topic.is_empty())
-        {
+        let parts = text.split(',').map(str::trim);
+        for topic in parts.filter(|topic| !topic.is_empty()) {
             let invalid = || {
                 Problem::bad_request(format!(
                     "topics: {topic:?} is not a valid topic: use seats:ID, event:ID, \
@@ -136,11 +133,8 @@ async fn follow(call: Call) -> Response {
     let query: LiveQuery = call.query()?;
     let topics = Topics::parse(&query.topics)?;
     topics.check_access(&call.app.admin, &call.caller()?)?;
-    let resume_from = call
-        .request
-        .headers()
-        .get("last-event-id")
-        .and_then(|id| id.to_str().ok()?.parse().ok());
+    let last_event_id = call.request.headers().get("last-event-id");
+    let resume_from = last_event_id.and_then(|id| id.to_str().ok()?.parse().ok());
     let (permit, caller) = (changes::permit(&call)?, call.caller()?);
     let handled = call.run(move |admin| async move {
         let (feed, pending) = (stream::pending().boxed(), "retry: 1000\n\n".into());
@@ -181,10 +175,8 @@ fn message(topic: &str, revision: Option<u64>, data: &impl Serialize) -> String 
     let id = revision
         .map(|revision| format!("id: {revision}\n"))
         .unwrap_or_default();
-    format!(
-        "event: {topic}\n{id}data: {}\n\n",
-        serde_json::to_string(data).unwrap_or_default()
-    )
+    let json = serde_json::to_string(data).unwrap_or_default();
+    format!("event: {topic}\n{id}data: {json}\n\n")
 }
 
 impl Live {
@@ -226,12 +218,8 @@ impl Live {
                     }
                 },
             }
-            if !self.pending.is_empty()
-                && messages
-                    .send(std::mem::take(&mut self.pending).into())
-                    .await
-                    .is_err()
-            {
+            let pending = std::mem::take(&mut self.pending);
+            if !pending.is_empty() && messages.send(pending.into()).await.is_err() {
                 return Ok(());
             }
         }

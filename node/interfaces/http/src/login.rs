@@ -90,10 +90,8 @@ pub async fn exchange(request: HttpRequest, app: Data<AppState>, Body(body): Bod
             "grant_type must be client_credentials",
         ));
     }
-    let authorization = request
-        .headers()
-        .get(AUTHORIZATION)
-        .and_then(|value| value.to_str().ok());
+    let header = request.headers().get(AUTHORIZATION);
+    let authorization = header.and_then(|value| value.to_str().ok());
     let (client_id, secret) = authorization
         .and_then(parse_basic)
         .unwrap_or((grant.client_id, grant.client_secret));

@@ -24,10 +24,8 @@ pub(crate) struct MessageId {
 
 /// Adds the IDs to an error response, or to any JSON object if the request asks for them.
 pub(crate) fn attach(response: ServiceResponse, collector: &Collector) -> ServiceResponse {
-    let is_requested = response
-        .request()
-        .headers()
-        .contains_key(MESSAGE_IDS_HEADER);
+    let request_headers = response.request().headers();
+    let is_requested = request_headers.contains_key(MESSAGE_IDS_HEADER);
     let applies = response.headers().get(CONTENT_TYPE).is_some_and(|kind| {
         kind == "application/problem+json" || is_requested && kind == "application/json"
     });
@@ -36,7 +34,7 @@ pub(crate) fn attach(response: ServiceResponse, collector: &Collector) -> Servic
     }
     response.map_body(|_, body| match body.try_into_bytes() {
         Ok(json) => BoxBody::new(with_message_ids(&json, collector).unwrap_or(json)),
-        // A forwarded response is a stream, which the other node has extended.
+        // A forwarded response is a stream, to which the other node has already added the IDs.
         Err(stream) => stream,
     })
 }

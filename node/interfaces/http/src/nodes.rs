@@ -272,11 +272,8 @@ fn merge_group(group: &mut GroupView, view: GroupView) {
         group.members_changing = view.members_changing;
     }
     for member in view.members {
-        match group
-            .members
-            .iter_mut()
-            .find(|existing| existing.node_id == member.node_id)
-        {
+        let mut known = group.members.iter_mut();
+        match known.find(|existing| existing.node_id == member.node_id) {
             None => group.members.push(member),
             Some(existing) => {
                 let lag = existing.lag.or(member.lag);

@@ -272,11 +272,8 @@ mod tests {
     #[test]
     fn no_two_structs_share_a_name() {
         let document = document(&crate::routes::table());
-        for name in document["components"]["schemas"]
-            .as_object()
-            .unwrap()
-            .keys()
-        {
+        let schemas = document["components"]["schemas"].as_object().unwrap();
+        for name in schemas.keys() {
             // schemars tells apart types with the same name by appending a number.
             assert!(
                 !name.contains(|letter: char| letter.is_ascii_digit()),

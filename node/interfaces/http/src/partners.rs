@@ -58,8 +58,9 @@ pub async fn keys(call: Call) -> Response {
 pub async fn add_key(call: Call) -> Response {
     let key = call.json::<AddKey>()?.into_key()?;
     let operator = call.caller()?;
-    let id = call.key;
-    let added = call.run(move |admin| async move { admin.make_key(&operator, id, key).await });
+    let idempotency_key = call.key;
+    let added =
+        call.run(move |admin| async move { admin.make_key(&operator, idempotency_key, key).await });
     Ok(match added.await? {
         Handled::Local(key) => HttpResponse::Created().json(key),
         Handled::Remote(response) => response,

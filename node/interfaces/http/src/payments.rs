@@ -108,11 +108,8 @@ async fn receive(request: &HttpRequest, app: &AppState, provider: &str, body: &[
     let (provider, status) = app.admin.verify_webhook(provider, headers, body)?;
     // Staying on this worker lets webhooks cross to the main runtime in batches. Money for an unknown event goes to
     // the root group instead, which must be called from the main runtime.
-    if status
-        .payment
-        .parse()
-        .is_ok_and(|id: PaymentId| app.admin.has_event(id.event))
-    {
+    let payment = status.payment.parse::<PaymentId>();
+    if payment.is_ok_and(|id| app.admin.has_event(id.event)) {
         app.admin.record_status(&provider, status).await?;
         return Ok(HttpResponse::NoContent().finish());
     }

@@ -208,23 +208,25 @@ async fn export(
     let mut file = Export::new(format, &table.about, &table.columns)?;
     let mut first_rows = table.rows.into_iter();
     loop {
-        let rows: Vec<_> =
-            match &mut cursor {
-                _ if first_rows.len() > 0 => first_rows.by_ref().take(CHUNK_ROWS).collect(),
-                Some(cursor) if cursor.position().is_some() => cursor
-                    .step(CHUNK_ROWS)
-                    .await
-                    .map_err(|refusal| match refusal {
-                        Refusal::Problem(problem) => io::Error::other(problem),
-                        Refusal::Elsewhere { .. } => {
-                            io::Error::other("the event has moved to another node: try again")
-                        }
-                    })?,
-                _ => break,
-            };
+        let rows: Vec<_> = match &mut cursor {
+            _ if first_rows.len() > 0 => first_rows.by_ref().take(CHUNK_ROWS).collect(),
+            Some(cursor) if cursor.position().is_some() => {
+                cursor.step(CHUNK_ROWS).await.map_err(to_io_error)?
+            }
+            _ => break,
+        };
         let bytes;
         (bytes, file) = spawn_blocking(move || (file.write(&rows), file)).await?;
         send(bytes?).await?;
     }
     Ok(send(file.finish()?).await?)
+}
+
+fn to_io_error(refusal: Refusal) -> io::Error {
+    match refusal {
+        Refusal::Problem(problem) => io::Error::other(problem),
+        Refusal::Elsewhere { .. } => {
+            io::Error::other("the event has moved to another node: try again")
+        }
+    }
 }

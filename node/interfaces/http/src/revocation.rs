@@ -37,10 +37,8 @@ fn stream_until(
     if matches!(size, BodySize::None | BodySize::Sized(..LARGE_BYTES)) {
         return response;
     }
-    let is_feed = response
-        .headers()
-        .get(CONTENT_TYPE)
-        .is_some_and(|kind| kind == "text/event-stream");
+    let content_type = response.headers().get(CONTENT_TYPE);
+    let is_feed = content_type.is_some_and(|kind| kind == "text/event-stream");
     let (head, body) = response.into_parts();
     let (chunks, queue) = mpsc::channel(1);
     // The server does not poll the body of a client that has stopped reading, so a task must release its resources.
@@ -53,6 +51,7 @@ fn stream_until(
             relayed = relay(body, &chunks) => relayed,
         }
     });
+    // After the last chunk, yield the task's error if it has one.
     let failure = stream::once(async { task.await? })
         .filter_map(|end: io::Result<()>| ready(end.err().map(Err)));
     let body = ReceiverStream::new(queue).map(Ok).chain(failure);
@@ -88,11 +87,8 @@ mod tests {
             let file = || HttpResponse::Ok().body(vec![7; 3 << 20]);
             let whole = stream_until(file(), std::future::pending());
             assert_eq!(to_bytes(whole.into_body()).await.unwrap().len(), 3 << 20);
-            assert!(
-                to_bytes(stream_until(file(), ready(())).into_body())
-                    .await
-                    .is_err()
-            );
+            let revoked = stream_until(file(), ready(()));
+            assert!(to_bytes(revoked.into_body()).await.is_err());
         });
     }
 

@@ -149,6 +149,7 @@ async fn observe(
     let started = Instant::now();
     crate::aliases::rewrite(&mut request);
     let span = start_span(&request);
+    // Collect the IDs of the messages that the handler formats, so that the client can translate them.
     let collector = units::message::Collector::default();
     let handled = collector.clone().scope(async { next.call(request).await });
     let response = crate::call::recording::ensure_recorded(handled.await?).await;
@@ -159,16 +160,10 @@ async fn observe(
     let request = response.request();
     let status = response.status().as_u16();
     let method = request.method().as_str();
-    let route = request
-        .match_pattern()
-        .unwrap_or_else(|| "unknown".to_owned());
+    let route = request.match_pattern().unwrap_or_else(|| "unknown".into());
     if let Some(app) = request.app_data::<web::Data<AppState>>() {
-        app.metrics.observe_call(
-            method_label(method, status),
-            &route,
-            status,
-            started.elapsed(),
-        );
+        let (label, elapsed) = (method_label(method, status), started.elapsed());
+        app.metrics.observe_call(label, &route, status, elapsed);
     }
     if method != "GET"
         && route != check_in::REDEEM
@@ -211,14 +206,10 @@ fn finish_span(span: &CallSpan, response: &mut ServiceResponse<impl MessageBody>
     let request = response.request();
     let method = method_label(request.method().as_str(), status.as_u16());
     let route = request.match_pattern();
-    span.rename(format!(
-        "{method} {}",
-        route.as_deref().unwrap_or("unknown")
-    ));
-    span.set_attribute(
-        "http.response.status_code",
-        Value::Number(status.as_u16().into()),
-    );
+    let route = route.as_deref().unwrap_or("unknown");
+    span.rename(format!("{method} {route}"));
+    let status_code = Value::Number(status.as_u16().into());
+    span.set_attribute("http.response.status_code", status_code);
     if let Ok(parent) = HeaderValue::try_from(span.traceparent()) {
         let name = HeaderName::from_static(TRACE_HEADER);
         response.headers_mut().insert(name, parent);

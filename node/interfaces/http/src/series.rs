@@ -57,12 +57,13 @@ async fn show(call: Call) -> Response {
 }
 
 async fn create(call: Call) -> Response {
-    let (job, rule) = (Job::new(&call, true)?, call.json()?);
+    let may_forward = true;
+    let (job, rule) = (Job::new(&call, may_forward)?, call.json()?);
     call.reply(|_| job.create(rule)).await
 }
 
 async fn change(call: Call) -> Response {
-    // A forwarded change is one step of another node's job.
+    // A forwarded change is one step of another node's job, and must not be forwarded again.
     let (job, change) = (Job::new(&call, !call.is_forwarded())?, call.json()?);
     call.reply(|_| job.change(change)).await
 }
@@ -72,6 +73,7 @@ async fn change(call: Call) -> Response {
 struct Job {
     app: Arc<AppState>,
     caller: Operator,
+    /// The name and value of the header that authenticates the caller.
     credentials: (String, String),
     /// The event in the path.
     event_id: u64,
@@ -101,6 +103,7 @@ impl Job {
                 ..Default::default()
             };
             match admin.find_performance(&self.caller, original.series_id, start_ms) {
+                // The original itself is the performance on its own date.
                 _ if start_ms == original.starts_at_ms => {
                     (row.event_id, row.outcome) = (Some(self.event_id), Unchanged)
                 }
@@ -117,7 +120,8 @@ impl Job {
                 Ok(None) if start_ms < admin.now_ms() as i64 => {
                     (row.outcome, row.notes) = (Skipped, vec!["the date is in the past".into()]);
                 }
-                // The next copy would probably fail too, and leave another unfinished event.
+                // Leave the date for a later request: a dry run creates nothing, a copy after a failure would probably
+                // fail too and leave another unfinished event, and one after the deadline could time out.
                 _ if rule.dry_run || has_failed || Instant::now() >= self.deadline => {}
                 _ => {
                     let fixed_dates = rule.fixed_sale_dates;
@@ -133,13 +137,13 @@ impl Job {
     }
 
     /// Creates one performance or completes an unfinished one, and returns the outcome with notes for the caller. Sets
-    /// `created` once the event exists.
+    /// `created_event_id` once the event exists, so that it is reported even if a later step fails.
     async fn copy(
         &self,
         original: &SourceEvent,
         start_ms: i64,
         fixed_sale_dates: bool,
-        created: &mut Option<u64>,
+        created_event_id: &mut Option<u64>,
     ) -> Answer<(PerformanceOutcome, Vec<String>)> {
         let (admin, entry) = (&self.app.admin, &original.summary.entry);
         let member = admin
@@ -148,7 +152,7 @@ impl Job {
         let event_id = member.sale_id;
         // Without a creation key, the copy is already complete.
         let Ok(key) = <[u8; 16]>::try_from(&member.creation_key[..]) else {
-            *created = Some(event_id);
+            *created_event_id = Some(event_id);
             return Ok((Unchanged, Vec::new()));
         };
         // Create the event, unless an earlier attempt did. Then copy its settings, prices and policy.
@@ -163,22 +167,22 @@ impl Job {
                     .await?;
             }
         }
-        *created = Some(event_id);
+        *created_event_id = Some(event_id);
         admin
             .copy_settings(original, event_id, || self.app.make_key())
             .await?;
         let mut notes = Vec::new();
         if original.prices.is_some() || original.policy.is_some() {
             let (prices, policy) = (original.prices.clone(), original.policy.clone());
-            let files = ChangeSeries {
+            let change = ChangeSeries {
                 prices,
                 policy,
                 fixed_sale_dates,
                 ..Default::default()
             };
-            notes = self.change_one(event_id, &files).await?.1;
+            (_, notes) = self.change_one(event_id, &change).await?;
         }
-        // This comes last, because the sale may open at once.
+        // Set the sale's opening time last, because the sale may open at once. A fixed date is not shifted.
         if let Some(opens_at) = entry.sale_opens_at.as_deref() {
             let to_ms = if fixed_sale_dates {
                 original.starts_at_ms
@@ -190,11 +194,8 @@ impl Job {
                 ..Default::default()
             };
             let (key, body) = (self.app.make_key(), encode(&change)?);
-            if let Err(refusal) = admin
-                .change(&self.caller, event_id, key, change.into_change()?)
-                .boxed()
-                .await
-            {
+            let local = admin.change(&self.caller, event_id, key, change.into_change()?);
+            if let Err(refusal) = local.boxed().await {
                 self.forward(refusal, "PATCH", format!("/{event_id}"), key, body)
                     .await?;
             }
@@ -230,6 +231,7 @@ impl Job {
         Ok(result(series_id, rows, Vec::new()))
     }
 
+    /// Changes one performance, locally if possible and otherwise on the node that leads it.
     async fn change_one(
         &self,
         event_id: u64,
@@ -271,7 +273,7 @@ impl Job {
             }
             refusal => return Err(refusal),
         };
-        let hop = ForwardedRequest {
+        let request = ForwardedRequest {
             method: method.into(),
             path_and_query: format!("/v1/events{path}"),
             headers: vec![
@@ -284,18 +286,11 @@ impl Job {
         let unreachable = |failure: ForwardError| {
             Problem::new(Reason::NodeUnreachable, format!("node {node} {failure}"))
         };
-        let response = self
-            .app
-            .forward
-            .send(&address, hop)
-            .await
-            .map_err(unreachable)?;
+        let sending = self.app.forward.send(&address, request);
+        let response = sending.await.map_err(unreachable)?;
         let is_success = response.status < 300;
-        let parts: Vec<Bytes> = response
-            .into_stream()
-            .try_collect()
-            .await
-            .map_err(unreachable)?;
+        let stream = response.into_stream();
+        let parts: Vec<Bytes> = stream.try_collect().await.map_err(unreachable)?;
         let body = parts.concat();
         crate::message_ids::collect_from_peer(&body);
         if is_success {

@@ -69,23 +69,21 @@ impl Session {
         let rights = Right::ALL
             .into_iter()
             .filter(|right| caller.role.may(*right));
+        let organiser = caller.organiser.as_deref();
         Session {
-            key_id: onsale_auth::username::strip_own_suffix(
-                &caller.key_id,
-                caller.organiser.as_deref(),
-            )
-            .into(),
+            key_id: onsale_auth::username::strip_own_suffix(&caller.key_id, organiser).into(),
             name,
             has_password,
             role: caller.role.name(),
             roles: caller.role.iter().map(Role::name).collect(),
-            organiser: caller.organiser.as_deref().map(str::to_owned),
+            organiser: organiser.map(str::to_owned),
             rights: rights.map(Right::name).collect(),
         }
     }
 }
 
-/// Without `Path`, the cookie applies to `/v1` under any prefix of a proxy, if a route directly below `/v1` sets it.
+/// Formats a `Set-Cookie` value. It omits `Path`, so browsers use the directory of the request's URL. For a route
+/// directly below `/v1`, that is `/v1` with any prefix that a proxy adds.
 fn set_cookie(
     request: &HttpRequest,
     admin: &Admin,

@@ -67,14 +67,12 @@ async fn renew_link(call: Call) -> Response {
 }
 
 async fn set_password(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Response {
-    let body = secret_body(
-        &request,
-        &body,
-        "`new_password`, and either `token` or `name` with `password`",
-    )?;
+    let expected = "`new_password`, and either `token` or `name` with `password`";
+    let body = secret_body(&request, &body, expected)?;
     let admin = app.admin.clone();
     let work = app.spawn(async move { admin.set_password(body, SESSION_TTL).await });
-    session_response(&request, &app.admin, &work.await.map_err(task_failed)??.0)
+    let (token, _) = work.await.map_err(task_failed)??;
+    session_response(&request, &app.admin, &token)
 }
 
 async fn read_link(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Response {

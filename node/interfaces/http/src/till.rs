@@ -98,23 +98,15 @@ async fn join(call: Call) -> Response {
 }
 
 async fn move_cash(call: Call) -> Response {
-    let (caller, key, id, body) = (
-        cluster_caller(&call)?,
-        call.key,
-        till_id(&call)?,
-        call.json()?,
-    );
+    let (caller, key) = (cluster_caller(&call)?, call.key);
+    let (id, body) = (till_id(&call)?, call.json()?);
     call.reply(move |_| async move { sessions::move_cash(&caller, key, id, body).await })
         .await
 }
 
 async fn close(call: Call) -> Response {
-    let (caller, key, id, body) = (
-        cluster_caller(&call)?,
-        call.key,
-        till_id(&call)?,
-        call.json()?,
-    );
+    let (caller, key) = (cluster_caller(&call)?, call.key);
+    let (id, body) = (till_id(&call)?, call.json()?);
     call.reply(move |_| async move { sessions::close(&caller, key, id, body).await })
         .await
 }

@@ -102,11 +102,8 @@ impl<'a> OrderChange<'a> {
 
     /// Returns the places of the selected tickets, or that of the only ticket.
     fn selected(&self) -> Vec<u32> {
-        let submitted = self
-            .cx
-            .values("ticket")
-            .into_iter()
-            .filter_map(|place| place.parse().ok());
+        let submitted = self.cx.values("ticket").into_iter();
+        let submitted = submitted.filter_map(|place| place.parse().ok());
         let mut places: Vec<u32> = submitted.take(TICKETS_MAX).collect();
         if let ([], [only]) = (&places[..], &self.order.tickets[..]) {
             return vec![ticket_position(only)];
@@ -122,11 +119,8 @@ impl<'a> OrderChange<'a> {
         if places.is_empty() {
             return Err(Error::Invalid(self.cx.t("after.select_one").into()));
         }
-        if places.iter().any(|place| {
-            self.order
-                .ticket(*place)
-                .is_some_and(|ticket| ticket.is_given)
-        }) {
+        let mut tickets = places.iter().filter_map(|place| self.order.ticket(*place));
+        if tickets.any(|ticket| ticket.is_given) {
             return Err(Error::Invalid(self.cx.t("after.given_away").into()));
         }
         Ok(())
@@ -159,12 +153,8 @@ impl<'a> OrderChange<'a> {
         let cx = self.cx;
         let (order_id, zone) = (&self.order.link.order_id, &self.sale.event.time_zone);
         let terms = terms::for_order(cx, self.event_id, order_id, zone).await;
-        let allowed = self
-            .order
-            .details
-            .tickets
-            .iter()
-            .filter(|actions| is_allowed(actions));
+        let actions = self.order.details.tickets.iter();
+        let allowed = actions.filter(|actions| is_allowed(actions));
         let tickets: Vec<_> = allowed
             .filter_map(|actions| self.order.ticket(actions.place))
             .collect();
@@ -270,10 +260,10 @@ impl Person<'_> {
     }
 
     /// Renders the fields. Autofill is enabled only if the recipient is the browser's own user.
-    fn fields(&self, is_visitor: bool) -> Markup {
+    fn fields(&self, is_own_user: bool) -> Markup {
         let cx = self.cx;
         let field = |name: &str, label: &str| {
-            let purpose = if is_visitor && name != "document" {
+            let purpose = if is_own_user && name != "document" {
                 name
             } else {
                 "off"

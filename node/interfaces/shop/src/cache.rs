@@ -94,12 +94,8 @@ impl Cache {
                 .clone()
                 .and_then(Result::ok)
                 .filter(|_| Instant::now() < entry.usable_until);
-            (
-                entry.loading.clone(),
-                stale,
-                entry.reload_at.elapsed(),
-                entry.max_wait,
-            )
+            let overdue = entry.reload_at.elapsed();
+            (entry.loading.clone(), stale, overdue, entry.max_wait)
         };
         // If another request is reloading a value that expired only recently, do not wait for it.
         let is_loading = loading.try_lock().is_err();
@@ -217,12 +213,8 @@ mod tests {
             sleep(Duration::from_millis(delay_ms)).await;
             Ok::<_, Error>((Arc::new(result.map_err(Refusal::new)?) as Value, 1000))
         });
-        cache
-            .get(key, TTL, load)
-            .await
-            .ok()?
-            .downcast_ref()
-            .copied()
+        let value = cache.get(key, TTL, load).await.ok()?;
+        value.downcast_ref().copied()
     }
 
     #[tokio::test(start_paused = true)]

@@ -145,6 +145,7 @@ async fn perform_action(
             } else {
                 held
             };
+            // No total is negative, so a missing one counts as changed.
             let shown_total = cx.value("total").parse::<i64>().unwrap_or(-1);
             let url = cx.url(basket.path(cx));
             return match action {

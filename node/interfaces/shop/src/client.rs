@@ -122,10 +122,8 @@ impl Client {
             }
             // Nodes that are up come first, then those whose avoidance ends soonest. Healthy nodes tie, so the cursor
             // decides.
-            (
-                health.probe_at.is_some(),
-                health.avoided_until.max(Some(now)),
-            )
+            let is_down = health.probe_at.is_some();
+            (is_down, health.avoided_until.max(Some(now)))
         });
         best.expect("a client has a node")
     }

@@ -80,16 +80,9 @@ mod tests {
 
     #[test]
     fn only_a_very_dark_color_changes_in_the_dark_theme() {
-        assert!(
-            variables("#b3202c")
-                .unwrap()
-                .contains("--brand-dark:#b3202c")
-        );
-        assert!(
-            !variables("#101840")
-                .unwrap()
-                .contains("--brand-dark:#101840")
-        );
+        let [red, navy] = ["#b3202c", "#101840"].map(|color| variables(color).unwrap());
+        assert!(red.contains("--brand-dark:#b3202c"));
+        assert!(!navy.contains("--brand-dark:#101840"));
     }
 
     #[test]

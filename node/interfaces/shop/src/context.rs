@@ -81,10 +81,8 @@ impl Context {
 
     /// Returns the path and the query.
     pub fn target(&self) -> &str {
-        self.request
-            .uri
-            .path_and_query()
-            .map_or("/", |target| target.as_str())
+        let target = self.request.uri.path_and_query();
+        target.map_or("/", |target| target.as_str())
     }
 
     pub fn header(&self, name: &str) -> Option<&str> {
@@ -181,11 +179,8 @@ impl Context {
 
     /// Returns the values of the response's `Set-Cookie` headers.
     pub fn new_cookies(&self) -> Vec<String> {
-        self.request
-            .new_cookies
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .clone()
+        let cookies = self.request.new_cookies.lock();
+        cookies.unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// The prefix keeps other hosts of the same domain from setting the cookie.

@@ -38,7 +38,8 @@ pub fn renew(path: &str, secrets: &[Vec<u8>], target: Option<Target>) -> Option<
     // Opening at time 0 ignores the token's expiry.
     if let Ok(value) = keys.open(purpose, token, 0) {
         let renewed = keys.seal(purpose, &value, u64::MAX);
-        // A gift is recognised by its stored token, so a different token must refer to that one through a `GiftLink`.
+        // A gift is identified by the token that is stored with it. So if a ticket's token has changed, fall through
+        // and build a `GiftLink`, which refers to the stored one.
         if renewed == token || kind != "t" {
             return Some(format!("/{language}/{kind}/{renewed}{query}"));
         }
@@ -91,16 +92,13 @@ mod tests {
         let bought = OrderLink::new(5, &[7; 16], [3; 16]);
         let stored = path(1, bought);
         assert_eq!(renew(&stored, &[vec![1]], None), Some(path(1, bought)));
-        assert_eq!(
-            renew(&stored, &[vec![2], vec![1]], None),
-            Some(path(2, bought))
-        );
+        // After a rotation from secret 1 to 2, the link is resealed. Without secret 1, it can only be rebuilt.
+        let resealed = renew(&stored, &[vec![2], vec![1]], None);
+        assert_eq!(resealed, Some(path(2, bought)));
         assert_eq!(renew(&stored, &[vec![2]], None), None);
         let emailed = OrderLink::emailed(5, &[7; 16], 2);
-        assert_eq!(
-            renew(&stored, &[vec![2]], Some(BUYER)),
-            Some(path(2, emailed))
-        );
+        let rebuilt = renew(&stored, &[vec![2]], Some(BUYER));
+        assert_eq!(rebuilt, Some(path(2, emailed)));
         for foreign in ["/orders/8f3a", "/en/o/8f31", "/en/account", "/"] {
             assert_eq!(renew(foreign, &[vec![2]], Some(BUYER)), None);
         }

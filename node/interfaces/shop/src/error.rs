@@ -92,19 +92,13 @@ impl From<tonic::Status> for Refusal {
     fn from(status: tonic::Status) -> Refusal {
         let details = status.get_error_details();
         let info = details.error_info();
-        let violations = details
-            .bad_request()
-            .into_iter()
-            .flat_map(|bad| &bad.field_violations);
+        let bad_request = details.bad_request().into_iter();
+        let violations = bad_request.flat_map(|bad| &bad.field_violations);
         Refusal {
-            reason: info
-                .map_or(UNREACHABLE, |info| info.reason.as_str())
-                .to_owned(),
+            reason: info.map_or(UNREACHABLE, |it| it.reason.as_str()).to_owned(),
             message: status.message().to_owned(),
             metadata: info.map(|info| info.metadata.clone()).unwrap_or_default(),
-            fields: violations
-                .map(|violation| violation.field.clone())
-                .collect(),
+            fields: violations.map(|it| it.field.clone()).collect(),
             retry_after: details.retry_info().and_then(|retry| retry.retry_delay),
         }
     }

@@ -109,7 +109,8 @@ impl Context {
 
     /// Refuses a form that another site has posted, or whose key was altered.
     ///
-    /// Browsers send at least one of the two headers with every POST. Other clients cannot use a buyer's cookies.
+    /// Browsers send `Sec-Fetch-Site` or `Origin` with every POST. A request with neither is accepted, because it is
+    /// not from a browser, and so cannot use a buyer's cookies.
     pub fn check_form(&self) -> Result<(), Error> {
         let is_own = match (self.header("sec-fetch-site"), self.header("origin")) {
             (Some(site), _) => matches!(site, "same-origin" | "none"),

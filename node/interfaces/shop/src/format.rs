@@ -124,12 +124,14 @@ impl Context {
             start.trim().parse::<jiff::civil::DateTime>().ok()?;
             Some(format!("{}{start}", name(plain)))
         };
+        // A translation of the whole name takes precedence.
         let by_parts = leg().or_else(slot).filter(|_| name(raw) == raw);
         by_parts.unwrap_or_else(|| name(raw).to_owned())
     }
 
     /// Formats adjacent seats, such as `Stalls, row C, seats 4–5`.
     pub fn seats(&self, seats: &api::NamedSeats) -> String {
+        // Standing places have no seat label.
         if seats.first.is_empty() && seats.count > 1 {
             return format!("{} × {}", seats.count, seats.section);
         }

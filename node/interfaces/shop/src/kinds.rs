@@ -39,11 +39,8 @@ pub async fn picker(cx: &Context, event_id: u64) -> Result<Option<Response>, Err
         return Ok(None);
     }
     let inventory = visit::inventory(cx, &sale, None).await?;
-    let is_plain = !offer.has_groups
-        && inventory
-            .sections
-            .iter()
-            .all(|section| section.kind() == SectionKind::Single);
+    let mut kinds = inventory.sections.iter().map(|section| section.kind());
+    let is_plain = !offer.has_groups && kinds.all(|kind| kind == SectionKind::Single);
     // The seat picker handles events with only ordinary sections, its own posted form, and an explicit request for the
     // map.
     if has_map(offer, &inventory) && (is_plain || cx.is_post() || cx.has("view")) {
@@ -52,16 +49,13 @@ pub async fn picker(cx: &Context, event_id: u64) -> Result<Option<Response>, Err
     page(cx.clone()).await.map(Some)
 }
 
-/// The sections of slots and legs repeat the same seats, which makes no usable map.
+/// Returns whether a seat map can be shown. Time slots and a trip's legs repeat the same seats, so they have none.
 fn has_map(offer: &api::SaleOffer, inventory: &api::GetInventoryResponse) -> bool {
-    offer.has_seats
-        && inventory.stops.is_empty()
-        && inventory
-            .sections
-            .iter()
-            .all(|section| section.starts_ms == 0)
+    let has_slots = inventory.sections.iter().any(|it| it.starts_ms != 0);
+    offer.has_seats && inventory.stops.is_empty() && !has_slots
 }
 
+/// Shows the picker. When its form is posted, holds the chosen tickets and redirects to the checkout.
 async fn page(cx: Context) -> Reply {
     let event_id = crate::offer::from_path(&cx).await?.event.event_id;
     let visit = match PickerRequest::load(&cx, event_id).await? {
@@ -70,10 +64,7 @@ async fn page(cx: Context) -> Reply {
     };
     // The "apply" button submits a promo code. Reload the page with the buyer's choices, without holding tickets.
     if cx.is_post() && cx.has("apply") {
-        let fields = cx
-            .fields()
-            .iter()
-            .map(|(name, value)| (name.as_str(), value.as_str()));
+        let fields = (cx.fields().iter()).map(|(name, value)| (name.as_str(), value.as_str()));
         let params = fields.filter(|(name, _)| {
             name.starts_with("n.") || CHOICE_PARAMS.contains(name) || *name == "wheelchair"
         });
@@ -112,6 +103,7 @@ async fn page(cx: Context) -> Reply {
             Err(error) => problem = Some(visit.problem(error, shown_total)?),
         }
     }
+    // Nothing was held, so render the page, with the problem if there is one.
     let group = groups::explain(&visit, &inventory).await;
     let links = links(&visit, &inventory).await;
     let body = html! {
@@ -171,7 +163,8 @@ async fn links(visit: &PickerRequest, inventory: &api::GetInventoryResponse) -> 
         event_id: visit.event_id(),
         ..Default::default()
     };
-    let resale = cx.cached(request, 5).await;
+    let max_age_s = 5;
+    let resale = cx.cached(request, max_age_s).await;
     let has_resale = resale.is_ok_and(|page| !page.offers.is_empty() || !page.next.is_empty());
     let can_wait =
         offer.tickets == 0 && offer.next_batch_ms == 0 && visit.sale.event.waiting_room.is_none();
@@ -194,11 +187,8 @@ async fn hold(
     shown_total: Option<i64>,
 ) -> Result<String, Error> {
     let lines = products::lines(&visit.cx, products)?;
-    let tickets: i64 = lines
-        .iter()
-        .flat_map(|line| &line.tickets)
-        .map(|tickets| i64::from(tickets.count))
-        .sum();
+    let by_type = lines.iter().flat_map(|line| &line.tickets);
+    let tickets: i64 = by_type.map(|it| i64::from(it.count)).sum();
     let total_max = shown_total.map(|shown| shown.saturating_add(ROUNDING * (tickets - 1)));
     let selection = Selection {
         lines,

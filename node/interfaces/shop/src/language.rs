@@ -120,16 +120,11 @@ mod tests {
         let outline = |texts: &Texts| {
             let mut outline: BTreeSet<String> = texts.keys().cloned().collect();
             for (key, text) in texts {
-                let names = text
-                    .split('{')
-                    .skip(1)
-                    .filter_map(|rest| rest.split('}').next());
+                let placeholders = text.split('{').skip(1);
+                let names = placeholders.filter_map(|rest| rest.split('}').next());
                 // A singular may spell its number out.
-                outline.extend(
-                    names
-                        .filter(|name| *name != "n" || !key.ends_with(".one"))
-                        .map(|name| format!("{key} {name}")),
-                );
+                let required = names.filter(|name| *name != "n" || !key.ends_with(".one"));
+                outline.extend(required.map(|name| format!("{key} {name}")));
             }
             outline
         };
@@ -138,8 +133,7 @@ mod tests {
         }
     }
 
-    /// Returns the literal keys that the sources under `path` pass to translation methods, but that have no English
-    /// text.
+    /// Returns the literal translation keys in the sources under `path` that have no English text.
     fn missing_keys(path: &Path) -> Vec<String> {
         if path.is_dir() {
             return path

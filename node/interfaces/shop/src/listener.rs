@@ -81,6 +81,7 @@ impl Server {
                     }
                 }
             }
+            // Dropping `running` tells every connection to close after its current response.
             drop((listener, running));
             let drained = async { while connections.join_next().await.is_some() {} };
             let _ = timeout(DRAIN_TIMEOUT, drained).await;
@@ -99,10 +100,9 @@ async fn serve_connection(
     let config = server.shop().config();
     let is_proxy = address::is_trusted(peer, &config.trusted_proxies);
     let (_guard, open) = ConnectionGuard::new(server.shop().state(), address::key(peer));
-    if !is_proxy
-        && config.limit_factor > 0
-        && open > CONNECTIONS_PER_CLIENT.saturating_mul(config.limit_factor)
-    {
+    // A trusted proxy carries many clients, and a `limit_factor` of 0 turns the limit off.
+    let is_limited = !is_proxy && config.limit_factor > 0;
+    if is_limited && open > CONNECTIONS_PER_CLIENT.saturating_mul(config.limit_factor) {
         return;
     }
     let _ = stream.set_nodelay(true);

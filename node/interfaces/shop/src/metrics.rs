@@ -11,8 +11,8 @@ use prometheus::{
 use crate::error::Error;
 use crate::health::Problem;
 
-const CLASSES: [&str; 4] = ["2xx", "3xx", "4xx", "5xx"];
-const SECONDS: [f64; 6] = [0.01, 0.05, 0.25, 1.0, 2.5, 10.0];
+const STATUS_CLASSES: [&str; 4] = ["2xx", "3xx", "4xx", "5xx"];
+const LATENCY_BUCKETS_S: [f64; 6] = [0.01, 0.05, 0.25, 1.0, 2.5, 10.0];
 const STEPS: [&str; 4] = ["basket", "checkout", "payment", "confirmation"];
 const OUTCOMES: [&str; 4] = ["ok", "refused", "busy", "failed"];
 
@@ -43,6 +43,7 @@ impl Outcome {
             Ok(_) => Outcome::Ok,
             Err(Error::Internal(_)) => Outcome::Failed,
             Err(Error::Refused(refusal)) => match refusal.reason.as_str() {
+                // With `breaker`, BUSY means that a payment provider is suspended, not that the engine is overloaded.
                 "BUSY" | "RATE_LIMITED" if refusal.get("breaker").is_empty() => Outcome::Busy,
                 "FORBIDDEN" | "KEY_EXPIRED" | "KEY_FROM_FUTURE" | "NO_MASTER_KEY"
                 | "OTHER_MASTER_KEY" | "UPGRADE_UNFINISHED" => Outcome::Failed,
@@ -57,7 +58,7 @@ impl Outcome {
 pub struct Metrics {
     can_sell: IntGauge,
     problems: [(Problem, IntGauge); Problem::ALL.len()],
-    responses: [IntCounter; CLASSES.len()],
+    responses: [IntCounter; STATUS_CLASSES.len()],
     requests: IntCounterVec,
     seconds: HistogramVec,
     steps: [[IntCounter; OUTCOMES.len()]; STEPS.len()],
@@ -68,7 +69,7 @@ pub struct Metrics {
 pub struct RouteSeries {
     method: &'static str,
     route: &'static str,
-    requests: [OnceLock<IntCounter>; CLASSES.len()],
+    requests: [OnceLock<IntCounter>; STATUS_CLASSES.len()],
     seconds: OnceLock<Histogram>,
 }
 
@@ -124,7 +125,7 @@ impl Metrics {
             )?,
             problems: Problem::ALL
                 .map(|problem| (problem, problems.with_label_values(&[problem.name]))),
-            responses: CLASSES.map(|class| responses.with_label_values(&[class])),
+            responses: STATUS_CLASSES.map(|class| responses.with_label_values(&[class])),
             requests: register_int_counter_vec_with_registry!(
                 "onsale_shop_requests_total",
                 "Completed requests to the shop, by route and status class.",
@@ -135,17 +136,17 @@ impl Metrics {
                 "onsale_shop_request_seconds",
                 "Time to produce a response that was not in the page cache, in seconds.",
                 &["method", "route"],
-                SECONDS.to_vec(),
+                LATENCY_BUCKETS_S.to_vec(),
                 registry
             )?,
             steps: STEPS
                 .map(|step| OUTCOMES.map(|outcome| steps.with_label_values(&[step, outcome]))),
             calls,
         };
-        metrics
-            .requests
-            .with_label_values(&["other", "other", "5xx"]);
-        metrics.seconds.with_label_values(&["other", "other"]);
+        // Likewise, export the metrics by route before the first request.
+        let (requests, seconds) = (&metrics.requests, &metrics.seconds);
+        requests.with_label_values(&["other", "other", "5xx"]);
+        seconds.with_label_values(&["other", "other"]);
         metrics.set_problem(Some(Problem::STARTING));
         Ok(metrics)
     }
@@ -166,7 +167,7 @@ impl Metrics {
     pub fn count_response(&self, series: &RouteSeries, status: u16) {
         let class = usize::from(status / 100).clamp(2, 5) - 2;
         self.responses[class].inc();
-        let labels = [series.method, series.route, CLASSES[class]];
+        let labels = [series.method, series.route, STATUS_CLASSES[class]];
         series.requests[class]
             .get_or_init(|| self.requests.with_label_values(&labels))
             .inc();
@@ -205,11 +206,8 @@ mod tests {
             ("API_KEY_INVALID", Outcome::Failed),
             ("OTHER_MASTER_KEY", Outcome::Failed),
         ] {
-            assert_eq!(
-                Outcome::from_result::<()>(&Err(Refusal::new(reason).into())),
-                outcome,
-                "{reason}"
-            );
+            let actual = Outcome::from_result::<()>(&Err(Refusal::new(reason).into()));
+            assert_eq!(actual, outcome, "{reason}");
         }
     }
 }

@@ -74,12 +74,8 @@ impl Sale {
 
     /// Returns whether every ticket on public sale costs nothing.
     pub fn is_free(&self) -> bool {
-        let mut prices = self
-            .offer
-            .categories
-            .iter()
-            .flat_map(|it| &it.prices)
-            .peekable();
+        let categories = self.offer.categories.iter();
+        let mut prices = categories.flat_map(|it| &it.prices).peekable();
         prices.peek().is_some()
             && prices.all(|it| it.total == 0 && it.sections.iter().all(|it| it.total == 0))
     }
@@ -98,19 +94,15 @@ impl Sale {
             .map_or_else(|| humanize(id), str::to_owned)
     }
 
-    /// Returns a ticket type's name from the listing or the price list, or else its ID as a word.
+    /// Returns a ticket type's name in `language` from the listing or the price list. Falls back to its name in another
+    /// language, and then to its humanized ID. A name that only repeats the ID counts as missing.
     pub fn type_name(&self, language: Language, id: &str) -> String {
-        let kind = self
-            .offer
-            .ticket_types
-            .iter()
-            .find(|kind| kind.ticket_type.eq_ignore_ascii_case(id));
+        let mut types = self.offer.ticket_types.iter();
+        let kind = types.find(|kind| kind.ticket_type.eq_ignore_ascii_case(id));
         let names = kind.map_or(&[][..], |kind| &kind.names);
-        let own = names.iter().find(|name| language.matches(&name.language));
-        if let Some(name) = self
-            .listed_name(language, id)
-            .or(own.map(|own| own.name.as_str()).filter(|name| *name != id))
-        {
+        let local = names.iter().find(|name| language.matches(&name.language));
+        let local = local.map(|it| it.name.as_str()).filter(|name| *name != id);
+        if let Some(name) = self.listed_name(language, id).or(local) {
             return name.to_owned();
         }
         let other = names
@@ -133,7 +125,7 @@ impl Sale {
         Some(in_section.map_or(price.total, |it| it.total))
     }
 
-    /// Returns the lowest price of the other ticket types, if it is below the advertised price.
+    /// Returns the cheapest concession (any ticket type after a category's first), if it is below the advertised price.
     pub fn concession(&self) -> Option<&api::AllInPrice> {
         let advertised = self.event.prices.as_ref()?.all_in_least;
         let categories = self.offer.categories.iter();
@@ -161,12 +153,8 @@ impl Sale {
 pub fn humanize(id: &str) -> String {
     let words = id.replace(['-', '_'], " ");
     let mut chars = words.chars();
-    let first = chars.next();
-    first
-        .into_iter()
-        .flat_map(char::to_uppercase)
-        .chain(chars)
-        .collect()
+    let initial = chars.next().into_iter().flat_map(char::to_uppercase);
+    initial.chain(chars).collect()
 }
 
 pub fn picture_path(event_id: u64, upload_id: &str) -> String {
@@ -175,16 +163,10 @@ pub fn picture_path(event_id: u64, upload_id: &str) -> String {
 
 /// Lists each category with its all-in prices, what is left of it, and the next price rise.
 pub fn price_table(cx: &Context, sale: &Sale) -> Markup {
-    let priced = sale
-        .offer
-        .categories
-        .iter()
-        .filter(|category| !category.prices.is_empty());
-    let order_fee = priced
-        .clone()
-        .map(|category| category.prices[0].order_fees)
-        .max()
-        .unwrap_or(0);
+    let categories = sale.offer.categories.iter();
+    let priced = categories.filter(|category| !category.prices.is_empty());
+    let order_fees = priced.clone().map(|category| category.prices[0].order_fees);
+    let order_fee = order_fees.max().unwrap_or(0);
     html! {
         ul.list {
             @for category in priced.clone().take(CATEGORIES_MAX) { (category_row(cx, sale, category)) }
@@ -204,7 +186,7 @@ fn category_row(cx: &Context, sale: &Sale, category: &api::CategoryOffer) -> Mar
         most if most == price.total => sale.money(cx, most),
         _ => cx.tf("offer.from", &[("price", &sale.money(cx, price.total))]),
     };
-    let may_return =
+    let may_restock =
         sale.offer.next_batch_ms > 0 || event.seats.as_ref().is_some_and(|seats| seats.held > 0);
     let color = category
         .color
@@ -219,7 +201,7 @@ fn category_row(cx: &Context, sale: &Sale, category: &api::CategoryOffer) -> Mar
                         b { (cx.name(event, &category.name)) } " "
                         @if category.add_on { (ui::badge(Tone::Info, cx.t("offer.add_on"))) " " }
                         @if event.phase() != api::EventPhase::Announced {
-                            @if category.tickets == 0 && may_return {
+                            @if category.tickets == 0 && may_restock {
                                 (ui::badge(Tone::Warning, cx.t("offer.none_now")))
                             } @else if category.tickets == 0 {
                                 (ui::badge(Tone::Danger, cx.t("offer.sold_out")))
@@ -249,11 +231,8 @@ fn category_row(cx: &Context, sale: &Sale, category: &api::CategoryOffer) -> Mar
 fn price_rise(cx: &Context, sale: &Sale, price: &api::AllInPrice) -> Option<String> {
     let time = |at_ms: u64| cx.date_time(at_ms, &sale.event.time_zone);
     let Some(tier) = &price.tier else {
-        let kind = sale
-            .offer
-            .ticket_types
-            .iter()
-            .find(|kind| kind.ticket_type == price.ticket_type)?;
+        let mut types = sale.offer.ticket_types.iter();
+        let kind = types.find(|kind| kind.ticket_type == price.ticket_type)?;
         let name = sale.type_name(cx.language(), &kind.ticket_type);
         return (kind.until_ms > 0).then(|| {
             cx.tf(

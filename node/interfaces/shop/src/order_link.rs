@@ -151,14 +151,15 @@ impl GiftLink {
                 event_id,
                 order_id: order_id.try_into().unwrap_or_default(),
                 place,
-                // No ticket has this generation, so the link ends when the gift is passed on.
+                // No ticket has this generation. The link is valid only while `stored` matches the recipient's link, so
+                // it stops working when the gift is passed on.
                 generation: u32::MAX,
             },
             stored: GiftLink::hash(stored_url),
         }
     }
 
-    /// Returns the path of a gift in its recipient's list.
+    /// Returns the path of a gift: its stored link if that can still be unsealed, or else this replacement.
     pub fn path(&self, cx: &Context, stored_url: &str) -> String {
         let token = last_segment(stored_url);
         if cx.unseal::<TicketLink>("ticket", token).is_ok() {
@@ -200,12 +201,12 @@ impl Order {
         let link = newest.map_or(presented, |newest| {
             newest.related(event_id, &presented.order_id)
         });
-        // Staff cannot make a new link, so after they change the address, only a sign-in opens the order.
+        // When staff change the email address, no replacement link is stored, so only a sign-in opens the order.
         let needs_sign_in = link.revision < details.email_changes;
         let is_owner = (link.belongs_to_browser(cx) && !needs_sign_in)
             || sign_in::email(cx)
                 .is_some_and(|email| sign_in::normalize_email(&contact.mail) == Some(email));
-        // An erasure removes the newest link and the address, but not the count of changes.
+        // Old links stay invalid after an erasure: it removes `newest`, but `email_changes` still requires a sign-in.
         if (needs_sign_in || newest.is_some()) && !is_owner {
             return Err(Error::Invalid(cx.t("orders.replaced_link").into()));
         }
@@ -241,12 +242,9 @@ impl Order {
     }
 
     pub fn actions(&self, place: u32) -> api::TicketActions {
-        self.details
-            .tickets
-            .iter()
-            .find(|ticket| ticket.place == place)
-            .cloned()
-            .unwrap_or_default()
+        let mut tickets = self.details.tickets.iter();
+        let actions = tickets.find(|ticket| ticket.place == place);
+        actions.cloned().unwrap_or_default()
     }
 
     pub fn money(&self, cx: &Context, amount: i64) -> String {
@@ -266,7 +264,7 @@ impl Order {
     }
 }
 
-/// Returns the tickets at these places, or all. The list is empty if they have left the order.
+/// Returns the tickets at these places, or all if `places` is empty. Returns none if they have left the order.
 pub async fn tickets(
     cx: &Context,
     event_id: u64,
@@ -309,11 +307,8 @@ pub fn ticket_title(cx: &Context, event: &api::Event, ticket: &api::Ticket) -> S
     });
     seat.section = cx.section(event, section);
     let stops = trip.map(|trip| {
-        format!(
-            "{} → {} · ",
-            cx.name(event, &trip.from_stop),
-            cx.name(event, &trip.to_stop)
-        )
+        let from = cx.name(event, &trip.from_stop);
+        format!("{from} → {} · ", cx.name(event, &trip.to_stop))
     });
     stops.unwrap_or_default() + &cx.seats(&seat)
 }

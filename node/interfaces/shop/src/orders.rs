@@ -59,9 +59,8 @@ fn back_to_order(cx: &Context, order: &Order) -> Markup {
 
 /// Returns the label and the explanation for an order without tickets.
 fn no_tickets_texts(cx: &Context, order: &api::GetOrderResponse) -> Option<[&'static str; 2]> {
-    let name = order
-        .ending()
-        .as_str_name()
+    let ending = order.ending().as_str_name();
+    let name = ending
         .trim_start_matches("ORDER_ENDING_")
         .to_ascii_lowercase();
     let texts = ["label", "text"].map(|part| {

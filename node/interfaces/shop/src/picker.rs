@@ -165,11 +165,10 @@ impl Form<'_> {
         }
         let mut tables = Vec::new();
         if self.sale.offer.has_inventory {
-            let inventory = self.cx.inventory(self.picker.event_id, 2).await.ok()?;
-            let found = inventory
-                .sections
-                .iter()
-                .filter(|offer| offer.kind() == api::SectionKind::Tables);
+            let (event_id, max_age_s) = (self.picker.event_id, 2);
+            let inventory = self.cx.inventory(event_id, max_age_s).await.ok()?;
+            let sections = inventory.sections.iter();
+            let found = sections.filter(|offer| offer.kind() == api::SectionKind::Tables);
             tables.extend(found.map(|offer| offer.section));
         }
         Some(Seats {

@@ -37,11 +37,8 @@ async fn fetch(cx: &Context, event_id: u64) -> Result<(Plan, usize), Error> {
         size_bytes += bytes.len();
         let mut page = api::SeatMap::decode(bytes)
             .map_err(|error| Error::Internal(format!("cannot decode the seat map: {error}")))?;
-        for row in page
-            .sections
-            .iter_mut()
-            .flat_map(|section| &mut section.rows)
-        {
+        // Drop the GUIDs and spare capacity, to keep the cached plan small.
+        for row in page.sections.iter_mut().flat_map(|it| &mut it.rows) {
             row.seats.shrink_to_fit();
             row.seats
                 .iter_mut()

@@ -87,7 +87,7 @@ pub fn registered_guests(cx: &Context, event_id: u64, buyer: &[u8]) -> Vec<api::
     entry.map(|entry| entry.holders("")).unwrap_or_default()
 }
 
-/// Claims the visitor's pass. The place comes from the parameter `place`, or else from the cookie.
+/// Claims the visitor's pass. Their queue token comes from the parameter `place`, or else from the cookie.
 pub async fn gate(cx: &Context, event_id: u64) -> Result<Gate, Error> {
     if cx.event(event_id).await?.waiting_room.is_none() {
         return Ok(Gate::Open(None));
@@ -107,10 +107,10 @@ pub async fn gate(cx: &Context, event_id: u64) -> Result<Gate, Error> {
     }
     let request = api::ClaimRequest {
         event_id,
-        visitor: entry.key(),
+        visitor: entry.visitor_key(),
     };
     let pass = match cx.call(request).await {
-        // The names of an earlier place do not carry over to a new one.
+        // Binding names belong to one queue number, so they do not count for a pass with another number.
         Ok(pass) if !is_binding || pass.number == entry.number => pass,
         Err(refusal) if refusal.is_unavailable() => return Err(refusal.into()),
         _ => return Ok(Gate::Queue(cx.url(entry.exact_status_path(cx)))),

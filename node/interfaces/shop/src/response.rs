@@ -94,6 +94,7 @@ impl Response {
 
     /// Finishes a response for one visitor.
     pub fn finish_private(mut self, request: &HeaderMap, cookies: &[String]) -> HttpResponse {
+        // A response without its own caching rule is personal, so keep it out of search engines.
         if !self.headers.contains_key(header::CACHE_CONTROL) {
             self.headers
                 .insert("x-robots-tag", HeaderValue::from_static("noindex"));
@@ -122,21 +123,13 @@ impl Response {
     }
 
     fn add_defaults(&mut self, cache_control: &str) {
+        let fixed = HeaderValue::from_static;
         for (name, value) in [
             (header::CACHE_CONTROL, header_value(cache_control)),
-            (
-                header::CONTENT_SECURITY_POLICY,
-                HeaderValue::from_static(FILE_POLICY),
-            ),
-            (
-                header::REFERRER_POLICY,
-                HeaderValue::from_static("same-origin"),
-            ),
-            (header::VARY, HeaderValue::from_static("accept-encoding")),
-            (
-                header::X_CONTENT_TYPE_OPTIONS,
-                HeaderValue::from_static("nosniff"),
-            ),
+            (header::CONTENT_SECURITY_POLICY, fixed(FILE_POLICY)),
+            (header::REFERRER_POLICY, fixed("same-origin")),
+            (header::VARY, fixed("accept-encoding")),
+            (header::X_CONTENT_TYPE_OPTIONS, fixed("nosniff")),
         ] {
             self.headers.entry(name).or_insert(value);
         }

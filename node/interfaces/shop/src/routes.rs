@@ -13,7 +13,7 @@ use crate::response::Reply;
 pub struct Routes(Vec<Route>);
 
 pub struct Route {
-    /// Stands for the path in logs, because a path may contain a token.
+    /// Logged instead of the path, because a path may contain a token.
     pub pattern: &'static str,
     pub kind: Kind,
     /// Its position in [`Routes::series`].
@@ -86,14 +86,11 @@ impl Routes {
         let (language, path) = split_language(path);
         let actual = segments(path);
         let matching = self.0.iter().filter(|route| {
+            let mut pairs = route.segments.iter().zip(&actual);
             route.segments.len() == actual.len()
                 && (route.kind == Kind::Post) == is_post
                 && route.pattern.starts_with('^') == language.is_none()
-                && route
-                    .segments
-                    .iter()
-                    .zip(&actual)
-                    .all(|(expected, actual)| expected.starts_with('{') || expected == actual)
+                && pairs.all(|(expected, actual)| expected.starts_with('{') || expected == actual)
         });
         matching.min_by_key(|route| route.pattern.matches('{').count())
     }
@@ -102,11 +99,8 @@ impl Routes {
 impl Route {
     /// Returns the parameters in a path that matches this route.
     pub fn params(&self, path: &str) -> Vec<(&'static str, String)> {
-        let pairs = self
-            .segments
-            .iter()
-            .copied()
-            .zip(segments(split_language(path).1));
+        let (_, path) = split_language(path);
+        let pairs = self.segments.iter().copied().zip(segments(path));
         pairs
             .filter_map(|(name, value)| {
                 Some((name.strip_prefix('{')?.strip_suffix('}')?, value.to_owned()))

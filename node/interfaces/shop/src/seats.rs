@@ -29,6 +29,7 @@ async fn tickets(cx: Context) -> Reply {
         // A buyer who adds to a basket has already passed the waiting room.
         Gate::Queue(_) => None,
     };
+    // Special kinds of event, such as those with time slots, have their own picker.
     if let Some(response) = kinds::picker(&cx, event_id).await? {
         return Ok(response);
     }
@@ -36,6 +37,7 @@ async fn tickets(cx: Context) -> Reply {
         return show(&cx, &sale, pass, None).await;
     }
     let choice = Choice::read(&cx);
+    // A post without tickets only changes the view, so show the page again with that choice in its URL.
     if choice.lines().is_empty() {
         return Ok(Response::redirect(
             &choice.url(&link(&cx, event_id, "tickets")),
@@ -141,17 +143,17 @@ async fn show(cx: &Context, sale: &Sale, pass: Option<Pass>, failure: Option<Fai
     };
     let resale = cx.cached(request, 5).await;
     let has_resale = resale.is_ok_and(|page| !page.offers.is_empty() || !page.next.is_empty());
-    let has_places = offer.has_inventory && standing_areas(offer).next().is_some();
+    let has_standing = offer.has_inventory && standing_areas(offer).next().is_some();
     let content = html! {
         (ui::event_header(cx, event))
         h1.sr-only[!is_adding] { (title) }
         @if let Some(failure) = &failure { (ui::notice(Tone::Danger, failure.message.as_str())) }
         @if !held.is_empty() { (ui::notice(Tone::Info, cx.t("seats.replaces"))) }
         (body)
-        @if is_adding || has_places || has_resale {
+        @if is_adding || has_standing || has_resale {
             div.row {
                 @if is_adding { a.button href=(cx.url(format!("/c/{basket}"))) { (cx.t("seats.back_to_basket")) } }
-                @if has_places { a.button href=(link(cx, event_id, "places")) { (cx.t("kinds.standing_link")) } }
+                @if has_standing { a.button href=(link(cx, event_id, "places")) { (cx.t("kinds.standing_link")) } }
                 @if has_resale { a.button href=(link(cx, event_id, "resale")) { (cx.t("seats.resale")) } }
             }
         }

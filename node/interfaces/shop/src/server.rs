@@ -173,12 +173,12 @@ impl Server {
             (_, Err(status)) => Ok(error_page::unreadable(&cx, status).await),
             (None, _) => nearest_page(&cx, self.0.routes),
             (Some(route), _) => match route.kind {
-                Kind::Public { ttl_s } => match self.public(&cx, &head, route, ttl_s).await {
+                Kind::Public { ttl_s } => match self.serve_public(&cx, &head, route, ttl_s).await {
                     Ok(value) => return cached(&value).page.to_http(&head.headers),
                     Err(error) => Err(error),
                 },
-                Kind::Private => private(&cx, route).await,
-                Kind::Post => self.post(&cx, route).await,
+                Kind::Private => serve_private(&cx, route).await,
+                Kind::Post => self.serve_post(&cx, route).await,
             },
         };
         let response = match reply {
@@ -231,7 +231,7 @@ impl Server {
         Context::new(self.shop().clone(), request)
     }
 
-    async fn public(
+    async fn serve_public(
         &self,
         visitor: &Context,
         head: &Parts,
@@ -257,12 +257,13 @@ impl Server {
         Ok(page)
     }
 
-    async fn post(&self, cx: &Context, route: &'static Route) -> Reply {
+    async fn serve_post(&self, cx: &Context, route: &'static Route) -> Reply {
         cx.check_form()?;
         cx.check_rate_limit(&FORMS, &cx.client_key(), 1)?;
         let permit = self.0.posts.clone().try_acquire_owned();
         let permit = permit.map_err(|_| Refusal::new("BUSY"))?;
         let handler = run(route, cx.clone());
+        // Run the handler in its own task, so that a dropped connection cannot cancel it halfway.
         let task = tokio::spawn(async move {
             let _permit = permit;
             handler.await
@@ -271,7 +272,7 @@ impl Server {
     }
 }
 
-async fn private(cx: &Context, route: &Route) -> Reply {
+async fn serve_private(cx: &Context, route: &Route) -> Reply {
     cx.check_rate_limit(&PAGES, &cx.client_key(), 1)?;
     run(route, cx.clone()).await
 }
@@ -303,15 +304,18 @@ fn drop_unused_query(head: &mut Parts, route: &Route) {
     }
 }
 
-/// Redirects a path that lacks its language, and the address of a form to the page above it.
+/// Handles a request that matches no route. A path without a language prefix is redirected to the prefixed one, and a
+/// GET of a POST-only path to its nearest parent page.
 fn nearest_page(cx: &Context, routes: &Routes) -> Reply {
-    if !cx.is_post() && routes.find(&cx.url(cx.path()), false).is_some() {
+    let has_page = |path: &str| routes.find(path, false).is_some();
+    if !cx.is_post() && has_page(&cx.url(cx.path())) {
         return cx.redirect(cx.target());
     }
-    if routes.find(cx.path(), true).is_some() {
+    let accepts_post = routes.find(cx.path(), true).is_some();
+    if accepts_post {
         let mut path = cx.path();
         while let Some((parent, _)) = path.rsplit_once('/') {
-            if routes.find(parent, false).is_some() {
+            if has_page(parent) {
                 return Ok(Response::redirect(parent));
             }
             path = parent;

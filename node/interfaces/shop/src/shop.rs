@@ -160,11 +160,8 @@ impl Shop {
         &self,
         requests: mpsc::Receiver<R>,
     ) -> Result<Stream<R::Response>, Refusal> {
-        let requests = Requests(
-            ReceiverStream::new(requests)
-                .map(|request| Bytes::from(request.encode_to_vec()))
-                .boxed(),
-        );
+        let encode = |request: R| Bytes::from(request.encode_to_vec());
+        let requests = Requests(ReceiverStream::new(requests).map(encode).boxed());
         Ok(Stream::new(self.0.client.open(R::METHOD, requests).await?))
     }
 
@@ -202,16 +199,9 @@ impl Shop {
     }
 
     /// Takes `cost` from the allowance of `key`.
-    pub fn check_rate_limit(
-        &self,
-        check_rate_limit: &Limit,
-        key: &[u8],
-        cost: u32,
-    ) -> Result<(), Error> {
-        self.0
-            .limiter
-            .charge(check_rate_limit, key, cost.into())
-            .map_err(Error::TooMany)
+    pub fn check_rate_limit(&self, limit: &Limit, key: &[u8], cost: u32) -> Result<(), Error> {
+        let charged = self.0.limiter.charge(limit, key, cost.into());
+        charged.map_err(Error::TooMany)
     }
 
     pub fn refund_limit(&self, limit: &Limit, key: &[u8], cost: u32) {
@@ -251,6 +241,7 @@ fn uuid_v7(timestamp: &[u8], random: &[u8]) -> Bytes {
     for (byte, time) in key.iter_mut().zip(timestamp).take(6) {
         *byte = *time;
     }
+    // Set the UUID's version and variant bits.
     key[6] = 0x70 | (key[6] & 0x0f);
     key[8] = 0x80 | (key[8] & 0x3f);
     key.into()
@@ -282,8 +273,6 @@ pub fn now_ms() -> u64 {
     if let Some(clock) = HOST_CLOCK.get() {
         return (clock.now_ms)();
     }
-    SystemTime::UNIX_EPOCH
-        .elapsed()
-        .unwrap_or_default()
-        .as_millis() as u64
+    let since_epoch = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
+    since_epoch.as_millis() as u64
 }

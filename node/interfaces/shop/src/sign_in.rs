@@ -50,11 +50,8 @@ pub fn half_width(c: char) -> char {
 
 /// Returns an address in the form by which the engine compares it. The engine validates it fully.
 pub fn normalize_email(typed: &str) -> Option<String> {
-    let address: String = typed
-        .trim()
-        .chars()
-        .map(|c| half_width(c).to_ascii_lowercase())
-        .collect();
+    let chars = typed.trim().chars().map(half_width);
+    let address: String = chars.map(|c| c.to_ascii_lowercase()).collect();
     let (name, host) = address.split_once('@')?;
     let is_valid = address.len() <= ADDRESS_BYTES_MAX
         && !name.is_empty()
@@ -69,10 +66,8 @@ pub fn normalize_email(typed: &str) -> Option<String> {
 pub fn mailbox_key(email: &str) -> String {
     let email = normalize_email(email).unwrap_or_default().to_lowercase();
     let (name, host) = email.split_once('@').unwrap_or_default();
-    format!(
-        "{}@{host}",
-        name.split('+').next().unwrap_or_default().replace('.', "")
-    )
+    let untagged = name.split('+').next().unwrap_or_default();
+    format!("{}@{host}", untagged.replace('.', ""))
 }
 
 /// Returns the ID that joins a buyer's contact and ticket holders, so that an export or erasure finds them together.

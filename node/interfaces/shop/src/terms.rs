@@ -14,7 +14,8 @@ pub async fn for_event(cx: &Context, event_id: u64, zone: &str) -> Markup {
         event_id,
         ..Default::default()
     };
-    let terms = cx.cached(request, 5).await;
+    let max_age_s = 5;
+    let terms = cx.cached(request, max_age_s).await;
     render(cx, event_id, terms.as_deref(), zone).await
 }
 
@@ -36,7 +37,7 @@ pub async fn for_order(cx: &Context, event_id: u64, order_id: &[u8], zone: &str)
     read(cx, request, zone).await
 }
 
-/// Leaves out the refund tiers of the date, which apply only to single tickets.
+/// Renders a season ticket's terms. It omits the event's refund tiers, which apply only to single tickets.
 pub async fn for_season_order(cx: &Context, event_id: u64, order_id: Bytes, zone: &str) -> Markup {
     let request = api::GetTermsRequest {
         event_id,
@@ -88,21 +89,13 @@ async fn render(
         is_free = sale.is_free() && tiers.all(|tier| tier.refund.unwrap_or(0) == 0);
         // Types that are not on public sale stay unnamed.
         for public in &sale.offer.ticket_types {
-            if is_event_wide
-                && terms
-                    .final_ticket_types
-                    .iter()
-                    .any(|id| id.eq_ignore_ascii_case(&public.ticket_type))
-            {
+            let is_same_type = |id: &String| id.eq_ignore_ascii_case(&public.ticket_type);
+            if is_event_wide && terms.final_ticket_types.iter().any(is_same_type) {
                 final_types.push(sale.type_name(cx.language(), &public.ticket_type));
             }
         }
-        let prices: Vec<_> = sale
-            .offer
-            .categories
-            .iter()
-            .flat_map(|category| &category.prices)
-            .collect();
+        let categories = sale.offer.categories.iter();
+        let prices: Vec<_> = categories.flat_map(|it| &it.prices).collect();
         // Mention fees unless there are certainly none. Postage for paper tickets counts as one.
         has_fees = !sale.offer.paper_carriers.is_empty()
             || prices.is_empty()
@@ -228,10 +221,8 @@ impl Writer<'_> {
 
     fn deadline(&self, tier: &api::RefundTier) -> String {
         let cx = self.cx;
-        match (
-            tier.until_ms,
-            tier.before_ms.map(|before_ms| before_ms.div_ceil(60_000)),
-        ) {
+        let minutes_before_start = tier.before_ms.map(|ms| ms.div_ceil(60_000));
+        match (tier.until_ms, minutes_before_start) {
             (_, None) => cx.t("terms.until_end").into(),
             (Some(until_ms), _) => cx.tf(
                 "terms.until",

@@ -3,6 +3,7 @@
 use crate::offer::Sale;
 use crate::prelude::*;
 
+const INVENTORY_TTL_S: u64 = 1;
 const DAY_MS: i64 = 24 * 3_600_000;
 
 /// Returns the time at a stop, with its date if the train has run past midnight.
@@ -23,22 +24,17 @@ pub fn time(
 
 /// Returns "Kassel 08:37 → Mannheim 10:46", if the line has a timetable.
 pub async fn trip_times(cx: &Context, event: &api::Event, trip: &api::Trip) -> Option<String> {
-    let line = cx.inventory(event.event_id, 1).await.ok()?;
+    let line = cx.inventory(event.event_id, INVENTORY_TTL_S).await.ok()?;
     let label = |name: &str| {
         let stop = line.stops.iter().position(|stop| stop == name)?;
-        Some(format!(
-            "{} {}",
-            cx.name(event, name),
-            time(cx, event, &line, stop)?
-        ))
+        let stop_name = cx.name(event, name);
+        Some(format!("{stop_name} {}", time(cx, event, &line, stop)?))
     };
-    Some(format!(
-        "{} → {}",
-        label(&trip.from_stop)?,
-        label(&trip.to_stop)?
-    ))
+    let (from, to) = (label(&trip.from_stop)?, label(&trip.to_stop)?);
+    Some(format!("{from} → {to}"))
 }
 
+/// Returns when the train calls at a stop. Without a timetable, only the first stop has a time: the event's start.
 pub fn stop_ms(event: &api::Event, line: &api::GetInventoryResponse, stop: usize) -> Option<i64> {
     let minutes = line.stop_minutes.get(stop).or((stop == 0).then_some(&0))?;
     (event.starts_at_ms != 0).then(|| event.starts_at_ms + i64::from(*minutes) * 60_000)
@@ -47,18 +43,14 @@ pub fn stop_ms(event: &api::Event, line: &api::GetInventoryResponse, stop: usize
 /// Returns the event with the times of a hold's days, slots or departure, if it has any.
 pub async fn at_held_time(cx: &Context, sale: &Sale, hold: &api::GetHoldResponse) -> api::Event {
     let entries = hold.tickets.iter().filter_map(|ticket| ticket.entry);
-    let mut event = spanning(
-        &sale.event,
-        entries.map(|entry| entry_times(&sale.event, entry)),
-    );
+    let periods = entries.map(|entry| entry_times(&sale.event, entry));
+    let mut event = spanning(&sale.event, periods);
     if sale.offer.has_inventory
-        && let Ok(inventory) = cx.inventory(event.event_id, 1).await
+        && let Ok(inventory) = cx.inventory(event.event_id, INVENTORY_TTL_S).await
     {
         let departure = hold.trip.as_ref().and_then(|trip| {
-            let stop = inventory
-                .stops
-                .iter()
-                .position(|it| *it == trip.from_stop)?;
+            let stops = &inventory.stops;
+            let stop = stops.iter().position(|it| *it == trip.from_stop)?;
             stop_ms(&sale.event, &inventory, stop)
         });
         let slots = inventory.sections.iter().filter(|slot| {
@@ -66,6 +58,7 @@ pub async fn at_held_time(cx: &Context, sale: &Sale, hold: &api::GetHoldResponse
         });
         let times = slots.map(|slot| slot.starts_ms as i64).chain(departure);
         if let Some((first, last)) = times.clone().min().zip(times.max()) {
+            // Slots and departures have no end time, so the period ends 1 ms after the last start.
             (event.starts_at_ms, event.ends_at_ms) = (first, last + 1);
         }
     }
@@ -74,15 +67,14 @@ pub async fn at_held_time(cx: &Context, sale: &Sale, hold: &api::GetHoldResponse
 
 /// Returns the event with the times of these tickets.
 pub fn at_ticket_time(event: &api::Event, tickets: &[api::Ticket]) -> api::Event {
-    spanning(
-        event,
-        tickets.iter().filter_map(|it| ticket_times(event, it)),
-    )
+    let periods = tickets.iter().filter_map(|it| ticket_times(event, it));
+    spanning(event, periods)
 }
 
 /// Returns a ticket's start and end, or `None` if it has no times of its own.
 pub fn ticket_times(event: &api::Event, ticket: &api::Ticket) -> Option<(i64, i64)> {
     match ticket.slot_starts_ms.max(ticket.departs_ms) as i64 {
+        // The ticket has neither a time slot nor a departure.
         0 => Some(entry_times(event, ticket.entry?)),
         at_ms => Some((at_ms, at_ms + 1)),
     }
@@ -100,6 +92,7 @@ fn entry_times(event: &api::Event, entry: api::EntryPeriod) -> (i64, i64) {
     (start, end.unwrap_or(start + 1))
 }
 
+/// Returns a copy of the event that runs from the earliest start to the latest end in `times`.
 fn spanning(event: &api::Event, times: impl Iterator<Item = (i64, i64)>) -> api::Event {
     let mut event = event.clone();
     if let Some(span) = times.reduce(|a, b| (a.0.min(b.0), a.1.max(b.1))) {

@@ -59,7 +59,7 @@ pub fn empty_state(symbol: &str, title: &str, body: Markup) -> Markup {
     html! { div.empty { span.status-mark { (icon(symbol)) } h2 { (title) } (body) } }
 }
 
-/// Embeds data. No string in it can end the element.
+/// Embeds JSON in a `script` element. `<` is escaped, so that no string can close the element.
 pub fn json_script(kind: &str, id: &str, value: &serde_json::Value) -> Markup {
     let json = value.to_string().replace('<', "\\u003c");
     html! { script type=(kind) id=(id) { (PreEscaped(json)) } }
@@ -69,6 +69,7 @@ pub fn json_script(kind: &str, id: &str, value: &serde_json::Value) -> Markup {
 pub fn poster(event: &api::Event, picture_url: Option<&str>) -> Markup {
     const HUES: [u64; 8] = [172, 200, 222, 248, 272, 300, 326, 346];
     let hash = xxh3_64(event.name.as_bytes());
+    // Separate parts of the hash choose the hue, one of four patterns, and its horizontal position in percent.
     let (hue, pattern, x) = (HUES[(hash % 8) as usize], hash / 8 % 4, 50 + hash / 32 % 35);
     html! {
         div class={ "poster art" (pattern) } style={ "--h:" (hue) ";--x:" (x) "%" } {

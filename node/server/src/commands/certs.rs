@@ -74,10 +74,8 @@ pub fn run(args: Args) -> anyhow::Result<()> {
             let now_s = now_s();
             let authorities = Authorities::make(&dir, &cluster, now_s)?;
             for id in 1..=nodes {
-                let path = authorities
-                    .issue_node(id, &hosts, now_s)?
-                    .display()
-                    .to_string();
+                let path = authorities.issue_node(id, &hosts, now_s)?;
+                let path = path.display().to_string();
                 println!("node {id}: tls.directory = {path:?}");
             }
             let ca_cert = dir.join(tls::directory::NODE_CA_FILE);

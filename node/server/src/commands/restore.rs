@@ -172,16 +172,7 @@ fn restore_in_place(
     };
     if let Some(old) = set_aside {
         print(format_args!("the old data is in {}", old.display()))?;
-        // A gap file lists the orders that a restore dropped. They remain lost until an operator reinstates them.
-        let gap = old.join(onsale_backup::gap::GAP_FILE);
-        let earlier =
-            serde_json::from_slice::<onsale_api::gap::Gap>(&fs::read(&gap).unwrap_or_default());
-        if earlier.is_ok_and(|it| !it.channels.is_empty()) {
-            print(format_args!(
-                "WARNING: {} has orders from an earlier restore. Reinstate it too, unless you already have",
-                gap.display()
-            ))?;
-        }
+        warn_of_earlier_gap(&old)?;
     }
     // Update the configuration file last, once the restore has succeeded.
     if let Some((text, mut handle)) = edit {
@@ -196,6 +187,20 @@ fn restore_in_place(
         ))?;
     }
     Ok(outcome)
+}
+
+/// Warns if the old data directory has a gap file, which lists the orders that an earlier restore dropped. They remain
+/// lost until an operator reinstates them.
+fn warn_of_earlier_gap(old_dir: &Path) -> anyhow::Result<()> {
+    let path = old_dir.join(onsale_backup::gap::GAP_FILE);
+    let gap = serde_json::from_slice::<onsale_api::gap::Gap>(&fs::read(&path).unwrap_or_default());
+    if gap.is_ok_and(|it| !it.channels.is_empty()) {
+        print(format_args!(
+            "WARNING: {} has orders from an earlier restore. Reinstate it too, unless you already have",
+            path.display()
+        ))?;
+    }
+    Ok(())
 }
 
 /// Replaces `backup.to` in a configuration file, and keeps the rest of its text.

@@ -142,9 +142,8 @@ async fn serve(
     shop::print_url(&mut settings, "http", address);
     shop::email_links::keep_announcing(&settings, is_public_url)?;
     let server = onsale_shop::Server::new(settings, &registry).map_err(anyhow::Error::msg)?;
-    server
-        .serve(listener, None, async move { signals.next().await }.boxed())
-        .await;
+    let shutdown = async move { signals.next().await }.boxed();
+    server.serve(listener, None, shutdown).await;
     Ok(())
 }
 

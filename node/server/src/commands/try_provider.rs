@@ -154,11 +154,8 @@ impl AccountTest {
     }
 
     fn format_amount(&self, amount: i64) -> String {
-        format!(
-            "{} {}",
-            self.currency.format_amount(amount),
-            self.currency.code
-        )
+        let currency = &self.currency;
+        format!("{} {}", currency.format_amount(amount), currency.code)
     }
 
     /// Starts a payment twice, to check that the request is idempotent.

@@ -36,6 +36,7 @@ pub(super) fn resolve(root: &mut DeTable<'_>) -> Result<(), Spanned<String>> {
             table.insert(key, value);
         }
     }
+    // One value was renamed too: `carries = "email"` was released as `"mail"`.
     for destination in tables(root, DESTINATIONS) {
         let carries = destination.get_mut("carries").map(Spanned::get_mut);
         if let Some(carries) = carries.filter(|value| value.as_str() == Some("email")) {

@@ -26,10 +26,8 @@ where
         return Ok(());
     }
     let (min, max) = allowed.into_inner();
-    Err(invalid_setting(
-        key,
-        format!("must be {min} to {max}, but is {value}"),
-    ))
+    let reason = format!("must be {min} to {max}, but is {value}");
+    Err(invalid_setting(key, reason))
 }
 
 /// Calls `range` for `section.key`, and uses that path as the key's name.

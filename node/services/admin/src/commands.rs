@@ -85,10 +85,8 @@ impl Admin {
         key: IdempotencyKey,
         command: Command<'_>,
     ) -> Answer<responses::Applied> {
-        Ok(self
-            .command_with_seats(event_id, key, command)
-            .await?
-            .applied)
+        let executed = self.command_with_seats(event_id, key, command).await?;
+        Ok(executed.applied)
     }
 
     /// Like [`Admin::command`], but also returns the affected seats.

@@ -67,14 +67,9 @@ pub use self::type_erased::blocking;
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::{
-    Executed as Carried, blocking as apart, retry_unless_gone as unknown_unless_gone,
-    retry_with_same_key as unknown,
-};
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    OrderScan as OrderWalk, RecordedTreeHeads as Sealed, SourceEvent as Original,
-    with_seat_name as with_name,
+    Executed as Carried, OrderScan as OrderWalk, RecordedTreeHeads as Sealed,
+    SourceEvent as Original, blocking as apart, retry_unless_gone as unknown_unless_gone,
+    retry_with_same_key as unknown, with_seat_name as with_name,
 };
 
 /// The parts of a node's configuration that the use cases read.
@@ -103,6 +98,7 @@ pub struct Parts {
     pub mover: Arc<actors::moves::Mover>,
     pub shedder: Arc<onsale_engine::shedding::Shedder>,
     pub breakers: onsale_auth::breaker::Breakers,
+    /// Verifies API keys and sessions.
     pub door: Authenticator,
     /// `None` if the index is disabled.
     pub index: Option<Index>,
@@ -111,6 +107,7 @@ pub struct Parts {
     pub settings: Settings,
     /// True when the node is about to stop.
     pub leaving: watch::Receiver<bool>,
+    /// Delivers emails, webhooks and other notifications.
     pub courier: Arc<notifications::Dispatcher>,
     pub logs: Logs,
     pub tracer: Tracer,
@@ -182,6 +179,7 @@ pub fn organiser(name: Option<String>, caller: &Operator) -> Result<Option<Strin
 
 pub(crate) fn auth_problem(error: Refused) -> Problem {
     let reason = match error {
+        // The node cannot tell yet whether the key is valid.
         Refused::Unknown => Reason::NotReady,
         _ => Reason::Unauthenticated,
     };
@@ -262,6 +260,7 @@ impl Admin {
             .identify(Some(&format!("Bearer {token}")));
         let identity = identity.or_else(|error| self.session_of_first_operator(token).ok_or(error));
         let identity = identity.map_err(auth_problem)?;
+        // Someone has a working credential, so the new cluster's one-time sign-in link is no longer needed.
         self.first_link.revoke();
         Ok(self.to_operator(identity))
     }

@@ -36,7 +36,8 @@ impl OrderScope {
         !self.all_orders.unwrap_or(is_in_house)
     }
 
-    /// Returns whether an order is another partner's lease. It has the codes of unsold tickets, so no scope covers it.
+    /// Returns whether an order is another partner's lease. It contains the codes of unsold tickets, so it is hidden
+    /// even from a key that may handle all orders.
     pub(crate) fn hides_lease(self, sale: &Sale, id: OrderId) -> bool {
         sale.lease(id).is_ok() && sale.order(id).is_some_and(|it| it.partner != self.partner)
     }
@@ -79,6 +80,7 @@ impl Admin {
                 all_orders: if Feature::OrderScope.is_active_at(map.log_level()) {
                     explicit.or(is_venue_box_office.then_some(true))
                 } else {
+                    // Until the cluster's upgrade activates scopes, every key handles all orders.
                     Some(true)
                 },
             }

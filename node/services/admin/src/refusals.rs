@@ -224,7 +224,8 @@ pub(crate) fn rejected(rejection: MapRejection) -> Problem {
         | MapRejection::BadPlacement
         | MapRejection::BadSaleState => Reason::Conflict,
     };
-    let id = match rejection {
+    // These errors also get a message ID, by which the console translates them.
+    let message_id = match rejection {
         MapRejection::HallChanged => "plan.changed",
         MapRejection::HallQuotaExceeded => "plan.quota",
         MapRejection::PaymentPlatformInUse => "accounts.platform",
@@ -233,7 +234,10 @@ pub(crate) fn rejected(rejection: MapRejection) -> Problem {
         MapRejection::TillAlreadyOpen => "till.name",
         _ => return Problem::new(reason, rejection.to_string()),
     };
-    Problem::new(reason, units::message::tag(id, &rejection.to_string()))
+    Problem::new(
+        reason,
+        units::message::tag(message_id, &rejection.to_string()),
+    )
 }
 
 #[cfg(test)]

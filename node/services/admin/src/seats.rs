@@ -1,4 +1,5 @@
-//! Blocks and unblocks seats, and adds the seats' printed names to responses and errors.
+//! Blocks and unblocks seats, and adds the seats' printed names to responses and errors. A `Place` is a named run of
+//! adjacent seats in one row.
 
 use domain::command::Command;
 use domain::ids::{HoldId, IdempotencyKey, OrderId, SaleId};
@@ -156,7 +157,8 @@ pub(crate) fn places(map: &SeatMap, runs: &[SeatRun]) -> Vec<responses::Place> {
 
 /// Adds the printed name of the seat to an error that identifies one by its index.
 pub fn with_seat_name(problem: Problem, map: &SeatMap) -> Problem {
-    let number = |name: &str| problem.in_the_way.get(name)?.parse::<u32>().ok();
+    let metadata = &problem.in_the_way;
+    let number = |name: &str| metadata.get(name)?.parse::<u32>().ok();
     let (Some(section), Some(first)) = (number("section"), number("seat")) else {
         return problem;
     };

@@ -19,7 +19,7 @@ use crate::Admin;
 
 /// The shop's partner ID, which is also its sales channel.
 pub const ID: u16 = 60_000;
-/// Nodes that start together create the same ID, so only one of them succeeds.
+/// The key's ID is fixed, so that if several nodes create the key at the same time, only one succeeds.
 const KEY_ID: [u8; 4] = [0, 6, 0, 0];
 
 pub(crate) fn partner() -> Partner {

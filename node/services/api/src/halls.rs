@@ -129,11 +129,8 @@ impl SaveHall {
 
 impl From<&PutHall> for HallSummary {
     fn from(hall: &PutHall) -> HallSummary {
-        let categories = hall
-            .categories
-            .iter()
-            .cloned()
-            .map(|HallCategory { name, color }| Category { name, color });
+        let stored = hall.categories.iter().cloned();
+        let categories = stored.map(|HallCategory { name, color }| Category { name, color });
         HallSummary {
             hall_id: hall.id.clone(),
             organiser: hall.organiser.clone(),
@@ -160,11 +157,8 @@ impl Hall {
 }
 
 pub fn plan_of(hall: &PutHall) -> Result<Normalised, Problem> {
-    plan::normalise(
-        &plan::unpack(&hall.plan).map_err(internal)?,
-        &Options::default(),
-    )
-    .map_err(internal)
+    let json = plan::unpack(&hall.plan).map_err(internal)?;
+    plan::normalise(&json, &Options::default()).map_err(internal)
 }
 
 impl ConvertedPlan {

@@ -178,6 +178,15 @@ fn is_party(account: Account) -> bool {
     )
 }
 
+/// What an account is owed: from before a period, and from each kind of posting within it.
+#[derive(Default)]
+struct PeriodSums {
+    before: i64,
+    sold: i64,
+    returned: i64,
+    transferred: i64,
+}
+
 /// Returns the `accounts`, `parties` and `payouts` of a `responses::Settlement`. `partners` has the partners' names.
 pub fn full_settlement(
     ledger: &Ledger,
@@ -188,18 +197,8 @@ pub fn full_settlement(
     let has_clerks = partners
         .get(&HOUSE_BOX_OFFICE.0)
         .is_some_and(|name| name == HOUSE_BOX_OFFICE_NAME);
-    // The columns are `before`, `sold`, `returned` and `transferred`.
-    let mut owed: BTreeMap<_, [i64; 4]> = BTreeMap::new();
-    for posting in ledger
-        .postings()
-        .take_while(|posting| posting.at_ms < period_ms.end)
-    {
-        let column = match posting.cause {
-            _ if posting.at_ms < period_ms.start => 0,
-            Cause::Return | Cause::Refund | Cause::Dispute => 2,
-            Cause::Transfer => 3,
-            _ => 1,
-        };
+    let mut owed: BTreeMap<_, PeriodSums> = BTreeMap::new();
+    for posting in ledger.postings().take_while(|it| it.at_ms < period_ms.end) {
         for leg in posting.legs.iter() {
             let account = match leg.account {
                 Account::Partner { partner } if has_clerks => Account::Partner {
@@ -207,10 +206,16 @@ pub fn full_settlement(
                 },
                 other => other,
             };
-            // Within a currency, parties sort first. A credit is negative in the ledger, so subtracting gives what is
-            // owed.
+            // Within a currency, parties sort first.
             let key = (leg.currency, !is_party(account), account);
-            let sum = &mut owed.entry(key).or_default()[column];
+            let sums = owed.entry(key).or_default();
+            let sum = match posting.cause {
+                _ if posting.at_ms < period_ms.start => &mut sums.before,
+                Cause::Return | Cause::Refund | Cause::Dispute => &mut sums.returned,
+                Cause::Transfer => &mut sums.transferred,
+                _ => &mut sums.sold,
+            };
+            // A credit is negative in the ledger, so subtracting gives what is owed.
             *sum = sum.wrapping_sub(leg.amount);
         }
     }
@@ -218,7 +223,8 @@ pub fn full_settlement(
     // For each currency: what the organiser is owed, and the counter cash that is deducted from it.
     let mut payouts: BTreeMap<_, (i64, i64)> = BTreeMap::new();
     for ((currency, _, account), sums) in owed {
-        let owed = sums.into_iter().fold(0, i64::wrapping_add);
+        let columns = [sums.before, sums.sold, sums.returned, sums.transferred];
+        let owed = columns.into_iter().fold(0, i64::wrapping_add);
         match account {
             Account::Organiser => payouts.entry(currency).or_default().0 = owed,
             Account::Partner { partner } if partner.0 == 0 => {
@@ -230,10 +236,10 @@ pub fn full_settlement(
             "account": account_name(ledger, account),
             "name": account_title(ledger, account, partners),
             "currency": currency_name(currency),
-            "before": sums[0],
-            "sold": sums[1],
-            "returned": sums[2],
-            "transferred": sums[3],
+            "before": sums.before,
+            "sold": sums.sold,
+            "returned": sums.returned,
+            "transferred": sums.transferred,
             "owed": owed,
         });
         if is_party(account) {

@@ -81,23 +81,17 @@ impl Details {
         if old_start_ms == 0 && start_ms != 0 && zone_of(&new, listed_zone).is_none() {
             new.offset = "UTC".into();
         }
-        // Moves a time along with the start. It stays if it or the old start is unset, and is removed with the start.
+        // Moves a time along with the start. Without an old start it stays, and removing the start removes it too.
         let shift = |at_ms: i64| match (at_ms, old_start_ms, start_ms) {
             (0, ..) | (_, 0, _) => at_ms,
             (.., 0) => 0,
             _ => zone.shift(at_ms, old_start_ms, start_ms),
         };
         new.ends_at_ms = time("ends_at", self.ends_at.as_deref(), shift(old.ends_at_ms))?;
-        new.sale_opens_at_ms = time(
-            "sale_opens_at",
-            self.sale_opens_at.as_deref(),
-            old.sale_opens_at_ms,
-        )?;
-        new.sale_closes_at_ms = time(
-            "sale_closes_at",
-            self.sale_closes_at.as_deref(),
-            shift(old.sale_closes_at_ms),
-        )?;
+        let opens_at = self.sale_opens_at.as_deref();
+        new.sale_opens_at_ms = time("sale_opens_at", opens_at, old.sale_opens_at_ms)?;
+        let closes_at = self.sale_closes_at.as_deref();
+        new.sale_closes_at_ms = time("sale_closes_at", closes_at, shift(old.sale_closes_at_ms))?;
         check_times(start_ms, &new, &zone)?;
         Ok((start_ms, new))
     }

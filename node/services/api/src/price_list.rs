@@ -55,12 +55,10 @@ pub fn categories_in_use(map: &SeatMap) -> BTreeSet<&str> {
     categories.map(|category| category.name.as_str()).collect()
 }
 
-/// Decodes a price list.
 pub fn decode_text(file: &[u8]) -> Result<String, Problem> {
     decode(file, "a price list", prices::BYTES_MAX)
 }
 
-/// Decodes a policy.
 pub fn policy_text(file: &[u8]) -> Result<String, Problem> {
     decode(file, "a policy", prices::policy::BYTES_MAX)
 }

@@ -8,7 +8,7 @@ use proto::channel::v1::{Price, PricePart, SkipReason, TicketPrice, UnusedCode};
 
 /// Itemises a price. `channel` is the sales channel of the hold or order, which determines the fees.
 pub fn price_message(priced: &PriceWithList, channel: ChannelId) -> Price {
-    // `by` is the price list that was applied. `listed` gives the undiscounted prices, and `off` means discounts.
+    // `by` is the price list that was applied, and `off` lists a ticket's discounts.
     let (price, list) = (&priced.price, &priced.by.list);
     let tickets = price.tickets.iter().zip(price.list_prices());
     let tickets = tickets.zip(price.discounts_by_ticket());

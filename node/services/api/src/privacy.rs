@@ -8,10 +8,7 @@ pub use self::person::Person;
 use domain::ids::PartnerId;
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::Criterion as Wanted;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::normalize as spelling;
+pub use self::{Criterion as Wanted, normalize as spelling};
 
 /// A searchable field. Encrypted data is found through *tags*, which are keyed hashes of these fields.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

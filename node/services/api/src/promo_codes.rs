@@ -25,11 +25,8 @@ pub fn generate(secret: &[u8], prefix: &str, count: usize) -> Result<Codes, Prob
             "count: must be from 1 to {BATCH_MAX}"
         )));
     }
-    if prefix.len() > PREFIX_MAX
-        || !prefix
-            .bytes()
-            .all(|it| it.is_ascii_alphanumeric() || it == b'-')
-    {
+    let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-';
+    if prefix.len() > PREFIX_MAX || !prefix.bytes().all(is_allowed) {
         let detail = format!(
             "prefix: must have at most {PREFIX_MAX} letters from A to Z, digits or hyphens"
         );
@@ -42,10 +39,8 @@ pub fn generate(secret: &[u8], prefix: &str, count: usize) -> Result<Codes, Prob
             .chain_update(secret)
             .chain_update(counter.to_be_bytes())
             .finalize();
-        let mut bits = hash
-            .iter()
-            .take(16)
-            .fold(0, |bits: u128, byte| bits << 8 | u128::from(*byte));
+        // Write the hash's first 128 bits as digits of the alphabet, in three groups of four.
+        let mut bits = u128::from_be_bytes(std::array::from_fn(|at| hash[at]));
         let mut code = prefix.trim_matches('-').to_ascii_uppercase();
         for position in 0..12 {
             if position % 4 == 0 && !code.is_empty() {
@@ -61,16 +56,12 @@ pub fn generate(secret: &[u8], prefix: &str, count: usize) -> Result<Codes, Prob
 
 /// Validates a code, and returns its lookup key and its spelling, which form an entry of `Codes`.
 fn to_entry(code: &str) -> Result<(String, String), String> {
-    let (key, spelling) = (
-        fold(code),
-        prices::lowercase_non_ascii(code).to_ascii_uppercase(),
-    );
+    let key = fold(code);
+    let spelling = prices::lowercase_non_ascii(code).to_ascii_uppercase();
+    let is_unreadable = |it: char| is_forbidden(it) || it == char::REPLACEMENT_CHARACTER;
     if key.len().max(spelling.len()) > ID_MAX {
         Err(format!("is longer than {ID_MAX} bytes. Shorten it"))
-    } else if code
-        .chars()
-        .any(|it| is_forbidden(it) || it == char::REPLACEMENT_CHARACTER)
-    {
+    } else if code.contains(is_unreadable) {
         Err("contains a line break or an unreadable character. Correct it, and save the file as UTF-8 or XLSX".into())
     } else if !key.chars().any(char::is_alphanumeric) {
         Err("has no letter or digit. Remove it".into())

@@ -11,10 +11,7 @@ use proto::channel::v1::RejectionReason;
 use units::message;
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::details as in_the_way;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::explanation as sentence;
+pub use self::{details as in_the_way, explanation as sentence};
 
 pub fn reason(rejection: Rejection) -> RejectionReason {
     let number = i32::from(rejection.about().number);
@@ -69,7 +66,7 @@ pub fn details(rejection: Rejection) -> Vec<(&'static str, String)> {
         DetailValue::Pass(PassFault::Unsaid) => Vec::new(),
         DetailValue::Pass(fault) => vec![(name, fault_name(fault).to_owned())],
         DetailValue::Phase(phase) => vec![(name, phase_name(phase).to_owned())],
-        // Bit n stands for the n-th seat after the first.
+        // The detail `which` is a bit mask of the affected seats: bit n stands for the n-th seat after the first.
         DetailValue::Number(mask) if name == "which" => vec![("offsets", offsets(mask))],
         DetailValue::Number(number) => vec![(name, number.to_string())],
     });

@@ -67,12 +67,9 @@ pub use self::waiting_room::{
 };
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{LostOperation as Lost, parse_time as moment};
-
-#[doc(hidden)] // Former names, kept for compatibility.
 pub use self::{
-    parse_partner_key as chosen_key, parse_unix_ms as instant, ticket_indexes as places,
-    validate_text as text,
+    LostOperation as Lost, parse_partner_key as chosen_key, parse_time as moment,
+    parse_unix_ms as instant, ticket_indexes as places, validate_text as text,
 };
 
 const TEXT_CHARS_MAX: usize = 200;
@@ -117,12 +114,12 @@ pub fn parse_time(field: &str, text: &str) -> Result<i64, Problem> {
 }
 
 /// Validates a text field: it must be one short line without control characters.
-pub fn validate_text(field: &str, validate_text: &str, required: bool) -> Result<(), Problem> {
-    let detail = if required && validate_text.trim().is_empty() {
+pub fn validate_text(field: &str, value: &str, required: bool) -> Result<(), Problem> {
+    let detail = if required && value.trim().is_empty() {
         message!("input.empty")
-    } else if validate_text.chars().count() > TEXT_CHARS_MAX {
+    } else if value.chars().count() > TEXT_CHARS_MAX {
         message!("input.long")
-    } else if validate_text.contains(units::text::is_forbidden) {
+    } else if value.contains(units::text::is_forbidden) {
         message!("input.control")
     } else {
         return Ok(());

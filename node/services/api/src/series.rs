@@ -143,7 +143,7 @@ impl PerformanceFilter {
         let times = calendar::times(&self.times)?;
         if from.is_some() || until.is_some() || !weekdays.is_empty() || !times.is_empty() {
             events.retain(|event| {
-                // A performance may have moved to a venue in another zone.
+                // Use each performance's own local time, not `zone`: it may have moved to a venue in another zone.
                 let start = event.starts_at_local.as_deref();
                 start.and_then(calendar::wall_clock).is_some_and(|start| {
                     from.as_ref().is_none_or(|from| *from.start() <= start)

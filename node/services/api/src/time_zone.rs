@@ -35,6 +35,7 @@ impl Zone {
     }
 
     fn fixed(offset: &str) -> Option<Zone> {
+        // Local midnight on 1 January 1970, as a Unix time, is the negated offset.
         let minutes = -timestamp::parse(&format!("1970-01-01T00:00{offset}"))? / 60_000;
         if minutes == 0 {
             return Some(Zone::default());
@@ -79,6 +80,7 @@ impl Zone {
     pub fn shift(&self, at_ms: i64, from_ms: i64, to_ms: i64) -> i64 {
         let [at, from, to] = [at_ms, from_ms, to_ms].map(|unix_ms| self.local(unix_ms).clock_ms());
         let moved = self.wall_clock_to_unix(at + to - from);
+        // Without a shift, skip the round trip, which could change a time in the hour that repeats in autumn.
         moved.filter(|_| from_ms != to_ms).unwrap_or(at_ms)
     }
 

@@ -178,7 +178,8 @@ fn ledger_name(event_id: u64, log: &SaleLog, began_ms: u64) -> String {
     let Some(run) = log.trial else {
         return format!("event/{event_id}/money/{began_ms}");
     };
-    // A first change that arrives later must not rename a ledger that already has a tree head.
+    // A ledger's name must stay fixed once it has a tree head. So use 0, not the time of the event's first change,
+    // unless that change preceded the ledger.
     let created_ms = log.record(0).map(|first| first.at_ms);
     let created_ms = created_ms
         .filter(|created_ms| *created_ms < began_ms)
@@ -258,12 +259,8 @@ fn command_line(event_id: u64, record: &Record) -> Line {
         DELETION => "delete_sale",
         kind => CommandKind::from_number(kind).map_or("", |kind| kind.about().name),
     };
-    change_line(
-        decode_caller(&record.byline, event_id),
-        command,
-        "",
-        outcome,
-    )
+    let caller = decode_caller(&record.byline, event_id);
+    change_line(caller, command, "", outcome)
 }
 
 fn posting_line(event_id: u64, ledger: &Ledger, posting: &Posting) -> Line {

@@ -200,10 +200,8 @@ mod tests {
             utf16.flat_map(u16::to_le_bytes).collect(),
             format!("{note}{}", cosigned.lines().last().unwrap()).into_bytes(),
         ] {
-            assert_eq!(
-                signer.key.open_checkpoint(&as_signed(&saved)),
-                Ok(expected.clone())
-            );
+            let reopened = signer.key.open_checkpoint(&as_signed(&saved));
+            assert_eq!(reopened, Ok(expected.clone()));
         }
         let changed = signer.key.open_checkpoint(&note.replace("\n7\n", "\n8\n"));
         assert_eq!(changed, Err(NoteError::BadSignature));

@@ -25,11 +25,8 @@ impl MerkleTrees {
     pub fn root(&mut self, log: &AuditLog) -> Hash {
         let (tree, last) = self.cache.entry(log.name.clone()).or_default();
         let last_index = (tree.len() as usize).checked_sub(1);
-        if last_index
-            .and_then(|index| log.line(index))
-            .map(|line| line.leaf())
-            != *last
-        {
+        let last_line = last_index.and_then(|index| log.line(index));
+        if last_line.map(|line| line.leaf()) != *last {
             // This snapshot is older than the cached tree, so start again.
             (*tree, *last) = Default::default();
         }

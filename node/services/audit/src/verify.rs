@@ -149,8 +149,9 @@ fn is_reset_test_ledger(name: &str, reopenings: &Reopenings) -> bool {
         0 => (event_id, began_ms)..=(event_id, u64::MAX),
         _ => (event_id, created_ms)..=(event_id, created_ms),
     };
-    // Both checks are needed. The count is too low after an unrecorded reopening, and timestamps cannot order records
-    // within one millisecond.
+    // The run was reset if the event has more reopenings than the run's `number`, or one after the run began. Both
+    // checks are needed: the count is too low after an unrecorded reopening, and timestamps cannot order records within
+    // one millisecond.
     reopenings.range(incarnations).any(|(_, times)| {
         times.len() as u64 > number || times.iter().any(|at_ms| *at_ms > began_ms)
     })

@@ -1,12 +1,12 @@
 //! The signed evidence file with which anyone can recompute a waiting room's queue order. The cluster API writes it,
 //! and `onsale verify-queue` verifies it.
 //!
-//! The *lobby* is everyone who joined before the sale opened, and is shuffled with a seed whose hash was published in
-//! advance. A file must equal the serialisation of its content byte for byte. The signature by the cluster's pass key
-//! covers what the shuffle cannot prove, such as why a visitor was removed.
+//! The *lobby* is everyone who joined before the sale opened. It is shuffled with a seed whose hash (the *commitment*)
+//! was published in advance, mixed with a public random value (the *beacon*). A visitor's `place` is their position in
+//! a lane, and *released* means admitted.
 //!
-//! That hash is the *commitment*, and a *beacon* is a public random value that is mixed into the seed. A `EvidenceEntry` is one
-//! visitor's entry, their `place` is their position in a lane, and *released* means admitted.
+//! A file must equal the serialisation of its content byte for byte. The signature by the cluster's pass key covers
+//! what the shuffle cannot prove, such as why a visitor was removed.
 
 use std::fmt;
 
@@ -197,8 +197,8 @@ impl Evidence {
         }
         evidence.verify_signature(key_id)?;
         let content = evidence.content;
-        let lines = content.visitors.iter().map(decode_visitor);
-        let lines: Vec<EvidenceEntry> = lines.collect::<Result<_, _>>()?;
+        let entries = content.visitors.iter().map(decode_visitor);
+        let entries: Vec<EvidenceEntry> = entries.collect::<Result<_, _>>()?;
         let seed = content.seed.map(|text| unhex("seed", &text).map(Seed));
         let beacon = content.beacon.map(|text| unhex("beacon", &text));
         let published = shuffle::Evidence {
@@ -210,13 +210,13 @@ impl Evidence {
             beacon: beacon.transpose()?,
             removals: content.removals.iter().map(decode_removal).collect(),
         };
-        shuffle::verify(&published, &lines).map_err(EvidenceError::Misfit)?;
+        shuffle::verify(&published, &entries).map_err(EvidenceError::Misfit)?;
         Ok(Verdict {
             event_id: content.event_id,
             key_id: evidence.key_id,
-            visitors: lines.len(),
+            visitors: entries.len(),
             lobby: content.lobby_len,
-            released: lines.iter().filter(|it| it.released_as.is_some()).count(),
+            released: entries.iter().filter(|it| it.released_as.is_some()).count(),
             removed: content.removals.len(),
             has_beacon: published.beacon.is_some(),
         })
@@ -263,14 +263,14 @@ fn decode_removal(departure: &Departure) -> Removal {
     }
 }
 
-fn encode_visitor(line: &EvidenceEntry) -> Visitor {
+fn encode_visitor(entry: &EvidenceEntry) -> Visitor {
     Visitor {
-        visitor: format!("{:032x}", line.visitor.0),
-        lane: line.lane,
-        place: line.place,
-        party: line.party,
-        passed_with: line.passed_with,
-        released_as: line.released_as,
+        visitor: format!("{:032x}", entry.visitor.0),
+        lane: entry.lane,
+        place: entry.place,
+        party: entry.party,
+        passed_with: entry.passed_with,
+        released_as: entry.released_as,
     }
 }
 

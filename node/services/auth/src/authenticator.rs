@@ -96,8 +96,8 @@ impl Authenticator {
         self.require_partner(|| self.identify_certified(key_id))
     }
 
-    /// Authenticates a partner by its `authorization` header. Every call is deferred until the map is up to date,
-    /// because a stale map would cause permanent rejections of events and passes.
+    /// Authenticates a partner by its `authorization` header. Fails with `Refused::Unknown` until this node's map is up
+    /// to date, because with a stale map it would reject new events and queue passes as invalid.
     pub fn partner(&self, authorization: Option<&str>) -> Result<Caller, Refused> {
         self.require_partner(|| self.identify(authorization))
     }
@@ -167,6 +167,7 @@ impl Authenticator {
         }
         if let Some(text) = key::parse(text) {
             let record = self.record(text.key_id)?;
+            // A record with a password is a user's account, which must sign in instead of presenting a key.
             if record.password.is_some() || !key::matches(text, &record.salt, &record.hash) {
                 return Err(Refused::Invalid);
             }
@@ -233,10 +234,8 @@ impl Authenticator {
     /// Returns a user's password hash, if one is set and the account is currently valid.
     pub fn password_hash(&self, name: &str) -> Option<Arc<str>> {
         let record = self.keys.find(name)?;
-        let password = record
-            .password
-            .clone()
-            .filter(|hash| crate::password::is_set(hash))?;
+        let password = record.password.clone();
+        let password = password.filter(|hash| crate::password::is_set(hash))?;
         self.check_validity(name, record).ok().map(|_| password)
     }
 

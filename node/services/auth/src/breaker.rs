@@ -3,7 +3,7 @@
 //! Payments and notifications remain due in their sale, so a blocked call is deferred, never lost. Each node has its
 //! own breakers. The engine's `shedding` module applies operators' cluster-wide overrides to them.
 //!
-//! A breaker's *standing* is its state. A `PutBrake` is an operator's manual override.
+//! A `PutBrake` is an operator's manual override.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -81,7 +81,7 @@ struct State {
     is_probing: bool,
     is_held_open: bool,
     /// The Unix time of the last manual override.
-    set_at_ms: u64,
+    overridden_at_ms: u64,
 }
 
 /// The breaker is open, so the call must be postponed.
@@ -105,7 +105,7 @@ impl Breaker {
                 shared.deferred.fetch_add(1, Ordering::Relaxed);
                 return Err(Deferred);
             }
-            is_probe = state.standing() == BreakerState::HalfOpen;
+            is_probe = state.current() == BreakerState::HalfOpen;
             state.is_probing |= is_probe;
         }
         Ok(Permit {
@@ -123,8 +123,8 @@ impl Breaker {
     }
 
     pub fn current_state(&self) -> BreakerState {
-        let standing = self.read(|state| Some(state.standing()));
-        standing.unwrap_or(BreakerState::Closed)
+        let current = self.read(|state| Some(state.current()));
+        current.unwrap_or(BreakerState::Closed)
     }
 
     /// Returns the number of consecutive failures.
@@ -143,7 +143,8 @@ impl Breaker {
         let Some(shared) = &self.0 else { return };
         let (set_at_ms, until_ms) = manual.map_or((0, 0), |it| (it.set_at_ms, it.until_ms));
         let mut state = shared.lock();
-        if std::mem::replace(&mut state.set_at_ms, set_at_ms) != set_at_ms && set_at_ms != 0 {
+        if std::mem::replace(&mut state.overridden_at_ms, set_at_ms) != set_at_ms && set_at_ms != 0
+        {
             state.failures = 0;
         }
         state.is_held_open = now_ms < until_ms;
@@ -231,7 +232,7 @@ impl State {
         }
     }
 
-    fn standing(&self) -> BreakerState {
+    fn current(&self) -> BreakerState {
         if self.is_held_open {
             BreakerState::HeldOpen
         } else if self.failures() < FAILURES_MAX {
@@ -244,7 +245,7 @@ impl State {
     }
 
     fn blocks_calls(&self) -> bool {
-        match self.standing() {
+        match self.current() {
             BreakerState::Closed => false,
             BreakerState::HalfOpen => self.is_probing,
             BreakerState::Open | BreakerState::HeldOpen => true,

@@ -20,10 +20,7 @@ pub use self::config::{CaptchaConfig, ChallengeScope, OutagePolicy, Service};
 pub use self::siteverify::Finding;
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::Submission as Shown;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{ChallengeScope as Asks, OutagePolicy as WhenDown};
+pub use self::{ChallengeScope as Asks, OutagePolicy as WhenDown, Submission as Shown};
 
 const LOG_TARGET: &str = "onsale::access::captcha";
 
@@ -43,6 +40,7 @@ impl Captchas {
     /// Creates the clients without connecting.
     pub fn open(configs: &[CaptchaConfig], breakers: &Breakers) -> anyhow::Result<Captchas> {
         let captchas = configs.iter().enumerate().map(|(at, config)| {
+            // Each key needs its own circuit breaker, so further keys at one service get a numbered name.
             let before = configs[..at].iter();
             let name = match before.filter(|it| it.service == config.service).count() {
                 0 => config.service.name().to_owned(),

@@ -64,6 +64,7 @@ struct KeySet {
     keys: Vec<Value>,
 }
 
+/// A JSON Web Key (RFC 7517): `n` and `e` are an RSA key, and `x` and `y` a point on the curve `crv`.
 #[derive(Deserialize)]
 struct WebKey {
     #[serde(default)]
@@ -106,13 +107,11 @@ impl Issuers {
 
     /// Returns the issuers through which people sign in to the console.
     pub fn clients(&self) -> impl Iterator<Item = &IssuerConfig> {
-        self.0
-            .values()
-            .map(|issuer| &issuer.config)
-            .filter(|config| !config.client_id.is_empty())
+        let configs = self.0.values().map(|issuer| &issuer.config);
+        configs.filter(|config| !config.client_id.is_empty())
     }
 
-    /// Verifies a bearer token from the named issuer.
+    /// Verifies a bearer token from the named issuer, which must have a JWKS URL (`config.keys`).
     pub(crate) fn read(&self, issuer: &str, token: &str, now_ms: u64) -> Result<Identity, Refused> {
         let issuer = self.0.get(issuer).filter(|it| !it.config.keys.is_empty());
         issuer.ok_or(Refused::OtherIssuer)?.read(token, now_ms)
@@ -303,11 +302,8 @@ mod tests {
         }
 
         fn read(&self, header: &str, claims: &str) -> Result<(Roles, Option<Arc<str>>), Refused> {
-            let body = format!(
-                "{}.{}",
-                URL_SAFE_NO_PAD.encode(header),
-                URL_SAFE_NO_PAD.encode(claims)
-            );
+            let encode = |text: &str| URL_SAFE_NO_PAD.encode(text);
+            let body = format!("{}.{}", encode(header), encode(claims));
             let signature = if header.contains("ES256") {
                 self.ec.sign(&SystemRandom::new(), body.as_bytes()).unwrap()
             } else {
@@ -351,10 +347,8 @@ mod tests {
             r#"{"alg": "Ed25519", "kid": "ed"}"#,
             r#"{"alg": "EdDSA", "nonce": 7}"#,
         ] {
-            assert!(
-                TestIssuer::new().read(header, &claims("")).is_ok(),
-                "{header}"
-            );
+            let user = TestIssuer::new().read(header, &claims(""));
+            assert!(user.is_ok(), "{header}");
         }
     }
 

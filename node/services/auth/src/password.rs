@@ -12,10 +12,7 @@ use argon2::password_hash::{PasswordHash, PasswordHasher as _, PasswordVerifier 
 use argon2::{Algorithm, Argon2, Params, Version};
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::Throttled as NotLooked;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::placeholder_hash as unset;
+pub use self::{Throttled as NotLooked, placeholder_hash as unset};
 
 /// The allowed length of a password.
 pub const LEN: std::ops::RangeInclusive<usize> = 10..=200;

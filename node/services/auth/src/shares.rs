@@ -46,11 +46,10 @@ impl TenantSemaphore {
         let mut holders = self.holders.lock().unwrap_or_else(PoisonError::into_inner);
         holders.retain(|holder| holder.strong_count() > 0);
         let available = self.total - holders.len();
-        let own = holders
-            .iter()
-            .filter_map(Weak::upgrade)
-            .filter(|holder| holder.tenant == tenant);
-        // Holding twice what is still available is two thirds of the sum, and holding as much is half.
+        let live = holders.iter().filter_map(Weak::upgrade);
+        let own = live.filter(|holder| holder.tenant == tenant);
+        // Others leave `held + available` permits, so `held` is two thirds of them at `2 * available`, and half of them
+        // at `available`.
         if available == 0 {
             Err(Exhausted::Node)
         } else if own.clone().count() >= 2 * available {

@@ -44,10 +44,8 @@ impl Trust<'_> {
             }
             let key = PrivateKey::from_pem(&key)
                 .with_context(|| format!("{}", dir.join(CALLER_KEY).display()))?;
-            anyhow::Ok(ClientCert::new_with_certs(
-                &certificates(&dir.join(CALLER_CERTIFICATE))?,
-                key,
-            ))
+            let chain = certificates(&dir.join(CALLER_CERTIFICATE))?;
+            anyhow::Ok(ClientCert::new_with_certs(&chain, key))
         });
         Ok(base()
             .root_certs(RootCerts::new_with_certs(&roots))

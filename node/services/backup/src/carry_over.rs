@@ -61,19 +61,12 @@ pub struct CarriedOver {
     pub manual_steps: Vec<String>,
 }
 
-/// Rewrites the cut's map, groups and audit log so that a cluster can start from them.
+/// Rewrites the map, groups and audit log at the restore point (`cut`), so that a cluster can start from them.
 pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
     let mut report = CarriedOver::default();
     let homes = homes(&cut.map, &cut.groups);
     let mut rewound = report.rewind_map(cut, &homes)?;
-    // The logs end at different times, so the map may still name the group that a sale has left. A move raises its index.
-    let mut later = BTreeMap::<u64, &log::SaleSnapshot>::new();
-    for sale in cut.later_groups.values().flat_map(|state| &state.sales) {
-        let newest = later.entry(sale.sale_id).or_insert(sale);
-        if sale.applied_index > newest.applied_index {
-            *newest = sale;
-        }
-    }
+    let later = newest_sales(&cut.later_groups);
 
     // Season tickets span several events, so find the unfinished ones before changing any event.
     let in_flight = later_orders::seasons_in_flight(&cut.groups)?;
@@ -181,21 +174,7 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
                      before you cancel it again or resume it"
                 ));
             }
-            // Store the new state in the group's snapshot.
-            let encoded = snapshot::write(&state, level);
-            let log::SaleSnapshot {
-                contents,
-                chapters,
-                frozen,
-                // These never change, or describe the log.
-                sale_id: _,
-                layout: _,
-                applied_index: _,
-            } = stored;
-            (*contents, *chapters) = (encoded.contents, encoded.chapters);
-            if let Some(frozen) = frozen {
-                frozen.journal.clear();
-            }
+            store_state(stored, &state, level);
         }
     }
     for (event, last) in later.iter().filter(|(event, _)| !homes.contains_key(event)) {
@@ -210,6 +189,42 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
     report.notes.extend(rewound.notes);
     rewind::rewind_audit_log(&mut cut.audit, &cut.later_audit, &mut report.notes)?;
     Ok(report)
+}
+/// Returns each sale's newest snapshot. The logs end at different times, so a moved sale may be in two groups. The copy
+/// with the higher applied index is the one after the move.
+fn newest_sales(
+    groups: &BTreeMap<GroupId, log::GroupSnapshot>,
+) -> BTreeMap<u64, &log::SaleSnapshot> {
+    let mut sales = BTreeMap::<u64, &log::SaleSnapshot>::new();
+    for sale in groups.values().flat_map(|state| &state.sales) {
+        let newest = sales.entry(sale.sale_id).or_insert(sale);
+        if sale.applied_index > newest.applied_index {
+            *newest = sale;
+        }
+    }
+    sales
+}
+
+/// Replaces the state in a sale's snapshot.
+fn store_state(
+    stored: &mut log::SaleSnapshot,
+    state: &domain::state::SaleState,
+    level: cluster::level::Level,
+) {
+    let encoded = snapshot::write(state, level);
+    let log::SaleSnapshot {
+        contents,
+        chapters,
+        frozen,
+        // These never change, or describe the log.
+        sale_id: _,
+        layout: _,
+        applied_index: _,
+    } = stored;
+    (*contents, *chapters) = (encoded.contents, encoded.chapters);
+    if let Some(frozen) = frozen {
+        frozen.journal.clear();
+    }
 }
 
 impl CarriedOver {
@@ -313,7 +328,7 @@ fn was_renumbered(sale: &Sale, last: &Sale, number: u32) -> bool {
         .is_some_and(|entry| {
             let tag = entry.envelope.tags.all().take(1);
             let mut later = tag.flat_map(|tag| last.vault().tagged(tag, number));
-            // A rotation of the master key changes the rest of an envelope.
+            // Compare only the ciphertext, because a rotation of the master key changes the rest of an envelope.
             later.any(|later| {
                 last.vault()
                     .get(later)
@@ -360,7 +375,8 @@ fn carry_forward(
     paid_later: &BTreeSet<HoldId>,
 ) -> anyhow::Result<domain::state::SaleState> {
     let mut state = sale.image().state();
-    // If these ended, their seats would be sold again, and a provider's money for them would be sent back as too late.
+    // Extend the holds that were paid after the restore point. If they expired, their seats would be sold again, and
+    // their payments would be refunded as too late.
     let until_ms = now_ms() + PAID_HOLD_MS;
     let holds = state.holds.iter_mut();
     for hold in holds.filter(|hold| paid_later.contains(&hold.id)) {

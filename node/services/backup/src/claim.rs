@@ -74,7 +74,8 @@ impl Claim {
 
     /// Updates the term of a store that has no data yet. Standbys claim their store long before they write to it.
     fn renew(store: &Store, takeover: Takeover) -> anyhow::Result<Claim> {
-        // The order matters, because another node may concurrently renew the claim and start writing.
+        // Check for data before reading the claim. If another node renews the claim and starts writing in between, this
+        // sees its new term, instead of mistaking its data for the old backup.
         let (is_used, stored) = (has_data(store)?, Claim(store.read(CLUSTER)?));
         if stored.term() == takeover.term {
             return Ok(stored);
@@ -153,10 +154,8 @@ pub fn incarnations(store: &Store) -> anyhow::Result<BTreeSet<(NodeId, u64)>> {
         .chain(later.iter().map(|(name, _)| name.as_str()));
     let parse = |name: &str| {
         let (node, incarnation) = name.split_once('-')?;
-        Some((
-            node.parse().ok()?,
-            u64::from_str_radix(incarnation, 16).ok()?,
-        ))
+        let incarnation = u64::from_str_radix(incarnation, 16).ok()?;
+        Some((node.parse().ok()?, incarnation))
     };
     Ok(names.filter_map(parse).collect())
 }

@@ -20,11 +20,11 @@ const RECENT_CHUNKS: usize = 300;
 const SMALL_BYTES_MAX: u64 = 256 << 10;
 const MERGED_BYTES_MAX: u64 = 4 << 20;
 const MERGED_CHUNKS_MAX: usize = 1_000;
-/// The newest run waits until it has this many chunks, so that no entry is rewritten often.
+/// The newest run can still grow, so it is merged only once it has this many chunks. This avoids repeated rewrites.
 const OPEN_RUN_MIN: usize = 100;
 
-/// Returns the runs of chunks to merge, newest first. No run spans a snapshot, because retention could then not delete
-/// its older entries.
+/// Returns the runs of consecutive chunks to merge, newest first, with each chunk's size in bytes. No run spans a
+/// snapshot, because retention could then not delete the entries before that snapshot.
 pub fn runs(history: &History) -> Vec<Vec<(Chunk, u64)>> {
     let mut chunks = history.outer_chunks();
     chunks.truncate(chunks.len().saturating_sub(RECENT_CHUNKS));

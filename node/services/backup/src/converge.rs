@@ -66,15 +66,18 @@ pub fn settle_sales(
 /// Ends the exchanges and imports that are in progress at a restore point. The running cluster would decide them at a
 /// later time, and in a race with `orders reinstate`. Runs after `carry_over::prepare`, whose recordings need the
 /// unchanged state.
-pub fn settle_restore_point(cut: &mut RestoreState) -> anyhow::Result<Vec<String>> {
-    let (mut events, mut later) = (Events::new(&cut.groups), Events::new(&cut.later_groups));
+pub fn settle_restore_point(restore: &mut RestoreState) -> anyhow::Result<Vec<String>> {
+    let (mut events, mut later) = (
+        Events::new(&restore.groups),
+        Events::new(&restore.later_groups),
+    );
     let (mut exchanges, imports) = scan(&events)?;
     exchanges.adopt_decisions(&mut later)?;
     let mut notes = imports.settle(&mut events)?;
     notes.extend(exchanges.settle(&mut events)?);
     events.repeat_erasures(&mut later)?;
     let changed = events.into_changed();
-    events::store(&mut cut.groups, &changed)?;
+    events::store(&mut restore.groups, &changed)?;
     Ok(notes)
 }
 
@@ -87,7 +90,8 @@ fn scan(events: &Events<'_>) -> anyhow::Result<(Exchanges, Imports)> {
     Ok((exchanges, imports))
 }
 
-/// Keeps only the copy of each event that its last move created, regardless of the map. It has all the others' orders.
+/// Keeps only the copy of each event that its last move created, regardless of the map, because that copy has all
+/// orders of the older ones. Removes every copy of a deleted event.
 fn keep_newest_copies(groups: &mut BTreeMap<GroupId, log::GroupSnapshot>) {
     let mut newest = BTreeMap::new();
     for state in groups.values() {
@@ -111,18 +115,15 @@ fn keep_newest_copies(groups: &mut BTreeMap<GroupId, log::GroupSnapshot>) {
 
 /// Makes the map name the group that has each event, and ends all moves. A leader lifts any remaining fence. Runs after
 /// `carry_over::prepare`.
-pub fn settle_map(cut: &mut RestoreState) {
-    for (group, state) in &cut.groups {
+pub fn settle_map(restore: &mut RestoreState) {
+    for (group, state) in &restore.groups {
         for event in state.sales.iter().map(|sale| sale.sale_id) {
-            let Some(entry) = cut.map.sales.get_mut(&event) else {
+            let Some(entry) = restore.map.sales.get_mut(&event) else {
                 continue;
             };
             let moved = moves_of(state, event);
-            let in_map = cut
-                .map
-                .stays
-                .get(&event)
-                .map_or(0, |assignment| assignment.moves);
+            let recorded = restore.map.stays.get(&event);
+            let in_map = recorded.map_or(0, |assignment| assignment.moves);
             let moves = in_map.max(moved.came_by).max(moved.fenced_by);
             if moves == 0 {
                 continue;
@@ -137,7 +138,7 @@ pub fn settle_map(cut: &mut RestoreState) {
                 moves,
                 ..Assignment::default()
             };
-            cut.map.stays.insert(event, assignment);
+            restore.map.stays.insert(event, assignment);
         }
     }
 }

@@ -80,33 +80,33 @@ pub fn horizon_ms() -> u64 {
 impl RestoreState {
     /// Replays all groups. The backup must cover `at_ms`.
     pub async fn at(backup: &Backup, at_ms: u64) -> anyhow::Result<RestoreState> {
-        let mut cut = RestoreState::default();
+        let mut state = RestoreState::default();
         for group in backup.groups() {
-            cut.replay_group(backup, group, at_ms).await?;
-            cut.facts.read_unreachable(backup, group)?;
+            state.replay_group(backup, group, at_ms).await?;
+            state.facts.read_unreachable(backup, group)?;
         }
-        Ok(cut)
+        Ok(state)
     }
 
     /// Replays every group to the end of its log. The logs end at different times: see `converge`.
     pub async fn latest(backup: &Backup) -> anyhow::Result<RestoreState> {
-        let mut cut = RestoreState::default();
+        let mut state = RestoreState::default();
         for group in backup.groups() {
             let start = backup.history(group)?.starts().pop();
             let start =
                 start.with_context(|| format!("the backup has no data for group {group} yet"))?;
             let mut playback = Playback::begin(backup, group, &start).await?;
             playback.play(|_, _| false, |_| ()).await?;
-            cut.digests += playback.digests;
-            cut.facts.record_future_clocks(&playback).await?;
+            state.digests += playback.digests;
+            state.facts.record_future_clocks(&playback).await?;
             if group == ROOT_GROUP {
-                (cut.map, cut.audit) = playback.root.state();
+                (state.map, state.audit) = playback.root.state();
             } else {
-                cut.groups.insert(group, playback.sales().await?);
+                state.groups.insert(group, playback.sales().await?);
             }
         }
-        (cut.later_map, cut.later_groups) = (cut.map.clone(), cut.groups.clone());
-        Ok(cut)
+        (state.later_map, state.later_groups) = (state.map.clone(), state.groups.clone());
+        Ok(state)
     }
 
     /// Finds the moved sales that one group's log shows leaving, but the other's does not yet show arriving. They would
@@ -227,7 +227,8 @@ impl LogFacts {
                 && let Command::Service(service) = request.command
                 && let Service::SkipGap { since_ms, to_ms } = *service
             {
-                // Other batches of the entry may already have the confirmed time.
+                // The jump starts at the time of this event's first part. Later parts may already have the confirmed
+                // time.
                 let parts = log::Entry::decode(entry.payload.clone())
                     .unwrap_or_default()
                     .parts;
@@ -280,7 +281,7 @@ impl LogFacts {
                         Some(Change::RevokeKey(revoke)) => {
                             self.revoked.insert(revoke.key_id);
                         }
-                        // The earlier password or roles must not come back.
+                        // Revoke a replaced key, so that the restore does not bring back its old password or roles.
                         Some(Change::ReplaceKey(replace)) => {
                             self.revoked.extend(replace.after.map(|key| key.key_id));
                         }

@@ -35,7 +35,7 @@ pub fn drill(
     drill_with(open, scratch, max_loss_s, |_| Ok(()))
 }
 
-/// Works like [`drill`], and succeeds only if `test_key` does.
+/// Works like [`drill`], and also requires `test_key` to succeed on samples of the backup's encrypted data.
 #[doc(hidden)]
 pub fn drill_with(
     open: impl FnOnce() -> anyhow::Result<Backup>,
@@ -62,6 +62,7 @@ pub fn drill_with(
             anyhow::Ok((outcome.restored, outcome.encrypted))
         };
         let (restored, elapsed) = (restored.await, start.elapsed());
+        // Verify the backup and request repairs even if the restore has failed.
         let verdict = verify(&backup).await?;
         for group in &verdict.repairs {
             let name = format!("{}/{group}", layout::REPAIRS);
@@ -126,7 +127,8 @@ async fn start_and_check(dir: &Path, restored: &Restored) -> anyhow::Result<()> 
         // The restore's report (`mended`) has the expected number of orders for each event.
         for (event, orders) in &restored.mended.orders {
             let sale = sales.get(SaleId(*event));
-            // The restore point fell within a move, so the sale is fenced. Only a real node would lift the fence.
+            // At the restore point, the sale was moving between Raft groups. Its data is complete, but only a real node
+            // would reactivate it, so its orders cannot be counted.
             if sale.is_none() && sales.has_whole_copy(SaleId(*event)).await {
                 continue;
             }

@@ -108,6 +108,7 @@ impl Entries {
                         index: entry.index,
                         payload: entry.payload.clone(),
                     },
+                    // An entry without a time of its own takes its chunk's.
                     written_ms: if entry.written_ms == 0 {
                         chunk.written_ms
                     } else {

@@ -221,10 +221,10 @@ fn hold_release(sale: &Sale, hold: &Hold) -> Reinstate {
     }
 }
 
-/// Lists one place for each ticket (its *head*), even if the ticket occupies several.
+/// Lists one place for each ticket, even if the ticket occupies several.
 fn seats(sale: &Sale, places: &SeatRuns) -> Vec<ReinstatedSeats> {
-    let heads = sale.primary_places(places);
-    let runs = heads.as_slice().iter().map(|run| ReinstatedSeats {
+    let primary = sale.primary_places(places);
+    let runs = primary.as_slice().iter().map(|run| ReinstatedSeats {
         section: run.section,
         first: run.first,
         count: run.count,

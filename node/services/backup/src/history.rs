@@ -206,8 +206,8 @@ impl History {
         marks.max().map_or(0, |mark| mark.as_of_ms)
     }
 
-    /// Treats marks from a wrong clock as made at `at_ms`, because they have replaced the heads that covered the
-    /// earlier time.
+    /// Adds a copy, dated `at_ms` at the latest, of each mark from a clock that was ahead. Such marks are ignored, but
+    /// have overwritten the nodes' earlier, valid heads, so their entries would otherwise have no date.
     pub(crate) fn redate_future_marks(&mut self, at_ms: u64) {
         let (now_ms, mut marks) = (crate::now_ms(), Vec::from_iter(self.all_marks()));
         marks.retain(|mark| mark.as_of_ms > now_ms + CLOCK_SKEW_MAX_MS);

@@ -25,6 +25,7 @@ pub fn first_node(backup: &Backup) -> anyhow::Result<NodeEntry> {
     let mut backup = backup.clone();
     let map = loop {
         match backup.map() {
+            // Leave out the damaged object that caused the error, and try again.
             Err(error) if backup.exclude(&error) => {}
             map => break map?,
         }

@@ -29,7 +29,8 @@ impl LagTracker {
         heads: &[BackupMark],
     ) -> Option<Instant> {
         self.0.retain(|group, goal| {
-            // A leader renews its mark in every round, even while its group is idle.
+            // Only a new mark meets a goal. A leader renews its mark in every round, even while its group is idle, so
+            // an unchanged mark means that the backup has stalled.
             let mut marks = heads.iter().filter(|mark| mark.group_id == *group);
             let is_met =
                 marks.any(|mark| mark.index >= goal.committed && !goal.marks.contains(mark));

@@ -20,9 +20,13 @@ use crate::cut::{RestoreState, unpack};
 use crate::reapply::{Choices, Recording, placeholder, rebuild_planes};
 
 /// Raises all events to the backup's last log level, which their later orders need.
-pub fn keep_log_level(cut: &mut RestoreState) -> anyhow::Result<()> {
-    let level = cut.later_map.log_level();
-    for group in cut.groups.values_mut().chain(cut.later_groups.values_mut()) {
+pub fn keep_log_level(restore: &mut RestoreState) -> anyhow::Result<()> {
+    let level = restore.later_map.log_level();
+    for group in restore
+        .groups
+        .values_mut()
+        .chain(restore.later_groups.values_mut())
+    {
         if cluster::level::from_proto(group.log_level.as_ref())? >= level {
             continue;
         }
@@ -40,25 +44,26 @@ pub fn keep_log_level(cut: &mut RestoreState) -> anyhow::Result<()> {
 }
 
 /// Adds the events that were created later and have orders: with their last settings, without orders, and not on sale.
-pub fn add_later_events(cut: &mut RestoreState, notes: &mut Vec<String>) -> anyhow::Result<()> {
-    let existing = cut.groups.values().flat_map(|state| &state.sales);
+pub fn add_later_events(restore: &mut RestoreState, notes: &mut Vec<String>) -> anyhow::Result<()> {
+    let existing = restore.groups.values().flat_map(|state| &state.sales);
     let mut existing: BTreeSet<u64> = existing.map(|sale| sale.sale_id).collect();
-    for (group, later) in &cut.later_groups {
+    for (group, later) in &restore.later_groups {
         for stored in later
             .sales
             .iter()
             .filter(|sale| existing.insert(sale.sale_id))
         {
             let event = stored.sale_id;
-            let entry = cut.map.sales.get(&event);
+            let entry = restore.map.sales.get(&event);
             let group = entry.map_or(*group, |entry| entry.group);
             let last = unpack(stored)?.export();
-            let state = cut.groups.get_mut(&group);
+            let state = restore.groups.get_mut(&group);
             let Some(state) = state.filter(|_| !last.orders.is_empty()) else {
                 continue;
             };
             let level = cluster::level::from_proto(state.log_level.as_ref())?;
-            if level < last.level || !cut.map.groups.contains_key(&group) {
+            // Skip an event whose group is at too low a log level for it, or is not in the restored map.
+            if level < last.level || !restore.map.groups.contains_key(&group) {
                 continue;
             }
             state.sales.push(log::SaleSnapshot {
@@ -66,7 +71,7 @@ pub fn add_later_events(cut: &mut RestoreState, notes: &mut Vec<String>) -> anyh
                 layout: stored.layout.clone(),
                 ..snapshot::write(&settings_of(last)?, level)
             });
-            cut.adopted.insert(event);
+            restore.adopted.insert(event);
             notes.push(format!(
                 "event {event} was created later. It is restored with its latest settings, and is not on sale"
             ));
@@ -77,14 +82,14 @@ pub fn add_later_events(cut: &mut RestoreState, notes: &mut Vec<String>) -> anyh
 
 /// Resets the events that left test mode later to their last settings, without orders. Their test tickets would
 /// otherwise be valid instead of the real ones.
-pub fn keep_events_live(cut: &mut RestoreState, notes: &mut Vec<String>) -> anyhow::Result<()> {
-    for group in cut.groups.values_mut() {
+pub fn keep_events_live(restore: &mut RestoreState, notes: &mut Vec<String>) -> anyhow::Result<()> {
+    for group in restore.groups.values_mut() {
         let level = cluster::level::from_proto(group.log_level.as_ref())?;
         for stored in &mut group.sales {
             let event = stored.sale_id;
-            let modes =
-                [&cut.map, &cut.later_map].map(|map| map.sales.get(&event).map(|it| it.test_mode));
-            let mut later = cut.later_groups.values().flat_map(|group| &group.sales);
+            let modes = [&restore.map, &restore.later_map]
+                .map(|map| map.sales.get(&event).map(|it| it.test_mode));
+            let mut later = restore.later_groups.values().flat_map(|group| &group.sales);
             // Both the cluster map and the event itself must show test mode at the restore point, but not at the end.
             if modes == [Some(true), Some(false)]
                 && let Some(last) = later.find(|it| it.sale_id == event)
@@ -102,7 +107,7 @@ pub fn keep_events_live(cut: &mut RestoreState, notes: &mut Vec<String>) -> anyh
                 let encoded = snapshot::write(&state, level);
                 (stored.contents, stored.chapters) = (encoded.contents, encoded.chapters);
                 stored.frozen = None;
-                cut.adopted.insert(event);
+                restore.adopted.insert(event);
                 notes.push(format!(
                     "kept: the end of test mode in event {event}, and its latest settings"
                 ));
@@ -130,29 +135,26 @@ fn settings_of(last: SaleState) -> anyhow::Result<SaleState> {
     state.prices.codes = last.prices.codes;
     // Of the after-sale state (`office`), keep the newest policy, in force from order 0, and the notification
     // destinations, with their delivery progress reset.
-    state.office = last.office.map(
-        |AfterSaleState {
-             desk: mut header, ..
-         }| {
-            for position in &mut header.positions {
-                *position = domain::after_sale::OutboxCursor {
-                    destination: std::mem::take(&mut position.destination),
-                    ..Default::default()
-                };
-            }
-            let header = AfterSaleHeader {
-                policies: Vec::from_iter(header.policies.pop().map(|(_, policy)| (0, policy))),
-                positions: header.positions,
-                default_email: header.default_email,
-                schedule: header.schedule,
-                ..AfterSaleHeader::default()
+    state.office = last.office.map(|after_sale| {
+        let mut header = after_sale.desk;
+        for position in &mut header.positions {
+            *position = domain::after_sale::OutboxCursor {
+                destination: std::mem::take(&mut position.destination),
+                ..Default::default()
             };
-            AfterSaleState {
-                desk: header,
-                ..AfterSaleState::default()
-            }
-        },
-    );
+        }
+        let header = AfterSaleHeader {
+            policies: Vec::from_iter(header.policies.pop().map(|(_, policy)| (0, policy))),
+            positions: header.positions,
+            default_email: header.default_email,
+            schedule: header.schedule,
+            ..AfterSaleHeader::default()
+        };
+        AfterSaleState {
+            desk: header,
+            ..AfterSaleState::default()
+        }
+    });
     // Of the personal data store (`vault`), keep only the newest privacy terms.
     state.vault = last.vault.map(|mut last| {
         let mut vault = VaultState::default();
@@ -262,15 +264,16 @@ fn merge_only(state: &mut SaleState, recording: &Recording, orders: &BTreeSet<u1
 }
 
 /// Adds a second sale group if there is only one, because a recording is installed by moving the event.
-pub fn ensure_two_groups(cut: &mut RestoreState) {
-    if let [only] = Vec::from_iter(cut.map.groups.keys().copied())[..] {
-        cut.map
+pub fn ensure_two_groups(restore: &mut RestoreState) {
+    if let [only] = Vec::from_iter(restore.map.groups.keys().copied())[..] {
+        restore
+            .map
             .groups
-            .insert(only + 1, cut.map.groups[&only].clone());
+            .insert(only + 1, restore.map.groups[&only].clone());
         let empty = log::GroupSnapshot {
-            log_level: cut.groups[&only].log_level.clone(),
+            log_level: restore.groups[&only].log_level.clone(),
             ..Default::default()
         };
-        cut.groups.insert(only + 1, empty);
+        restore.groups.insert(only + 1, empty);
     }
 }

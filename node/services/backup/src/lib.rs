@@ -68,10 +68,7 @@ pub use self::store::Store;
 pub use self::target::ensure_complete;
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::ensure_complete as must_be_whole;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::ReplayStart as Start;
+pub use self::{ReplayStart as Start, ensure_complete as must_be_whole};
 
 pub fn now_ms() -> u64 {
     SystemWallClock.now_ms()

@@ -55,7 +55,7 @@ pub fn block_on<T>(work: impl Future<Output = anyhow::Result<T>>) -> anyhow::Res
 }
 
 impl Playback {
-    /// Loads the state at a start.
+    /// Loads the group's snapshot at `start`, if it has one, and prepares to replay the entries that follow.
     pub async fn begin(
         backup: &Backup,
         group: GroupId,
@@ -135,7 +135,7 @@ impl Playback {
         event: Option<u64>,
         read: impl FnOnce(&domain::Sale) -> T + Clone + Send + 'static,
     ) -> anyhow::Result<Vec<(u64, T)>> {
-        // Waits until everything that was played has been applied.
+        // The digest is only a barrier: it completes once all replayed entries have been applied.
         self.digest().await?;
         let mut values = Vec::new();
         let sales = self.sales.as_ref().map(|sales| sales.all());

@@ -4,9 +4,9 @@
 //! Times in the future are set back to the present. The last states are corrected too, so that neither the restore nor
 //! `orders reinstate` repeats the mistake. Requested erasures are never undone.
 //!
-//! A [`RestoreState`] has two states of each event: at the restore point (`base`) and at the end of the backup (`last`). A time
-//! counts as in the future if it is after `horizon_ms`, the present plus the allowed clock skew. An event's *vault*
-//! stores its envelopes by number in `kept`, where an erased one leaves an empty slot.
+//! A [`RestoreState`] has two states of each event: at the restore point (`base`) and at the end of the backup
+//! (`last`). A time is in the future if it is after `horizon_ms`, the present plus the allowed clock skew. An event's
+//! *vault* stores its envelopes by number in `kept`, where an erased one leaves an empty slot.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -34,7 +34,7 @@ use crate::{Backup, ReplayStart, format_time, now_ms};
 #[derive(Default)]
 struct Evidence {
     /// The envelopes that were erased on request.
-    requested: BTreeSet<u32>,
+    erasures: BTreeSet<u32>,
     /// The envelopes that retention erased after the restore point, or at a time in the future.
     expired: BTreeMap<u32, VaultEntry>,
     /// The first timestamp in the future, and the state before it.
@@ -46,27 +46,31 @@ struct Suspect {
     index: u64,
     event: u64,
     at_ms: u64,
-    /// The event's start in each of its `ExpireEnvelopes`.
+    /// The event's start time, as given in each `ExpireEnvelopes` command of the batch.
     expiries: Vec<u64>,
 }
 
-/// Corrects both states of a cut. Returns lines for the operator.
+/// Corrects the states at the restore point and at the end of the backup. Returns notes for the operator.
 pub async fn undo(
     backup: &Backup,
-    cut: &mut RestoreState,
+    restore: &mut RestoreState,
     at_ms: Option<u64>,
 ) -> anyhow::Result<Vec<String>> {
     let (now_ms, mut notes) = (now_ms(), Vec::new());
-    // If the whole backup lies in the future, this machine's clock is the wrong one.
+    // Without a restorable span, the whole backup lies in the future, so this machine's clock is the wrong one.
     if backup.groups.values().all(|it| it.spans().is_empty()) {
         return Ok(notes);
     }
     // Search the logs for what the affected events lost.
-    let events = cut.facts.future_dated.iter().chain(&cut.facts.expired);
+    let events = restore
+        .facts
+        .future_dated
+        .iter()
+        .chain(&restore.facts.expired);
     let mut events: BTreeMap<_, _> = events.map(|event| (*event, Evidence::default())).collect();
     for group in backup.groups() {
         if group != ROOT_GROUP && !events.is_empty() {
-            // The restore itself may not need the object that cannot be read.
+            // This is not fatal, because the restore itself may not need the object that cannot be read.
             if let Err(error) = collect_evidence(backup, group, at_ms, &mut events).await {
                 notes.push(format!(
                     "cannot search group {group} for data that expired too early: {error:#}"
@@ -77,7 +81,7 @@ pub async fn undo(
     // Correct each event. `rewritten` collects the names of the audit logs whose times change.
     let mut rewritten = Vec::new();
     for (event, evidence) in &mut events {
-        let [base, last] = [&cut.groups, &cut.later_groups].map(|groups| {
+        let [base, last] = [&restore.groups, &restore.later_groups].map(|groups| {
             let sales = groups.values().flat_map(|state| &state.sales);
             let copies = sales.filter(|it| it.sale_id == *event);
             let newest = copies.max_by_key(|it| it.applied_index);
@@ -90,15 +94,19 @@ pub async fn undo(
             evidence.infer_expired(base, &last);
             rewritten.extend((base.now_ms() > horizon_ms()).then(|| format!("event/{event}/")));
         }
-        let entry = cut.map.sales.get(event).or(cut.later_map.sales.get(event));
+        let entry = restore
+            .map
+            .sales
+            .get(event)
+            .or(restore.later_map.sales.get(event));
         let restored = base.as_ref().unwrap_or(&last);
-        let ends_ms =
+        let retention_start =
             restored.retention_starts_ms(entry.map_or(0, |it| it.starts_at_ms.max(0) as u64));
         // Restore only the envelopes that are gone, although the terms of either state would still retain them.
         evidence.expired.retain(|number, item| {
             let mut terms = [restored, &last].into_iter().map(Sale::vault);
             last.vault().get(*number).is_none()
-                && terms.any(|it| it.retained_until_ms(item, ends_ms) > now_ms)
+                && terms.any(|it| it.retained_until_ms(item, retention_start) > now_ms)
         });
         if last.now_ms() > horizon_ms() {
             notes.push(format!(
@@ -117,7 +125,11 @@ pub async fn undo(
                 evidence.expired.len()
             ));
         }
-        for group in cut.groups.values_mut().chain(cut.later_groups.values_mut()) {
+        for group in restore
+            .groups
+            .values_mut()
+            .chain(restore.later_groups.values_mut())
+        {
             let level = cluster::level::from_proto(group.log_level.as_ref())?;
             for stored in group.sales.iter_mut().filter(|it| it.sale_id == *event) {
                 let state = evidence.correct(unpack(stored)?.export(), now_ms);
@@ -127,9 +139,9 @@ pub async fn undo(
             }
         }
     }
-    let last_audit_ms = cut.audit.iter().last().map_or(0, |it| it.at_ms);
+    let last_audit_ms = restore.audit.iter().last().map_or(0, |it| it.at_ms);
     if !rewritten.is_empty() || last_audit_ms > horizon_ms() {
-        for audit in [&mut cut.audit, &mut cut.later_audit] {
+        for audit in [&mut restore.audit, &mut restore.later_audit] {
             set_back_audit_log(audit, &rewritten, now_ms)?;
         }
         notes.push(
@@ -148,13 +160,9 @@ async fn collect_evidence(
 ) -> anyhow::Result<()> {
     let (starts, horizon_ms) = (backup.history(group)?.starts(), horizon_ms());
     let mut current = None::<(ReplayStart, Playback)>;
-    for Suspect {
-        index,
-        event,
-        at_ms,
-        expiries,
-    } in suspects(backup, group, point_ms, events)?
-    {
+    for suspect in suspects(backup, group, point_ms, events)? {
+        let (index, event, at_ms) = (suspect.index, suspect.event, suspect.at_ms);
+        let expiries = suspect.expiries;
         let covers = |start: &&ReplayStart| (start.first()..=start.end).contains(&index);
         let Some(start) = starts.iter().rfind(covers) else {
             continue;
@@ -170,10 +178,8 @@ async fn collect_evidence(
             let vault = sale.vault();
             let is_jump = sale.now_ms() <= horizon_ms && at_ms > horizon_ms;
             let overdue = expiries.iter().flat_map(|starts_ms| {
-                let overdue = vault.overdue(
-                    sale.retention_starts_ms(*starts_ms),
-                    at_ms.max(sale.now_ms()),
-                );
+                let retention_start = sale.retention_starts_ms(*starts_ms);
+                let overdue = vault.overdue(retention_start, at_ms.max(sale.now_ms()));
                 // Each command erases at most `ENVELOPES_PER_COMMAND_MAX` envelopes.
                 overdue.take(ENVELOPES_PER_COMMAND_MAX * expiries.len())
             });
@@ -214,7 +220,7 @@ fn suspects(
                     && let Command::Service(service) = request.command
                 {
                     match *service {
-                        Service::EraseEnvelopes { numbers } => evidence.requested.extend(numbers),
+                        Service::EraseEnvelopes { numbers } => evidence.erasures.extend(numbers),
                         Service::ExpireEnvelopes { starts_at_ms }
                             if at_ms > point_ms.unwrap_or(horizon_ms) =>
                         {
@@ -236,20 +242,20 @@ fn suspects(
         }
         Ok(())
     })?;
-    // Chunks may overlap.
+    // The backup's log chunks may overlap, so entries can arrive out of order.
     suspects.sort_by_key(|it| it.index);
     Ok(suspects)
 }
 
 impl Evidence {
-    /// Covers an expiry that fell into a hole in the log. If all requested erasures are known, the other data of orders
-    /// and tickets can only have expired.
+    /// Finds expiries that fell into a hole in the log. If the known requests explain all of the vault's erasures, any
+    /// other missing envelope of an order or ticket must have expired. The caller drops those that are not missing.
     fn infer_expired(&mut self, base: &Sale, last: &Sale) {
         let (before, after) = (base.vault(), last.vault());
         // Count the known requests that took effect after the restore point, to compare with the vault's own counter.
         let was_unerased_at_base =
             |number: &&u32| **number >= before.total_stored() || before.get(**number).is_some();
-        let requested = self.requested.iter().filter(was_unerased_at_base);
+        let requested = self.erasures.iter().filter(was_unerased_at_base);
         let requested = requested
             .filter(|number| after.get(**number).is_none())
             .count() as u32;
@@ -268,7 +274,7 @@ impl Evidence {
             }
         }
         self.expired
-            .retain(|number, _| !self.requested.contains(number));
+            .retain(|number, _| !self.erasures.contains(number));
     }
 
     /// Restores the expired envelopes. If the state's clock is in the future, also sets it back and revives the holds.
@@ -284,7 +290,7 @@ impl Evidence {
         set_back(&mut state, now_ms);
         let mut revived = state.clone();
         self.revive_holds(&mut revived);
-        // Later changes, such as another inventory, may have left no room for them.
+        // A later change, such as a new inventory, may have left no room for the revived holds.
         if Sale::restore(revived.clone()).is_ok() {
             revived
         } else {
@@ -305,7 +311,7 @@ impl Evidence {
         let first = vault.kept.iter().flatten().next();
         let master = first.map(|it| it.envelope.master);
         let mut count = 0;
-        for (number, item) in envelopes.filter(|(number, _)| !self.requested.contains(number)) {
+        for (number, item) in envelopes.filter(|(number, _)| !self.erasures.contains(number)) {
             if let Some(slot @ None) = vault.kept.get_mut(number as usize)
                 && master.is_none_or(|master| master == item.envelope.master)
             {
@@ -321,17 +327,14 @@ impl Evidence {
         let Some((jump_ms, before)) = &self.jump else {
             return;
         };
-        let pending = before
-            .payments
-            .iter()
-            .filter(|it| it.stage == Stage::Awaiting);
+        let pending = (before.payments.iter()).filter(|it| it.stage == Stage::Awaiting);
         let pending = BTreeMap::from_iter(pending.map(|it| (it.hold, it)));
         let mut payments = BTreeMap::from_iter(state.payments.drain(..).map(|it| (it.order, it)));
         let sold = BTreeSet::from_iter(state.orders.iter().map(|order| order.hold));
         let mut revived = BTreeSet::new();
         for hold in &before.holds {
             let payment = pending.get(&hold.id).copied();
-            let has_money = payment.is_some_and(|base| {
+            let was_charged = payment.is_some_and(|base| {
                 payments
                     .get(&base.order)
                     .is_some_and(|now| now.charges != base.charges)
@@ -340,7 +343,7 @@ impl Evidence {
             // The deadline is still ahead, so only the jump expired the hold. It must not have been paid or confirmed
             // since.
             if (state.now_ms + 1..=*jump_ms).contains(&hold.deadline_ms)
-                && !has_money
+                && !was_charged
                 && !sold.contains(&hold.id)
                 && runs.iter().all(|run| is_available(state, run))
             {
@@ -349,6 +352,7 @@ impl Evidence {
                 revived.insert(hold.id);
             }
         }
+        // Restore the prices and contacts of the revived holds, and forget that they ended.
         state.payments = payments.into_values().collect();
         state.holds.sort_by_key(|hold| (hold.deadline_ms, hold.id));
         state.ended.retain(|it| !revived.contains(&it.hold));
@@ -417,7 +421,7 @@ fn set_back(state: &mut SaleState, now_ms: u64) {
         clamp(&mut item.at_ms);
         clamp(&mut item.missed_ms);
     }
-    // The wrong time has opened the waiting room, and its draw cannot be taken back.
+    // If the wrong clock opened the waiting room early, its shuffle cannot be undone, so pause the sale instead.
     let room = state.room.as_ref();
     let is_early = room.is_some_and(|room| room.plan.open_at_ms > now_ms);
     if is_early && state.phase == Phase::Open {
@@ -431,10 +435,9 @@ fn set_back(state: &mut SaleState, now_ms: u64) {
     for posting in &mut after_sale.postings {
         clamp(&mut posting.at_ms);
     }
-    after_sale
-        .news
-        .iter_mut()
-        .for_each(|it| clamp(&mut it.at_ms));
+    for notification in &mut after_sale.news {
+        clamp(&mut notification.at_ms);
+    }
     for position in &mut after_sale.desk.positions {
         for message in position.retrying.iter_mut() {
             clamp(&mut message.due_ms);

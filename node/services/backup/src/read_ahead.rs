@@ -40,6 +40,10 @@ impl ReadAhead {
         self.waiting.is_empty() && self.in_flight.is_empty()
     }
 
+    fn bytes_in_flight(&self) -> u64 {
+        self.in_flight.iter().map(|(_, bytes, _)| bytes).sum()
+    }
+
     pub fn stop(&mut self) {
         self.waiting.clear();
         self.in_flight.clear();
@@ -51,12 +55,7 @@ impl Iterator for ReadAhead {
 
     fn next(&mut self) -> Option<Self::Item> {
         while self.in_flight.len() < PARALLEL_REQUESTS
-            && self
-                .in_flight
-                .iter()
-                .map(|(_, bytes, _)| bytes)
-                .sum::<u64>()
-                < AHEAD_BYTES_MAX
+            && self.bytes_in_flight() < AHEAD_BYTES_MAX
             && let Some((chunk, bytes)) = self.waiting.pop_front()
         {
             let (store, group) = (self.store.clone(), self.group);

@@ -116,6 +116,7 @@ impl Backup {
     /// Like `spans`, but starts when the cluster created its groups, and fails if there is no restore point.
     pub(crate) fn restore_points(&self) -> anyhow::Result<Vec<Span>> {
         let mut spans = self.spans();
+        // A span from 0 reaches back to the beginning of the log. Start it at the first group's creation instead.
         if let Some(first) = spans.first_mut().filter(|first| first.from_ms == 0) {
             let root = self.history(ROOT_GROUP)?.starts();
             let end = root.first().map_or(0, |start| start.end);
@@ -128,6 +129,7 @@ impl Backup {
                 }
             }
         }
+        // Drop a span that is now empty, or that still starts at 0 because no group was created.
         spans.retain(|span| (1..=span.until_ms).contains(&span.from_ms));
         if spans.is_empty() {
             let mut groups = self.groups.iter();

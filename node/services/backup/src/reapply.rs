@@ -110,7 +110,7 @@ impl Recording {
         let is_resumed =
             plan.report.unfit.is_empty() && crate::rewind::resume_reinstated(&mut state);
         if is_resumed && plan.report.changes_nothing() {
-            // Otherwise the caller would not install the result.
+            // Resuming the sale is a change too. Report one, or the caller would not install the result.
             plan.report.changed.insert(record::TRANSFERS);
         }
         let mut sale = Sale::restore(state).context(
@@ -144,9 +144,8 @@ impl Recording {
 
     /// Returns the IDs of all orders, payments and holds that a merge could change.
     pub(crate) fn ids(&self) -> BTreeSet<u128> {
-        let orders = record::records_by_order(&self.recorded)
-            .into_keys()
-            .map(|id| id.0);
+        let records = record::records_by_order(&self.recorded);
+        let orders = records.into_keys().map(|id| id.0);
         let holds = self.base.holds.iter().map(|hold| hold.id.0);
         orders.chain(holds).collect()
     }

@@ -1,4 +1,7 @@
 //! Builds one node's data directory from a backup, offline. The backup is only read.
+//!
+//! A `RestoreState` has the state at the restore point, and in its `later_…` fields the state at the end of the backup.
+//! The *gap* lists the changes that were acknowledged in between, so that an operator can reinstate them.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -88,7 +91,7 @@ pub(crate) async fn restore_into(
     let dir = target.dir.clone();
     let mut backup = backup.clone();
     // Replay the backup. Whenever an object turns out to be damaged, retry without it.
-    let (mut cut, complete_ms) = loop {
+    let (mut state, complete_ms) = loop {
         match replay(&backup, options.at_ms).await {
             Err(error) if backup.exclude(&error) => {}
             result => break result?,
@@ -98,7 +101,7 @@ pub(crate) async fn restore_into(
     let node = match &options.node {
         Some(node) => node.clone(),
         None => {
-            let mut nodes = cut.later_map.nodes.values();
+            let mut nodes = state.later_map.nodes.values();
             let first = nodes.find(|node| node.state == NodeState::Active);
             let hint = "the backup lists no active node. Pass a node's configuration with --config";
             first.context(hint)?.clone()
@@ -107,61 +110,64 @@ pub(crate) async fn restore_into(
     // Correct the replayed state: undo the effects of wrong clocks, finish work that spans groups, and carry over the
     // later changes that must survive a restore.
     let mut notes = Vec::from_iter(backup.damage().map(|damage| format!("skipped: {damage}")));
-    notes.extend(premature::undo(&backup, &mut cut, options.at_ms).await?);
-    let converged = converge::settle_sales(&backup, complete_ms, &mut cut.later_groups)?;
+    notes.extend(premature::undo(&backup, &mut state, options.at_ms).await?);
+    let converged = converge::settle_sales(&backup, complete_ms, &mut state.later_groups)?;
     notes.extend(converged);
     if options.at_ms.is_none() {
-        cut.groups.clone_from(&cut.later_groups);
+        state.groups.clone_from(&state.later_groups);
     } else {
         let groups = backup.groups.iter();
         let holes = groups.filter_map(|(group, history)| history.describe_hole(*group));
         notes.extend(holes.map(|hole| {
             format!("{hole}. Orders and refunds from that point on are NOT in {GAP_FILE}")
         }));
-        cut.awaits_reinstatement = target.is_in_place;
-        later_orders::keep_log_level(&mut cut)?;
-        later_orders::add_later_events(&mut cut, &mut notes)?;
-        later_orders::keep_events_live(&mut cut, &mut notes)?;
+        state.awaits_reinstatement = target.is_in_place;
+        later_orders::keep_log_level(&mut state)?;
+        later_orders::add_later_events(&mut state, &mut notes)?;
+        later_orders::keep_events_live(&mut state, &mut notes)?;
     }
-    let mut report = prepare(&mut cut)?;
+    let mut report = prepare(&mut state)?;
     if options.at_ms.is_none() {
-        converge::settle_map(&mut cut);
+        converge::settle_map(&mut state);
     } else {
-        notes.extend(converge::settle_restore_point(&mut cut)?);
+        notes.extend(converge::settle_restore_point(&mut state)?);
         if !report.recordings.is_empty() {
-            later_orders::ensure_two_groups(&mut cut);
+            later_orders::ensure_two_groups(&mut state);
         }
     }
-    let encrypted = EncryptedSamples::sample(&cut.map, &cut.groups)?;
+
+    // Decide which old nodes rejoin the restored one, and which it fences off.
+    let encrypted = EncryptedSamples::sample(&state.map, &state.groups)?;
     let rejoining = target.is_in_place.then(|| {
-        let nodes = cut.later_map.nodes.values();
+        let nodes = state.later_map.nodes.values();
         let others = nodes.filter(|it| it.id != node.id && it.state == NodeState::Active);
         Vec::from_iter(others.map(|it| it.id))
     });
     // The map's `seizure` field lists the old data directories that the restored node fences off.
     let mut fenced = Vec::new();
-    cut.map.seizure = Fencing::default();
+    state.map.seizure = Fencing::default();
     if options.fences {
-        fenced = predecessors(&backup, &cut.later_map, &mut notes)?;
-        cut.map.seizure = cut.later_map.seizure.with_expelled(&fenced);
+        fenced = predecessors(&backup, &state.later_map, &mut notes)?;
+        state.map.seizure = state.later_map.seizure.with_expelled(&fenced);
     }
     report.notes.extend(notes);
     let gap = gap::by_channel(
         std::mem::take(&mut report.gap),
         std::mem::take(&mut report.recordings),
-        &cut.map,
+        &state.map,
         at_ms,
         complete_ms,
     );
+
     // Write the directory. Its logs begin after the highest index in the backup.
     let ends = backup.groups.values().map(|history| history.end());
-    let states = cut.groups.into_iter();
+    let states = state.groups.into_iter();
     let contents = Contents {
         node: node.clone(),
-        map: cut.map,
-        trail: cut.audit,
+        map: state.map,
+        trail: state.audit,
         states: states
-            .map(|(group, state)| (group, state.encode_to_vec().into()))
+            .map(|(group, snapshot)| (group, snapshot.encode_to_vec().into()))
             .collect(),
         index: cluster::restore::first_index_after(ends.max().unwrap_or(0)),
     };
@@ -175,7 +181,7 @@ pub(crate) async fn restore_into(
         at_ms,
         mended: report,
         gap,
-        digests: cut.digests,
+        digests: state.digests,
         fenced,
         is_earlier_copy: !options.fences && options.at_ms.is_some(),
     };
@@ -194,7 +200,7 @@ async fn replay(backup: &Backup, at_ms: Option<u64>) -> anyhow::Result<(RestoreS
     let complete_ms = ends_ms.fold(now_ms(), u64::min);
     let mut groups = backup.groups.iter();
     let hole = groups.find_map(|(group, history)| history.describe_hole(*group));
-    let mut cut = match (at_ms, hole) {
+    let mut state = match (at_ms, hole) {
         (None, None) => RestoreState::latest(backup).await?,
         (None, Some(missing)) => {
             bail!("{missing}. With --at you can restore {}", coverage(backup)?)
@@ -205,37 +211,32 @@ async fn replay(backup: &Backup, at_ms: Option<u64>) -> anyhow::Result<(RestoreS
                 history.redate_future_marks(at_ms);
             }
             let backup = &backup;
-            let is_covered = backup
-                .restore_points()?
-                .iter()
-                .any(|span| span.contains(at_ms));
+            let spans = backup.restore_points()?;
+            let is_covered = spans.iter().any(|span| span.contains(at_ms));
             let at = format_time(at_ms);
             ensure!(
                 is_covered,
                 "{at} cannot be restored: the backup covers {}",
                 coverage(backup)?
             );
-            let cut = RestoreState::at(backup, at_ms).await?;
+            let state = RestoreState::at(backup, at_ms).await?;
             // If the log's clock was running behind at `at_ms`, cut at the time that it showed instead.
-            match cut.facts.provisional_ms(at_ms) {
+            match state.facts.provisional_ms(at_ms) {
                 Some(log_ms) => RestoreState::at(backup, log_ms).await?,
-                None => cut,
+                None => state,
             }
         }
     };
-    cut.find_moved(backup, complete_ms).await?;
-    Ok((cut, complete_ms))
+    state.find_moved(backup, complete_ms).await?;
+    Ok((state, complete_ms))
 }
 
 /// Describes the restore points.
 fn coverage(backup: &Backup) -> anyhow::Result<String> {
     let spans = backup.restore_points()?.into_iter();
     let spans = spans.map(|span| {
-        format!(
-            "{} to {}",
-            format_time(span.from_ms),
-            format_time(span.until_ms)
-        )
+        let (from, until) = (format_time(span.from_ms), format_time(span.until_ms));
+        format!("{from} to {until}")
     });
     Ok(spans.collect::<Vec<_>>().join(", and "))
 }
@@ -286,7 +287,7 @@ impl Restored {
     }
 
     fn describe(&self, f: &mut fmt::Formatter<'_>, rejoining: Option<&[u64]>) -> fmt::Result {
-        let (report, node, dir) = (&self.mended, &self.node, self.folder.display());
+        let report = &self.mended;
         let at = onsale_api::local_time::utc_and_local(&format_time(self.at_ms));
         let (events, orders) = (report.orders.len(), self.orders());
         writeln!(
@@ -319,6 +320,15 @@ impl Restored {
                 count(&[Acknowledged::Released])
             )?;
         }
+        self.describe_next_steps(f, rejoining)
+    }
+
+    fn describe_next_steps(
+        &self,
+        f: &mut fmt::Formatter<'_>,
+        rejoining: Option<&[u64]>,
+    ) -> fmt::Result {
+        let (report, node, dir) = (&self.mended, &self.node, self.folder.display());
         match rejoining {
             Some([]) => writeln!(f, "next: start the node")?,
             Some(others) => writeln!(

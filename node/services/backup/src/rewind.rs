@@ -5,8 +5,8 @@
 //! rules are in `cluster/src/map/rewind.rs`, and `docs/reference/restores.md` lists them all.
 //!
 //! `base` is a value at the restore point, and `last` or `later` is that value at the end of the backup. If its
-//! condition is true, `undone.list(name, condition)` reports an undone change to the operator, and `undone.pause` also
-//! pauses the event.
+//! condition is true, `undone.record_if_changed` reports an undone change to the operator, and `undone.list_and_pause`
+//! also pauses the event. Among the stored fields, `office` is the after-sale state and `desk` is its header.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -61,7 +61,7 @@ pub fn compare_event(state: &mut SaleState, last: &SaleState, undone: &mut Undon
         orders,
         payments: _,
         seasons: _,
-        // Declared part by part.
+        // The functions below have a rule for each part of these.
         prices,
         office,
         vault,
@@ -75,21 +75,21 @@ pub fn compare_event(state: &mut SaleState, last: &SaleState, undone: &mut Undon
         note,
         trail: audit,
     } = state;
-    price_lists(prices, &last.prices, undone);
+    compare_price_lists(prices, &last.prices, undone);
     let empty = AfterSaleState::default();
     let [base, later] = [&*office, &last.office].map(|it| it.as_ref().unwrap_or(&empty));
-    after_sale(base, later, undone);
+    compare_after_sale(base, later, undone);
     if let Some(later) = &last.vault {
         personal_data(vault, later, undone);
     }
-    sale_rules(rules, &last.rules, undone);
+    compare_sale_rules(rules, &last.rules, undone);
     let is_changed = *phase != last.phase;
     match last.phase {
         Phase::Closed => undone.list_and_pause("end of the sale", is_changed),
         Phase::Paused | Phase::Announced => undone.needs_pause |= is_changed,
         Phase::Open => undone.record_if_changed("opening", is_changed && !opens_by_itself),
     }
-    blocks(planes, last, undone);
+    compare_blocked_seats(planes, last, undone);
     let [base, later] =
         [&*purposes, &last.purposes].map(|all| all.iter().filter(|it| it.name != OCCUPIED));
     undone.record_if_changed("purposes of blocked seats", !base.eq(later));
@@ -111,7 +111,7 @@ pub fn compare_event(state: &mut SaleState, last: &SaleState, undone: &mut Undon
         }
     }
     match (&*room, &last.room) {
-        (Some(base), Some(later)) => waiting_room(base, later, undone),
+        (Some(base), Some(later)) => compare_waiting_room(base, later, undone),
         (base, later) => undone.list_and_pause("waiting room", base.is_some() != later.is_some()),
     }
     let mut pairs = orders.iter().zip(&last.orders);
@@ -121,7 +121,7 @@ pub fn compare_event(state: &mut SaleState, last: &SaleState, undone: &mut Undon
     undone.record_if_changed("audit records", audit.len() != last.trail.len());
 }
 
-fn price_lists(base: &PricesState, last: &PricesState, undone: &mut UndoneChanges) {
+fn compare_price_lists(base: &PricesState, last: &PricesState, undone: &mut UndoneChanges) {
     let PricesState {
         lists,
         codes,
@@ -163,7 +163,7 @@ fn may_offer_more(base: &List, later: &List) -> bool {
         || limits.iter().any(|it| !later.limits.contains(it))
 }
 
-fn sale_rules(base: &SaleRules, last: &SaleRules, undone: &mut UndoneChanges) {
+fn compare_sale_rules(base: &SaleRules, last: &SaleRules, undone: &mut UndoneChanges) {
     let SaleRules {
         buyer_limit,
         hold_seats_max,
@@ -184,7 +184,7 @@ fn sale_rules(base: &SaleRules, last: &SaleRules, undone: &mut UndoneChanges) {
     undone.list_and_pause("test mode", *test_mode != last.test_mode);
 }
 
-fn after_sale(base: &AfterSaleState, last: &AfterSaleState, undone: &mut UndoneChanges) {
+fn compare_after_sale(base: &AfterSaleState, last: &AfterSaleState, undone: &mut UndoneChanges) {
     let AfterSaleState {
         desk: header,
         // Unsent messages are reinstated.
@@ -233,7 +233,7 @@ fn after_sale(base: &AfterSaleState, last: &AfterSaleState, undone: &mut UndoneC
     let (last, default) = (&last.desk, Policy::default());
     let [base, later] =
         [policies, &last.policies].map(|all| all.last().map_or(&default, |(_, it)| &**it));
-    policy(base, later, undone);
+    compare_policy(base, later, undone);
     let name = match last.fate {
         EventStatus::Cancelled => "cancellation",
         _ => "postponement",
@@ -249,7 +249,7 @@ fn after_sale(base: &AfterSaleState, last: &AfterSaleState, undone: &mut UndoneC
     undone.record_if_changed("list of failed messages", !base.eq(later));
 }
 
-fn policy(base: &Policy, last: &Policy, undone: &mut UndoneChanges) {
+fn compare_policy(base: &Policy, last: &Policy, undone: &mut UndoneChanges) {
     let Policy {
         entry,
         handover: transfer,
@@ -321,7 +321,7 @@ fn personal_data(base: &mut Option<VaultState>, last: &VaultState, undone: &mut 
     }
 }
 
-fn waiting_room(base: &RoomState, last: &RoomState, undone: &mut UndoneChanges) {
+fn compare_waiting_room(base: &RoomState, last: &RoomState, undone: &mut UndoneChanges) {
     let RoomState {
         plan,
         is_paused,
@@ -363,7 +363,7 @@ pub(crate) fn occupied_seats(state: &SaleState) -> BTreeSet<(u16, u32)> {
 
 /// Lists the seats that were blocked later, in the syntax of `events block`. Sales, and blocks of occupied seats, are
 /// reinstated.
-fn blocks(planes: &[SectionPlanes], last: &SaleState, undone: &mut UndoneChanges) {
+fn compare_blocked_seats(planes: &[SectionPlanes], last: &SaleState, undone: &mut UndoneChanges) {
     let (occupied, mut runs) = (occupied_seats(last), String::new());
     for ((base, later), section) in planes.iter().zip(&last.planes).zip(0..=u16::MAX) {
         let (before, seats, held, sold, blocked) = match (base, later) {
@@ -429,7 +429,8 @@ pub fn stop_sales(event: u64, state: &mut SaleState, map: &mut Map) -> Option<St
     if state.phase != Phase::Open && !opens_by_itself(state) && opens_ms.is_none() {
         return None;
     }
-    // The shop hides a draft completely only while it is announced.
+    // Pausing a draft would reveal it, because the shop hides it completely only while it is announced. Remove its
+    // opening time instead.
     if let Some(opens_ms) = opens_ms.filter(|_| is_draft && state.room.is_none()) {
         *opens_ms = 0;
         if let Some(after_sale) = &mut state.office

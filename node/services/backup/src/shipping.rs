@@ -48,7 +48,8 @@ const MONITOR_ROUNDS: u32 = 5;
 /// The handle of a node's backup, which may be off.
 pub struct Shipping(Option<(Arc<Shared>, JoinHandle<()>)>);
 
-/// Each group's mark, and when this process started the leadership proof that dates it.
+/// Each group's mark, and the monotonic time up to which it is known to be complete: when this node began to confirm
+/// that it was still the leader.
 type Marks = BTreeMap<GroupId, (BackupMark, Option<Instant>)>;
 
 pub(crate) struct Shared {
@@ -188,7 +189,8 @@ impl Shared {
         Ok(())
     }
 
-    /// Reads the claim again. A process never claims a second store, which might be an unmounted volume's mount point.
+    /// Reads the claim again, and fails if the store has been replaced. Claiming it afresh would be unsafe, because an
+    /// empty store might be the mount point of an unmounted volume.
     fn reload_claim(&self, claim: &Claim) -> anyhow::Result<Claim> {
         if let Some(stored) = claim.reload(&self.store)? {
             return Ok(stored);
@@ -304,6 +306,7 @@ impl Shared {
         format!("{}/{}", layout::HEADS, self.cluster.node_id())
     }
 
+    /// Writes the node's head, if the store is claimed and any mark has changed.
     fn write_head(&self) -> anyhow::Result<()> {
         let shipped = lock(&self.shipped).clone();
         let cached = lock(&self.claim).clone();
@@ -312,7 +315,8 @@ impl Shared {
         };
         let name = self.head_name();
         if lock(&self.published).is_empty() {
-            // The head of this node's last run may be the only proof for a group that is idle.
+            // On the first write, carry over the marks from this node's previous run. For an idle group, they may be
+            // the only record of how far it is backed up. A damaged head counts as empty.
             let previous = read_head(&self.store, &name);
             let previous = previous
                 .or_else(|error| error.downcast::<Damage>().map(|_| BackupHead::default()))?;

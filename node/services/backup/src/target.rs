@@ -153,6 +153,7 @@ impl Target {
             file.write_all(&bytes)?;
             file.sync_all()?;
         }
+        // The new file's owner shows whether this process runs as root.
         if fs::metadata(dir.join(GAP_FILE))?.uid() == 0 {
             chown_to_owner(dir)?;
         }

@@ -171,14 +171,8 @@ async fn hole_is_reported_and_has_no_restore_points() {
     fixture.put_chunk(21, 25, 400, "a");
     assert_fails(fixture.indexes(), "6 to 20 are missing");
     assert_eq!(fixture.spans(), [(0, 100)]);
-    assert!(
-        fixture
-            .backup()
-            .history(0)
-            .unwrap()
-            .describe_hole(0)
-            .is_some()
-    );
+    let hole = fixture.backup().history(0).unwrap().describe_hole(0);
+    assert!(hole.is_some());
     fixture.put_snapshot(20, 300).await;
     assert_eq!(fixture.spans(), [(0, 100), (300, 400)]);
     assert_eq!(fixture.backup().history(0).unwrap().describe_hole(0), None);
@@ -192,20 +186,20 @@ async fn retention_keeps_recent_restore_points_and_always_the_newest() {
     }
     fixture.put_snapshot(15, 190).await;
     let second = fixture.put_snapshot(35, 390).await;
-    // No mark is as recent as this snapshot, so it provides no restore point.
+    // The stored log ends before this snapshot, so it provides no restore point.
     fixture.put_snapshot(70, 700).await;
-    let enforce = |keep_from_ms| retention::enforce(&fixture.backup(), keep_from_ms);
+    let count_deleted = |keep_from_ms| retention::enforce(&fixture.backup(), keep_from_ms);
 
-    assert_eq!(enforce(189).unwrap(), 0);
-    assert_eq!(enforce(389).unwrap(), 1);
+    assert_eq!(count_deleted(189).unwrap(), 0);
+    assert_eq!(count_deleted(389).unwrap(), 1);
     assert_eq!(fixture.spans(), [(190, 600)]);
     fixture.flip_bit(&second, 60);
-    assert_fails(enforce(u64::MAX), "damaged");
+    assert_fails(count_deleted(u64::MAX), "damaged");
     assert_eq!(fixture.spans(), [(190, 600)]);
     fixture.flip_bit(&second, 60);
-    assert_eq!(enforce(u64::MAX).unwrap(), 3);
+    assert_eq!(count_deleted(u64::MAX).unwrap(), 3);
     assert_eq!(fixture.spans(), [(390, 600)]);
-    assert_eq!(enforce(u64::MAX).unwrap(), 0);
+    assert_eq!(count_deleted(u64::MAX).unwrap(), 0);
     let oldest = fixture.backup().oldest_snapshot(0).unwrap();
     assert_eq!(oldest.unwrap().index, 35);
 }

@@ -24,11 +24,12 @@ pub struct Verdict {
     pub repairs: Vec<GroupId>,
 }
 
-/// Reports damage and holes. Fails at a digest that differs.
+/// Lists damaged objects and missing entries in the verdict. A digest that differs is an error.
 pub async fn verify(backup: &Backup) -> anyhow::Result<Verdict> {
     let (mut backup, mut verdict) = (backup.clone(), Verdict::default());
     for group in backup.groups() {
         let before = verdict.clone();
+        // If an object is damaged, exclude it, discard the partial counts and verify the group again.
         while let Err(error) = verify_group(&backup, group, &mut verdict).await {
             if !backup.exclude(&error) {
                 return Err(error);
@@ -38,15 +39,15 @@ pub async fn verify(backup: &Backup) -> anyhow::Result<Verdict> {
         verdict.groups += 1;
         let history = backup.history(group)?;
         verdict.holes.extend(history.describe_hole(group));
-        verdict
-            .repairs
-            .extend(history.needs_snapshot().then_some(group));
+        if history.needs_snapshot() {
+            verdict.repairs.push(group);
+        }
     }
     verdict.holes.extend(backup.damage());
     match backup.restore_points() {
         Ok(spans) => verdict.spans = spans,
         Err(error) if verdict.holes.is_empty() => return Err(error),
-        Err(_) => {}
+        Err(_) => {} // The holes already explain why nothing can be restored.
     }
     Ok(verdict)
 }
@@ -75,15 +76,14 @@ async fn verify_group(
             );
             verdict.digests += 1;
         }
-        playback.play(|_, _| false, |_| ()).await?;
+        playback.play(|_, _| false, |_| ()).await?; // Replays the whole segment.
         verdict.snapshots += u64::from(start.base.is_some());
         verdict.entries += playback.entries;
         verdict.digests += playback.digests;
         match next {
             Some(next) if next > start.end => {
                 let (first, last) = (start.end, next - 1);
-                // A leader stores a mark at the last shipped entry when it has to skip entries that were already
-                // purged.
+                // A leader that must skip entries, because they were purged, marks the last one that it shipped.
                 let cause = if history.marks.iter().any(|mark| mark.index + 1 == first) {
                     "the store was unavailable for too long"
                 } else {

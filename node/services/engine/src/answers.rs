@@ -134,12 +134,8 @@ mod tests {
             .collect();
         let expected: Vec<_> = (0..).zip(cases.iter().map(|(_, ending)| *ending)).collect();
         assert_eq!(parsed, expected);
-        assert_eq!(
-            iter_packed(&packed)
-                .map(|head| head.bytes.len())
-                .sum::<usize>(),
-            packed.len()
-        );
+        let parsed_bytes: usize = iter_packed(&packed).map(|it| it.bytes.len()).sum();
+        assert_eq!(parsed_bytes, packed.len());
     }
 
     proptest! {

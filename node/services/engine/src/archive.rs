@@ -23,17 +23,15 @@ use crate::attention::Counts;
 use crate::summary::SaleSummary;
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::run as go_rounds;
+pub use self::{ArchiveSummary as ArchiveNote, run as go_rounds};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::ArchiveSummary as ArchiveNote;
-
-/// The longest interval between two rounds. An event that was loaded for a read is offloaded again within two visits.
+/// The longest pause between two rounds of visits to the sales. An archived event that was loaded for a read is
+/// offloaded again within two visits.
 const ROUND_MAX: Duration = Duration::from_secs(30);
 /// A visit wakes the sale's actor, so any further sales wait for a later round.
 const SALES_PER_ROUND: usize = 1_000;
-/// The lifetime of a note whose summary still changes over time.
-const NOTE_TTL_MS: u64 = 3_600_000;
+/// How long a summary is cached if it still changes over time.
+const SUMMARY_TTL_MS: u64 = 3_600_000;
 /// A summary that would be the same this far ahead is final.
 const CENTURY_MS: u64 = 100 * 365 * 86_400_000;
 
@@ -51,7 +49,8 @@ pub struct ArchiveSummary {
 }
 
 impl ArchiveSummary {
-    /// Returns the sale's schedule, or `None` if it needs one because only its policy has a start.
+    /// Returns the sale's schedule, or an empty one if the event has no start. Returns `None` if the start is stored
+    /// only in the sale's policy, so that a schedule still has to be set.
     pub fn schedule_of(sale: &Sale) -> Option<Schedule> {
         sale.after_sale_header()
             .schedule
@@ -93,7 +92,7 @@ impl Archive for DirectoryArchive {
             until_ms: if is_final {
                 u64::MAX
             } else {
-                now_ms + NOTE_TTL_MS
+                now_ms + SUMMARY_TTL_MS
             },
         }
     }
@@ -105,7 +104,6 @@ pub async fn run(sales: Weak<Sales>, cluster: Cluster, archive_after: Duration) 
     loop {
         tokio::time::sleep(archive_after.min(ROUND_MAX)).await;
         let Some(sales) = sales.upgrade() else { return };
-        // `peak_load` is on during peak load.
         if !sales.peak_load().is_on() {
             if unvisited.is_empty() {
                 unvisited = sales.ids();

@@ -29,10 +29,7 @@ use crate::summary::SaleSummary;
 pub use self::search::InvalidField;
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{InvalidField as Fault, full_event as whole};
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::event_from_entry as described;
+pub use self::{InvalidField as Fault, event_from_entry as described, full_event as whole};
 
 /// Summaries are cached, so that the load on the sales does not grow with the number of searches.
 const CACHE_TTL: Duration = Duration::from_secs(2);
@@ -82,7 +79,7 @@ impl Catalogue {
             search.matches_words(entry, summary.as_ref())
                 && search.matches_days(entry, summary.as_ref())
         });
-        let unread = hits.iter().filter(|(_, summary)| summary.is_none()).count();
+        let without_summary = hits.iter().filter(|(_, summary)| summary.is_none()).count();
         hits.retain(|(_, summary)| search.matches_summary(summary.as_ref()));
         hits.sort_by_cached_key(|(entry, summary)| search.rank(entry, summary.as_ref()));
         let mut performances = BTreeMap::new();
@@ -92,7 +89,7 @@ impl Catalogue {
 
         let mut response = SearchEventsResponse {
             total: hits.len() as u32,
-            events_unread: unread as u32,
+            events_unread: without_summary as u32,
             ..SearchEventsResponse::default()
         };
         if request.with_facets {
@@ -103,6 +100,8 @@ impl Catalogue {
         let events = page.map(|(entry, summary)| {
             let count = performances.get(&entry.sale).copied();
             Event {
+                // When grouping by series, an event outside any series counts as one performance. Otherwise the count
+                // is 0.
                 performances: count.unwrap_or(request.one_per_series.into()),
                 ..full_event(entry, summary)
             }
@@ -136,16 +135,13 @@ impl Catalogue {
             let summary = timeout_at(deadline, read_summary(router, sale, reader, deadline)).await;
             ((sale, channel), (Instant::now(), summary.ok().flatten()))
         });
-        cache.extend(
-            reads
-                .buffer_unordered(CONCURRENT_READS)
-                .collect::<Vec<_>>()
-                .await,
-        );
-        entries
-            .iter()
-            .map(|entry| cache.get(&(entry.sale, channel))?.1.clone())
-            .collect()
+        let fetched: Vec<_> = reads.buffer_unordered(CONCURRENT_READS).collect().await;
+        cache.extend(fetched);
+        let summaries = entries.iter().map(|entry| {
+            let (_read_at, summary) = cache.get(&(entry.sale, channel))?;
+            summary.clone()
+        });
+        summaries.collect()
     }
 }
 
@@ -174,16 +170,16 @@ fn keep_one_per_series(hits: &mut Vec<Hit>) -> BTreeMap<SaleId, u32> {
 /// Returns other events that this event's buyers bought. For a partner that is restricted to one organiser, only that
 /// organiser's orders count.
 async fn also_bought(router: &dyn Router, event: SaleId, viewer: Viewer) -> Option<Vec<SaleId>> {
-    let (bound, organiser) = (viewer.partner?.bound, router.event(event)?.organiser);
-    if !bound.can_access(&organiser) {
+    let (access, organiser) = (viewer.partner?.bound, router.event(event)?.organiser);
+    if !access.can_access(&organiser) {
         return None;
     }
-    // The default `OrganiserScope` restricts nothing. `can_access` tests whether the partner may see an organiser's events.
-    let scope = if bound == OrganiserScope::default() {
+    // The scope is an organiser and its events. The default access is unrestricted, so it has neither.
+    let scope = if access == OrganiserScope::default() {
         (String::new(), None)
     } else {
         let all = router.events_after(SaleId(0), usize::MAX).into_iter();
-        let own = all.filter(|entry| bound.can_access(&entry.organiser));
+        let own = all.filter(|entry| access.can_access(&entry.organiser));
         (organiser, Some(own.map(|entry| entry.sale).collect()))
     };
     router.also_bought()?.related_events(event, scope).await

@@ -89,9 +89,9 @@ pub(crate) struct Readings {
 #[derive(Default)]
 struct Inner {
     /// The confirmed time that the previous run saved.
-    mark_ms: Option<u64>,
-    /// The log's time, while the clocks are behind it and there is no mark. The confirmed time does not start from it,
-    /// because earlier releases could leave one event far ahead of the others.
+    checkpoint_ms: Option<u64>,
+    /// The log's time, while the clocks are behind it and there is no checkpoint. The confirmed time does not start
+    /// from it, because earlier releases could leave one event far ahead of the others.
     log_ahead_ms: Option<u64>,
     provisional_since_ms: Option<u64>,
     /// Whether the time has been confirmed since startup.
@@ -103,7 +103,7 @@ struct Inner {
     /// Whether an event opens, closes, starts or ends in the gap.
     gap_affects_events: bool,
     events_ahead: Vec<u64>,
-    /// The part of a gap that was crossed without confirmation, for callers of a cluster at an old log level.
+    /// How far `observe_caller_time` has advanced the clock without confirmation.
     skipped_ms: u64,
     disagrees: bool,
     /// The proposed time minus the confirmed one.
@@ -177,14 +177,14 @@ impl NodeClock {
         self.lock().events_ahead = ahead.map(|(id, _)| *id).collect();
     }
 
-    /// Restores the mark that the previous run saved.
-    pub(crate) fn resume(&self, mark: ClockCheckpoint) {
+    /// Restores the checkpoint that the previous run saved.
+    pub(crate) fn resume(&self, checkpoint: ClockCheckpoint) {
         let mut inner = self.lock();
-        inner.mark_ms = Some(mark.confirmed_ms);
-        inner.provisional_since_ms = mark.provisional_since_ms;
-        inner.was_provisional = mark.provisional_since_ms.is_some();
-        if !is_short_gap(self.system_ms(), mark.confirmed_ms) {
-            self.confirmed.step(mark.confirmed_ms);
+        inner.checkpoint_ms = Some(checkpoint.confirmed_ms);
+        inner.provisional_since_ms = checkpoint.provisional_since_ms;
+        inner.was_provisional = checkpoint.provisional_since_ms.is_some();
+        if !is_short_gap(self.system_ms(), checkpoint.confirmed_ms) {
+            self.confirmed.step(checkpoint.confirmed_ms);
         }
     }
 
@@ -228,8 +228,8 @@ impl NodeClock {
         let (is_restart, distance_ms) =
             (is_restart(proposed_ms), proposed_ms.abs_diff(expected_ms));
 
-        // A single fast clock must not expire all sessions. Until two clocks have agreed, though, it may be the correct
-        // one.
+        // Advance the apparent time to the latest clock reading. Once two clocks have agreed, ignore a clock that is
+        // far ahead, which would otherwise expire all sessions. Before that, it may be the correct one.
         inner.was_witnessed |= witness.is_some();
         let credible = voters_ms
             .filter(|ms| !inner.was_witnessed || ms.saturating_sub(proposed_ms) <= TOLERANCE_MS);
@@ -239,11 +239,10 @@ impl NodeClock {
 
         let is_steady = inner.track_steadiness(difference(proposed_ms, expected_ms));
         let is_synchronised = readings.is_synchronised && !inner.disagrees;
-        // An unreachable node may have the only correct clock, so neither losing it nor restarting confirms the time.
-        let agreeing = readings
-            .voters_ms
-            .iter()
-            .filter(|ms| ms.abs_diff(proposed_ms) <= AGREE_MS);
+        // An unreachable node may have the only correct clock. So a jump while running, or a time that was provisional
+        // before a restart, needs the agreement of all voters.
+        let clocks_ms = readings.voters_ms.iter();
+        let agreeing = clocks_ms.filter(|ms| ms.abs_diff(proposed_ms) <= AGREE_MS);
         let is_unanimous = agreeing.count() == readings.voters;
         let peers_suffice = if inner.was_confirmed {
             is_unanimous && is_steady
@@ -295,6 +294,7 @@ impl NodeClock {
         }
         inner.provisional_since_ms.get_or_insert(expected_ms);
         let mut now_ms = expected_ms.saturating_add(inner.skipped_ms);
+        // The clocks were behind the log. Follow them until they catch up, instead of jumping to the log's time.
         if inner.log_ahead_ms.is_some() {
             inner.log_ahead_ms.take_if(|log_ms| *log_ms <= proposed_ms);
             now_ms = now_ms.min(proposed_ms);
@@ -310,14 +310,15 @@ impl NodeClock {
         let from_ms = if self.is_set() {
             self.confirmed_ms()
         } else {
-            inner.mark_ms.unwrap_or(to_ms)
+            inner.checkpoint_ms.unwrap_or(to_ms)
         };
-        // A jump while the node is running must not expire checkouts in progress either.
+        // Holds placed after `since_ms` are extended by the gap: those from provisional time and, if the clock jumped
+        // while the node was running, those from shortly before the jump.
         let since_ms = inner
             .was_confirmed
             .then_some(from_ms.saturating_sub(SHORT_GAP_MS));
         let since_ms = since_ms.into_iter().chain(inner.provisional_since_ms).min();
-        // An event's time can be a little ahead of a clock that was resumed from its mark.
+        // An event's time can be a little ahead of a clock that was resumed from its checkpoint.
         let near_ms = from_ms.saturating_add(TOLERANCE_MS);
         inner.gap = since_ms.filter(|_| to_ms > near_ms).map(|since_ms| Gap {
             since_ms,
@@ -360,10 +361,8 @@ impl Readings {
     /// Returns a time that a second source confirms, and the name of that source.
     fn witness(&self, median_ms: u64) -> Option<(u64, &'static str)> {
         let agreeing = |clocks: &[u64]| {
-            clocks
-                .iter()
-                .filter(|ms| ms.abs_diff(median_ms) <= AGREE_MS)
-                .count()
+            let agrees = |ms: &&u64| ms.abs_diff(median_ms) <= AGREE_MS;
+            clocks.iter().filter(agrees).count()
         };
         let voters = agreeing(&self.voters_ms);
         if voters * 2 > self.voters && voters + agreeing(&self.others_ms) > 1 {
@@ -383,20 +382,24 @@ impl Inner {
         median_ms: u64,
         has_witness: bool,
     ) -> Option<u64> {
-        if has_witness || self.mark_ms.is_some_and(|ms| is_short_gap(median_ms, ms)) {
-            return self.mark_ms.or(Some(median_ms));
+        if has_witness
+            || self
+                .checkpoint_ms
+                .is_some_and(|ms| is_short_gap(median_ms, ms))
+        {
+            return self.checkpoint_ms.or(Some(median_ms));
         }
         let log_ms = readings.log_ms?;
-        Some(match self.mark_ms {
-            // A time that a caller brought into the log confirms nothing.
-            Some(mark_ms)
-                if self.provisional_since_ms.is_some() && !is_short_gap(log_ms, mark_ms) =>
+        Some(match self.checkpoint_ms {
+            // In provisional time, `observe_caller_time` may have advanced the log's time, so it is not trusted.
+            Some(checkpoint_ms)
+                if self.provisional_since_ms.is_some() && !is_short_gap(log_ms, checkpoint_ms) =>
             {
-                mark_ms
+                checkpoint_ms
             }
-            // The mark is stale if the disk was full, or if an earlier release ran in between.
-            Some(mark_ms) if log_ms <= median_ms => mark_ms.max(log_ms),
-            Some(mark_ms) => mark_ms,
+            // The checkpoint is stale if the disk was full, or if an earlier release ran in between.
+            Some(checkpoint_ms) if log_ms <= median_ms => checkpoint_ms.max(log_ms),
+            Some(checkpoint_ms) => checkpoint_ms,
             None if log_ms == 0 => median_ms,
             None => {
                 self.log_ahead_ms = (log_ms > median_ms).then_some(log_ms);

@@ -1,5 +1,5 @@
 //! Feeds the node's clock with readings of the system clock, the peers and the log. Also exports the clock's metrics,
-//! and saves its *mark*, the checkpoint from which it resumes after a restart.
+//! and saves the checkpoint from which it resumes after a restart.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -23,11 +23,11 @@ const PERIOD: Duration = Duration::from_millis(500);
 const PERIOD_UNTIL_SET: Duration = Duration::from_millis(20);
 /// Older readings of a peer's clock are ignored.
 const READING_AGE_MAX: Duration = Duration::from_secs(30);
-const MARK_PERIOD: Duration = Duration::from_secs(60);
+const CHECKPOINT_PERIOD: Duration = Duration::from_secs(60);
 /// A node that is still not ready after this long uses the part of the log that it has applied.
 const REPLAY_LIMIT: Duration = Duration::from_secs(60);
 
-/// Resumes from the stored mark, and spawns the tasks that keep the clock up to date.
+/// Resumes from the stored checkpoint, and spawns the tasks that keep the clock up to date.
 #[doc(hidden)]
 pub async fn start(
     clock: Arc<NodeClock>,
@@ -55,10 +55,10 @@ pub async fn start(
         "The system clock minus the node's confirmed time, in seconds.",
         |status| status.offset_ms() as f64 / 1_000.0,
     )?;
-    // Without a readable mark, the log has the last known time.
-    let note = cluster.read_clock_state().await.unwrap_or_default();
-    if let Some(mark) = parse(&String::from_utf8_lossy(&note)) {
-        clock.resume(mark);
+    // Without a readable checkpoint, the log has the last known time.
+    let stored = cluster.read_clock_state().await.unwrap_or_default();
+    if let Some(checkpoint) = parse(&String::from_utf8_lossy(&stored)) {
+        clock.resume(checkpoint);
     }
     tokio::spawn(follow_changes(
         Arc::clone(&clock),
@@ -84,6 +84,7 @@ async fn observe(clock: Arc<NodeClock>, sales: Weak<Sales>, cluster: Cluster) {
             continue;
         };
         let has_majority = readings.voters_ms.len() * 2 > readings.voters;
+        // A single node first waits until it is ready, and thus has replayed its whole log.
         let may_read_log = readings.voters > 1 || started.elapsed() > REPLAY_LIMIT;
         if !clock.is_confirmed() {
             readings.schedule_ms = schedule_ms(&cluster);
@@ -97,13 +98,10 @@ async fn observe(clock: Arc<NodeClock>, sales: Weak<Sales>, cluster: Cluster) {
 }
 
 fn read_clocks(own_ms: u64, cluster: &Cluster) -> Option<Readings> {
-    // The loss of all standbys must not leave a restarted node without the time.
+    // Standbys are not counted, so that losing all of them does not leave a restarted node without the time.
     let map = cluster.map();
-    let voters = map
-        .nodes
-        .keys()
-        .filter(|node| map.counts_towards_majority(**node))
-        .count();
+    let nodes = map.nodes.keys();
+    let voters = nodes.filter(|id| map.counts_towards_majority(**id)).count();
     if voters == 0 || !cluster.is_member() {
         // With an empty or outdated map, this clock alone could be mistaken for a majority.
         return None;
@@ -128,6 +126,7 @@ fn read_clocks(own_ms: u64, cluster: &Cluster) -> Option<Readings> {
     Some(readings)
 }
 
+/// Returns every time at which an event starts or ends (by default after a day), or its sale opens or closes.
 fn schedule_ms(cluster: &Cluster) -> Vec<u64> {
     let map = cluster.map();
     let times = map.sales.values().flat_map(|sale| {
@@ -145,7 +144,7 @@ fn schedule_ms(cluster: &Cluster) -> Vec<u64> {
 }
 
 /// Returns the ID and last timestamp of each local event. An archived event reports 0.
-async fn stamps(sales: &Weak<Sales>) -> Vec<(u64, u64)> {
+async fn event_timestamps(sales: &Weak<Sales>) -> Vec<(u64, u64)> {
     let mut stamps = Vec::new();
     for sale in sales.upgrade().map(|it| it.all()).unwrap_or_default() {
         let read = sale.read_or_cached(|sale, _| sale.now_ms(), |_: &ArchiveSummary| Some(0));
@@ -156,7 +155,11 @@ async fn stamps(sales: &Weak<Sales>) -> Vec<(u64, u64)> {
 
 /// Returns the latest time of any event on this node, or 0 if there is none.
 async fn last_stamp_ms(sales: &Weak<Sales>, cluster: &Cluster) -> u64 {
-    let mut last_ms = stamps(sales).await.iter().map(|(_, ms)| *ms).max();
+    let mut last_ms = event_timestamps(sales)
+        .await
+        .iter()
+        .map(|(_, ms)| *ms)
+        .max();
     if last_ms == Some(0) {
         // All events are archived or unused.
         last_ms = cluster.audit_log().iter().last().map(|record| record.at_ms);
@@ -164,36 +167,40 @@ async fn last_stamp_ms(sales: &Weak<Sales>, cluster: &Cluster) -> u64 {
     last_ms.unwrap_or(0)
 }
 
-/// Saves the mark. Looking for events that are ahead wakes every sale, so that starts only when the clock changes.
+/// Saves the checkpoint regularly, and tracks the events whose last timestamp is ahead of the clock. Reading the
+/// timestamps wakes every sale, so it starts only when the clock changes, and stops once no event is ahead.
 async fn follow_changes(clock: Arc<NodeClock>, sales: Weak<Sales>, cluster: Cluster) {
     let mut must_compare = false;
     loop {
-        must_compare |= timeout(MARK_PERIOD, clock.changed.notified()).await.is_ok();
-        if let Some(mark) = clock.checkpoint()
-            && let Err(error) = cluster.write_clock_state(encode(mark)).await
+        must_compare |= timeout(CHECKPOINT_PERIOD, clock.changed.notified())
+            .await
+            .is_ok();
+        if let Some(checkpoint) = clock.checkpoint()
+            && let Err(error) = cluster.write_clock_state(encode(checkpoint)).await
         {
             tracing::warn!(target: LOG_TARGET, %error, "cannot store the confirmed time; trying again in a minute");
         }
         if must_compare && clock.is_confirmed() && cluster.ready() {
-            clock.update_events_ahead(&stamps(&sales).await);
+            clock.update_events_ahead(&event_timestamps(&sales).await);
             must_compare = !clock.events_ahead().is_empty();
         }
     }
 }
 
-fn encode(mark: ClockCheckpoint) -> String {
-    let since_ms = mark.provisional_since_ms.unwrap_or(0);
-    let times = format!("{} {since_ms}", mark.confirmed_ms);
+fn encode(checkpoint: ClockCheckpoint) -> String {
+    let since_ms = checkpoint.provisional_since_ms.unwrap_or(0);
+    let times = format!("{} {since_ms}", checkpoint.confirmed_ms);
     format!("{times} {:016x}\n", xxh3_64(times.as_bytes()))
 }
 
 fn parse(text: &str) -> Option<ClockCheckpoint> {
     let mut numbers = text.split(' ').map(|word| word.parse::<u64>().ok());
-    let mark = ClockCheckpoint {
+    let checkpoint = ClockCheckpoint {
         confirmed_ms: numbers.next()??,
         provisional_since_ms: numbers.next()?.filter(|ms| *ms > 0),
     };
-    (encode(mark) == text).then_some(mark)
+    // Encoding it again verifies the checksum.
+    (encode(checkpoint) == text).then_some(checkpoint)
 }
 
 #[cfg(test)]
@@ -201,13 +208,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn damaged_mark_is_ignored() {
-        let mark = ClockCheckpoint {
+    fn damaged_checkpoint_is_ignored() {
+        let checkpoint = ClockCheckpoint {
             confirmed_ms: 1_795_000_000_000,
             provisional_since_ms: Some(7),
         };
-        assert_eq!(parse(&encode(mark)), Some(mark));
-        assert_eq!(parse(&encode(mark).replacen("17", "19", 1)), None);
+        assert_eq!(parse(&encode(checkpoint)), Some(checkpoint));
+        assert_eq!(parse(&encode(checkpoint).replacen("17", "19", 1)), None);
         assert_eq!(parse(""), None);
     }
 }

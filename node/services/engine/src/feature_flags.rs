@@ -51,8 +51,8 @@ impl FeatureFlag {
             canary: Mutex::default(),
             put: put.clone(),
         };
-        // The flag's parameter must be in the range that the behaviour allows.
-        (is_active && behaviour.values().0.contains(&put.value)).then_some(flag)
+        let (allowed_values, ..) = behaviour.values();
+        (is_active && allowed_values.contains(&put.value)).then_some(flag)
     }
 
     /// Returns whether a buyer gets the behaviour, or `None` without a key or outside the flag's events and channels.
@@ -170,11 +170,8 @@ mod tests {
         let other = enabled_keys(&put(2, 1_000));
         let both = ten.iter().filter(|key| other.contains(key)).count();
         assert!((150..250).contains(&both), "{both}");
-        assert_eq!(
-            enabled_keys(&put(1, BUCKETS)).len(),
-            20_000,
-            "all but key 0"
-        );
+        let everyone = enabled_keys(&put(1, BUCKETS));
+        assert_eq!(everyone.len(), 20_000, "all but key 0");
     }
 
     #[test]

@@ -20,10 +20,10 @@ use tokio_stream::wrappers::ReceiverStream;
 use crate::trace::{STATE_HEADER, TRACE_HEADER};
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::HopResponse as Passed;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{ForwardError as HopFailure, ForwardedRequest as Hop, HttpForwarder as Forward};
+pub use self::{
+    ForwardError as HopFailure, ForwardedRequest as Hop, HopResponse as Passed,
+    HttpForwarder as Forward,
+};
 
 /// Marks a request that has already been forwarded.
 pub const HOP_HEADER: &str = "x-onsale-hop";
@@ -243,6 +243,7 @@ mod tests {
 
     use super::*;
 
+    /// Relays a raw HTTP response, and returns whether each item of the resulting stream is `Ok`.
     async fn relayed(response: &'static str) -> Vec<bool> {
         let (client, mut server) = tokio::io::duplex(1024);
         tokio::spawn(async move {
@@ -276,9 +277,7 @@ mod tests {
     async fn truncated_response_ends_in_an_error() {
         let whole = "HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n3\r\nrow\r\n0\r\n\r\n";
         assert_eq!(relayed(whole).await, [true]);
-        assert_eq!(
-            relayed(whole.trim_end_matches("0\r\n\r\n")).await.last(),
-            Some(&false)
-        );
+        let truncated = whole.trim_end_matches("0\r\n\r\n");
+        assert_eq!(relayed(truncated).await.last(), Some(&false));
     }
 }

@@ -1,13 +1,13 @@
 //! Accepts partners' calls on any node, and delivers them in batches to the node that leads the sale.
 //!
 //! ```text
-//! submit ─ Flight ─┬─ local:  the sale's queue
-//!            ↑     └─ remote: Link ── one stream per peer ── Forwarding ─ the sale's queue
-//!            └── answers, passed through unchanged, or retried where that is safe
+//! submit ─ InFlightBatch ─┬─ local:  the sale's queue
+//!               ↑         └─ remote: Link ── one stream per peer ── Forwarding ─ the sale's queue
+//!               └── answers, passed through unchanged, or retried where that is safe
 //! ```
 //!
-//! A `InFlightBatch` is one delivery attempt of a batch. The gateway reads only the status of each packed answer. Every queue
-//! is bounded, and calls that do not fit are answered BUSY. The leader is looked up for each attempt, so a leadership
+//! An `InFlightBatch` is one delivery attempt. The gateway reads only the status of each packed answer. Every queue is
+//! bounded, and calls that do not fit are answered BUSY. The leader is looked up for each attempt, so a leadership
 //! change delays calls, but does not fail them before their deadline.
 
 mod batcher;
@@ -162,12 +162,8 @@ impl Gateway {
             return;
         }
         self.inner.metrics.observe_accepted(count);
-        self.dispatch(InFlightBatch::first_attempt(
-            self.clone(),
-            sale,
-            calls,
-            span,
-        ));
+        let batch = InFlightBatch::first_attempt(self.clone(), sale, calls, span);
+        self.dispatch(batch);
     }
 
     /// Returns the number of calls that are submitted but not yet answered.
@@ -180,7 +176,6 @@ impl Gateway {
         self.inner.checkouts.take()
     }
 
-    /// Returns this node's active feature flags.
     pub fn feature_flags(&self) -> &FeatureFlags {
         &self.inner.flags
     }
@@ -196,19 +191,19 @@ impl Gateway {
             || self.bytes_in_flight() > config.call_bytes_max / 2
     }
 
-    /// Sends a flight to the sale's leader. If that is not possible, answers its calls with a failure.
-    fn dispatch(&self, flight: Arc<InFlightBatch>) {
+    /// Sends a batch to the sale's leader. If that is not possible, answers its calls with a failure.
+    fn dispatch(&self, batch: Arc<InFlightBatch>) {
         let inner = &self.inner;
-        let (sale, counts) = (flight.sale(), flight.counts());
-        let (packed, count) = match inner.directory.route(sale, flight.calls()) {
+        let (sale, counts) = (batch.sale(), batch.counts());
+        let (packed, count) = match inner.directory.route(sale, batch.calls()) {
             Route::Taken => return inner.metrics.observe_local(counts),
             Route::Node(node, calls) => {
-                flight.set_peer(node);
+                batch.set_peer(node);
                 match inner.directory.peer(node) {
                     Some(_) => match inner.links.send(node, sale, calls) {
                         Ok(()) => return inner.metrics.observe_remote(counts),
                         Err(calls) => {
-                            flight.mark_link_full();
+                            batch.mark_link_full();
                             self.busy(&calls.call_ids)
                         }
                     },
@@ -221,7 +216,7 @@ impl Gateway {
                 pack_failures(&calls.call_ids, FailureReason::UnknownEvent, 0)
             }
         };
-        flight.answer(packed, count);
+        batch.answer(packed, count);
     }
 
     fn busy(&self, call_ids: &CallIds) -> (bytes::Bytes, u32) {

@@ -144,14 +144,8 @@ mod tests {
         let (sender, feed) = mpsc::channel(16);
         let (to_index, mut index) = mpsc::channel(2);
         let scorer = Arc::clone(&recorder);
-        let task = follow(
-            scorer,
-            feed,
-            Some(to_index),
-            DroppedHoldEndings::default(),
-            || false,
-        );
-        let task = tokio::spawn(task);
+        let missed = DroppedHoldEndings::default();
+        let task = tokio::spawn(follow(scorer, feed, Some(to_index), missed, || false));
         let batches = [
             item(&[Fact::RulesSet]),
             FeedItem::Gap { sale: SaleId(9) },
@@ -206,10 +200,9 @@ mod tests {
         if let FeedItem::Changes { changes, .. } = item(&[expired(12)]) {
             missed.keep(&changes);
         }
-        let calm = Instant::now() + 10 * TICK;
-        tokio::spawn(follow(recorder.clone(), feed, None, missed, move || {
-            Instant::now() < calm
-        }));
+        let peak_end = Instant::now() + 10 * TICK;
+        let is_peak_load = move || Instant::now() < peak_end;
+        tokio::spawn(follow(recorder.clone(), feed, None, missed, is_peak_load));
         sender.send(item(&[expired(11)])).await.unwrap();
         tokio::time::sleep(9 * TICK).await;
         assert!(recorder.0.lock().unwrap().is_empty());

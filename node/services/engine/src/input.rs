@@ -30,13 +30,10 @@ pub use self::lists::{read_buyer, read_trip, read_types};
 pub use self::personal::{HasPersonalData, WithEnvelope};
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{InputError as NotTaken, encode as take};
-
-#[doc(hidden)] // Former names, kept for compatibility.
 pub use self::{
     CallerIdentity as Stamp, CommandBuffers as Lists, EncryptedCommand as Prepared,
-    HasPersonalData as Personal, WithEnvelope as Sealed, authorise_join as enter,
-    verify_pass as show_pass,
+    HasPersonalData as Personal, InputError as NotTaken, WithEnvelope as Sealed,
+    authorise_join as enter, encode as take, verify_pass as show_pass,
 };
 
 /// The caller's identity, which is written into each record.
@@ -191,15 +188,15 @@ pub trait ToRecord {
     }
 
     /// Appends the record to `out`, or returns the invalid fields.
-    fn to_record(&self, stamp: CallerIdentity, out: &mut Vec<u8>) -> Result<(), Refused> {
+    fn to_record(&self, caller: CallerIdentity, out: &mut Vec<u8>) -> Result<(), Refused> {
         let mut violations = Violations::default();
         let key = self.key();
         let key = key.map_or(0, |key| violations.key("idempotency_key", key));
         let mut lists = CommandBuffers::default();
         let command = self.command(key, &mut violations, &mut lists);
         let request = Request {
-            partner: stamp.partner,
-            channel: stamp.channel,
+            partner: caller.partner,
+            channel: caller.channel,
             key: IdempotencyKey(key),
             hash: 0, // Derived from the record.
             command,
@@ -224,13 +221,13 @@ pub enum InputError {
 /// Appends a request's record to `out`, and verifies and attaches its waiting-room pass, if any.
 pub fn encode<M: ToRecord + ?Sized>(
     request: &M,
-    stamp: CallerIdentity,
+    caller: CallerIdentity,
     keys: &dyn PassKeys,
     out: &mut Vec<u8>,
 ) -> Result<(), InputError> {
     let start = out.len();
     request
-        .to_record(stamp, out)
+        .to_record(caller, out)
         .map_err(InputError::Malformed)?;
     if request.pass().is_empty() {
         return Ok(());

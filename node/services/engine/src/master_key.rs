@@ -18,7 +18,8 @@ use crate::routing::Router;
 
 const PEER_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Returns the encryption context of an SMTP password. It binds the password to one account and server.
+/// Returns the encryption context of an SMTP password. It binds the password to one account and server, so that it
+/// is never sent to another.
 pub fn mail_context(server: &PutMailServer) -> String {
     let PutMailServer {
         organiser,
@@ -40,18 +41,12 @@ pub fn sign_on_context(provider: &PutIdentityProvider) -> String {
 
 /// Returns the context and ciphertext of every encrypted secret in the map.
 pub fn stored_secrets(map: &Map) -> Vec<(String, &[u8])> {
-    let payment = map
-        .payment_accounts
-        .values()
-        .map(|it| (stored::context(it), &it.encrypted_secrets[..]));
-    let mail = map
-        .mail_servers
-        .values()
-        .map(|it| (mail_context(it), &it.encrypted_password[..]));
-    let sign_on = map
-        .identity_providers
-        .values()
-        .map(|it| (sign_on_context(it), &it.sealed_secret[..]));
+    let accounts = map.payment_accounts.values();
+    let payment = accounts.map(|it| (stored::context(it), &it.encrypted_secrets[..]));
+    let servers = map.mail_servers.values();
+    let mail = servers.map(|it| (mail_context(it), &it.encrypted_password[..]));
+    let providers = map.identity_providers.values();
+    let sign_on = providers.map(|it| (sign_on_context(it), &it.sealed_secret[..]));
     let all = payment.chain(mail).chain(sign_on);
     all.filter(|(_, secret)| !secret.is_empty()).collect()
 }
@@ -63,8 +58,8 @@ pub async fn envelope_keys(replica: &SaleHandle, key_id: u64) -> Option<(Option<
         let counts = Vec::from_iter(sale.envelopes_by_key());
         (sale.vault().master(), counts)
     };
-    let note = |note: &ArchiveSummary| Some((note.vault.master, note.vault.by_key.clone()));
-    let (original, counts) = replica.read_or_cached(read, note).await.ok()?;
+    let archived = |it: &ArchiveSummary| Some((it.vault.master, it.vault.by_key.clone()));
+    let (original, counts) = replica.read_or_cached(read, archived).await.ok()?;
     let others = counts.into_iter().filter(|(id, _)| *id != key_id);
     Some((original, others.map(|(_, count)| u64::from(count)).sum()))
 }

@@ -22,7 +22,4 @@ pub use self::rounds::{Source, poll};
 pub use actors::size::Size;
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::poll as look;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::LeaderMetrics as LedMetrics;
+pub use self::{LeaderMetrics as LedMetrics, poll as look};

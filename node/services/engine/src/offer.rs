@@ -65,13 +65,14 @@ impl Offer {
         };
         let mut supply = sale.supply();
         let add_ons = supply.iter().filter(|place| place.is_add_on);
-        let add_ons: Vec<PriceLocation> = add_ons.map(spot).collect();
+        let add_ons: Vec<PriceLocation> = add_ons.map(price_location).collect();
         let mut sections = sale.availability(channel, None, now_ms);
         for place in &mut supply {
             if let Some(section) = sections.get(usize::from(place.section)) {
                 place.available = place.available.min(section.tickets);
             }
         }
+        // Count the tickets without add-ons. If no section reports its own availability, use the sale's total.
         sections.retain(|it| add_ons.iter().all(|spot| spot.section != Some(it.section)));
         let tickets: u32 = if sections.is_empty() {
             sale.available_admissions()
@@ -80,11 +81,8 @@ impl Offer {
         };
         let later = sections.iter().filter(|it| it.later > 0);
         let quota_left = sale.channel_limits(channel).quota_left;
-        let fares = sale
-            .inventory()
-            .line
-            .iter()
-            .flat_map(|line| line.fares.iter().flatten().copied());
+        let train_line = sale.inventory().line.iter();
+        let fares = train_line.flat_map(|line| line.fares.iter().flatten().copied());
         let mut offer = Offer {
             tickets: tickets.min(quota_left),
             later: quota_left.min(later.clone().map(|it| it.later).sum()),
@@ -102,6 +100,7 @@ impl Offer {
             },
             closes_ms: sale.sale_closes_ms().unwrap_or(u64::MAX),
         };
+        // If no ticket type is on sale yet, show the prices for the time when the first one is.
         let first_type_ms = offer.public_types().map(|(_, kind)| kind.from_ms).min();
         offer.at_ms = offer.at_ms.max(first_type_ms.unwrap_or(0));
         offer
@@ -152,9 +151,12 @@ impl Offer {
         let ranges = categories.filter_map(|places| {
             let listed = |at: u16| list.list_price(places[0].category, at);
             let (_, first) = self.types().find(|(at, _)| listed(*at).is_some())?;
-            let (_, dearest) = self.types().max_by_key(|(at, _)| listed(*at))?;
-            let (first, dearest) = (self.all_in(places, first)?, self.all_in(places, dearest)?);
-            Some((first.total, first.total_most.max(dearest.total_most)))
+            let (_, priciest) = self.types().max_by_key(|(at, _)| listed(*at))?;
+            let (first, priciest) = (
+                self.all_in_price(places, first)?,
+                self.all_in_price(places, priciest)?,
+            );
+            Some((first.total, first.total_most.max(priciest.total_most)))
         });
         ranges.reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)))
     }
@@ -190,7 +192,7 @@ impl Offer {
                 add_on,
                 prices: self
                     .types()
-                    .filter_map(|(_, kind)| self.all_in(places, kind))
+                    .filter_map(|(_, kind)| self.all_in_price(places, kind))
                     .collect(),
                 ..pb::CategoryOffer::default()
             });
@@ -199,16 +201,17 @@ impl Offer {
     }
 
     /// Prices one ticket of a type in the places of one category.
-    fn all_in(&self, places: &[Supply], kind: &TicketType) -> Option<pb::AllInPrice> {
+    fn all_in_price(&self, places: &[Supply], kind: &TicketType) -> Option<pb::AllInPrice> {
         let list = self.list()?;
-        // Sections that match the same price rules cost the same.
+        // Sections that match the same price rules cost the same, so totals are cached by a bit mask of those rules.
         let mut cache = BTreeMap::new();
         let mut totals = Vec::with_capacity(places.len());
+        let (fare_min, fare_max) = self.fares;
         for place in places {
             let rules = list.terms.rules().iter().fold(0_u64, |rules, rule| {
                 (rules << 1) | u64::from(rule.sections.binary_search(&place.section).is_ok())
             });
-            let fare = if place.is_seated { self.fares.0 } else { 1 };
+            let fare = if place.is_seated { fare_min } else { 1 };
             let single = SingleTicket { kind, place, fare };
             let total = cache
                 .entry((rules, place.is_add_on, fare))
@@ -224,14 +227,15 @@ impl Offer {
             }));
             sections.dedup();
         }
+        // The range from `total` to `total_most` ignores sold-out places, unless all are sold out.
         if places.iter().any(|place| place.available > 0) {
             totals.retain(|(single, _)| single.place.available > 0);
         }
         let (cheapest, total) = *totals.iter().min_by_key(|(_, total)| *total)?;
-        let (mut dearest, mut total_most) = *totals.iter().max_by_key(|(_, total)| *total)?;
-        if dearest.place.is_seated && dearest.fare != self.fares.1 {
-            dearest.fare = self.fares.1;
-            total_most = self.total(dearest, self.at_ms, &self.stock)?;
+        let (mut priciest, mut total_most) = *totals.iter().max_by_key(|(_, total)| *total)?;
+        if priciest.place.is_seated && priciest.fare != fare_max {
+            priciest.fare = fare_max;
+            total_most = self.total(priciest, self.at_ms, &self.stock)?;
         }
         let price = self.price(cheapest, self.at_ms, &self.stock)?;
         let (fees, order_fees) = self.fees(list, &price);
@@ -258,7 +262,7 @@ impl Offer {
             now_ms,
             channel: self.channel,
             wishes: &options,
-            spots: &[spot(single.place)],
+            spots: &[price_location(single.place)],
             fares: &[single.fare],
             add_ons: &self.add_ons,
             stock,
@@ -310,6 +314,7 @@ impl Offer {
         let tiers = price.off.iter().filter_map(|off| {
             let at = usize::from(off.rule);
             let rule = list.terms.rules().get(at)?;
+            // A discount that outlasts the sale counts as having no end time, which is written as 0.
             let until_ms = if rule.until_ms < self.closes_ms {
                 rule.until_ms
             } else {
@@ -320,10 +325,8 @@ impl Offer {
                 Kind::First { until_sold, .. } => {
                     let mut stock = self.stock.clone();
                     let sold = std::mem::replace(&mut stock.get_mut(at)?.sold, until_sold);
-                    (
-                        until_sold.saturating_sub(sold),
-                        self.total(single, self.at_ms, &stock)?,
-                    )
+                    let next_total = self.total(single, self.at_ms, &stock)?;
+                    (until_sold.saturating_sub(sold), next_total)
                 }
                 _ if until_ms > 0 => (0, self.total(single, until_ms, &self.stock)?),
                 _ => return None,
@@ -340,7 +343,7 @@ impl Offer {
     }
 }
 
-fn spot(place: &Supply) -> PriceLocation {
+fn price_location(place: &Supply) -> PriceLocation {
     PriceLocation {
         category: place.category,
         section: Some(place.section),

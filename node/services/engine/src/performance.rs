@@ -35,10 +35,8 @@ pub struct Move {
 
 impl Performance {
     pub fn in_map(map: &Map, event_id: u64) -> Option<Performance> {
-        Some(Performance::of(&cluster_map::entry(
-            map,
-            map.sales.get(&event_id)?,
-        )))
+        let entry = cluster_map::entry(map, map.sales.get(&event_id)?);
+        Some(Performance::of(&entry))
     }
 
     pub fn of(entry: &EventEntry) -> Performance {
@@ -83,10 +81,9 @@ impl Performance {
         texts
             .filter(|text| text.language.split('-').next() == tag.split('-').next())
             .filter_map(|text| {
-                let listed = text
-                    .names
-                    .iter()
-                    .find(|it| it.name.to_lowercase() == wanted)?;
+                let mut names = text.names.iter();
+                let listed = names.find(|it| it.name.to_lowercase() == wanted)?;
+                // `false` sorts first, so an exact language match wins.
                 Some((text.language != tag, listed.text.as_str()))
             })
             .min()

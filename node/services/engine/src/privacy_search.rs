@@ -152,7 +152,7 @@ impl Search {
         let mut findings = Findings::default();
         self.add_matches(wanted, None, &mut findings).await?;
         if matches!(wanted, Criterion::Text(Field::Name, _)) {
-            self.add_unfolded(wanted, &mut findings).await?;
+            self.add_unnormalised(wanted, &mut findings).await?;
         }
         findings.matched = findings.entries.keys().copied().collect();
         if matches!(wanted, Criterion::Text(Field::Subject(_), _)) {
@@ -250,7 +250,7 @@ impl Search {
     }
 
     /// Decrypts and checks the names that lack a normalised tag, for at most half of the remaining time.
-    async fn add_unfolded(
+    async fn add_unnormalised(
         &self,
         wanted: &Criterion,
         findings: &mut Findings,
@@ -305,13 +305,10 @@ impl Search {
             let page = leader::fetch(&*self.router, request.clone(), self.deadline).await;
             // If this node has no master key, report that instead of the event's key mismatch.
             let page = page.map_err(|failure| match (failure, master) {
-                (SearchFailure::Rejected(rejection), None) => self
-                    .router
-                    .master_file()
-                    .open()
-                    .err()
-                    .unwrap_or(rejection)
-                    .into(),
+                (SearchFailure::Rejected(rejection), None) => {
+                    let key_error = self.router.master_file().open().err();
+                    key_error.unwrap_or(rejection).into()
+                }
                 _ => failure,
             })?;
             findings.events.insert(event_id, page.has_taken_any);
@@ -393,10 +390,12 @@ pub async fn verified_master_keys(router: Arc<dyn Router>) -> Result<Arc<MasterK
                     continue 'compare;
                 }
                 Err(SearchFailure::Rejected(rejection)) => return Err(rejection),
-                // Each sale still refuses a second key by itself.
+                // An unreachable event may have data, so create no key. Using an existing key is safe, because each
+                // sale itself refuses a second one.
                 Err(SearchFailure::Unread(_) | SearchFailure::NotReady) => may_create = false,
             }
         }
+        // The key is proven only once an event that has data has accepted it.
         file.is_verified
             .store(found_data && master.is_some(), Ordering::Relaxed);
         break;
@@ -452,22 +451,20 @@ impl Findings {
 
     /// Returns the commands that erase the entries, in rounds. A round may be sent only when the one before is done.
     ///
-    /// Each other group with personal data gets an empty command, so that the receipt also covers what an earlier
-    /// attempt erased, and envelopes of refused calls that only the log has.
+    /// Every other Raft group with personal data gets an empty command, which makes it scrub its files too. They may
+    /// still contain data that an earlier attempt erased, or that came with a rejected call.
     pub fn erasures(&self, router: &dyn Router) -> Vec<Vec<(u64, Service)>> {
         let mut rounds = rounds(self.entries.keys(), &self.matched);
         let group = |event_id: &u64| group_of(router, *event_id);
-        let mut covered: BTreeSet<_> = self
-            .entries
-            .keys()
-            .map(|(event_id, _)| group(event_id))
-            .collect();
+        let erased = self.entries.keys().map(|(event_id, _)| group(event_id));
+        let mut covered: BTreeSet<_> = erased.collect();
         let mut empty = Vec::new();
         for (event_id, has_data) in &self.events {
             if *has_data && covered.insert(group(event_id)) {
                 empty.push((*event_id, Vec::new()));
             }
         }
+        // Even if no event has personal data, send one command, so that there is a receipt.
         if covered.is_empty() {
             let first = self.events.keys().next();
             empty.extend(first.map(|event_id| (*event_id, Vec::new())));
@@ -559,10 +556,9 @@ pub fn scrub_indexes(
         } else if assigned.moving.is_some() {
             return Err(SearchFailure::Unread(*event_id));
         }
-        assigned
-            .traces
-            .iter()
-            .for_each(|(group, index)| add(*group, *index));
+        for (group, index) in assigned.traces.iter() {
+            add(*group, *index);
+        }
     }
     Ok(indexes)
 }

@@ -50,24 +50,15 @@ impl Profile {
 
     /// Returns a text in the language whose tag best matches the buyer's, falling back to English, then to any.
     pub fn text(&self, language: &str, field: fn(&ProfileText) -> &str) -> &str {
-        let shared = |wanted: &str, tag: &str| {
+        let shared_subtags = |wanted: &str, tag: &str| {
             let parts = wanted.trim().split(['-', '_']).zip(tag.split('-'));
             parts.take_while(|(a, b)| a.eq_ignore_ascii_case(b)).count()
         };
         // `max_by_key` returns the last of equal items, so reversing prefers `zh` to `zh-hant`.
-        let candidates = self
-            .texts
-            .iter()
-            .rev()
-            .filter(|text| !field(text).is_empty());
-        candidates
-            .max_by_key(|text| {
-                (
-                    shared(language, &text.language),
-                    shared("en", &text.language),
-                )
-            })
-            .map_or("", field)
+        let candidates = self.texts.iter().rev().filter(|it| !field(it).is_empty());
+        let score = |tag: &str| (shared_subtags(language, tag), shared_subtags("en", tag));
+        let best = candidates.max_by_key(|text| score(&text.language));
+        best.map_or("", field)
     }
 }
 

@@ -26,7 +26,7 @@ use domain::ids::{OrderId, SaleId};
 use domain::price::ShortString;
 use domain::sale::PaymentTask;
 use domain::{ChargeName, Dispute, DisputeStage, Money};
-use onsale_auth::breaker::{Breaker, BreakerState as BreakerStanding};
+use onsale_auth::breaker::{Breaker, BreakerState};
 use payments::account::{Failure, PaymentTerms, Purchase, RefundRequest};
 use payments::link::Link;
 use payments::sandbox::{
@@ -48,10 +48,7 @@ pub use self::registry::Providers;
 pub use self::webhooks::WebhookCounts;
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::WebhookError as NotTaken;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::LiveAccount as Real;
+pub use self::{LiveAccount as Real, WebhookError as NotTaken};
 
 const LOG_TARGET: &str = "onsale::providers";
 
@@ -142,7 +139,7 @@ impl Provider {
 
     /// Returns whether an operator has opened the circuit breaker, so that no new payment may start.
     pub fn is_manually_disabled(&self) -> bool {
-        self.breaker.current_state() == BreakerStanding::HeldOpen
+        self.breaker.current_state() == BreakerState::HeldOpen
     }
 
     /// Returns whether the provider does not respond, or does not let buyers start to pay.
@@ -150,9 +147,9 @@ impl Provider {
     pub fn is_failing(&self) -> bool {
         let refuses = |real: &Arc<LiveAccount>| real.failed_starts.is_failing(Instant::now());
         match self.breaker.current_state() {
-            BreakerStanding::Open | BreakerStanding::HalfOpen => true,
-            BreakerStanding::Closed => self.live_account().is_some_and(refuses),
-            BreakerStanding::HeldOpen => false,
+            BreakerState::Open | BreakerState::HalfOpen => true,
+            BreakerState::Closed => self.live_account().is_some_and(refuses),
+            BreakerState::HeldOpen => false,
         }
     }
 
@@ -344,7 +341,7 @@ impl ProviderClient {
         body: Bytes,
     ) -> Option<PaymentStatus> {
         let bearer = format!("Bearer {}", provider.secret);
-        let hop = ForwardedRequest {
+        let request = ForwardedRequest {
             method: method.to_owned(),
             path_and_query: path.clone(),
             headers: vec![
@@ -371,7 +368,7 @@ impl ProviderClient {
         }
         let mut has_answered = false;
         let fetch = async {
-            let mut response = self.forward.send(&provider.address, hop).await.ok()?;
+            let mut response = self.forward.send(&provider.address, request).await.ok()?;
             let mut text = Vec::new();
             while let Some(part) = response.body.recv().await {
                 text.extend_from_slice(&part);
@@ -385,13 +382,8 @@ impl ProviderClient {
                 .iter()
                 .find(|(name, _)| name == "retry-after");
             let retry_after = retry_after.map_or("", |(_, value)| value);
-            budget.observe(
-                method,
-                priority,
-                response.status,
-                retry_after,
-                Instant::now(),
-            );
+            let now = Instant::now();
+            budget.observe(method, priority, response.status, retry_after, now);
             if response.status == 429 {
                 return None;
             }
@@ -411,10 +403,8 @@ impl ProviderClient {
 #[async_trait]
 impl payment_worker::Providers for ProviderClient {
     fn has_limits(&self, sale: SaleId) -> bool {
-        self.providers
-            .of_event(sale)
-            .iter()
-            .any(|it| it.budget.is_limited())
+        let providers = self.providers.of_event(sale);
+        providers.iter().any(|it| it.budget.is_limited())
     }
 
     /// Returns the highest payment rate that keeps every provider within its limit. `recent` lists the providers that
@@ -425,23 +415,18 @@ impl payment_worker::Providers for ProviderClient {
         recent: &[ShortString],
         is_admitting: bool,
     ) -> Option<u32> {
-        let rates = self
-            .providers
-            .of_event(sale)
-            .into_iter()
-            .filter_map(|provider| {
-                // Until buyers have chosen, any account may get all of them.
-                let share = match recent.iter().filter(|name| **name == provider.name).count() {
-                    _ if recent.is_empty() => 1.0,
-                    0 => return None,
-                    chosen => chosen as f64 / recent.len() as f64,
-                };
-                let per_s = provider
-                    .budget
-                    .payments_per_s(sale.0, is_admitting, Instant::now())
-                    / share;
-                per_s.is_finite().then(|| (per_s * 60.0).ceil() as u32)
-            });
+        let providers = self.providers.of_event(sale).into_iter();
+        let rates = providers.filter_map(|provider| {
+            // Until buyers have chosen, any account may get all of them.
+            let share = match recent.iter().filter(|name| **name == provider.name).count() {
+                _ if recent.is_empty() => 1.0,
+                0 => return None,
+                chosen => chosen as f64 / recent.len() as f64,
+            };
+            let budget = &provider.budget;
+            let per_s = budget.payments_per_s(sale.0, is_admitting, Instant::now()) / share;
+            per_s.is_finite().then(|| (per_s * 60.0).ceil() as u32)
+        });
         rates.min()
     }
 
@@ -468,14 +453,14 @@ impl payment_worker::Providers for ProviderClient {
         let mut status = match self.call(provider, payment, due, details).await? {
             Reply::Status(status) => status,
             Reply::Refused(reason) => return Some(refunds::stop_commands(due, &reason)),
-            // The provider did respond, so other payments need not back off. This step remains due.
+            // The provider did respond, so other payments need not back off. This task remains due.
             Reply::Blocked(reason) => return Some(refunds::delay_commands(due, &reason)),
         };
         for charge in &mut status.charges {
             let paid = self
                 .paid_refund(provider, payment, due, details, charge)
                 .await;
-            // Every other refund that is owed has a step of its own, which knows its amount.
+            // Only this task's refund can be confirmed here. Every other one has its own task, which knows its amount.
             refunds::drop_unconfirmed_refunds(charge, |refund| Some(refund.number) == paid);
         }
         Some(provider.commands(&status).ok()?.1)

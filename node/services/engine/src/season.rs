@@ -35,8 +35,8 @@ pub struct SaleAccess {
 pub struct OtherEvents(Weak<SaleAccess>);
 
 impl OtherEvents {
-    pub fn through(reach: &Arc<SaleAccess>) -> OtherEvents {
-        OtherEvents(Arc::downgrade(reach))
+    pub fn through(access: &Arc<SaleAccess>) -> OtherEvents {
+        OtherEvents(Arc::downgrade(access))
     }
 }
 
@@ -54,20 +54,20 @@ impl SaleClient for OtherEvents {
             command: command.clone().into(),
         };
         let mut records = Vec::new();
-        let (Some(reach), Ok(())) = (self.0.upgrade(), record::encode(&request, &mut records))
+        let (Some(access), Ok(())) = (self.0.upgrade(), record::encode(&request, &mut records))
         else {
             return StepReply::Nothing;
         };
         let deadline = Instant::now() + TIMEOUT;
         let (calls, reply) = Calls::one(records.into(), deadline);
-        reach.gateway.submit(event, calls);
+        access.gateway.submit(event, calls);
         match reply.wait_until(deadline).await {
             Answer::Done { .. } => StepReply::Done,
             Answer::Rejected { rejection, .. } => StepReply::Refused(rejection),
             Answer::Failed {
                 reason: FailureReason::UnknownEvent,
                 ..
-            } if reach.is_deleted(event).await => StepReply::Gone,
+            } if access.is_deleted(event).await => StepReply::Gone,
             Answer::Failed { .. } | Answer::Unknown => StepReply::Nothing,
         }
     }

@@ -36,7 +36,7 @@ impl SaleSummary {
     }
 
     pub fn for_channel(sale: &Sale, channel: Option<ChannelId>, now_ms: u64) -> SaleSummary {
-        // A closed sale looks the same to everybody, so the archive keeps one summary of it.
+        // Ignore the channel once the sale is closed, so that one archived summary can serve all channels.
         let is_closed = sale.phase_at(now_ms) == Phase::Closed;
         let channel = channel.filter(|_| !is_closed);
         let offer = Offer::of(sale, channel.unwrap_or(ChannelId(0)), now_ms);
@@ -46,6 +46,9 @@ impl SaleSummary {
         );
         let (counts, room, policy) = (sale.counts(), sale.room(), sale.policy());
         let cancelled = sale.after_sale_header().fate == EventStatus::Cancelled;
+        let reminder_times = sale.reminder_times();
+        let is_before_opening = reminder_times.is_some_and(|(_, opens_ms)| now_ms < opens_ms);
+        let transport_line = policy.inventory.line.as_ref();
         SaleSummary {
             phase: match sale.phase_at(now_ms) {
                 Phase::Announced => EventPhase::Announced,
@@ -71,20 +74,12 @@ impl SaleSummary {
                 + room.map_or(0, |room| room.visitor_counts().waiting),
             sale_opens_at_ms: opens_at_ms(sale),
             sale_closes_at_ms: sale.sale_closes_ms().unwrap_or(0),
-            takes_reminders: sale
-                .reminder_times()
-                .is_some_and(|(_, opens_ms)| now_ms < opens_ms)
-                && !cancelled,
+            takes_reminders: is_before_opening && !cancelled,
             cancelled,
             // Held tickets may yet be released.
             sold_out: counts.held == 0 && available_now == 0 && available_later == 0,
             tickets_available: if is_closed { 0 } else { available_now },
-            stops: policy
-                .inventory
-                .line
-                .as_ref()
-                .map(|line| line.stops.clone())
-                .unwrap_or_default(),
+            stops: transport_line.map_or_else(Vec::new, |line| line.stops.clone()),
         }
     }
 

@@ -6,7 +6,7 @@ use tokio::time::Instant;
 
 #[derive(Debug)]
 pub struct Throttle {
-    started: Instant,
+    window_start: Instant,
     allowed: u32,
     suppressed: u64,
 }
@@ -14,21 +14,21 @@ pub struct Throttle {
 impl Throttle {
     pub fn new(now: Instant) -> Throttle {
         Throttle {
-            started: now,
+            window_start: now,
             allowed: 0,
             suppressed: 0,
         }
     }
 
-    /// Returns `None` if `limit` is reached, and otherwise takes the number of items suppressed before this one.
+    /// Returns `None` if `limit` is reached. Otherwise returns and resets the number of items suppressed so far.
     pub fn try_acquire(&mut self, limit: u32, now: Instant) -> Option<u64> {
         self.admits(limit, now).then(|| self.take_left_out())
     }
 
     /// Like [`Throttle::try_acquire`], but leaves the suppressed count to be taken later.
     pub fn admits(&mut self, limit: u32, now: Instant) -> bool {
-        if now.duration_since(self.started) >= Duration::from_secs(1) {
-            (self.started, self.allowed) = (now, 0);
+        if now.duration_since(self.window_start) >= Duration::from_secs(1) {
+            (self.window_start, self.allowed) = (now, 0);
         }
         let is_within = self.allowed < limit;
         if is_within {
@@ -39,7 +39,7 @@ impl Throttle {
         is_within
     }
 
-    /// Returns an unused allowance.
+    /// Undoes one admission that was not used.
     pub fn give_back(&mut self) {
         self.allowed = self.allowed.saturating_sub(1);
     }

@@ -1,7 +1,6 @@
 //! Estimates how long waiting-room visitors will wait, and measures the accuracy of those estimates.
 //!
-//! A [`Place`] is a visitor's queue position as reported to them, and a [`QueueState`] is their state in the waiting room.
-//! *Released* visitors are those who have been admitted.
+//! A [`Place`] is a visitor's queue position as reported to them. *Released* visitors have been admitted.
 //!
 //! A random sample of visitors is tracked from an estimate until the log admits them. The sampling interval grows with
 //! the estimate, so that about 32 per sale are tracked at once and long waits are not crowded out. Visitors are skipped
@@ -60,7 +59,7 @@ struct Tracked {
 struct Sample {
     quotes: Vec<Quote>,
     /// The earliest time at which another visitor may be added.
-    next: Instant,
+    next_sample_at: Instant,
 }
 
 /// The wait that was quoted to a visitor.
@@ -128,7 +127,8 @@ impl WaitTimes {
     ) -> Option<(usize, Visitor)> {
         let mut tracked = self.lock();
         let current = tracked.sales.get(&sale);
-        let is_due = current.is_none_or(|it| now >= it.next && it.quotes.len() < PER_SALE_MAX);
+        let is_due =
+            current.is_none_or(|it| now >= it.next_sample_at && it.quotes.len() < PER_SALE_MAX);
         if !is_due || tracked.total >= TOTAL_MAX {
             return None;
         }
@@ -163,11 +163,11 @@ impl WaitTimes {
         let Tracked { sales, total, .. } = &mut *tracked;
         let sample = sales.entry(sale).or_insert_with(|| Sample {
             quotes: Vec::new(),
-            next: now,
+            next_sample_at: now,
         });
         // Another visitor may have been picked while this one's status was being read.
-        if now >= sample.next {
-            sample.next = now + SAMPLE_EVERY.max(quote.wait / TARGET_COUNT);
+        if now >= sample.next_sample_at {
+            sample.next_sample_at = now + SAMPLE_EVERY.max(quote.wait / TARGET_COUNT);
             sample.quotes.push(quote);
             *total += 1;
         }
@@ -192,19 +192,11 @@ impl WaitTimes {
     /// Returns the tracked visitors by sale. Also drops sales that have none, once their sampling interval has passed.
     fn visitors(&self, now: Instant) -> Vec<(SaleId, Vec<Visitor>)> {
         let mut tracked = self.lock();
-        tracked
-            .sales
-            .retain(|_, sample| !sample.quotes.is_empty() || now < sample.next);
-        let sales = tracked.sales.iter();
-        sales
-            .filter(|(_, sample)| !sample.quotes.is_empty())
-            .map(|(sale, sample)| {
-                (
-                    *sale,
-                    sample.quotes.iter().map(|quote| quote.visitor).collect(),
-                )
-            })
-            .collect()
+        let sales = &mut tracked.sales;
+        sales.retain(|_, sample| !sample.quotes.is_empty() || now < sample.next_sample_at);
+        let visitors = |sample: &Sample| Vec::from_iter(sample.quotes.iter().map(|it| it.visitor));
+        let active = sales.iter().filter(|(_, sample)| !sample.quotes.is_empty());
+        active.map(|(sale, it)| (*sale, visitors(it))).collect()
     }
 
     /// Stops tracking a sale that has left this node.
@@ -223,11 +215,7 @@ impl WaitTimes {
             return;
         };
         for (visitor, status) in visitors.iter().zip(&places.statuses) {
-            let Some(at) = sample
-                .quotes
-                .iter()
-                .position(|quote| quote.visitor == *visitor)
-            else {
+            let Some(at) = sample.quotes.iter().position(|it| it.visitor == *visitor) else {
                 continue;
             };
             let Some(outcome) = outcome(&sample.quotes[at], now, &places.room, status.as_ref())

@@ -62,6 +62,7 @@ pub(crate) fn code<'a>(row: &Row<'a>, field: &'static str) -> Result<&'a str, Ro
     Ok(text)
 }
 
+/// Parses a number of tickets. "Yes" counts as 1 and "no" as 0, and a blank cell gives `None`.
 pub(crate) fn count(row: &Row<'_>, field: &'static str) -> Result<Option<usize>, RowError> {
     let text = units::text::simplify(value(row, field));
     let whole = text
@@ -113,15 +114,11 @@ pub(crate) fn amount(
             field,
             message!("import.step", text, currency.format_amount(currency.step)),
         )),
-        Err(_) => Err((
-            field,
-            message!(
-                "import.amount",
-                text,
-                currency.code,
-                currency.format_amount(1_250)
-            ),
-        )),
+        Err(_) => {
+            let example = currency.format_amount(1_250);
+            let error = message!("import.amount", text, currency.code, example);
+            Err((field, error))
+        }
     }
 }
 

@@ -68,13 +68,11 @@ pub(crate) fn too_many_error() -> String {
 pub(crate) fn with_seat_indexes(events: &[Event]) -> BTreeMap<u64, (&Event, Arc<SeatIndex>)> {
     let mut by_id = BTreeMap::<u64, (&Event, Arc<SeatIndex>)>::new();
     for event in events {
-        let same = by_id
-            .values()
-            .find(|(other, _)| other.map.sections == event.map.sections);
-        let seats = same.map_or_else(
-            || Arc::new(SeatIndex::new(&event.map)),
-            |(_, seats)| Arc::clone(seats),
-        );
+        let mut earlier = by_id.values();
+        let seats = match earlier.find(|(other, _)| other.map.sections == event.map.sections) {
+            Some((_, seats)) => Arc::clone(seats),
+            None => Arc::new(SeatIndex::new(&event.map)),
+        };
         by_id.insert(event.performance.event_id, (event, seats));
     }
     by_id
@@ -124,12 +122,8 @@ impl Changes {
 
     /// Tries the items on copies of the sales, and reports those that would be rejected.
     pub(crate) fn dry_run(&self, events: Vec<Event>, report: &mut ImportReport) {
-        for Event {
-            performance,
-            sale,
-            map,
-        } in events
-        {
+        for event in events {
+            let (performance, sale, map) = (event.performance, event.sale, event.map);
             let planned = self.by_event.get(&performance.event_id);
             let planned = planned.into_iter().flatten();
             let planned =
@@ -145,6 +139,7 @@ impl Changes {
                         let row = source.map_or(row, |(_, row)| row);
                         report.add_row_error(*row, taken_error(&map, &performance, seat));
                     }
+                    // These errors concern the whole row, so they name no column.
                     Rejection::SoldOut { .. } => report
                         .add_row_error(*row, ("", message!("import.full", label(&performance)))),
                     other => report.add_row_error(*row, ("", Problem::rejected(other).detail)),

@@ -184,11 +184,10 @@ fn next_batch(
         }) = rest.next()
     {
         if let Some(person) = person {
-            let envelope = Arc::new(seller.master.encrypt_person(
-                event_id,
-                seller.partner,
-                &person,
-            )?);
+            let Seller {
+                master, partner, ..
+            } = seller;
+            let envelope = Arc::new(master.encrypt_person(event_id, *partner, &person)?);
             match &mut item {
                 Item::Order { order } => order.contact = Some(envelope),
                 Item::Holder { holder, .. } => *holder = envelope,

@@ -70,13 +70,7 @@ impl ParsedDate {
         let date = match (&numbers[..], month) {
             (&[(all, _)], _) if date_len == 1 => date(&all[..4], all[4..6].parse().ok(), &all[6..]),
             // If the year is missing, the hour must not be mistaken for it.
-            (&[.., (_, after)], _)
-                if [":", "am", "pm"]
-                    .iter()
-                    .any(|it| after.trim_start().starts_with(it)) =>
-            {
-                None
-            }
+            (&[.., (_, after)], _) if follows_hour(after) => None,
             (&[(year, _), (day, _)], Some(_)) if year.len() == 4 => date(year, month, day),
             (&[(day, _), (year, _)], Some(_)) => date(year, month, day),
             (&[(year, _), (month, _), (day, _)], _) if year.len() == 4 => {
@@ -120,6 +114,12 @@ impl ParsedDate {
                 .filter(|_| self.day_first == self.month_first),
         }
     }
+}
+
+/// Returns whether the text after a number marks that number as an hour.
+fn follows_hour(text: &str) -> bool {
+    let text = text.trim_start();
+    [":", "am", "pm"].iter().any(|it| text.starts_with(it))
 }
 
 fn split_numbers(mut text: &str) -> Vec<Number<'_>> {

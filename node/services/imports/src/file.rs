@@ -39,6 +39,13 @@ pub struct File {
     accepted: BTreeMap<u32, Option<u64>>,
 }
 
+/// What to do with a valid row.
+enum RowAction {
+    /// Import it into the event that matches its date, or into all selected events if `None`.
+    Import(Option<u64>),
+    Skip,
+}
+
 /// Parses a spreadsheet. `columns` overrides the detected columns, as in `name:2,email:C`.
 pub(crate) fn read_table(
     bytes: &[u8],
@@ -193,11 +200,10 @@ impl File {
         let order = self.query.date_order.or_else(|| self.date_order(&parsed));
         let (mut skipped, mut report) = (Vec::new(), std::mem::take(&mut self.report));
         for row in self.table.rows() {
-            // Returns the row's entry for `self.accepted`, or `None` to skip the row.
-            let mut accept = || -> Result<Option<Option<u64>>, RowError> {
+            let mut accept = || -> Result<RowAction, RowError> {
                 check_cells(&row, self.query.kind)?;
                 if !self.table.has(field) || is_expiry && row.text(field).is_empty() {
-                    return Ok(Some(None));
+                    return Ok(RowAction::Import(None));
                 }
                 let text = text(&row);
                 let parsed = dates[&text].ok_or_else(|| (field, message!("import.date", text)))?;
@@ -205,33 +211,34 @@ impl File {
                     report.has_ambiguous_dates = true;
                     return Err((field, message!("import.date_order", text)));
                 };
+                if is_expiry && date < today {
+                    return Ok(RowAction::Skip);
+                }
                 if is_expiry {
-                    // A voucher's date selects no event. Expired vouchers are skipped.
-                    return Ok((date >= today).then_some(None));
+                    // A voucher's expiry date selects no event.
+                    return Ok(RowAction::Import(None));
                 }
                 let found = self.events_at(parsed, order);
                 report.has_other_dates |= found.is_empty();
                 match found[..] {
-                    [event_id] => Ok(Some(Some(event_id))),
-                    [] if self.query.skip_other_dates => Ok(None),
+                    [event_id] => Ok(RowAction::Import(Some(event_id))),
+                    [] if self.query.skip_other_dates => Ok(RowAction::Skip),
                     [] => Err((field, message!("import.no_performance", text))),
                     _ => Err((field, message!("import.performances", text))),
                 }
             };
             match accept() {
-                Ok(Some(event_id)) => _ = self.accepted.insert(row.number, event_id),
-                Ok(None) => skipped.push(row.number),
+                Ok(RowAction::Import(event_id)) => _ = self.accepted.insert(row.number, event_id),
+                Ok(RowAction::Skip) => skipped.push(row.number),
                 Err(error) => report.add_row_error(row.number, error),
             }
         }
-        report.note_rows(
-            if is_expiry {
-                "import.expired"
-            } else {
-                "import.other_dates"
-            },
-            &skipped,
-        );
+        let skip_reason = if is_expiry {
+            "import.expired"
+        } else {
+            "import.other_dates"
+        };
+        report.note_rows(skip_reason, &skipped);
         self.report = report;
     }
 
@@ -243,14 +250,12 @@ impl File {
                 .map(|order| fits(Some(order)).then_some(order));
             day.xor(month)
         };
-        only_order_that(&|order| dates.iter().any(|date| date.order() == order)).or_else(|| {
-            only_order_that(&|order| {
-                self.table.has("event_date")
-                    && dates
-                        .iter()
-                        .all(|date| !self.events_at(*date, order).is_empty())
-            })
-        })
+        let is_implied = |order: Option<DateOrder>| dates.iter().any(|date| date.order() == order);
+        let matches_events = |order: Option<DateOrder>| {
+            let has_event = |date: &ParsedDate| !self.events_at(*date, order).is_empty();
+            self.table.has("event_date") && dates.iter().all(has_event)
+        };
+        only_order_that(&is_implied).or_else(|| only_order_that(&matches_events))
     }
 
     fn events_at(&self, parsed: ParsedDate, order: Option<DateOrder>) -> Vec<u64> {
@@ -270,6 +275,7 @@ fn check_cells(row: &Row<'_>, kind: ImportKind) -> Result<(), RowError> {
     if let Some(error) = row.error_with_dates(&fields::DATES) {
         return Err(("", error));
     }
+    // An overlong cell is an error only in a column that is imported.
     if row.cells.iter().any(|it| it.text.len() > CELL_BYTES_MAX)
         && let Some((field, _)) = fields::for_kind(kind)
             .iter()

@@ -91,14 +91,10 @@ pub fn promo_codes(mut file: File, sale: &Sale) -> (ImportReport, Option<Target>
         }
     }
     report.note_rows("import.repeated", &skipped);
-    let existing = target
-        .as_ref()
-        .and_then(|target| sale.added_codes().0.remove(target))
-        .unwrap_or_default();
-    report.existing = codes
-        .keys()
-        .filter(|key| existing.contains_key(*key))
-        .count();
+    let existing = (target.as_ref()).and_then(|target| sale.added_codes().0.remove(target));
+    let existing = existing.unwrap_or_default();
+    let duplicates = codes.keys().filter(|key| existing.contains_key(*key));
+    report.existing = duplicates.count();
     report.added = codes.len() - report.existing;
     (report.finish(), target, codes)
 }
@@ -115,11 +111,9 @@ fn code_target(file: &File, list: Option<&List>, report: &mut ImportReport) -> O
             option: option.into(),
             id: id.into(),
         });
-        if query.rule.is_none() && query.ticket_type.is_none()
-            || requested
-                .as_ref()
-                .is_some_and(|it| it.eq_ignore_ascii_case(id))
-        {
+        let is_unspecified = query.rule.is_none() && query.ticket_type.is_none();
+        let is_this_target = |name: &String| name.eq_ignore_ascii_case(id);
+        if is_unspecified || requested.as_ref().is_some_and(is_this_target) {
             candidates.push(Target::new(kind, id));
         }
     }
@@ -146,7 +140,8 @@ pub(crate) fn house_seats(
         let mut read = || -> Result<(), RowError> {
             let reason = reason_index(&row, &mut reasons)?;
             for event_id in event_ids {
-                let seats = match events[event_id].1.find(&row)? {
+                let (_, seat_index) = &events[event_id];
+                let seats = match seat_index.find(&row)? {
                     Selection::Seats(seats) => seats,
                     Selection::WholeRow(seats) => {
                         whole_rows.push(row.number);
@@ -160,10 +155,8 @@ pub(crate) fn house_seats(
                     }
                 };
                 count += seats.len();
-                listed
-                    .entry(*event_id)
-                    .or_default()
-                    .extend(seats.into_iter().map(|seat| (seat, (reason, row.number))));
+                let event_seats = listed.entry(*event_id).or_default();
+                event_seats.extend(seats.into_iter().map(|seat| (seat, (reason, row.number))));
             }
             Ok(())
         };
@@ -182,11 +175,9 @@ pub(crate) fn house_seats(
         let sale = &event.sale;
         // A house seat that staff have sold still counts as existing.
         for run in sale.purposes().iter().flat_map(|purpose| &purpose.seats) {
+            let section = run.section;
             for seat in run.first..run.first + u32::from(run.count) {
-                seats.remove(&SeatRef {
-                    section: run.section,
-                    seat,
-                });
+                seats.remove(&SeatRef { section, seat });
             }
         }
         seats.retain(|seat, _| !sale.is_seat_blocked(*seat));
@@ -203,10 +194,9 @@ pub(crate) fn house_seats(
         for (purpose, seats) in reasons.iter().zip(by_reason) {
             for seats in seats.chunks(TICKETS_MAX) {
                 let (purpose, seats) = (purpose.clone(), seats.to_vec());
-                changes.add(
-                    event_id,
-                    PlannedItem::new(0, Item::Block { purpose, seats }),
-                );
+                let block = Item::Block { purpose, seats };
+                // The row number is 0, because a block combines seats from several rows of the file.
+                changes.add(event_id, PlannedItem::new(0, block));
             }
         }
     }
@@ -263,8 +253,8 @@ pub(crate) fn vouchers(
     let Some((_, prices)) = sale.price_list() else {
         return report.add_file_error(message!("import.no_prices"));
     };
-    let (currency, mut row_by_key, mut total_value) =
-        (cells::currency(&prices.list), HashMap::new(), 0_i64);
+    let currency = cells::currency(&prices.list);
+    let (mut row_by_key, mut total_value) = (HashMap::new(), 0_i64);
     let (mut spent_rows, mut short_code_rows) = (Vec::new(), Vec::new());
     for (row, _) in file.rows() {
         let mut read = || -> Result<(), RowError> {
@@ -296,8 +286,8 @@ pub(crate) fn vouchers(
                 short_code_rows.extend((length < VOUCHER_CODE_SAFE).then_some(row.number));
                 let item = Item::Voucher { key, amount };
                 changes.add(event_id, PlannedItem::new(row.number, item));
-                (report.added, total_value) =
-                    (report.added + 1, total_value.saturating_add(amount));
+                report.added += 1;
+                total_value = total_value.saturating_add(amount);
             }
             Ok(())
         };

@@ -127,6 +127,10 @@ pub(crate) fn read(
 }
 
 impl<'a> Reader<'a> {
+    fn event(&self, event_id: u64) -> &'a Event {
+        self.events[&event_id].0
+    }
+
     /// Parses a row into tickets, and adds them to their order. Only a season ticket has several `event_ids`.
     fn add_row(&mut self, row: &Row<'_>, event_ids: &'a [u64]) -> Result<(), RowError> {
         let is_guest = self.kind == ImportKind::Guests;
@@ -134,7 +138,7 @@ impl<'a> Reader<'a> {
         let companions = cells::count(row, "companions")?;
         let quantity = quantity.or(companions.map(|count| count + 1));
         if cells::is_void(row)? || cells::has_declined(row)? || quantity == Some(0) {
-            let sale = &self.events[&event_ids[0]].0.sale;
+            let sale = &self.event(event_ids[0]).sale;
             let earlier = sale.imported_ticket(barcode_key(row.text("barcode")));
             if earlier.is_some_and(|number| sale.ticket(number).is_ok()) {
                 self.void_but_valid.push(row.number);
@@ -148,23 +152,26 @@ impl<'a> Reader<'a> {
             Some(currency) => Some(cells::amount(row, "price", currency)?),
             None => None,
         };
-        self.unpriced
-            .extend((price == Some(None)).then_some(row.number));
-        self.without_barcode
-            .extend((barcode == 0 && !is_guest).then_some(row.number));
+        if price == Some(None) {
+            self.unpriced.push(row.number);
+        }
+        if barcode == 0 && !is_guest {
+            self.without_barcode.push(row.number);
+        }
         let holder = if is_guest {
             contact.name.clone()
         } else {
             cells::line(row, "attendee")?
         };
-        let (mut tickets_by_event, mut price_left) =
-            (Vec::<Vec<Ticket>>::new(), price.flatten().unwrap_or(0));
+        // Build the row's tickets in each event.
+        let mut tickets_by_event = Vec::<Vec<Ticket>>::new();
+        let mut price_left = price.flatten().unwrap_or(0);
         for (index, event_id) in event_ids.iter().enumerate() {
             // A season ticket's price is divided evenly, and the last performances take the remainder.
             let step = self.currency.as_ref().map_or(1, |currency| currency.step);
             let price = price_left / step / (event_ids.len() - index) as i64 * step;
             price_left -= price;
-            let prices = self.events[event_id].0.sale.price_list();
+            let prices = self.event(*event_id).sale.price_list();
             let kind = prices.map_or(Ok(0), |(_, prices)| ticket_type(row, &prices))?;
             let imported = ImportedTicket {
                 kind,
@@ -314,13 +321,9 @@ impl<'a> Reader<'a> {
                         similar.push(draft.row);
                     }
                     report.added += draft.tickets_by_event[0].len();
-                    value = draft
-                        .tickets_by_event
-                        .iter()
-                        .flatten()
-                        .fold(value, |sum, ticket| {
-                            sum.saturating_add(ticket.imported.price)
-                        });
+                    for ticket in draft.tickets_by_event.iter().flatten() {
+                        value = value.saturating_add(ticket.imported.price);
+                    }
                     self.add_items(id, draft, send_tickets, changes);
                 }
                 Err((row, error)) => report.add_row_error(row, error),
@@ -338,11 +341,7 @@ impl<'a> Reader<'a> {
         if self.kind == ImportKind::Guests {
             let identity = guest_identity(&draft.contact.name, "");
             let id = order_id(seller, draft.event_ids, &identity);
-            return self.events[&draft.event_ids[0]]
-                .0
-                .sale
-                .issued_ticket_count(id)
-                > 0;
+            return self.event(draft.event_ids[0]).sale.issued_ticket_count(id) > 0;
         }
         let barcode = draft.tickets_by_event[0][0].imported.barcode;
         barcode != 0
@@ -357,7 +356,7 @@ impl<'a> Reader<'a> {
         let Place::Named(seat) = ticket.place else {
             return false;
         };
-        let sale = &self.events[&event_id].0.sale;
+        let sale = &self.event(event_id).sale;
         self.seat_rows.contains_key(&(event_id, seat))
             && sale
                 .imported_ticket(ticket.imported.barcode)
@@ -368,11 +367,11 @@ impl<'a> Reader<'a> {
     /// Returns whether an earlier import created the order. Fails with the first row that contradicts that import.
     fn exists(&self, id: OrderId, draft: &Draft<'_>) -> Result<bool, (u32, RowError)> {
         // `issued_ticket_count` counts all tickets that the order ever had, including refunded ones.
-        let has_order = |event_id: &u64| self.events[event_id].0.sale.issued_ticket_count(id) > 0;
+        let has_order = |event_id: &u64| self.event(*event_id).sale.issued_ticket_count(id) > 0;
         let exists = draft.event_ids.iter().any(has_order);
         let differs = |row| (row, ("", message!("import.differs").to_owned()));
         for (event_id, tickets) in draft.event_ids.iter().zip(&draft.tickets_by_event) {
-            let sale = &self.events[event_id].0.sale;
+            let sale = &self.event(*event_id).sale;
             for ticket in tickets.iter().filter(|ticket| ticket.imported.barcode != 0) {
                 let earlier = sale.imported_ticket(ticket.imported.barcode);
                 match earlier.and_then(|number| sale.nth_order(number.order)) {
@@ -395,7 +394,8 @@ impl<'a> Reader<'a> {
         Ok(exists)
     }
 
-    /// Adds the order to each of its events, followed by its ticket holders.
+    /// Adds the order to each of its events, followed by its ticket holders. The items' `contact` and `holder` stay
+    /// empty until the commit encrypts each `person`.
     fn add_items(&self, id: OrderId, draft: Draft<'_>, send_tickets: bool, changes: &mut Changes) {
         let season: Vec<SaleId> = match draft.event_ids {
             [_] => Vec::new(),
@@ -403,7 +403,7 @@ impl<'a> Reader<'a> {
         };
         let contact = Arc::new(draft.contact);
         for (event_id, mut tickets) in draft.event_ids.iter().zip(draft.tickets_by_event) {
-            let sale = &self.events[event_id].0.sale;
+            let sale = &self.event(*event_id).sale;
             tickets.sort_by_key(|ticket| ticket.place);
             let seat_rows =
                 Vec::from_iter(tickets.iter().filter_map(|ticket| match ticket.place {

@@ -18,7 +18,10 @@ const LABELS: [&str; 12] = [
     "section", "block", "row", "table", "seat", "seats", "reihe", "platz", "sitz", "排", "座", "号",
 ];
 
-/// Seats by the [`key`] of their names. In each array, map 0 has names without the section, and map 1 names with it.
+const WITHOUT_SECTION: usize = 0;
+const WITH_SECTION: usize = 1;
+
+/// Seats by the [`key`] of their names. Each array has a map of names [`WITHOUT_SECTION`] and one [`WITH_SECTION`].
 #[derive(Default)]
 pub(crate) struct SeatIndex {
     seats: [HashMap<String, Vec<SeatRef>>; 2],
@@ -40,12 +43,8 @@ fn key(name: &str) -> String {
     let letters = Vec::from_iter(simplify(name).chars());
     // A new word starts wherever the kind of character changes, so `A12` becomes `a 12`.
     let class = |it: &char| {
-        (
-            it.is_alphanumeric(),
-            it.is_ascii_digit(),
-            matches!(it, '排' | '座' | '号'),
-            it.is_ascii(),
-        )
+        let (is_digit, is_label) = (it.is_ascii_digit(), matches!(it, '排' | '座' | '号'));
+        (it.is_alphanumeric(), is_digit, is_label, it.is_ascii())
     };
     let mut key = String::new();
     let runs = letters.chunk_by(|a, b| class(a) == class(b));
@@ -96,34 +95,36 @@ impl SeatIndex {
     pub fn find(&self, row: &Row<'_>) -> Result<Selection, RowError> {
         let texts =
             ["section", "row", "seat"].map(|field| value(row, field).trim_end_matches(".0"));
-        let [section_key, row_key] = [texts[0], texts[1]].map(key);
+        let [section_text, row_text, seat_text] = texts;
+        let [section_key, row_key] = [section_text, row_text].map(key);
         let name = || {
             let parts = Vec::from_iter(texts.into_iter().filter(|it| !it.is_empty()));
             format!("{:.80}", parts.join(" / "))
         };
         let unknown = || ("seat", message!("import.seat", name()));
         let ambiguous = || ("section", message!("import.ambiguous", name()));
-        // A standing area may be implied, if it is the only section, or be named in the seat column.
+        let section_by_key = |key: &str| self.sections.get(key);
+        let is_standing = |section: &&u16| self.standing.contains(section);
+
+        // Find the section. A standing area may be implied, if it is the only section, or be named in the seat column.
         let section = match texts {
             ["", "", ""] => self.standing.first().filter(|_| self.sections.len() == 1),
-            ["", "", seat] => self
-                .sections
-                .get(&key(seat))
-                .filter(|it| self.standing.contains(it)),
+            ["", "", seat] => section_by_key(&key(seat)).filter(is_standing),
             ["", ..] => None,
-            [input, ..] => Some(
-                self.sections
-                    .get(&section_key)
-                    .ok_or_else(|| ("section", message!("import.section", input)))?,
-            ),
+            [input, ..] => {
+                let unknown_section = || ("section", message!("import.section", input));
+                Some(section_by_key(&section_key).ok_or_else(unknown_section)?)
+            }
         };
-        if let Some(section) = section.filter(|it| self.standing.contains(it)) {
+        if let Some(section) = section.filter(is_standing) {
             return Ok(Selection::Standing(*section));
         }
-        let (mut prefix, map_index) = (section_key + &row_key, usize::from(section.is_some()));
-        // Handle rows whose seat cell is empty.
+        let mut prefix = section_key + &row_key;
+        let map_index = section.map_or(WITHOUT_SECTION, |_| WITH_SECTION);
+
+        // An empty seat cell selects a whole row, or leaves the seats unspecified.
         match texts {
-            ["", "", ""] if self.seats[0].is_empty() => {
+            ["", "", ""] if self.seats[WITHOUT_SECTION].is_empty() => {
                 return Err(("section", message!("import.areas").into()));
             }
             [_, "", ""] => return Ok(Selection::Unspecified(section.copied())),
@@ -140,17 +141,17 @@ impl SeatIndex {
         let is_whole_name = prefix.is_empty();
         let lookup = |key: &str| match self.seats[map_index]
             .get(key)
-            .or_else(|| self.seats[1].get(key).filter(|_| is_whole_name))
+            .or_else(|| self.seats[WITH_SECTION].get(key).filter(|_| is_whole_name))
         {
             Some(seats) if seats.len() > 1 => Err(ambiguous()),
             found => Ok(found.map(|seats| seats[0])),
         };
-        if let Some(seat) = lookup(&(prefix.clone() + &key(texts[2])))? {
+        if let Some(seat) = lookup(&(prefix.clone() + &key(seat_text)))? {
             return Ok(Selection::Seats(vec![seat]));
         }
         // It is not a single seat, so parse it as a list of seats and ranges.
         let (base, mut seats) = (prefix.clone(), Vec::new());
-        let list = texts[2].replace(" to ", "-").replace(" and ", ",");
+        let list = seat_text.replace(" to ", "-").replace(" and ", ",");
         let parts = list.split([',', ';', '&', '+', '，', '、']);
         for part in parts.filter(|part| !part.trim().is_empty()) {
             let range = part.rsplit_once(['-', '–', '—', '~']);
@@ -169,7 +170,7 @@ impl SeatIndex {
             {
                 return Err(unknown());
             }
-            // A row may have only odd or only even numbers.
+            // Only the ends of a range must exist, because a row may have only odd or only even numbers.
             for number in from.min(to)..=from.max(to) {
                 match lookup(&format!("{prefix}{number} "))? {
                     None if number == from || number == to => return Err(unknown()),

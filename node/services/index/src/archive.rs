@@ -22,7 +22,7 @@ pub(super) struct Archive {
     next_number: u64,
 }
 
-/// The rows of a family that do not yet fill a chunk.
+/// The rows of one kind that do not yet fill a chunk.
 #[derive(Default)]
 struct Tail {
     rows: Vec<StoredRow>,
@@ -64,11 +64,11 @@ impl Archive {
     }
 
     fn load_short_chunk(&mut self, number: u64, rows: Vec<StoredRow>) -> bool {
-        let family = rows
+        let kind = rows
             .first()
             .and_then(|stored| ChunkKind::from_state(stored.row.state));
-        let Some(family) = family else { return false };
-        let tail = &mut self.tails[family as usize];
+        let Some(kind) = kind else { return false };
+        let tail = &mut self.tails[kind as usize];
         tail.rows.extend(rows);
         tail.numbers.push(number);
         true
@@ -76,21 +76,21 @@ impl Archive {
 
     /// Adds orders and ended holds. Live holds are ignored.
     pub fn insert(&mut self, rows: Vec<StoredRow>, batch: &mut Batch) {
-        let mut by_family: [Vec<StoredRow>; ChunkKind::ALL.len()] = Default::default();
+        let mut by_kind: [Vec<StoredRow>; ChunkKind::ALL.len()] = Default::default();
         for stored in rows {
-            if let Some(family) = ChunkKind::from_state(stored.row.state) {
-                by_family[family as usize].push(stored);
+            if let Some(kind) = ChunkKind::from_state(stored.row.state) {
+                by_kind[kind as usize].push(stored);
             }
         }
-        for (family, rows) in ChunkKind::ALL.into_iter().zip(by_family) {
+        for (kind, rows) in ChunkKind::ALL.into_iter().zip(by_kind) {
             if !rows.is_empty() {
-                self.insert_family(family, rows, batch);
+                self.insert_kind(kind, rows, batch);
             }
         }
     }
 
-    fn insert_family(&mut self, family: ChunkKind, rows: Vec<StoredRow>, batch: &mut Batch) {
-        let tail = &mut self.tails[family as usize];
+    fn insert_kind(&mut self, kind: ChunkKind, rows: Vec<StoredRow>, batch: &mut Batch) {
+        let tail = &mut self.tails[kind as usize];
         if tail.rows.len() + rows.len() < CHUNK_ROWS {
             let number = self.next_number;
             self.next_number += 1;
@@ -114,14 +114,14 @@ impl Archive {
         for rows in all.chunks(CHUNK_ROWS) {
             let number = self.next_number;
             self.next_number += 1;
-            if let Some(meta) = Meta::new(family, rows) {
+            if let Some(meta) = Meta::new(kind, rows) {
                 batch.put(keys::chunk(number), chunk::encode(rows));
                 batch.put(keys::meta(number), meta.encode());
                 self.metas.insert(number, meta);
             }
         }
         if !rest.is_empty() {
-            self.insert_family(family, rest, batch);
+            self.insert_kind(kind, rest, batch);
         }
     }
 

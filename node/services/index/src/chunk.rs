@@ -139,7 +139,7 @@ impl Tag {
 /// about 1 in 300.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Meta {
-    pub family: ChunkKind,
+    pub kind: ChunkKind,
     pub first: SortKey,
     pub last: SortKey,
     filter: Vec<u64>,
@@ -150,7 +150,7 @@ const PROBES: u64 = 6;
 
 impl Meta {
     /// Summarises sorted rows. Returns `None` if there are none.
-    pub fn new(family: ChunkKind, rows: &[StoredRow]) -> Option<Meta> {
+    pub fn new(kind: ChunkKind, rows: &[StoredRow]) -> Option<Meta> {
         let mut tags = Vec::with_capacity(rows.len() * 5);
         for StoredRow { row, .. } in rows {
             tags.push(Tag::Sale(row.sale.0).hash());
@@ -162,7 +162,7 @@ impl Meta {
         tags.sort_unstable();
         tags.dedup();
         let mut meta = Meta {
-            family,
+            kind,
             first: rows.first()?.row.sort_key(),
             last: rows.last()?.row.sort_key(),
             filter: vec![0; (tags.len() * BITS_PER_TAG).div_ceil(64)],
@@ -194,8 +194,8 @@ impl Meta {
         let wants_holds = query.kind == Kind::Holds;
         let has_id = |id| has(Tag::Order(id)) || wants_holds && has(Tag::Hold(id));
         let allowed = query.among.as_ref();
-        // A search for holds reads every family, because an order is also a confirmed hold.
-        (wants_holds || self.family == ChunkKind::Orders)
+        // A search for holds reads every kind of chunk, because an order is also a confirmed hold.
+        (wants_holds || self.kind == ChunkKind::Orders)
             && self.last >= from
             && query.to_ms.is_none_or(|to| self.first.at_ms < to)
             && allowed.is_none_or(|sales| sales.iter().any(has_sale))
@@ -207,7 +207,7 @@ impl Meta {
 
     pub fn encode(&self) -> Vec<u8> {
         let mut bytes = Vec::with_capacity(65 + self.filter.len() * 8);
-        bytes.push(self.family as u8);
+        bytes.push(self.kind as u8);
         bytes.extend(self.first.to_bytes());
         bytes.extend(self.last.to_bytes());
         bytes.extend(self.filter.iter().flat_map(|word| word.to_le_bytes()));
@@ -215,7 +215,7 @@ impl Meta {
     }
 
     pub fn decode(mut bytes: &[u8]) -> Option<Meta> {
-        let [family] = take(&mut bytes)?;
+        let [kind] = take(&mut bytes)?;
         let first: [u8; 32] = take(&mut bytes)?;
         let last: [u8; 32] = take(&mut bytes)?;
         let words = bytes.chunks_exact(8);
@@ -223,7 +223,7 @@ impl Meta {
             return None;
         }
         Some(Meta {
-            family: *ChunkKind::ALL.get(usize::from(family))?,
+            kind: *ChunkKind::ALL.get(usize::from(kind))?,
             first: SortKey::from_bytes(&first)?,
             last: SortKey::from_bytes(&last)?,
             filter: words

@@ -72,6 +72,7 @@ impl IndexState {
             Some(format) if format == keys::FORMAT => {}
             Some(_) => return Ok(None),
             None => {
+                // Only an empty store may lack a format version. Returning false stops the scan at the first key.
                 let mut empty = true;
                 store.scan(&[], None, &mut |_, _| {
                     empty = false;
@@ -129,9 +130,8 @@ impl IndexState {
 
     /// Applies later cancellations and partial refunds to a stored row.
     pub fn amend(&self, row: &mut Row) -> Result<(), StoreError> {
-        let cancellations = self
-            .watermark(row.sale)
-            .map_or(0, |watermark| watermark.cancellations);
+        let watermark = self.watermark(row.sale);
+        let cancellations = watermark.map_or(0, |it| it.cancellations);
         let Some(order) = row.order.filter(|_| cancellations > 0) else {
             return Ok(());
         };

@@ -433,6 +433,7 @@ impl Worker {
             Ok(mut page) => {
                 let rebuilding = usize::from(self.rebuilding.is_some());
                 page.sales_missing = self.rebuild_at.len() + rebuilding;
+                // Changes are being delayed, so mark the result as possibly incomplete.
                 if self.has_backlog || self.source.is_rushed() {
                     page.sales_missing = page.sales_missing.max(1);
                 }

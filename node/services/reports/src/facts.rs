@@ -209,13 +209,8 @@ impl OrderFacts {
                 place,
             };
             let scans = sale.ticket_record(ticket)?.scans.iter();
-            Some((
-                place,
-                scans
-                    .filter(|scan| scan.used_valid_code())
-                    .cloned()
-                    .collect(),
-            ))
+            let valid = scans.filter(|scan| scan.used_valid_code());
+            Some((place, valid.cloned().collect()))
         });
         // A plain cancellation leaves no after-sale record, and refunds the whole total.
         let cancelled = priced

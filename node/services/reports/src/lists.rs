@@ -54,8 +54,8 @@ const TICKET_COLUMNS: [Column; 7] = [
     Column::summed("price", Money),
 ];
 
-/// These come last, so that the released columns keep their positions. Released ticket rows contain no JSON numbers, so
-/// the added columns have none either.
+/// These columns were added in a later release. They come last, so that the older ones keep their positions. None of
+/// them is a JSON number, because existing clients expect none in a ticket's row.
 const ORDER_AMOUNTS: [Column; 3] = [
     Column::summed("discount", Money),
     Column::summed("fees", Money),
@@ -123,17 +123,11 @@ impl List {
             let rate = priced.zip(ticket.kind).map(|(it, kind)| tax_ppm(it, kind));
             let rate = rate.map_or(Cell::Empty, |ppm| Cell::text(f64::from(ppm) / 1e4));
             let entry = facts.first_entry(ticket);
+            let number = TicketId::display_number(event.event_id, ticket.number, order.id);
+            let seat = ticket_seat_name(&event.map, ticket.place, ticket.last_section);
             let row = vec![
-                Cell::Text(TicketId::display_number(
-                    event.event_id,
-                    ticket.number,
-                    order.id,
-                )),
-                Cell::Text(ticket_seat_name(
-                    &event.map,
-                    ticket.place,
-                    ticket.last_section,
-                )),
+                Cell::Text(number),
+                Cell::Text(seat),
                 Cell::text(facts.type_of(ticket)),
                 Cell::text(&ticket.holder),
                 Cell::text(&facts.name),
@@ -141,10 +135,8 @@ impl List {
                 ticket.price.map_or(Cell::Empty, |price| event.money(price)),
             ];
             let short_number = Cell::Text(TicketId::short(ticket.number));
-            rows.push(with_shared_cells(
-                row,
-                &[event.money(discount), rate, short_number],
-            ));
+            let additions = [event.money(discount), rate, short_number];
+            rows.push(with_shared_cells(row, &additions));
         }
     }
 }

@@ -47,12 +47,11 @@ impl OrderSearch {
         let decoded =
             secret.and_then(|secret| EventKey::new(event_id, secret).verify(text, now_ms).ok());
         // Find tickets by the ID of a linked wristband or card (a *medium*), by printed number, and by scanned code.
-        let tickets = units::text::normal_forms(text)
-            .into_iter()
-            .find_map(|id| {
-                sale.tickets_indexed_under(TicketIndexKey::medium(&id), TicketNumber::default())
-                    .next()
-            })
+        let by_medium = units::text::normal_forms(text).into_iter().find_map(|id| {
+            sale.tickets_indexed_under(TicketIndexKey::medium(&id), TicketNumber::default())
+                .next()
+        });
+        let tickets = by_medium
             .into_iter()
             .chain(TicketId::find(sale, event_id, text))
             .chain(decoded.map(|code| code.ticket.number));

@@ -75,7 +75,7 @@ impl CodeReport {
     pub fn next_row(&mut self, sale: &Sale) -> Option<Row> {
         let ((target, code), usage) = self.codes.pop_first()?;
         let (list, uses) = (&self.prices.list, sale.code_uses(&target, &code));
-        // The limit is part of the target's eligibility (`who`). A removed code has no uses left.
+        // A removed code has no source, and no uses left.
         let limit = match usage.source {
             Some(_) => target.audience_in(list).and_then(|it| it.code_limit()),
             None => Some(0),

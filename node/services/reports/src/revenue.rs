@@ -43,14 +43,15 @@ impl RevenueWalk {
             return true;
         }
         let all = (0..sale.revenue_len(), sale.ledger().postings_len() as u32);
-        let (left, postings) = self.progress.take().unwrap_or(all);
-        let next = left.end.min(left.start.saturating_add(size));
-        sale.revenue_lines(left.start..next, &mut |line| self.add(line));
-        if next < left.end {
-            self.progress = Some((next..left.end, postings));
+        let (unread, postings) = self.progress.take().unwrap_or(all);
+        let next = unread.end.min(unread.start.saturating_add(size));
+        sale.revenue_lines(unread.start..next, &mut |line| self.add(line));
+        if next < unread.end {
+            self.progress = Some((next..unread.end, postings));
             return false;
         }
-        // If more was posted within the first step's millisecond, start again.
+        // A posting made since the first step, but in the same millisecond, belongs to the period and was not read. In
+        // that case, discard the sums and start again.
         let later = sale.ledger().posting(postings);
         let is_complete = later.is_none_or(|posting| posting.at_ms >= self.period_ms.end);
         if !is_complete {

@@ -169,6 +169,7 @@ pub struct Totals {
     pub rows: u64,
 }
 
+/// Adds a row to `sums`. The first row fills the summed columns and the currency; other columns stay empty.
 fn add_cells(columns: &[Column], sums: &mut [Cell], row: &[Cell]) {
     for ((column, sum), cell) in columns.iter().zip(sums).zip(row) {
         match (sum, cell) {

@@ -110,7 +110,8 @@ impl Tally for Sales {
         if !order.is_paid() && order.withheld == 0 {
             return;
         }
-        let hours = event.span_ms.1.saturating_sub(event.span_ms.0) as i64 / HOUR_MS;
+        let (start_ms, end_ms) = event.span_ms;
+        let hours = end_ms.saturating_sub(start_ms) as i64 / HOUR_MS;
         let step = self.step.unwrap_or(match hours {
             ..3 => Step::Minute,
             3..168 => Step::Hour,
@@ -270,6 +271,7 @@ impl Tally for WeeklySales {
 
     fn rows(&mut self, event: &EventFacts) -> Vec<Row> {
         let (weeks, mut so_far, mut places_so_far) = (std::mem::take(&mut self.0), 0, 0);
+        // Weeks count down to the event, so the last week has the lowest number.
         let (Some(&last), Some(&first)) = (weeks.keys().next(), weeks.keys().next_back()) else {
             return Vec::new();
         };

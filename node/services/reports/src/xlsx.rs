@@ -93,6 +93,7 @@ impl Workbook {
         write_row(&mut xml, &totals, true);
         let by_currency = self.totals.by_currency();
         if by_currency.len() > 1 {
+            // Start another sheet if the totals by currency do not fit on this one.
             if self.totals.rows + by_currency.len() as u64 > SHEET_ROWS * self.sheets as u64 {
                 self.end_sheet(&std::mem::take(&mut xml))?;
                 self.begin_table()?;

@@ -88,10 +88,8 @@ fn list_follows_exchanges_gifts_and_new_addresses(sale: &TestSale) {
     let exchanged = (1, OrderEnding::Exchanged, 0);
     let current = (2, OrderEnding::Unspecified, 0);
     assert_eq!(list(sale, "Ada@Example.org"), [current, exchanged]);
-    assert_eq!(
-        details(sale, &old).order.unwrap().successor_order_ids,
-        [&new[..]]
-    );
+    let old_order = details(sale, &old).order.unwrap();
+    assert_eq!(old_order.successor_order_ids, [&new[..]]);
 
     // A gift gets a new code (the next `generation`), and the buyer loses control of it.
     let gift = pb::GiveTicketRequest {
@@ -104,24 +102,18 @@ fn list_follows_exchanges_gifts_and_new_addresses(sale: &TestSale) {
     };
     rpc!(sale, AfterSale.give_ticket, gift).unwrap();
     let tickets = sale.block_on(sale.shop.tickets(&new));
-    assert_eq!(
-        Vec::from_iter(tickets.iter().map(|it| (it.is_given, it.generation))),
-        [(false, 0), (true, 1)]
-    );
+    let states = Vec::from_iter(tickets.iter().map(|it| (it.is_given, it.generation)));
+    assert_eq!(states, [(false, 0), (true, 1)]);
     assert_eq!(actions(sale, &new), [[true; 4], [false; 4]]);
     assert_eq!(list(sale, BOB), [(2, OrderEnding::Unspecified, 2)]);
 
     set_email(sale, &new, "eve@example.org");
     assert_eq!(list(sale, ADA), [exchanged]);
-    assert_eq!(
-        [&old, &new].map(|order| details(sale, order).email_changes),
-        [1, 2]
-    );
+    assert_eq!(details(sale, &old).email_changes, 1);
+    assert_eq!(details(sale, &new).email_changes, 2);
     sale.block_on(sale.shop.return_tickets(&new, &[1, 2]));
-    assert_eq!(
-        list(sale, "eve@example.org"),
-        [(2, OrderEnding::Refunded, 0)]
-    );
+    let refunded = (2, OrderEnding::Refunded, 0);
+    assert_eq!(list(sale, "eve@example.org"), [refunded]);
     assert!(list(sale, BOB).is_empty());
 }
 
@@ -136,6 +128,7 @@ fn rotating_only_withholds_static_codes(sale: &TestSale, inbox: &Path) {
         [&earlier, &later].map(|order| sale.block_on(sale.shop.tickets(order)).remove(0));
     assert!(rotating.code.is_empty() && rotating.rotating.is_some());
     assert_eq!(sale.redeem("code", &printed.code), "");
+    // The scanned ticket can no longer be changed, and the new policy does not allow resale.
     assert_eq!(actions(sale, &earlier), [[false; 4]]);
     assert_eq!(actions(sale, &later), [[true, true, true, false]]);
 

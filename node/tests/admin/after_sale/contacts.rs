@@ -18,9 +18,8 @@ fn events_with(sale: &TestSale, mail: &str) -> Vec<u64> {
     let export = pb::ExportSubjectRequest {
         person: Some(pb::Person { known_by }),
     };
-    let mut entries = rpc!(sale, AfterSale.export_subject, export)
-        .unwrap()
-        .entries;
+    let response = rpc!(sale, AfterSale.export_subject, export).unwrap();
+    let mut entries = response.entries;
     entries.retain(|entry| entry.texts["mail"] == mail && entry.texts["order_url"] == LINK);
     entries.iter().map(|entry| entry.event_id).collect()
 }
@@ -89,9 +88,8 @@ fn season_ticket_has_one_contact_from_checkout_on() {
     assert_eq!(events_with(&sale, "bob@example.org"), both);
     rpc!(sale, Seasons.release_season, release).unwrap();
     until("the unpaid contact is dropped", || {
-        events_with(&sale, "bob@example.org")
-            .is_empty()
-            .then_some(())
+        let events = events_with(&sale, "bob@example.org");
+        events.is_empty().then_some(())
     });
     assert_eq!(events_with(&sale, "ada@münchen.example"), both);
 

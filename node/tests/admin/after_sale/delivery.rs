@@ -67,7 +67,7 @@ fn default_email_starts_with_the_server_and_bad_addresses_can_be_corrected() {
          destinations = [{{ name = 'relay', carries = 'mail', to = 'smtp://127.0.0.1:{}', from = 'a@hall.example' }}]",
         smtp.port
     );
-    // A change of leader may repeat a message.
+    // Returns who has been sent tickets, without duplicates, because a change of leader may repeat a message.
     let take_recipients = || {
         let emails = smtp.take().into_iter();
         let tickets = emails.filter(|email| email.text.contains("application/pdf"));
@@ -118,12 +118,9 @@ fn default_email_starts_with_the_server_and_bad_addresses_can_be_corrected() {
         listed[0]["sequence"]
     );
     until("a bad address is refused", || {
-        let error = sale
-            .run(0, &format!("ctl {resend} bob@buyer,example"), "")
-            .stderr;
-        String::from_utf8_lossy(&error)
-            .contains("must be an email address")
-            .then_some(())
+        let output = sale.run(0, &format!("ctl {resend} bob@buyer,example"), "");
+        let error = String::from_utf8_lossy(&output.stderr);
+        error.contains("must be an email address").then_some(())
     });
     sale.ctl(&format!("{resend} bob@buyer.example"));
     set_address(&sale, &typo, "cy");
@@ -136,13 +133,9 @@ fn default_email_starts_with_the_server_and_bad_addresses_can_be_corrected() {
     // A policy keeps the default email unless it lists its own notifications.
     let api = sale.local.api();
     api.set_policy(sale.event, "transfer = 'gift'").unwrap();
-    assert_eq!(
-        sale.ctl("notifications show EVENT")["destinations"][0]["destination"],
-        "relay"
-    );
+    let report = sale.ctl("notifications show EVENT");
+    assert_eq!(report["destinations"][0]["destination"], "relay");
     api.set_policy(sale.event, "notifications = []").unwrap();
-    assert_eq!(
-        sale.ctl("notifications show EVENT")["destinations"],
-        serde_json::json!([])
-    );
+    let report = sale.ctl("notifications show EVENT");
+    assert_eq!(report["destinations"], serde_json::json!([]));
 }

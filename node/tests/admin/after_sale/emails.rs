@@ -37,14 +37,13 @@ fn unsent_emails_are_readable_on_every_node_until_erased() {
     assert_eq!(oldest["emails"][0]["to"], "ada0@buyer.example");
     assert!(oldest["before"].is_null());
 
+    // Every node renders the email as sandboxed HTML, with the name escaped, and serves its attachment.
     let email = format!("{list}/{}", oldest["emails"][0]["sequence"]);
     for node in 0..3 {
         let html = call(node, "GET", &email, "");
         assert!(html.header("content-type").starts_with("text/html"));
-        assert!(
-            html.header("content-security-policy")
-                .starts_with("sandbox")
-        );
+        let policy = html.header("content-security-policy");
+        assert!(policy.starts_with("sandbox"));
         assert!(html.text().contains("data:image/png") && !html.text().contains("<b>Ada"));
         let pdf = call(node, "GET", &format!("{email}?attachment=tickets.pdf"), "");
         assert!(pdf.body.starts_with(b"%PDF-"));
@@ -71,15 +70,14 @@ fn test_message_goes_to_the_email_destination() {
             .send_to(&local.nodes()[0].http_address)
     };
     assert_eq!(send(r#"{"to": "ada@buyer,example"}"#).status, 400);
-    assert_eq!(
-        send(r#"{"to": "ada@buyer.example", "destination": "other"}"#).status,
-        400
-    );
+    let unknown_destination = r#"{"to": "ada@buyer.example", "destination": "other"}"#;
+    assert_eq!(send(unknown_destination).status, 400);
     let valid = r#"{"to": "ada@buyer.example"}"#;
     assert_eq!(send(valid).json()["destination"], "out");
     let file = directory.path().read_dir().unwrap().next().unwrap();
     let message = std::fs::read_to_string(file.unwrap().path()).unwrap();
     assert!(message.contains("ada@buyer.example"));
+    // Deleting the destination's directory makes delivery fail.
     directory.close().unwrap();
     assert!(send(valid).text().contains("cannot send through"));
 }

@@ -29,10 +29,8 @@ fn concurrent_scans_admit_once_and_every_ticket_identifier_works() {
             let gates: Vec<_> = nodes.map(|node| scope.spawn(|| scan(node))).collect();
             gates.into_iter().map(|gate| gate.join().unwrap()).collect()
         });
-        let winner = verdicts
-            .iter()
-            .position(|verdict| verdict["passes"] == true)
-            .unwrap();
+        let winner = verdicts.iter().position(|it| it["passes"] == true);
+        let winner = winner.expect("one scan passes");
         verdicts.remove(winner);
         for verdict in verdicts {
             assert_eq!(verdict["reason"], "already_redeemed");
@@ -88,25 +86,21 @@ fn gate_and_box_office_work_offline() {
     let early = sale.block_on(sale.shop.buy(2)).tickets;
     sale.ctl("leases take EVENT till.json --partner 1 --until 2099-01-01 --seats 9/1-5");
     sale.restart_leader();
-    // Runs the south gate against the last node, and returns (is admitted, was decided offline) for each code.
+    // Runs the south gate against the last node, and returns `(is_admitted, is_offline)` for each code.
     let gate = |sale: &TestSale, codes: &[&str]| {
         let output = sale.run(2, "gate EVENT --name south", &codes.join("\r\n\r\n"));
         let lines = String::from_utf8(output.stdout).unwrap();
-        output.status.success().then(|| {
-            lines
-                .lines()
-                .map(|line| (line.starts_with("ENTER"), line.ends_with("offline")))
-                .collect::<Vec<_>>()
-        })
+        let verdict = |line: &str| (line.starts_with("ENTER"), line.ends_with("offline"));
+        let verdicts: Vec<_> = lines.lines().map(verdict).collect();
+        output.status.success().then_some(verdicts)
     };
     until("the gate has its offline bundle", || gate(&sale, &[]));
     assert!(sale.fails(2, "gate EVENT --name south --key wrong"));
     // With its node down, the gate admits each of these once: a ticket that was used at the north gate, one that was
     // sold offline, and one that is newer than the gate's data.
     sale.local.kill(2);
-    let sold: Value =
-        serde_json::from_slice(&sale.run(2, "ctl --json leases sell till.json", "").stdout)
-            .unwrap();
+    let output = sale.run(2, "ctl --json leases sell till.json", "");
+    let sold: Value = serde_json::from_slice(&output.stdout).unwrap();
     let late = sale.block_on(sale.shop.buy(1)).order_id;
     let late = sale.block_on(sale.shop.tickets(&late));
     assert_eq!(sale.redeem("code", &early[0].code), "");
@@ -115,12 +109,11 @@ fn gate_and_box_office_work_offline() {
         sold["tickets"][0]["code"].as_str().unwrap(),
         &late[0].code,
     ];
-    assert_eq!(gate(&sale, &codes).unwrap(), [(true, true); 3]);
-    assert_eq!(
-        gate(&sale, &codes).unwrap(),
-        [(false, true); 3],
-        "after a restart"
-    );
+    let (admitted_offline, refused_offline) = ((true, true), (false, true));
+    assert_eq!(gate(&sale, &codes).unwrap(), [admitted_offline; 3]);
+    // The gate remembers its scans across a restart.
+    assert_eq!(gate(&sale, &codes).unwrap(), [refused_offline; 3]);
+
     // A typed number has check letters, which expose a ticket of another event even offline.
     let number = tickets::TicketId::read_short(&early[0].number).unwrap();
     let typed = format!(
@@ -137,19 +130,19 @@ fn gate_and_box_office_work_offline() {
     );
     // Back online, the gate uploads its scans, and the double entry is reported as a conflict.
     sale.restart(2);
+    let refused_online = (false, false);
     until("the scans are uploaded", || {
-        gate(&sale, &codes[1..]).filter(|lines| *lines == [(false, false); 2])
+        gate(&sale, &codes[1..]).filter(|lines| *lines == [refused_online; 2])
     });
     let report = sale.ctl("entries EVENT");
     let mut gates =
         ["earlier_gate", "gate"].map(|field| report["conflicts"][0][field].as_str().unwrap());
     gates.sort_unstable();
-    assert_eq!(
-        (&report["entered"], gates, &report["conflicts"][1]),
-        (&json!(3), ["north", "south"], &Value::Null)
-    );
+    assert_eq!(report["entered"], 3);
+    assert_eq!(gates, ["north", "south"]);
+    assert_eq!(report["conflicts"][1], Value::Null);
 
-    // This scanner saw the ticket first by its own clock, which is two minutes behind.
+    // The west gate's clock is two minutes behind. The node must correct the time of its uploaded scan.
     let scan = json!({ "gate": "north", "code": early[1].code });
     let first = sale.post("gate/redeem", scan);
     let clock_ms = std::time::UNIX_EPOCH.elapsed().unwrap().as_millis() as u64 - 120_000;
@@ -166,10 +159,9 @@ fn gate_and_box_office_work_offline() {
     sale.ctl("leases sell till.json 2-4");
     sale.ctl("leases report till.json --last");
     sale.restart_leader();
-    assert_eq!(
-        sale.ctl("leases report till.json")["leases"][0]["reported_sold"],
-        2
-    );
+    let report = sale.ctl("leases report till.json");
+    assert_eq!(report["leases"][0]["reported_sold"], 2);
+    // Two early tickets, two from the box office, and the late one.
     assert_eq!(sale.ctl("entries EVENT")["tickets"], 2 + 2 + 1);
     assert!(sale.fails(0, "ctl leases sell till.json"));
 }

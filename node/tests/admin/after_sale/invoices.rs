@@ -35,6 +35,7 @@ fn late_invoice_minus_credit_notes_equals_amount_paid() {
     let output = until("the prices are set", || {
         Some(sale.run(0, "ctl prices put EVENT prices.toml", "")).filter(|it| it.status.success())
     });
+    // The policy admits only adults, so a price for students causes a warning.
     let warnings = String::from_utf8_lossy(&output.stderr);
     assert!(
         warnings.contains("no entry rule admits") && warnings.contains("student"),
@@ -90,9 +91,7 @@ fn late_invoice_minus_credit_notes_equals_amount_paid() {
     );
 
     for payload in [&sent[0], &payloads(&directory.path().join("paper"), 1)[0]] {
-        assert_eq!(
-            [&payload["event"]["name"], &payload["event"]["venue"]],
-            ["Aida", "Hall"]
-        );
+        assert_eq!(payload["event"]["name"], "Aida");
+        assert_eq!(payload["event"]["venue"], "Hall");
     }
 }

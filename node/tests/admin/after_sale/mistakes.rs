@@ -7,11 +7,8 @@ use crate::support::program::as_operator;
 fn mistakes_are_reported_with_their_line_and_cause() {
     let node = TestNode::start();
     let event = node.add_event("Theatre").to_string();
-    node.call_ok(
-        "PATCH",
-        &format!("/v1/events/{event}"),
-        r#"{"starts_at": "2090-06-01T18:00:00Z"}"#,
-    );
+    let start = r#"{"starts_at": "2090-06-01T18:00:00Z"}"#;
+    node.call_ok("PATCH", &format!("/v1/events/{event}"), start);
     let run = |args: &str, file: &str| {
         std::fs::write(node.local.folder().join("file"), file).unwrap();
         let output = as_operator(&node.local, 0, "ctl")
@@ -19,10 +16,8 @@ fn mistakes_are_reported_with_their_line_and_cause() {
             .current_dir(node.local.folder())
             .output()
             .unwrap();
-        (
-            output.status.success(),
-            String::from_utf8(output.stderr).unwrap(),
-        )
+        let stderr = String::from_utf8(output.stderr).unwrap();
+        (output.status.success(), stderr)
     };
     // Runs `ctl` on a file with this text, and asserts whether it succeeds and what its warning or error contains.
     let assert_reported = |args, file: &str, is_accepted, cause: &str| {
@@ -32,6 +27,7 @@ fn mistakes_are_reported_with_their_line_and_cause() {
             "{file}: {errors}"
         );
     };
+    let assert_warns = |args, file: &str, cause: &str| assert_reported(args, file, true, cause);
     let (prices, policy) = ("prices set EVENT file", "policy set EVENT file");
     for (key, is_accepted, cause) in [
         ("best_of = 'a\u{202e}b'", false, "right-to-left"),
@@ -49,45 +45,24 @@ fn mistakes_are_reported_with_their_line_and_cause() {
     let entry = "entry.until = 2092-01-01T00:00:00Z";
     assert_eq!(run(policy, entry), (true, String::new()));
     let late = "reminder = { at = 2089-01-01T00:00:00Z, sale_opens = 2093-01-01T00:00:00Z }";
-    assert_reported(policy, &format!("{entry}\n{late}"), true, "never applies");
+    assert_warns(policy, &format!("{entry}\n{late}"), "never applies");
     let fee = "step = 0.05\nfee = { name = 'Booking', amount = 1.51 }";
-    assert_reported(
-        prices,
-        &format!("{PRICES}{fee}"),
-        true,
-        "charged as it is written",
-    );
-    assert_reported(
-        policy,
-        &entry.replace("2092", "2089"),
-        true,
-        "before the event starts",
-    );
-    assert_reported(
-        policy,
-        "entry.doors = 'north, south'",
-        true,
-        "several entries",
-    );
-    assert_reported(policy, "# No rules", true, "the policy is empty");
+    let unrounded_fee = format!("{PRICES}{fee}");
+    assert_warns(prices, &unrounded_fee, "charged as it is written");
+    let early_entry = entry.replace("2092", "2089");
+    assert_warns(policy, &early_entry, "before the event starts");
+    assert_warns(policy, "entry.doors = 'north, south'", "several entries");
+    assert_warns(policy, "# No rules", "the policy is empty");
 
-    assert_reported(
-        "keys add --role sre --until 2020-01-01T00:00Z",
-        "",
-        true,
-        "has passed",
-    );
-    assert_reported(
-        "keys add --role scanner --organiser Théâtre",
-        "",
-        true,
-        "Theatre",
-    );
+    let expired_key = "keys add --role sre --until 2020-01-01T00:00Z";
+    assert_warns(expired_key, "", "has passed");
+    let misspelt_organiser = "keys add --role scanner --organiser Théâtre";
+    assert_warns(misspelt_organiser, "", "Theatre");
 
     let path = format!("/v1/events/{event}/queue");
     node.post(&path, r#"{"lobby_at": "2089-01-01T09:00:00Z", "opens_at": "2089-01-01T10:00:00Z", "per_minute": 0}"#);
-    assert_reported("queue set EVENT --max-active 0", "", true, "admits nobody");
-    // A reversed period is accepted on these routes.
+    assert_warns("queue set EVENT --max-active 0", "", "admits nobody");
+    // A period that ends before it starts is not an error on these routes. `get` asserts success.
     let backwards = "from=2089-02-01T00:00:00Z&until=2089-01-01T00:00:00Z";
     for route in ["reports/orders", "catalogue", "audit"] {
         node.get(&format!("/v1/{route}?{backwards}"));

@@ -17,11 +17,8 @@ fn ledger_matches_provider_after_refunds_disputes_and_cancellation() {
         .unwrap()
         .to_owned();
     let closed = sale.ctl(&format!("money settle EVENT --until {period_end}"));
-    assert_eq!(
-        (&closed["parties"][0]["owed"], &closed["parties"][1]["owed"]),
-        (&45_000.into(), &5_000.into()),
-        "{closed}"
-    );
+    assert_eq!(closed["parties"][0]["owed"], 45_000, "{closed}");
+    assert_eq!(closed["parties"][1]["owed"], 5_000, "{closed}");
 
     let payment = |order: &[u8]| {
         let order = uuid::Uuid::from_slice(order).unwrap();
@@ -58,10 +55,8 @@ fn ledger_matches_provider_after_refunds_disputes_and_cancellation() {
         event_id: sale.event,
         from: String::new(),
     };
-    let pb::Offer { ticket, price, .. } = rpc!(sale, AfterSale.list_offers, all)
-        .unwrap()
-        .offers
-        .remove(0);
+    let mut offers = rpc!(sale, AfterSale.list_offers, all).unwrap().offers;
+    let pb::Offer { ticket, price, .. } = offers.remove(0);
     let resale = pb::make_deal_request::Deal::Resale(pb::Resale {
         ticket,
         price,
@@ -80,19 +75,6 @@ fn ledger_matches_provider_after_refunds_disputes_and_cancellation() {
     assert_eq!(sale.block_on(sale.shop.tickets(&exchanged)).len(), 2);
     sale.pay(deal.payment);
     assert_eq!(sale.block_on(sale.shop.tickets(&exchanged)).len(), 1);
-    // Checks the ledger against the provider's statement, and returns the statement's net amount.
-    let reconciled_total = |sale: &TestSale| {
-        until("all refunds are complete", || {
-            Some(sale.ctl("returns show EVENT"))
-                .filter(|it| it["orders_to_go"] == 0 && it["refunds_under_way"] == 0)
-        });
-        let statement = sale.provider.statement_file().unwrap();
-        std::fs::write(sale.local.folder().join("statement.csv"), statement).unwrap();
-        let summary = sale.ctl("money reconcile EVENT statement.csv");
-        assert_eq!(summary["matched"], summary["rows"], "{summary}");
-        let rows = sale.provider.statement().unwrap();
-        rows.iter().map(|row| row.amount).sum::<i64>()
-    };
     // Of ten tickets, two were lost in the dispute, one was refunded, and one now costs 70.00.
     assert_eq!(reconciled_total(&sale), 6 * 5_000 + 7_000);
 
@@ -106,10 +88,22 @@ fn ledger_matches_provider_after_refunds_disputes_and_cancellation() {
         { "account": "provider_cost", "currency": "EUR", "amount": 4_000 },
     ]);
     assert_eq!(sale.ctl("money balances EVENT")["balances"], fees);
-    assert_eq!(
-        sale.ctl(&format!("money settle EVENT --until {period_end}")),
-        closed
-    );
+    let settlement = sale.ctl(&format!("money settle EVENT --until {period_end}"));
+    assert_eq!(settlement, closed);
+}
+
+/// Checks the ledger against the provider's statement, and returns the statement's net amount.
+fn reconciled_total(sale: &TestSale) -> i64 {
+    until("all refunds are complete", || {
+        Some(sale.ctl("returns show EVENT"))
+            .filter(|it| it["orders_to_go"] == 0 && it["refunds_under_way"] == 0)
+    });
+    let statement = sale.provider.statement_file().unwrap();
+    std::fs::write(sale.local.folder().join("statement.csv"), statement).unwrap();
+    let summary = sale.ctl("money reconcile EVENT statement.csv");
+    assert_eq!(summary["matched"], summary["rows"], "{summary}");
+    let rows = sale.provider.statement().unwrap();
+    rows.iter().map(|row| row.amount).sum()
 }
 
 #[test]

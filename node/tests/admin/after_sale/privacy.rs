@@ -179,6 +179,7 @@ fn each_role_sees_what_it_needs_and_a_gate_learns_only_match_or_no_match() {
     };
     let error = sale.set_holder(&sale.shop, no_document).unwrap_err();
     assert!(error.ends_with("DOCUMENT_NEEDED"));
+    // A retry succeeds, but reusing its idempotency key for another document does not.
     for _retry in 0..2 {
         sale.set_holder(&sale.shop, request.clone()).unwrap();
     }
@@ -217,10 +218,8 @@ fn check_roles(sale: &TestSale) {
         found[1]["texts"],
         json!({ "subject": "***", "name": "A***", "document": "***" })
     );
-    assert_eq!(
-        (&found[1]["statement"], unmasked_reads()),
-        (&json!("Safety"), json!(0))
-    );
+    assert_eq!(found[1]["statement"], "Safety");
+    assert_eq!(unmasked_reads(), 0);
 
     let unmasked = list(operator, "?q=QUILLFEATHER");
     assert!(
@@ -236,10 +235,8 @@ fn check_roles(sale: &TestSale) {
         (operator, json!({ "subject": ADA.subject }), 400),
         (operator, json!({ "mail": " " }), 400),
     ] {
-        assert_eq!(
-            sale.call_as(0, key, "POST /v1/subjects/erase", body).status,
-            status
-        );
+        let reply = sale.call_as(0, key, "POST /v1/subjects/erase", body);
+        assert_eq!(reply.status, status);
     }
     let other_organiser = sale.ctl("keys add --role organiser --organiser Circus")["key"].take();
     let exported = until("the node knows the key", || {
@@ -277,12 +274,8 @@ fn check_gates(sale: &TestSale, code: &str) {
     let next_visitor = [needed, "STOP  document_unknown", needed, differs];
     sale.assert_gate(1, "number", "1-1\n2-2\n1-1\n+X1\n", &next_visitor);
     let retyped = format!("{code}\nX2\nc01x 00t47\n");
-    sale.assert_gate(
-        1,
-        "code",
-        &retyped,
-        &[needed, differs, "ENTER Ada Quillfeather"],
-    );
+    let expected = [needed, differs, "ENTER Ada Quillfeather"];
+    sale.assert_gate(1, "code", &retyped, &expected);
 }
 
 fn check_wrong_master_key(sale: &mut TestSale, order: &bytes::Bytes) {
@@ -294,6 +287,7 @@ fn check_wrong_master_key(sale: &mut TestSale, order: &bytes::Bytes) {
     let address = [sale.local.nodes()[2].partner_address.clone()];
     let key = sale.ctl("keys add --partner 1")["key"].take();
     let key = key.as_str().unwrap();
+    // Wait until all nodes know the new API key.
     sale.client(key, sale.event);
     let shop = sale.block_on(async { TicketClient::new(&address, key, sale.event, 3) });
     // The key file is missing in the first pass, and has a different key in the second.

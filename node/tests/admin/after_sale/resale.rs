@@ -1,4 +1,4 @@
-//! Resale follows the event's date as soon as it changes, and the buyer's order states what was paid.
+//! Tests that resale offers end once the event has started, and that a resale order shows the premium over face value.
 
 use onsale::config::Config;
 use proto::channel::v1 as pb;
@@ -9,6 +9,7 @@ use crate::support::partner::rpc;
 #[test]
 fn offers_end_with_the_event_and_orders_include_the_premium() {
     let sale = TestSale::open(Config::default(), "transfer = 'free'");
+    // A ticket that cost 5,000 is offered at 8,000. `place` is the ticket's position in its order.
     let (event_id, order_id, price) = (sale.event, sale.buy_by_card(0, 1), 8_000);
     let quote = pb::QuoteResaleRequest {
         event_id,
@@ -17,20 +18,16 @@ fn offers_end_with_the_event_and_orders_include_the_premium() {
         price: Some(price),
     };
     let quote = rpc!(sale, AfterSale.quote_resale, quote).unwrap();
-    assert_eq!(
-        (quote.refund, quote.profit, quote.price_max),
-        (5_000, 3_000, None)
-    );
+    assert_eq!((quote.refund, quote.profit), (5_000, 3_000));
+    assert_eq!(quote.price_max, None);
     let terms = pb::GetTermsRequest {
         event_id,
         order_id: order_id.clone(),
         ..Default::default()
     };
     let terms = rpc!(sale, AfterSale.get_terms, terms).unwrap();
-    assert_eq!(
-        (terms.transfer(), &terms.tickets[0].places[..]),
-        (pb::TransferTerms::Free, &[1][..])
-    );
+    assert_eq!(terms.transfer(), pb::TransferTerms::Free);
+    assert_eq!(terms.tickets[0].places, [1]);
     let offer = pb::OfferTicketRequest {
         event_id,
         idempotency_key: sale.shop.next_key(),
@@ -40,7 +37,7 @@ fn offers_end_with_the_event_and_orders_include_the_premium() {
     };
     rpc!(sale, AfterSale.offer_ticket, offer).unwrap();
     // Moves the event's start, or removes it if `start` is empty, and lists the resale offers.
-    let offers = |start: &str| {
+    let offers_with_start = |start: &str| {
         sale.ctl(&format!("events change EVENT --starts-at={start}"));
         let list = pb::ListOffersRequest {
             event_id,
@@ -48,8 +45,8 @@ fn offers_end_with_the_event_and_orders_include_the_premium() {
         };
         rpc!(sale, AfterSale.list_offers, list).unwrap().offers
     };
-    assert_eq!(offers("2020-01-01T20:00:00Z"), []);
-    let pb::Offer { ticket, total, .. } = offers("").remove(0);
+    assert_eq!(offers_with_start("2020-01-01T20:00:00Z"), []);
+    let pb::Offer { ticket, total, .. } = offers_with_start("").remove(0);
     assert_eq!(total, price);
 
     let deal = pb::MakeDealRequest {

@@ -60,6 +60,7 @@ fn window_opens_and_closes(node: &TestNode) {
     node.post(&format!("/v1/events/{event}/close"), "");
 }
 
+/// An event adopts the time zone of its price list only if that matches the offset with which its start was written.
 fn price_list_keeps_the_written_start(node: &TestNode) {
     for (offset, zone) in [("+09:00", "Asia/Tokyo"), ("+02:00", "+02:00"), ("Z", "UTC")] {
         let event = node.add_event("Opera");
@@ -83,11 +84,8 @@ fn move_is_announced_once(node: &TestNode) {
     };
     node.put_on_sale(event);
     node.put(&path("policy"), &policy(&old));
-    let first = change(
-        node,
-        event,
-        json!({ "starts_at": format!("{old} 19:00"), "venue": "Hall" }),
-    );
+    let body = json!({ "starts_at": format!("{old} 19:00"), "venue": "Hall" });
+    let first = change(node, event, body);
     assert_eq!(first["starts_at"], format!("{old}T10:00:00Z"));
     node.order(best_hold(event, 1));
 
@@ -109,28 +107,22 @@ fn move_is_announced_once(node: &TestNode) {
         ),
         (json!({ "venue": "Arena" }), &start),
     ] {
-        assert_eq!(
-            change(node, event, body.clone())["refund_until"],
-            *refund_until,
-            "{body}"
-        );
+        let changed = change(node, event, body.clone());
+        assert_eq!(changed["refund_until"], *refund_until, "{body}");
         assert_eq!(node.get(&path("policy"))["source"], policy(&new));
-        assert_eq!(
-            node.get(&path("returns"))["answer_until"],
-            format!("{new}T10:00:00Z")
-        );
+        let returns = node.get(&path("returns"));
+        assert_eq!(returns["answer_until"], format!("{new}T10:00:00Z"));
     }
+    // The move to the Arena has cleared the previous venue's address.
     assert_eq!(get_event(node, event).address, "");
+
+    // Postponing sets its own refund deadline. The sale now closes when entry ends on the new day, at 21:00 in Tokyo.
     let postpone =
         json!({ "starts_at": format!("{last} 19:00"), "answer_until": format!("{old} 09:00") });
-    assert_eq!(
-        node.post(&path("postpone"), &postpone.to_string())["answer_until"],
-        format!("{old}T00:00:00Z")
-    );
-    assert_eq!(
-        rfc3339(get_event(node, event).sale_closes_at_ms),
-        format!("{last}T12:00:00Z")
-    );
+    let postponed = node.post(&path("postpone"), &postpone.to_string());
+    assert_eq!(postponed["answer_until"], format!("{old}T00:00:00Z"));
+    let closes_at = rfc3339(get_event(node, event).sale_closes_at_ms);
+    assert_eq!(closes_at, format!("{last}T12:00:00Z"));
 }
 
 fn file_sets_and_moves_an_event(node: &TestNode) {
@@ -177,15 +169,9 @@ fn file_sets_and_moves_an_event(node: &TestNode) {
     ctl(node, &format!("events listing {event} --city Kolkata"));
     let details = get_event(node, event);
     let listing = details.listing.unwrap();
-    assert_eq!(
-        [
-            details.time_zone,
-            details.address,
-            listing.kind,
-            listing.city
-        ],
-        ["Asia/Kolkata", "1 Park Street", "opera", "Kolkata"]
-    );
+    assert_eq!(details.time_zone, "Asia/Kolkata");
+    assert_eq!(details.address, "1 Park Street");
+    assert_eq!([listing.kind, listing.city], ["opera", "Kolkata"]);
     assert_eq!(
         rfc3339(details.ends_at_ms as u64),
         format!("{new}T16:30:00Z")

@@ -22,10 +22,8 @@ fn shell(dir: &Path, script: &str) -> Option<String> {
         .output()
         .ok()?;
     eprint!("{}", String::from_utf8_lossy(&output.stderr));
-    output
-        .status
-        .success()
-        .then(|| String::from_utf8_lossy(&output.stdout).into_owned())
+    let stdout = String::from_utf8_lossy(&output.stdout).into_owned();
+    output.status.success().then_some(stdout)
 }
 
 /// Creates a Google service account, a CA and an Apple pass certificate. `openssl` is the external signer.
@@ -70,18 +68,9 @@ fn passes_are_signed_and_open_the_gate() {
     // With one replica, most calls reach a node that must fetch the ticket from another.
     base.cluster.replicas = 1;
     let sale = TestSale::open(base, "handover = 'free'");
-    for (method, tail, body) in [
-        (
-            "PATCH",
-            "",
-            r#"{"starts_at": "2099-07-01T17:30:00Z", "address": "Main Street 1"}"#,
-        ),
-        (
-            "PUT",
-            "/listing",
-            r#"{"city": "Berlin", "zone": "Europe/Berlin"}"#,
-        ),
-    ] {
+    let details = r#"{"starts_at": "2099-07-01T17:30:00Z", "address": "Main Street 1"}"#;
+    let listing = r#"{"city": "Berlin", "zone": "Europe/Berlin"}"#;
+    for (method, tail, body) in [("PATCH", "", details), ("PUT", "/listing", listing)] {
         let path = format!("/v1/events/{}{tail}", sale.event);
         until(method, || {
             let request = ApiCall::new(&sale.local, method, &path).body(body);
@@ -136,9 +125,8 @@ fn google_pass_has_a_rotating_code(
     std::fs::write(dir.join("rs256"), signature).unwrap();
     let verify = "openssl dgst -sha256 -verify public.pem -signature rs256 signed";
     shell(dir, verify).unwrap();
-    let claims = URL_SAFE_NO_PAD
-        .decode(signed.split_once('.').unwrap().1)
-        .unwrap();
+    let (_header, payload) = signed.split_once('.').unwrap();
+    let claims = URL_SAFE_NO_PAD.decode(payload).unwrap();
     let mut claims: Value = serde_json::from_slice(&claims).unwrap();
     assert!(claims["iat"].take().is_u64());
     let expected = json!({
@@ -174,11 +162,8 @@ fn rotating_code(object: &Value, age_s: u64) -> String {
     let details = &barcode["totpDetails"];
     let key = details["parameters"][0]["key"].as_str().unwrap();
     let digits = details["parameters"][0]["valueLength"].as_u64().unwrap();
-    let key = Vec::from_iter(
-        (0..key.len())
-            .step_by(2)
-            .map(|at| u8::from_str_radix(&key[at..at + 2], 16).unwrap()),
-    );
+    let hex_byte = |at: usize| u8::from_str_radix(&key[at..at + 2], 16).unwrap();
+    let key = Vec::from_iter((0..key.len()).step_by(2).map(hex_byte));
     let period_ms: u64 = details["periodMillis"].as_str().unwrap().parse().unwrap();
     let at_s = UNIX_EPOCH.elapsed().unwrap().as_secs() - age_s;
     let password = rotating::password(&key, at_s * 1000 / period_ms, digits as u32);
@@ -197,29 +182,20 @@ fn apple_pass_is_a_signed_archive(sale: &TestSale, dir: &Path, request: &pb::Get
         openssl cms -cmsout -print -inform DER -in pass/signature";
     let signature = shell(dir, verify).unwrap();
     assert!(signature.contains("signingTime") && signature.contains("eContent: <ABSENT>"));
-    let hashes = shell(
-        &dir.join("pass"),
-        "rm signature manifest.json; openssl dgst -sha1 -r *",
-    )
-    .unwrap();
+    let hash_files = "rm signature manifest.json; openssl dgst -sha1 -r *";
+    let hashes = shell(&dir.join("pass"), hash_files).unwrap();
     // Each line has 40 hex digits, " *" and a file name.
     let hashes: Value = hashes
         .lines()
         .map(|line| (&line[42..], &line[..40]))
         .collect();
-    assert_eq!(
-        serde_json::from_slice::<Value>(&pass.manifest).unwrap(),
-        hashes
-    );
-    let contents: Value = std::fs::read_to_string(dir.join("pass/pass.json"))
-        .unwrap()
-        .parse()
-        .unwrap();
+    let manifest: Value = serde_json::from_slice(&pass.manifest).unwrap();
+    assert_eq!(manifest, hashes);
+    let contents = std::fs::read_to_string(dir.join("pass/pass.json")).unwrap();
+    let contents: Value = contents.parse().unwrap();
     assert_eq!(contents["passTypeIdentifier"], "pass.example.shop");
-    assert_eq!(
-        sale.redeem("code", contents["barcodes"][0]["message"].as_str().unwrap()),
-        ""
-    );
+    let code = contents["barcodes"][0]["message"].as_str().unwrap();
+    assert_eq!(sale.redeem("code", code), "");
 
     let unsigned = get(&pb::GetApplePassRequest {
         pass_type_id: "pass.example.own".into(),
@@ -242,6 +218,7 @@ fn refusals_state_their_reason(sale: &TestSale, dir: &Path, request: &pb::GetApp
     // Without its key, the signer fails.
     std::fs::remove_file(dir.join("pass.key")).unwrap();
     let other_key = sale.local.api().create_partner("Other").unwrap().key;
+    // Requests a pass with this API key, or else with the seller's, and returns the reason for the refusal.
     let refusal = |key: Option<&str>, request: pb::GetApplePassRequest| {
         let shop = key.map(|key| {
             sale.runtime.block_on(async {
@@ -262,6 +239,7 @@ fn refusals_state_their_reason(sale: &TestSale, dir: &Path, request: &pb::GetApp
             });
         sale.block_on(call)
     };
+    // `place` is a ticket's position in the order, from 1.
     for (key, place, team_id, reason) in [
         (None, 0, "", "UNKNOWN_TICKET"),
         (None, 3, "", "TICKET_ON_OFFER"),

@@ -30,13 +30,11 @@ fn respond(request: &Request, stream: &TcpStream, receiver: &Mutex<Receiver>) ->
     }
 }
 
-#[test]
-fn every_message_arrives_despite_receiver_failures() {
-    let directory = tempfile::tempdir().unwrap();
-    let receiver = Arc::new(Mutex::new(Receiver::default()));
-    let shared = Arc::clone(&receiver);
+/// Opens a sale whose orders and paper tickets go to the webhook `receiver`. Other messages become files in
+/// `directory`.
+fn open_sale(directory: &tempfile::TempDir, receiver: &Arc<Mutex<Receiver>>) -> TestSale {
+    let shared = Arc::clone(receiver);
     let address = http::serve(move |request, stream| respond(&request, stream, &shared));
-    // Orders and paper tickets go to the webhook receiver, which at first never responds. The rest go to files.
     let mut config = String::from("[post]\ninside = [\"127.0.0.1\"]\n");
     for name in ["orders", "paper", "mail", "invoices", "accounting"] {
         config += &format!("[[post.destinations]]\nname = {name:?}\ncarries = {name:?}\n");
@@ -49,8 +47,16 @@ fn every_message_arrives_despite_receiver_failures() {
         };
     }
     let policy = "post = [\"orders\", \"paper\", \"mail\", \"invoices\", \"accounting\"]\nreminder = { at = 2020-01-01T00:00:00Z, sale_opens = 2099-01-01T10:00:00Z }";
-    let mut sale = TestSale::open(toml::from_str(&config).unwrap(), policy);
+    TestSale::open(toml::from_str(&config).unwrap(), policy)
+}
 
+#[test]
+fn every_message_arrives_despite_receiver_failures() {
+    let directory = tempfile::tempdir().unwrap();
+    let receiver = Arc::new(Mutex::new(Receiver::default()));
+    let mut sale = open_sale(&directory, &receiver);
+
+    // Cause messages of every kind while the receiver never responds.
     let contact = Some(pb::Contact {
         mail: "buyer@shop.example".into(),
         paper_to: "Street 1\r\nTown".into(),
@@ -89,12 +95,12 @@ fn every_message_arrives_despite_receiver_failures() {
                 .then_some(())
         });
     }
-    let orders = |sale: &TestSale| sale.ctl("post show EVENT")["destinations"][0].take();
+    // The stall is reported. Then the receiver answers 503, and a new leader keeps retrying.
+    let webhook_status = |sale: &TestSale| sale.ctl("post show EVENT")["destinations"][0].take();
     until("the slow receiver is listed", || {
-        orders(&sale)["last_trouble"]
-            .as_str()
-            .filter(|error| !error.is_empty())
-            .map(drop)
+        let status = webhook_status(&sale);
+        let error = status["last_trouble"].as_str()?;
+        (!error.is_empty()).then_some(())
     });
     *receiver.lock().unwrap() = Receiver {
         status: 503,
@@ -109,7 +115,7 @@ fn every_message_arrives_despite_receiver_failures() {
     let drain = |sale: &TestSale, status| {
         receiver.lock().unwrap().status = status;
         until("no message is waiting", || {
-            Some(orders(sale)).filter(|response| response["waiting"] == 0)
+            Some(webhook_status(sale)).filter(|response| response["waiting"] == 0)
         })
     };
     // Takes the distinct order messages received, each as [sequence, previous, id, type].
@@ -126,7 +132,7 @@ fn every_message_arrives_despite_receiver_failures() {
     drain(&sale, 200);
     let first = received();
     assert_eq!(
-        first.iter().map(|header| &header[3]).collect::<Vec<_>>(),
+        Vec::from_iter(first.iter().map(|[.., kind]| kind)),
         [
             "onsale.order.placed",
             "onsale.order.returned",
@@ -143,10 +149,8 @@ fn every_message_arrives_despite_receiver_failures() {
         order_id: bought.order_id,
     };
     let tracked = until("the parcel is tracked", || {
-        rpc!(sale, AfterSale.get_case, case.clone())
-            .unwrap()
-            .receipts
-            .remove("paper")
+        let mut response = rpc!(sale, AfterSale.get_case, case.clone()).unwrap();
+        response.receipts.remove("paper")
     });
     assert_eq!(tracked, "SF1");
 

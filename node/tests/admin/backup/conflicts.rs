@@ -82,10 +82,8 @@ fn seats_of_conflicting_orders_stay_blocked_until_reinstated() {
 
     // Give up the last order, and free the third's seats. It shrinks by one seat, which must not stay blocked.
     lines.pop();
-    operate(
-        "unblock",
-        &["--for", &format!("lost order {}", order_id(4))],
-    );
+    let block_reason = format!("lost order {}", order_id(4));
+    operate("unblock", &["--for", &block_reason]);
     operate("unblock", &["0:11"]);
     operate("unblock", &["--for", "camera"]);
     lines[2]["what"]["seats"][0]["count"] = 3.into();
@@ -96,11 +94,8 @@ fn seats_of_conflicting_orders_stay_blocked_until_reinstated() {
 /// Applies an example in `config/events`.
 fn apply(local: &LocalCluster, name: &str) -> u64 {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../config/events/{name}.toml"));
-    let output = ctl(
-        local,
-        &["--json", "events", "apply", "--yes", path_str(&file)],
-    )
-    .unwrap();
+    let args = ["--json", "events", "apply", "--yes", path_str(&file)];
+    let output = ctl(local, &args).unwrap();
     let mut values = serde_json::Deserializer::from_str(&output).into_iter::<Value>();
     values.next().unwrap().unwrap()["event_id"]
         .as_u64()

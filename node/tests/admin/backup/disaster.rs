@@ -21,6 +21,7 @@ fn lost_cluster_is_restored_to_a_point_in_time_and_reinstates_later_orders() {
     let key = post(&old, "/v1/keys", json!({ "role": "sre" }))["key_id"].take();
     let key = key.as_str().unwrap();
 
+    // Fail over, so that the backup spans two leaders.
     let leader = until("there is a leader", || {
         old.api().event_linearizable(event).ok()?.leader
     });
@@ -35,10 +36,8 @@ fn lost_cluster_is_restored_to_a_point_in_time_and_reinstates_later_orders() {
     // Changes after the restore point. The restore itself must keep the erasure, the key's revocation and Ada's new
     // code. The rest goes into the gap file.
     post(&old, &order_path(event, &bob, "cancel"), json!({}));
-    let release = format!(
-        "/v1/events/{event}/holds/{}/release",
-        released_later.as_str().unwrap()
-    );
+    let hold_id = released_later.as_str().unwrap();
+    let release = format!("/v1/events/{event}/holds/{hold_id}/release");
     post(&old, &release, json!({}));
     let mut later = vec![confirm(&old, event, confirmed_later, "")];
     later.extend([1, 4, 5].map(|seat| sell(&old, event, seat)));
@@ -52,12 +51,11 @@ fn lost_cluster_is_restored_to_a_point_in_time_and_reinstates_later_orders() {
     call(&old, "DELETE", &format!("/v1/keys/{key}"), json!({}));
     let revision = old.api().event_linearizable(event).unwrap().revision;
     until_backed_up(&config);
-    assert_ok(
-        onsale(&["backup-drill", "--from", from]),
-        "7 orders restored",
-    );
+    let drill = onsale(&["backup-drill", "--from", from]);
+    assert_ok(drill, "7 orders restored");
     (0..3).for_each(|node| old.kill(node));
 
+    // The cluster is lost. Restore it on a spare node.
     let verified = onsale(&["verify-backup", "--from", from]).unwrap();
     assert!(!verified.contains("; 0 digests"), "{verified}");
     let spare = SpareNode::replacing(&old);
@@ -84,13 +82,11 @@ fn lost_cluster_is_restored_to_a_point_in_time_and_reinstates_later_orders() {
     for node in ["node-2", "node-3"] {
         std::fs::remove_dir_all(old.folder().join(node)).unwrap();
     }
-    let receipt = erased["erasure"]["receipt"]
-        .as_str()
-        .or(erased["receipt"].as_str())
-        .unwrap();
+    let receipt = erased["erasure"]["receipt"].as_str();
+    let receipt = receipt.or(erased["receipt"].as_str()).unwrap();
     assert_err(ctl(&new, &["privacy", "erasure", receipt]), "Erase again");
 
-    // `event_linearizable` is a linearizable read. The revision jumps ahead, so that none of the old cluster's is reused.
+    // The revision jumps ahead, so that none of the old cluster's is reused.
     let restored = new.api().event_linearizable(event).unwrap();
     assert_eq!((restored.seats.sold, restored.seats.held), (3, 2));
     assert!(restored.revision > revision + 1_000_000);

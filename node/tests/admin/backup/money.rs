@@ -110,6 +110,7 @@ fn restore_keeps_the_latest_key_of_a_payment_account() {
         spare.restore(path_str(store.path()), Some(at_ms)),
         "kept: payment account \"own\"",
     );
+    // The account's connection test succeeds only with the current key, and `post` panics on an error.
     post(&spare.start(), &format!("{path}/test"), json!({}));
 }
 
@@ -156,7 +157,7 @@ fn gap_lines_without_a_recording_keep_their_prices_and_payments() {
     until_backed_up(&config);
     old.kill(0);
 
-    // Only the last conflicts, because the price rise is lost too. Its seat is blocked ("KEPT") meanwhile.
+    // Only the last order conflicts, because the price rise is lost too. Its seat is blocked ("KEPT") meanwhile.
     let spare = SpareNode::replacing(&old);
     assert_ok(
         spare.restore(from, Some(at_ms)),
@@ -177,17 +178,13 @@ fn gap_lines_without_a_recording_keep_their_prices_and_payments() {
     let restored = get(&new, &order_path(event, &family, "tickets"));
     assert_eq!(restored["tickets"], family["tickets"]);
     assert_eq!(restored["price"]["total"], family["price"]["total"]);
-    let output = ctl(
-        &new,
-        &["orders", "reinstate", path_str(&gap), "--at-any-price"],
-    )
-    .unwrap();
+    let at_any_price = ["orders", "reinstate", path_str(&gap), "--at-any-price"];
+    let output = ctl(&new, &at_any_price).unwrap();
     assert_contains(&output, "1 reinstated, 3 already applied");
     assert_eq!(sold(&new, event), 4);
 
-    // The order is linked to its payment again, so cancelling it refunds through the provider.
+    // The order of "Late shop" is linked to its payment again, so cancelling it refunds through the provider.
     let gap: Value = serde_json::from_slice(&std::fs::read(gap).unwrap()).unwrap();
-    // The order of "Late shop".
     let mut paid = gap["channels"][2]["lines"][0]["what"].clone();
     assert_eq!(paid["price"]["provider"], "sandbox");
     post(&new, &order_path(event, &paid, "cancel"), json!({}));
@@ -200,7 +197,6 @@ fn gap_lines_without_a_recording_keep_their_prices_and_payments() {
     until("the provider has refunded it", || {
         let payment = runtime.block_on(async {
             let payments = Payments::new(&net, &new.partner_addresses(), &key).unwrap();
-            // Reads the payment's current state.
             payments.status(event, order.as_bytes()).await
         });
         (payment.ok()?.ok()?.refunded == 3_000).then_some(())

@@ -12,6 +12,7 @@ fn snapshot_and_purge(local: &LocalCluster, event: u64) {
 
 #[test]
 fn sales_continue_during_backup_outage_and_gap_is_reported() {
+    // `next` is a temporary link, which replaces `link` atomically.
     let dir = tempfile::tempdir().unwrap();
     // The store is a symlink. Pointing it at a regular file simulates an outage.
     let [link, real, broken, next] =
@@ -23,7 +24,7 @@ fn sales_continue_during_backup_outage_and_gap_is_reported() {
     std::fs::create_dir(&real).unwrap();
     std::fs::write(&broken, "").unwrap();
     point_at(&real);
-    let (mut config, from) = (backup_config(&link), path_str(&link));
+    let (mut config, store) = (backup_config(&link), path_str(&link));
     // How long the log keeps entries for a backup that has fallen behind.
     config.backup.patience_s = 1;
     let mut old = crate::admin::start(1, config.clone());
@@ -41,7 +42,7 @@ fn sales_continue_during_backup_outage_and_gap_is_reported() {
     // The log is purged during the outage, which leaves a hole in the backup. Only times in it cannot be restored.
     point_at(&broken);
     sell(&old, event, 1);
-    let within_ms = restore_point();
+    let during_outage_ms = restore_point();
     sell(&old, event, 2);
     snapshot_and_purge(&old, event);
     until("the lag shows", || {
@@ -52,21 +53,20 @@ fn sales_continue_during_backup_outage_and_gap_is_reported() {
     assert!(metric(&old, 0, "onsale_backup_holes_total") >= 1.0);
     sell(&old, event, 4);
     until_backed_up(&config);
-    assert_ok(
-        onsale(&["backup-drill", "--from", from]),
-        "5 orders restored",
-    );
+    let drill = onsale(&["backup-drill", "--from", store]);
+    assert_ok(drill, "5 orders restored");
     old.kill(0);
 
-    assert_err(
-        onsale(&["verify-backup", "--from", from]),
-        "was unavailable for too long",
-    );
+    let verification = onsale(&["verify-backup", "--from", store]);
+    assert_err(verification, "was unavailable for too long");
     let spare = SpareNode::replacing(&old);
-    assert_err(spare.restore(from, Some(within_ms)), "cannot be restored");
+    assert_err(
+        spare.restore(store, Some(during_outage_ms)),
+        "cannot be restored",
+    );
 
     // A truncated or missing log file is detected.
-    let group = Backup::open(from).unwrap().map().unwrap().sales[&event].group;
+    let group = Backup::open(store).unwrap().map().unwrap().sales[&event].group;
     let files = real.join(format!("group-{group}")).read_dir().unwrap();
     let files = files.map(|file| file.unwrap().path());
     let newest = files
@@ -75,13 +75,13 @@ fn sales_continue_during_backup_outage_and_gap_is_reported() {
         .unwrap();
     let bytes = std::fs::read(&newest).unwrap();
     std::fs::write(&newest, &bytes[..bytes.len() - 1]).unwrap();
-    assert_err(spare.restore(from, None), "is damaged");
+    assert_err(spare.restore(store, None), "is damaged");
     std::fs::remove_file(&newest).unwrap();
-    assert_err(spare.restore(from, None), "are missing");
+    assert_err(spare.restore(store, None), "are missing");
     std::fs::write(&newest, bytes).unwrap();
 
-    // The erasure and two of the orders happened during the outage.
-    let output = spare.restore(from, Some(before_ms)).unwrap();
+    // Restoring to before the outage repeats the later erasure, and reports the four later orders.
+    let output = spare.restore(store, Some(before_ms)).unwrap();
     assert_contains(&output, "1 personal data entries erased");
     assert_contains(&output, "4 orders confirmed");
 }

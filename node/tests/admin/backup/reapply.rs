@@ -10,10 +10,9 @@ fn admits(local: &LocalCluster, event: u64, order: &Value) -> bool {
 }
 
 fn reinstate(local: &LocalCluster, spare: &SpareNode, flags: &[&str]) -> Result<String, String> {
-    ctl(
-        local,
-        &[&["orders", "reinstate", path_str(&spare.gap_file())], flags].concat(),
-    )
+    let file = spare.gap_file();
+    let args = [&["orders", "reinstate", path_str(&file)], flags].concat();
+    ctl(local, &args)
 }
 
 #[test]
@@ -22,10 +21,8 @@ fn refunds_prices_scans_and_open_payments_are_reinstated_with_providers_enabled(
     let mut config = backup_config(store.path());
     config.cluster.sale_groups = 1;
     let mut old = start_with_provider(&mut config);
-    let (event, key) = (
-        open_event(&old),
-        old.api().create_partner("Shop").unwrap().key,
-    );
+    let event = open_event(&old);
+    let key = old.api().create_partner("Shop").unwrap().key;
     old.api().set_prices(event, PRICES).unwrap();
     let [refunded_later, paid_in_the_outage] =
         [1, 2].map(|seat| start_payment(&old, event, &key, seat));
@@ -38,9 +35,8 @@ fn refunds_prices_scans_and_open_payments_are_reinstated_with_providers_enabled(
         get(&old, "/v1/orders")["orders"].get(0).cloned()
     });
     post(&old, &order_path(event, &refunded, "cancel"), json!({}));
-    old.api()
-        .set_prices(event, &PRICES.replace("30", "20"))
-        .unwrap();
+    let lower_prices = PRICES.replace("30", "20");
+    old.api().set_prices(event, &lower_prices).unwrap();
     let [used, unused] =
         [1, 3].map(|seat| confirm(&old, event, hold(&old, event, seat), "ada@example.org"));
     assert!(admits(&old, event, &used));
@@ -50,6 +46,7 @@ fn refunds_prices_scans_and_open_payments_are_reinstated_with_providers_enabled(
     old.kill(0);
     pay(&paid_in_the_outage);
 
+    // Restore to the earlier time. Reinstating then brings back the four orders, and a repeat changes nothing.
     let spare = SpareNode::replacing(&old);
     assert_ok(
         spare.restore(path_str(store.path()), Some(at_ms)),
@@ -70,10 +67,8 @@ fn refunds_prices_scans_and_open_payments_are_reinstated_with_providers_enabled(
         "0 reinstated, 4 already applied",
     );
 
-    assert_eq!(
-        [&used, &unused].map(|order| admits(&new, event, order)),
-        [false, true]
-    );
+    assert!(!admits(&new, event, &used));
+    assert!(admits(&new, event, &unused));
     assert_eq!(tickets(&new, later_event, &elsewhere), elsewhere["tickets"]);
     // A reinstated order keeps the lower price, whereas a new one pays the restored price.
     let totals = [
@@ -86,11 +81,8 @@ fn refunds_prices_scans_and_open_payments_are_reinstated_with_providers_enabled(
     );
     let path = format!("/v1/orders/{}", refunded["order_id"].as_str().unwrap());
     assert_eq!(get(&new, &path)["state"], "cancelled");
-    let found = post(
-        &new,
-        "/v1/subjects/search",
-        json!({ "mail": "ada@example.org" }),
-    );
+    let query = json!({ "mail": "ada@example.org" });
+    let found = post(&new, "/v1/subjects/search", query);
     assert_eq!(found["entries"].as_array().unwrap().len(), 2);
     until_backed_up(&spare.config);
     onsale(&["verify-backup", "--config", path_str(&spare.file)]).unwrap();
@@ -105,11 +97,8 @@ fn deleted_lines_and_an_early_buyer_change_no_code() {
     let event = open_event(&old);
     let cancelled_by_mistake = sell(&old, event, 0);
     let at_ms = restore_point();
-    post(
-        &old,
-        &order_path(event, &cancelled_by_mistake, "cancel"),
-        json!({}),
-    );
+    let cancel = order_path(event, &cancelled_by_mistake, "cancel");
+    post(&old, &cancel, json!({}));
     let [overtaken, sold_by_mistake, last] = [1, 2, 3].map(|seat| sell(&old, event, seat));
     until_backed_up(&config);
     old.kill(0);

@@ -17,6 +17,7 @@ impl Shop {
         breakers.find(|it| it["name"] == name).unwrap().clone()
     }
 
+    /// Runs `onsale ctl breakers ARGS`, and waits until the breaker has this state on the shop's node (index 1).
     fn set_breaker(&self, args: &str, state: &str) {
         self.ctl(&format!("breakers {args}")).unwrap();
         let name = args.split(' ').nth(1).unwrap();

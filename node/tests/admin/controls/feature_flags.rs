@@ -128,8 +128,8 @@ fn failing_flag_is_rolled_back_on_all_nodes_until_overridden() {
         })
     };
     let flag = || shop.get(0, "/v1/releases")["releases"][0].clone();
-    // Wait in two steps, because two evaluation windows may exceed one timeout on a busy machine. The API calls a
-    // rolled-back flag `returned`.
+    // Wait for the counts of the first evaluation window (`on`), and then for the rollback (`returned`). A single wait
+    // for both windows could time out on a busy machine.
     for field in ["on", "returned"] {
         until(field, || {
             sell();

@@ -97,7 +97,7 @@ impl TestNode {
     }
 
     pub fn start_with(adjust: fn(&mut Config)) -> TestNode {
-        let keys = start_issuer();
+        let keys_url = start_issuer();
         // Buyers have no email address by default, so nothing is written to this directory.
         let post = concat!(
             "post.destinations = [{ name = 'mail', carries = 'mail', to = 'file:",
@@ -108,14 +108,14 @@ impl TestNode {
         // No test completes a payment here, so the mock issuer can double as a provider that knows no payments.
         base.payment.providers = vec![ProviderConfig {
             name: "sandbox".into(),
-            page: keys.trim_end_matches("/keys").into(),
-            address: keys.split('/').nth(2).unwrap().into(),
+            page: keys_url.trim_end_matches("/keys").into(),
+            address: keys_url.split('/').nth(2).unwrap().into(),
             secret: PROVIDER_SECRET.into(),
             ..ProviderConfig::default()
         }];
         base.access.issuers = vec![IssuerConfig {
             issuer: "https://login.example".into(),
-            keys,
+            keys: keys_url,
             ..IssuerConfig::default()
         }];
         base.sale.move_pause_max_ms = 20_000;

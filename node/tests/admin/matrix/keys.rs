@@ -69,27 +69,22 @@ fn organiser_finds_and_revokes_what_a_user_created() {
     let child = create(&kim, None);
     let grandchild = text(&create(&text(&child["key"]), None)["key"]);
     assert!(child["created_by"] == "kim" && child["created_at"].is_string());
-    assert_eq!(
-        node.call_as(&owner, "DELETE", "/v1/keys/kim", "").status,
-        204
-    );
-    assert_eq!(
-        [&kim, &grandchild].map(|key| session(key).status),
-        [401, 200]
-    );
+    let revoked = node.call_as(&owner, "DELETE", "/v1/keys/kim", "");
+    assert_eq!(revoked.status, 204);
+    assert_eq!(session(&kim).status, 401);
+    assert_eq!(session(&grandchild).status, 200);
     let get = |path| node.call_as(&owner, "GET", path, "");
     assert!(get("/v1/keys").text().contains("creator_revoked"));
     let cascade = node.call_as(&owner, "DELETE", "/v1/keys/kim?with_created=true", "");
     assert_eq!(cascade.status, 204);
     assert_eq!(session(&grandchild).status, 401);
-    assert_eq!(
-        session(&sign_in(&node, "kim", &other_password)).json()["organiser"],
-        CIRCUS
-    );
+    let other_kim = sign_in(&node, "kim", &other_password);
+    assert_eq!(session(&other_kim).json()["organiser"], CIRCUS);
 
     // Four keys were created for this organiser, and three revoked.
     let count = |path| get(path).json()["records"].as_array().unwrap().len();
     assert_eq!([count("/v1/audit"), count("/v1/audit?actor=kim")], [7, 1]);
+    // A user's internal key ID contains a `~`, and must not appear in the log.
     assert!(!get("/v1/audit").text().contains('~'));
 }
 

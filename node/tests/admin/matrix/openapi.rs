@@ -49,11 +49,8 @@ fn validate(schema: &Value, value: &Value) -> Result<(), String> {
     }
     // One matching alternative is enough. If none matches, report the first one's error.
     let choices = [as_slice(&schema["anyOf"]), as_slice(&schema["oneOf"])].concat();
-    if let Some(outcome) = choices
-        .iter()
-        .map(|choice| validate(choice, value))
-        .reduce(|first, next| next.or(first))
-    {
+    let outcomes = choices.iter().map(|choice| validate(choice, value));
+    if let Some(outcome) = outcomes.reduce(|first, next| next.or(first)) {
         return outcome;
     }
     let has_type = |kind: &Value| match kind.as_str() {
@@ -67,9 +64,9 @@ fn validate(schema: &Value, value: &Value) -> Result<(), String> {
     };
     let types = as_slice(&schema["type"]);
     let values = [as_slice(&schema["enum"]), as_slice(&schema["const"])].concat();
-    if !(types.is_empty() || types.iter().any(has_type))
-        || !(values.is_empty() || values.contains(value))
-    {
+    let type_matches = types.is_empty() || types.iter().any(has_type);
+    let value_matches = values.is_empty() || values.contains(value);
+    if !type_matches || !value_matches {
         return Err(format!("{value} does not match {schema}"));
     }
     if let Some(missing) = as_slice(&schema["required"])
@@ -80,10 +77,8 @@ fn validate(schema: &Value, value: &Value) -> Result<(), String> {
     }
     match value {
         Value::Array(items) => items.iter().enumerate().try_for_each(|(index, item)| {
-            validate(
-                schema["prefixItems"].get(index).unwrap_or(&schema["items"]),
-                item,
-            )
+            let item_schema = schema["prefixItems"].get(index).unwrap_or(&schema["items"]);
+            validate(item_schema, item)
         }),
         Value::Object(fields) if !types.is_empty() => {
             fields.iter().try_for_each(|(name, field)| {

@@ -19,12 +19,12 @@ fn lists_searches_and_recommendations_hide_other_organisers() {
         node.put_on_sale(event);
     }
     // The same ten people buy tickets for both events, starting with the other organiser's.
-    let mut last = id();
+    let mut last_own_order = id();
     for _ in 0..10 {
         let buyer = id();
         node.order(best_hold(unrelated, 1));
         for event in [foreign, own] {
-            last = node.order(pb::PlaceHoldRequest {
+            last_own_order = node.order(pb::PlaceHoldRequest {
                 buyer: buyer.clone(),
                 ..best_hold(event, 1)
             });
@@ -35,7 +35,9 @@ fn lists_searches_and_recommendations_hide_other_organisers() {
         (orders["orders"].as_array()?.len() == 30).then_some(())
     });
     node.post(&format!("/v1/events/{foreign}/pause"), "");
-    let get = |path: &str| node.call_as(&key, "GET", path, "");
+
+    // The operator sees the other organiser in each list, but the opera does not.
+    let get_as_opera = |path: &str| node.call_as(&key, "GET", path, "");
     let has_foreign = |text: String| text.contains(CIRCUS) || text.contains(&foreign.to_string());
     let recommendations = format!("/v1/events/{own}/recommendations");
     for path in [
@@ -51,19 +53,20 @@ fn lists_searches_and_recommendations_hide_other_organisers() {
         &recommendations,
     ] {
         assert!(has_foreign(node.call("GET", path, "").text()), "{path}");
-        let response = get(path);
+        let response = get_as_opera(path);
         assert_eq!(response.status, 200, "{path}");
         assert!(!has_foreign(response.text()), "{path}: {}", response.text());
     }
     assert_eq!(node.get("/v1/reports/returning-buyers")["rows_in_all"], 10);
-    assert_eq!(get(&recommendations).json()["orders"], 10);
-    assert_eq!(get("/v1/reports/returning-buyers").json()["rows_in_all"], 0);
+    assert_eq!(get_as_opera(&recommendations).json()["orders"], 10);
+    assert_eq!(
+        get_as_opera("/v1/reports/returning-buyers").json()["rows_in_all"],
+        0
+    );
+    // A query that names the other organiser's event fails as if the event did not exist.
+    let new_start = r#"{"starts_at": "2099-01-01"}"#;
     for event in [own, foreign] {
-        node.call_ok(
-            "PATCH",
-            &format!("/v1/events/{event}"),
-            r#"{"starts_at": "2099-01-01"}"#,
-        );
+        node.call_ok("PATCH", &format!("/v1/events/{event}"), new_start);
     }
     for path in [
         format!("/v1/reports/orders?event={foreign}"),
@@ -72,38 +75,38 @@ fn lists_searches_and_recommendations_hide_other_organisers() {
         format!("/v1/live?topics=seats:{foreign}"),
         format!("/v1/events/{own}/reports/pace?compare={foreign}"),
     ] {
-        assert_eq!(get(&path).problem_reason(), "UNKNOWN_EVENT", "{path}");
+        assert_eq!(
+            get_as_opera(&path).problem_reason(),
+            "UNKNOWN_EVENT",
+            "{path}"
+        );
     }
-    assert_eq!(get("/v1/live?topics=nodes").problem_reason(), "FORBIDDEN");
-    let found: Result<pb::SearchEventsResponse, _> =
-        node.rpc(Some(&format!("Bearer {clerk}")), "search_events", ());
+    assert_eq!(
+        get_as_opera("/v1/live?topics=nodes").problem_reason(),
+        "FORBIDDEN"
+    );
+    // Searches and paginated lists are filtered too.
+    let bearer = format!("Bearer {clerk}");
+    let found: Result<pb::SearchEventsResponse, _> = node.rpc(Some(&bearer), "search_events", ());
     let events = found.unwrap().events;
     assert!(events.iter().map(|event| event.event_id).eq([own]));
-    let page = get("/v1/orders?page_size=10").json();
+    let page = get_as_opera("/v1/orders?page_size=10").json();
     assert_eq!(
         page["orders"][9]["order_id"],
-        id_text(&last),
+        id_text(&last_own_order),
         "filtering must not shorten a page"
     );
     assert_eq!(page["next_page"], Value::Null);
-    assert_eq!(
-        get(&format!("/v1/orders?event={foreign}")).problem_reason(),
-        "UNKNOWN_EVENT"
-    );
+    let foreign_orders = get_as_opera(&format!("/v1/orders?event={foreign}"));
+    assert_eq!(foreign_orders.problem_reason(), "UNKNOWN_EVENT");
 
-    let listed: Result<pb::ListEventsResponse, _> = node.rpc(
-        Some(&format!("Bearer {clerk}")),
-        "list_events",
-        pb::ListEventsRequest {
-            page_size: 1,
-            ..Default::default()
-        },
-    );
-    let listed = listed.unwrap();
-    assert_eq!(
-        (listed.events[0].event_id, &*listed.next_page_token),
-        (own, "")
-    );
+    let request = pb::ListEventsRequest {
+        page_size: 1,
+        ..Default::default()
+    };
+    let listed: pb::ListEventsResponse = node.rpc(Some(&bearer), "list_events", request).unwrap();
+    assert_eq!(listed.events[0].event_id, own);
+    assert_eq!(listed.next_page_token, "");
 }
 
 #[test]

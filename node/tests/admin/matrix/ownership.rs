@@ -106,10 +106,8 @@ fn box_office_handles_only_the_orders_in_its_scope() {
         let order = id_text(&node.order(best_hold(id, 1)));
         let hold = id_text(&node.hold(best_hold(id, 1)).hold_id);
         until("the index has the order", || {
-            node.get("/v1/orders")
-                .to_string()
-                .contains(&order)
-                .then_some(())
+            let orders = node.get("/v1/orders").to_string();
+            orders.contains(&order).then_some(())
         });
         for list in [
             "/v1/orders",
@@ -184,11 +182,8 @@ fn watch_ends_when_its_event_passes_to_another_organiser() {
     let watch = node.runtime.block_on(client.watch_seats(request));
     let mut watch = watch.unwrap().into_inner();
     let next = || node.runtime.block_on(watch.message()).transpose();
-    node.call_ok(
-        "PATCH",
-        &format!("/v1/events/{event_id}"),
-        &json!({ "organiser": CIRCUS }).to_string(),
-    );
+    let handover = json!({ "organiser": CIRCUS }).to_string();
+    node.call_ok("PATCH", &format!("/v1/events/{event_id}"), &handover);
     let end = std::iter::from_fn(next).find_map(Result::err).unwrap();
     assert_eq!(end.code(), tonic::Code::NotFound);
 }

@@ -52,10 +52,8 @@ pub fn rows() -> impl Iterator<Item = Box<dyn Row>> {
     routes.append(&mut aliases);
     // Node routes run late, because nodes that are added but never start would block an upgrade.
     routes.sort_by_key(|route| {
-        (
-            route.name() == ROTATE_KEYS,
-            route.path.starts_with("/v1/nodes"),
-        )
+        let is_about_nodes = route.path.starts_with("/v1/nodes");
+        (route.name() == ROTATE_KEYS, is_about_nodes)
     });
     routes.into_iter().map(|route| Box::new(route) as _)
 }
@@ -119,17 +117,13 @@ impl Row for Route {
                 if let Some(counter) = path.strip_suffix("/counter/orders") {
                     let hold = ApiCall::anonymous("POST", &format!("{counter}/counter/holds"))
                         .header("authorization", auth);
-                    let hold = hold
-                        .body(CART)
-                        .send_to(&node.local.nodes()[0].http_address)
-                        .json();
-                    request = request.body(
-                        &json!({ "hold_id": hold["hold_id"], "payment_reference": "cash" })
-                            .to_string(),
-                    );
+                    let address = &node.local.nodes()[0].http_address;
+                    let hold = hold.body(CART).send_to(address).json();
+                    let order = json!({ "hold_id": hold["hold_id"], "payment_reference": "cash" });
+                    request = request.body(&order.to_string());
                 }
             }
-            // The body of a feed never ends.
+            // Stream the response, because the body of a feed never ends.
             let mut response = request.stream(&node.local.nodes()[0].http_address);
             if response.status().is_success() {
                 let content_type = response
@@ -178,10 +172,8 @@ fn empty_recording(node: &TestNode, path: &str) -> String {
     let state = snapshot::read(stored.contents.as_ref(), &[])
         .unwrap()
         .export();
-    Recording::new(state.clone(), state)
-        .unwrap()
-        .encode()
-        .unwrap()
+    let recording = Recording::new(state.clone(), state).unwrap();
+    recording.encode().unwrap()
 }
 
 impl Route {
@@ -200,17 +192,14 @@ impl Route {
             "{destination}" => "mail".into(),
             "{order_id}" if self.path.contains("/leases/") => {
                 let leases = format!("/v1/events/{}/leases", *event);
-                let lease = node.post(&leases, LEASE)["lease_id"]
-                    .as_str()
-                    .unwrap()
-                    .to_owned();
+                let created = node.post(&leases, LEASE);
+                let lease = created["lease_id"].as_str().unwrap().to_owned();
                 // After its last report, a lease can be ended before it expires.
-                node.post(
-                    &format!("{leases}/{lease}/report"),
-                    r#"{"sold": [], "is_last": true}"#,
-                );
+                let last_report = r#"{"sold": [], "is_last": true}"#;
+                node.post(&format!("{leases}/{lease}/report"), last_report);
                 lease
             }
+            // These routes need an order that is owed a refund.
             "{order_id}" | "{debt_id}"
                 if self.path.ends_with("/payout")
                     || self.path.ends_with("paid")
@@ -227,6 +216,7 @@ impl Route {
                 node.call_ok("PATCH", &contact, r#"{"email": "ada@buyer.example"}"#);
                 order
             }
+            // These need an order that was paid by bank transfer and then cancelled.
             "{order_id}"
                 if self.path.ends_with("/retry-refund")
                     || self.path.ends_with("/record-refund") =>
@@ -322,17 +312,12 @@ impl Route {
             tail if tail.starts_with("/codes") => {
                 let rule =
                     "rule = { id = 'guests', kind = 'percent', off = 50, uses_per_code = 1 }";
-                node.put(
-                    &format!("/v1/events/{event}/prices"),
-                    &format!("{PRICES}{rule}"),
-                );
+                let prices = format!("{PRICES}{rule}");
+                node.put(&format!("/v1/events/{event}/prices"), &prices);
             }
             "/series" => {
-                node.call_ok(
-                    "PATCH",
-                    &format!("/v1/events/{event}"),
-                    r#"{"starts_at": "2099-01-01"}"#,
-                );
+                let date = r#"{"starts_at": "2099-01-01"}"#;
+                node.call_ok("PATCH", &format!("/v1/events/{event}"), date);
                 if self.method == "PATCH" {
                     post("series", r#"{"every": "day", "count": 2}"#);
                 }
@@ -392,6 +377,7 @@ impl Route {
                 node.post("/v1/master-key/revoke-links", "");
                 let file = node.local.folder().join("master.key");
                 let keys = std::fs::read_to_string(&file).unwrap();
+                // Append a new 64-digit key. The file's length makes it differ from the earlier ones.
                 std::fs::write(file, format!("{keys}{:064}\n", keys.len())).unwrap();
                 json!({ "key_id": node.get("/v1/master-key")["nodes"][0]["new_key_id"] })
             }

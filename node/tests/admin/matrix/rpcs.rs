@@ -1,4 +1,7 @@
 //! The partner rpcs as rows of the permission matrix, each with a sample request that succeeds.
+//!
+//! The matrix sends each sample with every credential. Its events belong to the organiser `OPERA`, so the credentials
+//! of `CIRCUS` must not see them.
 
 use onsale_grpc::policy::{ALL_POLICIES, Policy, Scope};
 use proto::channel::v1 as pb;
@@ -90,6 +93,7 @@ impl Row for Rpc {
             "list_events" | "search_events" | "list_pass_keys" | "session" => {
                 rpc_sample(node, label, ())
             }
+            // The waiting room.
             "join" => for_event!(JoinRequest, visitor: id()),
             "get_room" => for_event!(GetRoomRequest),
             "join_waitlist" => {
@@ -106,6 +110,7 @@ impl Row for Rpc {
             "leave" => for_event!(LeaveRequest, visitor: VISITOR),
             "claim" => for_event!(ClaimRequest, visitor: VISITOR),
             "proof" => for_event!(ProofRequest, visitor: VISITOR),
+            // The catalogue.
             "get_event" => for_event!(GetEventRequest),
             "get_seat_map" => for_event!(GetSeatMapRequest),
             "get_flags" => for_event!(GetFlagsRequest, buyer: VISITOR),
@@ -126,6 +131,7 @@ impl Row for Rpc {
                 });
                 for_event!(QuoteTicketsRequest, lines: vec![pb::QuoteLine { tickets, ..Default::default() }])
             }
+            // Holds, orders and tickets.
             "place_hold" => rpc_sample(node, label, best_hold(event_id, 1)),
             "get_hold" => for_event!(GetHoldRequest, hold_id: hold()),
             "extend_hold" => {
@@ -170,6 +176,7 @@ impl Row for Rpc {
                 };
                 rpc_sample(node, label, buy)
             }
+            // Payments.
             "start_payment" => rpc_sample(node, label, payment()),
             "finish_test_payment" => {
                 let payment = pb::StartPaymentRequest {
@@ -185,6 +192,7 @@ impl Row for Rpc {
                 node.shop_send("start_payment", payment.clone()).unwrap();
                 for_event!(GetPaymentRequest, order_id: payment.order_id)
             }
+            // After-sale service and personal data.
             "quote_return" => for_event!(QuoteReturnRequest, order_id: order()),
             "get_terms" => for_event!(GetTermsRequest, order_id: order()),
             "quote_resale" => for_event!(QuoteResaleRequest, order_id: order(), place: 1),
@@ -335,24 +343,22 @@ fn season_sample<'a>(node: &'a TestNode, label: &'static str, event_id: u64) -> 
     }
     node.shop_send("confirm_season", confirm).unwrap();
     match label {
-        "cancel_season" => rpc_sample(
-            node,
-            label,
-            pb::CancelSeasonRequest {
+        "cancel_season" => {
+            let cancel = pb::CancelSeasonRequest {
                 event_id,
                 idempotency_key,
                 order_id,
-            },
-        ),
-        "get_season" => rpc_sample(
-            node,
-            label,
-            pb::GetSeasonRequest {
+            };
+            rpc_sample(node, label, cancel)
+        }
+        "get_season" => {
+            let get = pb::GetSeasonRequest {
                 event_id,
                 order_id,
                 with_orders: true,
-            },
-        ),
+            };
+            rpc_sample(node, label, get)
+        }
         other => panic!("{other} needs a sample"),
     }
 }

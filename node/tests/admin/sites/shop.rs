@@ -85,12 +85,7 @@ impl Shop {
         self.stop.store(true, Ordering::Relaxed);
         self.buyer.join().unwrap();
         let acked = self.orders.lock().unwrap().len() as u64;
-        let sold = local
-            .api()
-            .event_linearizable(self.event)
-            .unwrap()
-            .seats
-            .sold;
-        (acked, sold)
+        let event = local.api().event_linearizable(self.event).unwrap();
+        (acked, event.seats.sold)
     }
 }

@@ -110,10 +110,8 @@ fn unique_name_stands_for_an_event_id() {
     // A name only has to be unique among the events that the key can see.
     let scanner = connection_flags(&node, "scanner --organiser o3");
     let output = onsale(&args(&format!("ctl events show hamlet {scanner}")));
-    assert!(
-        String::from_utf8_lossy(&output.stdout).contains(&hamlets[1]),
-        "{output:?}"
-    );
+    let stdout = String::from_utf8_lossy(&output.stdout);
+    assert!(stdout.contains(&hamlets[1]), "{output:?}");
     assert_error(
         &args(&format!("ctl events show edge {scanner}")),
         &["no event is named"],
@@ -167,10 +165,8 @@ async fn lists_show_dates_states_and_totals() {
     assert!(positions.is_sorted());
     ctl_until(&node, "events show b", "cancelled");
     ctl_until(&node, "top --every 1", rows[1]);
-    assert_eq!(
-        node.ctl(&["events", "list"]).unwrap()["events"][0]["state"],
-        "opened"
-    );
+    let listed = node.ctl(&["events", "list"]).unwrap();
+    assert_eq!(listed["events"][0]["state"], "opened");
 
     let client = Client::unary(&node.net(), &node.partner_addresses(), node.bearer());
     let (client, mut keys) = (client.unwrap(), node.keys(11));

@@ -51,17 +51,11 @@ impl Site {
     }
 
     fn organiser(&self, name: &str) -> Organiser {
-        let new_key = self.ok(
-            &self.operator,
-            "POST /v1/keys",
-            json!({ "role": "organiser", "organiser": name }),
-        );
+        let body = json!({ "role": "organiser", "organiser": name });
+        let new_key = self.ok(&self.operator, "POST /v1/keys", body);
         let plan = serde_json::from_str(include_str!("../../plans/hall.json")).unwrap();
-        let event = self.ok(
-            &self.operator,
-            &format!("POST /v1/events?name=Gala&dedupe=true&organiser={name}"),
-            plan,
-        );
+        let route = format!("POST /v1/events?name=Gala&dedupe=true&organiser={name}");
+        let event = self.ok(&self.operator, &route, plan);
         let (event, api) = (event["event_id"].as_u64().unwrap(), self.local.api());
         api.set_prices(event, PRICES).unwrap();
         api.command(event, "open").unwrap();
@@ -120,11 +114,8 @@ impl Site {
     pub fn start_payment(&self, event_id: u64, provider: &str) -> Result<Payment, tonic::Status> {
         let mut keys = self.keys.borrow_mut();
         keys.tick(tokio::time::Instant::now());
-        let (hold, key, nodes) = (
-            keys.next_id(),
-            keys.next_id(),
-            self.local.partner_addresses(),
-        );
+        let (hold, key) = (keys.next_id(), keys.next_id());
+        let nodes = self.local.partner_addresses();
         self.sandbox.runtime.block_on(async {
             let place = hold_call(hold, 0, vec![Line::best(1)]);
             let client = Client::unary(
@@ -159,7 +150,6 @@ impl Site {
         let nodes = self.local.partner_addresses();
         self.sandbox.runtime.block_on(async {
             let payments = Payments::new(&self.local.net().unwrap(), &nodes, &bearer).unwrap();
-            // `status` reads the payment's current state.
             let payment = payments.status(event, &order).await.unwrap();
             payment.unwrap().state()
         })
@@ -178,11 +168,8 @@ impl Site {
         for account in accounts {
             for webhook in &webhooks {
                 let reply = self.visit("POST", &format!("/payments/{account}/webhook"), webhook);
-                assert!(
-                    reply.status < 300,
-                    "{account}: {}",
-                    String::from_utf8_lossy(&reply.message.body)
-                );
+                let body = String::from_utf8_lossy(&reply.message.body);
+                assert!(reply.status < 300, "{account}: {body}");
             }
         }
     }

@@ -2,6 +2,7 @@
 
 use super::*;
 
+/// Buys two tickets for 50.00 in total, and delivers the provider's webhook. Also returns the order's ID.
 fn buy(node: &TestNode, env: &TestEnv) -> (Payment, uuid::Uuid) {
     let payment = env
         .runtime
@@ -39,11 +40,8 @@ fn dashboard_refunds_reach_the_order_and_reconcile() {
             env.server.queue_refund_webhook(refund);
             node.deliver(env);
             let now = node.reload(&payment);
-            assert_eq!(
-                ((now.state(), now.refunded), now.refund_due),
-                (expected, 0),
-                "{name}"
-            );
+            assert_eq!((now.state(), now.refunded), expected, "{name}");
+            assert_eq!(now.refund_due, 0, "{name}");
         }
         assert_reconciles(&node, env);
     }
@@ -66,6 +64,7 @@ fn refused_refund_is_paid_partly_by_bank_and_then_retried() {
     );
 
     env.server.store().refusal = None;
+    // Recording the same bank refund twice counts once.
     for _ in 0..2 {
         node.run(env, &format!("ctl payments record-refund {event} {order} --method bank --amount 20.00 --reference TR-1"));
     }
@@ -89,10 +88,8 @@ fn tickets_check_fails_for_an_invalid_code() {
     let arguments = format!("ctl --json tickets check {} forged", node.event);
     let output = as_operator(&node.local, 0, &arguments).output().unwrap();
     let check: Value = serde_json::from_slice(&output.stdout).unwrap();
-    assert_eq!(
-        (output.status.code(), &check["is_good"]),
-        (Some(1), &json!(false))
-    );
+    assert_eq!(output.status.code(), Some(1));
+    assert_eq!(check["is_good"], json!(false));
 }
 
 #[test]
@@ -104,8 +101,8 @@ fn second_lost_dispute_is_reported_beside_the_first() {
     let status = env
         .runtime
         .block_on(env.provider().live_account().unwrap().poll_status(terms))
-        // The mock reports lost disputes of 5.00 and 10.00. Both reduce what is left of the charge.
         .unwrap();
+    // The mock reports lost disputes of 5.00 and 10.00. Both reduce what is left of the charge.
     assert_eq!(status.charges[0].dispute.unwrap().amount, 500);
     assert_eq!(status.charges[0].remaining_amount(), 3_500);
 }

@@ -54,6 +54,7 @@ fn try_provider(
 
 #[test]
 fn each_real_provider_pays_refunds_and_delivers_a_webhook() {
+    // Skip the first name, which is the sandbox.
     for name in &NAMES[1..] {
         let deliver = |url: &str, webhook: &Message| drop(browser::send("POST", url, webhook));
         assert_eq!(

@@ -194,6 +194,7 @@ fn webhook(store: &Store, i: usize, extra: &[(&str, String)]) -> Message {
         .collect();
     fields.insert("sign".into(), store.signer().sign(signed_text(&fields)));
     fields.insert("sign_type".into(), "RSA2".into());
+    // `Reply` only serves to build the message, so its status is unused.
     let request = Reply::text(0, serde_urlencoded::to_string(fields).unwrap());
     request
         .header("content-type", "application/x-www-form-urlencoded")
@@ -204,35 +205,20 @@ fn webhook(store: &Store, i: usize, extra: &[(&str, String)]) -> Message {
 /// order number, the kind, the time, the amount, the amount received and the fee.
 fn bill(store: &Store) -> Vec<u8> {
     let row = |i: usize, kind: &str, amount: i64| {
-        let (id, number, time, sum) = (
-            id(i),
-            &store.trades[i].key,
-            beijing_now(TIME),
-            decimal(amount),
-        );
-        (
-            format!("{id}\t,{number}\t,{kind},{time},{sum},{sum},0.00\n"),
-            amount,
-        )
+        let (id, number) = (id(i), &store.trades[i].key);
+        let (time, sum) = (beijing_now(TIME), decimal(amount));
+        let line = format!("{id}\t,{number}\t,{kind},{time},{sum},{sum},0.00\n");
+        (line, amount)
     };
-    let charges: Vec<_> = store
-        .paid()
-        .map(|(i, trade)| row(i, "交易", trade.amount))
-        .collect();
-    let refunds: Vec<_> = store
-        .refunds
-        .iter()
-        .map(|refund| row(refund.trade, "退款", -refund.amount))
-        .collect();
+    let charges = Vec::from_iter(store.paid().map(|(i, trade)| row(i, "交易", trade.amount)));
+    let refunds = store.refunds.iter();
+    let refunds = Vec::from_iter(refunds.map(|it| row(it.trade, "退款", -it.amount)));
     let mut text =
         "支付宝交易号,商户订单号,业务类型,完成时间,订单金额（元）,商家实收（元）,服务费（元）\n"
             .to_owned();
-    text.extend(
-        charges
-            .iter()
-            .chain(&refunds)
-            .map(|(line, _)| line.as_str()),
-    );
+    for (line, _) in charges.iter().chain(&refunds) {
+        text.push_str(line);
+    }
     for (title, rows) in [("交易合计", charges), ("退款合计", refunds)] {
         let sum = decimal(rows.iter().map(|(_, amount)| amount).sum());
         text += &format!("#{title}：{}笔，商家实收共{sum}元\n", rows.len());

@@ -54,6 +54,7 @@ impl MockApi for Paypal {
                 Reply::text(200, chain.join("\n"))
             }
             ["GET", "v1", "notifications", ..] => error(404, "INVALID_RESOURCE_ID"),
+            // The credentials are `id:secret` in Base64.
             ["POST", "v1", "oauth2", "token"]
                 if request.header("authorization") == "Basic aWQ6c2VjcmV0" =>
             {
@@ -72,20 +73,7 @@ impl MockApi for Paypal {
                 Reply::text(204, "")
             }
             ["GET", "v2", "checkout", "orders", id] => Reply::json(200, order(store, index(id))),
-            ["POST", "v2", "checkout", "orders", id, "capture"] => match store.trades[index(id)]
-                .state
-            {
-                State::Approved if store.quirk == "declines" => error(422, "INSTRUMENT_DECLINED"),
-                State::Approved => {
-                    store.trades[index(id)].state = store.submitted();
-                    let resource = capture(store, index(id));
-                    let webhook = event(store, "PAYMENT.CAPTURE.COMPLETED", "capture", resource);
-                    store.webhooks.push(webhook);
-                    Reply::json(201, order(store, index(id)))
-                }
-                State::Paid => error(422, "ORDER_ALREADY_CAPTURED"),
-                _ => error(422, "ORDER_NOT_APPROVED"),
-            },
+            ["POST", "v2", "checkout", "orders", id, "capture"] => capture_order(store, index(id)),
             ["GET", "v2", "payments", kind, _]
                 if store.quirk.strip_prefix("knows no ") == Some(kind) =>
             {
@@ -107,26 +95,14 @@ impl MockApi for Paypal {
             }
             ["GET", "v2", "payments", "refunds", id] => Reply::json(200, refund(store, index(id))),
             ["GET", "v1", "customer", "disputes"] => {
-                let capture_id = request
-                    .fields()
-                    .remove("disputed_transaction_id")
-                    .filter(|_| store.quirk.starts_with("dispute"));
+                let capture_id = request.fields().remove("disputed_transaction_id");
+                let capture_id = capture_id.filter(|_| store.quirk.starts_with("dispute"));
                 let item =
                     capture_id.map(|id| json!({ "dispute_id": format!("PP-D-{:06}", index(&id)) }));
                 Reply::json(200, json!({ "items": item.as_slice() }))
             }
             ["GET", "v1", "customer", "disputes", id] => {
-                let outcome = store.quirk.strip_prefix("dispute ");
-                let trade = &store.trades[index(id)];
-                Reply::json(
-                    200,
-                    json!({
-                        "status": if outcome.is_some() { "RESOLVED" } else { "UNDER_REVIEW" },
-                        "dispute_outcome": { "outcome_code": outcome, "amount_refunded": store.settled.map(|it| money(trade, it)) },
-                        "dispute_amount": money(trade, trade.amount),
-                        "disputed_transactions": [{ "seller_transaction_id": format!("CAP{:06}", index(id)) }],
-                    }),
-                )
+                Reply::json(200, dispute(store, index(id)))
             }
             ["GET", "v1", "reporting", "transactions"] => {
                 transactions(store, request.fields()["page"].parse().unwrap())
@@ -163,6 +139,33 @@ fn create(store: &mut Store, key: &str, body: &Value) -> Reply {
         state: State::Waiting,
     });
     Reply::json(200, order(store, i))
+}
+
+fn capture_order(store: &mut Store, i: usize) -> Reply {
+    match store.trades[i].state {
+        State::Approved if store.quirk == "declines" => error(422, "INSTRUMENT_DECLINED"),
+        State::Approved => {
+            store.trades[i].state = store.submitted();
+            let resource = capture(store, i);
+            let webhook = event(store, "PAYMENT.CAPTURE.COMPLETED", "capture", resource);
+            store.webhooks.push(webhook);
+            Reply::json(201, order(store, i))
+        }
+        State::Paid => error(422, "ORDER_ALREADY_CAPTURED"),
+        _ => error(422, "ORDER_NOT_APPROVED"),
+    }
+}
+
+/// Describes a trade's dispute, which the quirk `dispute OUTCOME` resolves.
+fn dispute(store: &Store, i: usize) -> Value {
+    let outcome = store.quirk.strip_prefix("dispute ");
+    let trade = &store.trades[i];
+    json!({
+        "status": if outcome.is_some() { "RESOLVED" } else { "UNDER_REVIEW" },
+        "dispute_outcome": { "outcome_code": outcome, "amount_refunded": store.settled.map(|it| money(trade, it)) },
+        "dispute_amount": money(trade, trade.amount),
+        "disputed_transactions": [{ "seller_transaction_id": format!("CAP{i:06}") }],
+    })
 }
 
 /// Lists transactions, one per page. Event code T0006 is a payment, and T1107 a refund.

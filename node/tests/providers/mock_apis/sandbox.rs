@@ -16,6 +16,7 @@ use crate::providers::browser::send;
 use crate::providers::server::{Reply, Request, message_of};
 use crate::providers::test_env::wait_for;
 
+/// Holds the sandbox's base URL.
 pub struct Sandbox(String);
 
 impl Sandbox {
@@ -38,6 +39,7 @@ impl Sandbox {
     }
 
     fn call(&self, method: &str, path: &str, body: String) -> Reply {
+        // `Reply` only serves as a builder for the headers and body. Its status is unused.
         let request = Reply::text(0, body)
             .header("authorization", format!("Bearer {SECRET}"))
             .header("content-type", "application/json");
@@ -92,14 +94,11 @@ impl MockApi for Sandbox {
     fn tally(&self, _: &Store, payment: PaymentId) -> Tally {
         let reply = self.call("GET", &format!("/v1/payments/{payment}"), String::new());
         let PaymentStatus { charges, .. } = serde_json::from_slice(&reply.message.body).unwrap();
+        let refunds = charges.iter().flat_map(|charge| &charge.refunds);
         Tally {
             created: charges.len(),
             charges: charges.iter().map(|charge| charge.amount).collect(),
-            refunds: charges
-                .iter()
-                .flat_map(|charge| &charge.refunds)
-                .map(|refund| refund.amount)
-                .collect(),
+            refunds: refunds.map(|refund| refund.amount).collect(),
         }
     }
 }

@@ -35,12 +35,10 @@ impl MockApi for Stripe {
                 items.iter().position(|it| it["id"] == *id).unwrap() + 1
             });
             let page: Vec<_> = items.iter().skip(from).take(1).collect();
-            Reply::json(
-                200,
-                json!({ "object": "list", "data": page, "has_more": from + 1 < items.len() }),
-            )
+            list_page(json!(page), from + 1 < items.len())
         };
         match request.route()[..] {
+            // The buyer's payment page is the only route that needs no API key.
             ["GET", "c", "pay", id] => store.pay(index(id), store.submitted(), |store| {
                 event(store, session(store, index(id)))
             }),
@@ -57,12 +55,9 @@ impl MockApi for Stripe {
                     .map_or(store.trades.len(), |id| index(id));
                 let start = end.saturating_sub(fields["limit"].parse().unwrap());
                 let page: Vec<_> = (start..end).rev().map(|i| session(store, i)).collect();
-                Reply::json(
-                    200,
-                    json!({ "object": "list", "data": page, "has_more": start > 0 }),
-                )
+                list_page(json!(page), start > 0)
             }
-            ["POST", "v1", "checkout", "sessions"] => create(store, request),
+            ["POST", "v1", "checkout", "sessions"] => create_session(store, request),
             ["GET", "v1", "checkout", "sessions", id] => {
                 Reply::json(200, session(store, index(id)))
             }
@@ -89,10 +84,7 @@ impl MockApi for Stripe {
                 let declined =
                     json!({ "id": "ch_declined", "status": "failed", "captured": false });
                 let items = [charge(store, index(&fields["payment_intent"])), declined];
-                Reply::json(
-                    200,
-                    json!({ "object": "list", "data": items, "has_more": false }),
-                )
+                list_page(json!(items), false)
             }
             ["GET", "v1", "charges", id] => {
                 let mut object = charge(store, index(id));
@@ -124,47 +116,8 @@ impl MockApi for Stripe {
                 })])
             }
             ["GET", "v1", "refunds"] => list(refunds(store, index(&fields["charge"]))),
-            ["POST", "v1", "refunds"] => {
-                if let Some((status, code)) = store.refusal {
-                    return error(status, code);
-                }
-                let has_fee = store.trades[index(&fields["charge"])]
-                    .request
-                    .contains("application_fee_amount");
-                let returns_fee = fields.contains_key("refund_application_fee");
-                if returns_fee && !has_fee {
-                    return Reply::json(
-                        400,
-                        json!({ "error": { "message": "The charge has no application fee." } }),
-                    );
-                }
-                assert_eq!(returns_fee, has_fee);
-                let (key, trade) = (request.header("idempotency-key"), index(&fields["charge"]));
-                let number = &fields["metadata[number]"];
-                let amount = fields["amount"].parse().unwrap();
-                match store
-                    .refund(key)
-                    .or_else(|| store.add_refund(trade, key, number, amount))
-                {
-                    Some(i) => Reply::json(200, refund(store, i)),
-                    None => error(400, "invalid_request_error"),
-                }
-            }
-            ["GET", "v1", "balance_transactions"] => {
-                let row = |category, sign: i64, fee, source: Value| {
-                    json!({
-                        "id": format!("txn_{}", source["id"].as_str().unwrap()), "reporting_category": category,
-                        "created": now_s(), "amount": sign * source["amount"].as_i64().unwrap(), "fee": fee,
-                        "currency": source["currency"], "source": source,
-                    })
-                };
-                let charges = store
-                    .paid()
-                    .map(|(i, _)| row("charge", 1, 30, charge(store, i)));
-                let refunds =
-                    (0..store.refunds.len()).map(|i| row("refund", -1, 0, refund(store, i)));
-                list(charges.chain(refunds).collect())
-            }
+            ["POST", "v1", "refunds"] => create_refund(store, request),
+            ["GET", "v1", "balance_transactions"] => list(balance_transactions(store)),
             _ => error(404, "invalid_request_error"),
         }
     }
@@ -174,8 +127,52 @@ impl MockApi for Stripe {
     }
 }
 
+fn list_page(data: Value, has_more: bool) -> Reply {
+    let body = json!({ "object": "list", "data": data, "has_more": has_more });
+    Reply::json(200, body)
+}
+
+/// Refunds a charge, once per idempotency key. The request must also refund the application fee, if there was one.
+fn create_refund(store: &mut Store, request: &Request) -> Reply {
+    if let Some((status, code)) = store.refusal {
+        return error(status, code);
+    }
+    let fields = request.fields();
+    let (key, trade) = (request.header("idempotency-key"), index(&fields["charge"]));
+    let checkout_request = &store.trades[trade].request;
+    let has_fee = checkout_request.contains("application_fee_amount");
+    let returns_fee = fields.contains_key("refund_application_fee");
+    if returns_fee && !has_fee {
+        let body = json!({ "error": { "message": "The charge has no application fee." } });
+        return Reply::json(400, body);
+    }
+    assert_eq!(returns_fee, has_fee);
+    let number = &fields["metadata[number]"];
+    let amount = fields["amount"].parse().unwrap();
+    let existing = store.refund(key);
+    match existing.or_else(|| store.add_refund(trade, key, number, amount)) {
+        Some(i) => Reply::json(200, refund(store, i)),
+        None => error(400, "invalid_request_error"),
+    }
+}
+
+/// Lists the charges, each with a fee of 30, and then the refunds as negative amounts.
+fn balance_transactions(store: &Store) -> Vec<Value> {
+    let row = |category, sign: i64, fee, source: Value| {
+        json!({
+            "id": format!("txn_{}", source["id"].as_str().unwrap()), "reporting_category": category,
+            "created": now_s(), "amount": sign * source["amount"].as_i64().unwrap(), "fee": fee,
+            "currency": source["currency"], "source": source,
+        })
+    };
+    let paid = store.paid();
+    let charges = paid.map(|(i, _)| row("charge", 1, 30, charge(store, i)));
+    let refunds = (0..store.refunds.len()).map(|i| row("refund", -1, 0, refund(store, i)));
+    charges.chain(refunds).collect()
+}
+
 /// Creates a Checkout Session. Like Stripe, it replays the stored response to an idempotency key, even a failure.
-fn create(store: &mut Store, request: &Request) -> Reply {
+fn create_session(store: &mut Store, request: &Request) -> Reply {
     let key = request.header("idempotency-key").to_owned();
     let fields = request.fields();
     store.creations += 1;
@@ -206,6 +203,7 @@ fn create(store: &mut Store, request: &Request) -> Reply {
     let amount = fields["line_items[0][price_data][unit_amount]"]
         .parse()
         .unwrap();
+    // This is Stripe's minimum charge, in cents.
     if amount < 50 {
         return error(400, "invalid_request_error");
     }

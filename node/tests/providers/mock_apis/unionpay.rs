@@ -58,7 +58,7 @@ impl MockApi for Unionpay {
         let code = |code: &str| fields(&[("respCode", code)]);
         let mut body = match (request.path(), &*params["txnType"]) {
             _ if !is_ours || !MERCHANT.verify(&hash_fields(&params), &signature) => code("11"),
-            ("/gateway/api/frontTransReq.do", "01") => return page(store, &params, key),
+            ("/gateway/api/frontTransReq.do", "01") => return payment_page(store, &params, key),
             ("/gateway/api/queryTrans.do", "00") => match (store.trade(&key), store.refund(&key)) {
                 (Some(i), _) => query_result(purchase(store, i)),
                 (_, Some(i)) if store.quirk != "finds no refund" => query_result(refund(store, i)),
@@ -77,10 +77,8 @@ impl MockApi for Unionpay {
             _ => code("40"),
         };
         // The braces contain `&` and `=`, which the client must not treat as separators.
-        body.insert(
-            "reserved".into(),
-            "{discountAmt=0&mchtDiscountAmt=0}".into(),
-        );
+        let reserved = "{discountAmt=0&mchtDiscountAmt=0}";
+        body.insert("reserved".into(), reserved.into());
         Reply::text(200, join_fields(&sign(store, body)))
     }
 
@@ -94,7 +92,7 @@ impl MockApi for Unionpay {
     }
 }
 
-fn page(store: &mut Store, params: &Fields, key: String) -> Reply {
+fn payment_page(store: &mut Store, params: &Fields, key: String) -> Reply {
     assert!(is_order_number(&params["orderId"], 8..=32) && params["frontUrl"].len() <= 256);
     assert_eq!(
         (&*params["currencyCode"], &params["backUrl"]),
@@ -226,8 +224,8 @@ fn statement(store: &Store) -> String {
     ];
     let line = |row: Fields| {
         let value = |column| match column {
-            0 if row["txnType"] == "01" => "S22".to_owned(),
-            0 => "S30".to_owned(),
+            0 if row["txnType"] == "01" => "S22".to_owned(), // A purchase.
+            0 => "S30".to_owned(),                           // A refund.
             4 => beijing_now("%m%d%H%M%S"),
             6 => format!("{:0>12}", row["txnAmt"]),
             9 => row["queryId"].clone(),
@@ -238,10 +236,8 @@ fn statement(store: &Store) -> String {
             30 => "售票处".to_owned(),
             _ => String::new(),
         };
-        let cells = WIDTHS
-            .iter()
-            .enumerate()
-            .map(|(column, width)| format!("{:<width$} ", value(column)));
+        let columns = WIDTHS.iter().enumerate();
+        let cells = columns.map(|(column, width)| format!("{:<width$} ", value(column)));
         cells.collect::<String>() + "\r\n"
     };
     let charges = store.paid().map(|(i, _)| purchase(store, i));

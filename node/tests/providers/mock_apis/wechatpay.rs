@@ -263,11 +263,8 @@ fn webhook(store: &Store, kind: &str, body: Value) -> Message {
 /// Builds the CSV statement. As in the real one, each value begins with a backtick, and a summary follows the rows.
 fn bill(store: &Store) -> String {
     let row = |i: usize, state, charged, refund: &str, refunded| {
-        let (time, id, number) = (
-            beijing_now("%Y-%m-%d %H:%M:%S"),
-            id(i),
-            &store.trades[i].key,
-        );
+        let time = beijing_now("%Y-%m-%d %H:%M:%S");
+        let (id, number) = (id(i), &store.trades[i].key);
         format!(
             "`{time},`{id},`{number},`{state},`CNY,`0.00000,`{},`{refund},`{}\n",
             decimal(charged),
@@ -277,10 +274,8 @@ fn bill(store: &Store) -> String {
     let charges = store
         .paid()
         .map(|(i, trade)| row(i, "SUCCESS", trade.amount, "0", 0));
-    let refunds = store
-        .refunds
-        .iter()
-        .map(|refund| row(refund.trade, "REFUND", 0, &refund.key, refund.amount));
+    let refunds = store.refunds.iter();
+    let refunds = refunds.map(|it| row(it.trade, "REFUND", 0, &it.key, it.amount));
     let rows: Vec<_> = charges.chain(refunds).collect();
     let header = "\u{feff}交易时间,微信订单号,商户订单号,交易状态,货币种类,手续费,订单金额,商户退款单号,申请退款金额";
     format!(

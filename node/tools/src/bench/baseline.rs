@@ -40,10 +40,8 @@ impl Baseline {
                      --json`"
                 );
             }
-            Baseline::parse(
-                &units::file::read_to_string(file, units::file::SETTINGS_BYTES_MAX)?,
-                workload,
-            )
+            let text = units::file::read_to_string(file, units::file::SETTINGS_BYTES_MAX)?;
+            Baseline::parse(&text, workload)
         };
         read().with_context(|| format!("--against {}", file.display()))
     }

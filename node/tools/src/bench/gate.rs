@@ -63,10 +63,8 @@ pub async fn run(args: &Args) -> anyhow::Result<GateReport> {
             plan: &plan,
             dedupe: false,
         };
-        Ok((
-            api.open_event(&event)?.event_id,
-            api.create_partner("Shop")?,
-        ))
+        let event_id = api.open_event(&event)?.event_id;
+        Ok((event_id, api.create_partner("Shop")?))
     });
     let (event, partner) = setup.await?;
     let partner_client =
@@ -79,24 +77,21 @@ pub async fn run(args: &Args) -> anyhow::Result<GateReport> {
         .flat_map(|order| order.tickets)
         .map(|ticket| ticket.code)
         .collect();
-    let nodes = local
-        .nodes()
-        .iter()
-        .cycle()
-        .take(args.concurrency.unwrap_or(32) as usize);
+    let gate_count = args.concurrency.unwrap_or(32) as usize;
+    let nodes = local.nodes().iter().cycle().take(gate_count);
     let gates: Vec<Api> = nodes
         .map(|node| Api::new(vec![node.http_address.clone()], local.operator_key()))
         .collect();
     let report = api::run_blocking(move || {
-        let (first, second) = codes.split_at(codes.len() / 2);
+        let (online, offline) = codes.split_at(codes.len() / 2);
         let mut report = GateReport {
             workload: super::Workload::Gate.name(),
             tickets: codes.len(),
             gates: gates.len(),
             ..GateReport::default()
         };
-        scan_online(&gates, event, first, &mut report)?;
-        scan_offline(&gates[0], event, second, &mut report)?;
+        scan_online(&gates, event, online, &mut report)?;
+        scan_offline(&gates[0], event, offline, &mut report)?;
         let totals: Value = serde_json::from_slice(&gates[0].read(event, "gate")?)?;
         ensure!(
             totals["entered"] == codes.len() && totals["conflicts"] == json!([]),
@@ -115,11 +110,8 @@ fn scan_online(
 ) -> anyhow::Result<()> {
     let scan = |gate: &Api, code| {
         let start = Instant::now();
-        let verdict: Verdict = gate.post(
-            event,
-            "gate/redeem",
-            &json!({ "gate": "north", "code": code }),
-        )?;
+        let body = json!({ "gate": "north", "code": code });
+        let verdict: Verdict = gate.post(event, "gate/redeem", &body)?;
         ensure!(
             verdict.passes,
             "a valid ticket was rejected: {}",
@@ -163,8 +155,7 @@ fn scan_offline(
     let mut scanner = Scanner::new(bundle).context("the offline bundle is corrupt")?;
     let start = Instant::now();
     for (scan_id, code) in (0..).zip(codes) {
-        // A `Passage` is one scan at a gate. `decide` decides whether the ticket may enter, and `record_scan` records that it
-        // did.
+        // A `Passage` is one scan at a gate.
         let passage = Passage {
             scan_id,
             at_ms,

@@ -177,11 +177,8 @@ async fn connect(
     let mut stocks: Vec<(Vec<usize>, Rc<Stock>)> = Vec::new();
     let mut slot = 0;
     for (index, connection) in fixture.connections.iter().enumerate() {
-        let events: Rc<[u64]> = connection
-            .events
-            .iter()
-            .map(|e| fixture.events[*e])
-            .collect();
+        let indexes = connection.events.iter();
+        let events: Rc<[u64]> = indexes.map(|at| fixture.events[*at]).collect();
         let stock = match stocks.iter().find(|(key, _)| *key == connection.events) {
             Some((_, stock)) => Rc::clone(stock),
             None => {
@@ -319,10 +316,8 @@ async fn reset_when_low(
     let api = fixture.api.clone();
     tokio::task::spawn_blocking(move || {
         while request_rx.blocking_recv().is_some() {
-            if reply_tx
-                .blocking_send(api.command(event, "reopen"))
-                .is_err()
-            {
+            let result = api.command(event, "reopen");
+            if reply_tx.blocking_send(result).is_err() {
                 return;
             }
         }

@@ -3,7 +3,7 @@
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use anyhow::{Context as _, bail};
@@ -80,6 +80,10 @@ struct Shop {
     latency_us: Mutex<Histogram<u64>>,
 }
 
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
 pub async fn run(args: &Args) -> anyhow::Result<PageReport> {
     let mut settings = args.settings()?;
     settings.data.clone_from(&args.data);
@@ -92,7 +96,7 @@ pub async fn run(args: &Args) -> anyhow::Result<PageReport> {
     );
     let local = LocalCluster::start_async(settings).await?;
     let provider = provider.start(&executable, &local, 0.0)?;
-    let shop = Arc::new(open(&local, &provider).await?);
+    let shop = Arc::new(open_shop(&local, &provider).await?);
     let wall: Arc<dyn WallClock> = Arc::new(MachineClock);
     let mut buyers = JoinSet::new();
     for buyer in 0..u64::from(args.concurrency()) {
@@ -101,11 +105,8 @@ pub async fn run(args: &Args) -> anyhow::Result<PageReport> {
     }
     // Warm up, then measure. `usage` returns the CPU times of the nodes, the provider and this process, in that order.
     sleep(args.warmup()).await;
-    shop.latency_us
-        .lock()
-        .unwrap_or_else(PoisonError::into_inner)
-        .reset();
-    let usage = || anyhow::Ok([cpu(&local), provider.cpu()?, local::own_cpu()?]);
+    lock(&shop.latency_us).reset();
+    let usage = || anyhow::Ok([nodes_cpu(&local), provider.cpu()?, local::own_cpu()?]);
     let (before, start, paid) = (usage()?, Instant::now(), shop.paid.load(Ordering::Relaxed));
     let nearly_sold_out = async {
         while shop.paid.load(Ordering::Relaxed) + u64::from(args.concurrency()) < TAKEN_MAX {
@@ -136,10 +137,7 @@ pub async fn run(args: &Args) -> anyhow::Result<PageReport> {
         let cpu = after[process].saturating_sub(before[process]);
         cpu.as_secs_f64() * 1e6 / orders.max(1) as f64
     };
-    let latency_us = shop
-        .latency_us
-        .lock()
-        .unwrap_or_else(PoisonError::into_inner);
+    let latency_us = lock(&shop.latency_us);
     let ms = |quantile| latency_us.value_at_quantile(quantile) as f64 / 1000.0;
     Ok(PageReport {
         workload: Workload::Page.name(),
@@ -182,11 +180,12 @@ async fn cancel(
     Ok(())
 }
 
-fn cpu(local: &LocalCluster) -> Duration {
+fn nodes_cpu(local: &LocalCluster) -> Duration {
     local.usage().iter().map(|usage| usage.cpu).sum()
 }
 
-async fn open(local: &LocalCluster, provider: &RunningProvider) -> anyhow::Result<Shop> {
+/// Puts a new event on sale, and connects to its leader.
+async fn open_shop(local: &LocalCluster, provider: &RunningProvider) -> anyhow::Result<Shop> {
     let api = local.api();
     let (key, event) = api::run_blocking(move || {
         let key = api.create_partner("bench")?.key;
@@ -222,7 +221,7 @@ async fn open(local: &LocalCluster, provider: &RunningProvider) -> anyhow::Resul
     let waiters = Arc::clone(&waiting);
     tokio::spawn(async move {
         while let Ok(Some(update)) = feed.message().await {
-            let mut waiters = waiters.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut waiters = lock(&waiters);
             for order in update.orders {
                 if let Some(buyer) = waiters.remove(&order.order_id) {
                     // The buyer may have timed out.
@@ -254,11 +253,7 @@ async fn buy(shop: Arc<Shop>, mut keys: IdGenerator) -> anyhow::Result<()> {
             .context("a purchase timed out")??;
         shop.paid.fetch_add(1, Ordering::Relaxed);
         let took_us = start.elapsed().as_micros() as u64;
-        let mut latency_us = shop
-            .latency_us
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
-        latency_us.saturating_record(took_us.max(1));
+        lock(&shop.latency_us).saturating_record(took_us.max(1));
     }
     Ok(())
 }
@@ -284,7 +279,7 @@ async fn buy_one(
     }
     let (paid_tx, paid_rx) = oneshot::channel();
     let id = Bytes::copy_from_slice(&order);
-    (shop.waiting.lock().unwrap_or_else(PoisonError::into_inner)).insert(id, paid_tx);
+    lock(&shop.waiting).insert(id, paid_tx);
     let payment = shop.payments.begin(shop.event, &key, (&hold, &order));
     let page = payment.await?.url;
     let (_, path) = page.split_at(

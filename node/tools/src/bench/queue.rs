@@ -2,7 +2,7 @@
 //! nothing, so it has its own report.
 //!
 //! Visitors who join before the opening wait in the *lobby*, and get their positions from a shuffle (the *draw*). The
-//! API calls a position a `place`, and enabling a waiting room `enable_waiting_room`.
+//! API calls a position a `place`.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -199,10 +199,7 @@ async fn join_all(room: &Room, sessions: usize) -> anyhow::Result<()> {
         let first = session * share;
         join(room, first..room.visitors.min(first + share))
     });
-    parts
-        .collect::<FuturesUnordered<_>>()
-        .try_collect::<()>()
-        .await
+    FuturesUnordered::from_iter(parts).try_collect::<()>().await
 }
 
 /// Adds `visitors` over one packed stream, and retries joins that fail temporarily.

@@ -13,6 +13,7 @@ use super::{Args, Workload};
 pub struct Report {
     pub workload: &'static str,
     pub mode: &'static str,
+    /// The number of calls per message, in stream mode.
     pub pack: u32,
     pub concurrency: u32,
     pub ops: u64,

@@ -40,22 +40,15 @@ pub async fn prepare(local: &LocalCluster, args: &Args) -> anyhow::Result<Fixtur
     let (key, events) = {
         let api = api.clone();
         api::run_blocking(move || {
-            Ok((
-                api.create_partner("bench")?.key,
-                open_events(&api, workload)?,
-            ))
+            let key = api.create_partner("bench")?.key;
+            Ok((key, open_events(&api, workload)?))
         })
         .await?
     };
     let ids: Vec<u64> = events.iter().map(|(id, _)| *id).collect();
-    let leaders = events
-        .iter()
-        .map(|(_, leader)| {
-            local
-                .index_of(*leader)
-                .context("the leader is not a known node")
-        })
-        .collect::<anyhow::Result<Vec<usize>>>()?;
+    let leaders = events.iter().map(|(_, leader)| local.index_of(*leader));
+    let leaders: Option<Vec<usize>> = leaders.collect();
+    let leaders = leaders.context("the leader is not a known node")?;
     let mut fixture = Fixture {
         net: local.net()?,
         wall: Arc::new(MachineClock),

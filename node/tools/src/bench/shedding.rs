@@ -49,20 +49,15 @@ impl Probes {
     }
 
     pub fn text(&self) -> String {
-        let lines = CLASSES
-            .iter()
-            .zip(self.shed)
-            .map(|(class, (count, first))| {
-                let onset = first.map_or_else(
-                    || "never".to_owned(),
-                    |first| format!("first after {:.1} s", first.as_secs_f64()),
-                );
-                format!("  {class:<12}{onset}, {count} of {} probes\n", self.rounds)
-            });
-        format!(
-            "requests shed during the overload:\n{}",
-            lines.collect::<String>()
-        )
+        let mut text = "requests shed during the overload:\n".to_owned();
+        for (class, (count, first)) in CLASSES.iter().zip(self.shed) {
+            let onset = match first {
+                Some(first) => format!("first after {:.1} s", first.as_secs_f64()),
+                None => "never".to_owned(),
+            };
+            text += &format!("  {class:<12}{onset}, {count} of {} probes\n", self.rounds);
+        }
+        text
     }
 }
 

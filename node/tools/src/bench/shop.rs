@@ -134,7 +134,7 @@ async fn join(
         for visitor in visitors.clone().skip(first).step_by(JOIN_CONNECTIONS) {
             let request = format!(
                 "POST /en/e/{event}/queue/join HTTP/1.1\r\nhost: shop\r\n{}content-length: 7\r\n\r\nparty=1",
-                forwarded(visitor)
+                forwarded_for(visitor)
             );
             let response = connection.send(&request, "303").await?;
             if pages.borrow().len() < MANY {
@@ -159,7 +159,7 @@ async fn reload(args: &Args, shop: &Server, pages: &[String]) -> anyhow::Result<
                 .step_by(connections)
                 .take_while(|_| Instant::now() < end)
             {
-                let request = http::get(&pages[visitor], &(forwarded(visitor) + http::GZIP));
+                let request = http::get(&pages[visitor], &(forwarded_for(visitor) + http::GZIP));
                 connection.send(&request, "200").await?;
                 count += 1;
             }
@@ -171,7 +171,7 @@ async fn reload(args: &Args, shop: &Server, pages: &[String]) -> anyhow::Result<
 }
 
 /// Returns the header with which a proxy would name this visitor's address.
-fn forwarded(visitor: usize) -> String {
+fn forwarded_for(visitor: usize) -> String {
     format!(
         "x-forwarded-for: {}\r\n",
         Ipv4Addr::from_bits((10 << 24) + visitor as u32)

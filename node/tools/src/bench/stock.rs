@@ -6,13 +6,14 @@ use std::cell::Cell;
 use tokio::sync::Notify;
 
 /// The remaining capacity of an event, which is reset (reopened) while it sells.
-/// The number of operations that the event has seats for after a reset.
 pub struct Stock {
-    per_opening: u64,
+    /// The number of operations that the event has seats for after a reset.
+    capacity: u64,
     /// Operations started so far.
     started: Cell<u64>,
     /// The value that `started` may reach before the next reset completes.
     limit: Cell<u64>,
+    /// Suppresses requests for a reset: one is under way, or the stock is closed or sold in rounds.
     reset_pending: Cell<bool>,
     /// Signals that the event should be reset.
     pub low: Notify,
@@ -21,11 +22,11 @@ pub struct Stock {
 }
 
 impl Stock {
-    pub fn new(per_opening: u64) -> Stock {
+    pub fn new(capacity: u64) -> Stock {
         Stock {
-            per_opening,
+            capacity,
             started: Cell::new(0),
-            limit: Cell::new(per_opening),
+            limit: Cell::new(capacity),
             reset_pending: Cell::new(false),
             low: Notify::new(),
             more: Notify::new(),
@@ -46,7 +47,7 @@ impl Stock {
     }
 
     pub fn next_round(&self) {
-        self.limit.set(self.started.get() + self.per_opening);
+        self.limit.set(self.started.get() + self.capacity);
         self.more.notify_waiters();
     }
 
@@ -65,7 +66,7 @@ impl Stock {
         let number = self.started.get();
         let limit = self.limit.get();
         // Request the reset while half of the seats remain, so that it completes before they run out.
-        if number + self.per_opening / 2 >= limit && !self.reset_pending.get() {
+        if number + self.capacity / 2 >= limit && !self.reset_pending.get() {
             self.reset_pending.set(true);
             self.low.notify_one();
         }
@@ -83,7 +84,7 @@ impl Stock {
     /// Records a completed reset. Operations below `done_below` had finished when it was requested, so their seats are
     /// available again. Later operations are assumed to still occupy their seats.
     pub fn on_reset(&self, done_below: u64) {
-        self.limit.set(done_below + self.per_opening);
+        self.limit.set(done_below + self.capacity);
         self.reset_pending.set(false);
         self.more.notify_waiters();
     }

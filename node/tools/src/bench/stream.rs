@@ -41,8 +41,7 @@ struct Connection {
     /// Slots whose call was not applied or has an unknown outcome, by the time of their retry.
     retries: BinaryHeap<Reverse<(Instant, u16)>>,
     writer: Writer,
-    /// Messages that are ready to send.
-    full: Vec<Bytes>,
+    ready_messages: Vec<Bytes>,
     now: Instant,
 }
 
@@ -60,7 +59,7 @@ pub async fn run(task: TaskState, channel: Channel, key: Bearer) -> anyhow::Resu
     let mut connection = Connection::new(task);
     loop {
         // Subscribe before checking the stock, so that a reset in between is not missed.
-        let more = stock.more.notified();
+        let restocked = stock.more.notified();
         connection.start_more();
         connection.retry_due();
         for message in connection.take_messages() {
@@ -76,7 +75,7 @@ pub async fn run(task: TaskState, channel: Channel, key: Bearer) -> anyhow::Resu
                     connection.on_message(&answers.context("the session ended")?)?;
                 }
             }
-            () = more, if !connection.idle.is_empty() => connection.update_clock(),
+            () = restocked, if !connection.idle.is_empty() => connection.update_clock(),
             () = tokio::time::sleep_until(due.unwrap_or(connection.now)), if due.is_some() => {
                 connection.update_clock();
             }
@@ -92,25 +91,22 @@ impl Connection {
             event: 0,
             seats: SeatRequest::Best,
         };
-        let slots: Vec<Slot> = task
-            .slots
-            .clone()
-            .map(|_| Slot {
-                operation: unused,
-                started_at: now,
-                hold: [0; 16],
-                order: [0; 16],
-                confirming: false,
-                generation: 0,
-            })
-            .collect();
+        let new_slot = |_| Slot {
+            operation: unused,
+            started_at: now,
+            hold: [0; 16],
+            order: [0; 16],
+            confirming: false,
+            generation: 0,
+        };
+        let slots: Vec<Slot> = task.slots.clone().map(new_slot).collect();
         Connection {
             idle: (0..slots.len() as u16).rev().collect(),
             slots,
             task,
             retries: BinaryHeap::new(),
             writer: Writer::default(),
-            full: Vec::new(),
+            ready_messages: Vec::new(),
             now,
         }
     }
@@ -127,17 +123,15 @@ impl Connection {
                 return;
             };
             let global_slot = self.task.slots.start + usize::from(index);
-            self.task
-                .shared
-                .in_flight
-                .begin(global_slot, operation.number);
+            let in_flight = &self.task.shared.in_flight;
+            in_flight.begin(global_slot, operation.number);
             let hold = self.task.keys.next_id();
             let slot = &mut self.slots[usize::from(index)];
             slot.operation = operation;
             slot.started_at = self.now;
             slot.hold = hold;
             slot.confirming = false;
-            self.call(index);
+            self.encode_call(index);
         }
     }
 
@@ -146,12 +140,11 @@ impl Connection {
             && at <= self.now
         {
             self.retries.pop();
-            self.call(index);
+            self.encode_call(index);
         }
     }
 
-    /// Encodes the slot's current call.
-    fn call(&mut self, index: u16) {
+    fn encode_call(&mut self, index: u16) {
         let slot = &mut self.slots[usize::from(index)];
         slot.generation = slot.generation.wrapping_add(1);
         let head = CallHeader {
@@ -181,15 +174,15 @@ impl Connection {
             }
         }
         if writer.count() >= self.task.shared.calls_per_message {
-            self.full.push(writer.take());
+            self.ready_messages.push(writer.take());
         }
     }
 
     fn take_messages(&mut self) -> Vec<Bytes> {
         if self.writer.count() > 0 {
-            self.full.push(self.writer.take());
+            self.ready_messages.push(self.writer.take());
         }
-        std::mem::take(&mut self.full)
+        std::mem::take(&mut self.ready_messages)
     }
 
     fn on_message(&mut self, answers: &[u8]) -> anyhow::Result<()> {
@@ -216,7 +209,7 @@ impl Connection {
             Outcome::Done { .. } => {
                 slot.confirming = true;
                 slot.order = self.task.keys.next_id();
-                self.call(index);
+                self.encode_call(index);
             }
             Outcome::Rejected(rejection) => {
                 tally.record_refusal(rejection.reason);

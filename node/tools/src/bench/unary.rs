@@ -58,6 +58,7 @@ struct Worker {
     shared: Rc<Shared>,
     generator: Generator,
     sales: Sales,
+    /// A hand-written gRPC client that is cheaper than the generated one, but reports only success.
     minimal: Option<Rc<MinimalClient>>,
     keys: Rc<RefCell<IdGenerator>>,
     slot: usize,

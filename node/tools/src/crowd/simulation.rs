@@ -200,11 +200,9 @@ impl Simulation<'_> {
         // This command only advances the sale's clock, which triggers the shuffle. `lines` then has one entry for each
         // visitor, in join order, with their lane and queue position (`place`).
         self.apply(OPERATOR, Command::ExpireHolds);
-        let lines = self
-            .sale
-            .room()
-            .context("the waiting room no longer exists")?
-            .evidence_entries();
+        let room = self.sale.room();
+        let room = room.context("the waiting room no longer exists")?;
+        let lines = room.evidence_entries();
         ensure!(
             lines.len() == joined.len(),
             "the waiting room contains unexpected visitors"
@@ -224,10 +222,8 @@ impl Simulation<'_> {
             self.wake_bots(false);
             let used = self.buy_until(self.now_ms + TICK_MS);
             self.apply(OPERATOR, Command::ExpireHolds);
-            let room = self
-                .sale
-                .room()
-                .context("the waiting room no longer exists")?;
+            let room = self.sale.room();
+            let room = room.context("the waiting room no longer exists")?;
             let counts = room.visitor_counts();
             if counts.waiting == 0 {
                 break;
@@ -333,6 +329,7 @@ impl Simulation<'_> {
 
     fn buy(&mut self, entrant: &Entrant) -> bool {
         let mut tickets = u64::from(entrant.tickets);
+        // A fan needs tickets for the whole party, but a tout takes whatever is left.
         if entrant.kind != Kind::Fan {
             tickets = tickets.min(self.seats - self.sold).max(1);
         }

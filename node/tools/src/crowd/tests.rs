@@ -1,4 +1,5 @@
-//! Checks the manual's claims about the settings, with a crowd of a tenth of the default size.
+//! Checks the manual's claims about defences against bots and touts, with a simulated crowd of a tenth of the default
+//! size. A setting whose name starts with `+` adds one defence to the previous setting.
 
 use super::people::Kind;
 use super::*;
@@ -16,11 +17,9 @@ const CROWD: Crowd = Crowd {
 
 fn run_once(crowd: &Crowd, name: &str, tactic: Tactic) -> Tally {
     let settings = setting::all();
-    let setting = settings
-        .iter()
-        .find(|setting| setting.name == name)
-        .unwrap();
-    simulate(crowd, setting, tactic, 1).unwrap()
+    let setting = settings.iter().find(|it| it.name == name).unwrap();
+    let runs = 1;
+    simulate(crowd, setting, tactic, runs).unwrap()
 }
 
 #[test]

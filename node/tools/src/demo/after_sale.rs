@@ -43,21 +43,17 @@ pub struct AfterSale {
 pub async fn run(
     cluster: &DemoCluster,
     orders: &[StoredOrder],
-    has_kinds: bool,
+    has_special_kinds: bool,
 ) -> anyhow::Result<AfterSale> {
     let nodes = cluster.local.partner_addresses();
     let shops = cluster.partners.iter().map(|partner| {
-        TicketClient::new(
-            &nodes,
-            &partner.key,
-            cluster.event,
-            partner.partner_id.into(),
-        )
+        let partner_id = partner.partner_id.into();
+        TicketClient::new(&nodes, &partner.key, cluster.event, partner_id)
     });
     let shops: Vec<TicketClient> = shops.collect::<Result<_, _>>()?;
-    // `free` holds the seats of the last returned ticket. `codes` pairs each ticket's code with whether it is still
-    // valid.
-    let (mut results, mut free, mut codes) = (AfterSale::default(), Vec::new(), Vec::new());
+    // `codes` pairs each ticket's code with whether it is still valid.
+    let (mut results, mut returned_seats, mut codes) =
+        (AfterSale::default(), Vec::new(), Vec::new());
     for (index, order) in orders.iter().step_by(orders.len() / SAMPLE + 1).enumerate() {
         let (shop, tickets) = match shops[0].tickets(&order.order).await {
             Ok(tickets) => (&shops[0], tickets),
@@ -67,23 +63,28 @@ pub async fn run(
         let places = 1 + tickets.first().map_or(0, |first| first.also.len()) as i64;
         let mut is_void = false;
         if index % 10 == 0 {
-            let returned =
-                allow_rejection(shop.return_tickets(&order.order, &[1]).await, has_kinds);
-            free = returned
+            let returned = allow_rejection(
+                shop.return_tickets(&order.order, &[1]).await,
+                has_special_kinds,
+            );
+            returned_seats = returned
                 .context("a refund was rejected")?
                 .unwrap_or_default();
-            is_void = !free.is_empty();
+            is_void = !returned_seats.is_empty();
             results.returned_tickets += u64::from(is_void);
-        } else if index % 10 == 1 && !free.is_empty() {
-            let seats = std::mem::take(&mut free);
+        } else if index % 10 == 1 && !returned_seats.is_empty() {
+            let seats = std::mem::take(&mut returned_seats);
             let taken: i64 = seats.iter().map(|run| i64::from(run.count)).sum();
-            let exchange =
-                allow_rejection(shop.exchange(&order.order, &[1], seats).await, has_kinds);
+            let exchange = allow_rejection(
+                shop.exchange(&order.order, &[1], seats).await,
+                has_special_kinds,
+            );
             if let Some(exchange) = exchange.context("an exchange was rejected")? {
                 if let Some(payment) = exchange.payment {
                     api::run_blocking(move || provider::pay_on_page(&payment.url)).await?;
                 }
-                (is_void, results.freed_places) = (true, results.freed_places - taken);
+                is_void = true;
+                results.freed_places -= taken;
                 results.exchanged += 1;
             }
         }
@@ -124,10 +125,16 @@ pub async fn scan_twice(
 }
 
 /// Turns the rejections that special ticket kinds may cause into `None`.
-fn allow_rejection<T>(result: anyhow::Result<T>, has_kinds: bool) -> anyhow::Result<Option<T>> {
+fn allow_rejection<T>(
+    result: anyhow::Result<T>,
+    has_special_kinds: bool,
+) -> anyhow::Result<Option<T>> {
     const ALLOWED: [&str; 2] = ["NOT_WHOLE", "ADDITION_ALONE"];
     match result {
-        Err(error) if has_kinds && ALLOWED.iter().any(|name| error.to_string().ends_with(name)) => {
+        Err(error)
+            if has_special_kinds
+                && ALLOWED.iter().any(|name| error.to_string().ends_with(name)) =>
+        {
             Ok(None)
         }
         result => result.map(Some),

@@ -99,23 +99,18 @@ fn check_replica(
         });
     }
     for order in confirmed {
-        match live.get(&order.order) {
-            Some(stored) if sorted(&stored.seats) == sorted(&order.seats) => {}
-            Some(_) => {
-                findings.lost_orders += 1;
-                findings.report(|| {
-                    format!(
-                        "order {} has different seats on node {node}",
-                        format_id(&order.order)
-                    )
-                });
-            }
-            None => {
-                findings.lost_orders += 1;
-                findings
-                    .report(|| format!("order {} is not on node {node}", format_id(&order.order)));
-            }
-        }
+        let violation = match live.get(&order.order) {
+            Some(stored) if sorted_seats(&stored.seats) == sorted_seats(&order.seats) => continue,
+            Some(_) => "has different seats",
+            None => "is not",
+        };
+        findings.lost_orders += 1;
+        findings.report(|| {
+            format!(
+                "order {} {violation} on node {node}",
+                format_id(&order.order)
+            )
+        });
     }
     findings.seats_sold = findings.seats_sold.max(seats);
     let unconfirmed = (live.len() as u64).saturating_sub(confirmed.len() as u64);
@@ -154,7 +149,7 @@ fn check_places<'a>(
                 continue;
             }
             for seat in (run.first..).take(run.count.into()) {
-                let Some(before) = owners.insert((run.section, seat), order) else {
+                let Some(other_order) = owners.insert((run.section, seat), order) else {
                     continue;
                 };
                 findings.oversold += 1;
@@ -162,7 +157,7 @@ fn check_places<'a>(
                     format!(
                         "seat {seat} of section {} is in the orders {} and {} {location}",
                         run.section,
-                        format_id(before),
+                        format_id(other_order),
                         format_id(order)
                     )
                 });
@@ -212,15 +207,12 @@ fn check_agreement(replicas: &[Replica], findings: &mut Findings) {
     }
 }
 
-fn sorted(runs: &[Run]) -> Vec<Seat> {
-    let mut seats: Vec<Seat> = runs
-        .iter()
-        .flat_map(|run| {
-            (run.first..)
-                .take(run.count.into())
-                .map(|seat| (run.section, seat))
-        })
-        .collect();
+fn sorted_seats(runs: &[Run]) -> Vec<Seat> {
+    let mut seats = Vec::new();
+    for run in runs {
+        let numbers = (run.first..).take(run.count.into());
+        seats.extend(numbers.map(|seat| (run.section, seat)));
+    }
     seats.sort_unstable();
     seats
 }

@@ -354,10 +354,8 @@ impl Buyer {
             };
             if payment.state() == PaymentState::Paid {
                 let confirmed = ConfirmedOrder { order, seats };
-                self.sale
-                    .record
-                    .stats()
-                    .record_order(confirmed, Instant::now());
+                let mut stats = self.sale.record.stats();
+                stats.record_order(confirmed, Instant::now());
                 return true;
             }
             if payment.refund_due + payment.refunded + payment.unmatched > 0 {
@@ -390,10 +388,8 @@ impl Buyer {
 
     async fn call(&mut self, call: Call) -> Result<Answer, GaveUp> {
         let key = self.key();
-        let answer = self
-            .client
-            .call(self.sale.event, key, call, CALL_LIMIT)
-            .await;
+        let pending = self.client.call(self.sale.event, key, call, CALL_LIMIT);
+        let answer = pending.await;
         if let Err(error) = &answer {
             let mut stats = self.sale.record.stats();
             stats.given_up += 1;
@@ -415,7 +411,7 @@ impl Sale {
         }
         let view = Arc::clone(&self.view.borrow());
         let threshold = (self.for_sale * LEFTOVERS_BELOW_PERCENT / 100).max(8);
-        // Held places may still become available to parties.
+        // The second condition ignores a view that does not account for all places yet.
         if view.free > threshold || view.sold + view.free + view.held < self.for_sale {
             return false;
         }

@@ -66,60 +66,49 @@ fn rows<'a>(table: &'a toml::Table, key: &str) -> &'a [Value] {
     }
 }
 
+/// Resolves the section names at `key` to their indexes.
+fn section_indexes(map: &SeatMap, table: &toml::Table, key: &str) -> Vec<u16> {
+    let names = rows(table, key).iter().filter_map(Value::as_str);
+    let indexes = names.filter_map(|name| map.sections.iter().position(|it| it.name == name));
+    indexes.map(|index| index as u16).collect()
+}
+
 impl TicketKinds {
     pub fn new(files: &Files, map: &SeatMap) -> anyhow::Result<TicketKinds> {
-        // Resolves the section names at `key` to their indexes.
-        let sections = |table: &toml::Table, key| -> Vec<u16> {
-            let find = |name: &Value| {
-                map.sections
-                    .iter()
-                    .position(|it| Some(it.name.as_str()) == name.as_str())
-            };
-            rows(table, key)
-                .iter()
-                .filter_map(find)
-                .map(|index| index as u16)
-                .collect()
-        };
+        let sections = |table: &toml::Table, key: &str| section_indexes(map, table, key);
         // Maps the section of each `[[key]]` table in the policy to the sections that it lists under `others`.
-        let related = |key, others| {
+        let related = |key: &str, others: &str| {
             let tables = rows(&files.policy, key).iter().filter_map(Value::as_table);
             let pairs = tables.filter_map(|row| {
                 Some((*sections(row, "section").first()?, sections(row, others)))
             });
             pairs.collect::<BTreeMap<_, _>>()
         };
+        // The price list has whole euros, which are converted to cents.
         let list: toml::Table = files.prices.parse()?;
-        let fee = rows(&list, "fee")
-            .iter()
-            .filter_map(|fee| fee["amount"].as_integer())
-            .sum::<i64>();
+        let fees = rows(&list, "fee").iter();
+        let fee: i64 = fees.filter_map(|fee| fee["amount"].as_integer()).sum();
         let price = |section: &proto::channel::v1::Section| {
             let seat = section.rows.first().and_then(|row| row.seats.first());
             let category =
                 &map.categories[seat.map_or(section.category, |seat| seat.category) as usize];
             let listed = list.get("prices")?.get(&category.name)?;
-            Some((
-                100 * listed.get("adult").unwrap_or(listed).as_integer()?,
-                100 * fee,
-            ))
+            let adult = listed.get("adult").unwrap_or(listed).as_integer()?;
+            Some((100 * adult, 100 * fee))
         };
+
         let add_ons = related("addition", "with");
-        let table = |section: u16| {
-            (
-                section,
-                map.sections[usize::from(section)].rows[0].seats.len() as u16,
-            )
-        };
+        // In a section of tables, each row is one table.
+        let tables = sections(&files.policy, "tables").into_iter().map(|index| {
+            let first_table = &map.sections[usize::from(index)].rows[0];
+            (index, first_table.seats.len() as u16)
+        });
         let standing = (0..)
             .zip(&map.sections)
             .map(|(index, section)| (index, section.capacity));
         Ok(TicketKinds {
             passes: related("pass", "includes"),
-            tables: sections(&files.policy, "tables")
-                .into_iter()
-                .map(table)
-                .collect(),
+            tables: tables.collect(),
             standing: standing
                 .filter(|(index, capacity)| *capacity > 0 && !add_ons.contains_key(index))
                 .collect(),
@@ -134,14 +123,11 @@ impl TicketKinds {
 
     /// Returns the sections of passes and add-ons, which do not count towards a sell-out.
     pub fn uncounted_sections(&self) -> BTreeSet<u16> {
-        self.passes
-            .keys()
-            .chain(self.add_ons.keys())
-            .copied()
-            .collect()
+        let sections = self.passes.keys().chain(self.add_ons.keys());
+        sections.copied().collect()
     }
 
-    /// Generates a random request for a party.
+    /// Generates a random request for a party. On a train, a party may sit apart if `split` is set or it exceeds two.
     pub fn request(&self, size: u16, split: bool, rng: &mut StdRng) -> (Vec<Line>, Option<Trip>) {
         // On a railway, travel between two random stops.
         let stops: Vec<&String> = self.route.stops.sample(rng, 2).collect();

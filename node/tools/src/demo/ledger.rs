@@ -14,10 +14,7 @@ use crate::load::call::Id;
 pub use ConfirmedOrder as Told;
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::Stats as Book;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::BuyerRecord as Ledger;
+pub use self::{BuyerRecord as Ledger, Stats as Book};
 
 /// An order that was confirmed to a buyer.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -117,12 +114,9 @@ impl Stats {
     }
 
     pub fn record_order(&mut self, order: ConfirmedOrder, now: Instant) {
-        self.seats_sold += order
-            .seats
-            .iter()
-            .filter(|run| !self.uncounted.contains(&run.section))
-            .map(|run| u64::from(run.count))
-            .sum::<u64>();
+        let runs = order.seats.iter();
+        let counted = runs.filter(|run| !self.uncounted.contains(&run.section));
+        self.seats_sold += counted.map(|run| u64::from(run.count)).sum::<u64>();
         self.orders.push(order);
         self.acknowledged(now);
     }

@@ -17,7 +17,6 @@ pub const POLICY: &str =
     "sellers = [{ partner = \"Corner shop\", kind = \"point of sale\", percent = 5 }]\n";
 pub const CURRENCY: &str = "EUR";
 
-/// Prices of all places.
 #[derive(Debug, Default)]
 pub struct Prices {
     /// Indexed by section and seat. A standing section has a single entry.
@@ -26,6 +25,7 @@ pub struct Prices {
     kinds: Option<Arc<TicketKinds>>,
 }
 
+/// Returns a category's adult price, rounded down to 50 cents.
 fn price(category: u32) -> i64 {
     let exact = (0..category.min(12)).fold(TOP_PRICE, |price, _| price * 4 / 5);
     exact / 50 * 50
@@ -44,10 +44,8 @@ pub fn list(categories: &[String]) -> String {
             "{name} = {{ adult = \"{adult}\", child = \"{child}\" }}"
         );
     }
-    list + &format!(
-        "[[fee]]\nname = \"Booking fee\"\namount = \"{}\"\n",
-        euros(FEE)
-    )
+    let fee = euros(FEE);
+    list + &format!("[[fee]]\nname = \"Booking fee\"\namount = \"{fee}\"\n")
 }
 
 /// Formats cents as euros.

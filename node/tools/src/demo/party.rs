@@ -168,17 +168,12 @@ mod tests {
         };
         let near = |value: f64, expected: f64| (value - expected).abs() < 0.015;
         assert!(parties.iter().all(|party| (1..=8).contains(&party.size)));
-        assert!(
-            near(share(&|p| p.size == 2), 0.43),
-            "{}",
-            share(&|p| p.size == 2)
-        );
+        let couples = share(&|p| p.size == 2);
+        assert!(near(couples, 0.43), "{couples}");
         assert!(share(&|p| p.size == 8) > 0.01);
         assert!(near(share(&|p| p.end == End::Pays), paying_share()));
-        assert!(near(
-            share(&|p| p.preference == Preference::Standing(7)),
-            0.1
-        ));
+        let standing = share(&|p| p.preference == Preference::Standing(7));
+        assert!(near(standing, 0.1));
         assert!(near(share(&|p| p.preference == Preference::Chosen), 0.11));
         let accessible = share(&|p| p.preference == Preference::Accessible);
         assert!((0.005..0.02).contains(&accessible), "{accessible}");

@@ -100,10 +100,10 @@ pub async fn join_all(
 /// Streams each crowd's admitted visitors in queue order, until the receiver is dropped.
 pub fn admissions(event: u64, crowds: Vec<Crowd>) -> mpsc::Receiver<anyhow::Result<Admitted>> {
     let (sender, receiver) = mpsc::channel(BATCH);
-    for (number, crowd) in crowds.into_iter().enumerate() {
+    for (crowd_index, crowd) in crowds.into_iter().enumerate() {
         let sender = sender.clone();
         tokio::spawn(async move {
-            if let Err(error) = watch(event, number, crowd, &sender).await {
+            if let Err(error) = watch(event, crowd_index, crowd, &sender).await {
                 let _closed = sender.send(Err(error)).await;
             }
         });
@@ -114,7 +114,7 @@ pub fn admissions(event: u64, crowds: Vec<Crowd>) -> mpsc::Receiver<anyhow::Resu
 /// Polls the front of one crowd's queue, and claims a pass for each visitor who has been admitted.
 async fn watch(
     event: u64,
-    number: usize,
+    crowd_index: usize,
     crowd: Crowd,
     sender: &mpsc::Sender<anyhow::Result<Admitted>>,
 ) -> anyhow::Result<()> {
@@ -133,15 +133,16 @@ async fn watch(
         for (at, (visitor, place)) in window.into_iter().zip(&places).enumerate() {
             match place.phase() {
                 VisitorPhase::Admitted => admitted.push(visitor),
-                // Do not wait for a visitor whose turn is over.
-                _ if is_over(place) => {}
+                _ if has_left_queue(place) => {}
+                // A skipped party does not hold up the visitors behind it.
                 _ if at < rechecked || place.passed_over_with.is_some() => skipped.push(visitor),
                 _ => break,
             }
+            // Only the entries after the rechecked ones came from `queue`.
             advanced += usize::from(at >= rechecked);
         }
         queue.drain(..advanced);
-        let is_quiet = admitted.is_empty();
+        let none_admitted = admitted.is_empty();
         let claims = stream::iter(admitted)
             .map(|visitor| {
                 let visitors = Arc::clone(&visitors);
@@ -152,7 +153,7 @@ async fn watch(
         while let Some((visitor, claimed)) = claims.next().await {
             let Ok(pass) = claimed? else { continue };
             let admitted = Admitted {
-                crowd: number,
+                crowd: crowd_index,
                 visitor,
                 pass,
             };
@@ -160,7 +161,7 @@ async fn watch(
                 return Ok(());
             }
         }
-        if is_quiet {
+        if none_admitted {
             tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
@@ -176,10 +177,8 @@ async fn sort_by_position(
     let deadline = Instant::now() + CALL_LIMIT;
     loop {
         let places = with_timeout(visitors.places(event, &ids)).await?;
-        if places
-            .iter()
-            .all(|place| place.phase() != VisitorPhase::Lobby)
-        {
+        let is_drawn = |place: &Place| place.phase() != VisitorPhase::Lobby;
+        if places.iter().all(is_drawn) {
             // Visitors who are already admitted have no position, and so sort first.
             let mut queue: Vec<(Option<u32>, Id)> =
                 places.iter().map(|place| place.place).zip(ids).collect();
@@ -193,7 +192,7 @@ async fn sort_by_position(
     }
 }
 
-fn is_over(place: &Place) -> bool {
+fn has_left_queue(place: &Place) -> bool {
     matches!(
         place.phase(),
         VisitorPhase::Served | VisitorPhase::Expired | VisitorPhase::Left | VisitorPhase::Removed
@@ -211,22 +210,16 @@ pub fn audit(file: &[u8], joined: &[Id]) -> anyhow::Result<Admissions> {
     let evidence: Evidence =
         serde_json::from_slice(file).context("cannot parse the draw evidence")?;
     let Content { visitors, .. } = &evidence.content;
-    let listed: HashSet<&str> = visitors
-        .iter()
-        .map(|entry| entry.visitor.as_str())
-        .collect();
-    let lost = joined
-        .iter()
-        .filter(|id| !listed.contains(hex::encode(id).as_str()))
-        .count();
+    let listed: HashSet<&str> = visitors.iter().map(|it| it.visitor.as_str()).collect();
+    let is_lost = |id: &&Id| !listed.contains(hex::encode(id).as_str());
+    let lost = joined.iter().filter(is_lost).count();
     let admitted = visitors.iter().filter(|entry| entry.released_as.is_some());
     Ok(Admissions {
         visitors: joined.len() as u64,
         listed: visitors.len() as u64,
         admitted: admitted.count() as u64,
         out_of_order: count_overtakers(visitors),
-        // This is the larger of the number of missing visitors and the difference between the two lists' sizes.
-        join_lost: (lost + listed.len().abs_diff(joined.len()).saturating_sub(lost)) as u64,
+        join_lost: lost.max(listed.len().abs_diff(joined.len())) as u64,
         passes_spent_twice: 0,
         is_verified: Evidence::verify(file, None).is_ok(),
     })
@@ -236,18 +229,17 @@ pub fn audit(file: &[u8], joined: &[Id]) -> anyhow::Result<Admissions> {
 /// follow the queue order, except for parties that were skipped because too few seats were left.
 fn count_overtakers(visitors: &[Visitor]) -> u64 {
     let was_skipped = |entry: &&Visitor| entry.passed_with.is_some_and(|left| left < entry.party);
-    let mut by_place: Vec<&Visitor> = visitors
-        .iter()
-        .filter(|entry| !was_skipped(entry))
-        .collect();
+    let mut by_place: Vec<&Visitor> = visitors.iter().filter(|it| !was_skipped(it)).collect();
     by_place.sort_unstable_by_key(|entry| entry.place);
-    let mut last: Option<u64> = None;
+    let mut last_turn: Option<u64> = None;
     let mut someone_waits = false;
     let mut overtakers = 0;
     for entry in by_place {
         match entry.released_as {
-            Some(turn) if someone_waits || last.is_some_and(|last| last >= turn) => overtakers += 1,
-            Some(turn) => last = Some(turn),
+            Some(turn) if someone_waits || last_turn.is_some_and(|last_turn| last_turn >= turn) => {
+                overtakers += 1
+            }
+            Some(turn) => last_turn = Some(turn),
             None => someone_waits = true,
         }
     }

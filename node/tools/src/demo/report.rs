@@ -202,6 +202,7 @@ impl Report {
         } else {
             "NOT SOLD OUT"
         };
+        // Writes a labelled row, or an unindented line if the label is empty.
         let mut line = |label: &str, value: String| {
             // Writing to a string does not fail.
             let _ = match label {
@@ -212,6 +213,15 @@ impl Report {
         line("", String::new());
         line("", format!("  {title}    {}", self.venue));
         line("", String::new());
+        self.write_sales(&mut line);
+        self.write_failover(&mut line);
+        self.write_revenue(&mut line);
+        self.write_audit(&mut line);
+        text
+    }
+
+    fn write_sales(&self, line: &mut impl FnMut(&str, String)) {
+        let summary = &self.summary;
         line(
             "seats",
             format!(
@@ -279,6 +289,10 @@ impl Report {
                 format_count(self.hold_max_ms.round() as u64)
             ),
         );
+    }
+
+    fn write_failover(&self, line: &mut impl FnMut(&str, String)) {
+        let summary = &self.summary;
         line(
             "nodes killed",
             match self.kills {
@@ -313,6 +327,10 @@ impl Report {
         if self.abandoned > 0 {
             line("requests abandoned", format_count(self.abandoned));
         }
+    }
+
+    fn write_revenue(&self, line: &mut impl FnMut(&str, String)) {
+        let summary = &self.summary;
         let (revenue, orders) = (summary.revenue_minor, summary.paid_orders);
         line("", String::new());
         line(
@@ -352,6 +370,10 @@ impl Report {
                 after_sale.entered, after_sale.refused_entries
             ),
         );
+    }
+
+    fn write_audit(&self, line: &mut impl FnMut(&str, String)) {
+        let (summary, after_sale) = (&self.summary, &self.summary.after_sale);
         line("", String::new());
         line(
             "",
@@ -436,7 +458,6 @@ impl Report {
         for error in &self.findings.faults {
             line("", format!("    ! {error}"));
         }
-        text
     }
 }
 

@@ -107,37 +107,8 @@ impl Scenario {
         // Choose the admission rate at which the venue sells out in about the target duration.
         let parties = venue.places as f64 / (party::mean_size() * party::paying_share());
         let per_s = (parties * OVERBOOKING / target_duration(args).as_secs_f64()).max(PER_S_MIN);
-        let (partners, event) = {
-            let api = api.clone();
-            let (plan, name) = (venue.plan.clone(), venue.name.clone());
-            let dedupe = args.dedupe;
-            let (prices, policy) = match &venue.example {
-                Some((files, _)) => (
-                    files.prices.clone(),
-                    files.demo_policy(queue::lobby_time(visitors)),
-                ),
-                None => (money::list(&venue.categories), money::POLICY.to_owned()),
-            };
-            api::run_blocking(move || {
-                let partners = vec![
-                    api.create_partner("Stadtticket")?,
-                    api.create_partner("Corner shop")?,
-                ];
-                let event = api.create_event(&NewEvent {
-                    name: "One night only",
-                    venue: &name,
-                    test_mode: false,
-                    hold_ttl_s: HOLD_TTL_S,
-                    plan: &plan,
-                    dedupe,
-                })?;
-                api.set_prices(event.event_id, &prices)?;
-                api.set_policy(event.event_id, &policy)?;
-                api.enable_waiting_room(event.event_id, &queue::room(visitors, per_s))?;
-                Ok((partners, event.event_id))
-            })
-            .await?
-        };
+        let (partners, event) = create_event(api.clone(), args, venue, per_s).await?;
+
         // Build the buyers' view of the venue. The `uncounted` sections hold an example event's passes and add-ons,
         // which need not sell out.
         let net: Arc<dyn Net> = Arc::new(Tcp);
@@ -145,10 +116,8 @@ impl Scenario {
         let nodes = watcher::connect_all(&net, &local.partner_addresses(), &key)?;
         let map = watcher::seat_map(&nodes, event).await?;
         let kinds = venue.example.as_ref().map(|(_, kinds)| Arc::clone(kinds));
-        let uncounted = kinds
-            .as_deref()
-            .map(TicketKinds::uncounted_sections)
-            .unwrap_or_default();
+        let uncounted = kinds.as_deref().map(TicketKinds::uncounted_sections);
+        let uncounted = uncounted.unwrap_or_default();
         let (mut layout, prices) = (Layout::new(&map), Prices::new(&map, kinds.clone()));
         let offer = offer(&layout);
         for section in &uncounted {
@@ -260,6 +229,7 @@ impl Scenario {
                 sale.over.store(true, Ordering::Relaxed);
                 screen.log("The last seat is sold");
             }
+            // Kill a node if that is due, and report any change of leader.
             let local = &mut self.cluster.local;
             let step = kills.step(local, &self.api, sale.event, sold, &sale.record, &screen);
             step.await?;
@@ -287,7 +257,7 @@ impl Scenario {
             bail!("timed out waiting for the last buyers to finish");
         }
         let duration = sold_out_in.unwrap_or_default();
-        // Otherwise, each returned ticket would admit more visitors, and the log would keep growing during the audit.
+        // Pause the waiting room, or each returned ticket would admit more visitors and grow the log during the audit.
         let (api, event) = (self.api.clone(), self.sale.event);
         api::run_blocking(move || api.pause_queue(event)).await?;
         eprintln!("  Waiting for the last payments ...");
@@ -315,11 +285,8 @@ impl Scenario {
     fn clients(&self) -> anyhow::Result<[Client; 2]> {
         let mut nodes = self.cluster.local.partner_addresses();
         let net = &self.net;
-        let session = Client::session(
-            Arc::clone(net),
-            nodes.clone(),
-            bearer(&self.cluster.partners[0])?,
-        );
+        let key = bearer(&self.cluster.partners[0])?;
+        let session = Client::session(Arc::clone(net), nodes.clone(), key);
         // The two partners start with different nodes.
         nodes.rotate_left(1);
         let unary = Client::unary(net, &nodes, bearer(&self.cluster.partners[1])?)?;
@@ -405,9 +372,7 @@ impl Scenario {
         let sold = sold.max(view.sold);
         Progress {
             sold,
-            held: view
-                .held
-                .min(self.sale.for_sale - sold.min(self.sale.for_sale)),
+            held: view.held.min(self.sale.for_sale.saturating_sub(sold)),
             free: view.free,
             for_sale: self.sale.for_sale,
             per_s,
@@ -488,6 +453,44 @@ impl Scenario {
     }
 }
 
+/// Creates the two partners, and the event with its prices, policy and waiting room. Returns the partners and the
+/// event's ID.
+async fn create_event(
+    api: Api,
+    args: &Args,
+    venue: &Venue,
+    per_s: f64,
+) -> anyhow::Result<(Vec<Partner>, u64)> {
+    let (plan, name, dedupe) = (venue.plan.clone(), venue.name.clone(), args.dedupe);
+    let visitors = super::visitors(args, venue);
+    let (prices, policy) = match &venue.example {
+        Some((files, _)) => (
+            files.prices.clone(),
+            files.demo_policy(queue::lobby_time(visitors)),
+        ),
+        None => (money::list(&venue.categories), money::POLICY.to_owned()),
+    };
+    api::run_blocking(move || {
+        let partners = vec![
+            api.create_partner("Stadtticket")?,
+            api.create_partner("Corner shop")?,
+        ];
+        let event = api.create_event(&NewEvent {
+            name: "One night only",
+            venue: &name,
+            test_mode: false,
+            hold_ttl_s: HOLD_TTL_S,
+            plan: &plan,
+            dedupe,
+        })?;
+        api.set_prices(event.event_id, &prices)?;
+        api.set_policy(event.event_id, &policy)?;
+        api.enable_waiting_room(event.event_id, &queue::room(visitors, per_s))?;
+        Ok((partners, event.event_id))
+    })
+    .await
+}
+
 /// Waits until no payment or refund is pending.
 pub async fn settle(api: &Api, event: u64) -> anyhow::Result<()> {
     let deadline = Instant::now() + STALL_TIMEOUT;
@@ -539,11 +542,7 @@ fn offer(layout: &Layout) -> Offer {
 
 /// Starts Prometheus for the nodes, if it is installed.
 fn start_prometheus(local: &LocalCluster) -> anyhow::Result<Option<Observer>> {
-    let nodes: Vec<String> = local
-        .nodes()
-        .iter()
-        .map(|node| node.http_address.clone())
-        .collect();
+    let nodes = Vec::from_iter(local.nodes().iter().map(|node| node.http_address.clone()));
     let observer = Observer::start(&local.folder().join("prometheus"), &nodes)?;
     match &observer {
         None => eprintln!("    Prometheus is not installed, so --observe has no effect"),

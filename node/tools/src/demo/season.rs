@@ -48,6 +48,7 @@ pub fn run(args: &Args) -> anyhow::Result<()> {
     if has_venue || args.keep || args.observe {
         bail!("--example season cannot be combined with --plan, --seats, --keep or --observe");
     }
+    // `--json -` writes to standard output instead of a file.
     let file = args.json.as_ref().filter(|file| file.as_os_str() != "-");
     let write = |text: &str| match file {
         Some(file) => std::fs::write(file, text)
@@ -60,7 +61,7 @@ pub fn run(args: &Args) -> anyhow::Result<()> {
         .enable_all()
         .build()
         .context("cannot start a runtime")?;
-    let (findings, backed_up) = runtime.block_on(async {
+    let (findings, backup_result) = runtime.block_on(async {
         tokio::select! {
             biased;
             _ = tokio::signal::ctrl_c() => bail!("interrupted"),
@@ -74,13 +75,14 @@ pub fn run(args: &Args) -> anyhow::Result<()> {
         print!("{json}");
     }
     match findings.faults.as_slice() {
-        [] => backed_up,
+        [] => backup_result,
         failures => bail!("{} (seed {})", failures.join("; "), args.seed),
     }
 }
 
 /// Returns the findings, and the result of waiting for the backup, if there is one.
 async fn sell_out(args: &Args) -> anyhow::Result<(Findings, anyhow::Result<()>)> {
+    // Start the cluster and the sandbox payment provider, and create the events.
     let mut settings = Settings::for_current_exe(NODES, args.profile)?;
     settings.data.clone_from(&args.data);
     super::backup::configure(args, &mut settings)?;
@@ -103,10 +105,12 @@ async fn sell_out(args: &Args) -> anyhow::Result<(Findings, anyhow::Result<()>)>
         events.len()
     );
 
+    // Queue all visitors, and admit them at the rate that sells out in the target duration.
     let mut rng = StdRng::seed_from_u64(args.seed);
     let visitors = args.visitors.unwrap_or(for_sale * VISITORS_PER_SEAT);
-    let per_s = for_sale as f64 / crowd::PARTY_MEAN / super::target_duration(args).as_secs_f64();
-    let joined: Vec<_> = (0..visitors).map(|_| rng.random()).collect();
+    let admissions_per_s =
+        for_sale as f64 / crowd::PARTY_MEAN / super::target_duration(args).as_secs_f64();
+    let visitor_ids: Vec<_> = (0..visitors).map(|_| rng.random()).collect();
     let (net, key) = (local.net()?, Bearer::new(&partner.key)?);
     let lobby = vec![queue::Crowd {
         visitors: Arc::new(WaitingRoomClient::new(
@@ -114,11 +118,11 @@ async fn sell_out(args: &Args) -> anyhow::Result<(Findings, anyhow::Result<()>)>
             &local.partner_addresses(),
             key,
         )?),
-        ids: joined.clone(),
+        ids: visitor_ids.clone(),
     }];
     // The waiting room opens the first event. Buyers reach the others only with a hold in the first.
     (events[1..].iter()).try_for_each(|event| api.command(*event, "open"))?;
-    api.enable_waiting_room(events[0], &queue::room(visitors, per_s))?;
+    api.enable_waiting_room(events[0], &queue::room(visitors, admissions_per_s))?;
     queue::join_all(events[0], &lobby, &crowd::party_size).await?;
     let admitted = queue::admissions(events[0], lobby);
     let kills = run_buyers(args, &mut local, &crowd, admitted, rng).await?;
@@ -134,12 +138,12 @@ async fn sell_out(args: &Args) -> anyhow::Result<(Findings, anyhow::Result<()>)>
     findings.kills = kills;
     let room = Admissions {
         passes_spent_twice: audit::passes_spent_twice(&replicas.concat(), queue::PASS_TICKETS),
-        ..queue::audit(&api.evidence(events[0])?, &joined)?
+        ..queue::audit(&api.evidence(events[0])?, &visitor_ids)?
     };
     eprintln!("  Refunding some tickets and checking in at two gates per event ...");
     let settlement = Settlement::run(&local, &provider, &crowd, &replicas).await?;
-    let backed_up = super::backup::catch_up(args, &format!("--event {}", events[0])).await;
-    Ok((findings.with_audits(&room, settlement), backed_up))
+    let backup_result = super::backup::catch_up(args, &format!("--event {}", events[0])).await;
+    Ok((findings.with_audits(&room, settlement), backup_result))
 }
 
 /// Simulates admitted visitors until the season is sold out. Returns the number of nodes killed.
@@ -150,14 +154,13 @@ async fn run_buyers(
     mut admitted: mpsc::Receiver<anyhow::Result<Admitted>>,
     mut rng: StdRng,
 ) -> anyhow::Result<u32> {
-    let (api, first, for_sale) = (local.api(), crowd.shop.events[0], crowd.for_sale());
+    let (api, first_event, for_sale) = (local.api(), crowd.shop.events[0], crowd.for_sale());
     let kill_rng = StdRng::seed_from_u64(args.seed);
     let mut kills = Kills::new(super::kill_plan(args), for_sale, kill_rng);
     crowd.stop_at(kills.pause_threshold());
     let mut buyers = JoinSet::new();
     let (mut screen, start) = (Screen::new(for_sale), Instant::now());
-    // The number of seats sold, and the time when it last changed.
-    let mut progress = (0, start);
+    let (mut last_sold, mut last_progress) = (0, start);
     while crowd.sold() < for_sale || !buyers.is_empty() || !kills.is_over() {
         while let Ok(visitor) = admitted.try_recv() {
             let rng = StdRng::seed_from_u64(rng.random());
@@ -168,16 +171,17 @@ async fn run_buyers(
         }
         let sold = crowd.sold();
         // The first kill targets the first event's leader, which coordinates all season tickets.
-        let step = kills.step(local, &api, first, sold, &crowd.record, &screen);
+        let step = kills.step(local, &api, first_event, sold, &crowd.record, &screen);
         step.await?;
         crowd.stop_at(kills.pause_threshold());
-        if sold != progress.0 {
-            progress = (sold, Instant::now());
+        if sold != last_sold {
+            (last_sold, last_progress) = (sold, Instant::now());
         }
-        let is_stuck = (sold < for_sale || !buyers.is_empty()) && progress.1.elapsed() > TIMEOUT;
+        let is_stuck = (sold < for_sale || !buyers.is_empty()) && last_progress.elapsed() > TIMEOUT;
         ensure!(!is_stuck, "the sale is stuck at {sold} of {for_sale} seats");
         let client = api.clone();
-        if let Ok(event) = api::run_blocking(move || client.event_without_retry(first)).await {
+        if let Ok(event) = api::run_blocking(move || client.event_without_retry(first_event)).await
+        {
             let stats = crowd.record.stats();
             screen.show(&Progress {
                 sold,

@@ -31,23 +31,24 @@ pub fn compare(replica: &Replica, statement: &[Row], hold_ttl_ms: u64) -> Paymen
         .filter(|row| !row.is_refund && !refunded.contains(row.reference.as_str()));
     let mut charges: BTreeMap<&str, &Row> =
         charges.map(|row| (row.reference.as_str(), row)).collect();
-    let mut takings = PaymentAudit {
+    let mut audit = PaymentAudit {
         auto_refunds: refunded.len() as u64,
+        // Every refund is taken to be for a late payment. Late payments that got their seats are added below.
         late_payments: refunded.len() as u64,
         ..PaymentAudit::default()
     };
     for order in replica.orders.iter().filter(|order| !order.cancelled) {
         let counts = order.seats.iter().map(|run| u64::from(run.count));
-        takings.tickets_issued += counts.sum::<u64>();
-        takings.late_payments += u64::from(was_late(order, hold_ttl_ms));
+        audit.tickets_issued += counts.sum::<u64>();
+        audit.late_payments += u64::from(was_late(order, hold_ttl_ms));
         let charge = charges.remove(order.payment.as_str());
         let id = uuid::Uuid::from_bytes(order.order).simple().to_string();
         let is_paid =
             charge.is_some_and(|row| Some(row.amount) == order.total && row.payment.ends_with(&id));
-        takings.ticket_without_payment += u64::from(!is_paid);
+        audit.ticket_without_payment += u64::from(!is_paid);
     }
-    takings.paid_without_ticket = charges.len() as u64;
-    takings
+    audit.paid_without_ticket = charges.len() as u64;
+    audit
 }
 
 /// A hold's ID is a UUIDv7, so it contains the time at which the hold was requested.
@@ -106,14 +107,10 @@ mod tests {
         assert_eq!(right, expected);
         // Money without an order, an order without money, and one that was paid too little.
         let unpaid = compare(&replica("free", 500), &statement, 8_000);
-        assert_eq!(
-            (unpaid.paid_without_ticket, unpaid.ticket_without_payment),
-            (1, 1)
-        );
+        assert_eq!(unpaid.paid_without_ticket, 1);
+        assert_eq!(unpaid.ticket_without_payment, 1);
         let short = compare(&replica("ch_1", 501), &statement, 8_000);
-        assert_eq!(
-            (short.paid_without_ticket, short.ticket_without_payment),
-            (0, 1)
-        );
+        assert_eq!(short.paid_without_ticket, 0);
+        assert_eq!(short.ticket_without_payment, 1);
     }
 }

@@ -13,10 +13,7 @@ use super::session::Sessions;
 use super::unary::Unary;
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::RetryStats as Trouble;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::ClientTransport as Seller;
+pub use self::{ClientTransport as Seller, RetryStats as Trouble};
 
 /// The reason why the client stopped retrying a call.
 #[derive(Debug, thiserror::Error)]

@@ -28,7 +28,7 @@ pub struct TicketClient {
 }
 
 impl TicketClient {
-    /// Counters for the same event need different seeds, or their idempotency keys could collide.
+    /// Clients for the same event need different seeds, or their idempotency keys could collide.
     pub fn new(
         nodes: &[String],
         key: &str,

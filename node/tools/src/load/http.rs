@@ -55,25 +55,22 @@ impl Connection {
         self.stream.write_all(request.as_bytes()).await?;
         self.stream.flush().await?;
         self.buffer.clear();
-        let start = loop {
+        let body_start = loop {
             self.read().await?;
-            if let Some(at) = self
-                .buffer
-                .windows(4)
-                .position(|bytes| bytes == b"\r\n\r\n")
-            {
+            let mut windows = self.buffer.windows(4);
+            if let Some(at) = windows.position(|bytes| bytes == b"\r\n\r\n") {
                 break at + 4;
             }
         };
-        let head = self.response(start, false)?;
+        let head = self.response(body_start, false)?;
         let length: Option<usize> = match head.status() {
             "204" | "304" => Some(0),
             _ => head.header("content-length").parse().ok(),
         };
-        while self.buffer.len() - start < length.unwrap_or(0) {
+        while self.buffer.len() - body_start < length.unwrap_or(0) {
             self.read().await?;
         }
-        self.response(start, length.is_some())
+        self.response(body_start, length.is_some())
     }
 
     async fn read(&mut self) -> anyhow::Result<()> {

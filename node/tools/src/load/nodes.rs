@@ -72,11 +72,8 @@ impl<C: Clone> Nodes<C> {
                 Verdict::Elsewhere => {
                     // If several callers fail at once, only the first advances to the next node.
                     let (next, relaxed) = (node.wrapping_add(1), Ordering::Relaxed);
-                    if self
-                        .node
-                        .compare_exchange(node, next, relaxed, relaxed)
-                        .is_ok()
-                    {
+                    let swapped = self.node.compare_exchange(node, next, relaxed, relaxed);
+                    if swapped.is_ok() {
                         self.trouble.count_reconnect();
                     }
                     RETRY_DELAY

@@ -39,6 +39,8 @@ const FLAG_ACCESSIBLE: u8 = 1;
 const FLAG_SPLIT: u8 = 2;
 const FLAG_OR_CHEAPER: u8 = 4;
 const ANY_CATEGORY: u16 = u16::MAX;
+/// Selects the event's default hold time.
+const DEFAULT_TTL: u32 = 0;
 
 impl Writer {
     pub fn count(&self) -> usize {
@@ -117,7 +119,7 @@ impl Writer {
         sections: &[u16],
     ) {
         self.record(head, PLACE_HOLD, |out| {
-            write_hold_prefix(out, hold, buyer, 0, 1);
+            write_hold_prefix(out, hold, buyer, DEFAULT_TTL, 1);
             write_best(out, quantity, ANY_CATEGORY, 0, sections);
         });
     }
@@ -125,7 +127,7 @@ impl Writer {
     /// Writes a hold of one specific seat without allocating a `Line`.
     pub fn place_seat(&mut self, head: CallHeader, hold: &Id, buyer: &Id, section: u16, seat: u32) {
         self.record(head, PLACE_HOLD, |out| {
-            write_hold_prefix(out, hold, buyer, 0, 1);
+            write_hold_prefix(out, hold, buyer, DEFAULT_TTL, 1);
             out.push(LINE_SEATS);
             out.extend_from_slice(&1u16.to_le_bytes());
             out.extend_from_slice(&section.to_le_bytes());
@@ -166,11 +168,11 @@ impl Writer {
     }
 }
 
-fn write_hold_prefix(out: &mut Vec<u8>, hold: &Id, buyer: &Id, ttl_s: u32, lines: u8) {
+fn write_hold_prefix(out: &mut Vec<u8>, hold: &Id, buyer: &Id, ttl_s: u32, line_count: u8) {
     out.extend_from_slice(hold);
     out.extend_from_slice(buyer);
     out.extend_from_slice(&ttl_s.to_le_bytes());
-    out.push(lines);
+    out.push(line_count);
 }
 
 fn write_line(out: &mut Vec<u8>, line: &Line) {
@@ -298,6 +300,7 @@ impl<'a> Answers<'a> {
                     retry: rest[3],
                     section: u16_at(body, 2),
                     seat: u32_at(body, 4),
+                    // The meaning of these two details depends on the reason.
                     a: u64_at(body, 8),
                     b: u64_at(body, 16),
                 })

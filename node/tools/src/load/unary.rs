@@ -154,6 +154,7 @@ fn number(metadata: &HashMap<String, String>, name: &str) -> u64 {
         .unwrap_or(0)
 }
 
+/// Rebuilds a rejection in its packed form, where `retry` is a code (0 for never) and `a` and `b` hold details.
 fn parse_rejection(reason: pb::RejectionReason, metadata: &HashMap<String, String>) -> Rejected {
     Rejected {
         reason: reason as i32 as u16,

@@ -74,7 +74,7 @@ impl WaitingRoomClient {
             let retries = reply.refused.iter().map(|refusal| refusal.at as usize);
             pending = retries.filter_map(|at| batch.get(at).copied()).collect();
             if !pending.is_empty() {
-                self.0.trouble.count_retry();
+                self.retry_stats().count_retry();
                 tokio::time::sleep(RETRY_DELAY).await;
             }
             pending.extend(rest);

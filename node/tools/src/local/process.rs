@@ -79,11 +79,7 @@ pub struct Usage {
 impl Process {
     /// Runs `onsale serve --config FILE`. See `run`.
     pub fn start(executable: &Path, config: &Path, log: &Path) -> io::Result<Process> {
-        let arguments = [
-            OsStr::new("serve"),
-            OsStr::new("--config"),
-            config.as_os_str(),
-        ];
+        let arguments = ["serve".as_ref(), "--config".as_ref(), config.as_os_str()];
         Process::run(executable, &arguments, log)
     }
 

@@ -121,11 +121,8 @@ impl RunningProvider {
 
     /// Returns all charges and refunds.
     pub fn statement(&self) -> anyhow::Result<Vec<Row>> {
-        self.statement_file()?
-            .lines()
-            .skip(1)
-            .map(parse_row)
-            .collect()
+        let csv = self.statement_file()?;
+        csv.lines().skip(1).map(parse_row).collect()
     }
 
     /// Sets a payment's dispute to `open`, `won` or `lost`.

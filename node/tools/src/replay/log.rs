@@ -187,6 +187,7 @@ impl Extractor {
         // Arms with `None` are the target's side of a move, and those with a segment the source's. Other steps are
         // stale or repeated. When the sale resumes, it catches up with the group's level.
         match (step, self.current()) {
+            // Moves are numbered from 1, because 0 means "no move" in a segment.
             _ if number == 0 => {}
             (Step::Piece(piece), None) if piece.digest.is_some() => self.arrived = Some(number),
             (Step::Open(_), None) if has_arrived => {
@@ -214,10 +215,10 @@ impl Extractor {
     /// Ignores an invalid or duplicate creation, as replicas do.
     fn create(&mut self, create: pb::CreateSale) {
         let plan = create.venue.as_ref().and_then(venue::from_proto);
-        let terms = create.rules.as_ref().and_then(rules::from_proto);
+        let sale_rules = create.rules.as_ref().and_then(rules::from_proto);
         if !self.is_here
-            && let Some((plan, terms)) = plan.zip(terms)
-            && let Ok(mut start) = Sale::new(&plan, terms, create.hash_seed)
+            && let Some((plan, sale_rules)) = plan.zip(sale_rules)
+            && let Ok(mut start) = Sale::new(&plan, sale_rules, create.hash_seed)
         {
             start.raise_level(self.level);
             self.begin(Origin::Unsold(Box::new(start), create.layout), 0, 0);

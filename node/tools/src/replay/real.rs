@@ -45,7 +45,7 @@ pub fn play(log: &SaleLog) -> anyhow::Result<RealSale> {
         orders: HashMap::new(),
         visitors: Vec::new(),
         admissions: Vec::new(),
-        paying_ms: Vec::new(),
+        payment_times_ms: Vec::new(),
     };
     let mut scratch = Scratch::default();
     for (number, line) in log.lines.iter().enumerate() {
@@ -75,7 +75,7 @@ struct Reader {
     visitors: Vec<usize>,
     /// The time of each admission.
     admissions: Vec<u64>,
-    paying_ms: Vec<u64>,
+    payment_times_ms: Vec<u64>,
 }
 
 impl Reader {
@@ -129,10 +129,8 @@ impl Reader {
     fn note_other(&mut self, line: usize, request: &Request<'_>, moved_seats: bool) {
         let plain = Action::Command { moved_seats };
         if let Some((visitor, party)) = request.command.arrival() {
-            let joined = self
-                .sale
-                .room()
-                .map_or(0, |room| room.visitor_counts().joined);
+            let room = self.sale.room();
+            let joined = room.map_or(0, |room| room.visitor_counts().joined);
             // A repeated join adds no visitor.
             if joined > self.visitors.len() as u64 {
                 let person = self.add_person(request, BuyerId(visitor.0), party);
@@ -185,12 +183,10 @@ impl Reader {
 
     fn note_admissions(&mut self) {
         let (now_ms, counts) = (self.sale.now_ms(), self.sale.counts());
-        // A ninth of the taken seats is a tenth of all seats.
+        // Visitors have a choice while a tenth of all seats is free, which is one free seat for every nine taken.
         let had_choice = self.sale.available_admissions() >= (counts.held + counts.sold) / 9;
-        let released = self
-            .sale
-            .room()
-            .map_or(&[][..], |room| room.admitted_visitors());
+        let room = self.sale.room();
+        let released = room.map_or(&[][..], |room| room.admitted_visitors());
         for number in &released[self.admissions.len()..] {
             let person = self.visitors[*number as usize];
             let entry = &mut self.intent.people[person];
@@ -240,6 +236,7 @@ impl Reader {
     /// Returns the purchase to which a person's next request belongs, and starts a new one if necessary.
     fn current_purchase(&mut self, time: LogTime, person: usize, is_on_pass: bool) -> usize {
         let last = self.last_purchase.get(&person).copied();
+        // A purchase without a hold continues. After a lost hold, the new purchase counts as a retry.
         let retry_of = match last.map(|last| (last, &self.intent.purchases[last].grant)) {
             Some((last, None)) => return last,
             Some((last, Some(grant))) => self.tally.is_lost(grant.hold).then_some(last),
@@ -279,7 +276,7 @@ impl Reader {
                 Some(payment) if payment.money == *money => {
                     // A duplicate webhook changes nothing, and must not count towards the payment times.
                     if !self.changes.is_empty() {
-                        self.paying_ms.push(time.at_ms - payment.asked_at_ms);
+                        self.payment_times_ms.push(time.at_ms - payment.asked_at_ms);
                     }
                     let was_in_time = !self.tally.has_expired(grant.hold);
                     Step::Charge { was_in_time }
@@ -303,10 +300,11 @@ impl Reader {
         }
     }
 
-    /// Records when few seats are left. Sales with channel allocations are exempt, because their quota rejections are
-    /// logged.
+    /// Records the periods with few seats left, in which the leader rejects requests without logging them. Sales with
+    /// channel allocations are exempt, because their quota rejections are logged.
     fn note_shortage(&mut self) {
         let (from_ms, free) = (self.sale.now_ms(), self.sale.available_admissions());
+        // After a sell-out without a waiting room, the log has no trace of the buyers who were turned away.
         self.intent.lacks_demand |= free == 0 && self.visitors.is_empty() && !self.holds.is_empty();
         if let Some(last) = self.intent.shortages.last_mut() {
             last.until_ms = last.until_ms.min(from_ms);
@@ -360,8 +358,8 @@ impl Reader {
             self.sale.apply(due_ms, &expire_holds(), &mut self.changes);
             self.tally.observe(&self.sale, &self.changes);
         }
-        self.paying_ms.sort_unstable();
-        let median = self.paying_ms.get(self.paying_ms.len() / 2);
+        self.payment_times_ms.sort_unstable();
+        let median = self.payment_times_ms.get(self.payment_times_ms.len() / 2);
         self.intent.median_payment_ms = median.copied().unwrap_or(0);
         self.intent.peak_per_minute = peak_per_minute(&self.admissions);
         let result = self.tally.finish(&self.sale);

@@ -35,10 +35,8 @@ pub fn summary(study: &Study, number: usize) -> Vec<String> {
         ]
         .concat()
     };
-    let both_sold_out = pair
-        .scenario
-        .sold_99_percent_ms
-        .and(real.sold_99_percent_ms);
+    let sold_out_ms = pair.scenario.sold_99_percent_ms;
+    let both_sold_out = sold_out_ms.and(real.sold_99_percent_ms);
     if lines.is_empty() && scenario.settings.per_minute.is_some() && both_sold_out.is_some() {
         lines.push("It would have sold out about as fast, within the model's accuracy.".to_owned());
     }
@@ -137,7 +135,7 @@ struct Difference {
 }
 
 impl Difference {
-    fn instead(self, show: impl Fn(u64) -> String) -> String {
+    fn instead_of_real(self, show: impl Fn(u64) -> String) -> String {
         let model = self
             .model
             .map(|model| format!(" (model baseline: {})", show(model)));
@@ -150,16 +148,17 @@ impl Difference {
 }
 
 impl Comparison<'_> {
+    /// Returns `None` unless the scenario's value lies clearly outside the range from the real value to the baseline.
     fn difference(&self, metric: impl Fn(&Metrics) -> u64) -> Option<Difference> {
-        let (real, other) = (metric(self.real), metric(self.scenario));
+        let (real, simulated) = (metric(self.real), metric(self.scenario));
         let model = self.model.map_or(real, &metric);
-        let net = other.abs_diff(other.clamp(real.min(model), real.max(model)));
-        // Simulated admission changes who gets which seats, which adds a little noise to every metric.
+        let net = simulated.abs_diff(simulated.clamp(real.min(model), real.max(model)));
+        // Simulated admission changes who gets which seats, so differences of up to 0.5% are noise.
         let min = self.model.map_or(0, |_| (real / 200).max(2));
         (net > min).then(|| Difference {
             real,
-            simulated: other,
-            model: (model.abs_diff(real) * 10 >= other.abs_diff(real)).then_some(model),
+            simulated,
+            model: (model.abs_diff(real) * 10 >= simulated.abs_diff(real)).then_some(model),
             net,
         })
     }
@@ -207,7 +206,7 @@ impl Comparison<'_> {
                 format!(
                     "It would have sold out after {}{bound} {}.",
                     duration(diff.simulated),
-                    diff.instead(duration)
+                    diff.instead_of_real(duration)
                 )
             }),
         };
@@ -221,7 +220,7 @@ impl Comparison<'_> {
         let sold = count(diff.simulated, "seat");
         let mut lines = vec![format!(
             "{sold} would have been sold {}.",
-            diff.instead(format_count)
+            diff.instead_of_real(format_count)
         )];
         let free = u64::from(scenario.guesses.free_when_stopped);
         if diff.simulated < diff.real && free > 0 {
@@ -281,7 +280,7 @@ impl Comparison<'_> {
                 format!(
                     "{} would have {outcome}, {}.",
                     count(diff.simulated, subject),
-                    diff.instead(format_count)
+                    diff.instead_of_real(format_count)
                 )
             }));
         };
@@ -332,7 +331,7 @@ impl Comparison<'_> {
             let sold = count(diff.simulated, "seat");
             format!(
                 "{name} would have sold {sold} {}.",
-                diff.instead(format_count)
+                diff.instead_of_real(format_count)
             )
         });
         extremes.collect()
@@ -342,7 +341,7 @@ impl Comparison<'_> {
         let mut lines = Vec::new();
         let mut add = |metric: fn(&Metrics) -> Option<u64>, subject: &str| {
             lines.extend(self.time_difference(metric).map(|diff| {
-                let (other, instead) = (duration(diff.simulated), diff.instead(duration));
+                let (other, instead) = (duration(diff.simulated), diff.instead_of_real(duration));
                 format!("{subject} who were admitted would have waited up to {other}, {instead}.")
             }));
         };

@@ -136,15 +136,13 @@ pub fn assemble<Items: Iterator<Item = anyhow::Result<Item>>>(
         }
         let move_id = segment.arrived_by;
         segment = loop {
-            if let Some(at) = segments
-                .iter()
-                .position(|earlier| earlier.fenced_by == move_id)
-            {
+            if let Some(at) = segments.iter().position(|it| it.fenced_by == move_id) {
                 break segments.swap_remove(at);
             }
             let missing =
                 "it was moved, and the backup does not have its history from the previous group";
-            segments.extend(read(unread.next().context(missing)?)?.0);
+            let (more_segments, ..) = read(unread.next().context(missing)?)?;
+            segments.extend(more_segments);
         };
     }
 }

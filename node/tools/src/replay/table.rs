@@ -86,10 +86,8 @@ impl Table<'_> {
     }
 
     fn any(&self, metric: impl Fn(&Metrics) -> bool) -> bool {
-        self.study
-            .scenarios
-            .iter()
-            .any(|it| metric(&it.result.metrics))
+        let mut scenarios = self.study.scenarios.iter();
+        scenarios.any(|it| metric(&it.result.metrics))
     }
 
     fn add(&mut self, label: &str, is_indented: bool, metric: impl Fn(&Metrics) -> String) {

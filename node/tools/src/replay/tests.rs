@@ -26,6 +26,10 @@ const NO_ROOM: Params = Params {
     per_minute: None,
     ..ROOM
 };
+const SMALL_NO_ROOM: Params = Params {
+    seats: 300,
+    ..NO_ROOM
+};
 
 fn try_study(source: &Source, specs: &[&str]) -> anyhow::Result<Study> {
     let specs = specs.iter().map(|text| ScenarioSpec::parse(text));
@@ -70,11 +74,8 @@ fn unchanged_model_reproduces_the_real_sale() {
         };
         let unchanged = Settings::default();
         let control = what_if::play(&inputs, &unchanged, Admission::Recorded).unwrap();
-        let hybrid = what_if::play(
-            &inputs,
-            &unchanged,
-            Admission::WhileSimilar(&control.availability),
-        );
+        let admission = Admission::WhileSimilar(&control.availability);
+        let hybrid = what_if::play(&inputs, &unchanged, admission);
         for run in [&control, &hybrid.unwrap()] {
             assert_eq!(run.result.metrics.logged(), *logged, "seed {seed}");
             assert_eq!(run.result.sold, real.result.sold, "seed {seed}");
@@ -127,14 +128,12 @@ fn prediction_is_close_to_a_real_run_with_the_same_buyers() {
             ("wait", |it| it.all.wait_median_ms.unwrap_or(0)),
         ];
         for (name, metric) in compared {
-            let [real, predicted, truth] = [
-                metrics(&predicted, 0),
-                metrics(&predicted, index),
-                metrics(&truth, 0),
-            ]
-            .map(metric);
+            let real = metric(metrics(&predicted, 0));
+            let predicted = metric(metrics(&predicted, index));
+            let truth = metric(metrics(&truth, 0));
             println!("{spec}: {name} was {real}, predicted {predicted}, actual {truth}");
-            if predicted.abs_diff(truth) > truth / 5 + 5 {
+            let tolerance = truth / 5 + 5;
+            if predicted.abs_diff(truth) > tolerance {
                 outliers.push((spec, name));
             }
         }
@@ -158,11 +157,8 @@ fn new_prices_change_only_the_revenue() {
         assert_eq!(dearer.all.money, real.all.seats_sold as i64 * 6_000);
         assert_eq!(dearer.all.seats_sold_assumed, 0);
         let summary = study.scenarios[1].summary.join(" ");
-        assert_eq!(
-            summary.contains("more (+20.0 %)"),
-            price.is_some(),
-            "{summary}"
-        );
+        let reports_increase = summary.contains("more (+20.0 %)");
+        assert_eq!(reports_increase, price.is_some(), "{summary}");
     }
 }
 
@@ -171,21 +167,18 @@ fn an_allotment_moves_seats_between_channels() {
     let by_name = format!("cap.{}=50", SHOP.to_uppercase());
     for params in [ROOM, NO_ROOM] {
         let study = study(params, &[&by_name, "floor.2=300"]);
-        // Channel 1 is the web shop, and 2 is `SHOP`. Scenario 1 caps the latter, and scenario 2 reserves most seats
-        // for it.
+        let (real, shop_capped, shop_favoured) = (0, 1, 2);
+        let (web, shop) = (1, 2);
         let sold = |index, channel| metrics(&study, index).channels[&channel].seats_sold;
-        assert!(sold(0, 2) > 60 && (30..=50).contains(&sold(1, 2)));
-        assert!(sold(0, 1) > 200 && sold(2, 1) <= 100);
+        assert!(sold(real, shop) > 60 && (30..=50).contains(&sold(shop_capped, shop)));
+        assert!(sold(real, web) > 200 && sold(shop_favoured, web) <= 100);
         // The unmet demand is known only if there was a waiting room.
-        let headline = &study.scenarios[2].summary[0];
-        assert_eq!(
-            headline.starts_with("At least"),
-            params.per_minute.is_none(),
-            "{headline}"
-        );
-        assert!(params.per_minute.is_none() || sold(1, 1) > sold(0, 1));
-        assert_eq!(metrics(&study, 0).turned_away_by_allotment, 0);
-        assert!(metrics(&study, 1).turned_away_by_allotment > 5);
+        let has_room = params.per_minute.is_some();
+        let headline = &study.scenarios[shop_favoured].summary[0];
+        assert_eq!(headline.starts_with("At least"), !has_room, "{headline}");
+        assert!(!has_room || sold(shop_capped, web) > sold(real, web));
+        assert_eq!(metrics(&study, real).turned_away_by_allotment, 0);
+        assert!(metrics(&study, shop_capped).turned_away_by_allotment > 5);
     }
 }
 
@@ -201,11 +194,7 @@ fn patient_buyers_get_released_seats_without_a_waiting_room() {
 
 #[test]
 fn digest_mismatch_is_rejected() {
-    let items = Fixture::run(Params {
-        seats: 300,
-        ..NO_ROOM
-    })
-    .items();
+    let items = Fixture::run(SMALL_NO_ROOM).items();
     let refusal = |items| source_of(items).err().expect("is refused").to_string();
     let mut shorter = items.clone();
     shorter.remove(100);
@@ -250,11 +239,7 @@ fn bad_settings_are_refused_with_their_cause() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("dollars.toml");
     std::fs::write(&file, price_file(300, 60).replace("EUR", "USD")).unwrap();
-    let source = Fixture::run(Params {
-        seats: 300,
-        ..NO_ROOM
-    })
-    .source();
+    let source = Fixture::run(SMALL_NO_ROOM).source();
     for (text, cause) in [
         ("pace=100", "waiting room"),
         ("cap.Nobody=5", "Choose from 1 (Web), 2 (Corner"),

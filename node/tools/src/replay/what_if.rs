@@ -158,12 +158,11 @@ impl Simulation<'_> {
         let mut scratch = Scratch::default();
         let mut actions = self.inputs.intent.actions.iter().peekable();
         loop {
-            // `fixed` is the next action with a recorded time, and `planned` the next that follows an admission or a
-            // hold.
-            let fixed = actions.peek().map(|(time, _)| time.at_ms);
+            // `recorded` is the next action from the log, and `planned` the next that follows an admission or a hold.
+            let recorded = actions.peek().map(|(time, _)| time.at_ms);
             let planned = self.schedule.peek().map(|time| time.at_ms);
             let (deadline, tick) = (self.sale.next_deadline_ms(), self.next_tick_ms());
-            let times = [fixed, planned, deadline, tick];
+            let times = [recorded, planned, deadline, tick];
             let Some(now_ms) = times.into_iter().flatten().min() else {
                 return Ok(());
             };
@@ -268,6 +267,7 @@ impl Simulation<'_> {
     /// is safe, because retries have been removed.
     fn apply(&mut self, mut request: Request<'_>) -> Outcome {
         self.requests += 1;
+        // As in a UUIDv7, the top 48 bits are the time.
         request.key = IdempotencyKey(u128::from(self.now_ms) << 80 | u128::from(self.requests));
         self.changes.clear();
         let outcome = self.sale.apply(self.now_ms, &request, &mut self.changes);

@@ -125,6 +125,7 @@ impl Ledger {
     pub fn end_debit(&mut self, payment: &str, clears: bool) -> Option<PaymentStatus> {
         let link = self.debits.remove(payment)?;
         if clears {
+            // A time of 0 passes the check of the page's expiry.
             return self.pay(&link, 0).ok();
         }
         self.close(payment);

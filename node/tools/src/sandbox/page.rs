@@ -68,31 +68,19 @@ pub async fn pay(request: HttpRequest, sandbox: Data<Sandbox>, form: String) -> 
         Ok(link) => link,
         Err(error) => return error,
     };
+    let fail = |status, detail: &str| notice(status, "Payment not made", detail, Some(&link));
     let paid = match form.as_str() {
         PAY => sandbox.ledger().pay(&link, now_s()),
         DEBIT => sandbox.ledger().start_debit(&link, now_s()),
         GIVE_UP => Ok(sandbox.ledger().close(&link.payment)),
         _ => {
             let detail = format!("The request body must be {PAY}, {DEBIT} or {GIVE_UP}.");
-            return notice(
-                StatusCode::BAD_REQUEST,
-                "Payment not made",
-                &detail,
-                Some(&link),
-            );
+            return fail(StatusCode::BAD_REQUEST, &detail);
         }
     };
     let status = match paid {
         Ok(status) => status,
-        Err(detail) => {
-            let detail = detail.to_string();
-            return notice(
-                StatusCode::CONFLICT,
-                "Payment not made",
-                &detail,
-                Some(&link),
-            );
-        }
+        Err(detail) => return fail(StatusCode::CONFLICT, &detail.to_string()),
     };
     let delivery: Delivery = sandbox.ledger().next_delivery();
     sandbox.webhooks.notify(&status, delivery);
@@ -150,11 +138,8 @@ fn notice(
     } else {
         String::new()
     };
-    page(
-        status,
-        title,
-        &format!("<p>{}</p>{anchor}", escape(message)),
-    )
+    let body = format!("<p>{}</p>{anchor}", escape(message));
+    page(status, title, &body)
 }
 
 fn page(status: StatusCode, title: &str, body: &str) -> HttpResponse {

@@ -113,10 +113,12 @@ impl Webhooks {
     /// Tries an idle connection, and then a new one to each node. Returns whether a node accepted the webhook.
     async fn try_each_node(&self, id: &str, body: &str) -> bool {
         let _permit = self.permits.acquire().await;
-        let (first, mut open) = self.idle().pop().unzip();
+        let (idle_target, mut idle_connection) = self.idle().pop().unzip();
         for step in 0..=self.targets.len() {
-            let at = (first.unwrap_or(1) + step) % self.targets.len();
-            if let Ok(Some(())) = timeout(TIMEOUT, self.send(at, open.take(), id, body)).await {
+            let at = (idle_target.unwrap_or(1) + step) % self.targets.len();
+            if let Ok(Some(())) =
+                timeout(TIMEOUT, self.send(at, idle_connection.take(), id, body)).await
+            {
                 return true;
             }
         }

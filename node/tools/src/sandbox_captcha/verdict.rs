@@ -43,8 +43,9 @@ impl Verdict {
         if is_hcaptcha && form.sitekey != site.site_key {
             return failure(StatusCode::OK, "sitekey-secret-mismatch");
         }
-        let word = form.response.split('.').next().unwrap_or_default();
-        let body = match success(service, site, word) {
+        // Tests choose the response through the token, whose text before the first dot names a scenario.
+        let scenario = form.response.split('.').next().unwrap_or_default();
+        let body = match success(service, site, scenario) {
             Ok(body) => body,
             Err(other) => return other,
         };
@@ -59,8 +60,8 @@ impl Verdict {
     }
 }
 
-/// Returns the success response that a token's first word selects. `Err` is any other response, and spends no token.
-fn success(service: Service, site: &Site, word: &str) -> Result<Value, Verdict> {
+/// Returns a scenario's success response. `Err` is any other response, and spends no token.
+fn success(service: Service, site: &Site, scenario: &str) -> Result<Value, Verdict> {
     let mut body = json!({ "success": true, "hostname": site.hostname });
     match service {
         Service::Turnstile => {
@@ -69,10 +70,10 @@ fn success(service: Service, site: &Site, word: &str) -> Result<Value, Verdict> 
         Service::RecaptchaV3 => (body["action"], body["score"]) = (json!(site.action), json!(0.9)),
         Service::Hcaptcha | Service::RecaptchaV2 => {}
     }
-    let percent = word
+    let percent = scenario
         .strip_prefix("score-")
         .and_then(|percent| percent.parse::<u8>().ok());
-    match (word, percent) {
+    match (scenario, percent) {
         (_, Some(percent @ ..=100)) => body["score"] = json!(f64::from(percent) / 100.0),
         ("good", _) => {}
         ("app", _) => {

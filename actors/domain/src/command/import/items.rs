@@ -1,9 +1,9 @@
 //! Stages, commits and undoes the items of an import.
 //!
-//! An order's *case* is its after-sale record. An *envelope* is an encrypted record of personal data in the sale's
-//! vault. The flag that accompanies the partner ID says whether staff entered the data. *Staging* validates a row and
-//! takes its seats, so that the commit cannot be refused later. An order's seats are taken by a *pinned* hold, which
-//! never expires.
+//! *Staging* validates a row and takes its seats, so that the commit cannot be refused later. An order's seats are
+//! taken by a *pinned* hold, which never expires.
+//!
+//! An order's *case* is its after-sale record. An *envelope* is an encrypted record of personal data.
 
 use crate::after_sale::{OutboxTopic, ROWS_MAX, TicketIndexKey};
 use crate::bounds::PINNED_MS;
@@ -26,11 +26,11 @@ use crate::vault::Origin;
 impl Sale {
     /// Returns the ticket that was imported with this barcode, even if it is no longer valid.
     pub fn imported_ticket(&self, barcode_key: u64) -> Option<TicketNumber> {
-        self.tickets_indexed_under(
+        let (key, from) = (
             TicketIndexKey::Barcode(barcode_key),
             TicketNumber::default(),
-        )
-        .next()
+        );
+        self.tickets_indexed_under(key, from).next()
     }
 
     pub fn is_seat_available(&self, seat: SeatRef) -> bool {
@@ -187,11 +187,12 @@ impl Sale {
                 holder,
             } => {
                 let record = self.orders.get(*order).ok_or(Rejection::UnknownOrder)?;
-                let partner = record.partner;
-                self.describe_ticket((partner, false), (*order, *place), Some(holder), None)?;
+                let (partner, by_staff) = (record.partner, false);
+                self.describe_ticket((partner, by_staff), (*order, *place), Some(holder), None)?;
             }
             Item::Voucher { key, amount } => {
-                // The organiser has the money already, and earns it back when the voucher is spent.
+                // The organiser was paid for the voucher in the old system, so debit its account now. Spending the
+                // voucher credits it again.
                 self.credit_voucher(*key, *amount);
                 self.draft(Account::Organiser, *amount);
                 self.post(Cause::Transfer, OrderId(0));
@@ -246,14 +247,16 @@ impl Sale {
             };
             self.put_season(id, season);
         }
+        // Only an order that the import marks as announced triggers notifications, here and in `set_contact`.
         if order.is_announced {
             self.notify(id, OutboxTopic::Placed);
         }
         if let Some(contact) = &order.contact
             && self.vault.check_new(contact).is_ok()
         {
-            let origin = Origin::Order { order: id };
-            let envelope = self.store_envelope((partner, false), origin, contact, None, Vec::new());
+            let (origin, by_staff) = (Origin::Order { order: id }, false);
+            let envelope =
+                self.store_envelope((partner, by_staff), origin, contact, None, Vec::new());
             if order.is_announced {
                 self.set_contact(id, envelope);
             } else {

@@ -63,8 +63,8 @@ pub(super) enum Target {
 }
 
 impl Sale {
-    /// Evaluates the policy's deadlines at `at_ms`. Only a quote passes a time after log time, which then counts as
-    /// now.
+    /// Validates a deal, with the policy's deadlines evaluated at `at_ms`. Only a quote passes a time later than the
+    /// sale's clock, and that time is then treated as the present.
     pub(super) fn check_deal(
         &self,
         deal: &Deal,
@@ -79,7 +79,7 @@ impl Sale {
             return Err(Rejection::HoldIdInUse);
         }
         let total = self.orders.owed_for(owner.id).map_or(0, |it| it.amount);
-        // Moves and resales have no hold, so an error here is raised only by the deals that need one.
+        // Moves and resales have no hold, so any error stays in `held` until a deal needs the hold.
         let held = self.seating.check_hold(owner.id, owner.partner);
         let now_ms = at_ms.max(self.now_ms);
         let held = held.and_then(|held| self.check_checkout_at(held.hold(), now_ms).map(|()| held));
@@ -90,15 +90,8 @@ impl Sale {
             Deal::Move { old, places, seats } => {
                 let mut old = self.check_old_tickets(*old, places, owner.partner, at_ms)?;
                 sort_as_requested(&mut old.tickets, places);
-                let house_seats = SeatRuns::default();
-                return self.check_move(
-                    old,
-                    seats,
-                    owner,
-                    SaleAction::Purchase,
-                    &house_seats,
-                    at_ms,
-                );
+                let (mode, house_seats) = (SaleAction::Purchase, SeatRuns::default());
+                return self.check_move(old, seats, owner, mode, &house_seats, at_ms);
             }
             Deal::Season { parts } => {
                 let first_event_id = parts.first().map_or(0, |(event, _)| event.0);
@@ -117,7 +110,8 @@ impl Sale {
                 let old = self.check_old_tickets(*old, places, owner.partner, at_ms)?;
                 let hold = held.as_ref().map_err(|error| *error)?.hold();
                 let places = &hold.seats;
-                // A failed buying group is refunded in full, which would bypass the refund tiers.
+                // Refuse a group-purchase price: a failed group is refunded in full, which would bypass the refund
+                // tiers.
                 let quoted = self
                     .price_of_hold(owner.id)
                     .map(|priced| Price::clone(&priced.price));
@@ -125,14 +119,11 @@ impl Sale {
                     return Err(Rejection::GroupOpen);
                 }
                 // Taking fewer tickets than were handed in would be a return that bypasses the refund tiers.
-                let before = self
-                    .seating
-                    .limit_usage(&self.places_of_tickets(&old.tickets));
+                let vacated = self.places_of_tickets(&old.tickets);
+                let before = self.seating.limit_usage(&vacated);
                 let counts = (old.tickets.len() as u32, self.seating.tickets_in(places));
-                for (given, taken) in [
-                    counts,
-                    (before.tickets, self.seating.limit_usage(places).tickets),
-                ] {
+                let after = self.seating.limit_usage(places);
+                for (given, taken) in [counts, (before.tickets, after.tickets)] {
                     if taken < given {
                         return Err(Rejection::ExchangeUneven { given, taken });
                     }
@@ -178,6 +169,7 @@ impl Sale {
         self.check_relatives(old)?;
         let funds = self.funds(old);
         check_len(funds.len(), FUNDS_MAX)?;
+        // An order's `heirs` are the exchanges that its payment has funded.
         for case in funding_orders(&funds).filter_map(|order| self.case(order)) {
             check_len(case.heirs.len(), HEIRS_MAX)?;
         }
@@ -185,8 +177,8 @@ impl Sale {
     }
 
     /// Validates a move to other seats. The number of tickets stays the same, so no pass or buyer limit is checked, and
-    /// only additional places count against the channel's quota. A counter sells in checkout mode, and may name house
-    /// seats.
+    /// only additional places count against the channel's quota. The box office passes `SaleAction::Checkout`, and may
+    /// name `house_seats`, which are blocked for the public.
     pub(super) fn check_move(
         &self,
         mut old: Removal,
@@ -211,10 +203,9 @@ impl Sale {
             vacated.as_slice(),
             SaleContext { channel, now_ms },
         )?;
-        let (before, after) = (
-            self.seating.limit_usage(&vacated),
-            self.seating.limit_usage(&places),
-        );
+        // The ticket counts must match, and any additional places must fit into the quota.
+        let before = self.seating.limit_usage(&vacated);
+        let after = self.seating.limit_usage(&places);
         let counts = (old.tickets.len() as u32, self.seating.tickets_in(&places));
         for (given, taken) in [counts, (before.tickets, after.tickets)] {
             if taken != given {
@@ -229,9 +220,8 @@ impl Sale {
         // Only the places that are neither vacated by this move nor house seats need to be available.
         let mut needed = self.extra_places(&places, &vacated);
         if house_seats.seats() > 0 {
-            needed = self
-                .seating
-                .runs_of(self.partition_places(&needed, house_seats).1.into_iter());
+            let (_, ordinary) = self.partition_places(&needed, house_seats);
+            needed = self.seating.runs_of(ordinary.into_iter());
         }
         let exact = self.exact_seats(&needed);
         self.seating.check_available(&exact.to_request(&owner))?;
@@ -240,10 +230,8 @@ impl Sale {
         let mut pairs: Vec<_> = requested.into_iter().zip(old.tickets).collect();
         pairs.sort_by_key(|(place, _)| *place);
         old.tickets = pairs.into_iter().map(|(_, ticket)| ticket).collect();
-        let kinds = old
-            .tickets
-            .iter()
-            .map(|ticket| self.ticket_class(ticket).kind);
+        // Price the new places with the old tickets' types.
+        let kinds = old.tickets.iter().map(|it| self.ticket_class(it).kind);
         let price = self.list_price(&places, kinds, channel)?;
         let price = price.map(|price| Price {
             at_ms: now_ms,

@@ -1,8 +1,7 @@
 //! Validates the exchanges that staff make at a counter, without changing the sale.
 //!
 //! A `Removal` is a validated plan to take tickets out of an order, with their refund. *House seats* are blocked for
-//! the venue's own use. `fate` is the event's status: as planned, postponed or cancelled. `priced.by` is the price list
-//! that priced an order. `is_overridden` means that a manager waives the policy's deadline and fee.
+//! the venue's own use. `is_overridden` means that a manager waives the policy's deadline and fee.
 
 use super::check::{CheckedDeal, Redemption, sort_as_requested};
 use crate::after_sale::EventStatus;
@@ -34,7 +33,7 @@ impl Sale {
         self.check_old_tickets(order, places, partner, now_ms)
     }
 
-    /// Returns the deal, its quote, and the house seats that it takes.
+    /// Validates an exchange within this event. Returns the deal, its quote, and the house seats that it takes.
     pub(in crate::command) fn check_counter_move(
         &self,
         cmd: &CounterExchange,
@@ -43,17 +42,18 @@ impl Sale {
         let mut old =
             self.check_counter_tickets(cmd.order, &cmd.places, cmd.is_overridden, now_ms)?;
         sort_as_requested(&mut old.tickets, &cmd.places);
-        let owner = self.transient_hold(
+        // The new seats are checked as if the old order's buyer held them.
+        let new_hold = self.transient_hold(
             HoldId(cmd.new_order.0),
             old.order.buyer,
             old.order.partner,
             old.order.channel,
         );
-        if self.seating.hold(owner.id).is_some() {
+        if self.seating.hold(new_hold.id).is_some() {
             return Err(Rejection::HoldIdInUse);
         }
-        self.orders.check_no_open_payment(owner.id)?;
-        let places = self.check_exact_seats(&owner, &cmd.seats)?;
+        self.orders.check_no_open_payment(new_hold.id)?;
+        let places = self.check_exact_seats(&new_hold, &cmd.seats)?;
         let house_seats = self
             .places_of(&places)
             .filter(|seat| cmd.takes_house_seats && self.seating.is_house_seat(*seat));
@@ -61,11 +61,12 @@ impl Sale {
         let mut checked = self.check_move(
             old,
             &cmd.seats,
-            owner,
+            new_hold,
             SaleAction::Checkout,
             &house_seats,
             now_ms,
         )?;
+        // Split the new total (credit plus amount due) again, by the counter's rules.
         let mut quote = CounterQuote::default();
         if let Redemption::Tickets { old, credit, .. } = &mut checked.trade {
             quote = self.counter_quote(old, credit.saturating_add(checked.due));
@@ -84,10 +85,8 @@ impl Sale {
     ) -> Result<Removal, Rejection> {
         let mut old = self.check_counter_tickets(order, places, is_overridden, now_ms)?;
         // The new tickets go to the buyer, so tickets that were given away cannot be traded in.
-        let mut records = old
-            .tickets
-            .iter()
-            .filter_map(|it| self.ticket_record(it.number));
+        let numbers = old.tickets.iter().map(|ticket| ticket.number);
+        let mut records = numbers.filter_map(|number| self.ticket_record(number));
         if records.any(|record| record.is_given) {
             return Err(Rejection::TicketGivenAway);
         }
@@ -100,20 +99,17 @@ impl Sale {
     /// price.
     pub(super) fn keep_complimentary(&self, old: &Removal, new: &Price) -> Option<Price> {
         let priced = self.listed_price_of_order(old.order.id)?;
+        let old_list = &priced.by.list;
         let has_price = old.tickets.iter().any(|ticket| {
-            let listed = ticket
-                .kind
-                .and_then(|kind| priced.by.list.list_price(self.category(ticket.place), kind));
+            let list_price = |kind| old_list.list_price(self.category(ticket.place), kind);
+            let listed = ticket.kind.and_then(list_price);
             listed.is_some_and(|listed| listed > 0)
         });
         // A ticket that discounts (`off`) made free is not complimentary.
         let is_free = priced.price.total == 0 && priced.price.off.is_empty();
         let prices = self.price_list_of(new.version);
         let list = &prices.filter(|_| has_price && is_free)?.list;
-        let tickets = new
-            .tickets
-            .iter()
-            .map(|paid| PricedTicket::new(paid.kind, 0));
+        let tickets = new.tickets.iter().map(|it| PricedTicket::new(it.kind, 0));
         Some(list.price_without_fees(new.version, new.at_ms, tickets.collect()))
     }
 }

@@ -1,11 +1,11 @@
 //! Prices an exchange. From log level 3 on, the new tickets keep the old ones' discounts, so an equivalent seat costs
 //! only the exchange fee.
 //!
-//! A `Removal` is a validated plan to take tickets out of an order, with their refund. `Price::off` lists the
-//! discounts, by rule and ticket. `Price::origin` links the orders that share one purchase's discounts, and is 0 in all
-//! others. A *premium* is the amount paid above face value for a resold ticket. A removal's `worth` is the money that
-//! still pays for those tickets. *Goodwill* is money that was refunded while the tickets stayed valid. A `PriceWithSections` is a
-//! price with each ticket's section.
+//! - A `Removal` is a validated plan to take tickets out of an order. Its `worth` is the money that still pays for
+//!   them.
+//! - `Price::off` lists the discounts. `Price::origin` links orders that share one purchase's discounts, or is 0.
+//! - *Goodwill* is money that was refunded while the tickets stayed valid.
+//! - A *premium* is the amount paid above face value for a resold ticket.
 
 use super::check::{CheckedDeal, Redemption, Target};
 use crate::after_sale::{Fund, OutboxTopic, Premium};
@@ -75,8 +75,10 @@ impl Sale {
     }
 
     fn sections_in(&self, places: &SeatRuns) -> Vec<u16> {
-        let heads = self.seating.primary_places(places);
-        self.places_of(&heads).map(|place| place.section).collect()
+        let primary = self.seating.primary_places(places);
+        self.places_of(&primary)
+            .map(|place| place.section)
+            .collect()
     }
 
     /// Applies the price rules that depend only on the place to the list price of explicitly chosen seats.
@@ -117,6 +119,7 @@ impl Sale {
             (Some(price), prior) if self.has(Feature::ExchangesKeepTerms) => {
                 (price, prior.unwrap_or_default())
             }
+            // Without a price list, or before this feature, the new tickets simply cost their separate price.
             (price, _) => {
                 let payable = price.as_ref().map_or(0, |price| price.total);
                 return Ok(Exchange {
@@ -134,19 +137,14 @@ impl Sale {
         // Option 1 (`carried`): the new tickets inherit the old discounts, and the order's other tickets keep their
         // prices.
         let indexes = Vec::from_iter(old.tickets.iter().map(|ticket| ticket.number.place));
-        let mut intact = if old.is_overridden {
+        let mut unrepriced = if old.is_overridden {
             self.check_overridden(old.order.id, &indexes)?
         } else {
-            self.check_exchange(
-                old.order.id,
-                &indexes,
-                old.order.partner,
-                at_ms,
-                Repricing::Keep,
-            )?
+            let (order, partner) = (old.order.id, old.order.partner);
+            self.check_exchange(order, &indexes, partner, at_ms, Repricing::Keep)?
         };
-        intact.tickets.clone_from(&old.tickets);
-        let carried = self.carry_discounts(intact, &prior, &fresh, channel);
+        unrepriced.tickets.clone_from(&old.tickets);
+        let carried = self.carry_discounts(unrepriced, &prior, &fresh, channel);
         // Option 2 (`fresh`): the new tickets are priced as a separate purchase.
         if let Some(prices) = self.price_list_of(fresh.price.version) {
             prices
@@ -154,6 +152,7 @@ impl Sale {
                 .inherit_marks(&prior.price, &mut fresh.price, channel);
         }
         let fresh = self.with_goodwill(old, &prior.price, fresh.price);
+        // Choose between the options. With no discounts to share, option 1 must be strictly cheaper.
         let discount = |price: &Price| sum(price.off.iter().map(|it| it.amount));
         let is_better = |carried: &Exchange| {
             if prior.price.origin == 0 {
@@ -167,6 +166,7 @@ impl Sale {
                 || carried.cost() <= fresh.cost()
         };
         let mut best = carried.filter(is_better).unwrap_or(fresh);
+        // Any credit that the new tickets leave unused is refunded only as far as a return would be.
         if let Some(price) = &best.price
             && let Some(prices) = self.price_list_of(price.version)
         {
@@ -180,9 +180,9 @@ impl Sale {
     /// Deducts the old tickets' share of goodwill refunds from the cost of the new ones.
     fn with_goodwill(&self, old: Removal, prior: &Price, price: Price) -> Exchange {
         let order = old.order.id;
-        let (all, funds) = (self.goodwill(order), Fund::total(&self.funds(order)));
+        let (total, funds) = (self.goodwill(order), Fund::total(&self.funds(order)));
         // The share is proportional to the old tickets' part of the funds, and at most what they lack of their price.
-        let share = all.saturating_sub(prorate(all, funds.saturating_sub(old.worth), funds));
+        let share = total.saturating_sub(prorate(total, funds.saturating_sub(old.worth), funds));
         let share = share.min(prior.total.saturating_sub(old.worth)).max(0);
         let goodwill = self.round_down_to_step(order, share).min(price.total);
         Exchange {
@@ -211,7 +211,8 @@ impl Sale {
             let mut after = self.remaining_tickets(&old);
             after.join(&price, &new.sections);
             check_len(after.sections.len(), TICKETS_MAX).ok()?;
-            // Tickets of another type or section may break up a bundle or a group.
+            // Tickets of another type or section may break up a bundle or a group. Take the discount that is lost from
+            // the new price where possible, and withhold the rest from the old tickets' credit.
             let mut lost = self
                 .unearned_discounts(order, after)
                 .minus(self.unearned_now(order));

@@ -75,9 +75,8 @@ impl Sale {
     fn leaving_sections(&self, old: &Removal) -> Vec<Option<u16>> {
         let all = self.tickets(old.order.id).unwrap_or_default().into_iter();
         all.map(|ticket| {
-            old.prices
-                .get(&ticket.number.place)
-                .map(|_| ticket.place.section)
+            let is_returned = old.prices.contains_key(&ticket.number.place);
+            is_returned.then_some(ticket.place.section)
         })
         .collect()
     }
@@ -115,20 +114,21 @@ impl Sale {
         price: Option<&Price>,
         at_ms: u64,
     ) -> Vec<(u16, u64)> {
-        let mut before = Vec::from_iter(old.tickets.iter().map(|ticket| {
+        let mut old_tickets = Vec::from_iter(old.tickets.iter().map(|ticket| {
             let price = old.prices.get(&ticket.number.place).copied().unwrap_or(0);
             (price, self.ticket_starts_ms(ticket), self.notice_ms(ticket))
         }));
-        let mut after = Vec::from_iter((0..=u16::MAX).zip(sections).map(|(index, section)| {
-            let paid = price.and_then(|price| price.tickets.get(usize::from(index)));
-            let price = paid.map_or(0, |paid| paid.price);
-            (price, self.section_starts_ms(*section), index)
-        }));
+        let mut new_tickets =
+            Vec::from_iter((0..=u16::MAX).zip(sections).map(|(index, section)| {
+                let paid = price.and_then(|price| price.tickets.get(usize::from(index)));
+                let price = paid.map_or(0, |paid| paid.price);
+                (price, self.section_starts_ms(*section), index)
+            }));
         // Pair the tickets from the most expensive down. Additional new tickets are paired with a free placeholder.
-        before.sort_by_key(|(price, starts_ms, _)| (Reverse(*price), *starts_ms));
-        after.sort_by_key(|(price, starts_ms, _)| (Reverse(*price), *starts_ms));
-        before.resize(after.len(), (0, u64::MAX, None));
-        let pairs = before.into_iter().zip(after);
+        old_tickets.sort_by_key(|(price, starts_ms, _)| (Reverse(*price), *starts_ms));
+        new_tickets.sort_by_key(|(price, starts_ms, _)| (Reverse(*price), *starts_ms));
+        old_tickets.resize(new_tickets.len(), (0, u64::MAX, None));
+        let pairs = old_tickets.into_iter().zip(new_tickets);
         let cheaper = pairs.clone().filter(|((old, ..), (new, ..))| new < old);
         let earliest_ms = cheaper.clone().map(|((_, start, _), _)| start).min();
         let shortest_ms = cheaper.filter_map(|((.., notice_ms), _)| notice_ms).min();
@@ -149,7 +149,8 @@ impl Sale {
         notices
     }
 
-    /// Replaces the indices of notices by places, which tickets have only once their order exists.
+    /// Replaces each notice's index by its ticket's number within the order (`place`), which only an existing order
+    /// has.
     pub(super) fn resolve_notice_places(&self, order: OrderId, lineage: &mut Lineage) {
         let tickets = self.tickets(order).unwrap_or_default();
         for (at, _) in &mut lineage.notices_ms {

@@ -33,8 +33,8 @@ impl Service {
         }
     }
 
-    /// Returns a canonical encoding that is the same for every retry, or `None` if the command's own bytes are. Retries
-    /// can differ, because each one is encrypted with a new key and names the clerk's current cash session.
+    /// Returns an encoding that is the same for every retry, or `None` if the command needs no normalizing. Retries can
+    /// differ, because each is encrypted with a new key, and its `Tender` names the clerk's current cash session.
     pub fn canonical_bytes(&self) -> Option<Vec<u8>> {
         use CommandKind::*;
         let has_tender = matches!(
@@ -67,6 +67,7 @@ impl Service {
             Service::SendTicket {
                 holder, recipient, ..
             } => holder.iter_mut().chain([recipient]).collect(),
+            // A cleared tender must be encoded even without an envelope. Other commands without one are unchanged.
             other if has_tender => Vec::from_iter(other.envelope_mut()),
             other => vec![other.envelope_mut()?],
         };

@@ -151,12 +151,12 @@ impl Payment {
         }
     }
 
-    /// Checks that only a payment that may be slow has a wait, and that a bank transfer has one and is open only while
-    /// it is awaited.
     pub(super) fn has_valid_details(&self) -> bool {
         let is_left_open = self.is_open && self.stage != Stage::Awaiting;
-        (self.allows_slow() || !self.was_processing())
-            && (self.transfer().is_none() || self.was_processing() && !is_left_open)
+        // Only a payment that may be slow can have started a wait.
+        let is_wait_valid = self.allows_slow() || !self.was_processing();
+        // A bank transfer always has a wait, and is open only while it is awaited.
+        is_wait_valid && (self.transfer().is_none() || self.was_processing() && !is_left_open)
     }
 }
 

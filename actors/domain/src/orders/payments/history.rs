@@ -84,7 +84,7 @@ impl Charge {
         all.filter(|refund| !self.is_replaced(refund))
     }
 
-    /// Returns whether `parts` lists all refunds, even if the whole charge is refunded.
+    /// Returns whether `parts` lists even a full refund. It does once a dispute is lost or a refund is withdrawn.
     fn is_itemised(&self) -> bool {
         self.is_lost() || !self.outside_refunds().withdrawn.is_empty()
     }
@@ -209,6 +209,7 @@ impl Payments {
             else {
                 return;
             };
+            // Deduct any advance. If the whole charge is then due, its disposition records that instead of `parts`.
             let amount = charge.offset(amount);
             if is_over && amount == charge.money.amount && charge.partial_refunds().is_empty() {
                 payment.stage = Stage::Over;
@@ -297,10 +298,8 @@ impl Payments {
             return Ok(is_new);
         }
         // Find the partial or full refund with this number. Ignore stale numbers and repeated confirmations.
-        let part = charge
-            .partial_refunds()
-            .iter()
-            .find(|part| part.number == number);
+        let parts = charge.partial_refunds();
+        let part = parts.iter().find(|part| part.number == number);
         let was_done = match (charge.lot, part) {
             (_, Some(part)) if charge.is_replaced(part) && !is_done => return Ok(false),
             (_, Some(part)) => part.is_done,
@@ -316,10 +315,7 @@ impl Payments {
         }
         // Mark the refund as done, or owe it again under the next number.
         self.update_charge(order, index, |charge| {
-            let mut parts = charge
-                .later
-                .iter_mut()
-                .flat_map(|history| &mut history.parts);
+            let mut parts = charge.later.iter_mut().flat_map(|it| &mut it.parts);
             match parts.find(|part| part.number == number) {
                 Some(part) if is_done => part.is_done = true,
                 Some(part) => {
@@ -364,6 +360,7 @@ impl Payments {
             if dispute.stage == DisputeStage::Lost {
                 // Replace the pending refunds with one for what the buyer is entitled to beyond the disputed amount.
                 charge.later.get_or_insert_default().parts = parts;
+                // Skip the number that a full refund would have used, so that it is replaced too.
                 charge.failed = charge.failed.saturating_add(1);
                 let claim = if charge.lot == ChargeDisposition::Unmatched {
                     charge.money.amount

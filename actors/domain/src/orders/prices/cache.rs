@@ -102,7 +102,8 @@ impl Prices {
             .map(|rule| self.normalized_stock(current, *rule, query))
             .collect();
         let price = self.calculate(query)?;
-        // Reuse the allocation of the batch's first hold. With a separate copy, `reserve` would search for every hold.
+        // Share the `Arc` of an equal recent price, such as that of the batch's first hold, which bypassed this cache.
+        // With a separate copy, `reserve` would have to search for the shared one on every hold.
         let shared = self.recent.find(|shared| **shared == price).cloned();
         let price = shared.unwrap_or_else(|| Arc::new(price));
         self.cache.entries.add(Entry {
@@ -119,8 +120,8 @@ impl Prices {
         Ok(price)
     }
 
-    /// Returns a rule's stock without the sales that cannot affect an order of this size, so that successive orders
-    /// compare equal.
+    /// Returns a rule's stock with `sold` clamped, so that successive orders get the same cache key. The exact count
+    /// matters only when an order of this size would cross the end of the early-bird tier.
     #[inline]
     fn normalized_stock(
         &self,

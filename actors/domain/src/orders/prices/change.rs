@@ -27,6 +27,7 @@ impl Prices {
             now_ms: at_ms,
             ..query.basket(&stock)
         };
+        // `locked` is the price under the hold's original list and time, and `now` is what a new hold would cost.
         let locked = list.price_with_codes(&self.codes, &basket, &mut Scratch::default(), |_| {});
         let current = &self.list(self.version()).ok_or(Rejection::NoPrices)?.list;
         let count =

@@ -2,7 +2,7 @@
 //!
 //! `Price::off` lists the discounts, by rule and ticket. `Price::origin` links the orders that share one purchase's
 //! discounts, and is 0 in all others. A rule *reopens* if the discounts of returned tickets become available to other
-//! buyers.
+//! buyers. `Prices::count` subtracts (`false`) or adds (`true`) a price's discounts in the usage totals.
 
 use std::sync::Arc;
 
@@ -75,31 +75,35 @@ impl Prices {
         }
     }
 
-    /// Gives an order the origin of `heir`, the price of the new order that takes over its `leaving` tickets. Discounts
-    /// that move there and do not reopen are removed now, or they would be counted twice.
+    /// Links an order to the new order that takes over some of its tickets, by copying the origin of `new_price`.
+    /// `leaving` has the section of each ticket that moves, and `None` for the others. Discounts that move along and do
+    /// not reopen are removed from the old order now, or they would be counted twice.
     pub(crate) fn share(
         &mut self,
         sold: SoldNumber,
         leaving: &[Option<u16>],
-        heir: &Price,
+        new_price: &Price,
         buyer: Buyer,
     ) {
-        let Some((before, stored)) = self.order_price(sold).cloned().zip(self.list(heir.version))
+        let Some((before, stored)) = self
+            .order_price(sold)
+            .cloned()
+            .zip(self.list(new_price.version))
         else {
             return;
         };
         let mut after = Price {
-            origin: heir.origin,
+            origin: new_price.origin,
             ..Price::clone(&before)
         };
-        // Keep a discount if its ticket is not leaving, its rule reopens, or the new order does not inherit it.
         after.off.retain(|off| {
             let section = leaving.get(usize::from(off.ticket));
             let limits = stored.list.limits.get(usize::from(off.rule));
-            let inherited = heir.off.binary_search_by_key(&off.rule, |off| off.rule);
-            section.is_none_or(Option::is_none)
-                || limits.is_none_or(|limits| limits.reopens)
-                || inherited.is_err()
+            let inherited = new_price
+                .off
+                .binary_search_by_key(&off.rule, |off| off.rule);
+            let ticket_stays = section.is_none_or(Option::is_none);
+            ticket_stays || limits.is_none_or(|limits| limits.reopens) || inherited.is_err()
         });
         self.count(&before, Some(buyer), false);
         self.count(&after, Some(buyer), true);

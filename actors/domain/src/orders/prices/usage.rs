@@ -89,7 +89,7 @@ impl RuleUsage {
         is_new && self.orders > 0
     }
 
-    /// Returns whether a buyer has used the rule `max` times. Anonymous buyers cannot be counted, so they always have.
+    /// Returns whether a buyer has used the rule `max` times. Anonymous buyers cannot be counted, so they get `true`.
     fn is_used_up_by(&self, buyer: Option<Buyer>, max: u32) -> bool {
         let person = buyer.and_then(Buyer::person);
         person.is_none_or(|person| {
@@ -121,7 +121,7 @@ impl RuleUsage {
         buyer: Option<Buyer>,
         is_added: bool,
     ) {
-        let orders = self.orders;
+        let orders_before = self.orders;
         if is_added {
             self.reserve(discounts, None);
         } else {
@@ -130,8 +130,9 @@ impl RuleUsage {
         let person = buyer
             .and_then(Buyer::person)
             .filter(|_| self.by_buyer.is_some());
+        // Only an origin's first or last order changes the number of uses. For any other, undo that change.
         if !self.shared.count(origin, person, is_added) {
-            self.orders = orders;
+            self.orders = orders_before;
         }
     }
 
@@ -180,6 +181,7 @@ impl Prices {
         stock: &mut Vec<RuleStock>,
     ) {
         stock.clear();
+        // Versions count from 1. `held` is sorted by rule, so each rule takes its discounts off the front.
         let at = (version as usize).wrapping_sub(1);
         let Some(version) = self.versions.get(at) else {
             return;

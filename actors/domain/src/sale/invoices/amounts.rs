@@ -25,10 +25,11 @@ impl Sale {
         // The premium goes to the ticket's previous owner, and the ledger has no tax for it.
         let gross = money.premium.map_or(0, |premium| premium.fund.amount);
         amounts.push(InvoiceItem::ResalePremium, 0, TaxSubtotal { gross, tax: 0 });
+        // Summing a single term merges its lines for the same item and rate.
         InvoiceAmounts::sum([(1, &amounts)])
     }
 
-    /// Returns the tickets and fees that an order has now.
+    /// Returns the tickets and fees that an order has now. An order without a price lists its tickets at zero.
     pub(crate) fn funded_amounts(&self, order: OrderId) -> InvoiceAmounts {
         let mut amounts = self
             .itemise(order, Fund::total(&self.funds(order)))
@@ -51,28 +52,22 @@ impl Sale {
         let priced = self.listed_price_of_order(order)?;
         let channel = self.seating.sold(self.orders.get(order)?.sold)?.channel;
         let (list, mut listed) = (&priced.by.list, (*priced.price).clone());
+        // Forget which rules gave the discounts, so that those funded by the platform add no tax.
         listed.off.clear();
         let taxes = taxes_in(&self.net_shares(order, &listed, funds, &[])?.posted());
         let price = list.reduced_to(&listed, funds, channel);
 
         // Build one line for each ticket and each fee.
         let tickets = self.tickets(order).unwrap_or_default();
-        let items = tickets
-            .iter()
-            .map(item_of)
-            .chain(core::iter::repeat(InvoiceItem::Unitemised));
-        let mut lines = Vec::from_iter(
-            items
-                .zip(list.prices_with_tax_rates(&price))
-                .map(|(item, taxed)| line(item, taxed)),
-        );
+        let unitemised = core::iter::repeat(InvoiceItem::Unitemised);
+        let items = tickets.iter().map(item_of).chain(unitemised);
+        let priced_items = items.zip(list.prices_with_tax_rates(&price));
+        let mut lines = Vec::from_iter(priced_items.map(|(item, taxed)| line(item, taxed)));
         if !list.waives_fees(&price, channel) {
             for charge in list.fee_lines(&price.tickets, channel) {
                 let index = list.fees.iter().position(|fee| fee == charge.fee)? as u16;
-                lines.push(line(
-                    InvoiceItem::Fee { index },
-                    (charge.amount, charge.fee.tax_ppm),
-                ));
+                let taxed = (charge.amount, charge.fee.tax_ppm);
+                lines.push(line(InvoiceItem::Fee { index }, taxed));
             }
         }
         // Divide the funds among the tax rates, and then among each rate's lines, so that the total is exact.
@@ -123,10 +118,8 @@ impl Sale {
             });
             lines.map(|line| {
                 let added_ppm = if before.is_net { line.rate_ppm } else { 0 };
-                (
-                    line.rate_ppm,
-                    prorate(line.amount, with_tax(added_ppm), with_tax(0)),
-                )
+                let gross = prorate(line.amount, with_tax(added_ppm), with_tax(0));
+                (line.rate_ppm, gross)
             })
         };
         [
@@ -145,7 +138,8 @@ impl OrderMoney {
         weights.retain(|_, weight| *weight != 0);
         let taxes = taxes_in(&self.posted_for_kept);
         if weights.is_empty() {
-            // Log level 2 recorded only the tax. A remainder that is too large to be a rounding error was untaxed.
+            // Log level 2 recorded only the tax, so derive each rate's gross amount from it. A remainder was untaxed if
+            // a rounding error of two minor units of tax per rate cannot explain it.
             let gross = |rate: u32, tax: i64| prorate(tax, with_tax(rate), rate.into());
             weights.extend(taxes.iter().map(|(rate, tax)| (*rate, gross(*rate, *tax))));
             let untaxed = retained.wrapping_sub(sum(weights.values().copied()));
@@ -153,12 +147,10 @@ impl OrderMoney {
                 weights.insert(0, untaxed);
             }
         }
-        let without_amount = taxes.into_keys().map(|rate| (rate, 0));
-        Vec::from_iter(sum_by_rate(
-            apportion(retained, weights)
-                .into_iter()
-                .chain(without_amount),
-        ))
+        // Every rate that has tax is listed, even if none of the money falls to it.
+        let mut parts = apportion(retained, weights);
+        parts.extend(taxes.into_keys().map(|rate| (rate, 0)));
+        Vec::from_iter(sum_by_rate(parts.into_iter()))
     }
 }
 

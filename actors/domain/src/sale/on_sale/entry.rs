@@ -52,17 +52,15 @@ impl Sale {
             return false;
         };
         match self.after_sale.timetable.gates_close_ms() {
-            // `EntryEnded` is the more specific rejection.
+            // Entry has already ended, and the sale reports that with the more specific `EntryEnded`.
             Some(close_ms) if close_ms <= now_ms => return false,
             Some(close_ms) if close_ms.saturating_add(DEFAULT_DURATION_MS) < starts_ms => {
                 return true;
             }
             _ => {}
         }
-        let ends_ms = self
-            .after_sale_header()
-            .schedule
-            .and_then(|it| it.explicit_end_ms());
+        let schedule = self.after_sale_header().schedule;
+        let ends_ms = schedule.and_then(|it| it.explicit_end_ms());
         ends_ms.is_some_and(|ends_ms| {
             let mut rules = policy.entry.ways.iter();
             !rules.any(|rule| self.admits_between(rule, starts_ms, ends_ms))
@@ -87,20 +85,16 @@ impl Sale {
             return false;
         };
         let entry = &self.policy().entry;
-        let ends_ms = self
-            .after_sale_header()
-            .schedule
-            .and_then(|it| it.explicit_end_ms());
+        let schedule = self.after_sale_header().schedule;
+        let ends_ms = schedule.and_then(|it| it.explicit_end_ms());
         let ends_ms = ends_ms.unwrap_or(starts_ms.saturating_add(DEFAULT_DURATION_MS));
-        let until_ms = entry
-            .ways
-            .iter()
-            .map(|rule| rule.until_ms)
-            .fold(ends_ms, u64::max);
+        let rule_ends = entry.ways.iter().map(|rule| rule.until_ms);
+        let until_ms = rule_ends.fold(ends_ms, u64::max);
         let is_in_time = |rule: &EntryRule| match rule.until_ms {
             0 => self.admits_between(rule, starts_ms, until_ms),
             _ => entry.admits_from(rule, 0),
         };
+        // If ignoring the late rules leaves more tickets without entry, those tickets depend on a late rule.
         self.tickets_without_rule(is_in_time) != self.tickets_without_entry()
     }
 
@@ -139,9 +133,12 @@ impl Sale {
 
     /// Caches whether holds must be checked ticket by ticket. Call this after the prices or the policy change.
     pub(crate) fn index_entry(&mut self) {
-        // The last weekday of a rule can pass before the rule ends.
-        let lasts = |rule: &EntryRule| rule.weekdays == 0 || rule.until_ms == 0;
-        let is_usable = |rule: &EntryRule| lasts(rule) && self.policy().entry.admits_from(rule, 0);
+        // A rule with both weekdays and an end may stop admitting before that end, once its last weekday has passed.
+        // Tickets that depend on such a rule must be checked each time.
+        let admits_until_its_end = |rule: &EntryRule| rule.weekdays == 0 || rule.until_ms == 0;
+        let is_usable = |rule: &EntryRule| {
+            admits_until_its_end(rule) && self.policy().entry.admits_from(rule, 0)
+        };
         let has_gaps = !self.tickets_without_rule(is_usable).is_empty();
         self.after_sale.timetable.has_gaps = has_gaps;
     }

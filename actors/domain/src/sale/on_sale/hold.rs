@@ -40,13 +40,14 @@ impl Sale {
         decide: impl FnOnce(&mut Sale, &PlaceHold<'_>) -> Result<T, Rejection>,
     ) -> Result<T, Rejection> {
         self.check_on_sale(action, [], now_ms)?;
+        // If the ticket types are invalid, let `decide` produce pricing's own rejection.
         let Some(kinds) = self.requested_types(params) else {
             return decide(self, params);
         };
         let check = |kind: &str, section: u16| {
             let section = Some(section);
             match self.check_on_sale(action, [TicketClass { kind, section }], now_ms) {
-                // The picker skips or refuses past slots itself.
+                // The section's time slot has passed. Seat selection handles that case itself.
                 Err(Rejection::SectionNotOnSale { .. }) => Ok(()),
                 checked => checked,
             }
@@ -56,29 +57,30 @@ impl Sale {
         let (mut kinds, mut seats, mut remaining_sections) =
             (kinds.into_iter(), params.seats.iter(), params.sections);
         for line in &mut lines {
-            let mut kinds: Vec<&str> = kinds.by_ref().take(tickets_in(line)).collect();
-            if kinds.is_empty() {
-                kinds.push("");
+            let mut line_kinds: Vec<&str> = kinds.by_ref().take(tickets_in(line)).collect();
+            // An event without prices has no ticket types, so only the section is checked.
+            if line_kinds.is_empty() {
+                line_kinds.push("");
             }
             match line {
                 HoldLine::Seats { count } => {
                     let mut tickets = seats
                         .by_ref()
                         .take((*count).into())
-                        .zip(kinds.iter().cycle());
+                        .zip(line_kinds.iter().cycle());
                     tickets.try_for_each(|(seat, kind)| check(kind, seat.section))?;
                 }
-                HoldLine::General { section, .. } => {
-                    kinds.iter().try_for_each(|kind| check(kind, *section))?
-                }
+                HoldLine::General { section, .. } => line_kinds
+                    .iter()
+                    .try_for_each(|kind| check(kind, *section))?,
                 HoldLine::BestAvailable { section_count, .. } => {
                     let wanted = remaining_sections
                         .split_off(..usize::from(*section_count))
                         .ok_or(Rejection::EmptyHold)?;
-                    kinds.sort_unstable();
-                    kinds.dedup();
+                    line_kinds.sort_unstable();
+                    line_kinds.dedup();
                     let open = self.filter_sections(wanted, |section| {
-                        kinds.iter().try_for_each(|kind| check(kind, section))
+                        line_kinds.iter().try_for_each(|kind| check(kind, section))
                     })?;
                     *section_count = open.len() as u16;
                     sections.extend(open);
@@ -104,20 +106,14 @@ impl Sale {
             return Some(Vec::new());
         };
         let list = &prices.list(prices.version())?.list;
-        let tickets = params
-            .lines
-            .iter()
-            .map(tickets_in)
-            .fold(0, usize::saturating_add);
+        let line_sizes = params.lines.iter().map(tickets_in);
+        let tickets = line_sizes.fold(0, usize::saturating_add);
         if tickets > TICKETS_MAX {
             return None;
         }
-        let kinds = list
-            .kinds(
-                params.wishes.unwrap_or(&PurchaseOptions::default()),
-                tickets,
-            )
-            .ok()?;
+        let default_options = PurchaseOptions::default();
+        let options = params.wishes.unwrap_or(&default_options);
+        let kinds = list.kinds(options, tickets).ok()?;
         let id = |kind: u16| Some(list.types.get(usize::from(kind))?.id.as_str());
         kinds.into_iter().map(id).collect()
     }
@@ -139,6 +135,7 @@ impl Sale {
                 .is_ok()
         });
         match refusal {
+            // Every section passed, so an empty list keeps meaning "all".
             None => Ok(wanted.to_vec()),
             Some(rejection) if open.is_empty() => Err(rejection),
             Some(_) => Ok(open),

@@ -46,23 +46,23 @@ impl Sale {
     /// Quotes an exchange of the `old` tickets for new ones that cost `payable`.
     pub(crate) fn counter_quote(&self, old: &Removal, payable: i64) -> CounterQuote {
         let (mut funds, mut money) = (self.funds(old.order.id), self.money_of(old.order.id));
-        // A share of a season ticket is refunded, not credited. If it funded another order, the season's first event
-        // could refund it a second time.
-        let is_share = funds
-            .iter()
-            .any(|fund| matches!(fund.source, FundSource::Season { .. }));
-        let credit = if is_share {
+        // A season ticket is paid in the season's first event, and each other event gets a share of that money. A share
+        // is refunded, never credited: if it funded a new order, the first event could refund it a second time.
+        let is_season_share = |fund: &Fund| matches!(fund.source, FundSource::Season { .. });
+        let credit = if funds.iter().any(is_season_share) {
             0
         } else {
             old.price_refund().min(payable)
         };
-        // Simulate the refund on copies of the funds. The clerk pays out only the part that a partner collected.
+        // Simulate the refund on copies, to learn where its money came from. It has three parts: the price that is not
+        // credited, money kept from earlier returns that is now released, and any resale premium above face value.
         let mut repaid = withdraw_funds(&mut funds, old.price_refund().saturating_sub(credit));
         repaid.extend(withdraw_funds(&mut money.kept, old.released_refund));
         repaid.extend(money.premium.map(|premium| Fund {
             amount: old.premium,
             ..premium.fund
         }));
+        // The clerk pays out only what the seller collected itself. Providers and vouchers refund the rest.
         repaid.retain(|fund| fund.source == FundSource::Partner);
         CounterQuote {
             due: payable.saturating_sub(credit),
@@ -77,10 +77,10 @@ impl Sale {
     pub(crate) fn check_overridden(
         &self,
         order: OrderId,
-        places: &[u16],
+        ticket_indexes: &[u16],
     ) -> Result<Removal, Rejection> {
         self.check_unpinned_order(order)?;
-        let removal = self.check_removal(order, places, Repricing::Keep)?;
+        let removal = self.check_removal(order, ticket_indexes, Repricing::Keep)?;
         self.check_unused(order, &removal.tickets)?;
         Ok(Removal {
             is_overridden: true,

@@ -1,8 +1,7 @@
 //! Describes the refund, exchange and transfer terms of an event, a hold or an order, for display to buyers.
 //!
 //! A refund *tier* is the share that is refunded until a deadline, and the policy's `ladder` lists the tiers. Tickets
-//! of a *final* type (`never` in the policy) cannot be returned. A `place` is a ticket's index in its hold or order,
-//! and a *bearer* is its type and section.
+//! of a *final* type (`never` in the policy) cannot be returned. A `place` is a ticket's index in its hold or order.
 
 use crate::after_sale::EventStatus;
 use crate::features::Feature;
@@ -52,6 +51,7 @@ impl Sale {
         let policy = self.policy();
         let mut terms = self.terms_under(policy);
         terms.add(policy, None, now_ms, |tier| {
+            // With time slots, the deadline depends on the slot that is bought. `u64::MAX` means no known end.
             if !policy.inventory.slots.is_empty() {
                 return u64::MAX;
             }
@@ -69,14 +69,16 @@ impl Sale {
     ) -> Result<BuyerTerms, Rejection> {
         let held = self.seating.check_hold(id, partner)?;
         let (policy, priced) = (self.policy(), self.price_of_hold(id));
-        let heads = self.seating.primary_places(&held.hold().seats);
-        let sections = self.places_of(&heads).map(|place| Some(place.section));
-        let bearers = self.ticket_classes(sections, priced.as_ref().map(|priced| &*priced.price));
+        let primary_places = self.seating.primary_places(&held.hold().seats);
+        let sections = self
+            .places_of(&primary_places)
+            .map(|place| Some(place.section));
+        let classes = self.ticket_classes(sections, priced.as_ref().map(|priced| &*priced.price));
         let mut terms = self.terms_under(policy);
-        for (place, bearer) in (0..=u16::MAX).zip(bearers) {
-            terms.add(policy, Some((place, bearer.kind)), now_ms, |tier| {
-                let section = bearer.section.unwrap_or(0);
-                self.unsold_tier_ends_ms(tier, section, self.entry_ends_ms(bearer))
+        for (place, class) in (0..=u16::MAX).zip(classes) {
+            terms.add(policy, Some((place, class.kind)), now_ms, |tier| {
+                let section = class.section.unwrap_or(0);
+                self.unsold_tier_ends_ms(tier, section, self.entry_ends_ms(class))
             });
         }
         let with_fees = terms.refunds_fees;
@@ -147,12 +149,9 @@ impl Sale {
         let policy = self.after_sale.policy_at(self.terms_number(ticket.order));
         let mut terms = self.terms_under(policy);
         terms.transfer = self.transfer_under(self.policy());
-        terms.add(
-            policy,
-            Some((0, self.ticket_class(&ticket).kind)),
-            now_ms,
-            |tier| self.tier_ends_ms(tier, &ticket),
-        );
+        let only_ticket = Some((0, self.ticket_class(&ticket).kind));
+        let ends_ms = |tier: &RefundTier| self.tier_ends_ms(tier, &ticket);
+        terms.add(policy, only_ticket, now_ms, ends_ms);
         Ok(terms)
     }
 

@@ -3,8 +3,7 @@
 //!
 //! An order's *funds* are the amounts that pay for its current tickets, each with its source. If the remaining tickets
 //! lose a discount, they may cost more than those funds, and the tickets that bear the difference are marked
-//! *underpaid*. `Price::off` lists the discounts, and `part_of(a, b, c)` is `a * b / c`. `round_down_to_step` rounds an amount
-//! down to the price list's step.
+//! *underpaid*. `Price::off` lists the discounts, and `prorate(a, b, c)` is `a * b / c`.
 
 use super::Repricing;
 use crate::after_sale::Fund;
@@ -27,7 +26,7 @@ impl Sale {
         self.recorded_money(order).map_or(0, |money| money.goodwill)
     }
 
-    /// Prices the remaining tickets. See `List::price_rest` for `remaining_sections`.
+    /// Prices the remaining tickets. `remaining_sections` has each ticket's section, or `None` if it is removed.
     pub(super) fn remainder(
         &self,
         order: &Order,
@@ -38,7 +37,8 @@ impl Sale {
         let (list, original) = (&priced.by.list, &*priced.price);
         let funds = Fund::total(&self.funds(order.id));
         let unchanged = list.price_subset(original, remaining_sections, order.channel);
-        // After losing a discount, the tickets cost more than was paid, so each gets a proportional share of the funds.
+        // The remaining tickets' proportional share of the funds, at unchanged prices. If an earlier return left
+        // tickets underpaid, the price exceeds the funds, so it is first reduced to what was paid.
         let share = if original.count_underpaid() > 0 {
             let net = list.reduced_to(original, funds, order.channel);
             let remaining = list.price_subset(&net, remaining_sections, order.channel);
@@ -58,6 +58,7 @@ impl Sale {
         } else {
             self.reprice(order, original, remaining_sections)?
         };
+        // Older logs must replay with their original result, in which the remaining tickets take their full price.
         if !self.has(Feature::Reversals) {
             return Some(Remainder {
                 funds: price.total,
@@ -75,9 +76,9 @@ impl Sale {
         let mut needed = prorate(price.total, funds, paid);
         // If no remaining price changed and no underpaid ticket was removed, the removed tickets had no part in the
         // discount that was lost earlier, and must not pay for it. Otherwise, mark the tickets that are underpaid now.
-        if price.tickets == unchanged.tickets
-            && (1..=price.count_underpaid()).contains(&original.count_underpaid())
-        {
+        let keeps_all_underpaid =
+            (1..=price.count_underpaid()).contains(&original.count_underpaid());
+        if price.tickets == unchanged.tickets && keeps_all_underpaid {
             needed = needed.min(share);
         } else {
             for (new, old) in price.tickets.iter_mut().zip(&unchanged.tickets) {
@@ -134,7 +135,8 @@ impl Sale {
         if self.round_down_to_step(order, funds) == funds {
             needed = self.round_down_to_step(order, needed);
         }
-        // The platform does not fund the discount of a removed ticket, even if part of its price is retained.
+        // Compute the shares without discounts, because the platform stops funding the discount of a removed ticket,
+        // even if part of its price is retained.
         let shares = |price: Option<&Price>, funds, sections: &[u16]| {
             let price = price.map(|price| Price {
                 off: Vec::new(),

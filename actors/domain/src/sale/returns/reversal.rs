@@ -88,10 +88,8 @@ impl PendingReversal {
 
     /// Sets aside funds that no longer pay for a ticket but are not refunded, such as a cancellation fee.
     pub(super) fn retain(&mut self, shares: &Shares) {
-        merge(
-            &mut self.money.kept,
-            withdraw_funds(&mut self.funds, shares.total()),
-        );
+        let retained = withdraw_funds(&mut self.funds, shares.total());
+        merge(&mut self.money.kept, retained);
         self.money.posted_for_kept = self.money.posted_for_kept.plus(&shares.posted());
     }
 }
@@ -280,6 +278,7 @@ impl Sale {
             repaid,
             repaid_premium,
         } = pending;
+        // A reversal that removes no tickets changes the order only if it repays money.
         if record.tickets == 0 {
             if repaid.is_empty() {
                 return;
@@ -301,16 +300,14 @@ impl Sale {
             });
             self.mark_order_changed(seller);
         }
-        let partner = self
-            .orders
-            .get(order)
-            .map_or(PartnerId(0), |stored| stored.partner);
+        let stored = self.orders.get(order);
+        let partner = stored.map_or(PartnerId(0), |stored| stored.partner);
         for fund in repaid {
             self.record_repayment(order, fund, &mut record);
             self.repay(partner, fund);
         }
-        // A shop that requests a refund pays the buyer as part of that call. In other cases the refund is still owed:
-        // at the in-house counter (partner 0), and for money that another system or counter collected.
+        // A shop that requests a refund pays the buyer as part of that call. The refund stays owed if the seller is the
+        // in-house counter (partner 0), another system or counter collected the money, or it was not requested.
         if partner == PartnerId(0)
             || self.is_imported(order)
             || record.by_partner <= self.collected_by_other_counters(order)

@@ -88,9 +88,9 @@ impl Sale {
             if let Some(returns) = &self.after_sale.policy_at(self.terms_number(order)).returns {
                 let by_tiers =
                     |amount| self.refund_by_tiers(&removal, amount, &returns.ladder, now_ms);
-                let more = by_tiers(removal.worth.saturating_add(removal.premium))?
+                let extra = by_tiers(removal.worth.saturating_add(removal.premium))?
                     .saturating_sub(by_tiers(removal.worth)?);
-                removal.premium = self.round_down_to_step(order, more.min(removal.premium));
+                removal.premium = self.round_down_to_step(order, extra.min(removal.premium));
             }
         }
         Ok(self.with_released(removal))
@@ -115,10 +115,7 @@ impl Sale {
     pub(crate) fn chosen_at_ms(&self, order: OrderId) -> u64 {
         let inherited = self.case(order).and_then(|case| case.chosen_at_ms);
         let held = || Some(self.orders.price_of(order)?.at_ms);
-        let placed = self
-            .orders
-            .get(order)
-            .map_or(0, |record| record.placed_at_ms);
+        let placed = self.orders.get(order).map_or(0, |it| it.placed_at_ms);
         inherited.or_else(held).unwrap_or(placed)
     }
 
@@ -128,15 +125,13 @@ impl Sale {
             EventStatus::AsPlanned => false,
             EventStatus::Postponed {
                 answer_until_ms,
-                orders,
+                orders: orders_before,
                 at_ms,
                 ..
             } => {
                 // The buyer must have ordered or held the tickets before the postponement, and respond in time.
-                let was_placed = self
-                    .orders
-                    .get(order)
-                    .is_some_and(|record| record.sold.index() < orders);
+                let record = self.orders.get(order);
+                let was_placed = record.is_some_and(|it| it.sold.index() < orders_before);
                 (was_placed || self.chosen_at_ms(order) < at_ms) && now_ms < answer_until_ms
             }
             EventStatus::Cancelled => true,
@@ -154,7 +149,7 @@ impl Sale {
         terms: fn(&ReturnPolicy) -> (&[RefundTier], bool),
     ) -> Result<Removal, Rejection> {
         self.orders.check_paid(order, partner)?;
-        let number = self.terms_number(order);
+        let policy_number = self.terms_number(order);
         let has_full_refund = self.has_full_refund(order, now_ms);
         let repricing = if has_full_refund && self.has(Feature::ExcusedReturns) {
             Repricing::Keep
@@ -175,7 +170,7 @@ impl Sale {
         let policy = self.after_sale.policy_at(if planted(Bug::PolicyNotLocked) {
             u32::MAX
         } else {
-            number
+            policy_number
         });
         let (tiers, with_fees) = match &policy.returns {
             _ if has_full_refund => return Ok(removal),
@@ -202,6 +197,7 @@ impl Sale {
         if !with_fees {
             removal.fee_refund = 0;
         }
+        // A partial refund, including its fees, must be a multiple of the price step.
         if self.has(Feature::ChargeableAmounts) && removal.retained() > 0 {
             let refund = self.round_down_to_step(order, removal.refund());
             removal.fee_refund = removal.fee_refund.min(refund);
@@ -234,23 +230,19 @@ impl Sale {
         }
         // Each group takes its part of what is left, so that the last one absorbs the rounding.
         let (mut amount, mut total_weight) = (amount, sum(removal.prices.values().copied()));
-        Ok(sum(by_terms.into_iter().map(
-            |((share_ppm, fee), prices)| {
-                let (fees, weight) = (fee.saturating_mul(prices.len() as i64), sum(prices));
-                let part = if weight == total_weight {
-                    amount
-                } else {
-                    prorate(amount, weight, total_weight)
-                };
-                (amount, total_weight) = (
-                    amount.saturating_sub(part),
-                    total_weight.saturating_sub(weight),
-                );
-                prorate(part, share_ppm.into(), WHOLE_PPM.into())
-                    .saturating_sub(fees)
-                    .max(0)
-            },
-        )))
+        let refunds = by_terms.into_iter().map(|((share_ppm, fee), prices)| {
+            let (fees, weight) = (fee.saturating_mul(prices.len() as i64), sum(prices));
+            let part = if weight == total_weight {
+                amount
+            } else {
+                prorate(amount, weight, total_weight)
+            };
+            amount = amount.saturating_sub(part);
+            total_weight = total_weight.saturating_sub(weight);
+            let refund = prorate(part, share_ppm.into(), WHOLE_PPM.into());
+            refund.saturating_sub(fees).max(0)
+        });
+        Ok(sum(refunds))
     }
 
     pub(super) fn tier_ends_ms(&self, tier: &RefundTier, ticket: &Ticket) -> u64 {

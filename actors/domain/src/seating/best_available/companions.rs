@@ -15,7 +15,7 @@ use crate::seating::seats::Seats;
 /// A wheelchair user and three companions.
 const PARTY_MAX: u16 = 4;
 
-/// Wheelchair places taken, others that lose a neighbouring seat, ordinary seats and weight.
+/// The four ranking criteria of the module comment, in that order. Lower is better.
 type Score = (u32, u32, u32, u64);
 
 impl Seats {
@@ -31,8 +31,9 @@ impl Seats {
         is_available: &dyn Fn(SeatRef) -> bool,
     ) -> Option<SeatRun> {
         let score = marked.and_then(|run| self.score_party(filter, run, is_available));
-        let wheelchairs = score.map_or(u32::MAX, |score| score.0);
-        if count > PARTY_MAX || wheelchairs == 1 {
+        let marked_wheelchairs = score.map_or(u32::MAX, |(wheelchairs, ..)| wheelchairs);
+        // No candidate can use fewer than one wheelchair place.
+        if count > PARTY_MAX || marked_wheelchairs == 1 {
             return marked;
         }
         let mut best: Option<(Score, u16, u32)> = None;
@@ -49,8 +50,9 @@ impl Seats {
                         count,
                         first,
                     };
-                    if let Some(score) = self.score_party(filter, run, is_available)
-                        && score.0 < wheelchairs
+                    if let Some(score @ (wheelchairs, ..)) =
+                        self.score_party(filter, run, is_available)
+                        && wheelchairs < marked_wheelchairs
                         && best.is_none_or(|best| (score, section, first) < best)
                     {
                         best = Some((score, section, first));
@@ -74,7 +76,7 @@ impl Seats {
         is_available: &dyn Fn(SeatRef) -> bool,
     ) -> Option<Score> {
         let layout = &self.layout;
-        let (mut wheelchairs, mut others, mut ordinary, mut weight): Score = (0, 0, 0, 0);
+        let (mut wheelchairs, mut stranded, mut ordinary, mut weight): Score = (0, 0, 0, 0);
         let party = run.first..run.first.saturating_add(run.count.into());
         for seat in party.clone() {
             let seat = SeatRef {
@@ -88,6 +90,7 @@ impl Seats {
                 return None;
             }
             if layout.is_accessible(stretch) {
+                // Returns 1 for a wheelchair place and otherwise 0, from a bitmap with 64 seats to a word.
                 let wheelchair_at = |offset: u32| {
                     let word = layout.wheelchair_word(stretch.word.saturating_add(offset >> 6));
                     (word.wrapping_shr(offset) & 1) as u32
@@ -103,18 +106,16 @@ impl Seats {
                         && !party.contains(&other.seat)
                         && is_available(other)
                     {
-                        others = others.saturating_add(wheelchair_at(beside));
+                        stranded = stranded.saturating_add(wheelchair_at(beside));
                     }
                 }
             } else {
                 ordinary = ordinary.saturating_add(1);
             }
-            let sums = layout
-                .prefixes
-                .get(stretch.prefix.saturating_add(offset) as usize..)?;
-            let [before, after] = sums.first_chunk()?;
+            let index = stretch.prefix.saturating_add(offset) as usize;
+            let [before, after] = layout.prefixes.get(index..)?.first_chunk()?;
             weight = weight.saturating_add(after.saturating_sub(*before));
         }
-        (wheelchairs > 0).then_some((wheelchairs, others, ordinary, weight))
+        (wheelchairs > 0).then_some((wheelchairs, stranded, ordinary, weight))
     }
 }

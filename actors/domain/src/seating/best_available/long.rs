@@ -13,11 +13,8 @@ pub(super) type Score = (u8, u64, u8);
 
 /// Returns a stretch's key in the tree of longest runs. A longer run has a lower key.
 pub(super) fn longest_key(layout: &Layout, words: &[Word], id: u32, stretch: &Stretch) -> u64 {
-    let longest = runs(layout, words, stretch)
-        .map(|(_, len)| len)
-        .max()
-        .unwrap_or(0);
-    match longest {
+    let lengths = runs(layout, words, stretch).map(|(_, len)| len);
+    match lengths.max().unwrap_or(0) {
         0 => NO_FIT,
         longest => u64::from(u16::MAX.wrapping_sub(longest)) << STRETCH_BITS | u64::from(id),
     }
@@ -74,6 +71,7 @@ pub(super) fn runs(
     stretch: &Stretch,
 ) -> impl Iterator<Item = (u16, u16)> {
     let count = usize::from(stretch.len).div_ceil(64);
+    // Returns the availability bits of the stretch's word number `at`, which covers 64 seats.
     let free = move |at: u32| {
         words
             .get((stretch.word as usize).wrapping_add(at as usize))

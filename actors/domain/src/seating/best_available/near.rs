@@ -68,10 +68,8 @@ struct Candidates {
 
 impl Candidates {
     fn in_section(&self, section: u16) -> &[Placement] {
-        let first = self.places.partition_point(|place| place.section < section);
-        let end = self
-            .places
-            .partition_point(|place| place.section <= section);
+        let first = self.places.partition_point(|it| it.section < section);
+        let end = self.places.partition_point(|it| it.section <= section);
         self.places.get(first..end).unwrap_or_default()
     }
 }
@@ -97,17 +95,13 @@ impl Seats {
         if fewest.separation <= fewest.seat_width.saturating_mul(FAR) || filter.accessible {
             return Some(fewest.runs);
         }
-        let people: u16 = plan
-            .sizes
-            .iter()
-            .fold(0, |sum, size| sum.saturating_add(*size));
+        let people = plan.sizes.iter().copied().fold(0, u16::saturating_add);
         let finer = with_extra_piece(people, plan.sizes.len());
         let finer = finer.and_then(|plan| self.arrange(filter, &plan));
         let penalised_cost = |finer: &Arrangement| {
-            let piece = finer.seat_width.saturating_mul(PIECE_PENALTY);
-            finer
-                .cost
-                .saturating_add(piece.saturating_mul(people.into()))
+            let per_person = finer.seat_width.saturating_mul(PIECE_PENALTY);
+            let penalty = per_person.saturating_mul(people.into());
+            finer.cost.saturating_add(penalty)
         };
         Some(match finer {
             Some(finer) if penalised_cost(&finer) < fewest.cost => finer.runs,
@@ -130,19 +124,15 @@ impl Seats {
         anchors.sort_by_key(|place| place.cost);
         let budget = WORK_MAX.checked_div(runs.len()).unwrap_or(ANCHORS_MAX);
         anchors.truncate(budget.clamp(ANCHORS_MIN, ANCHORS_MAX));
-        debug_assert!(
-            candidates
-                .iter()
-                .all(|candidates| candidates.size <= *largest)
-        );
+        debug_assert!(candidates.iter().all(|it| it.size <= *largest));
         let mut best: Option<(u64, Vec<Placement>)> = None;
         for anchor in anchors {
-            let least = best.as_ref().map_or(u64::MAX, |(least, _)| *least);
-            if anchor.cost >= least {
+            let best_cost = best.as_ref().map_or(u64::MAX, |(best_cost, _)| *best_cost);
+            if anchor.cost >= best_cost {
                 break;
             }
             if let Some((cost, places)) = self.place_around(&runs, &candidates, anchor, others)
-                && cost < least
+                && cost < best_cost
             {
                 best = Some((cost, places));
             }
@@ -187,9 +177,7 @@ impl Seats {
         let mut places = vec![anchor];
         let mut sum = anchor.cost;
         for size in others {
-            let candidates = candidates
-                .iter()
-                .find(|candidates| candidates.size == *size)?;
+            let candidates = candidates.iter().find(|it| it.size == *size)?;
             let mut best: Option<Placement> = None;
             for candidate in candidates.in_section(anchor.section) {
                 // The standalone cost is a lower bound and candidates are sorted by it, so no later one can win.
@@ -231,6 +219,7 @@ impl Seats {
         for before in 0..=slack {
             let start = run.first.saturating_add(before);
             let end = start.saturating_add(size);
+            // In an accessible stretch, each piece must include a wheelchair space.
             if !long::has_wheelchair(&self.layout, stretch, start, end) {
                 continue;
             }
@@ -240,14 +229,11 @@ impl Seats {
             let orphans = u64::from(before == 1).saturating_add(u64::from(after == 1));
             let centre = self.layout.centre(run.stretch, stretch, start, size);
             let separation = anchor.map_or(0, |other| distance(centre, other));
-            let penalty = separation.saturating_mul(SEPARATION_WEIGHT).saturating_add(
-                seat_width
-                    .saturating_mul(ORPHAN_PENALTY)
-                    .saturating_mul(orphans),
-            );
-            let cost = high
-                .saturating_sub(*low)
-                .saturating_add(penalty.saturating_mul(people));
+            let stage_cost = high.saturating_sub(*low);
+            let per_orphan = seat_width.saturating_mul(ORPHAN_PENALTY);
+            let separation_cost = separation.saturating_mul(SEPARATION_WEIGHT);
+            let penalty = separation_cost.saturating_add(per_orphan.saturating_mul(orphans));
+            let cost = stage_cost.saturating_add(penalty.saturating_mul(people));
             if best.is_none_or(|best| cost < best.cost) {
                 best = Some(Placement {
                     run: at,
@@ -295,9 +281,9 @@ impl Seats {
 /// Splits the party evenly into one more piece, all in one section. Returns `None` if anyone would sit alone.
 fn with_extra_piece(people: u16, pieces: usize) -> Option<SplitPlan> {
     let pieces = u16::try_from(pieces).ok()?.checked_add(1)?;
-    let (least, larger) = (people.checked_div(pieces)?, people.checked_rem(pieces)?);
-    let size = |piece: u16| least.saturating_add(u16::from(piece < larger));
-    (least > 1).then(|| SplitPlan {
+    let (base_size, remainder) = (people.checked_div(pieces)?, people.checked_rem(pieces)?);
+    let size = |piece: u16| base_size.saturating_add(u16::from(piece < remainder));
+    (base_size > 1).then(|| SplitPlan {
         // `arrange` only checks whether a section is set, so its number does not matter.
         section: Some(0),
         sizes: (0..pieces).map(size).collect(),

@@ -7,10 +7,11 @@
 //! 3. the most even sizes, maximising the smallest piece first, so that nobody sits alone unnecessarily;
 //! 4. the lowest section.
 //!
-//! From log level 2 on, `near` then places the pieces in any section with room for them, and may add a piece. Before
-//! that level, they are placed in the chosen section by best available, largest first. That always succeeds: no run can
-//! hold two pieces, or there would be a plan with fewer, and a piece that takes a longer run than planned still leaves
-//! long enough runs for the rest.
+//! The `near` module then places the pieces in any section with room for them, and may add a piece.
+//!
+//! Under the first version of the log's rules (log level 1), each piece instead takes the best available seats in the
+//! chosen section, largest first. That always succeeds: no run of free seats can hold two pieces, or there would be a
+//! plan with fewer, and a piece that takes a longer run than planned still leaves long enough runs for the rest.
 
 use super::{LONGEST_RUN_TREE, SeatFilter, long};
 use crate::seating::seats::Seats;
@@ -68,6 +69,7 @@ impl Seats {
         let Some(Some(tree)) = self.finder.trees.get(usize::from(LONGEST_RUN_TREE)) else {
             return found;
         };
+        // A pool is a group of row segments (stretches). The tree knows each one's longest run, so skip full ones.
         filter.each_pool(&self.layout, |_, pool| {
             if long::longest_of(tree.range_min((pool.stretches.start, pool.stretches.end))) == 0 {
                 return;

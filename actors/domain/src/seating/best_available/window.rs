@@ -4,8 +4,7 @@
 //! those that leave the fewest *orphans* (stranded single seats) are scored. If seat weights fall to a single minimum
 //! (the *valley*) and rise again, only the windows nearest to it are scored. `long` handles larger windows.
 //!
-//! `prefixes` holds prefix sums of the seats' *weights*, which are their distances to the stage. `lightest` is the
-//! offset of the valley.
+//! A seat's *weight* is its distance to the stage, and a window's *cost* is the sum of its weights.
 
 use super::tree::{NO_FIT, STRETCH_BITS};
 use crate::seating::seats::{Layout, Stretch, Word};
@@ -25,7 +24,8 @@ struct Windows {
     orphan_after: u64,
 }
 
-/// Returns the key and start of the stretch's best window. The key packs orphans, cost, leftover runs and `id`.
+/// Returns the key and start of the stretch's best window. A lower key is better. From the highest bits down, it packs
+/// the number of orphans, the cost, the number of sides on which free seats remain, and the stretch's `id`.
 pub(super) fn best(
     layout: &Layout,
     words: &[Word],
@@ -40,8 +40,8 @@ pub(super) fn best(
     let scorer = Scorer {
         prefixes,
         size,
-        lightest: i32::from(stretch.lightest),
-        one_valley: stretch.is_unimodal,
+        valley_offset: i32::from(stretch.lightest),
+        has_one_valley: stretch.is_unimodal,
     };
     let free = |at: usize| {
         words
@@ -74,6 +74,7 @@ pub(super) fn best(
 }
 
 fn windows_of_word(free: u64, wheelchairs: u64, size: u16) -> Windows {
+    // Shifting right by n moves each window's nth seat onto the window's bit.
     let mut fits = free;
     let mut wheelchair = wheelchairs;
     for shift in 1..u32::from(size) {
@@ -117,10 +118,11 @@ fn windows_across(before: u64, word: (u64, u64), after: (u64, u64), size: u16) -
 }
 
 struct Scorer<'a> {
+    /// Prefix sums of the seats' weights.
     prefixes: &'a [u64],
     size: u16,
-    lightest: i32,
-    one_valley: bool,
+    valley_offset: i32,
+    has_one_valley: bool,
 }
 
 impl Scorer<'_> {
@@ -145,7 +147,7 @@ impl Scorer<'_> {
             (0, one_orphan) => (1, one_orphan),
             (no_orphan, _) => (0, no_orphan),
         };
-        let (score, bit) = if self.one_valley {
+        let (score, bit) = if self.has_one_valley {
             self.least_around_valley(windows, candidates, base)
         } else {
             self.least_of_all(windows, candidates, base)
@@ -176,32 +178,32 @@ impl Scorer<'_> {
     /// candidate and those of equal cost need scoring.
     fn least_around_valley(&self, windows: &Windows, candidates: u64, base: u32) -> (u64, u32) {
         // The windows that start in `first..=last` cover the valley. `score >> 2` is a window's cost.
-        let last = self.lightest.wrapping_sub(base as i32);
+        let last = self.valley_offset.wrapping_sub(base as i32);
         let first = last.wrapping_sub(i32::from(self.size)).wrapping_add(1);
         let below = bits_below(first);
         let above = !bits_below(last.wrapping_add(1));
         let mut best = self.least_of_all(windows, candidates & !below & !above, base);
         let mut backward = candidates & below;
-        let mut limit = u64::MAX;
+        let mut nearest_cost = u64::MAX;
         while backward != 0 {
             let bit = 63_u32.wrapping_sub(backward.leading_zeros());
             let score = self.score(windows, base, bit);
-            if score >> 2 > limit {
+            if score >> 2 > nearest_cost {
                 break;
             }
-            limit = score >> 2;
+            nearest_cost = score >> 2;
             best = best.min((score, bit));
             backward &= !1_u64.wrapping_shl(bit);
         }
         let mut forward = candidates & above;
-        limit = u64::MAX;
+        nearest_cost = u64::MAX;
         while forward != 0 {
             let bit = forward.trailing_zeros();
             let score = self.score(windows, base, bit);
-            if score >> 2 > limit {
+            if score >> 2 > nearest_cost {
                 break;
             }
-            limit = score >> 2;
+            nearest_cost = score >> 2;
             best = best.min((score, bit));
             forward &= forward.wrapping_sub(1);
         }

@@ -156,9 +156,8 @@ impl Seating {
                 }
             }
             self.reserve_picked();
-            context
-                .on_sale
-                .count(self.scratch.picked.split_at(before).1, 1);
+            let (_, line_places) = self.scratch.picked.split_at(before);
+            context.on_sale.count(line_places, 1);
         }
         let places = self.normalize(&self.scratch.picked)?;
         self.check_valid_combination(&places)?;
@@ -246,7 +245,7 @@ impl Seating {
         split: bool,
         context: &PickContext<'_>,
     ) -> Result<Vec<SeatRun>, Rejection> {
-        let (open, refusal) = self.open_sections(filter, quantity, context)?;
+        let (open, not_on_sale) = self.open_sections(filter, quantity, context)?;
         let is_table = |section: &u16| matches!(context.roles.role(*section), Role::Tables(_));
         let (tables, rows): (Vec<u16>, Vec<u16>) = open.into_iter().partition(is_table);
         let mut rejection = None;
@@ -264,6 +263,7 @@ impl Seating {
                 Some(trip) => self.best_for_trip(context.roles, &filter, quantity, split, trip),
                 None if are_tables => self.best_table(context.roles, &filter, quantity),
                 None => match self.pick_best(&filter, quantity, split) {
+                    // Ordinary seats need no expansion, and `pick_best` has already recorded them.
                     Ok(()) => return Ok(self.scratch.picked.split_at(before).1.to_vec()),
                     Err(rejection) => Err(rejection),
                 },
@@ -276,7 +276,7 @@ impl Seating {
                 Err(found) => _ = rejection.get_or_insert(found),
             }
         }
-        Err(match (rejection, refusal) {
+        Err(match (rejection, not_on_sale) {
             // An upcoming batch is more useful to report than the other sections being sold out.
             (Some(Rejection::SoldOut { held: 0, .. }), Some(later)) if later.is_future_batch() => {
                 later
@@ -295,6 +295,7 @@ impl Seating {
     ) -> Result<(Vec<u16>, Option<Rejection>), Rejection> {
         let is_leg = |section: &u16| matches!(context.roles.role(*section), Role::Leg { .. });
         let mut requested = filter.sections.to_vec();
+        // A request that names no sections may use any seated one: coaches for a trip, and otherwise the rest.
         if requested.is_empty() {
             let all = 0..self.seats.layout.sections.len() as u16;
             let seated = all.filter(|section| self.is_seated(*section));
@@ -318,13 +319,12 @@ impl Seating {
             let on_sale = context
                 .on_sale
                 .check(*section, context.trip, quantity.into());
-            self.seats.has_match(&SeatFilter {
+            let in_section = SeatFilter {
                 sections,
                 closed: &[],
                 ..*filter
-            }) && on_sale
-                .map_err(|rejection| refusals.push(rejection))
-                .is_ok()
+            };
+            self.seats.has_match(&in_section) && on_sale.map_err(|it| refusals.push(it)).is_ok()
         });
         // Prefer the soonest upcoming batch, then a sold-out batch, and last a section with no batch to come.
         let rank = |rejection: &Rejection| match rejection {

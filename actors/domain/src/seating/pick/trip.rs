@@ -30,7 +30,7 @@ struct Candidate {
     stretch: u32,
     /// The cost of the fragments that booking it would leave.
     waste: u32,
-    /// Also true for ordinary seats, so that ordinary requests pass the wheelchair check.
+    /// False only for a companion seat. Every party needs one seat with this flag, so ordinary seats have it too.
     is_wheelchair: bool,
 }
 
@@ -57,7 +57,7 @@ impl Seating {
         let together = together.min_by_key(waste);
         // A wheelchair user's companions may also take ordinary seats.
         if filter.accessible && Feature::CompanionSeats.is_active_at(self.level) {
-            let marked = together.and_then(<[Candidate]>::first).map(|it| SeatRun {
+            let designated_run = together.and_then(<[Candidate]>::first).map(|it| SeatRun {
                 section: it.seat.section,
                 count: quantity,
                 first: it.seat.seat,
@@ -68,9 +68,9 @@ impl Seating {
                     self.seats.state(SeatRef { section, ..head }) == Some(SeatState::Free)
                 })
             };
-            if let Some(run) = self
-                .seats
-                .best_with_companions(filter, quantity, marked, &is_free)
+            if let Some(run) =
+                self.seats
+                    .best_with_companions(filter, quantity, designated_run, &is_free)
             {
                 return Ok(vec![run]);
             }
@@ -113,8 +113,8 @@ impl Seating {
         let Role::Leg { coach, .. } = roles.role(head) else {
             return Vec::new();
         };
-        let throughout = self.seats.free_in_all(&roles.sections_of(head, Some(trip)));
-        if throughout.iter().all(|word| *word == 0) {
+        let free_throughout = self.seats.free_in_all(&roles.sections_of(head, Some(trip)));
+        if free_throughout.iter().all(|word| *word == 0) {
             return Vec::new();
         }
         let planes = |legs: &[u16]| -> Vec<Vec<u64>> {
@@ -139,7 +139,7 @@ impl Seating {
                 is_wheelchair: word.wrapping_shr(offset) & 1 == 1,
             })
         };
-        set_bits(&throughout).filter_map(candidate).collect()
+        set_bits(&free_throughout).filter_map(candidate).collect()
     }
 
     /// Returns `SoldOut` if some leg is full, or `NoSeatThroughout` if the party would have to change seats.

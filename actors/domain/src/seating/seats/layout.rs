@@ -84,6 +84,7 @@ pub(crate) struct Layout {
     pub(crate) prefixes: Vec<u64>,
     /// A bitmap of the wheelchair places, starting at word `accessible_word`.
     wheelchairs: Vec<u64>,
+    /// The first bitmap word of the accessible stretches, which come last. `u32::MAX` if there are none.
     accessible_word: u32,
     pub(crate) word_count: usize,
     pub(crate) seats_total: u32,
@@ -201,7 +202,7 @@ impl Layout {
             sum = sum.saturating_add(*weight);
             self.prefixes.push(sum);
         }
-        let (lightest, one_valley) = valley(&weights);
+        let (lightest, is_unimodal) = valley(&weights);
         let pool = self.assign_pool(draft, id);
         self.word_count = self
             .word_count
@@ -218,7 +219,7 @@ impl Layout {
             section: draft.section,
             len: draft.seats.len() as u16,
             lightest,
-            is_unimodal: one_valley,
+            is_unimodal,
             adjoins_previous: draft.adjoins_previous,
         });
     }

@@ -22,6 +22,7 @@ pub(super) fn hash_payment(payment: &Payment, words: &mut WordHasher) {
         deal,
         details,
     } = payment;
+    // Absent optional fields add nothing to the hash.
     if let Some(details) = details {
         details.put(&mut words.buffer);
     }

@@ -1,4 +1,7 @@
 //! Adds price lists, and the prices of holds and orders, to the state hash.
+//!
+//! Structs are destructured, so that a new field cannot be forgotten. Small fields are packed into one word. Fields of
+//! later log levels are hashed only when set, so that older states keep their hash.
 
 use super::{WordHasher, hash_all, hash_text};
 use crate::orders::{PriceList, PricesState};
@@ -15,7 +18,7 @@ pub(super) fn hash_prices(prices: &PricesState, words: &mut WordHasher) {
         of_orders,
         codes,
     } = prices;
-    hash_added(codes, words);
+    hash_unless_default(codes, words);
     hash_all(lists, words, |list, words| {
         let PriceList { list, source } = list.as_ref();
         hash_list(list, words);
@@ -43,7 +46,7 @@ pub(super) fn hash_price(price: &Price, words: &mut WordHasher) {
         total,
         codes,
     } = price;
-    hash_added(codes, words);
+    hash_unless_default(codes, words);
     for word in [
         u64::from(*origin) << 32 | u64::from(*version),
         *at_ms,
@@ -57,19 +60,15 @@ pub(super) fn hash_price(price: &Price, words: &mut WordHasher) {
         words.add(u64::from(paid.packed_kind()));
         words.add(paid.price as u64);
     });
-    hash_all(
-        off,
-        words,
-        |AppliedDiscount {
-             rule,
-             ticket,
-             amount,
-         },
-         words| {
-            words.add(u64::from(*rule) << 16 | u64::from(*ticket));
-            words.add(*amount as u64);
-        },
-    );
+    hash_all(off, words, |discount, words| {
+        let AppliedDiscount {
+            rule,
+            ticket,
+            amount,
+        } = discount;
+        words.add(u64::from(*rule) << 16 | u64::from(*ticket));
+        words.add(*amount as u64);
+    });
 }
 
 fn hash_list(list: &List, words: &mut WordHasher) {
@@ -90,11 +89,8 @@ fn hash_list(list: &List, words: &mut WordHasher) {
         per,
         round,
     } = taxes;
-    let (per, round) = (
-        *per == TaxRoundingLevel::Ticket,
-        *round == TaxRounding::Down,
-    );
-    for flag in [*included, per, round] {
+    let rounds_per_ticket = *per == TaxRoundingLevel::Ticket;
+    for flag in [*included, rounds_per_ticket, *round == TaxRounding::Down] {
         words.add(u64::from(flag));
     }
     hash_all(types, words, |kind, words| {
@@ -165,7 +161,7 @@ fn hash_list(list: &List, words: &mut WordHasher) {
     words.add(terms.step() as u64);
     words.add(terms.floor() as u64);
     hash_all(terms.rules(), words, hash_rule);
-    // Lists of log level 2 keep their hash.
+    // Mark a list that uses the arithmetic of log level 3. Older lists add nothing, and so keep their hash.
     if terms.is_corrected() {
         words.add(3);
     }
@@ -185,7 +181,7 @@ fn hash_rule(rule: &Rule, words: &mut WordHasher) {
         best_of,
         gives_rest,
     } = rule;
-    let (number, first, second): (u64, u64, i64) = match kind {
+    let (tag, parameters, amount): (u64, u64, i64) = match kind {
         Kind::Percent { off_ppm } => (1, u64::from(*off_ppm), 0),
         Kind::Amount { off } => (2, 0, *off),
         Kind::Cheapest {
@@ -205,7 +201,7 @@ fn hash_rule(rule: &Rule, words: &mut WordHasher) {
         }
         Kind::Set { price } => (6, 0, *price),
     };
-    for word in [number, first, second as u64, *from_ms, *until_ms] {
+    for word in [tag, parameters, amount as u64, *from_ms, *until_ms] {
         words.add(word);
     }
     hash_numbers(types, words);
@@ -228,7 +224,7 @@ fn hash_audience(audience: &Audience, words: &mut WordHasher) {
         codes,
         uses_per_code,
     } = audience;
-    hash_added(uses_per_code, words);
+    hash_unless_default(uses_per_code, words);
     hash_numbers(channels, words);
     for texts in [members, codes] {
         hash_all(texts, words, |text, words| hash_text(text, words));
@@ -247,7 +243,7 @@ fn hash_option(amount: Option<i64>, words: &mut WordHasher) {
 }
 
 /// Hashes a field of log level 3, unless it has the value that earlier levels imply.
-fn hash_added<T: Stored + Default + PartialEq>(value: &T, words: &mut WordHasher) {
+fn hash_unless_default<T: Stored + Default + PartialEq>(value: &T, words: &mut WordHasher) {
     if !is_default(value) {
         words.add_id(xxhash_rust::xxh3::xxh3_128(&value.to_bytes()));
     }

@@ -20,9 +20,9 @@ pub(super) fn hash_room(room: &RoomState, words: &mut WordHasher) {
         visitors,
         credits,
         removals,
-        released,
+        released: admitted,
         passes,
-        outside,
+        outside: token_usage,
     } = room;
     hash_plan(plan, words);
     let flags = u64::from(*own_keys) << 2 | u64::from(*is_closed) << 1 | u64::from(*is_paused);
@@ -63,7 +63,7 @@ pub(super) fn hash_room(room: &RoomState, words: &mut WordHasher) {
             Reason::Rule(rule) => 1 << 32 | u64::from(*rule),
         });
     });
-    hash_all(released, words, |number, words| {
+    hash_all(admitted, words, |number, words| {
         words.add(u64::from(*number))
     });
     hash_all(passes, words, |pass, words| {
@@ -75,7 +75,7 @@ pub(super) fn hash_room(room: &RoomState, words: &mut WordHasher) {
         words.add(u64::from(*number) << 16 | u64::from(*spent));
         words.add(*ends_ms);
     });
-    hash_all(outside, words, |taken, words| {
+    hash_all(token_usage, words, |taken, words| {
         let TokenUsageState {
             partner,
             visitor,
@@ -96,7 +96,7 @@ fn hash_plan(plan: &Plan, words: &mut WordHasher) {
         waits_for_beacon,
         pass_life_ms,
         pass_tickets,
-        ceilings,
+        ceilings: limits,
         lanes,
     } = plan;
     words.add(*lobby_at_ms);
@@ -108,7 +108,7 @@ fn hash_plan(plan: &Plan, words: &mut WordHasher) {
         per_minute,
         at_the_desk: checking_out,
         hold_ms,
-    } = ceilings;
+    } = limits;
     for ceiling in [per_minute, checking_out, &Some(*hold_ms)] {
         words.add(ceiling.map_or(0, |ceiling| 1 << 32 | u64::from(ceiling)));
     }

@@ -4,7 +4,7 @@
 //! learns from visitors whose outcome is still open. For each second since admission, it takes the fraction of unused
 //! passes that stayed unused. The product is the no-show rate, however fast the admission rate grows.
 //!
-//! To *release* a visitor is to admit them, and a *pass* is their permission to hold tickets.
+//! A *pass* is an admitted visitor's permission to hold tickets.
 
 use std::collections::VecDeque;
 
@@ -31,13 +31,13 @@ const STRAGGLING_S: u64 = 60;
 const EXTRAPOLATIONS: u32 = 5;
 
 /// The curve ends at the first second with fewer observations than this.
-const REACHED_MIN: u64 = 30;
+const AT_RISK_MIN: u64 = 30;
 
 /// The visitors who were admitted in the same second.
 #[derive(Clone, Copy, Debug)]
 struct Cohort {
     second: u64,
-    released: u64,
+    admitted: u64,
     /// The passes used before the current second, and during it.
     used: u64,
     used_now: u64,
@@ -54,7 +54,7 @@ impl Cohort {
     }
 
     fn unused(&self) -> u64 {
-        self.released
+        self.admitted
             .saturating_sub(self.used)
             .saturating_sub(self.used_now)
     }
@@ -65,12 +65,12 @@ pub(super) struct ShowUpEstimator {
     now_second: u64,
     cohorts: VecDeque<Cohort>,
     /// For each second since admission, the number of passes that were still unused at its start.
-    reached: Vec<u64>,
+    at_risk: Vec<u64>,
     /// For each second since admission, the number of passes that were used during it.
     used: Vec<u64>,
     uses: u64,
     /// The survival curve: the share of passes that are still unused after 0, 1, 2, … seconds.
-    remaining: Vec<u64>,
+    survival: Vec<u64>,
     /// The time that a person may need between admission and placing a hold.
     choosing_s: u64,
 }
@@ -82,7 +82,7 @@ impl ShowUpEstimator {
 
     /// Returns whether the estimate covers the whole time to choose.
     pub(super) fn covers_choosing_time(&self) -> bool {
-        self.remaining.len().saturating_sub(1) as u64 >= self.choosing_s
+        self.survival.len().saturating_sub(1) as u64 >= self.choosing_s
     }
 
     /// Returns how many unused passes are younger than the time to choose.
@@ -128,8 +128,8 @@ impl ShowUpEstimator {
     fn end_second(&mut self) {
         for cohort in &mut self.cohorts {
             let waited = cohort.waited(self.now_second);
-            let unused = cohort.released.saturating_sub(cohort.used);
-            add(&mut self.reached, waited, unused);
+            let unused = cohort.admitted.saturating_sub(cohort.used);
+            add(&mut self.at_risk, waited, unused);
             add(&mut self.used, waited, cohort.used_now);
             cohort.used = cohort.used.saturating_add(cohort.used_now);
             cohort.used_now = 0;
@@ -145,11 +145,11 @@ impl ShowUpEstimator {
     pub(super) fn record_admitted(&mut self, visitors: u64) {
         match self.cohorts.back_mut() {
             Some(cohort) if cohort.second == self.now_second => {
-                cohort.released = cohort.released.saturating_add(visitors);
+                cohort.admitted = cohort.admitted.saturating_add(visitors);
             }
             _ => self.cohorts.push_back(Cohort {
                 second: self.now_second,
-                released: visitors,
+                admitted: visitors,
                 used: 0,
                 used_now: 0,
                 halted_s: 0,
@@ -157,31 +157,31 @@ impl ShowUpEstimator {
         }
     }
 
-    /// Records that a visitor who was admitted at `released_ms` used their pass.
-    pub(super) fn use_pass(&mut self, released_ms: u64) {
-        let released = second(released_ms);
+    /// Records that a visitor who was admitted at `admitted_ms` used their pass.
+    pub(super) fn use_pass(&mut self, admitted_ms: u64) {
+        let admitted = second(admitted_ms);
         self.uses = self.uses.saturating_add(1);
         let at = self
             .cohorts
-            .partition_point(|cohort| cohort.second < released);
+            .partition_point(|cohort| cohort.second < admitted);
         if let Some(cohort) = self.cohorts.get_mut(at)
-            && cohort.second == released
+            && cohort.second == admitted
         {
             cohort.used_now = cohort.used_now.saturating_add(1);
         }
     }
 
     fn estimate(&mut self) {
-        self.remaining.clear();
+        self.survival.clear();
         let mut remaining = ONE;
-        self.remaining.push(remaining);
-        for (second, reached) in self.reached.iter().enumerate() {
-            if *reached < REACHED_MIN {
+        self.survival.push(remaining);
+        for (second, at_risk) in self.at_risk.iter().enumerate() {
+            if *at_risk < AT_RISK_MIN {
                 break;
             }
             let used = self.used.get(second).copied().unwrap_or(0);
-            remaining = ratio(remaining, reached.saturating_sub(used), *reached);
-            self.remaining.push(remaining);
+            remaining = ratio(remaining, at_risk.saturating_sub(used), *at_risk);
+            self.survival.push(remaining);
         }
     }
 
@@ -195,8 +195,8 @@ impl ShowUpEstimator {
     /// Returns the share of visitors who never use their pass. Until the curve covers several times the mean delay, its
     /// last third is extrapolated.
     fn no_shows(&self) -> u64 {
-        let seconds = self.remaining.len().saturating_sub(1);
-        let Some(last) = self.remaining.get(seconds) else {
+        let seconds = self.survival.len().saturating_sub(1);
+        let Some(last) = self.survival.get(seconds) else {
             return ONE;
         };
         let enough = self.mean_delay_s().saturating_mul(DELAYS_ENOUGH);
@@ -204,12 +204,13 @@ impl ShowUpEstimator {
             return *last;
         }
         let third = seconds.saturating_sub(seconds.checked_div(3).unwrap_or(0));
-        let before = self.remaining.get(third).copied().unwrap_or(ONE).max(1);
+        let before = self.survival.get(third).copied().unwrap_or(ONE).max(1);
+        // The curve fell by a factor of `last / before` over its last third. Assume that this decline repeats.
         (0..EXTRAPOLATIONS).fold(*last, |no_shows, _| ratio(no_shows, *last, before))
     }
 
-    /// Returns the minimum time for which people are assumed to keep buying, even if bots make the mean delay short. It
-    /// is 0 if the time to choose is under a minute, which is not meant for people.
+    /// Returns the least time that the curve must cover, because fast bots can make the mean delay misleadingly short.
+    /// It is 0 if the time to choose is under a minute, since such a sale is not configured for human buyers.
     fn stragglers_s(&self) -> u64 {
         if self.choosing_s < STRAGGLING_S {
             0
@@ -231,27 +232,19 @@ impl ShowUpEstimator {
     /// Estimates how many unused passes will still be used. Assumes all of them if there is too little data.
     pub(super) fn expected(&self) -> u64 {
         let no_shows = self.no_shows();
-        let expected: u64 = self
-            .cohorts
-            .iter()
-            .map(|cohort| {
-                let unused = cohort.unused();
-                let waited = cohort.waited(self.now_second) as usize;
-                let remaining = self
-                    .remaining
-                    .get(waited)
-                    .copied()
-                    .unwrap_or(no_shows)
-                    .max(1);
-                if self.uses >= USES_MIN {
-                    // A pass that is still unused at this age is a no-show with probability `no_shows / remaining`.
-                    unused.saturating_mul(ONE.saturating_sub(ratio(no_shows, ONE, remaining)))
-                } else {
-                    unused.saturating_mul(ONE)
-                }
-            })
-            .sum();
-        ratio(expected, 1, ONE)
+        let expected_millionths = self.cohorts.iter().map(|cohort| {
+            let unused = cohort.unused();
+            let waited = cohort.waited(self.now_second) as usize;
+            let observed = self.survival.get(waited).copied();
+            let remaining = observed.unwrap_or(no_shows).max(1);
+            if self.uses >= USES_MIN {
+                // A pass that is still unused at this age is a no-show with probability `no_shows / remaining`.
+                unused.saturating_mul(ONE.saturating_sub(ratio(no_shows, ONE, remaining)))
+            } else {
+                unused.saturating_mul(ONE)
+            }
+        });
+        ratio(expected_millionths.sum(), 1, ONE)
     }
 }
 
@@ -288,33 +281,33 @@ mod tests {
     /// visitors have not had that long yet.
     #[test]
     fn estimate_is_accurate_while_admissions_grow() {
-        let mut presence = ShowUpEstimator::default();
+        let mut estimator = ShowUpEstimator::default();
         let mut flow = 10_u64;
-        let mut released: Vec<(u64, u64)> = Vec::new();
+        let mut admitted: Vec<(u64, u64)> = Vec::new();
         for second in 0..20_u64 {
-            presence.advance(second * 1000);
-            for (start, visitors) in &released {
+            estimator.advance(second * 1000);
+            for (start, visitors) in &admitted {
                 if [2, 4, 6, 8].contains(&(second - start)) {
-                    (0..visitors / 10).for_each(|_| presence.use_pass(start * 1000));
+                    (0..visitors / 10).for_each(|_| estimator.use_pass(start * 1000));
                 }
             }
-            presence.record_admitted(flow);
-            released.push((second, flow));
+            estimator.record_admitted(flow);
+            admitted.push((second, flow));
             flow = flow * 3 / 2 / 10 * 10;
         }
-        presence.advance(20_000);
-        let share = presence.share().unwrap();
-        let uses = presence.uses;
+        estimator.advance(20_000);
+        let share = estimator.share().unwrap();
+        let uses = estimator.uses;
         let safe = 400_000 * (uses + USES_MARGIN) / uses;
         assert!(share.abs_diff(safe) < 5_000, "{share} after {uses} uses");
-        let expected: u64 = released
+        let expected: u64 = admitted
             .iter()
             .map(|(start, visitors)| {
                 let to_come = [2, 4, 6, 8].iter().filter(|delay| start + **delay >= 20);
                 visitors / 10 * to_come.count() as u64
             })
             .sum();
-        let estimate = presence.expected();
+        let estimate = estimator.expected();
         assert!(
             estimate.abs_diff(expected) * 50 < expected,
             "{estimate} of {expected}"
@@ -323,9 +316,9 @@ mod tests {
 
     #[test]
     fn everyone_is_expected_until_there_is_data() {
-        let mut presence = ShowUpEstimator::default();
-        presence.record_admitted(10);
-        presence.advance(60_000);
-        assert_eq!((presence.share(), presence.expected()), (None, 10));
+        let mut estimator = ShowUpEstimator::default();
+        estimator.record_admitted(10);
+        estimator.advance(60_000);
+        assert_eq!((estimator.share(), estimator.expected()), (None, 10));
     }
 }

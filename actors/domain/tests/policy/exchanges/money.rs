@@ -1,11 +1,10 @@
 //! Tests how fees, lost discounts, goodwill and premiums carry through exchanges and resales.
 //!
-//! *Goodwill* is a refund that leaves the ticket valid. A *premium* is the part of a resale price above face value.
+//! *Goodwill* is a refund that leaves the ticket valid. A *premium* is the part of a resale price above face value. A
+//! `level` is a version of the log's rules: older levels keep their old results, so that old logs replay.
 //!
-//! `exchange_by_seats` and `exchange_by_hold` are the two ways to exchange a ticket, and take its order, its index in that order and the
-//! new section. `spent` is what buyers have paid, net of refunds. `open` creates a sale whose sections cost 100.00,
-//! 200.00 and 40.00. Amounts are in cents. A `level` is the version of the log's rules; older levels keep their old
-//! results so that old logs replay. An order's `case` is its after-sale record.
+//! `open` creates a sale whose sections 0, 1 and 2 cost 10,000, 20,000 and 4,000 cents. The `exchange_by_*` helpers
+//! take an order, a ticket's index in it, and the new section. `spent` is what buyers have paid, net of refunds.
 
 use domain::promo_codes::CodeState;
 use domain::{Dispute, DisputeStage};
@@ -23,14 +22,15 @@ fn take_back(shop: &mut Shop, order: OrderId, place: u16) -> i64 {
 #[test]
 fn an_order_fee_is_paid_once() {
     let prices = format!("{FLAT}fee = {{ name = 'Order', amount = 3, per = 'order' }}");
-    for (level, fee) in [(2, 300), (3, 0)] {
+    for (level, second_fee) in [(2, 300), (3, 0)] {
         let shop = &mut Shop::at_level(level, &prices, "");
         let old = shop.buy(2, "");
         let new = exchange_by_seats(shop, old, 0, 1).unwrap();
         let price = shop.sale.price_of_order(new).unwrap().price;
+        assert_eq!(spent(shop), 2 * 2_000 + 300 + second_fee);
         assert_eq!(
-            (spent(shop), price.tickets[0].price, price.total),
-            (4_300 + fee, 2_000, 2_000 + fee)
+            (price.tickets[0].price, price.total),
+            (2_000, 2_000 + second_fee)
         );
     }
 }
@@ -64,6 +64,7 @@ fn goodwill_survives_exchanges_and_resale() {
 
 #[test]
 fn exchange_neither_charges_nor_refunds_a_resale_markdown() {
+    // The ticket is resold at 1,000. `costs` lists the cost of then exchanging it into each section.
     for (resale_level, exchange_level, costs) in [
         (2, 2, [9_000, 19_000, 3_000]),
         (2, 3, [0, 10_000, 0]),
@@ -73,12 +74,8 @@ fn exchange_neither_charges_nor_refunds_a_resale_markdown() {
         let seller = shop.buy(1, "");
         let order = resell(shop, seller, 0, 1_000);
         shop.sale.raise_level(exchange_level);
-        assert_eq!(
-            [0, 1, 2].map(|to| cost(&mut shop.clone(), |shop| exchange_by_seats(
-                shop, order, 0, to
-            ))),
-            costs
-        );
+        let cost_of = |to| cost(&mut shop.clone(), |it| exchange_by_seats(it, order, 0, to));
+        assert_eq!([0, 1, 2].map(cost_of), costs);
     }
 }
 
@@ -105,10 +102,8 @@ fn a_premium_follows_its_ticket() {
     });
     assert_eq!(take_back(shop, order, 0), 14_000);
     // Both the refund and the lost dispute take the premium back from the seller.
-    assert_eq!(
-        [shop, disputed].map(|it| it.sale.case(seller).unwrap().profit),
-        [0, 0]
-    );
+    let profits = [shop, disputed].map(|it| it.sale.case(seller).unwrap().profit);
+    assert_eq!(profits, [0, 0]);
 }
 
 #[test]
@@ -154,6 +149,7 @@ fn the_new_slot_sets_the_price_and_a_code_still_counts() {
     for exchange in [exchange_by_seats, exchange_by_hold] {
         for (code, divisor) in [("", 1), ("X", 2)] {
             let shop = &mut Shop::at_level(NEWEST_LEVEL, &prices, "");
+            // The Tuesday price applies to section 0, and the Wednesday price to section 1.
             limit_rules(shop, &[&[0], &[1]]);
             let mut order = shop.buy(1, code);
             for (section, price) in [(1, 1_000), (2, 2_000), (0, 1_200)] {
@@ -209,10 +205,8 @@ fn only_the_ticket_moved_after_its_deadline_stays_nonrefundable() {
         old = make_deal(shop, Deal::Move { old, places, seats }, None).unwrap();
         shop.now_ms = START_MS - DAY_MS;
     }
-    assert_eq!(
-        [0, 1].map(|place| shop.refund(old, &[place]).is_ok()),
-        [false, true]
-    );
+    let is_refundable = [0, 1].map(|place| shop.refund(old, &[place]).is_ok());
+    assert_eq!(is_refundable, [false, true]);
 }
 
 #[test]

@@ -46,11 +46,12 @@ fn quote(shop: &Shop, deal: &Deal, hold: Option<HoldId>) -> Result<DealQuote, Re
 
 #[test]
 fn exchanges_move_the_quoted_amounts() {
-    for (section, days, has_hold) in [(0, 40, false), (1, 40, true), (2, 40, true), (2, 10, false)]
+    for (section, days_before_event, has_hold) in
+        [(0, 40, false), (1, 40, true), (2, 40, true), (2, 10, false)]
     {
         let mut shop = Shop::new(TIERS);
         let old = shop.buy(2, "TEN");
-        shop.now_ms = START_MS - days * DAY_MS;
+        shop.now_ms = START_MS - days_before_event * DAY_MS;
         let hold = has_hold.then(|| shop.hold(section, 1, ""));
         let deal = hold.map_or(move_to(old, section), |_| Deal::Exchange {
             old,
@@ -60,10 +61,8 @@ fn exchanges_move_the_quoted_amounts() {
         let new = make_deal(&mut shop, deal, hold).unwrap();
         assert_eq!(spent(&shop) - before, quoted.due - quoted.refund);
         assert_eq!(quoted.refund > 0, section == 2);
-        assert_eq!(
-            quoted.due + quoted.credit,
-            shop.sale.price_of_order(new).unwrap().price.total
-        );
+        let total = shop.sale.price_of_order(new).unwrap().price.total;
+        assert_eq!(quoted.due + quoted.credit, total);
     }
 }
 
@@ -128,10 +127,8 @@ fn resale_moves_the_quoted_amounts() {
             .quote_resale((order, 1), price, PARTNER, shop.now_ms)
             .unwrap();
         let bought = resell(&mut shop, order, 1, quoted.price);
-        assert_eq!(
-            shop.sale.payment(bought).unwrap().money.amount,
-            quoted.total
-        );
+        let charged = shop.sale.payment(bought).unwrap().money.amount;
+        assert_eq!(charged, quoted.total);
         assert_eq!(shop.owed(order), quoted.refund);
         assert_eq!(shop.sale.case(order).unwrap().profit, quoted.profit);
     }
@@ -152,10 +149,9 @@ fn order_is_refunded_on_the_terms_shown_for_its_hold() {
         let terms = shop.sale.terms_of_hold(hold, PARTNER, shop.now_ms).unwrap();
         shop.pay(order);
         shop.set_policy("transfer = 'none'");
-        assert_eq!(
-            shop.sale.terms_of_event(shop.now_ms).transfer,
-            TransferPolicy::None
-        );
+        // The new policy applies to the event, but the order keeps its terms.
+        let event_terms = shop.sale.terms_of_event(shop.now_ms);
+        assert_eq!(event_terms.transfer, TransferPolicy::None);
         let order_terms = shop.sale.terms_of_order(order, PARTNER, shop.now_ms);
         assert_eq!(order_terms.as_ref(), Ok(&terms));
         // Each refund tier pays what was shown until its deadline, and is no longer listed afterwards.
@@ -191,10 +187,9 @@ fn offer_from_before_high_demand_can_be_withdrawn_but_not_bought() {
     shop.sale = domain::Sale::restore(state).unwrap();
 
     let forbidden = Err(Rejection::HandoverForbidden);
-    assert_eq!(
-        shop.deal(Deal::Resale { ticket, price }, 0).map(drop),
-        forbidden
-    );
+    let purchase = shop.deal(Deal::Resale { ticket, price }, 0);
+    assert_eq!(purchase.map(drop), forbidden);
+    // An offer without a price is a withdrawal.
     assert_eq!(shop.apply(offer(None)), Ok(()));
     assert_eq!(shop.apply(offer(Some(price))), forbidden);
 }

@@ -1,9 +1,9 @@
 //! Property tests over random sequences of exchanges, resales and returns. `Shop` checks the invariants after every
 //! step.
 //!
-//! `exchange_by_seats` and `exchange_by_hold` are the two ways to exchange a ticket, and take its order, its index in that order and the
-//! new section. `spent` is what buyers have paid, net of refunds. `TakeBack` is a refund by staff, regardless of the
-//! policy. A *premium* is the part of a resale price above face value. Amounts are in cents.
+//! A `place` is a ticket's index in its order. `spent` is what buyers have paid, net of refunds. `TakeBack` is a refund
+//! by staff, regardless of the policy. A *premium* is the part of a resale price above face value. Amounts are in
+//! cents.
 
 use domain::Ticket;
 
@@ -35,14 +35,14 @@ fn tickets(shop: &Shop) -> Vec<Ticket> {
 }
 
 /// Returns the order, place and section of a random ticket.
-fn pick(shop: &Shop, rng: &mut Rng) -> Option<(OrderId, u16, u16)> {
+fn random_ticket(shop: &Shop, rng: &mut Rng) -> Option<(OrderId, u16, u16)> {
     let all = tickets(shop);
     let ticket = all.get(rng.below(all.len().max(1)))?;
     Some((ticket.order, ticket.number.place, ticket.place.section))
 }
 
-/// Runs 48 seeded sequences, and calls `check` on a copy of the sale after each step. Some start with a purchase at log
-/// level 2.
+/// Runs 48 seeded sequences, and calls `check` on a copy of the sale after each step. The first purchase is made at log
+/// level (command version) 2 or 3, so that orders from before an upgrade are covered. Percentage fees need level 3.
 fn walk(terms: &str, has_resales: bool, check: impl Fn(Shop, &mut Rng)) {
     for seed in 0..48 {
         let rng = &mut Rng(seed as u64);
@@ -60,12 +60,13 @@ fn walk(terms: &str, has_resales: bool, check: impl Fn(Shop, &mut Rng)) {
         let policy = format!("transfer = 'free'\nplatform_pays = 'coupon'\n{terms}");
         let shop = &mut Shop::at_level(level, &prices, &policy);
         if rng.below(2) == 0 {
+            // Restrict the discount to sections 0 and 1.
             limit_rules(shop, &[&[0, 1]]);
         }
         shop.buy(5, if rule.contains("codes") { "X" } else { "" });
         shop.sale.raise_level(NEWEST_LEVEL);
         for _ in 0..8 {
-            let Some((order, place, _)) = pick(shop, rng) else {
+            let Some((order, place, _)) = random_ticket(shop, rng) else {
                 break;
             };
             let step = rng.below(if has_resales { 8 } else { 6 });
@@ -80,10 +81,8 @@ fn walk(terms: &str, has_resales: bool, check: impl Fn(Shop, &mut Rng)) {
                     places: vec![place],
                 }),
                 5 => {
-                    _ = shop.apply(Service::RefundAmount {
-                        order,
-                        amount: 1_500,
-                    })
+                    let amount = 1_500;
+                    _ = shop.apply(Service::RefundAmount { order, amount });
                 }
                 6 => _ = resell_to_self(shop, order, place, 0).unwrap(),
                 _ => _ = resell(shop, order, place, [1_000, 7_000, 25_000][rng.below(3)]),
@@ -100,12 +99,13 @@ const EXCHANGE_FEE: &str = "returns = { refund_tiers.before = 0, booking_fees_to
 fn an_equal_seat_costs_only_the_exchange_fee() {
     for (terms, fee) in [("", 0), (EXCHANGE_FEE, 200)] {
         walk(terms, true, |mut shop, rng| {
-            if let Some((order, place, section)) = pick(&shop, rng) {
+            if let Some((order, place, section)) = random_ticket(&shop, rng) {
                 let is_cheap = shop.sale.quote_take_back(order, &[place]).unwrap() < 1_000
                     || shop.sale.premium(order) > 0;
                 let exchange = [exchange_by_seats, exchange_by_hold][rng.below(2)];
                 let paid = cost(&mut shop, |shop| exchange(shop, order, place, section));
-                // The fee is deducted from the ticket's value, and rounding may favour the buyer.
+                // The fee is deducted from the ticket's value, so a ticket worth little may not cover it. Rounding may
+                // favour the buyer by up to 10 cents.
                 let min = if is_cheap { 0 } else { fee } - 10;
                 assert!(
                     (min..=fee).contains(&paid),
@@ -119,13 +119,15 @@ fn an_equal_seat_costs_only_the_exchange_fee() {
 #[test]
 fn a_resale_buyer_never_pays_for_the_sellers_discount() {
     walk("", true, |mut shop, rng| {
-        if let Some((order, place, section)) = pick(&shop, rng) {
+        if let Some((order, place, section)) = random_ticket(&shop, rng) {
             // Resell at face value or half of it, rounded to 5 cents. The buyer may exchange the ticket before
             // returning it.
             let price = face_value(&shop, order, place) / [5, 10][rng.below(2)] * 5;
             let bought = resell(&mut shop, order, place, price);
-            let order = [Some(exchange_by_seats), None][rng.below(2)]
-                .map_or(bought, |it| it(&mut shop, bought, 0, section).unwrap());
+            let order = match rng.below(2) {
+                0 => exchange_by_seats(&mut shop, bought, 0, section).unwrap(),
+                _ => bought,
+            };
             shop.refund(order, &[]).unwrap();
             // Nothing of the buyer's payment is left unrefunded.
             assert_eq!(shop.sale.payment(bought).map_or(0, |it| it.refundable()), 0);
@@ -136,15 +138,13 @@ fn a_resale_buyer_never_pays_for_the_sellers_discount() {
 #[test]
 fn any_order_of_returns_gives_everything_back_as_quoted() {
     walk("", false, |mut shop, rng| {
-        while let Some((order, place, _)) = pick(&shop, rng) {
+        while let Some((order, place, _)) = random_ticket(&shop, rng) {
             let quote = shop
                 .sale
                 .quote_return(order, &[place], PARTNER, shop.now_ms)
                 .unwrap();
-            assert_eq!(
-                -cost(&mut shop, |shop| shop.refund(order, &[place])),
-                quote.refund + quote.related_refund
-            );
+            let refunded = -cost(&mut shop, |shop| shop.refund(order, &[place]));
+            assert_eq!(refunded, quote.refund + quote.related_refund);
         }
         assert_eq!(spent(&shop), 0);
     });
@@ -154,11 +154,8 @@ fn any_order_of_returns_gives_everything_back_as_quoted() {
 fn a_cancellation_refunds_all_that_was_paid_for_exchanged_and_resold_tickets() {
     walk(EXCHANGE_FEE, true, |mut shop, _| {
         cancel_event(&mut shop);
-        let left = shop
-            .sale
-            .ledger()
-            .balances()
-            .filter(|leg| leg.account.provider().is_none());
+        let balances = shop.sale.ledger().balances();
+        let left = balances.filter(|leg| leg.account.provider().is_none());
         assert_eq!((spent(&shop), Vec::from_iter(left)), (0, vec![]));
     });
 }

@@ -33,7 +33,8 @@ fn settle(shop: &mut Shop, creditor: Creditor, amount: i64) -> Result<(), Reject
 
 #[test]
 fn offline_sales_that_are_reported_too_late_are_owed_once() {
-    for (level, owed) in [(2, 0), (3, 32_100)] {
+    // Two of the three sales are reported after the cancellation, and repeatedly. Each is refunded once.
+    for (level, owed) in [(2, 0), (3, 3 * 10_700)] {
         let (mut shop, order) = (Shop::at_level(level, PRICES, PARTIES), LEASE);
         let report = |sold: &[u16]| Service::ReportLease {
             order,
@@ -57,10 +58,8 @@ fn lease_ends_when_entry_ends() {
     for (level, lasts_ms) in [(2, DAY_MS), (3, 3_600_000)] {
         let mut shop = Shop::at_level(level, PRICES, &policy);
         lease(&mut shop).unwrap();
-        assert_eq!(
-            shop.sale.lease(LEASE).unwrap().until_ms,
-            START_MS + lasts_ms
-        );
+        let until_ms = shop.sale.lease(LEASE).unwrap().until_ms;
+        assert_eq!(until_ms, START_MS + lasts_ms);
     }
 }
 
@@ -91,6 +90,7 @@ fn a_members_ticket_is_not_resold() {
         sold: vec![0, 1],
         is_last: true,
     });
+    // Level 2 still allows the resale.
     resell(&mut shop, LEASE, 100).unwrap();
     shop.sale.raise_level(NEWEST_LEVEL);
     assert_eq!(
@@ -128,10 +128,8 @@ fn vouchers_and_partial_payouts_follow_the_step() {
     cancel_event(&mut shop);
     // A partial payout must be a multiple of 50 cents, but the final one may be any remainder.
     for (amount, is_paid) in [(123, false), (150, true), (873, true)] {
-        assert_eq!(
-            settle(&mut shop, Creditor::Voucher { key: 7 }, amount).is_ok(),
-            is_paid
-        );
+        let payout = settle(&mut shop, Creditor::Voucher { key: 7 }, amount);
+        assert_eq!(payout.is_ok(), is_paid);
     }
 }
 
@@ -147,7 +145,7 @@ fn dispute_blocks_and_ends_a_ticket_of_which_only_the_premium_is_left() {
     assert!(shop.sale.is_disputed(order));
     lose_dispute(&mut shop, order, 200);
     assert!(shop.sale.tickets(order).is_err());
-    // The goodwill has not been paid yet either.
+    // The buyer is owed the 20,000 paid, less the 200 charged back. That includes the goodwill, which is still unpaid.
     assert_eq!(shop.sale.payment(order).unwrap().charges[0].owed(), 19_800);
 }
 
@@ -161,9 +159,7 @@ fn open_dispute_rejects_a_staff_refund_and_defers_a_cancellation_refund() {
         let places = vec![];
         assert_eq!(shop.apply(Service::TakeBack { order, places }), outcome);
         cancel_event(&mut shop);
-        assert_eq!(
-            shop.sale.reversals(order).first().map(|it| it.on_hold),
-            on_hold
-        );
+        let deferred = shop.sale.reversals(order).first().map(|it| it.on_hold);
+        assert_eq!(deferred, on_hold);
     }
 }

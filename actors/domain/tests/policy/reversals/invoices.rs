@@ -76,6 +76,7 @@ fn a_credit_note_has_the_tax_of_the_refund_and_a_correction_cancels_the_rest() {
     assert_eq!(taxes(&all[1]), [(7, 8_000, 560), (19, 0, 0)]);
     assert_eq!(all[2].document.kind, InvoiceKind::Cancellation);
     assert_eq!(taxes(&all[2]), taxes(&all[3]));
+    // Each document's original invoice, and the version of the billing address that it uses.
     let links = Vec::from_iter(all.iter().map(|it| (it.refers_to, it.document.customer)));
     assert_eq!(links, [(None, 0), (Some(0), 0), (Some(0), 0), (Some(0), 1)]);
     goodwill(shop, order, 100).unwrap();
@@ -226,22 +227,14 @@ fn documents_never_change_and_add_up_to_the_money_in_any_history() {
 /// Compares the documents with what providers, partners and the voucher have paid, and with the ledger's tax.
 fn check_against_money(shop: &Shop, orders: &[OrderId]) {
     let sale = &shop.sale;
-    let by_card: i64 = orders
-        .iter()
-        .filter_map(|it| sale.payment(*it))
-        .map(|it| it.refundable())
-        .sum();
-    let in_cash: i64 = orders
-        .iter()
-        .flat_map(|it| sale.partner_cash_flows(*it))
-        .map(|(_, amount)| amount)
-        .sum();
+    let payments = orders.iter().filter_map(|it| sale.payment(*it));
+    let by_card: i64 = payments.map(|it| it.refundable()).sum();
+    let cash_flows = orders.iter().flat_map(|it| sale.partner_cash_flows(*it));
+    let in_cash: i64 = cash_flows.map(|(_, amount)| amount).sum();
     // `buy_by_each_method` sold voucher 7 for 50.00.
     let by_voucher = 5_000 - sale.voucher(7).unwrap();
-    assert_eq!(
-        totals(shop).iter().sum::<i64>(),
-        by_card + in_cash + by_voucher
-    );
+    let invoiced: i64 = totals(shop).iter().sum();
+    assert_eq!(invoiced, by_card + in_cash + by_voucher);
 
     // The ledger has tax as a credit, so adding the invoiced tax must bring each rate to zero.
     let mut differences = BTreeMap::from_iter(shares(shop));

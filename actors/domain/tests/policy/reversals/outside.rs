@@ -66,7 +66,7 @@ fn record_result(shop: &mut Shop, order: OrderId, number: u16, is_done: bool) {
 
 /// Records that the provider has permanently refused the first refund that is due.
 fn refuse(shop: &mut Shop, order: OrderId) {
-    let (number, reason, request_id) = (due(shop)[0].0, "too old".into(), "req_1".into());
+    let (number, reason, request_id) = (refunds_due(shop)[0].0, "too old".into(), "req_1".into());
     shop.run(Service::StopRefund {
         order,
         charge: *charge(),
@@ -102,12 +102,9 @@ fn retry(shop: &mut Shop, order: OrderId) -> Result<(), Rejection> {
 }
 
 /// Returns the number and the amount of each refund that the provider is asked for.
-fn due(shop: &Shop) -> Vec<(u16, i64)> {
-    let steps = shop
-        .sale
-        .payments_due(0, usize::MAX, |_, _| true)
-        .into_iter();
-    Vec::from_iter(steps.filter_map(|due| match due {
+fn refunds_due(shop: &Shop) -> Vec<(u16, i64)> {
+    let tasks = shop.sale.payments_due(0, usize::MAX, |_, _| true);
+    Vec::from_iter(tasks.into_iter().filter_map(|task| match task {
         PaymentTask::Refund { number, money, .. } => Some((number, money.amount)),
         PaymentTask::Ask { .. } => None,
     }))
@@ -122,7 +119,7 @@ fn balance(shop: &Shop, account: Account) -> i64 {
 }
 
 /// Returns the number of valid tickets, the balance at the provider, and the amount owed to the buyer.
-fn state(shop: &Shop, order: OrderId) -> (usize, i64, i64) {
+fn tickets_balance_owed(shop: &Shop, order: OrderId) -> (usize, i64, i64) {
     let tickets = shop.sale.tickets(order).map_or(0, |all| all.len());
     let owed = shop.owed(order);
     assert_eq!(balance(shop, Account::RefundsDue { provider: 0 }), -owed);
@@ -134,15 +131,11 @@ fn state(shop: &Shop, order: OrderId) -> (usize, i64, i64) {
 fn outside_refunds_end_the_tickets_when_nothing_is_left() {
     let (mut shop, order) = paid_order();
     refund_outside(&mut shop, order, 1_000);
-    assert_eq!(
-        (state(&shop, order), total(&shop, order)),
-        ((2, 21_000, 0), 21_000)
-    );
+    assert_eq!(tickets_balance_owed(&shop, order), (2, 21_000, 0));
+    assert_eq!(total(&shop, order), 21_000);
     refund_outside(&mut shop, order, 21_000);
-    assert_eq!(
-        (state(&shop, order), total_refunded(&shop, order)),
-        ((0, 0, 0), TOTAL)
-    );
+    assert_eq!(tickets_balance_owed(&shop, order), (0, 0, 0));
+    assert_eq!(total_refunded(&shop, order), TOTAL);
     assert_eq!(shop.sale.ledger().balances().count(), 0);
 }
 
@@ -161,8 +154,8 @@ fn cancellation_refunds_only_the_remainder_whenever_the_webhook_arrives() {
         if timing == 0 {
             cancel_event(&mut shop);
         }
-        let [(number, 21_000)] = due(&shop)[..] else {
-            panic!("{:?}", due(&shop))
+        let [(number, 21_000)] = refunds_due(&shop)[..] else {
+            panic!("{:?}", refunds_due(&shop))
         };
         record_result(&mut shop, order, number, true);
         assert_eq!(shop.sale.ledger().balances().count(), 0);
@@ -176,12 +169,11 @@ fn refund_in_flight_is_counted_once_beside_an_outside_refund() {
         let (mut shop, order) = paid_order();
         goodwill(&mut shop, order, 3_000).unwrap();
         refund_outside(&mut shop, order, amount);
-        assert_eq!(due(&shop).is_empty(), amount == 3_000);
+        assert_eq!(refunds_due(&shop).is_empty(), amount == 3_000);
         record_result(&mut shop, order, 0, true);
-        assert_eq!(
-            (state(&shop, order), total(&shop, order)),
-            ((2, 19_000 - amount, 0), 19_000 - amount)
-        );
+        let remaining = TOTAL - 3_000 - amount;
+        assert_eq!(tickets_balance_owed(&shop, order), (2, remaining, 0));
+        assert_eq!(total(&shop, order), remaining);
     }
 }
 
@@ -191,12 +183,10 @@ fn failed_outside_refund_waits_for_staff_despite_a_stale_webhook() {
     for has_failed in [false, true, false] {
         report_outside_refund(&mut shop, order, "re_1", TOTAL, Refund, has_failed);
     }
-    assert_eq!(
-        (state(&shop, order), due(&shop)),
-        ((0, TOTAL, TOTAL), vec![])
-    );
+    assert_eq!(tickets_balance_owed(&shop, order), (0, TOTAL, TOTAL));
+    assert_eq!(refunds_due(&shop), []);
     refund_outside(&mut shop, order, TOTAL);
-    assert_eq!(state(&shop, order), (0, 0, 0));
+    assert_eq!(tickets_balance_owed(&shop, order), (0, 0, 0));
 }
 
 #[test]
@@ -218,7 +208,7 @@ fn claim_reported_as_dispute_and_refund_counts_once_in_any_order() {
                 }
             }
             assert_eq!(
-                (state(&shop, order), shares(&shop)),
+                (tickets_balance_owed(&shop, order), shares(&shop)),
                 ((0, TOTAL - amount, TOTAL - amount), vec![]),
                 "{webhooks} {kind:?}"
             );
@@ -233,7 +223,7 @@ fn won_dispute_undoes_its_reversal() {
     report_outside_refund(&mut shop, order, "re_1", TOTAL, Reversal, false);
     dispute(&mut shop, order, DisputeStage::Won);
     report_outside_refund(&mut shop, order, "re_1", TOTAL, Reversal, false);
-    assert_eq!(state(&shop, order), (2, TOTAL, 0));
+    assert_eq!(tickets_balance_owed(&shop, order), (2, TOTAL, 0));
 }
 
 #[test]
@@ -245,16 +235,15 @@ fn refund_paid_by_bank_is_never_asked_for_again() {
         Err(AmountNotAllowed { most: 0 })
     );
     refuse(&mut shop, order);
+    // The second call repeats the first one's reference, so it is not counted again.
     for amount in [2_000, 2_000, 20_000] {
         record_manual(&mut shop, order, amount, false).unwrap();
-        assert_eq!(due(&shop), []);
+        assert_eq!(refunds_due(&shop), []);
     }
     record_result(&mut shop, order, 0, false);
     assert!(retry(&mut shop, order).is_err() && !shop.sale.has_payments_due());
-    assert_eq!(
-        (state(&shop, order), balance(&shop, Account::Bank)),
-        ((0, TOTAL, 0), -TOTAL)
-    );
+    assert_eq!(tickets_balance_owed(&shop, order), (0, TOTAL, 0));
+    assert_eq!(balance(&shop, Account::Bank), -TOTAL);
 }
 
 #[test]
@@ -264,7 +253,7 @@ fn recorded_refund_is_not_counted_again_when_the_provider_reports_it() {
     refund_outside(&mut shop, order, 1_000);
     refund_outside(&mut shop, order, TICKET - 1_000);
     assert!(record_manual(&mut shop, order, TICKET, true).is_err());
-    assert_eq!(state(&shop, order), (2, TICKET, 0));
+    assert_eq!(tickets_balance_owed(&shop, order), (2, TICKET, 0));
 }
 
 #[test]
@@ -273,24 +262,23 @@ fn late_win_brings_the_money_back_once() {
     for stage in [DisputeStage::Lost, DisputeStage::Won].repeat(2) {
         dispute(&mut shop, order, stage);
     }
-    assert_eq!(state(&shop, order), (0, TOTAL, 0));
+    assert_eq!(tickets_balance_owed(&shop, order), (0, TOTAL, 0));
 }
 
 #[test]
 fn third_failure_stops_a_refund_until_staff_retry_it() {
+    // Refund the first ticket, or the whole order, which an empty list selects.
     for (places, amount) in [(&[0][..], TICKET), (&[], TOTAL)] {
         let (mut shop, order) = paid_order();
         shop.refund(order, places).unwrap();
         for number in 0..3 {
-            assert_eq!(due(&shop), [(number, amount)]);
+            assert_eq!(refunds_due(&shop), [(number, amount)]);
             record_result(&mut shop, order, number, false);
         }
-        assert_eq!(
-            (due(&shop), shop.sale.stopped_payments().count()),
-            (vec![], 1)
-        );
+        assert_eq!(refunds_due(&shop), []);
+        assert_eq!(shop.sale.stopped_payments().count(), 1);
         retry(&mut shop, order).unwrap();
-        assert_eq!(due(&shop), [(4, amount)]);
+        assert_eq!(refunds_due(&shop), [(4, amount)]);
     }
 }
 
@@ -307,12 +295,12 @@ fn temporary_refusal_stops_a_refund_after_a_week() {
             reason,
             request_id,
         });
-        assert_eq!(due(&shop).is_empty(), day == 7);
+        assert_eq!(refunds_due(&shop).is_empty(), day == 7);
         shop.now_ms += DAY_MS;
     }
     retry(&mut shop, order).unwrap();
     // The retry keeps its number, because the provider may already have the request.
-    assert_eq!(due(&shop), [(0, TOTAL)]);
+    assert_eq!(refunds_due(&shop), [(0, TOTAL)]);
 }
 
 #[test]
@@ -322,7 +310,7 @@ fn refunds_that_together_settle_a_dispute_count_once() {
         report_outside_refund(&mut shop, order, reference, 1_000, Unspecified, false);
     }
     lose_dispute(&mut shop, order, 2_000);
-    assert_eq!(state(&shop, order), (0, 20_000, 20_000));
+    assert_eq!(tickets_balance_owed(&shop, order), (0, 20_000, 20_000));
 }
 
 #[test]
@@ -377,8 +365,6 @@ fn refund_that_fails_after_completing_keeps_the_reason() {
         record_result(&mut shop, order, number, false);
     }
     let charge = &shop.sale.payment(order).unwrap().charges[0];
-    assert_eq!(
-        charge.stopped_refunds().next().unwrap().1.reason,
-        "expired card"
-    );
+    let (_, stopped) = charge.stopped_refunds().next().unwrap();
+    assert_eq!(stopped.reason, "expired card");
 }

@@ -22,20 +22,13 @@ fn pay_out(shop: &mut Shop, order: OrderId, amount: i64) -> Result<(), Rejection
 fn payout_happens_once_and_is_charged_to_the_partner_that_has_the_money() {
     let mut shop = Shop::new("");
     let order = buy_in_cash(&mut shop, 1, "");
-    assert_eq!(
-        pay_out(&mut shop, order, 0),
-        Err(AmountNotAllowed { most: 0 })
-    );
+    let refused = |owed| Err(AmountNotAllowed { most: owed });
+    assert_eq!(pay_out(&mut shop, order, 0), refused(0));
     cancel_event(&mut shop);
-    assert_eq!(
-        pay_out(&mut shop, order, 1),
-        Err(AmountNotAllowed { most: 11_000 })
-    );
+    // Only the exact amount that is owed can be paid out.
+    assert_eq!(pay_out(&mut shop, order, 1), refused(11_000));
     assert_eq!(pay_out(&mut shop, order, 11_000), Ok(()));
-    assert_eq!(
-        pay_out(&mut shop, order, 11_000),
-        Err(AmountNotAllowed { most: 0 })
-    );
+    assert_eq!(pay_out(&mut shop, order, 11_000), refused(0));
     // Partner 0 is the venue itself. It paid the buyer, so the selling partner now owes that amount.
     let account = |partner| Account::Partner { partner };
     assert_eq!(

@@ -7,6 +7,8 @@
 use super::*;
 use crate::policy::shop::Rng;
 
+const VOUCHER_KEY: u128 = 7;
+
 #[test]
 fn any_history_ends_at_zero_and_quotes_equal_their_commands() {
     for seed in 0..100 {
@@ -25,6 +27,7 @@ fn any_history_ends_at_zero_and_quotes_equal_their_commands() {
         let shop = &mut Shop::at_level(NEWEST_LEVEL, &prices, &policy);
         buy_by_each_method(shop, rng);
         for _ in 0..16 {
+            // Many random operations are invalid, and their refusal is expected.
             let _refused = step(shop, rng);
         }
         cancel_event(shop);
@@ -33,19 +36,18 @@ fn any_history_ends_at_zero_and_quotes_equal_their_commands() {
             assert_eq!(goodwill(shop, order, max).is_ok(), max > 0);
         }
         // Every card payment is fully refunded, and the voucher has its whole value again.
-        let payments = shop
-            .sale
-            .orders()
-            .filter_map(|order| shop.sale.payment(order.id));
+        let orders = shop.sale.orders();
+        let payments = orders.filter_map(|order| shop.sale.payment(order.id));
         assert_eq!(payments.map(|it| it.refundable().abs()).sum::<i64>(), 0);
-        assert_eq!((shares(shop), shop.sale.voucher(7)), (vec![], Some(5_000)));
+        assert_eq!(shares(shop), vec![]);
+        assert_eq!(shop.sale.voucher(VOUCHER_KEY), Some(5_000));
     }
 }
 
 /// Creates three orders: with a voucher of 50.00, by card and in cash.
 pub(super) fn buy_by_each_method(shop: &mut Shop, rng: &mut Rng) {
-    sell_voucher(shop, 7, 5_000).unwrap();
-    let by_voucher = shop.deal(Deal::Voucher { key: 7 }, 0).unwrap();
+    sell_voucher(shop, VOUCHER_KEY, 5_000).unwrap();
+    let by_voucher = shop.deal(Deal::Voucher { key: VOUCHER_KEY }, 0).unwrap();
     shop.pay(by_voucher);
     for buy in [Shop::buy, buy_in_cash] {
         let quantity = 3 + rng.below(3) as u16;
@@ -93,10 +95,7 @@ pub(super) fn step(shop: &mut Shop, rng: &mut Rng) -> Result<(), Rejection> {
             return Ok(());
         }
     };
-    assert_eq!(
-        shop.apply(command)
-            .map(|()| total_refunded(shop, order) - before),
-        quote
-    );
+    let result = shop.apply(command);
+    assert_eq!(result.map(|()| total_refunded(shop, order) - before), quote);
     Ok(())
 }

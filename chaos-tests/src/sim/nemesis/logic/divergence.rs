@@ -42,6 +42,18 @@ enum Phase {
     },
 }
 
+impl Phase {
+    fn send_at(retry_at: Duration) -> Phase {
+        let call = None;
+        Phase::Sending { call, retry_at }
+    }
+
+    fn rebuild_at(retry_at: Duration) -> Phase {
+        let call = None;
+        Phase::Rebuilding { call, retry_at }
+    }
+}
+
 impl Divergence {
     pub fn is_undetected(&self) -> bool {
         matches!(self.phase, Phase::Sending { .. } | Phase::Undetected { .. })
@@ -88,15 +100,13 @@ impl Nemesis {
             node,
             sale,
             group,
-            phase: Phase::Sending {
-                call: None,
-                retry_at: Duration::ZERO,
-            },
+            phase: Phase::send_at(Duration::ZERO),
         });
         Some(format!("n{node} in sale {sale}"))
     }
 
-    /// Advances the fault through its phases. An early return ends the fault, because it is not put back.
+    /// Advances the fault through its phases. It is taken out of `self` and stored again at the end, so an early return
+    /// ends the fault.
     pub(super) fn advance_divergence(&mut self, sim: &mut Simulator) {
         let Some(mut fault) = self.logic.divergence.take() else {
             return;
@@ -104,17 +114,14 @@ impl Nemesis {
         let now = sim.elapsed();
         let has_moved = has_moved(sim, &fault);
         if has_moved && !matches!(fault.phase, Phase::Rebuilding { .. }) {
-            // With its faulty RAM, the node would skip the command again if the group returned. If that happens before
-            // the old replica is dropped, it still has to be rebuilt.
+            // Load balancing may move the group back, so replace the faulty RAM now. If the group returns before the
+            // node has dropped its divergent replica, that replica still needs a rebuild.
             sim.computers[&fault.node].replace_memory();
             let until = self.restart_time(sim);
             sim.kill(fault.node, Some(until));
             let event = format_args!("{fault}: its group was moved away");
             sim.trace.event("fault", "moved", event);
-            fault.phase = Phase::Rebuilding {
-                call: None,
-                retry_at: now,
-            };
+            fault.phase = Phase::rebuild_at(now);
         }
         let handle = sim.handle(fault.node);
         // The result of comparing this replica's state digest with those of its peers.
@@ -151,13 +158,7 @@ impl Nemesis {
                     let deadline = now + self.plan.election_limit() + DETECTION_TIMEOUT;
                     fault.phase = Phase::Undetected { deadline };
                 }
-                Some(_) => {
-                    let retry_at = now + RETRY_DELAY;
-                    fault.phase = Phase::Sending {
-                        call: None,
-                        retry_at,
-                    };
-                }
+                Some(_) => fault.phase = Phase::send_at(now + RETRY_DELAY),
             },
             Phase::Undetected { .. } if is_stopped && is_unloaded => {
                 self.counts.add(Kind::ReplicaDiffers, 1);
@@ -184,21 +185,14 @@ impl Nemesis {
                     sim.computers[&fault.node].replace_memory();
                     let until = self.restart_time(sim);
                     sim.kill(fault.node, Some(until));
-                    fault.phase = Phase::Rebuilding {
-                        call: None,
-                        retry_at: now,
-                    };
+                    fault.phase = Phase::rebuild_at(now);
                 }
             }
             Phase::Rebuilding {
                 call: Some(call), ..
             } => {
                 if call.poll(sim).is_some() {
-                    let retry_at = now + RETRY_DELAY;
-                    fault.phase = Phase::Rebuilding {
-                        call: None,
-                        retry_at,
-                    };
+                    fault.phase = Phase::rebuild_at(now + RETRY_DELAY);
                 }
             }
             // The rebuild is complete when the replica serves again or, if its group has moved away, is gone.

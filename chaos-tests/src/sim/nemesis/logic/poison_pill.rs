@@ -164,8 +164,10 @@ impl Nemesis {
         let is_healing = self.logic.is_healing;
         let frozen = views.iter().any(|(_, view)| view.freeze.is_some());
         let freezes = views.iter().filter_map(|(_, view)| view.freeze.as_ref());
-        let latest_freeze = freezes.map(|freeze| freeze.log_index).max().unwrap_or(0);
+        let observed_freeze = freezes.map(|freeze| freeze.log_index).max().unwrap_or(0);
+        // The log index of the last freeze for which a release was sent, or 0.
         let released_freeze = self.logic.released.get(&sale).copied().unwrap_or(0);
+        let newest_freeze = observed_freeze.max(released_freeze);
         pill.step = Step::Wait(now + POLL_INTERVAL);
         match pill.phase {
             Phase::Sending if frozen => {
@@ -180,27 +182,22 @@ impl Nemesis {
             Phase::Sending if is_healing => pill.phase = Phase::Released,
             Phase::Sending => pill.step = Step::Wait(now + RETRY_DELAY),
             Phase::Frozen { until } => {
-                // Once a release may have taken effect, replicas can legitimately differ in whether they have applied
-                // it.
-                let must_agree = !self.logic.is_uncertain && latest_freeze > released_freeze;
+                // Once a release may have taken effect, some replicas may have applied it and others not.
+                let must_agree = !self.logic.is_uncertain && observed_freeze > released_freeze;
                 if let Some(mismatch) = find_mismatch(views).filter(|_| must_agree) {
                     self.violations
                         .push(format!("sale {sale} has differing freezes: {mismatch}"));
                 }
-                if is_healing || until <= now && pill.probe.is_none() {
+                if is_healing || (until <= now && pill.probe.is_none()) {
                     pill.is_only_fault = false;
                     pill.phase = Phase::Released;
-                    self.logic
-                        .released
-                        .insert(sale, latest_freeze.max(released_freeze));
+                    self.logic.released.insert(sale, newest_freeze);
                     pill.step = self.release(sim, sale);
                 }
             }
             // The release was lost, or another copy of the pill has frozen the sale again.
             Phase::Released if frozen => {
-                self.logic
-                    .released
-                    .insert(sale, latest_freeze.max(released_freeze));
+                self.logic.released.insert(sale, newest_freeze);
                 pill.step = self.release(sim, sale);
             }
             // A node that returns or becomes leader may still commit a pill that no other node has seen.
@@ -216,9 +213,8 @@ impl Nemesis {
         let wait = Step::Wait(sim.elapsed() + RETRY_DELAY);
         let leader = self.random_node(sim).and_then(|node| {
             let handle = sim.handle(node)?;
-            handle
-                .cluster
-                .leader(handle.cluster.map().assignment(sale)?.group)
+            let group = handle.cluster.map().assignment(sale)?.group;
+            handle.cluster.leader(group)
         });
         let Some(leader) = leader.filter(|leader| sim.is_up(*leader)) else {
             return wait;
@@ -267,6 +263,7 @@ impl Nemesis {
 }
 
 impl Survey {
+    /// Collects the replies that have arrived, and returns whether the survey is complete.
     fn poll(&mut self, sim: &Simulator) -> bool {
         let views = &mut self.views;
         self.calls.retain_mut(|(node, call)| match call.poll(sim) {

@@ -1,4 +1,5 @@
-//! Makes a patron's calls to the gRPC API and to the nodes' gate endpoint. Each attempt goes to the next node.
+//! Makes the calls of a *patron*, a simulated customer who buys, returns, exchanges and uses tickets, to the gRPC API
+//! and to the nodes' check-in (*gate*) endpoint. Each attempt goes to the next node.
 
 use std::sync::Arc;
 
@@ -55,7 +56,7 @@ impl Patron<'_> {
         Some(reply.await?.payment?.url).filter(|url| !url.is_empty())
     }
 
-    /// Returns whether the return was acknowledged.
+    /// Gives back the ticket at index `place`, which the API counts from 1. Returns whether that was acknowledged.
     pub(super) async fn return_ticket(&mut self, order: u128, place: u16) -> bool {
         let body = pb::ReturnTicketsRequest {
             event_id: THEATRE,
@@ -142,7 +143,7 @@ impl Patron<'_> {
             host: SHOP.to_owned(),
             computer: None,
         }));
-        let hop = ForwardedRequest {
+        let request = ForwardedRequest {
             method: "POST".into(),
             path_and_query: "/".into(),
             headers: Vec::new(),
@@ -150,13 +151,8 @@ impl Patron<'_> {
         };
         // A successful body is short enough to arrive in one chunk. An error has no body.
         let answer = async {
-            forward
-                .send(&address(node), hop)
-                .await
-                .ok()?
-                .body
-                .recv()
-                .await
+            let mut response = forward.send(&address(node), request).await.ok()?;
+            response.body.recv().await
         };
         let body = timeout(plan.call_timeout, answer).await.ok().flatten();
         trace.event(SHOP, "gate", format_args!("n{node} {call:?}: {body:?}"));

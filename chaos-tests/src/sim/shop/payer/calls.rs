@@ -27,18 +27,15 @@ impl Shop {
         order: u128,
     ) -> Option<Payment> {
         let key = self.key();
+        // Register the payment in the history first, because even an unanswered call may start it.
         self.history()
             .payments
             .entry((event_id, order))
             .or_default();
         let mut first: Option<Payment> = None;
         for _ in 0..ATTEMPTS_MAX {
-            let min_revision = self
-                .history()
-                .revisions
-                .get(&event_id)
-                .copied()
-                .unwrap_or(0);
+            let last_seen = self.history().revisions.get(&event_id).copied();
+            let min_revision = last_seen.unwrap_or(0);
             let node = self.random_node(rng);
             let body = StartPaymentRequest {
                 event_id,
@@ -126,10 +123,7 @@ impl Shop {
     /// Notes that a paid order may be cancelled. Call it before the attempt.
     pub(super) fn note_cancel(&self, sale: u64, order: u128) {
         let mut history = self.history();
-        history
-            .payments
-            .entry((sale, order))
-            .or_default()
-            .may_be_cancelled = true;
+        let record = history.payments.entry((sale, order)).or_default();
+        record.may_be_cancelled = true;
     }
 }

@@ -98,7 +98,7 @@ impl Block {
         })
     }
 
-    pub fn attributes(&self, index: usize, row: &RowSeats, seat: usize) -> Attributes {
+    pub fn attributes(&self, row_index: usize, row: &RowSeats, seat: usize) -> Attributes {
         let from_end = seat.min((row.count as usize).saturating_sub(seat + 1));
         if row.wheelchairs && row.count >= 8 {
             match from_end {
@@ -109,7 +109,7 @@ impl Block {
         }
         // In every third block, pillars support the tier above and obstruct the rows beneath it.
         let covered =
-            self.level == 0 && index + 3 >= self.rows.len() && index + 1 < self.rows.len();
+            self.level == 0 && row_index + 3 >= self.rows.len() && row_index + 1 < self.rows.len();
         if covered && self.number.is_multiple_of(3) && from_end < 2 {
             Attributes::RESTRICTED_VIEW
         } else {

@@ -36,8 +36,10 @@ pub(super) struct Sector {
 impl Oval {
     /// Returns the oval around a pitch of 105 by 68 metres, multiplied by `scale`.
     pub fn scaled(scale: f64) -> Oval {
+        // Half the length, half the width, and the radius of the ends, in decimetres.
         let (a, b, r) = (750.0 * scale, 560.0 * scale, 420.0 * scale);
-        // The side's circle touches the end's from inside: the centres are R − r apart.
+        // For a smooth join, the end's circle touches the side's from inside, so their centres are `side_radius - r`
+        // apart. Pythagoras then gives the radius.
         let side_radius = (a * a - 2.0 * a * r + b * b) / (2.0 * (b - r));
         let sectors = |count: f64| (count * scale).round().max(1.0) as u32;
         Oval {
@@ -64,18 +66,15 @@ impl Oval {
         ];
         let mut sectors = Vec::new();
         for (index, (centre, middle, is_end)) in arcs.into_iter().enumerate() {
-            let (radius, half, count) = if is_end {
+            let (radius, half_angle, count) = if is_end {
                 (self.end_radius, self.end_angle, self.end_sectors)
             } else {
-                (
-                    self.side_radius,
-                    PI / 2.0 - self.end_angle,
-                    self.side_sectors,
-                )
+                let side_angle = PI / 2.0 - self.end_angle;
+                (self.side_radius, side_angle, self.side_sectors)
             };
-            let width = 2.0 * half / f64::from(count);
+            let width = 2.0 * half_angle / f64::from(count);
             for n in 0..count {
-                let from = middle - half + width * f64::from(n);
+                let from = middle - half_angle + width * f64::from(n);
                 let off_centre = ((f64::from(n) + 0.5) * 2.0 / f64::from(count) - 1.0).abs();
                 sectors.push(Sector {
                     centre,
@@ -84,6 +83,7 @@ impl Oval {
                     to: from + width,
                     is_end,
                     off_centre,
+                    // The middle two thirds of the west arc.
                     terrace: index == 2 && off_centre < 0.67,
                 });
             }

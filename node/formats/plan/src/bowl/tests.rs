@@ -44,11 +44,8 @@ fn stadium_has_aisles_tiers_and_special_seats() {
 #[test]
 fn no_two_seats_of_the_stadium_overlap() {
     let stadium = import(&bowl(20_000)).seat_map;
-    let seats = stadium
-        .sections
-        .iter()
-        .flat_map(|s| &s.rows)
-        .flat_map(|row| &row.seats);
+    let rows = stadium.sections.iter().flat_map(|section| &section.rows);
+    let seats = rows.flat_map(|row| &row.seats);
     let mut points: Vec<(f64, f64)> = seats.map(|seat| (seat.x, seat.y)).collect();
     points.sort_by(|a, b| a.0.total_cmp(&b.0));
     for (index, seat) in points.iter().enumerate() {

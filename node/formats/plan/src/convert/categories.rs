@@ -79,18 +79,16 @@ impl<'p> Categories<'p> {
         let fold = |name: &str| name.trim().to_lowercase();
         let similar =
             units::text::Names::new(plan.categories.iter().map(|category| &category.name));
-        let declared: HashMap<String, SeatClass> = self
-            .classes
-            .iter()
-            .map(|(name, class)| (fold(name), *class))
-            .collect();
+        let classes = self.classes.iter();
+        let declared: HashMap<_, _> = classes.map(|(name, class)| (fold(name), *class)).collect();
         let rows = plan.zones.iter().flat_map(|zone| &zone.rows);
         for seat in rows.flat_map(|row| &row.seats) {
             let name: &'p str = &seat.category;
             if self.classes.contains_key(name) {
                 continue;
             }
-            // Brackets carry attributes, so they must not be folded away.
+            // Match by case, then by similar spelling, then by Unicode form. Similarity ignores brackets, so it is
+            // skipped for a name that ends in `[attributes]`.
             let respelled = similar.find(name).filter(|_| !name.ends_with(']'));
             let respelled = respelled.and_then(|at| self.class(&plan.categories[at].name));
             let encodings = units::text::normal_forms(name);

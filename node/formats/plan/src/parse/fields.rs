@@ -18,7 +18,7 @@ fn maybe_text<'de, A: MapAccess<'de>>(map: &mut A) -> Result<Option<String>, A::
     map.next_value_seed(Nullable(Text(str::to_owned)))
 }
 
-/// Ignores other values, because another tool may use the same field name.
+/// Reads a boolean. Ignores any other value, because another tool may use the same field name.
 fn flag<'de, A: MapAccess<'de>>(map: &mut A) -> Result<Option<bool>, A::Error> {
     let raw: &serde_json::value::RawValue = map.next_value()?;
     Ok(raw.get().parse().ok())

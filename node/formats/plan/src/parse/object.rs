@@ -68,6 +68,7 @@ impl<'de, T: Object> Visitor<'de> for ObjectSeed<'_, T> {
                 Key::Known(index) => index,
                 Key::Unknown(name) => {
                     let ignored = || format!("unknown field {name:?} is ignored");
+                    // Skip the value. If it or its name mentions wheelchairs, explain how to mark such places.
                     if map.next_value_seed(Skipped)? || mentions_wheelchair(&name) {
                         cx.warn(Topic::Wheelchair(name.clone()), || {
                             format!(
@@ -207,10 +208,8 @@ impl<F: FnOnce(&str) -> T, T> Visitor<'_> for Text<F> {
             let message = format!("the text is longer than {TEXT_CHARS_MAX} characters");
             return Err(E::custom(message));
         }
-        let mut controls = text
-            .chars()
-            .filter(|c| units::text::is_forbidden(*c))
-            .peekable();
+        let controls = text.chars().filter(|c| units::text::is_forbidden(*c));
+        let mut controls = controls.peekable();
         if controls.peek().is_none() {
             return Ok(self.0(text));
         }

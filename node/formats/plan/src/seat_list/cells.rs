@@ -6,7 +6,7 @@ use super::Line;
 use crate::convention::{SeatFlags, mentions_wheelchair};
 use crate::model::Point;
 
-/// Positions in `COLUMNS`.
+/// Indexes into a line's cells, in the order of the parent module's `COLUMNS`.
 pub const SECTION: usize = 0;
 const ROW: usize = 1;
 pub const SEAT: usize = 2;
@@ -16,7 +16,7 @@ pub const X: usize = 6;
 pub const ID: usize = 8;
 const LAST_SEAT: usize = 9;
 
-/// Two names must fit the text of a standing area.
+/// The longest cell. It is short enough that two names fit into the label of a standing area.
 const CHARS_MAX: usize = 80;
 const RANGE_MAX: u32 = 1_000;
 
@@ -100,7 +100,7 @@ pub fn read(line: &Line, previous: &mut Previous) -> Result<Entry, CellError> {
         row = seat[..at].trim_end_matches([' ', '-', '/']).into();
         seat = seat.replace(&seat[..at], "");
     }
-    let (seats, position) = (numbers(&seat, &row)?, position(&x, &y)?);
+    let (seats, position) = (expand_seats(&seat, &row)?, position(&x, &y)?);
     // Several seats cannot share one position or ID.
     if seats.len() > 1 && (position.is_some() || !entry.id.is_empty()) {
         return Err((SEAT, message!("plan.shared").into()));
@@ -110,7 +110,7 @@ pub fn read(line: &Line, previous: &mut Previous) -> Result<Entry, CellError> {
         row,
         seats,
         position,
-        marks: marks(&kind)?,
+        marks: parse_flags(&kind)?,
         ..entry
     })
 }
@@ -120,10 +120,8 @@ pub fn counts_as_ranges(lines: &[Line]) -> Option<Vec<Line>> {
     let (mut lines, mut rows) = (lines.to_vec(), 0);
     for Line { cells, .. } in lines.iter_mut().filter(|line| !line.cells[SEAT].is_empty()) {
         let is_bare = cells[X].is_empty() && cells[ID].is_empty() && cells[LAST_SEAT].is_empty();
-        let count = cells[SEAT]
-            .parse::<u32>()
-            .ok()
-            .filter(|count| is_bare && *count > 1)?;
+        let count = cells[SEAT].parse::<u32>().ok();
+        let count = count.filter(|count| is_bare && *count > 1)?;
         cells[SEAT] = format!("1-{count}");
         rows += 1;
     }
@@ -152,7 +150,7 @@ fn is_date(text: &str) -> bool {
 }
 
 /// Expands `1-4, 7`, `1-7 odd`, and `C1-C4` in row C. Anything else is one seat's label.
-fn numbers(text: &str, row: &str) -> Result<Vec<String>, CellError> {
+fn expand_seats(text: &str, row: &str) -> Result<Vec<String>, CellError> {
     let (mut seats, row) = (Vec::new(), row.to_lowercase());
     let number = |end: &str| {
         let end = end.trim();
@@ -194,18 +192,15 @@ fn position(x: &str, y: &str) -> Result<Option<Point>, CellError> {
         return Ok(None);
     }
     let read = |column: usize, text: &str| {
-        let number = text
-            .replace(',', ".")
-            .parse()
-            .ok()
-            .filter(|number: &f64| number.abs() <= 1e6);
+        let number = text.replace(',', ".").parse::<f64>().ok();
+        let number = number.filter(|number| number.abs() <= 1e6);
         number.ok_or_else(|| (column, message!("plan.xy").to_owned()))
     };
     Ok(Some(Point::new(read(X, x)?, read(X + 1, y)?)))
 }
 
 /// Parses the `kind` cell. "Yes" means a wheelchair place, because a yes/no column usually has that heading.
-fn marks(text: &str) -> Result<SeatFlags, CellError> {
+fn parse_flags(text: &str) -> Result<SeatFlags, CellError> {
     text.split([',', ';', '，', '、'])
         .try_fold(SeatFlags::default(), |all, part| {
             let folded = units::text::fold(part);

@@ -10,16 +10,12 @@ fn read(file: impl Into<Vec<u8>>) -> Result<Imported, String> {
 /// Returns each row as text, with a bar at each aisle and at its end.
 fn rows(file: &str) -> Vec<String> {
     let sections = read(file).unwrap().seat_map.sections;
-    let rows = sections
-        .iter()
-        .flat_map(|section| &section.rows)
-        .map(|row| {
-            let seats = row
-                .seats
-                .iter()
-                .map(|seat| seat.number.clone() + if seat.aisle_after { "|" } else { " " });
-            format!("{}: {}", row.label, seats.collect::<String>())
-        });
+    let rows = sections.iter().flat_map(|section| &section.rows);
+    let rows = rows.map(|row| {
+        let seats = row.seats.iter();
+        let seats = seats.map(|it| it.number.clone() + if it.aisle_after { "|" } else { " " });
+        format!("{}: {}", row.label, seats.collect::<String>())
+    });
     rows.collect()
 }
 

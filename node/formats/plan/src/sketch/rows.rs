@@ -95,23 +95,18 @@ impl Section {
         // The category and marks of each seat, indexed by row and seat number.
         let mut kinds = vec![vec![(category, SeatFlags::default()); count.into()]; labels.len()];
         // Apply the bands and then the marks. A later band replaces an earlier one, whereas marks add up.
-        let band_lists = self.bands.iter().map(|band| {
-            (
-                &band.seats,
-                Some(band.category.as_str()),
-                SeatFlags::default(),
-            )
-        });
-        for (names, band, marks) in
-            band_lists.chain(self.marks().map(|(names, marks)| (names, None, marks)))
-        {
+        let no_marks = SeatFlags::default();
+        let band_lists = self.bands.iter();
+        let band_lists = band_lists.map(|it| (&it.seats, Some(it.category.as_str()), no_marks));
+        let mark_lists = self.marks().map(|(names, marks)| (names, None, marks));
+        for (names, band, marks) in band_lists.chain(mark_lists) {
             for name in names.iter() {
                 let (rows, seats) = select(name, &labels, count.into())?;
-                for kind in kinds[rows]
-                    .iter_mut()
-                    .flat_map(|row| &mut row[seats.clone()])
-                {
-                    *kind = (band.unwrap_or(kind.0), kind.1 | marks);
+                for row in &mut kinds[rows] {
+                    for (seat_category, seat_marks) in &mut row[seats.clone()] {
+                        (*seat_category, *seat_marks) =
+                            (band.unwrap_or(*seat_category), *seat_marks | marks);
+                    }
                 }
             }
         }
@@ -127,7 +122,8 @@ impl Section {
                         seat_number: number.to_string(),
                         position: Point::new(self.x(seat), f64::from(row) * ROW_PITCH),
                         category: marks.apply(&bands.declare(band)).into(),
-                        // Positions show a single aisle, but not several in a short row.
+                        // One aisle can be inferred from the gap between seats. Several in a short row cannot, so they
+                        // are stated explicitly.
                         aisle_after: (self.aisle_after.len() > 1)
                             .then(|| self.aisle_after.contains(&seat)),
                         ..Seat::default()

@@ -79,6 +79,7 @@ fn stage_is_detected_in_any_spelling() {
         "",
     ] {
         let found = stage(&[label], None).expect("a good plan");
+        // Without a recognised label, the stage is at half the plan's width.
         assert_eq!((found.label, found.x), (None, 100.0), "{label:?}");
     }
 }

@@ -74,6 +74,7 @@ fn amount_may_carry_the_signs_of_its_currency() {
 
 #[test]
 fn misread_amount_is_refused_but_keeps_its_value_when_stored() {
+    // Earlier releases accepted these texts, so a price list that is already stored must keep the `released` value.
     for (code, text, reason, released) in [
         ("EUR", "5%", "is a percentage", 500),
         ("EUR", "$1.234,5", "not a sign of that currency", 123_450),

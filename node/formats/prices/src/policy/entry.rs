@@ -134,8 +134,9 @@ impl Parser<'_> {
             until_ms,
             weekdays,
             entries_max: match fields.get("times") {
-                // 0 means unlimited. A rule that only names a door or a period must admit a ticket just once.
-                None => (per_day_max == 0 && !needs_exit && pause_ms == 0).into(),
+                // The default is one entry, unless another setting implies re-entry. 0 means unlimited.
+                None if per_day_max == 0 && !needs_exit && pause_ms == 0 => 1,
+                None => 0,
                 Some(times) if is_any(times) => 0,
                 times => self.count(times),
             },

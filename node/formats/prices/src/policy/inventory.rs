@@ -78,13 +78,14 @@ impl Parser<'_> {
         sections.sort_unstable();
         sections.dedup();
         for section in sections.iter().map(|section| usize::from(*section)) {
+            // A standing section has no seat count.
             let is_standing = self.cx.seats.get(section).is_some_and(Option::is_none);
             if let Some(value) = value.filter(|_| must_be_standing == Some(!is_standing)) {
-                let (name, has) = (&self.cx.sections[section], ["seats", "no seats"]);
+                let name = &self.cx.sections[section];
+                let has = if is_standing { "no seats" } else { "seats" };
                 let message = format!(
-                    "{name:?} has {}: tables need seated sections, and passes and add-ons \
-                     need standing sections",
-                    has[usize::from(is_standing)]
+                    "{name:?} has {has}: tables need seated sections, and passes and add-ons \
+                                     need standing sections"
                 );
                 self.error(value.span(), message);
             }

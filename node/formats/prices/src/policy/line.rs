@@ -39,13 +39,11 @@ impl Parser<'_> {
         let mut clock = Vec::new();
         for time in self.list(Some(value)) {
             let text = self.reader.text(time)?;
-            let parsed = text
-                .trim()
-                .split_once([':', '.'])
-                .and_then(|(hour, minute)| {
-                    let minute = minute.strip_suffix(":00").unwrap_or(minute);
-                    Some((hour.parse::<u32>().ok()?, minute.parse::<u32>().ok()?))
-                });
+            let parts = text.trim().split_once([':', '.']);
+            let parsed = parts.and_then(|(hour, minute)| {
+                let minute = minute.strip_suffix(":00").unwrap_or(minute);
+                Some((hour.parse::<u32>().ok()?, minute.parse::<u32>().ok()?))
+            });
             let Some((hour @ 0..24, minute @ 0..60)) = parsed else {
                 let message = format!("{text:?} is not a valid time, such as \"06:24\"");
                 self.error(time.span(), message);
@@ -138,9 +136,8 @@ impl Parser<'_> {
         let mut by_loose = BTreeMap::new();
         let mut all = self.cx.sections.iter();
         let collide = all.any(|name| {
-            by_loose
-                .insert(loose(name), name)
-                .is_some_and(|other| other != name)
+            let previous = by_loose.insert(loose(name), name);
+            previous.is_some_and(|other| other != name)
         });
         let fold = |name: &str| if collide { exact(name) } else { loose(name) };
         let names: Vec<String> = self.cx.sections.iter().map(|name| fold(name)).collect();
@@ -148,22 +145,23 @@ impl Parser<'_> {
         for (number, name) in names.iter().enumerate() {
             indices.entry(name).or_insert(number);
         }
+        // Folding drops spaces and punctuation, so a section's name ends in its two stops, joined.
         let leg_suffix = |at: usize| fold(&[stops[at].as_str(), &stops[at + 1]].concat());
         let (first_leg, mut coaches, mut seat_legs) = (leg_suffix(0), Vec::new(), 0);
         // Each section whose name ends in the first leg starts a coach. Every leg needs a section with the same prefix
         // and the same number of seats.
-        for (first_section, coach) in (0..).zip(&names).filter_map(|(first_section, name)| {
-            Some((first_section, name.strip_suffix(&first_leg)?))
-        }) {
+        for (first_section, name) in names.iter().enumerate() {
+            let Some(coach) = name.strip_suffix(&first_leg) else {
+                continue;
+            };
             let mut sections = Vec::new();
             for at in 0..stops.len() - 1 {
                 let name = format!("{coach}{}", leg_suffix(at));
                 let index = indices.get(&name).copied();
-                let Some(index) = index
-                    .filter(|index| self.cx.seats.get(*index) == self.cx.seats.get(first_section))
-                else {
-                    let (coach, from, to) =
-                        (&self.cx.sections[first_section], &stops[at], &stops[at + 1]);
+                let seats = self.cx.seats.get(first_section);
+                let Some(index) = index.filter(|index| self.cx.seats.get(*index) == seats) else {
+                    let coach = &self.cx.sections[first_section];
+                    let (from, to) = (&stops[at], &stops[at + 1]);
                     let message =
                         format!("{coach:?} has no section with the same seats from {from} to {to}");
                     self.error(value.span(), message);

@@ -99,7 +99,8 @@ impl Parser<'_> {
         })
     }
 
-    /// Finds a partner by ID or name. `self.partners` has two entries for each partner.
+    /// Finds a partner by ID or name. `self.partners` lists both for each partner, so entry `n` belongs to partner `n /
+    /// 2`.
     fn partner(&mut self, fields: &mut Fields<'_, '_>) -> Option<PartnerId> {
         let value = fields.require("partner", &mut self.reader)?;
         let text = self.reader.text(value)?;

@@ -43,6 +43,7 @@ impl Parser<'_> {
         Some(terms)
     }
 
+    /// Reads the text for card statements, whose length and characters the card networks restrict.
     pub(super) fn descriptor(&mut self, value: Option<&Value<'_>>) -> String {
         self.validated_text(value, |text| {
             let is_allowed = |it: char| it.is_ascii() && !"<>\\'\"*".contains(it);
@@ -58,10 +59,11 @@ impl Parser<'_> {
     /// Reads the required time that a buyer gets to pay.
     fn payment_period(&mut self, fields: &mut Fields<'_, '_>, key: &'static str) -> Option<u64> {
         let value = fields.require(key, &mut self.reader)?;
-        let errors = self.reader.error_count();
+        let errors_before = self.reader.error_count();
         let wait_ms = self.duration(Some(value));
         let is_valid = (1..=SLOW_PAYMENT_MAX_MS).contains(&wait_ms);
-        if !is_valid && errors == self.reader.error_count() {
+        // Do not report a second error if the duration could not even be parsed.
+        if !is_valid && errors_before == self.reader.error_count() {
             self.error(value.span(), message!("payments.wait", key));
         }
         is_valid.then_some(wait_ms)
@@ -92,7 +94,7 @@ fn compact(text: &str) -> String {
         .to_ascii_uppercase()
 }
 
-/// Also accepts digits alone, for countries without IBANs.
+/// Validates an IBAN, or an account number of digits alone for countries without IBANs.
 fn iban(text: String) -> Checked {
     let text = compact(&text);
     let text = text.trim_start_matches("IBAN").trim_start_matches(':');

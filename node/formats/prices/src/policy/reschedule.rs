@@ -79,17 +79,20 @@ pub fn reschedule(
     };
     let (old_ms, new_ms) = (policy.starts_at_ms as i64, starts_ms as i64);
     let times = entry_times(&policy.source, parse_time);
-    // Keep rules that already suit the new date: the organiser may have updated them first, or set only a last day that
-    // is still ahead. After a move of less than a week, such a last day is more likely the old end of a festival.
+    // Keep rules that already suit the new date. Either they do not suit the old one, so the organiser updated them
+    // first, or they set only a last day that is still ahead. After a move of less than a week, though, such a last day
+    // is more likely a festival's old end, which should move too.
     let has_last_day = new_ms - old_ms >= 7 * DAY_MS && times.iter().all(|time| time.is_end);
     let suits_new_date = times_suit_start(&times, new_ms, 0)
         && (!times_suit_start(&times, old_ms, 0) || has_last_day);
+    // Without an old start (0), there is no distance to shift by.
     if old_ms == 0 || old_ms == new_ms || suits_new_date || !policy.inventory.slots.is_empty() {
         return moved;
     }
     moved.source = shift(&policy.source, parse_time, &shifted);
     let rules = moved.entry.ways.iter_mut();
     let times = rules.flat_map(|rule| [&mut rule.from_ms, &mut rule.until_ms]);
+    // 0 means that a rule has no such limit, so it is neither shifted nor produced.
     for at_ms in times.filter(|at_ms| **at_ms > 0) {
         *at_ms = parse_time(&shifted(*at_ms as i64)).map_or(*at_ms, |to_ms| to_ms.max(1) as u64);
     }

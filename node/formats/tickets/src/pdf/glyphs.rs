@@ -168,10 +168,9 @@ impl Subset<'_> {
         font.base_font(name)
             .system_info(IDENTITY)
             .font_descriptor(descriptor);
-        let widths = self
-            .remapper
-            .remapped_gids()
-            .map(|id| 1000.0 * self.width(id));
+        // PDF measures glyphs in thousandths of the font size.
+        let pdf_width = |id| 1000.0 * self.width(id);
+        let widths = self.remapper.remapped_gids().map(pdf_width);
         font.widths().consecutive(0, widths);
         if is_truetype {
             font.subtype(CidFontType::Type2)
@@ -237,7 +236,7 @@ fn helvetica(character: char) -> Option<Glyph> {
     let mut buffer = [0; 4];
     let (bytes, _, is_missing) =
         encoding_rs::WINDOWS_1252.encode(character.encode_utf8(&mut buffer));
-    let classes = [
+    let width_classes = [
         (" !',./:;I[\\]fijlt|·‘’", 0.278),
         ("()-`r{}“”", 0.334),
         ("Jcksvxyz\"*", 0.5),
@@ -246,7 +245,9 @@ fn helvetica(character: char) -> Option<Glyph> {
         ("CDGHNOQRUw", 0.778),
     ];
     let base = std::iter::once(character).nfd().next()?;
-    let class = classes.iter().find(|(members, _)| members.contains(base));
+    let class = width_classes
+        .iter()
+        .find(|(members, _)| members.contains(base));
     let width = class.map_or(1.015, |(_, width)| *width);
     let code = u16::from(*bytes.first()?);
     (!is_missing).then_some(Glyph {

@@ -238,6 +238,7 @@ impl Page<'_, '_> {
         } else {
             TextRenderingMode::Fill
         };
+        // An embedded font has two-byte glyph codes, and the built-in font (`None`) has one-byte codes.
         let codes: Vec<u8> = match font {
             Some(_) => run.iter().flat_map(|it| it.code.to_be_bytes()).collect(),
             None => run.iter().map(|glyph| glyph.code as u8).collect(),

@@ -42,8 +42,8 @@ pub struct Pass {
 }
 
 impl Pass {
-    pub fn new(face: &PassContent, pass_type_id: &str, team_id: &str, images: &Images) -> Pass {
-        let mut pass = contents(face);
+    pub fn new(content: &PassContent, pass_type_id: &str, team_id: &str, images: &Images) -> Pass {
+        let mut pass = pass_json(content);
         pass["passTypeIdentifier"] = pass_type_id.into();
         pass["teamIdentifier"] = team_id.into();
         let json = pass.to_string();
@@ -80,9 +80,9 @@ impl Pass {
     }
 }
 
-fn contents(face: &PassContent) -> Value {
-    let (places, location) = (face.places(), face.location());
-    let secondary = match &face.seats[..] {
+fn pass_json(content: &PassContent) -> Value {
+    let (places, location) = (content.places(), content.location());
+    let secondary = match &content.seats[..] {
         [seat] => fields(&[
             ("section", "SECTION", &seat.section),
             ("row", "ROW", &seat.row),
@@ -91,10 +91,10 @@ fn contents(face: &PassContent) -> Value {
         _ => fields(&[("seats", "PLACES", &places.replace('\n', ", "))]),
     };
     let mut back = fields(&[
-        ("number", "Ticket", &face.number),
+        ("number", "Ticket", &content.number),
         ("places", "Places", &places),
-        if face.address.is_empty() {
-            ("city", "City", face.city.as_str())
+        if content.address.is_empty() {
+            ("city", "City", content.city.as_str())
         } else {
             ("address", "Address", location.as_str())
         },
@@ -104,7 +104,7 @@ fn contents(face: &PassContent) -> Value {
         field["dataDetectorTypes"] = json!([]);
     }
     let text = |text: &str| json!(text);
-    let seats = face.seats.iter().map(|seat| {
+    let seats = content.seats.iter().map(|seat| {
         json_object(
             [
                 ("seatSection", &seat.section),
@@ -116,30 +116,30 @@ fn contents(face: &PassContent) -> Value {
     });
     let mut pass = json!({
         "formatVersion": 1,
-        "serialNumber": face.serial(),
-        "organizationName": face.issuer(),
-        "description": format!("Ticket for {}", face.event),
-        "groupingIdentifier": face.event_id.to_string(),
+        "serialNumber": content.serial(),
+        "organizationName": content.issuer(),
+        "description": format!("Ticket for {}", content.event),
+        "groupingIdentifier": content.event_id.to_string(),
         "sharingProhibited": true,
         "barcodes": [{
             "format": "PKBarcodeFormatQR",
-            "message": face.code,
+            "message": content.code,
             "messageEncoding": "iso-8859-1",
-            "altText": face.number,
+            "altText": content.number,
         }],
         "eventTicket": {
-            "primaryFields": fields(&[("event", "EVENT", &face.event)]),
+            "primaryFields": fields(&[("event", "EVENT", &content.event)]),
             "secondaryFields": secondary,
-            "auxiliaryFields": fields(&[("venue", "VENUE", &face.venue), ("type", "TYPE", &face.ticket_type), ("holder", "NAME", &face.holder)]),
+            "auxiliaryFields": fields(&[("venue", "VENUE", &content.venue), ("type", "TYPE", &content.ticket_type), ("holder", "NAME", &content.holder)]),
             "backFields": back,
         },
-        "semantics": json_object([("eventName", &face.event), ("venueName", &face.venue)], text),
+        "semantics": json_object([("eventName", &content.event), ("venueName", &content.venue)], text),
     });
     pass["semantics"]["seats"] = seats.collect();
-    if let Some(end) = &face.ends_at {
+    if let Some(end) = &content.ends_at {
         pass["semantics"]["eventEndDate"] = json!(end);
     }
-    if let Some(start) = &face.starts_at {
+    if let Some(start) = &content.starts_at {
         pass["relevantDate"] = json!(start);
         pass["semantics"]["eventStartDate"] = json!(start);
         pass["eventTicket"]["headerFields"] = json!([{
@@ -202,6 +202,7 @@ impl Images {
 
 impl Default for Images {
     fn default() -> Images {
+        // The first three names are the icon's, at scales 1, 2 and 3.
         Images::hashed(Images::names().zip([1, 2, 3].map(icon::draw)))
     }
 }

@@ -90,7 +90,7 @@ impl Identity {
         let signature = super::rsa_sign(&self.key, &set(&attributes))
             .ok_or("cannot sign with the certificate's key")?;
         let version = construct_der(|writer| writer.write_u8(1));
-        let signer = sequence(&[
+        let signer_info = sequence(&[
             version.clone(),
             sequence(&[
                 self.certificate.issuer.clone(),
@@ -108,7 +108,7 @@ impl Identity {
             set(&[sequence(&[oid(SHA256)])]),
             sequence(&[oid(DATA)]),
             tagged(&chain),
-            set(&[signer]),
+            set(&[signer_info]),
         ]);
         Ok(sequence(&[oid(SIGNED_DATA), tagged(&[signed_data])]))
     }
@@ -133,6 +133,7 @@ impl Certificate {
         let end = elements(validity).ok()?.pop()?;
         let end = yasna::parse_der(&end, |reader| reader.read_tagged_der()).ok()?;
         let digits = str::from_utf8(end.value()).ok()?;
+        // UTCTime has a two-digit year, which RFC 5280 maps to 1950-2049. GeneralizedTime has all four digits.
         let century = match end.tag() {
             TAG_UTCTIME if digits < "50" => "20",
             TAG_UTCTIME => "19",

@@ -26,32 +26,32 @@ pub fn save_url(jwt: &str) -> String {
 }
 
 impl Pass {
-    pub fn new(face: &PassContent, issuer_id: &str) -> Pass {
-        let class = class(face, issuer_id);
+    pub fn new(content: &PassContent, issuer_id: &str) -> Pass {
+        let class = class(content, issuer_id);
         // The pass omits the static code, because a screenshot of that would stay valid.
         let mut object = json!({
-            "id": format!("{issuer_id}.{}", face.serial()),
+            "id": format!("{issuer_id}.{}", content.serial()),
             "classId": class["id"],
             "state": "ACTIVE",
-            "ticketNumber": face.number,
+            "ticketNumber": content.number,
             "rotatingBarcode": {
                 "type": "QR_CODE",
-                "valuePattern": face.rotating_pattern,
-                "alternateText": face.number,
+                "valuePattern": content.rotating_pattern,
+                "alternateText": content.number,
                 "totpDetails": {
                     "algorithm": "TOTP_SHA1",
                     "periodMillis": (PERIOD_S * 1000).to_string(),
-                    "parameters": [{ "key": face.rotating_key, "valueLength": DIGITS }],
+                    "parameters": [{ "key": content.rotating_key, "valueLength": DIGITS }],
                 },
             },
         });
-        if !face.holder.is_empty() {
-            object["ticketHolderName"] = json!(face.holder);
+        if !content.holder.is_empty() {
+            object["ticketHolderName"] = json!(content.holder);
         }
-        if !face.ticket_type.is_empty() {
-            object["ticketType"] = localized(&face.ticket_type);
+        if !content.ticket_type.is_empty() {
+            object["ticketType"] = localized(&content.ticket_type);
         }
-        match &face.seats[..] {
+        match &content.seats[..] {
             [] => {}
             [seat] => {
                 object["seatInfo"] = json_object(
@@ -63,36 +63,39 @@ impl Pass {
                     localized,
                 );
             }
-            _ => object["textModulesData"] = json!([{ "header": "Places", "body": face.places() }]),
+            _ => {
+                object["textModulesData"] =
+                    json!([{ "header": "Places", "body": content.places() }])
+            }
         }
         Pass { class, object }
     }
 }
 
-fn class(face: &PassContent, issuer_id: &str) -> Value {
+fn class(content: &PassContent, issuer_id: &str) -> Value {
     let mut class = json!({
-        "issuerName": face.issuer(),
-        "eventName": localized(&face.event),
+        "issuerName": content.issuer(),
+        "eventName": localized(&content.event),
         "reviewStatus": "UNDER_REVIEW",
         "multipleDevicesAndHoldersAllowedStatus": "ONE_USER_ALL_DEVICES",
     });
     // Google demands both a name and an address, so each stands in for the other.
-    let location = face.location();
-    let texts = [&face.venue, &location]
+    let location = content.location();
+    let texts = [&content.venue, &location]
         .into_iter()
         .filter(|text| !text.is_empty());
     if let Some((name, address)) = texts.clone().next().zip(texts.clone().next_back()) {
         class["venue"] = json!({ "name": localized(name), "address": localized(address) });
     }
-    if let Some(start) = &face.starts_at {
+    if let Some(start) = &content.starts_at {
         class["dateTime"] = json!({ "start": start });
     }
-    if let Some(end) = &face.ends_at {
+    if let Some(end) = &content.ends_at {
         class["dateTime"]["end"] = json!(end);
     }
     // A save link never changes a class that exists, so an event with a new date needs a new one.
     let hash = hex::encode(&Sha256::digest(class.to_string())[..4]);
-    class["id"] = format!("{issuer_id}.{}-{hash}", face.event_id).into();
+    class["id"] = format!("{issuer_id}.{}-{hash}", content.event_id).into();
     class
 }
 

@@ -50,9 +50,8 @@ impl Names {
                 let entry = entries.entry(form).or_default();
                 entry.positions.push(position);
                 let first = *first.get_or_insert(entry.positions[0]);
-                entry.unique_name = (entry.positions.len() == 1
-                    || entry.unique_name == Some(first))
-                .then_some(first);
+                let is_unambiguous = entry.positions.len() == 1 || entry.unique_name == Some(first);
+                entry.unique_name = is_unambiguous.then_some(first);
             }
         }
         Names { are_codes, entries }

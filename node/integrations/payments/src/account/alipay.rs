@@ -68,18 +68,13 @@ impl Account for Alipay {
             ("return_url", (self.context.back)(terms)),
         ];
         let fields = self.sign(method, &content, addresses.into())?;
-        Ok(NextAction::Address(format!(
-            "{}?{}",
-            self.api,
-            query(fields)
-        )))
+        let url = format!("{}?{}", self.api, query(fields));
+        Ok(NextAction::Address(url))
     }
 
     fn test(&self) -> Result<(), Failure> {
-        let trade = self.call(
-            "alipay.trade.query",
-            &json!({ "out_trade_no": PROBE_ORDER_ID }),
-        )?;
+        let probe = json!({ "out_trade_no": PROBE_ORDER_ID });
+        let trade = self.call("alipay.trade.query", &probe)?;
         if trade["sub_code"] != NO_TRADE {
             check_result(trade)?;
         }
@@ -91,6 +86,7 @@ impl Account for Alipay {
         let number = terms.short_id()?;
         let trade = self.call("alipay.trade.query", &json!({ "out_trade_no": number }))?;
         if trade["sub_code"] == NO_TRADE {
+            // The buyer has not logged in at Alipay yet, so the payment is still open.
             return Ok(unpaid(terms.id, true));
         }
         let trade = check_result(trade)?;
@@ -132,10 +128,7 @@ impl Account for Alipay {
         let lookup = content.clone();
         content["refund_amount"] = format_hundredths(refund.amount).into();
         let created = check_result(self.call("alipay.trade.refund", &content)?);
-        if created
-            .as_ref()
-            .is_ok_and(|created| created["fund_change"] == "Y")
-        {
+        if created.as_ref().is_ok_and(|it| it["fund_change"] == "Y") {
             return Ok(refund.status(RefundState::Done));
         }
         // A repeated request moves no money, and only the query says whether the first one did.
@@ -169,20 +162,19 @@ impl Account for Alipay {
             return Ok(WebhookEvent::Nothing);
         };
         let is_refund = !field("gmt_refund").is_empty();
-        // A fully refunded trade is also closed.
+        // A fully refunded trade also has the status `TRADE_CLOSED`, so only a trade without a refund can be unpaid.
         let status = field("trade_status");
         if !is_refund && !matches!(status, "TRADE_SUCCESS" | "TRADE_FINISHED") {
-            return Ok(WebhookEvent::Stands(unpaid(
-                payment,
-                status != "TRADE_CLOSED",
-            )));
+            let is_open = status != "TRADE_CLOSED";
+            return Ok(WebhookEvent::Stands(unpaid(payment, is_open)));
         }
         let mut charge = charge(
             safe_id(field("trade_no"))?,
             parse_hundredths(field("total_amount"))?,
             "CNY",
         );
-        // The callback has only the sum of all refunds, so this one's amount is unknown until it is queried.
+        // The webhook has only the sum of all refunds. One of our own, whose request ID has a refund number, is
+        // reported with an amount of 0 for unknown. The amount of an outside refund is queried.
         match refund_number(field("out_biz_no")) {
             _ if !is_refund => {}
             Some((_, number)) => charge.refunds.push(Refund {
@@ -225,10 +217,8 @@ impl Account for Alipay {
         let url = result["bill_download_url"]
             .as_str()
             .ok_or_else(|| missing("bill_download_url"))?;
-        let response = self
-            .context
-            .wire
-            .send(&Request::get(url.to_owned()).for_file())?;
+        let request = Request::get(url.to_owned()).for_file();
+        let response = self.context.wire.send(&request)?;
         if !response.is_success() {
             return Err(response.failure(""));
         }

@@ -218,6 +218,7 @@ impl AccountConfig {
             && match self {
                 Self::Stripe { .. } => stripe::chargeable(amount, currency).is_ok(),
                 Self::Paypal { .. } => paypal::to_paypal(amount, currency).is_ok(),
+                // These are the providers' maximum amounts, in fen.
                 Self::Alipay { .. } => in_yuan(100_000_000 * 100),
                 Self::Wechatpay { .. } => in_yuan(i32::MAX.into()),
                 Self::Unionpay { .. } => in_yuan(999_999_999_999),
@@ -225,14 +226,14 @@ impl AccountConfig {
     }
 
     /// Loads the key files and builds the account. The error names the file that cannot be used.
-    pub fn open(&self, shop: AccountContext) -> Result<Arc<dyn Account>, String> {
-        self.open_with(shop, &read)
+    pub fn open(&self, context: AccountContext) -> Result<Arc<dyn Account>, String> {
+        self.open_with(context, &read)
     }
 
     /// Works like `open`, but gets the text of each key from `read`.
     pub fn open_with(
         &self,
-        shop: AccountContext,
+        context: AccountContext,
         read: &dyn Fn(&Path) -> Result<String, String>,
     ) -> Result<Arc<dyn Account>, String> {
         let signer = |file: &Path| signer(file, &read(file)?);
@@ -247,7 +248,7 @@ impl AccountConfig {
             } => Arc::new(stripe::Stripe {
                 connect,
                 sessions: Default::default(),
-                context: shop,
+                context,
                 api: base(api),
                 secret_key,
                 webhook_secret,
@@ -259,7 +260,7 @@ impl AccountConfig {
                 client_secret,
                 webhook_id,
             } => Arc::new(paypal::Paypal {
-                context: shop,
+                context,
                 api: base(api),
                 merchant_id,
                 client_id,
@@ -277,7 +278,7 @@ impl AccountConfig {
                 mobile_web,
             } => Arc::new(alipay::Alipay {
                 mobile_web,
-                context: shop,
+                context,
                 api: base(api),
                 app_id,
                 signer: signer(&private_key)?,
@@ -294,7 +295,7 @@ impl AccountConfig {
                 h5,
             } => Arc::new(wechatpay::Wechatpay {
                 h5,
-                context: shop,
+                context,
                 api: base(api),
                 merchant_id,
                 app_id,
@@ -314,7 +315,7 @@ impl AccountConfig {
                 issuer,
                 is_test,
             } => Arc::new(unionpay::Unionpay {
-                context: shop,
+                context,
                 api: base(api),
                 file_api: base(file_api),
                 merchant_id,

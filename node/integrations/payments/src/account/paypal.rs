@@ -27,7 +27,8 @@ use super::{
 use crate::PaymentId;
 use crate::sandbox::{PaymentStatus, RefundState};
 
-/// PayPal keeps the request id of an order for six hours. After that a repeated creation would make a second order.
+/// How long a request ID is relied on, with an hour's margin: PayPal forgets it after six hours, and repeating the
+/// creation would then make a second order.
 const KEY_TTL_S: u64 = 5 * 3_600;
 /// A token is renewed this long before it expires.
 const TOKEN_MARGIN_S: u64 = 60;
@@ -86,7 +87,8 @@ impl Account for Paypal {
 
     /// Polls the status of a payment, and captures it if the buyer has approved it.
     fn ask(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure> {
-        // A capture may still be pending. Its webhook reports the result.
+        // The order cannot be looked up any more. Report it as open, because a pending capture may still complete,
+        // which a webhook would announce.
         if self.is_untraceable(terms) {
             return Ok(unpaid(terms.id, true));
         }
@@ -102,10 +104,8 @@ impl Account for Paypal {
     }
 
     fn page_to_revisit(&self, payment: PaymentId) -> Option<String> {
-        self.orders
-            .pages
-            .get(payment)
-            .filter(|page| !page.is_empty())
+        let page = self.orders.pages.get(payment);
+        page.filter(|page| !page.is_empty())
     }
 
     fn close(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure> {
@@ -132,7 +132,8 @@ impl Account for Paypal {
             error_code(&response).as_str(),
             "REFUND_AMOUNT_EXCEEDED" | "CAPTURE_FULLY_REFUNDED"
         ) {
-            // The webhook of an outside refund may be lost, or our own request ID forgotten.
+            // The money is already refunded: either by an outside refund whose webhook was lost, or by an earlier
+            // attempt whose request ID PayPal has forgotten.
             self.list_refunds(&mut capture)?;
             let is_preempted = refund.is_preempted_by_outside_refunds(&capture);
             capture.refunds.retain(|it| it.number == *number);
@@ -223,10 +224,8 @@ impl Paypal {
         let token = grant["access_token"]
             .as_str()
             .ok_or_else(|| missing("the token"))?;
-        let ttl_s = grant["expires_in"]
-            .as_u64()
-            .unwrap_or(0)
-            .saturating_sub(TOKEN_MARGIN_S);
+        let expires_in_s = grant["expires_in"].as_u64().unwrap_or(0);
+        let ttl_s = expires_in_s.saturating_sub(TOKEN_MARGIN_S);
         *lock(&self.token) = (token.to_owned(), now_s.saturating_add(ttl_s));
         Ok(token.to_owned())
     }
@@ -236,11 +235,8 @@ impl Paypal {
 fn error_code(response: &Response) -> String {
     let body = response.message.json();
     let names = [&body["details"][0]["issue"], &body["name"], &body["error"]];
-    names
-        .into_iter()
-        .find_map(Value::as_str)
-        .unwrap_or("")
-        .to_owned()
+    let code = names.into_iter().find_map(Value::as_str);
+    code.unwrap_or("").to_owned()
 }
 
 fn error_reason(response: &Response) -> String {

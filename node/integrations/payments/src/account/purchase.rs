@@ -7,8 +7,9 @@ use unicode_normalization::UnicodeNormalization as _;
 
 use super::text::truncate;
 
-/// The description of a payment. Unlike its terms, this may differ between two visits; the first one usually decides.
-/// Every field may be empty, and the default makes the same requests as nodes of earlier releases.
+/// Describes a payment to the buyer. Unlike the amount, it may differ between two visits to the payment page, and the
+/// provider usually keeps the first version. Every field may be empty. The default value produces the same provider
+/// requests as earlier releases did.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Purchase {
@@ -72,7 +73,7 @@ impl Purchase {
             "" => (self.event.as_str(), DEFAULT_DESCRIPTOR_MAX),
             custom => (custom, DESCRIPTOR_MAX),
         };
-        // These letters have no decomposition.
+        // Unicode decomposition (NFKD, below) does not reduce these letters to ASCII.
         let replacements = [
             ('Œ', "OE"),
             ('Æ', "AE"),

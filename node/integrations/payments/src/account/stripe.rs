@@ -95,7 +95,8 @@ impl Account for Stripe {
         if self.is_key_expired(terms) {
             return self.search(terms.id);
         }
-        // Using up the idempotency key prevents a lagging node from opening a new payment page.
+        // Create the session even if there is none yet. That uses up its idempotency key, so a lagging node cannot open
+        // a new payment page.
         let Ok(mut session) = self.or_create(terms, self.find_session(terms))? else {
             return Ok(unpaid(terms.id, false));
         };
@@ -156,10 +157,8 @@ impl Account for Stripe {
 
     /// Verifies and interprets a webhook. `WebhookEvent::Stands` carries the current status of a payment.
     fn hear(&self, webhook: &Message) -> Result<WebhookEvent, Failure> {
-        let (header, now_s) = (
-            webhook.header("stripe-signature"),
-            self.context.wire.now_s(),
-        );
+        let header = webhook.header("stripe-signature");
+        let now_s = self.context.wire.now_s();
         signature::stripe::check(&self.webhook_secret.0, header, &webhook.body, now_s)?;
         let event = webhook.json();
         // A platform's endpoint gets the events of all its connected accounts under one secret.
@@ -232,7 +231,8 @@ impl Stripe {
         self.context.wire.now_s() > terms.started_s + KEY_TTL_S
     }
 
-    /// Falls back on idempotent creation if the lookup found no session or was refused.
+    /// Falls back on idempotent creation if the lookup found no session or was refused. The inner error is Stripe's
+    /// reason for refusing to create one.
     fn or_create(
         &self,
         terms: &PaymentTerms,

@@ -27,12 +27,9 @@ pub fn reason(code: &str, message: &str, request_id: &str) -> String {
             .collect();
         truncate(&words.join(" "), bytes_max).to_owned()
     };
-    let parts = [clean(code, 100), clean(message, 200)];
-    let text = parts.join(if parts.contains(&String::new()) {
-        ""
-    } else {
-        ": "
-    });
+    let (code, message) = (clean(code, 100), clean(message, 200));
+    let has_both = !code.is_empty() && !message.is_empty();
+    let text = [code, message].join(if has_both { ": " } else { "" });
     match clean(request_id, 80).as_str() {
         "" => text,
         id => format!("{text} (request ID {id})"),

@@ -48,16 +48,14 @@ impl Account for Unionpay {
         until_s: u64,
         _: &Purchase,
     ) -> Result<NextAction, Failure> {
+        let started = format_beijing_time(terms.started_s, TIME_FORMAT);
         let fields = self.sign(&[
             ("txnType", PURCHASE),
             ("txnSubType", "01"),
             ("bizType", "000201"),
             ("channelType", "07"),
             ("orderId", &terms.short_id()?),
-            (
-                "txnTime",
-                &format_beijing_time(terms.started_s, TIME_FORMAT),
-            ),
+            ("txnTime", &started),
             ("txnAmt", &terms.amount.to_string()),
             ("currencyCode", YUAN),
             ("payTimeout", &format_beijing_time(until_s, TIME_FORMAT)),
@@ -105,8 +103,8 @@ impl Account for Unionpay {
             };
         }
         let hour_s = self.context.wire.now_s() / HOUR_S * HOUR_S;
-        // Maps "hours ago" to the times that an earlier attempt could have used, back to an hour before the payment's
-        // own.
+        // Maps a range of "hours ago" to the transaction times that earlier attempts would have used. It stops one hour
+        // before the hour in which the payment started.
         let hours = |range: RangeInclusive<u64>| {
             let times = range.map(move |ago| hour_s.saturating_sub(ago * HOUR_S));
             times.take_while(|at_s| at_s + 2 * HOUR_S > refund.terms.started_s)

@@ -56,6 +56,7 @@ impl Account for Wechatpay {
             "notify_url": self.context.news,
             "amount": { "total": terms.amount, "currency": terms.currency },
         });
+        // `phone` is the buyer's IP address, if they use a mobile browser.
         if let Some(address) = purchase.phone.filter(|_| self.h5) {
             let mut body = body.clone();
             body["scene_info"] = json!({ "payer_client_ip": address.to_canonical().to_string(), "h5_info": { "type": "Wap" } });
@@ -64,26 +65,27 @@ impl Account for Wechatpay {
                     let page = order["h5_url"].as_str().ok_or_else(|| missing("h5_url"))?;
                     let separator = if page.contains('?') { '&' } else { '?' };
                     let return_url = query([("redirect_url", (self.context.back)(terms))]);
-                    return Ok(NextAction::Address(format!(
-                        "{page}{separator}{return_url}"
-                    )));
+                    let url = format!("{page}{separator}{return_url}");
+                    return Ok(NextAction::Address(url));
                 }
-                // The merchant has no H5 contract, or the order was opened on a computer first, or has ended.
+                // Fall back to a QR code. The merchant has no H5 contract, or the order was opened on a computer first,
+                // or it has ended.
                 Err(Failure::Refused(_) | Failure::Blocked(_)) => {}
                 Err(error) => return Err(error),
             }
         }
         let response = self.post("/v3/pay/transactions/native", &body)?;
-        if matches!(code(&response).as_str(), "ORDERPAID" | "ORDERCLOSED") {
+        if matches!(error_code(&response).as_str(), "ORDERPAID" | "ORDERCLOSED") {
             return Ok(NextAction::Ended);
         }
         let order = match self.parse(response) {
-            // An order keeps the product and the details of its first request, and may be open in the buyer's app.
+            // WeChat Pay refuses a request that differs from an order's first one, such as Native after H5. If the
+            // order exists, it may be open in the buyer's app.
             Err(error @ Failure::Refused(_)) => {
                 let number = terms.short_id()?;
                 let existing =
                     self.get(&format!("{TRADES}/{number}?mchid={}", self.merchant_id))?;
-                if code(&existing) == "ORDERNOTEXIST" {
+                if error_code(&existing) == "ORDERNOTEXIST" {
                     return Err(error);
                 }
                 self.parse(existing)?;
@@ -102,7 +104,7 @@ impl Account for Wechatpay {
             "{TRADES}/{PROBE_ORDER_ID}?mchid={}",
             self.merchant_id
         ))?;
-        if code(&response) != "ORDERNOTEXIST" {
+        if error_code(&response) != "ORDERNOTEXIST" {
             self.parse(response)?;
         } else if !response.message.header("wechatpay-signature").is_empty() {
             self.verify(&response.message)?;
@@ -114,7 +116,7 @@ impl Account for Wechatpay {
     fn ask(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure> {
         let number = terms.short_id()?;
         let response = self.get(&format!("{TRADES}/{number}?mchid={}", self.merchant_id))?;
-        if code(&response) == "ORDERNOTEXIST" {
+        if error_code(&response) == "ORDERNOTEXIST" {
             return Ok(unpaid(terms.id, true));
         }
         let trade = self.parse(response)?;
@@ -130,7 +132,7 @@ impl Account for Wechatpay {
         };
         let body = json!({ "mchid": self.merchant_id });
         let response = self.post(&format!("{TRADES}/{number}/close"), &body)?;
-        if code(&response) == "ORDERNOTEXIST" {
+        if error_code(&response) == "ORDERNOTEXIST" {
             return Ok(unpaid(terms.id, false));
         }
         let closed = self.parse(response);
@@ -148,6 +150,7 @@ impl Account for Wechatpay {
     fn refund(&self, refund: &RefundRequest) -> Result<PaymentStatus, Failure> {
         let terms = &refund.terms;
         let number = format!("{}R{}", terms.short_id()?, refund.number);
+        // Create the refund only if an earlier attempt has not.
         let mut response = self.get(&format!("{REFUNDS}/{number}"))?;
         if response.status == 404 {
             let body = json!({
@@ -280,10 +283,8 @@ impl Wechatpay {
     }
 
     fn verify(&self, message: &Message) -> Result<(), VerifyError> {
-        let key = self
-            .keys
-            .get(message.header("wechatpay-serial"))
-            .ok_or(VerifyError::Key)?;
+        let key_id = message.header("wechatpay-serial");
+        let key = self.keys.get(key_id).ok_or(VerifyError::Key)?;
         let headers = Headers {
             timestamp: message.header("wechatpay-timestamp"),
             nonce: message.header("wechatpay-nonce"),
@@ -294,7 +295,7 @@ impl Wechatpay {
 }
 
 /// Returns the error code without underscores, because the documentation uses both spellings.
-fn code(response: &Response) -> String {
+fn error_code(response: &Response) -> String {
     if response.is_success() {
         return String::new();
     }
@@ -304,7 +305,7 @@ fn code(response: &Response) -> String {
 fn failure(response: &Response) -> Failure {
     let body = response.message.json();
     let reason = response.reason(string(&body["code"]), string(&body["message"]));
-    match code(response).as_str() {
+    match error_code(response).as_str() {
         "USERACCOUNTABNORMAL" | "TRADEOVERDUE" | "OUTTRADENOUSED" | "TRADEERROR" => {
             Failure::Refused(reason)
         }

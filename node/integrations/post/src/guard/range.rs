@@ -39,8 +39,7 @@ pub fn is_private(address: IpAddr) -> bool {
     match address {
         IpAddr::V4(address) => {
             address.is_loopback() || address.is_private() || address.is_link_local() || address.is_documentation()
-                // This network, multicast and reserved; CGNAT; protocol assignments; benchmarks.
-                // ("This network" is 0.0.0.0/8.)
+                // In order: 0.0.0.0/8, multicast and reserved; carrier-grade NAT; protocol assignments; benchmarking.
                 || matches!(address.octets(), [0 | 224.., ..] | [100, 64..=127, ..] | [192, 0, 0, _] | [198, 18 | 19, ..])
         }
         IpAddr::V6(address) => match address.segments() {

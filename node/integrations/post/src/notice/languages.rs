@@ -109,6 +109,7 @@ impl Languages {
     }
 
     fn insert(&mut self, tag: String, source: &str) -> Result<(), String> {
+        // A language tag starts with a code of two or three letters, and has at most 35 characters.
         let is_tag =
             matches!(tag.find('-').unwrap_or(tag.len()), 2 | 3) && crate::text::is_name(&tag, 35);
         if !is_tag {
@@ -180,6 +181,7 @@ impl Language {
             let name = self.text(list).split(',').nth(index.unsigned_abs().into());
             name.unwrap_or_default().trim().to_owned()
         };
+        // In the order of `DATE_PARTS`.
         let values = [
             name("names.weekdays", at.weekday().to_monday_zero_offset()),
             at.day().to_string(),

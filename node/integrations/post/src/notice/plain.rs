@@ -46,6 +46,7 @@ pub(super) fn body(notice: &Notice, wording: &Wording) -> String {
         if !ticket.number.is_empty() {
             lines.push(language.labelled(language.text("label.number"), &ticket.number));
         }
+        // Without an attached PDF, the text itself must carry the ticket's code.
         if details.pdf.is_empty() {
             lines.push(ticket.code.clone());
         }

@@ -190,16 +190,13 @@ pub(super) fn check(config: &DestinationConfig) -> Result<(), String> {
             "templates: this service sends only approved templates. Configure at least one".into(),
         );
     }
-    for (occasion, template) in &config.templates {
-        let name = json!(occasion);
+    for (kind, template) in &config.templates {
+        let name = json!(kind);
         if template.code.is_empty() {
             return Err(format!("templates: {name} has no code"));
         }
-        if let Some(variable) = template
-            .variables
-            .iter()
-            .find(|it| !occasion.provides(**it))
-        {
+        let mut variables = template.variables.iter();
+        if let Some(variable) = variables.find(|it| !kind.provides(**it)) {
             return Err(format!(
                 "templates: {name} has no variable {}",
                 json!(variable)
@@ -209,16 +206,14 @@ pub(super) fn check(config: &DestinationConfig) -> Result<(), String> {
     Ok(())
 }
 
-/// Returns `None` for an occasion without a template.
+/// Returns `None` if no template is configured for this kind of notice.
 pub(super) fn build_request(
     config: &DestinationConfig,
     uri: &Uri,
     message: &Message<'_>,
 ) -> Result<Option<Call>, DeliveryError> {
-    let Some(template) = config
-        .templates
-        .get(&TemplateKind::from_notice(message.notice))
-    else {
+    let kind = TemplateKind::from_notice(message.notice);
+    let Some(template) = config.templates.get(&kind) else {
         return Ok(None);
     };
     let values: Value = template

@@ -1,7 +1,8 @@
 //! One SMTP connection on `lettre`: TLS, login and the transfer of a message.
 //!
-//! `lettre` gets only addresses that the guard has allowed, and the host name only to check the certificate. Its
-//! blocking client cannot limit the time of a whole exchange, so the calling thread drives the asynchronous one.
+//! To prevent requests to internal hosts, `Guard` resolves the server's name and filters its addresses. `lettre`
+//! connects to those, and uses the name only to verify the certificate. Its blocking client cannot time out a whole
+//! exchange, so the calling thread drives the asynchronous one.
 
 use std::io;
 use std::sync::LazyLock;
@@ -88,13 +89,13 @@ impl Connector {
             let credentials = Credentials::new(self.user.clone(), token.clone());
             let login = present_token(&mut client, credentials);
             // A token can be revoked before it expires.
-            expect(Step::Login, &[235], deadline, login)
+            expect_reply(Step::Login, &[235], deadline, login)
                 .inspect_err(|_| tokens.invalidate(&token))?;
         } else if !self.user.is_empty() {
             require_auth(&client, DEFAULT_MECHANISMS, "PLAIN or LOGIN")?;
             let credentials = Credentials::new(self.user.clone(), self.password.clone());
             let login = client.auth(DEFAULT_MECHANISMS, &credentials);
-            expect(Step::Login, &[235], deadline, login)?;
+            expect_reply(Step::Login, &[235], deadline, login)?;
         }
         Ok(Connection {
             client,
@@ -109,11 +110,11 @@ impl Connector {
             .addresses(left())
             .map_err(DeliveryError::retryable)?;
         // An unresponsive address must leave time for the others.
-        let share = left() / addresses.len() as u32;
+        let timeout_per_address = left() / addresses.len() as u32;
         let tls = (self.security == Security::Tls).then(|| self.tls.clone());
         let opening = AsyncSmtpConnection::connect_tokio1(
             &addresses[..],
-            Some(share),
+            Some(timeout_per_address),
             &self.hello,
             tls,
             None,
@@ -152,10 +153,10 @@ impl Connection {
         let sender = Mail::new(Some(from.address.clone()), parameters);
         let recipient = Rcpt::new(to.address.clone(), Vec::new());
         let ok = [250, 251, 252];
-        expect(Step::Sender, &ok, deadline, client.command(sender))?;
-        expect(Step::Recipient, &ok, deadline, client.command(recipient))?;
-        expect(Step::Data, &[354], deadline, client.command(Data))?;
-        expect(Step::Message, &ok, deadline, client.message(content))?;
+        expect_reply(Step::Sender, &ok, deadline, client.command(sender))?;
+        expect_reply(Step::Recipient, &ok, deadline, client.command(recipient))?;
+        expect_reply(Step::Data, &[354], deadline, client.command(Data))?;
+        expect_reply(Step::Message, &ok, deadline, client.message(content))?;
         self.accepted += 1;
         Ok(())
     }
@@ -193,7 +194,7 @@ async fn present_token(
     Ok(reply)
 }
 
-fn expect(
+fn expect_reply(
     step: Step,
     codes: &[u16],
     deadline: Instant,

@@ -25,7 +25,8 @@ impl Mailbox {
     }
 
     fn new(name: &str, address: &str) -> Option<Self> {
-        // A private SMTP server may know domains without a dot, which are otherwise rejected as typing errors.
+        // A private SMTP server may know domains without a dot, which the validator rejects as typing errors. Append a
+        // suffix for the validation, and strip it afterwards.
         let is_local = address
             .rsplit_once('@')
             .is_some_and(|(_, domain)| !domain.contains('.'));

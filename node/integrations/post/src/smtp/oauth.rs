@@ -30,7 +30,7 @@ pub struct OAuthConfig {
 }
 
 impl OAuthConfig {
-    /// Errors begin with the key.
+    /// Validates the combination of keys. Each error begins with the name of the offending key.
     pub(crate) fn check(&self) -> Result<(), &'static str> {
         if !self.token_file.is_empty() {
             let file_only = Self {
@@ -104,7 +104,7 @@ impl Tokens {
     fn read(&self) -> Result<String, String> {
         let bytes = units::file::read(&self.config.token_file, units::file::SETTINGS_BYTES_MAX)
             .map_err(|error| error.to_string())?;
-        token(&String::from_utf8_lossy(&bytes))
+        parse_token(&String::from_utf8_lossy(&bytes))
             .ok_or_else(|| "the file must contain only the token".into())
     }
 
@@ -135,7 +135,7 @@ impl Tokens {
         let response = request.send_form(form.into_iter().filter(|(_, value)| !value.is_empty()));
         let response = Reply::from(response.map_err(|error| error.to_string())?);
         let body: Value = serde_json::from_slice(&response.body).unwrap_or_default();
-        let access = body["access_token"].as_str().and_then(token);
+        let access = body["access_token"].as_str().and_then(parse_token);
         let Some(access) = access.filter(|_| response.status.is_success()) else {
             // The error's description is left out, because it may quote a secret.
             let error = body["error"].as_str().unwrap_or("without a token");
@@ -144,7 +144,7 @@ impl Tokens {
                 response.status.as_u16()
             ));
         };
-        if let Some(rotated) = body["refresh_token"].as_str().and_then(token)
+        if let Some(rotated) = body["refresh_token"].as_str().and_then(parse_token)
             && !grant.refresh_token.is_empty()
         {
             grant.refresh_token = rotated;
@@ -154,6 +154,7 @@ impl Tokens {
             .as_u64()
             .or_else(|| lifetime.as_str()?.parse().ok());
         let lifetime_s = lifetime_s.unwrap_or(LIFETIME_S_MAX).min(LIFETIME_S_MAX);
+        // A short-lived token is used for at least half its lifetime, despite the margin.
         let usable = Duration::from_secs(lifetime_s.saturating_sub(MARGIN_S).max(lifetime_s / 2));
         grant.access = Some((access.clone(), now + usable));
         Ok(access)
@@ -164,7 +165,7 @@ impl Tokens {
     }
 }
 
-fn token(text: &str) -> Option<String> {
+fn parse_token(text: &str) -> Option<String> {
     let text = text.trim_start_matches('\u{feff}').trim();
     (!text.is_empty() && text.bytes().all(|byte| byte.is_ascii_graphic())).then(|| text.into())
 }

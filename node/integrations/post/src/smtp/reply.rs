@@ -117,10 +117,8 @@ impl From<Failure> for DeliveryError {
         let words = text.split([' ', '\n', ':']).filter(is_prose);
         let prose = Vec::from_iter(words).join(" ").to_lowercase();
         let mentions = |phrases: &[&str]| phrases.iter().any(|phrase| prose.contains(phrase));
-        let status = text
-            .split_whitespace()
-            .next()
-            .and_then(|word| word.split_once('.'));
+        let first_word = text.split_whitespace().next();
+        let status = first_word.and_then(|word| word.split_once('.'));
         let status = status.map_or("", |(_class, rest)| rest);
         let is_about_message = MESSAGE_STATUSES.contains(&status);
         if !is_about_message && (SENDER_STATUSES.contains(&status) || mentions(SENDER_PHRASES)) {

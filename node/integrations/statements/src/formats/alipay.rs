@@ -1,4 +1,6 @@
 //! Reads the details of Alipay's daily bill. Its period and totals are sentences in lines that begin with `#`.
+//!
+//! The bill's labels are Chinese. `columns` translates them.
 
 use super::{Context, Format};
 use crate::money::Unit;
@@ -62,6 +64,7 @@ impl Format for Alipay {
                 self.is_complete = true;
                 let Sum { rows, received } = std::mem::take(sum);
                 context.check_totals(&[
+                    // Each check has a name, the stated value, its decimal places, and the value from the rows.
                     ("the number of rows", between(title, '笔'), 0, rows),
                     ("the sum", between("共", '元'), 2, received),
                 ])?;

@@ -26,6 +26,7 @@ const NOT_BOOKED: &str =
     "pending pdng declined failed reverted cancelled vorgemerkt umsatzvorgemerkt offen";
 const BALANCES: &str = "balance openingbalance closingbalance kontostand alterkontostand neuerkontostand anfangssaldo endsaldo";
 
+/// The indexes of the recognised columns.
 pub struct Bank {
     date: usize,
     /// The signed amount, or the credit if debits have their own column.
@@ -43,15 +44,12 @@ impl Bank {
         let (names, mut currencies): (Vec<_>, Vec<_>) =
             header.iter().map(|name| heading(name)).unzip();
         let find = |headings: &str| {
-            headings
-                .split(' ')
-                .find_map(|heading| names.iter().position(|name| name == heading))
+            let mut headings = headings.split(' ');
+            headings.find_map(|heading| names.iter().position(|name| name == heading))
         };
         let pair = find(CREDIT).zip(find(DEBIT));
-        let amount = pair
-            .map(|(credit, _)| credit)
-            .or(find(AMOUNT))
-            .or(find(CREDIT))?;
+        let paired_credit = pair.map(|(credit, _)| credit);
+        let amount = paired_credit.or(find(AMOUNT)).or(find(CREDIT))?;
         let is_text = |index: &usize| TEXT.split(' ').any(|part| names[*index].contains(part));
         let texts = Vec::from_iter((0..names.len()).filter(is_text));
         (!texts.is_empty()).then_some(Self {
@@ -85,17 +83,16 @@ impl Bank {
         let debit = self.debit.map_or(Ok(0), |index| read(cells.at(index)))?;
         let amount = read(cells.at(self.amount))? - debit.abs();
         // A single letter counts only in the direction column. A whole word counts anywhere outside the payer's text.
-        let is_outgoing = self
-            .direction
-            .is_some_and(|index| is_among(cells.at(index), "s d dr out"))
-            || self
-                .non_text_cells(cells)
-                .any(|cell| cell == "DR" || is_among(cell, OUTGOING));
+        let direction = self.direction.map(|index| cells.at(index));
+        let mut others = self.non_text_cells(cells);
+        let is_outgoing = direction.is_some_and(|cell| is_among(cell, "s d dr out"))
+            || others.any(|cell| cell == "DR" || is_among(cell, OUTGOING));
         Ok(if is_outgoing { -amount.abs() } else { amount })
     }
 }
 
 impl Format for Bank {
+    /// `Bank::new` has already found the required columns.
     fn columns(&self) -> &'static [&'static str] {
         &[]
     }
@@ -104,6 +101,7 @@ impl Format for Bank {
         column == self.date
     }
 
+    /// Skips balances, and transactions that have not been booked.
     fn read_metadata(&mut self, cells: Cells<'_>, _: &mut Context<'_>) -> Result<bool, String> {
         Ok(self
             .non_text_cells(cells)
@@ -111,10 +109,8 @@ impl Format for Bank {
     }
 
     fn row(&mut self, cells: Cells<'_>, context: &Context<'_>) -> Result<Row, String> {
-        let stated = self
-            .currency
-            .map(|index| cells.at(index))
-            .filter(|cell| !cell.is_empty());
+        let stated = self.currency.map(|index| cells.at(index));
+        let stated = stated.filter(|cell| !cell.is_empty());
         let currency = stated
             .or(self.heading_currency.as_deref())
             .or(context.options.currency.as_deref())
@@ -126,11 +122,7 @@ impl Format for Bank {
         let others = self
             .non_text_cells(cells)
             .filter(|cell| cell.len() > 3 && cell.contains(char::is_alphabetic));
-        let texts = self
-            .texts
-            .iter()
-            .map(|index| cells.at(*index))
-            .chain(others);
+        let texts = self.texts.iter().map(|at| cells.at(*at)).chain(others);
         Ok(Row {
             kind: RowKind::Bank,
             hints: Vec::from_iter(texts.flat_map(str::split_whitespace)).join(" "),

@@ -44,6 +44,7 @@ struct Statement {
 }
 
 #[derive(Default)]
+/// The `Ntry` element that is being read.
 struct Entry {
     fields: Fields,
     /// The latest transaction. It waits because a lone transaction takes the entry's amount.
@@ -86,6 +87,7 @@ impl Statement {
         let (amount, currency) = balance.amount(&balance)?;
         self.decimals = money::decimals(&currency);
         match balance.get("Tp/CdOrPrtry/Cd") {
+            // The opening balance or the previous statement's closing balance, and then the closing balance.
             "OPBD" | "PRCD" => self.opening = Some(amount),
             "CLBD" => self.closing = Some(amount),
             _ => {}
@@ -112,6 +114,7 @@ fn check_total(name: &str, stated: i64, sum: i128, decimals: usize, context: &mu
 }
 
 impl Entry {
+    /// Returns false for an entry that is pending, informational or dated in the future.
     fn is_booked(&self) -> bool {
         !matches!(self.fields.get("Sts/Cd|Sts"), "PDNG" | "INFO" | "FUTR")
     }
@@ -140,7 +143,7 @@ impl Entry {
     fn emit_batch_row(&mut self, transaction: &Fields, context: &mut Context<'_>) {
         if self.is_booked() {
             context.line = transaction.line;
-            // The text of a batch may quote any of its transactions.
+            // Drop the entry's free text: it may quote any transaction of the batch, and so suggest the wrong order.
             self.fields.texts.remove("AddtlNtryInf");
             let amount = self.emit_row(transaction, transaction, context);
             *self.batch_sum.get_or_insert(0) += amount;
@@ -161,6 +164,7 @@ impl Entry {
             "NOTPROVIDED" => "",
             reference => reference,
         };
+        // Texts that may identify the order: the creditor's reference, free text, and the payer's name.
         let hints = [
             transaction.get("RmtInf/Strd/CdtrRefInf/Ref"),
             transaction.get("RmtInf/Ustrd|AddtlTxInf"),
@@ -209,10 +213,8 @@ struct Fields {
 impl Fields {
     fn add(&mut self, path: &str, text: &str) {
         if !text.is_empty() {
-            self.texts
-                .entry(path.into())
-                .or_default()
-                .extend([text, " "]);
+            let joined = self.texts.entry(path.into()).or_default();
+            joined.extend([text, " "]);
         }
     }
 

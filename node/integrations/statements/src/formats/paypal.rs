@@ -56,6 +56,7 @@ impl Format for Paypal {
             "SF" if self.has_section_start => {
                 let sums = self.sums.remove(cells.at(1)).unwrap_or_default();
                 let names = ["gross credits", "gross debits", "fee credits", "fee debits"];
+                // After the currency, the footer states these four totals, each with 0 decimals.
                 context.check_totals(
                     &[0, 1, 2, 3].map(|index| (names[index], cells.at(index + 2), 0, sums[index])),
                 )?;
@@ -88,8 +89,11 @@ impl Format for Paypal {
         }
         self.rows += 1;
         let sums = self.sums.entry(currency.clone()).or_default();
-        sums[usize::from(amount < 0)] += i128::from(amount.abs());
-        sums[2 + usize::from(fee < 0)] += i128::from(fee.abs());
+        let [gross_credits, gross_debits, fee_credits, fee_debits] = sums;
+        *gross_credits += i128::from(amount.max(0));
+        *gross_debits -= i128::from(amount.min(0));
+        *fee_credits += i128::from(fee.max(0));
+        *fee_debits -= i128::from(fee.min(0));
         let code = cells.get("transaction_event_code").to_ascii_uppercase();
         // T00xx is a payment, T04xx a withdrawal, T1107 a refund, T1106 a reversal, and T1201/T1202 a chargeback and
         // its reversal.

@@ -6,6 +6,7 @@ use crate::money::Unit;
 use crate::table::Cells;
 use crate::{Row, RowKind, money, table};
 
+/// Here and below, `|` separates the alternative names of one column.
 const SOURCE: &str = "source_id|source|charge_id";
 
 pub struct Stripe {

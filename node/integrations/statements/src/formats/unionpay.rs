@@ -18,7 +18,7 @@ const ORDER: usize = 11;
 const FEE: usize = 15;
 const KIND: usize = 19;
 const ORIGINAL: usize = 26;
-/// A settlement day ends at 23:00 in Beijing.
+/// A settlement day ends at 23:00 in Beijing (UTC+8), which is midnight at UTC+9.
 const DAY_OFFSET_S: i32 = 9 * 3_600;
 
 /// Returns false if the first line of `start` does not have this layout.
@@ -43,6 +43,7 @@ fn fields(line: &str) -> Option<Vec<&str>> {
     // A spreadsheet keeps each line in one cell, which it may quote and trim.
     let mut line = line.trim_matches('"');
     let fields = WIDTHS.iter().enumerate().map(|(index, width)| {
+        // Trimming removes the blank fields after `KIND`, and the space after the last field.
         if index > KIND && (line.is_empty() || line.len() == *width) {
             return Some(std::mem::take(&mut line).trim());
         }
@@ -65,6 +66,7 @@ fn number(text: &str) -> Result<i64, String> {
 fn row(line: &str) -> Result<Row, String> {
     let fields = fields(line).ok_or("the row does not match the fixed-width layout")?;
     let amount = number(fields[AMOUNT])?;
+    // `D` (debit) marks a fee that was charged, and `C` (credit) one that was returned.
     let fee = match fields[FEE].split_at_checked(1) {
         None => 0,
         Some(("D", fee)) => number(fee)?,

@@ -46,13 +46,8 @@ impl Format for Wechat {
     ) -> Result<bool, String> {
         // "Total number of transactions" starts the header of the totals. Their values are on the next line.
         if cells.at(0) == "总交易单数" {
-            self.totals_header = Some(
-                cells
-                    .values
-                    .iter()
-                    .map(|name| normalize_column(name))
-                    .collect(),
-            );
+            let names = cells.values.iter().map(|name| normalize_column(name));
+            self.totals_header = Some(names.collect());
             return Ok(true);
         }
         let Some(header) = self.totals_header.take() else {
@@ -62,6 +57,7 @@ impl Format for Wechat {
             header: &header,
             ..cells
         };
+        // Each is a name, the stated value, its decimal places, and our own sum. Money is in thousandths of a cent.
         let mut totals = vec![("the number of rows", cells.at(0), 0, self.rows)];
         for ((name, _), sum) in TOTALS.into_iter().zip(self.sums_milli) {
             let stated = cells.get(name);

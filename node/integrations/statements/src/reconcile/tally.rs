@@ -61,7 +61,7 @@ impl<'a> Tally<'a> {
                     entries.extract_if(.., |entry| self.debits.is_unpaid(&entry.row, Some(&order)));
                 self.summary.unrelated += unpaid.count() as u64;
                 for verdict in compare(&order, &entries, coverage) {
-                    self.add_verdict(&order, verdict, coverage);
+                    self.verdict(&order, verdict, coverage);
                 }
             }
         }
@@ -100,7 +100,7 @@ impl<'a> Tally<'a> {
         }
     }
 
-    fn add_verdict(&mut self, order: &Order, add_verdict: Verdict<'_>, coverage: &Coverage) {
+    fn verdict(&mut self, order: &Order, add_verdict: Verdict<'_>, coverage: &Coverage) {
         let reference = &order.reference;
         match add_verdict {
             Verdict::Matched => self.summary.matched += 1,
@@ -115,7 +115,8 @@ impl<'a> Tally<'a> {
             Verdict::Absent(_, Scope::Outside) => self.summary.outside += 1,
             Verdict::Absent(_, Scope::MissingDay(day)) => {
                 let entry = self.missing_days.entry(day);
-                entry.or_insert_with(|| (0, reference.clone())).0 += 1;
+                let (count, _) = entry.or_insert_with(|| (0, reference.clone()));
+                *count += 1;
             }
             Verdict::Absent(ours, Scope::Covered) => {
                 let detail = format!(
@@ -184,6 +185,7 @@ impl<'a> Tally<'a> {
     fn add_fee_and_payout(&mut self, row: &Row) {
         *self.fees_milli.entry(row.currency.clone()).or_default() += i128::from(row.fee_milli);
         let paid_milli = match row.kind {
+            // A payout leaves the provider's balance, so its row has a negative amount.
             RowKind::Payout => -row.amount * 1000,
             _ if row.is_paid_out => row.amount * 1000 - row.fee_milli,
             _ => return,

@@ -16,11 +16,12 @@ const INTACT_PAIRS_MIN: usize = 8;
 /// The letters and digits of a row's text, in upper case.
 pub struct Text(String);
 
-/// Maps the first and the last characters of each reference's body to its position and its body.
+/// Maps both ends (`END_LEN` characters) of each reference's body to that body and its index in the list of references.
 pub struct Index<'a>(HashMap<&'a [u8], Vec<(usize, &'a str)>>);
 
 impl Text {
     pub fn from_row(row: &Row) -> Self {
+        // The precisions truncate the two fields, which bounds the cost of a search.
         let text = units::text::fold(&format!("{:.1000}{:.100}", row.hints, row.reference));
         Self(
             text.replace(|letter: char| !letter.is_ascii_alphanumeric(), "")
@@ -36,16 +37,13 @@ impl Text {
             .filter(|candidate| {
                 // As for an IBAN: move the prefix to the end, and write A to Z as 10 to 35. The resulting number modulo
                 // 97 must be 1.
-                let values = candidate
-                    .chars()
-                    .cycle()
-                    .skip(PREFIX_LEN)
-                    .take(candidate.len())
-                    .filter_map(|it| it.to_digit(36));
-                candidate[2..PREFIX_LEN].parse::<u8>().is_ok()
-                    && values.fold(0, |rest, value| {
-                        (rest * if value < 10 { 10 } else { 100 } + value) % 97
-                    }) == 1
+                let (prefix, body) = candidate.split_at(PREFIX_LEN);
+                let rotated = body.chars().chain(prefix.chars());
+                let values = rotated.filter_map(|it| it.to_digit(36));
+                let remainder = values.fold(0, |rest, value| {
+                    (rest * if value < 10 { 10 } else { 100 } + value) % 97
+                });
+                prefix[2..].parse::<u8>().is_ok() && remainder == 1
             })
     }
 }
@@ -55,10 +53,8 @@ impl<'a> Index<'a> {
         let mut ends = HashMap::<_, Vec<_>>::new();
         for (at, reference) in references.enumerate() {
             if let Some(body) = reference.get(PREFIX_LEN..PREFIX_LEN + BODY_LEN) {
-                for end in [
-                    &body.as_bytes()[..END_LEN],
-                    &body.as_bytes()[BODY_LEN - END_LEN..],
-                ] {
+                let bytes = body.as_bytes();
+                for end in [&bytes[..END_LEN], &bytes[BODY_LEN - END_LEN..]] {
                     ends.entry(end).or_default().push((at, body));
                 }
             }

@@ -22,9 +22,7 @@ use crate::status;
 pub(super) fn deal(
     sale: &Sale,
     message: pb::QuoteDealRequest,
-    ReaderIdentity {
-        partner, channel, ..
-    }: ReaderIdentity,
+    reader: ReaderIdentity,
     now_ms: u64,
 ) -> Result<pb::QuoteDealResponse, Status> {
     let to_status = |reason| status::rejected(reason, now_ms);
@@ -35,11 +33,8 @@ pub(super) fn deal(
         Quoted::Resale(resale) => Made::Resale(resale),
     });
     let mut violations = Violations::default();
-    let (mut deal, hold, buyer) = violations.deal(
-        requested.as_ref(),
-        message.event_id,
-        ("hold_id", &message.hold_id),
-    );
+    let hold_field = ("hold_id", &message.hold_id[..]);
+    let (mut deal, hold, buyer) = violations.deal(requested.as_ref(), message.event_id, hold_field);
     let mut voucher_balance = 0;
     if let Some(Made::Voucher(code)) = &requested {
         let key = voucher::key_in(sale, code, sale.level());
@@ -56,12 +51,9 @@ pub(super) fn deal(
     }
     violations.finish(()).map_err(status::bad_request)?;
     let ids = (HoldId(hold.unwrap_or(0)), BuyerId(buyer));
-    let quote = sale
-        .quote_deal(&deal, ids, (partner, channel), now_ms)
-        .map_err(to_status)?;
-    let price = quote
-        .price
-        .map(|priced| price_message(&priced, quote.channel));
+    let quote = sale.quote_deal(&deal, ids, (reader.partner, reader.channel), now_ms);
+    let quote = quote.map_err(to_status)?;
+    let price = quote.price.map(|it| price_message(&it, quote.channel));
     Ok(pb::QuoteDealResponse {
         due: quote.due,
         credit: quote.credit,

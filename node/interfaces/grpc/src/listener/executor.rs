@@ -77,8 +77,8 @@ impl Executor {
                 .is_ok()
             {
                 turns = 0;
-                // A sale that answers one batch has just proposed the next. If Raft sends that batch first, the
-                // followers sync it while these responses are encoded.
+                // Calls are woken when their sale has committed a batch and proposed the next. Yielding lets Raft send
+                // that batch first, so the followers sync it while these responses are encoded.
                 if task.wait().await & CALLS != 0 && calls.len() >= BUSY_CALLS {
                     yield_now().await;
                 }

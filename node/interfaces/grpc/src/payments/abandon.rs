@@ -73,10 +73,8 @@ impl Page {
 
 fn order_and_provider(payment: &Payment) -> Result<(OrderId, ShortString), Status> {
     let order = OrderId(parse_id("order_id", &payment.order_id)?);
-    Ok((
-        order,
-        ShortString::new(&payment.provider).unwrap_or_default(),
-    ))
+    let provider = ShortString::new(&payment.provider).unwrap_or_default();
+    Ok((order, provider))
 }
 
 /// Submits a command on a provider's behalf. Such commands need no idempotency key.

@@ -15,8 +15,9 @@ use crate::output;
 /// A response that still lacks the labels of its seats, which the sale does not know.
 pub(super) struct Unlabelled {
     pub response: pb::GetHoldResponse,
-    /// Two seats for each ticket: in the sections of its trip's first and last leg. Without a trip, they are the same.
-    pub places: SeatRuns,
+    /// The seats to label, two for each ticket. Each leg of a route is a section, so these are the ticket's seat on the
+    /// first and last leg of its trip. For other events, the two are the same.
+    pub end_seats: SeatRuns,
 }
 
 impl Unlabelled {
@@ -52,9 +53,7 @@ impl Unlabelled {
                 to_stop: line.stops[usize::from(trip.to)].clone(),
             }),
             codes,
-            by_post: priced
-                .as_ref()
-                .is_some_and(|priced| priced.price.is_by_post()),
+            by_post: priced.as_ref().is_some_and(|it| it.price.is_by_post()),
             postage: details.postage,
             price: priced.map(|priced| price_message(&priced, hold.channel)),
             open_payment: details
@@ -67,7 +66,7 @@ impl Unlabelled {
                 _ => None,
             },
         };
-        let places = details.tickets.iter().flat_map(|ticket| {
+        let end_seats = details.tickets.iter().flat_map(|ticket| {
             [ticket.place.section, ticket.last_section].map(|section| SeatRun {
                 section,
                 first: ticket.place.seat,
@@ -76,18 +75,18 @@ impl Unlabelled {
         });
         Unlabelled {
             response,
-            places: SeatRuns::from_slice(&places.collect::<Vec<_>>()),
+            end_seats: SeatRuns::from_slice(&end_seats.collect::<Vec<_>>()),
         }
     }
 
-    /// Adds the labels of the hold's seats and those of `places`. Both lists may be empty.
+    /// Adds the labels of the hold's seats and those of `end_seats`. Both lists may be empty.
     pub fn with_labels(
         mut self,
         seats: Vec<pb::NamedSeats>,
-        places: &[pb::NamedSeats],
+        end_seats: &[pb::NamedSeats],
     ) -> pb::GetHoldResponse {
         let tickets = self.response.tickets.iter_mut();
-        for (ticket, [first, last]) in tickets.zip(places.as_chunks::<2>().0) {
+        for (ticket, [first, last]) in tickets.zip(end_seats.as_chunks::<2>().0) {
             let name = ticket.name.insert(first.clone());
             if first.section != last.section {
                 name.section = trip_section_name(&first.section, &last.section);

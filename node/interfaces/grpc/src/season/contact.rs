@@ -69,7 +69,8 @@ impl Seasons {
         Ok(())
     }
 
-    /// Returns the events of a season ticket. Only the first event knows them, and any other names the first.
+    /// Returns the events of a season ticket. Only its first event has the list. Any other event rejects the read with
+    /// the first event's ID, so the read is repeated there.
     async fn event_ids(&self, update: &ContactUpdate) -> Result<Vec<u64>, Status> {
         let message = &update.message.0;
         let (reader, deadline) = (update.reader, update.deadline);
@@ -86,7 +87,7 @@ impl Seasons {
         match season.state() {
             // Some events do not have the order yet.
             pb::SeasonState::Sold if !season.settled => Err(status::unknown_outcome()),
-            // The ID was used again for a plain order.
+            // The season purchase failed, so the updated order is an ordinary one that reuses its ID.
             pb::SeasonState::Refused => Ok(Vec::new()),
             _ => Ok(season.parts.iter().map(|part| part.event_id).collect()),
         }

@@ -76,7 +76,7 @@ impl Seasons {
                 self.release_in(call, &held_in, &hold_id, &key).await;
                 Err(error)
             }
-            // Some events have their hold, so "nothing happened" would not be true.
+            // Some events already have their hold, so report an unknown outcome instead of a failure without effect.
             Err(_) => Err(status::unknown_outcome()),
             Ok(response) => Ok(response),
         }
@@ -156,11 +156,7 @@ impl Seasons {
             Rejection::HoldReleased,
             Rejection::UnknownHold,
         ];
-        errors.retain(|error| {
-            !harmless
-                .iter()
-                .any(|reason| is_rejected_with(error, *reason))
-        });
+        errors.retain(|error| !harmless.iter().any(|it| is_rejected_with(error, *it)));
         let is_uniform = errors
             .windows(2)
             .all(|pair| pair[0].code() == pair[1].code());

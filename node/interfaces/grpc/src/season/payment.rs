@@ -35,7 +35,8 @@ impl Seasons {
         page.check_available()?;
         let (first, payment) = (payment.event_id, payment.clone());
         let deadline = self.admit(&request, first, &request.get_ref().other_event_ids)?;
-        // Resetting a test event would refund the payment and cancel the parts in live events.
+        // Test and live events cannot be mixed: resetting the test event would refund the payment and cancel the live
+        // parts.
         let is_test = |event: SaleId| partners.router.event(event).map(|it| it.test_mode);
         let mut violations = Violations::default();
         if (parts.iter()).any(|(event, _)| is_test(*event) != is_test(SaleId(first))) {
@@ -109,10 +110,8 @@ fn check_prices(prices: &[pb::SeasonPrice], parts: &[(SaleId, i64)]) -> Result<(
         let price = entry.and_then(|entry| entry.price.as_ref());
         price.map_or(0, |price| price.total)
     };
-    match parts
-        .iter()
-        .find(|(event, total)| price_of(*event) != *total)
-    {
+    let differs = |(event, total): &&(SaleId, i64)| price_of(*event) != *total;
+    match parts.iter().find(differs) {
         Some((event, _)) => Err(with_event_id(
             event.0,
             status::rejected(Rejection::SeasonPriceDiffers, 0),

@@ -58,10 +58,8 @@ struct Sink {
 
 impl AnswerReceiver for Sink {
     fn answer(&self, packed: Bytes, count: u32) {
-        if iter_packed(&packed)
-            .next()
-            .is_some_and(|head| head.ending == CallOutcome::Failed(BUSY))
-        {
+        let first = iter_packed(&packed).next();
+        if first.is_some_and(|head| head.ending == CallOutcome::Failed(BUSY)) {
             self.busy_count.fetch_add(count as usize, Ordering::Relaxed);
         }
         // This fails only if the stream was dropped, in which case nobody is waiting.

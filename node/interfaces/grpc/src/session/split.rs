@@ -64,7 +64,7 @@ pub struct TruncatedCall;
 
 /// Splits the messages of one stream, and reuses its buffers between them.
 pub struct Splitter {
-    stamp: CallerIdentity,
+    caller: CallerIdentity,
     keys: Arc<dyn PassKeys>,
     /// The cluster's log level, which determines the features that calls may use.
     level: Level,
@@ -84,9 +84,9 @@ pub struct Splitter {
 }
 
 impl Splitter {
-    pub fn new(stamp: CallerIdentity, keys: Arc<dyn PassKeys>) -> Splitter {
+    pub fn new(caller: CallerIdentity, keys: Arc<dyn PassKeys>) -> Splitter {
         Splitter {
-            stamp,
+            caller,
             keys,
             level: level::FIRST,
             shedder: None,
@@ -260,7 +260,7 @@ impl Splitter {
         match self.last_join {
             Some((last, needs_token)) if last == sale => needs_token,
             _ => {
-                let policy = JoinPolicy::of(self.keys.as_ref(), sale, self.stamp.partner);
+                let policy = JoinPolicy::of(self.keys.as_ref(), sale, self.caller.partner);
                 self.last_join = Some((sale, policy.requires_token()));
                 policy.requires_token()
             }
@@ -269,7 +269,7 @@ impl Splitter {
 
     /// Adds a call. Refuses it and returns `false` if it is malformed, has an invalid pass or lacks a required token.
     fn add_call(&mut self, call_id: u32, kind: CommandKind, call: &[u8]) -> bool {
-        let CallerIdentity { partner, channel } = self.stamp;
+        let CallerIdentity { partner, channel } = self.caller;
         let mut event_id = [0; 8];
         event_id.copy_from_slice(&call[8..16]);
         let sale = SaleId(u64::from_le_bytes(event_id));
@@ -338,10 +338,8 @@ impl Splitter {
     fn slot_index(&mut self, sale: u64) -> usize {
         let next = self.slots.len();
         let index = if next <= LINEAR_MAX {
-            self.slots
-                .iter()
-                .rposition(|slot| slot.sale == sale)
-                .unwrap_or(next)
+            let existing = self.slots.iter().rposition(|slot| slot.sale == sale);
+            existing.unwrap_or(next)
         } else {
             *self.slot_by_sale.entry(sale).or_insert(next)
         };

@@ -41,8 +41,8 @@ impl Tickets {
         }
         let request =
             request.map(|_| ticket_request(message.event_id, &message.order_id, message.place));
-        let face = self.face(request).await?;
-        let pass = google::Pass::new(&face, issuer_id);
+        let content = self.read_content(request).await?;
+        let pass = google::Pass::new(&content, issuer_id);
         // Only a pass under the operator's own issuer ID can be signed here.
         let (is_operator, now_s) = (issuer_id == operator_id, partners.clock.now_ms() / 1000);
         run_blocking(move || {
@@ -97,11 +97,11 @@ impl Tickets {
         }
         let request =
             request.map(|_| ticket_request(message.event_id, &message.order_id, message.place));
-        let face = self.face(request).await?;
-        if face.code.is_empty() {
+        let content = self.read_content(request).await?;
+        if content.code.is_empty() {
             return Err(status::rotating_code_only());
         }
-        let pass = apple::Pass::new(&face, pass_type_id, team_id, &wallets.images);
+        let pass = apple::Pass::new(&content, pass_type_id, team_id, &wallets.images);
         let is_operator = (pass_type_id, team_id) == operator_id;
         let signature = match wallets.signer.as_ref().filter(|_| is_operator) {
             None => None,
@@ -133,7 +133,10 @@ impl Tickets {
     }
 
     /// Reads the data that a pass displays.
-    async fn face(&self, request: Request<GetTicketsRequest>) -> Result<PassContent, Status> {
+    async fn read_content(
+        &self,
+        request: Request<GetTicketsRequest>,
+    ) -> Result<PassContent, Status> {
         let sale = SaleId(request.get_ref().event_id);
         let ticket = self.get_tickets(request).await?.into_inner().tickets.pop();
         let ticket = ticket.ok_or_else(|| status::rejected(Rejection::UnknownTicket, 0))?;
@@ -144,12 +147,12 @@ impl Tickets {
         if let Some(cluster) = router.cluster() {
             event.organiser = Profile::of(&cluster.map(), &event.organiser).name;
         }
-        face(event, ticket)
+        pass_content(event, ticket)
     }
 }
 
-/// Builds the `PassContent`: the data that a pass displays. A ticket without a rotating code is listed for resale.
-fn face(event: EventEntry, ticket: Ticket) -> Result<PassContent, Status> {
+/// Builds the data that a pass displays. It refuses a ticket that is offered for resale, which has no rotating code.
+fn pass_content(event: EventEntry, ticket: Ticket) -> Result<PassContent, Status> {
     let rotating = ticket.rotating.ok_or_else(status::ticket_on_offer)?;
     let Performance {
         zone,

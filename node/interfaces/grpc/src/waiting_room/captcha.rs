@@ -71,7 +71,8 @@ impl CaptchaCheck {
             Some(Finding::Down(_)) if captcha.config.when_down == OutagePolicy::Work => {
                 work.map_or(Ok(()), |work| Err(CaptchaError::Challenge(work)))
             }
-            // Flooding the node with tokens must not unlock the easier challenge.
+            // `None` means that the node is too busy to check. That gets no fallback, or flooding it with tokens would
+            // unlock the easier challenge.
             Some(Finding::Down(_)) | None => {
                 Err(CaptchaError::Failed(FailureReason::Busy, RETRY_MS))
             }

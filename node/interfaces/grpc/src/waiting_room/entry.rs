@@ -87,6 +87,7 @@ impl Partners {
         };
         let flag_hardness = u8::try_from(flag.put.value).ok().filter(|_| is_on);
         let mut result = self.require_challenge(&arrival, flag_hardness, message);
+        // A pending CAPTCHA check takes the flag along, because its outcome is not known yet.
         match &mut result {
             Err(_) if is_on => flag.observe_challenge(),
             Ok(Some(check)) if is_on => check.flag = Some(flag),

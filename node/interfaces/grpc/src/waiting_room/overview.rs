@@ -41,7 +41,7 @@ pub fn read(sale: &Sale, now_ms: u64) -> Option<pb::Room> {
 
 /// Adds the phase, the pace and the stock. `view` must be read before `room`, or it could report an open room whose
 /// seed is still missing.
-pub fn with_view(room: pb::Room, view: &RoomView, flow: Option<AdmissionRate>) -> pb::Room {
+pub fn with_view(room: pb::Room, view: &RoomView, rate: Option<AdmissionRate>) -> pb::Room {
     let phase = match view.phase {
         _ if view.sale_phase == Phase::Closed => pb::RoomPhase::Ended,
         RoomPhase::Gathering => pb::RoomPhase::Lobby,
@@ -53,9 +53,9 @@ pub fn with_view(room: pb::Room, view: &RoomView, flow: Option<AdmissionRate>) -
     let left = u64::from(view.free) + u64::from(view.held) + u64::from(view.later);
     let paused = position::is_paused(view);
     // The wait for 1,000 visitors in milliseconds equals the wait for one in microseconds.
-    let wait = flow
+    let wait = rate
         .filter(|_| !paused)
-        .and_then(|flow| flow.wait_ms(1_000));
+        .and_then(|rate| rate.wait_ms(1_000));
     pb::Room {
         phase: phase.into(),
         paused,

@@ -1,8 +1,7 @@
 //! Builds the queue position (`Place`) that a visitor sees: their phase, the estimated wait, and whether the remaining
 //! tickets are likely to last.
 //!
-//! In a room's `census`, `released` counts all visitors admitted so far, and `at_the_desk` those who are still checking
-//! out. `QueueState` is a visitor's state, and `AdmissionRate` is the rate of admissions.
+//! In a room's `census`, `released` counts all visitors admitted so far, and `at_the_desk` those still checking out.
 
 use actors::sale::RoomView;
 use domain::ids::PartnerId;
@@ -17,7 +16,7 @@ const SAMPLE_MIN: u64 = 50;
 /// Builds a visitor's position. Another partner's visitor is reported as unknown.
 pub fn place(
     room: &RoomView,
-    flow: Option<AdmissionRate>,
+    rate: Option<AdmissionRate>,
     reader: PartnerId,
     status: Option<Status>,
 ) -> Place {
@@ -51,9 +50,9 @@ pub fn place(
             message.ahead = Some(ahead);
             message.passed_over_with = passed_with.map(u32::from);
             message.paused = is_paused(room);
-            let wait = flow
+            let wait = rate
                 .filter(|_| !message.paused)
-                .and_then(|flow| flow.wait_ms(before));
+                .and_then(|rate| rate.wait_ms(before));
             message.wait_ms = wait.map(|(mean, _)| mean);
             message.wait_p90_ms = wait.map(|(_, p90)| p90);
             message.out_of_reach =
@@ -160,11 +159,11 @@ mod tests {
                 passed_with: Some(3),
             },
         };
-        let flow = AdmissionRate {
+        let rate = AdmissionRate {
             mean: 10.0,
             slow: 5.0,
         };
-        place(room, Some(flow), PartnerId(1), Some(status))
+        place(room, Some(rate), PartnerId(1), Some(status))
     }
 
     #[test]
@@ -208,10 +207,8 @@ mod tests {
             ..room()
         };
         let message = queued(&between_batches, 199);
-        assert_eq!(
-            (message.phase(), message.out_of_reach),
-            (VisitorPhase::Waiting, false)
-        );
+        assert_eq!(message.phase(), VisitorPhase::Waiting);
+        assert!(!message.out_of_reach);
         assert!(queued(&between_batches, 201).out_of_reach);
     }
 
@@ -219,21 +216,15 @@ mod tests {
     fn wait_counts_visitors_in_all_lanes() {
         let message = queued(&room(), 300);
         assert_eq!(message.ahead, Some(100));
-        assert_eq!(
-            (message.wait_ms, message.wait_p90_ms),
-            (Some(30_000), Some(60_000))
-        );
+        assert_eq!(message.wait_ms, Some(30_000));
+        assert_eq!(message.wait_p90_ms, Some(60_000));
     }
 
     #[test]
     fn paused_room_has_no_wait_estimate() {
-        let place = queued(
-            &RoomView {
-                is_paused: true,
-                ..room()
-            },
-            300,
-        );
+        let mut paused = room();
+        paused.is_paused = true;
+        let place = queued(&paused, 300);
         assert_eq!((place.paused, place.wait_ms), (true, None));
     }
 

@@ -44,26 +44,15 @@ impl Rooms {
         sale: SaleId,
         deadline: Instant,
     ) -> Result<pb::GetRoomResponse, Status> {
-        let replica = match reads::find_replica(
-            &self.port,
-            reader,
-            sale,
-            Consistency::Any,
-            deadline,
-        )
-        .await?
-        {
+        let location = reads::find_replica(&self.port, reader, sale, Consistency::Any, deadline);
+        let replica = match location.await? {
             Location::Local(replica) => replica,
             Location::Remote(channel) => {
-                let request = peer_request(
-                    pb::GetRoomRequest { event_id: sale.0 },
-                    reader,
-                    Some(deadline),
-                );
+                let message = pb::GetRoomRequest { event_id: sale.0 };
+                let request = peer_request(message, reader, Some(deadline));
                 let mut client = AdmissionServiceClient::new(channel);
-                return Ok(reads::await_peer(deadline, client.get_room(request))
-                    .await?
-                    .into_inner());
+                let response = reads::await_peer(deadline, client.get_room(request)).await?;
+                return Ok(response.into_inner());
             }
         };
         let report = reads::await_local(deadline, replica.room()).await?;
@@ -89,8 +78,8 @@ impl Rooms {
             .await
     }
 
-    /// Returns the position of a visitor who may already have been shown as admitted. If the leader disagrees, the read
-    /// is repeated with a proof of leadership, because a leader can apply later than its followers or be deposed.
+    /// Returns the position of a visitor who claims their pass. A follower may have shown them as admitted before the
+    /// leader applied that, or the leader may be deposed. So any other result is checked with a linearizable read.
     pub async fn place_for_claim(
         &self,
         reader: ReaderIdentity,

@@ -132,7 +132,7 @@ async fn poll(
                 }
             }
         }
-        // Dropping the senders ends their streams.
+        // Keep the watches only while reads are answered and this node is up to date. Dropping them ends their streams.
         if answered_at.elapsed() < UNANSWERED_MAX && staleness::check(&rooms.port, sale).is_ok() {
             list.put_back(watches);
         }

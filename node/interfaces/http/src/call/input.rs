@@ -105,6 +105,7 @@ pub(super) fn header<'a>(request: &'a HttpRequest, name: &str) -> Option<&'a str
 pub(crate) fn parse_query<T: DeserializeOwned>(query: &str) -> Result<T, String> {
     serde_urlencoded::from_str(query).map_err(|error| {
         let fails = |part: &str| serde_urlencoded::from_str::<T>(part).is_err_and(|it| it == error);
+        // If the empty query fails in the same way, a parameter is missing, and none of those given is at fault.
         let cause = query.split('&').find(|pair| fails(pair) && !fails(""));
         match cause.and_then(|pair| pair.split('=').next()) {
             Some(name) => format!("query: {name}: {error}"),

@@ -80,6 +80,21 @@ fn flatten(document: &Value, schema: &Value) -> Value {
     merged
 }
 
+/// Returns a schema with an operation's parameters as its fields, so that they can be compared like a request body.
+fn parameters_schema(document: &Value, operation: &Value) -> Value {
+    let mut object = json!({ "required": [] });
+    for parameter in items(&operation["parameters"]) {
+        let parameter = resolve(document, parameter);
+        let name = &parameter["name"];
+        object["properties"][name.as_str().unwrap()] = parameter["schema"].clone();
+        if parameter["required"] == true {
+            let required = object["required"].as_array_mut().unwrap();
+            required.push(name.clone());
+        }
+    }
+    object
+}
+
 impl Comparison<'_> {
     fn check(&mut self, is_ok: bool, at: &str, message: &str) {
         if !is_ok {
@@ -91,48 +106,21 @@ impl Comparison<'_> {
         if new.is_null() {
             return self.check(false, at, "is gone");
         }
-        self.check(
-            old["operationId"] == new["operationId"],
-            at,
-            "has another name",
-        );
+        let keeps_name = old["operationId"] == new["operationId"];
+        self.check(keeps_name, at, "has another name");
         let keeps_roles = items(&old["x-roles"])
             .iter()
             .all(|role| items(&new["x-roles"]).contains(role));
         self.check(keeps_roles, at, "is for fewer roles");
-        // Treat each version's parameters as the fields of one object, so that they can be compared as schemas.
-        let [old_params, new_params] =
-            [(self.old, old), (self.new, new)].map(|(document, operation)| {
-                let mut object = json!({ "required": [] });
-                for parameter in items(&operation["parameters"])
-                    .into_iter()
-                    .map(|item| resolve(document, item))
-                {
-                    object["properties"][parameter["name"].as_str().unwrap()] =
-                        parameter["schema"].clone();
-                    if parameter["required"] == true {
-                        object["required"]
-                            .as_array_mut()
-                            .unwrap()
-                            .push(parameter["name"].clone());
-                    }
-                }
-                object
-            });
+        let old_params = parameters_schema(self.old, old);
+        let new_params = parameters_schema(self.new, new);
         self.schema(at, Kind::Request, &old_params, &new_params);
-        self.check(
-            !old["requestBody"].is_null() || new["requestBody"].is_null(),
-            at,
-            "needs a body",
-        );
+        let adds_body = old["requestBody"].is_null() && !new["requestBody"].is_null();
+        self.check(!adds_body, at, "needs a body");
         self.content(at, Kind::Request, &old["requestBody"], &new["requestBody"]);
         for (event, data) in fields(&old["x-events"]) {
-            self.schema(
-                &format!("{at} {event}"),
-                Kind::Response,
-                data,
-                &new["x-events"][event],
-            );
+            let at = format!("{at} {event}");
+            self.schema(&at, Kind::Response, data, &new["x-events"][event]);
         }
         for (status, response) in fields(&old["responses"]) {
             let (at, current) = (format!("{at} {status}"), &new["responses"][status]);
@@ -180,28 +168,17 @@ impl Comparison<'_> {
             && bound(sent, "maximum", f64::MAX) <= bound(accepted, "maximum", f64::MAX);
         self.check(is_within, at, "has another range");
         for name in items(&accepted["required"]) {
-            self.check(
-                items(&sent["required"]).contains(&name),
-                at,
-                &format!("{name} may be missing"),
-            );
+            let is_always_sent = items(&sent["required"]).contains(&name);
+            self.check(is_always_sent, at, &format!("{name} may be missing"));
         }
         for (name, field) in fields(&old["properties"]) {
-            self.schema(
-                &format!("{at} .{name}"),
-                kind,
-                field,
-                &new["properties"][name],
-            );
+            let at = format!("{at} .{name}");
+            self.schema(&at, kind, field, &new["properties"][name]);
         }
         self.schema(&format!("{at} []"), kind, &old["items"], &new["items"]);
         for (index, item) in items(&old["prefixItems"]).into_iter().enumerate() {
-            self.schema(
-                &format!("{at} [{index}]"),
-                kind,
-                item,
-                &new["prefixItems"][index],
-            );
+            let at = format!("{at} [{index}]");
+            self.schema(&at, kind, item, &new["prefixItems"][index]);
         }
     }
 }

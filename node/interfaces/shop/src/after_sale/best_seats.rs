@@ -3,7 +3,7 @@
 
 use crate::prelude::*;
 
-/// The buyer's request, and the seats that can satisfy it. A `seat` has the attributes, and a `place` is its address.
+/// The buyer's request, and the seats that can satisfy it.
 pub struct Search<'a> {
     pub map: &'a api::SeatMap,
     pub wanted: &'a api::BestAvailable,
@@ -12,6 +12,19 @@ pub struct Search<'a> {
     pub is_available: &'a dyn Fn(api::SeatRef, &api::Seat) -> bool,
     /// Whether the buyer already has this seat on the trip that is being exchanged.
     pub is_own: &'a dyn Fn(api::SeatRef) -> bool,
+}
+
+/// A seat's attributes and its ID.
+type RowSeat<'a> = (&'a api::Seat, api::SeatRef);
+
+/// Ranks a run of adjacent seats. The fields are compared in order, and the lowest rank wins.
+#[derive(Clone, Copy, PartialEq, PartialOrd)]
+struct Rank {
+    changed_seats: usize,
+    wheelchair_seats: usize,
+    has_restricted_view: bool,
+    leaves_single_seat: bool,
+    stage_distance: f64,
 }
 
 impl Search<'_> {
@@ -30,11 +43,9 @@ impl Search<'_> {
         (found.len() == quantity).then_some(found)
     }
 
-    /// Prefers the buyer's own seats, then a clear view, then leaving no single seat, then the nearest to the stage.
+    /// Returns the best run of `size` adjacent seats that are not in `found`.
     fn adjacent(&self, size: usize, found: &[api::SeatRef]) -> Option<Vec<api::SeatRef>> {
         let Search { map, wanted, .. } = *self;
-        let stage = map.stage.as_ref();
-        let (x, y) = stage.map_or((map.width / 2.0, 0.0), |it| (it.x.into(), it.y.into()));
         // If the party splits, only its first group needs a wheelchair seat.
         let needs_wheelchair = wanted.accessible && found.is_empty();
         let mut best = None;
@@ -42,47 +53,27 @@ impl Search<'_> {
             if !wanted.sections.is_empty() && !wanted.sections.contains(&section) {
                 continue;
             }
-            let mut places = (0..).map(|seat| api::SeatRef { section, seat });
+            let mut ids = (0..).map(|seat| api::SeatRef { section, seat });
             for row in &details.rows {
-                let seats: Vec<_> = row.seats.iter().zip(&mut places).collect();
+                let seats: Vec<_> = row.seats.iter().zip(&mut ids).collect();
                 if self.tables.contains(&section) && seats.len() != size {
                     continue;
                 }
                 // A block is a series of usable seats that no aisle interrupts. Companion seats are usable only by a
                 // party that asked for accessible seating.
-                let blocks = seats.split(|(seat, place)| {
-                    found.contains(place)
-                        || !(self.is_available)(*place, seat)
+                let blocks = seats.split(|(seat, id)| {
+                    found.contains(id)
+                        || !(self.is_available)(*id, seat)
                         || !wanted.accessible && seat.companion
                 });
-                for block in blocks.flat_map(|it| it.split_inclusive(|(seat, _)| seat.aisle_after))
-                {
+                let blocks = blocks.flat_map(|it| it.split_inclusive(|(seat, _)| seat.aisle_after));
+                for block in blocks {
                     for (seats_before, run) in block.windows(size).enumerate() {
-                        let seats = || run.iter().map(|(seat, _)| *seat);
-                        let wheelchairs = seats().filter(|seat| seat.accessible).count();
-                        // The run must have a wheelchair seat exactly if one is needed. In that case the requested
-                        // price category applies only to the wheelchair seats, and otherwise to all.
-                        let mut priced = seats().filter(|seat| seat.accessible == needs_wheelchair);
-                        if (wheelchairs > 0) != needs_wheelchair
-                            || priced
-                                .any(|seat| wanted.category.is_some_and(|it| it != seat.category))
+                        let seats_after = block.len() - seats_before - size;
+                        let leaves_single_seat = seats_before == 1 || seats_after == 1;
+                        if let Some(rank) = self.rank(run, needs_wheelchair, leaves_single_seat)
+                            && best.is_none_or(|(best, _)| rank < best)
                         {
-                            continue;
-                        }
-                        // The lowest rank wins. Its members are compared in order.
-                        let rank = (
-                            run.iter()
-                                .filter(|(_, place)| !(self.is_own)(*place))
-                                .count(),
-                            wheelchairs,
-                            seats().any(|seat| seat.restricted_view),
-                            // Whether a single seat would be left at either end of the block.
-                            seats_before == 1 || block.len() - seats_before - size == 1,
-                            seats()
-                                .map(|seat| (seat.x - x).hypot(seat.y - y))
-                                .sum::<f64>(),
-                        );
-                        if best.is_none_or(|(best, _)| rank < best) {
                             best = Some((rank, run[0].1));
                         }
                     }
@@ -92,6 +83,35 @@ impl Search<'_> {
         let (_, first) = best?;
         let seats = (first.seat..).take(size);
         Some(seats.map(|seat| api::SeatRef { seat, ..first }).collect())
+    }
+
+    /// Returns `None` if the run does not satisfy the request.
+    fn rank(
+        &self,
+        run: &[RowSeat<'_>],
+        needs_wheelchair: bool,
+        leaves_single_seat: bool,
+    ) -> Option<Rank> {
+        let Search { map, wanted, .. } = *self;
+        let seats = || run.iter().map(|(seat, _)| *seat);
+        let wheelchair_seats = seats().filter(|seat| seat.accessible).count();
+        // The run must have a wheelchair seat exactly if one is needed. In that case the requested price category applies
+        // only to the wheelchair seats, and otherwise to all.
+        let mut priced = seats().filter(|seat| seat.accessible == needs_wheelchair);
+        if (wheelchair_seats > 0) != needs_wheelchair
+            || priced.any(|seat| wanted.category.is_some_and(|it| it != seat.category))
+        {
+            return None;
+        }
+        let stage = map.stage.as_ref();
+        let (x, y) = stage.map_or((map.width / 2.0, 0.0), |it| (it.x.into(), it.y.into()));
+        Some(Rank {
+            changed_seats: run.iter().filter(|(_, id)| !(self.is_own)(*id)).count(),
+            wheelchair_seats,
+            has_restricted_view: seats().any(|seat| seat.restricted_view),
+            leaves_single_seat,
+            stage_distance: seats().map(|seat| (seat.x - x).hypot(seat.y - y)).sum(),
+        })
     }
 }
 
@@ -115,7 +135,7 @@ mod tests {
             rows,
             ..Default::default()
         }];
-        let mark = |place: api::SeatRef| row.as_bytes()[place.seat as usize];
+        let mark = |id: api::SeatRef| row.as_bytes()[id.seat as usize];
         let search = Search {
             map: &api::SeatMap {
                 sections,
@@ -128,10 +148,10 @@ mod tests {
                 ..Default::default()
             },
             tables: &[],
-            is_available: &|place, _| mark(place) != b'x',
-            is_own: &|place| mark(place) == b'o',
+            is_available: &|id, _| mark(id) != b'x',
+            is_own: &|id| mark(id) == b'o',
         };
-        Some(search.find()?.iter().map(|place| place.seat).collect())
+        Some(search.find()?.iter().map(|id| id.seat).collect())
     }
 
     #[test]

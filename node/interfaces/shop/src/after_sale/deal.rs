@@ -9,7 +9,7 @@ use crate::order_link::OrderLink;
 use crate::prelude::*;
 use crate::{checkout, sandbox};
 
-/// Remembers the open payment, which may have no hold by which it could be found.
+/// The cookie that stores an [`OpenPayment`]. A deal may have no seat hold through which to look its payment up.
 const COOKIE: &str = "deal";
 const COOKIE_LIFETIME: Duration = Duration::from_secs(600);
 
@@ -26,13 +26,14 @@ pub struct Purchase {
 #[derive(Serialize, Deserialize)]
 struct OpenPayment {
     link: OrderLink,
-    /// The hash of the path at which it was started.
+    /// A hash of the path of the page on which the payment was started.
     page: [u8; 32],
     url: String,
 }
 
 impl Purchase {
-    /// Makes the deal at the posted amounts. Redirects to the provider, or to the new order.
+    /// Makes the deal, unless the price has risen or the refund has fallen since the form quoted them. Redirects to the
+    /// provider, or to the new order.
     pub async fn submit(
         &self,
         cx: &Context,
@@ -41,16 +42,11 @@ impl Purchase {
         mut contact: api::Contact,
         holders: Vec<api::Holder>,
     ) -> Reply {
-        let (due, refund_least, link) = (
-            quoted_amount(cx, "due")?,
-            quoted_amount(cx, "refund")?,
-            self.link,
-        );
-        if due > 0
-            && !providers(sale)
-                .iter()
-                .any(|provider| provider.name == cx.value("provider"))
-        {
+        let due = quoted_amount(cx, "due")?;
+        let refund_least = quoted_amount(cx, "refund")?;
+        let link = self.link;
+        let is_chosen = |provider: &api::ProviderOffer| provider.name == cx.value("provider");
+        if due > 0 && !providers(sale).iter().any(is_chosen) {
             return Err(Error::Invalid(cx.t("checkout.no_provider").into()));
         }
         let return_url = cx.absolute_url(format!("/deal/{}", cx.seal("deal", self, u64::MAX)));
@@ -77,15 +73,17 @@ impl Purchase {
             refund_least,
             ..Default::default()
         };
-        let changed = |key: &str, was| Error::Invalid(cx.tf(key, &[("was", &sale.money(cx, was))]));
+        let quote_changed =
+            |key: &str, was| Error::Invalid(cx.tf(key, &[("was", &sale.money(cx, was))]));
         let payment = match cx.call(request).await {
             Err(refusal) if refusal.is("PRICE_ABOVE_MAXIMUM") => {
-                return Err(changed("after.price_changed", due));
+                return Err(quote_changed("after.price_changed", due));
             }
             Err(refusal) if refusal.is("REFUND_TOO_SMALL") => {
-                return Err(changed("after.refund_changed", refund_least));
+                return Err(quote_changed("after.refund_changed", refund_least));
             }
-            // A resubmitted form produces a different request once its reservation has ended.
+            // The form was submitted again after its seat reservation ended, so the request differs from the first one
+            // with this idempotency key. Show the outcome of the first.
             Err(refusal) if refusal.is("KEY_REUSED") => return Ok(Response::redirect(&return_url)),
             result => result?.payment,
         };
@@ -104,11 +102,8 @@ impl Purchase {
             page: page_hash(cx),
             url,
         };
-        cx.set_cookie(
-            COOKIE,
-            &cx.seal("open deal", &open, payment.pay_until_ms),
-            Some(COOKIE_LIFETIME),
-        );
+        let cookie = cx.seal("open deal", &open, payment.pay_until_ms);
+        cx.set_cookie(COOKIE, &cookie, Some(COOKIE_LIFETIME));
         Ok(Response::redirect(&open.url))
     }
 
@@ -180,6 +175,7 @@ pub fn fields(cx: &Context, sale: &Sale, due: i64, refund: i64) -> Markup {
 
 /// The page to which the provider sends the buyer.
 pub async fn outcome(cx: Context) -> Reply {
+    use api::PaymentState::{Awaiting, Closing, Processing};
     let purchase: Purchase = cx.unseal("deal", cx.param("token"))?;
     let (link, event_id) = (purchase.link, purchase.link.event_id);
     // Read the payment first, so that the next call finds any order that the payment has placed.
@@ -199,13 +195,7 @@ pub async fn outcome(cx: Context) -> Reply {
     }
     let sale = offer::load(&cx, event_id).await?;
     let refund = payment.refund_due + payment.refunded;
-    let is_open = refund == 0
-        && matches!(
-            payment.state(),
-            api::PaymentState::Awaiting
-                | api::PaymentState::Processing
-                | api::PaymentState::Closing
-        );
+    let is_open = refund == 0 && matches!(payment.state(), Awaiting | Processing | Closing);
     if purchase.is_reserved && !is_open {
         reservation::release(&cx, link).await;
     }

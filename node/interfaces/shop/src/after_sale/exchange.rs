@@ -12,7 +12,7 @@ use crate::plan::plan;
 use crate::prelude::*;
 use crate::sign_in;
 
-/// Each exchange sends emails to an address that may not be the buyer's, and may cost nothing.
+/// Limits exchanges per mailbox. They may be free and each sends emails, so they could be used to flood a stranger.
 const EXCHANGES: Limit = Limit::new("exchanges", 12, Duration::from_secs(3_600));
 
 /// Handles the first two steps: selecting the old tickets and choosing new seats.
@@ -66,13 +66,9 @@ pub async fn choose(cx: Context) -> Reply {
 }
 
 fn choice_url(change: &OrderChange<'_>, places: &[u32]) -> String {
-    let fields: Vec<_> = places
-        .iter()
-        .map(|place| format!("ticket={place}"))
-        .collect();
-    change
-        .cx
-        .url(change.path(&format!("/exchange?{}", fields.join("&"))))
+    let fields = Vec::from_iter(places.iter().map(|place| format!("ticket={place}")));
+    let path = format!("/exchange?{}", fields.join("&"));
+    change.cx.url(change.path(&path))
 }
 
 /// Lists the other dates of the series. The engine exchanges only within an event.
@@ -130,9 +126,8 @@ async fn quote(
     change: &OrderChange<'_>,
     proposal: &Proposal,
 ) -> Result<api::QuoteDealResponse, Error> {
-    let deal = Some(api::quote_deal_request::Deal::Exchange(to_api_exchange(
-        change, proposal,
-    )?));
+    let exchange = to_api_exchange(change, proposal)?;
+    let deal = Some(api::quote_deal_request::Deal::Exchange(exchange));
     let request = api::QuoteDealRequest {
         event_id: change.event_id,
         deal,
@@ -191,29 +186,23 @@ async fn confirmation(change: &OrderChange<'_>, proposal: &Proposal) -> Result<M
     // rows add up to the total, whichever way the money goes.
     let new_price = quote.due + quote.credit;
     let old_value = quote.credit + quote.refund + quote.kept;
-    let [new_name, old_name, kept_name] = [
-        cx.t("after.exchange.new"),
-        cx.t("after.exchange.credit"),
-        cx.t("after.exchange.kept"),
-    ];
+    let new_name = cx.t("after.exchange.new");
+    let old_name = cx.t("after.exchange.credit");
+    let kept_name = cx.t("after.exchange.kept");
     let (rows, total) = if quote.refund > 0 {
-        (
-            [
-                (old_name, old_value),
-                (new_name, -new_price),
-                (kept_name, -quote.kept),
-            ],
-            (cx.t("after.refund"), quote.refund),
-        )
+        let rows = [
+            (old_name, old_value),
+            (new_name, -new_price),
+            (kept_name, -quote.kept),
+        ];
+        (rows, (cx.t("after.refund"), quote.refund))
     } else {
-        (
-            [
-                (new_name, new_price),
-                (old_name, -old_value),
-                (kept_name, quote.kept),
-            ],
-            (cx.t("after.exchange.due"), quote.due),
-        )
+        let rows = [
+            (new_name, new_price),
+            (old_name, -old_value),
+            (kept_name, quote.kept),
+        ];
+        (rows, (cx.t("after.exchange.due"), quote.due))
     };
     let form = html! {
         h2 { (new_name) }

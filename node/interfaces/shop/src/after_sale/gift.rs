@@ -13,19 +13,12 @@ pub async fn page(cx: Context) -> Reply {
     let title = cx.t("after.give.title");
     let place = cx.number("place").ok_or(Error::NotFound)?;
     // Treat a double click or a resubmitted form as a success.
-    if cx.is_post()
-        && change
-            .order
-            .ticket(place)
-            .is_some_and(|ticket| ticket.is_given && ticket.holder == cx.value("name"))
-    {
+    let ticket = change.order.ticket(place);
+    if cx.is_post() && ticket.is_some_and(|it| it.is_given && it.holder == cx.value("name")) {
         return cx.redirect(change.path("?done=given"));
     }
-    if change
-        .ok_or_show_error(change.check_own(&[place]))?
-        .is_none()
-        || !change.order.actions(place).can_give
-    {
+    let owned = change.ok_or_show_error(change.check_own(&[place]))?;
+    if owned.is_none() || !change.order.actions(place).can_give {
         change
             .error
             .get_or_insert_with(|| cx.t("after.not_possible").into());
@@ -47,6 +40,7 @@ pub async fn page(cx: Context) -> Reply {
         (person.fields(false))
         button.button.primary.wide id="continue" { (cx.t("after.continue")) }
     };
+    // The first submission leads to the review, whose buttons post the step `give` or `edit`.
     if cx.is_post()
         && cx.value("step") != "edit"
         && let Some(recipient) = change.ok_or_show_error(person.contact())?

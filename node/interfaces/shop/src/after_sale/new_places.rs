@@ -108,17 +108,11 @@ impl NewPlaces {
     }
 
     fn has_wheelchair_place(&self, change: &OrderChange<'_>) -> bool {
-        let mut seats = self
-            .tickets
-            .iter()
-            .filter_map(|place| change.order.ticket(*place)?.seat.as_ref());
+        let places = self.tickets.iter();
+        let mut seats = places.filter_map(|place| change.order.ticket(*place)?.seat.as_ref());
         seats.any(|old| {
-            let sections = self
-                .plan
-                .map
-                .sections
-                .iter()
-                .filter(|section| section.name == old.section);
+            let sections = self.plan.map.sections.iter();
+            let sections = sections.filter(|section| section.name == old.section);
             let rows = sections
                 .flat_map(|section| &section.rows)
                 .filter(|row| row.label == old.row);
@@ -147,7 +141,7 @@ impl NewPlaces {
         picker(cx, options).await
     }
 
-    /// Returns the sections that have room, with the start of their time slot.
+    /// Returns the sections that have room, each with the start of its time slot, or 0 if it has none.
     fn available_sections(&self, change: &OrderChange<'_>) -> Vec<(u32, u64)> {
         let mut sections = Vec::new();
         if change.sale.offer.has_inventory {
@@ -156,13 +150,8 @@ impl NewPlaces {
                     && offer.kind() != api::SectionKind::Addition
                     && offer.tickets as usize >= self.tickets.len()
             };
-            sections.extend(
-                self.inventory
-                    .sections
-                    .iter()
-                    .filter(has_room)
-                    .map(|offer| (offer.section, offer.starts_ms)),
-            );
+            let offers = self.inventory.sections.iter().filter(has_room);
+            sections.extend(offers.map(|offer| (offer.section, offer.starts_ms)));
         } else {
             sections.extend((0..self.plan.map.sections.len() as u32).map(|section| (section, 0)));
         }
@@ -192,16 +181,14 @@ impl NewPlaces {
             .map(|(_, starts_ms)| (day_of(*starts_ms), cx.date(*starts_ms, zone)))
             .collect();
         days.dedup();
+        // Show the slots of the requested day or the old ticket's day. If that has none, use the first day that does.
         let wanted = if cx.has("day") {
             cx.value("day").into()
         } else {
             day_of(self.first_ticket.slot_starts_ms)
         };
-        let day = days
-            .iter()
-            .find(|(day, _)| *day == wanted)
-            .or(days.first())
-            .map_or("", |(day, _)| day);
+        let wanted_day = days.iter().find(|(day, _)| *day == wanted);
+        let day = wanted_day.or(days.first()).map_or("", |(day, _)| day);
         sections.retain(|(_, starts_ms)| *starts_ms == 0 || day_of(*starts_ms) == day);
         let stops: Vec<_> = event
             .stops
@@ -245,25 +232,14 @@ impl NewPlaces {
 
     fn label(&self, change: &OrderChange<'_>, section: u32, starts_ms: u64) -> Markup {
         let (cx, sale) = (change.cx, &change.sale);
-        let name = self
-            .plan
-            .map
-            .sections
-            .get(section as usize)
-            .map_or("", |section| &section.name);
-        let name = self
-            .trip
-            .as_ref()
-            .map_or(name, |trip| coach(name, &trip.from_stop));
-        let category = self
-            .plan
-            .category(api::SeatRef { section, seat: 0 })
-            .unwrap_or(0);
-        let category_name = sale
-            .offer
-            .categories
-            .get(category as usize)
-            .map_or("", |category| &category.name);
+        let map_section = self.plan.map.sections.get(section as usize);
+        let name = map_section.map_or("", |section| &section.name);
+        let trip = self.trip.as_ref();
+        let name = trip.map_or(name, |trip| coach(name, &trip.from_stop));
+        let first_seat = api::SeatRef { section, seat: 0 };
+        let category = self.plan.category(first_seat).unwrap_or(0);
+        let category_offer = sale.offer.categories.get(category as usize);
+        let category_name = category_offer.map_or("", |category| &category.name);
         html! {
             span.grow {
                 b { @if starts_ms > 0 { (cx.time(starts_ms, &sale.event.time_zone)) } @else { (cx.name(&sale.event, name)) } }
@@ -275,7 +251,7 @@ impl NewPlaces {
         }
     }
 
-    /// Turns the posted choice into places.
+    /// Turns the posted choice into specific seats. Standing places and add-ons are unnumbered, and use seat 0.
     pub async fn propose(&self, change: &OrderChange<'_>) -> Result<Proposal, Error> {
         let chosen = match self.posted_line(change)? {
             Line::Seats(chosen) => chosen.seats,

@@ -31,7 +31,7 @@ pub async fn list(cx: Context) -> Reply {
     let mut offers: Vec<&api::Offer> = pages.iter().flat_map(|page| &page.offers).collect();
     offers.sort_by_key(|offer| (offer.is_taken, offer.total));
     let pages_count = offers.len().div_ceil(PAGE_SIZE).max(1);
-    let number = (cx.number("page").unwrap_or(1) as usize).clamp(1, pages_count);
+    let page_number = (cx.number("page").unwrap_or(1) as usize).clamp(1, pages_count);
     let title = cx.t("after.offers.title");
     let must_queue = must_queue(&cx, event_id).await?;
     let body = html! {
@@ -45,7 +45,7 @@ pub async fn list(cx: Context) -> Reply {
             p.muted { (cx.t("after.offers.hint")) }
             @if must_queue { (ui::notice(Tone::Info, cx.t("after.offers.queue"))) }
             div.card { ul.list id="offers" {
-                @for offer in offers.iter().skip((number - 1) * PAGE_SIZE).take(PAGE_SIZE) {
+                @for offer in offers.iter().skip((page_number - 1) * PAGE_SIZE).take(PAGE_SIZE) {
                     li {
                         (label(&cx, &sale, &plan, offer))
                         a.button.primary[!offer.is_taken] href=(cx.url(format!("/e/{event_id}/resale/{}", offer.ticket))) {
@@ -54,7 +54,7 @@ pub async fn list(cx: Context) -> Reply {
                     }
                 }
             } }
-            @if number < pages_count { p { a.button href={ "?page=" (number + 1) } { (cx.t("after.offers.more")) } } }
+            @if page_number < pages_count { p { a.button href={ "?page=" (page_number + 1) } { (cx.t("after.offers.more")) } } }
         }
     };
     Page::new(&cx, title)
@@ -102,6 +102,7 @@ pub async fn page(cx: Context) -> Reply {
         cx: &cx,
         offer: &sale.offer,
     };
+    // A buyer who has already started this purchase is offered to resume it, and need not queue again.
     let resumption = deal::resume_card(&cx).await;
     if resumption.is_none()
         && must_queue(&cx, event_id).await?
@@ -223,6 +224,7 @@ async fn buy(cx: &Context, sale: &Sale, person: &Person<'_>) -> Reply {
     let deal = api::make_deal_request::Deal::Resale(resale);
     let submit = purchase.submit(cx, sale, deal, contact, Vec::from_iter(holder));
     submit.await.inspect_err(|error| {
+        // An outage is not the buyer's fault, so the attempt does not count towards the rate limit.
         if error.is_unavailable() {
             cx.refund_limit(&PURCHASES, &client, 1);
         }

@@ -30,9 +30,8 @@ pub async fn page(cx: Context) -> Reply {
                 (change.list(&places))
                 @for place in &places { input type="hidden" name="ticket" value=(place); }
             };
-            return change
-                .show(title, confirmation(&change, &tickets, quote))
-                .await;
+            let body = confirmation(&change, &tickets, quote);
+            return change.show(title, body).await;
         }
     }
     let body = change
@@ -61,16 +60,16 @@ async fn quote(
 async fn submit(change: &OrderChange<'_>, places: &[u32]) -> Result<(), Error> {
     let cx = change.cx;
     change.check_own(places)?;
-    let refund_least = quoted_amount(cx, "refund")?;
+    let min_refund = quoted_amount(cx, "refund")?;
     let request = api::ReturnTicketsRequest {
         event_id: change.event_id,
         idempotency_key: cx.idempotency_key("return"),
         order_id: change.order.link.id(),
         places: places.to_vec(),
-        refund_least,
+        refund_least: min_refund,
     };
     match cx.call(request).await {
-        Err(refusal) if refusal.is("REFUND_TOO_SMALL") => Err(change.refund_changed(refund_least)),
+        Err(refusal) if refusal.is("REFUND_TOO_SMALL") => Err(change.refund_changed(min_refund)),
         result => Ok(result.map(drop)?),
     }
 }
@@ -107,9 +106,8 @@ async fn season_page(mut change: OrderChange<'_>) -> Reply {
     let (cx, title) = (change.cx, change.cx.t("after.return.season"));
     let notice = |text: &str| ui::notice(Tone::Info, text);
     let Some(refunds) = season_refunds(&change).await? else {
-        return change
-            .show(title, notice(cx.t("after.return.season_refused")))
-            .await;
+        let body = notice(cx.t("after.return.season_refused"));
+        return change.show(title, body).await;
     };
     if cx.is_post() {
         let result = cancel_season(&change, &refunds).await;
@@ -125,9 +123,8 @@ async fn season_page(mut change: OrderChange<'_>) -> Reply {
         refund: refunds.iter().sum(),
         ..Default::default()
     };
-    change
-        .show(title, confirmation(&change, &tickets, quote))
-        .await
+    let body = confirmation(&change, &tickets, quote);
+    change.show(title, body).await
 }
 
 /// Returns the refund for each remaining date, or `None` if one would refuse. It is empty once a cancellation has begun.
@@ -157,6 +154,7 @@ async fn season_refunds(change: &OrderChange<'_>) -> Result<Option<Vec<i64>>, Er
 
 async fn cancel_season(change: &OrderChange<'_>, refunds: &[i64]) -> Result<(), Error> {
     let (cx, accepted) = (change.cx, quoted_amount(change.cx, "refund")?);
+    // There is nothing to compare if the cancellation has already begun, as when the form is submitted twice.
     if !refunds.is_empty() && refunds.iter().sum::<i64>() < accepted {
         return Err(change.refund_changed(accepted));
     }

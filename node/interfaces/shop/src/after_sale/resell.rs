@@ -23,11 +23,8 @@ pub async fn page(cx: Context) -> Reply {
             return cx.redirect(change.path(done));
         }
     }
-    let form = match change
-        .order
-        .ticket(place)
-        .and_then(|ticket| ticket.offered_at)
-    {
+    let asking_price = change.order.ticket(place).and_then(|it| it.offered_at);
+    let form = match asking_price {
         Some(price) => withdrawal_form(&change, place, price).await,
         None => {
             let result = offer_form(&change, place).await;
@@ -58,12 +55,10 @@ async fn offer_form(change: &OrderChange<'_>, place: u32) -> Result<Markup, Erro
     change.check_own(&[place])?;
     let limits = quote(change, place, None).await?;
     let face_value = decimal(limits.price, decimals);
+    let with_amount = |key, amount: i64| cx.tf(key, &[("amount", &change.money(amount))]);
     let hint = match limits.price_max {
-        Some(max) => cx.tf("after.resell.at_most", &[("amount", &change.money(max))]),
-        None => cx.tf(
-            "after.resell.any_price",
-            &[("amount", &change.money(limits.price))],
-        ),
+        Some(max) => with_amount("after.resell.at_most", max),
+        None => with_amount("after.resell.any_price", limits.price),
     };
     let invalid = cx.tf("after.resell.invalid", &[("example", &face_value)]);
     let error = match cx.amount("price", decimals) {
@@ -72,12 +67,10 @@ async fn offer_form(change: &OrderChange<'_>, place: u32) -> Result<Markup, Erro
         Some(price) => match quote(change, place, Some(price)).await {
             Ok(quote) => return Ok(confirmation(change, place, quote)),
             Err(refusal) if !refusal.is("AMOUNT_NOT_ALLOWED") => return Err(refusal.into()),
+            // The price is either above the maximum, or not a multiple of the price step.
             Err(refusal) => Some(match refusal.number("most").filter(|max| price > *max) {
-                Some(max) => cx.tf("after.resell.at_most", &[("amount", &change.money(max))]),
-                None => cx.tf(
-                    "after.resell.step",
-                    &[("amount", &change.money(limits.price_step))],
-                ),
+                Some(max) => with_amount("after.resell.at_most", max),
+                None => with_amount("after.resell.step", limits.price_step),
             }),
         },
     };
@@ -134,7 +127,7 @@ async fn withdrawal_form(change: &OrderChange<'_>, place: u32, price: i64) -> Ma
     )
 }
 
-/// Returns the query that confirms the result on the order's page.
+/// Makes or withdraws the offer. Returns the query string that shows a confirmation on the order's page.
 async fn submit(change: &OrderChange<'_>, place: u32) -> Result<&'static str, Error> {
     let (cx, order_id) = (change.cx, change.order.link.id());
     change.check_own(&[place])?;
@@ -143,11 +136,7 @@ async fn submit(change: &OrderChange<'_>, place: u32) -> Result<&'static str, Er
     } else {
         let price = quoted_amount(cx, "asking")?;
         // Treat a resubmitted form as a success.
-        if change
-            .order
-            .ticket(place)
-            .is_some_and(|ticket| ticket.offered_at == Some(price))
-        {
+        if change.order.ticket(place).and_then(|it| it.offered_at) == Some(price) {
             return Ok("?done=offered");
         }
         // The seller must get at least the amounts that the page showed.

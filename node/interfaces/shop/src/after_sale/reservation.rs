@@ -12,8 +12,8 @@ use crate::order_link::OrderLink;
 use crate::plan::plan;
 use crate::prelude::*;
 
-/// Holds the proposed seats for the order `new`, and returns an exchange that uses the hold. Returns `None` if no hold
-/// is needed, or if none is possible at the price `due`.
+/// Holds the proposed seats for `new_order`, and returns an exchange that uses the hold. Returns `None` if no hold is
+/// needed, or if none is possible at the price `due`.
 pub async fn reserve(
     change: &OrderChange<'_>,
     proposal: &Proposal,

@@ -67,6 +67,7 @@ fn file(
     let id = event.event_id;
     let mut parts = vec!["BEGIN:VCALENDAR\nVERSION:2.0\nPRODID:-//Onsale//Shop//EN".to_owned()];
     for (&start, &end) in times {
+        // A ticket with its own start time needs its own UID, or calendars would merge the entries.
         let uid = if name == "event" && start != event.starts_at_ms {
             format!("{name}-{id}-{start}")
         } else {
@@ -88,14 +89,14 @@ fn entry(
 ) -> String {
     let (id, mut lines) = (event.event_id, lines.to_vec());
     if ends_ms / 1000 > starts_ms / 1000 {
-        lines.push(format!("DTEND:{}", stamp(ends_ms)));
+        lines.push(format!("DTEND:{}", format_utc(ends_ms)));
     }
     format!(
         "BEGIN:VEVENT\nUID:{uid}@{host}\nDTSTAMP:{now}\n\
          DTSTART:{start}\nSTATUS:{status}\nURL:{url}\n{lines}\nEND:VEVENT",
         host = cx.origin().rsplit('/').next().unwrap_or_default(),
-        now = stamp(now_ms() as i64),
-        start = stamp(starts_ms),
+        now = format_utc(now_ms() as i64),
+        start = format_utc(starts_ms),
         status = if event.cancelled {
             "CANCELLED"
         } else {
@@ -106,7 +107,7 @@ fn entry(
     )
 }
 
-fn stamp(at_ms: i64) -> String {
+fn format_utc(at_ms: i64) -> String {
     zoned(at_ms, "UTC").strftime("%Y%m%dT%H%M%SZ").to_string()
 }
 

@@ -32,11 +32,8 @@ pub async fn list(cx: Context) -> Reply {
         .embedded()
         .style("browse.css");
     // A list of one organiser's events takes that organiser's branding from the first event.
-    if let Some(event) = found
-        .events
-        .first()
-        .filter(|_| !cx.value("organiser").is_empty())
-    {
+    let is_for_one_organiser = !cx.value("organiser").is_empty();
+    if is_for_one_organiser && let Some(event) = found.events.first() {
         page = page.event(event.event_id);
     }
     page.show(body).await

@@ -228,10 +228,7 @@ fn notices(cx: &Context, sale: &Sale) -> Markup {
 
 fn good_to_know(cx: &Context, Sale { event, offer }: &Sale) -> Markup {
     let fact = |icon: &'static str, text: &str| html! { li { (ui::icon(icon)) span { (text) } } };
-    let is_accessible = offer
-        .categories
-        .iter()
-        .any(|category| category.accessible_tickets > 0);
+    let is_accessible = offer.categories.iter().any(|it| it.accessible_tickets > 0);
     html! {
         section.card {
             h2 { (cx.t("browse.event.good_to_know")) }

@@ -6,11 +6,8 @@ use crate::prelude::*;
 
 pub async fn picture(cx: Context) -> Reply {
     let upload_id = cx.param("upload").to_owned();
-    if upload_id.len() != 32
-        || !upload_id
-            .bytes()
-            .all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'))
-    {
+    let is_hex = |byte: u8| matches!(byte, b'0'..=b'9' | b'a'..=b'f');
+    if upload_id.len() != 32 || !upload_id.bytes().all(is_hex) {
         return Err(Error::NotFound);
     }
     // Event 0 stands for the shop's own profile.
@@ -35,7 +32,7 @@ pub async fn picture(cx: Context) -> Reply {
 }
 
 /// Returns the media for the page's language, or else all of them.
-fn all<'a>(cx: &Context, event: &'a api::Event) -> Vec<&'a api::EventMedium> {
+fn localized_media<'a>(cx: &Context, event: &'a api::Event) -> Vec<&'a api::EventMedium> {
     let mut media: Vec<_> = event
         .listing
         .iter()
@@ -52,10 +49,8 @@ fn all<'a>(cx: &Context, event: &'a api::Event) -> Vec<&'a api::EventMedium> {
 
 /// Renders the first uploaded picture, or else artwork. A blurred copy fills the space beside an upright poster.
 pub fn cover(cx: &Context, event: &api::Event, loading: &str) -> Markup {
-    let Some(first) = all(cx, event)
-        .into_iter()
-        .find(|medium| !medium.upload_id.is_empty())
-    else {
+    let mut media = localized_media(cx, event).into_iter();
+    let Some(first) = media.find(|medium| !medium.upload_id.is_empty()) else {
         return ui::poster(event, None);
     };
     let path = picture_path(event.event_id, &first.upload_id);
@@ -69,7 +64,9 @@ pub fn cover(cx: &Context, event: &api::Event, loading: &str) -> Markup {
 
 /// Returns the absolute URLs of all pictures, for search engines and link previews.
 pub fn picture_urls(cx: &Context, event: &api::Event) -> Vec<String> {
-    let pictures = all(cx, event).into_iter().filter(|medium| !medium.video);
+    let pictures = localized_media(cx, event)
+        .into_iter()
+        .filter(|medium| !medium.video);
     let url = |medium: &api::EventMedium| match medium.upload_id.as_str() {
         "" => medium.url.clone(),
         id => format!("{}{}", cx.origin(), picture_path(event.event_id, id)),
@@ -79,7 +76,7 @@ pub fn picture_urls(cx: &Context, event: &api::Event) -> Vec<String> {
 
 /// Renders all media except the cover.
 pub fn gallery(cx: &Context, event: &api::Event) -> Markup {
-    let (links, uploads): (Vec<_>, Vec<_>) = all(cx, event)
+    let (links, uploads): (Vec<_>, Vec<_>) = localized_media(cx, event)
         .into_iter()
         .partition(|medium| medium.upload_id.is_empty());
     html! {

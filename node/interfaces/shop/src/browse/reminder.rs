@@ -79,10 +79,7 @@ async fn show(cx: &Context, sale: &Sale, error: Option<&str>) -> Reply {
             a.button.quiet href=(event_url) { (cx.t("browse.reminder.back")) }
         }
     };
-    let page = Page::new(cx, cx.t("browse.reminder.title"))
-        .event(event.event_id)
-        .narrow();
-    page.status(if error.is_some() { 422 } else { 200 })
-        .show(body)
-        .await
+    let status = if error.is_some() { 422 } else { 200 };
+    let page = Page::new(cx, cx.t("browse.reminder.title")).event(event.event_id);
+    page.narrow().status(status).show(body).await
 }

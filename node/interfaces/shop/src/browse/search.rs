@@ -77,10 +77,8 @@ impl Query {
     }
 
     fn error(&self, name: &str) -> Option<&'static str> {
-        self.errors
-            .iter()
-            .find(|(field, _)| *field == name)
-            .map(|(_, message)| *message)
+        let (_, message) = self.errors.iter().find(|(field, _)| *field == name)?;
+        Some(*message)
     }
 }
 
@@ -158,12 +156,10 @@ fn with_listed_kinds(cx: &Context, kinds: &[api::Facet]) -> String {
 
 fn form(cx: &Context, facets: &api::SearchEventsResponse, query: &Query) -> Markup {
     let mut kinds = vec![(String::new(), cx.t("browse.search.any_kind").to_owned())];
-    kinds.extend(
-        facets
-            .kinds
-            .iter()
-            .map(|kind| (kind.value.clone(), kind_name(cx, facet_name(cx, kind)))),
-    );
+    for kind in &facets.kinds {
+        kinds.push((kind.value.clone(), kind_name(cx, facet_name(cx, kind))));
+    }
+    // Keep the requested kind selectable, even if no event has it.
     if kinds.iter().all(|(kind, _)| kind != cx.value("kind")) {
         kinds.push((cx.value("kind").to_owned(), kind_name(cx, cx.value("kind"))));
     }
@@ -240,19 +236,15 @@ fn active_filters(cx: &Context, facets: &api::SearchEventsResponse, query: &Quer
         let day = read_day(value).map(|day| cx.day(day)).unwrap_or_default();
         match name {
             "kind" => {
-                let facet = facets
-                    .kinds
-                    .iter()
-                    .find(|kind| kind.value.eq_ignore_ascii_case(value));
+                let mut kinds = facets.kinds.iter();
+                let facet = kinds.find(|kind| kind.value.eq_ignore_ascii_case(value));
                 kind_name(cx, facet.map_or(value, |facet| facet_name(cx, facet)))
             }
             "from" => cx.tf("browse.search.from_day", &[("day", &day)]),
             "to" => cx.tf("browse.search.to_day", &[("day", &day)]),
             "price" => {
-                let currency = facets
-                    .currencies
-                    .iter()
-                    .find(|it| it.value == query.request.currency);
+                let mut currencies = facets.currencies.iter();
+                let currency = currencies.find(|it| it.value == query.request.currency);
                 let price = currency.zip(query.request.price_most).map_or_else(
                     || value.to_owned(),
                     |(currency, max)| cx.money(max, &currency.value, currency.decimals),

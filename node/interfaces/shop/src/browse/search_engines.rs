@@ -9,7 +9,7 @@ use crate::offer::is_draft;
 use crate::prelude::*;
 
 const SUMMARY_CHARS_MAX: usize = 200;
-/// A sitemap may have 50,000 URLs.
+/// Limits the search pages of 1,000 events. Each event has a URL per language, and a sitemap may have 50,000 URLs.
 const SITEMAP_PAGES_MAX: usize = 10;
 
 /// Returns one line that describes the event.
@@ -162,6 +162,7 @@ async fn listed_ids(cx: &Context) -> Result<(Vec<u64>, usize), Error> {
 }
 
 pub async fn robots(cx: Context) -> Reply {
+    // Carts, orders, tickets and queues are personal. Searches and an event's subpages are not worth indexing.
     let disallowed = ["c/", "o/", "t/", "q/", "orders", "search?", "e/*/"];
     let rules = disallowed
         .map(|path| format!("Disallow: /*/{path}\n"))

@@ -19,10 +19,8 @@ pub enum Status {
 
 impl Status {
     pub fn from_event(event: &api::Event) -> Status {
-        let is_early = event
-            .waiting_room
-            .as_ref()
-            .is_some_and(|room| confirmed_ms() < room.opens_at_ms);
+        let room = event.waiting_room.as_ref();
+        let is_early = room.is_some_and(|room| confirmed_ms() < room.opens_at_ms);
         match event.phase() {
             _ if event.cancelled => Status::Cancelled,
             api::EventPhase::Unspecified => Status::Unknown,

@@ -136,7 +136,7 @@ impl Basket {
     /// Returns the number of the buying group that this basket would start. It is never 0.
     pub fn own_group(&self, cx: &Context) -> u64 {
         let key = cx.derive_key(&self.id.hold, "group");
-        // Put a 1 before the key's last six bytes.
+        // Put a 1 before the key's last six bytes, so that the number cannot be 0.
         key[10..]
             .iter()
             .fold(1, |number, byte| number << 8 | u64::from(*byte))
@@ -148,15 +148,12 @@ impl Basket {
 
     pub fn update_from(&mut self, hold: &api::GetHoldResponse) {
         let prices = hold.price.iter().flat_map(|price| &price.tickets);
-        let tickets = hold
-            .tickets
-            .iter()
-            .zip(prices)
-            .map(|(ticket, price)| Ticket {
-                section: ticket.section,
-                seat: ticket.seat,
-                ticket_type: price.ticket_type.clone(),
-            });
+        let priced = hold.tickets.iter().zip(prices);
+        let tickets = priced.map(|(ticket, price)| Ticket {
+            section: ticket.section,
+            seat: ticket.seat,
+            ticket_type: price.ticket_type.clone(),
+        });
         self.set_tickets(tickets.collect());
         self.codes.clone_from(&hold.codes);
         self.trip = hold.trip.clone().map(|trip| (trip.from_stop, trip.to_stop));
@@ -165,18 +162,13 @@ impl Basket {
     /// Keeps each typed name with its seat, because a hold sorts its tickets.
     fn set_tickets(&mut self, tickets: Vec<Ticket>) {
         if self.tickets != tickets && !self.tickets.is_empty() && !self.details.holders.is_empty() {
-            let mut previous: Vec<_> = self
-                .tickets
-                .iter()
-                .zip(self.details.holders.drain(..))
-                .collect();
+            let holders = self.details.holders.drain(..);
+            let mut previous: Vec<_> = self.tickets.iter().zip(holders).collect();
             for new in &tickets {
-                let at = previous
-                    .iter()
-                    .position(|(old, _)| (old.section, old.seat) == (new.section, new.seat));
-                self.details
-                    .holders
-                    .push(at.map(|at| previous.remove(at).1).unwrap_or_default());
+                let is_same = |old: &Ticket| (old.section, old.seat) == (new.section, new.seat);
+                let at = previous.iter().position(|(old, _)| is_same(old));
+                let holder = at.map(|at| previous.remove(at).1);
+                self.details.holders.push(holder.unwrap_or_default());
             }
         }
         self.tickets = tickets;

@@ -22,7 +22,7 @@ pub async fn apply(
         return Ok(held);
     }
     let mut wanted = edited(cx, basket);
-    if leaves_companion(&held, &wanted.tickets) {
+    if strands_companion(&held, &wanted.tickets) {
         return Err(Error::Invalid(cx.t("checkout.companion_first").into()));
     }
     let (code, had_post) = (cx.value("code"), held.hold.by_post);
@@ -40,7 +40,7 @@ pub async fn apply(
             if by_post == had_post {
                 return Ok(wanted.voucher != basket.voucher);
             }
-            // Without lines, the tickets keep their prices.
+            // Only the delivery changes. Leave the tickets out of the request, so that they keep their prices.
             (change.lines, change.codes, change.trip) = (Vec::new(), Vec::new(), None);
         } else if wanted.tickets == basket.tickets && by_post == had_post && !cx.has("remove_code")
         {
@@ -65,23 +65,18 @@ pub async fn apply(
 }
 
 /// Returns whether the basket would give up its last wheelchair place, but keep a companion seat.
-fn leaves_companion(held: &HeldBasket, wanted: &[Ticket]) -> bool {
-    let mut before = held
-        .hold
-        .tickets
-        .iter()
-        .filter_map(|it| held.seat(it.section, it.seat));
-    let after = || {
-        wanted
-            .iter()
-            .filter_map(|it| held.seat(it.section, it.seat))
-    };
+fn strands_companion(held: &HeldBasket, wanted: &[Ticket]) -> bool {
+    let tickets = held.hold.tickets.iter();
+    let mut before = tickets.filter_map(|it| held.seat(it.section, it.seat));
+    let seat_of = |ticket: &Ticket| held.seat(ticket.section, ticket.seat);
+    let after = || wanted.iter().filter_map(seat_of);
     before.any(|seat| seat.accessible)
         && !after().any(|seat| seat.accessible)
         && after().any(|seat| seat.companion)
 }
 
-/// Removes a seat, if that is the only change. Unlike `ChangeHold`, this also works while sales are paused.
+/// Removes a seat if that is the only change, and returns whether it did. Unlike `ChangeHold`, this also works while
+/// sales are paused.
 async fn release_seat(cx: &Context, basket: &Basket, wanted: &Basket) -> Result<bool, Error> {
     let mut rest = basket.tickets.clone();
     let removed = cx
@@ -164,10 +159,8 @@ pub async fn extend(cx: &Context, basket: &Basket, held: &HeldBasket) -> Result<
         })
     };
     let calls: Vec<_> = basket.id.event_ids().into_iter().map(extend).collect();
-    join_all(calls)
-        .await
-        .into_iter()
-        .try_for_each(|result| result.map(drop))
+    let results = join_all(calls).await;
+    results.into_iter().try_for_each(|result| result.map(drop))
 }
 
 /// Returns the picker that adds tickets to this basket.
@@ -193,14 +186,10 @@ pub fn new_choice_url(cx: &Context, basket: &Basket) -> String {
     }
     let picker = if basket.id.is_season() {
         for ticket in &basket.tickets {
-            let same_type = basket
-                .tickets
-                .iter()
-                .filter(|it| it.ticket_type == ticket.ticket_type);
-            query.insert(
-                format!("n.{}", ticket.ticket_type),
-                same_type.count().to_string(),
-            );
+            let tickets = basket.tickets.iter();
+            let same_type = tickets.filter(|it| it.ticket_type == ticket.ticket_type);
+            let quantity = same_type.count().to_string();
+            query.insert(format!("n.{}", ticket.ticket_type), quantity);
         }
         "season"
     } else {

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::prelude::*;
 
-/// The length of each field in characters. Each fits the engine's 400 bytes.
+/// Maximum lengths in characters. Even at four bytes per character, they fit the engine's `TEXT_BYTES_MAX`.
 pub const NAME_MAX: usize = 100;
 pub const DOCUMENT_MAX: usize = 40;
 const TEXT_BYTES_MAX: usize = 400;
@@ -29,7 +29,7 @@ pub struct Holder {
 
 impl Details {
     pub fn read(cx: &Context) -> Details {
-        // Truncating to one character over the limit keeps the link short, and still fails validation.
+        // Truncate to one character over the limit: this bounds the size, but an overlong text still fails validation.
         let text =
             |name: &str, max: usize| cx.value(name).chars().take(max + 1).collect::<String>();
         let holder = |at| Holder {
@@ -37,10 +37,7 @@ impl Details {
             document: text(&format!("document{at}"), DOCUMENT_MAX),
         };
         let mut holders: Vec<_> = (0..HOLDERS_MAX).map(holder).collect();
-        while holders
-            .pop_if(|holder| *holder == Holder::default())
-            .is_some()
-        {}
+        while holders.pop_if(|it| *it == Holder::default()).is_some() {}
         Details {
             name: text("name", NAME_MAX),
             email: text("email", TEXT_BYTES_MAX),
@@ -65,10 +62,8 @@ impl FormErrors {
     }
 
     pub fn get(&self, field: &str) -> Option<&str> {
-        self.0
-            .iter()
-            .find(|(name, _)| name == field)
-            .map(|(_, message)| message.as_str())
+        let entry = self.0.iter().find(|(name, _)| name == field);
+        entry.map(|(_, message)| message.as_str())
     }
 
     pub fn add(&mut self, field: &str, message: &str) {

@@ -40,6 +40,7 @@ pub async fn show(
     if !basket.codes.is_empty() {
         let event_id = event.event_id;
         let request = api::GetPriceListRequest { event_id };
+        // The list may be up to five seconds old.
         form.price_list = cx.cached(request, 5).await.ok();
     }
     let (terms, conditions) = summary::conditions(cx, basket, held).await;
@@ -75,13 +76,13 @@ pub async fn show(
 async fn note(cx: &Context, basket: &Basket, held: &HeldBasket) -> Result<Markup, Error> {
     if cx.has("returned") {
         let payments = state::payments(cx, basket).await?;
-        let money = summary::unused_payment_notice(cx, basket, &payments).await?;
+        let unused_payment = summary::unused_payment_notice(cx, basket, &payments).await?;
         let reason = match payments.iter().max_by_key(|it| it.started_at_ms) {
             Some(last) if last.was_processing => cx.t("pending.debit.failed"),
             Some(last) if !last.refusal.is_empty() => cx.t("checkout.refused"),
             _ => cx.t("checkout.not_paid"),
         };
-        return Ok(money.unwrap_or_else(|| ui::notice(Tone::Warning, reason)));
+        return Ok(unused_payment.unwrap_or_else(|| ui::notice(Tone::Warning, reason)));
     }
     Ok(match (cx.value("note"), cx.value("was").parse::<i64>()) {
         ("changed", _) => ui::notice(Tone::Info, cx.t("checkout.changed")),
@@ -183,17 +184,13 @@ impl Form<'_> {
         let offer = self.held.sale.offer.categories.get(category);
         let public = offer.into_iter().flat_map(|it| &it.prices);
         let mut types: Vec<&str> = public.map(|it| it.ticket_type.as_str()).collect();
-        let listed = self
-            .price_list
-            .iter()
-            .filter_map(|list| list.categories.get(category))
-            .flat_map(|it| &it.prices);
+        let lists = self.price_list.iter();
+        let categories = lists.filter_map(|list| list.categories.get(category));
+        let listed = categories.flat_map(|it| &it.prices);
         // A type is unlocked if a code that is not applied yet names it, or if a ticket already has it.
         let unlocked = listed.map(|it| it.ticket_type.as_str()).filter(|id| {
-            price
-                .unused_codes
-                .iter()
-                .any(|code| code.name.eq_ignore_ascii_case(id))
+            let mut unused_codes = price.unused_codes.iter();
+            unused_codes.any(|code| code.name.eq_ignore_ascii_case(id))
                 || price.tickets.iter().any(|ticket| ticket.ticket_type == *id)
         });
         for id in unlocked.chain([current]) {
@@ -205,11 +202,8 @@ impl Form<'_> {
     }
 
     fn restricted_type(&self, id: &str) -> Option<&api::TicketType> {
-        self.price_list
-            .as_ref()?
-            .ticket_types
-            .iter()
-            .find(|it| it.restricted && it.ticket_type.eq_ignore_ascii_case(id))
+        let mut types = self.price_list.as_ref()?.ticket_types.iter();
+        types.find(|it| it.restricted && it.ticket_type.eq_ignore_ascii_case(id))
     }
 
     fn type_name(&self, id: &str) -> String {
@@ -315,12 +309,8 @@ impl Form<'_> {
 
     fn holders(&self) -> Markup {
         let (cx, basket, held) = (self.cx, self.basket, self.held);
-        let admissions = held
-            .hold
-            .tickets
-            .iter()
-            .enumerate()
-            .filter(|(_, ticket)| !ticket.is_add_on);
+        let tickets = held.hold.tickets.iter().enumerate();
+        let admissions = tickets.filter(|(_, ticket)| !ticket.is_add_on);
         let fields = html! {
             @for (nth, (at, ticket)) in admissions.enumerate() { (self.holder(at, nth, &seat_name(cx, held, ticket))) }
             (self.privacy_note(held.sale.offer.holder_use.as_ref()))
@@ -351,6 +341,7 @@ impl Form<'_> {
         let name = format!("holder{at}");
         let document = format!("document{at}");
         let typed = basket.details.holder(at);
+        // People who registered in the waiting room are picked from a list. `typed.name` then holds a list index.
         if let Some(registered) = &basket.registered {
             let people: Vec<_> = registered
                 .iter()

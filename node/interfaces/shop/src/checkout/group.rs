@@ -11,17 +11,13 @@ pub async fn condition_notice(cx: &Context, held: &HeldBasket) -> Markup {
     if !held.sale.offer.has_groups {
         return html! {};
     }
-    let terms = cx
-        .inventory(held.sale.event.event_id, 5)
-        .await
-        .ok()
-        .and_then(|inventory| inventory.groups.clone())
-        .unwrap_or_default();
+    let max_age_s = 5;
+    let inventory = cx.inventory(held.sale.event.event_id, max_age_s).await.ok();
+    let terms = inventory.and_then(|it| it.groups.clone());
+    let terms = terms.unwrap_or_default();
     let is_chosen = |id: &String| {
-        held.price
-            .tickets
-            .iter()
-            .any(|ticket| ticket.ticket_type.eq_ignore_ascii_case(id))
+        let mut tickets = held.price.tickets.iter();
+        tickets.any(|ticket| ticket.ticket_type.eq_ignore_ascii_case(id))
     };
     html! {
         @if terms.ticket_types.iter().any(is_chosen) {
@@ -97,6 +93,7 @@ async fn join(cx: &Context, basket: &Basket, order_id: Bytes) -> Result<Option<S
             with_actions: false,
         })
         .await?;
+    // There is nothing to join if the order needs no group, or already has one.
     if !details.is_waiting_for_group || !details.group.is_empty() {
         return Ok(details.is_waiting_for_group.then_some(details.group));
     }

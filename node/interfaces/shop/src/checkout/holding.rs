@@ -81,18 +81,16 @@ pub async fn held_seats(cx: &Context, event_id: u64) -> Vec<api::SeatRun> {
     let Some(id) = from_cookie(cx, event_id) else {
         return Vec::new();
     };
-    id.read(cx, event_id)
-        .await
-        .ok()
-        .filter(|hold| !is_pending(hold))
-        .map(|hold| hold.seats)
-        .unwrap_or_default()
+    match id.read(cx, event_id).await {
+        Ok(hold) if !is_pending(&hold) => hold.seats,
+        _ => Vec::new(),
+    }
 }
 
 /// Holds the seats of an expired or released basket again.
 pub async fn renew(cx: &Context, basket: &Basket) -> Result<String, Error> {
     if basket.id.is_season() {
-        // Its holds do not all expire at the same moment.
+        // A season ticket's holds do not all expire at the same moment, so release any that remain.
         basket.id.release(cx).await?;
     }
     let selection = Selection {
@@ -141,8 +139,8 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
         other_event_ids,
         hold: request.idempotency_key.to_vec(),
     };
-    // While the host's clock is unconfirmed, the timestamp in the hold's ID lags, so the link would expire too early.
-    // Rounding to whole days gives a resubmitted form the same link.
+    // The basket's link expires relative to the timestamp in the hold's ID. That timestamp lags while the host's clock
+    // is unconfirmed, so count from today instead. Rounding to whole days gives a resubmitted form the same link.
     let today_ms = now_ms() / 86_400_000 * 86_400_000;
     if today_ms > confirmed_ms() {
         basket.reopened_ms = today_ms;
@@ -152,6 +150,7 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
     }
     let tickets = check_size(cx, &basket, &request.lines).await?;
 
+    // Reuse or change the browser's earlier basket, if it has one.
     let mut unpaid = UnpaidHolds::lock(cx, event_id).await?;
     let earlier = earlier_basket(cx, &unpaid, &basket).await?;
     if let Some((id, hold)) = earlier.filter(|(_, hold)| hold.buyer == request.buyer) {
@@ -168,19 +167,12 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
             unpaid
                 .reserve(cx, &basket.id, Some(basket.browser), tickets)
                 .await?;
-            // With the same key, this form cannot place a second hold after the basket is paid.
-            let api::PlaceHoldRequest {
-                idempotency_key,
-                lines,
-                codes,
-                trip,
-                ..
-            } = request;
+            // The change uses the form's idempotency key, so resubmitting the form later cannot place a second hold.
             let change = api::ChangeHoldRequest {
-                idempotency_key,
-                lines,
-                codes,
-                trip,
+                idempotency_key: request.idempotency_key,
+                lines: request.lines,
+                codes: request.codes,
+                trip: request.trip,
                 total_max,
                 ..basket.change_request(cx, false)
             };
@@ -191,6 +183,8 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
             return Ok(finish(cx, basket).await? + if is_same { "" } else { "?note=replaced" });
         }
     }
+
+    // Place a new hold.
     unpaid
         .reserve(cx, &basket.id, Some(basket.browser), tickets)
         .await?;
@@ -291,18 +285,15 @@ async fn add(cx: &Context, selection: Selection) -> Result<String, Error> {
     basket.update_from(&hold);
     let mut change = basket.change_request(cx, hold.by_post);
     change.lines.extend(selection.lines);
-    change.codes.extend(
-        selection
-            .codes
-            .into_iter()
-            .filter(|code| !hold.codes.contains(&code.to_uppercase())),
-    );
+    let is_new = |code: &String| !hold.codes.contains(&code.to_uppercase());
+    let new_codes = selection.codes.into_iter().filter(is_new);
+    change.codes.extend(new_codes);
     let tickets = check_size(cx, &basket, &change.lines).await?;
     unpaid
         .reserve(cx, &basket.id, Some(basket.browser), tickets)
         .await?;
     match cx.call(change).await {
-        // A repeated form finds its own tickets in the basket, so its request differs from the first.
+        // `KEY_REUSED` means that this form was already applied. Its request differs now, because the basket has grown.
         Err(refusal) if !refusal.is("KEY_REUSED") => Err(refusal.into()),
         _ => finish(cx, basket).await,
     }
@@ -322,11 +313,10 @@ async fn finish(cx: &Context, mut basket: Basket) -> Result<String, Error> {
 
 /// Returns the number of tickets, if the buyer's waiting-room pass allows that many.
 async fn check_size(cx: &Context, basket: &Basket, lines: &[api::HoldLine]) -> Result<u32, Error> {
-    let (tickets, sale) = (
-        count_tickets(lines),
-        offer::load(cx, basket.id.event_id).await?,
-    );
-    // Add-ons do not count. The engine checks such a basket, and the payment checks its holders.
+    let tickets = count_tickets(lines);
+    let sale = offer::load(cx, basket.id.event_id).await?;
+    // `tickets` includes add-ons, which do not count towards the limit. So if the event has any, the engine checks the
+    // limit instead, and the ticket holders are checked at payment.
     let has_add_ons = sale.offer.categories.iter().any(|category| category.add_on);
     match basket.tickets_max {
         Some(max) if tickets > max && !has_add_ons => Err(limits::too_many(cx, max)),

@@ -48,14 +48,11 @@ impl UnpaidHolds {
     pub async fn lock(cx: &Context, event_id: u64) -> Result<UnpaidHolds, Error> {
         cx.check_rate_limit(&HOLDS, &cx.client_key(), 1)?;
         // With limits disabled, lock per browser, so that buyers who share an address do not wait for each other.
-        let key = (
-            if cx.config().limit_factor == 0 {
-                cx.buyer()
-            } else {
-                cx.client_key()
-            },
-            event_id,
-        );
+        let client = match cx.config().limit_factor {
+            0 => cx.buyer(),
+            _ => cx.client_key(),
+        };
+        let key = (client, event_id);
         let recent = cx.state::<Recent>();
         let entries = {
             let (new, old) = &mut *recent.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -117,12 +114,8 @@ impl UnpaidHolds {
     }
 
     fn would_exceed(&self, id: &BasketId, tickets: u32, allowed: u32) -> bool {
-        let others: u32 = self
-            .0
-            .iter()
-            .filter(|entry| entry.id != *id)
-            .map(|entry| entry.tickets)
-            .sum();
+        let other_baskets = self.0.iter().filter(|entry| entry.id != *id);
+        let others: u32 = other_baskets.map(|entry| entry.tickets).sum();
         // An allowance of 0 disables the limit. A client's only basket is limited by `basket_max` alone.
         allowed > 0 && others > 0 && others + tickets > allowed
     }
@@ -137,7 +130,7 @@ impl UnpaidHolds {
         let holds = join_all(calls).await;
         for (entry, hold) in self.0.iter_mut().zip(holds) {
             entry.tickets = match hold {
-                // A debit has been authorised, whereas a transfer is only a promise.
+                // A pending debit counts as paid, because it has been authorised. A bank transfer is only a promise.
                 Ok(hold)
                     if is_pending(&hold)
                         && hold.open_payment.iter().all(|it| it.transfer.is_none()) =>

@@ -29,11 +29,8 @@ pub async fn start(
         return Ok(None);
     }
     let (providers, chosen) = (held.providers(basket), &basket.details.provider);
-    let provider = match providers
-        .iter()
-        .find(|it| it.name == *chosen)
-        .or(providers.first())
-    {
+    let offered = providers.iter().find(|it| it.name == *chosen);
+    let provider = match offered.or(providers.first()) {
         // The chosen method is no longer offered. Never substitute another one silently.
         Some(other) if other.name != *chosen && !chosen.is_empty() && held.due() > 0 => {
             return Err(Error::Invalid(cx.t("checkout.method_gone").into()));
@@ -42,11 +39,12 @@ pub async fn start(
         None if held.due() == 0 => "",
         None => return Err(Error::Invalid(cx.t("checkout.no_provider").into())),
     };
-    let started = next_attempt(cx, basket, held, provider);
+    let attempt = next_attempt(cx, basket, held, provider);
+    // These orders take seats without any money up front, so they are rate-limited.
     if held.price.total == 0 || [sandbox::PROVIDER, BANK_TRANSFER].contains(&provider) {
-        limits::limit_free_order(cx, basket, &contact.mail, started).await
+        limits::limit_free_order(cx, basket, &contact.mail, attempt).await
     } else {
-        started.await
+        attempt.await
     }
 }
 
@@ -167,7 +165,7 @@ fn add_details(
             .group
             .parse()
             .unwrap_or_else(|_| basket.own_group(cx));
-        // The basket's page starts a new group if that one has closed.
+        // Link to the basket instead of the order, because its page starts a new group if the chosen one has closed.
         basket.permanent_path(cx)
     } else {
         basket.order_path(cx, &request.idempotency_key)
@@ -177,7 +175,7 @@ fn add_details(
     request.contact = Some(Box::new(contact));
 }
 
-/// Returns the basket's URL with as much of the buyer's input as a provider accepts.
+/// Returns the basket's URL, which encodes the buyer's input. Input is dropped until it is short enough for a provider.
 fn return_url(cx: &Context, basket: &Basket, order_id: &[u8]) -> String {
     let cuts: [fn(&mut Basket); 4] = [
         |_| {},

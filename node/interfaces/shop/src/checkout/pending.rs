@@ -104,30 +104,24 @@ fn instructions(
     transfer: &api::BankTransfer,
 ) -> Markup {
     let due = payment.amount - transfer.received;
-    let plain = format::decimal(due, held.price.decimals);
+    let plain_amount = format::decimal(due, held.price.decimals);
+    // An IBAN starts with a country code. Otherwise the field holds a domestic account number.
     let (account_kind, account) = if transfer.iban.starts_with(char::is_alphabetic) {
         ("iban", in_fours(&transfer.iban))
     } else {
         ("number", transfer.iban.clone())
     };
+    let (reference, holder) = (&transfer.reference, &transfer.account_holder);
     // Each row has its name, what it shows, and what its button copies.
     let rows = [
-        ("amount", held.money(cx, due), plain.as_str()),
-        (
-            "reference",
-            in_fours(&transfer.reference),
-            &transfer.reference,
-        ),
-        (
-            "holder",
-            transfer.account_holder.clone(),
-            &transfer.account_holder,
-        ),
+        ("amount", held.money(cx, due), plain_amount.as_str()),
+        ("reference", in_fours(reference), reference),
+        ("holder", holder.clone(), holder),
         (account_kind, account, &transfer.iban),
         ("bic", transfer.bic.clone(), &transfer.bic),
         ("bank", transfer.bank_name.clone(), ""),
     ];
-    let code = sepa_code(transfer, &payment.currency, &plain)
+    let code = sepa_code(transfer, &payment.currency, &plain_amount)
         .filter(|_| account_kind == "iban")
         .and_then(|text| orders::text_code(&text, cx.t("pending.transfer.scan")));
     html! {

@@ -125,15 +125,13 @@ impl HeldBasket {
     /// Returns the time that one extension adds: a tenth of the total extension that the event allows, within fixed
     /// bounds.
     pub fn extension_ms(&self) -> u64 {
-        // The engine counts from the moment at which the call arrives.
+        // The engine measures the new TTL from when the call arrives, so stay short of the latest allowed deadline.
         const MARGIN_MS: u64 = 5_000;
         let offer = &self.sale.offer;
         let step_ms =
             (offer.hold_life_max_ms.saturating_sub(offer.hold_ttl_ms) / 10).clamp(20_000, 600_000);
-        let room_ms = self
-            .hold
-            .latest_deadline_ms
-            .saturating_sub(self.hold.deadline_ms);
+        let latest_ms = self.hold.latest_deadline_ms;
+        let room_ms = latest_ms.saturating_sub(self.hold.deadline_ms);
         if room_ms < 2 * MARGIN_MS {
             0
         } else {
@@ -196,7 +194,7 @@ pub async fn read(cx: &Context, basket: &Basket) -> Result<State, Error> {
     let id = &basket.id;
     let ending = match HeldBasket::read(cx, basket).await {
         Ok(held) if id.is_season() && held.hold.open_payment.is_none() => {
-            // A paid season keeps its holds until every event has agreed.
+            // A paid season ticket keeps its holds until every event has confirmed, so the payment's state comes first.
             return Ok(payment_state(cx, basket)
                 .await?
                 .unwrap_or(State::Held(Box::new(held))));
@@ -219,7 +217,8 @@ pub async fn read(cx: &Context, basket: &Basket) -> Result<State, Error> {
         Some(state) => return Ok(state),
         None => {}
     }
-    // The engine forgets old holds, and an order may have no payment or be refunded by now.
+    // No payment shows an order, but there may be one that was free or has been refunded. The engine forgets old holds,
+    // so look the order up by its possible IDs.
     if ending.is("UNKNOWN_HOLD") || ending.is("HOLD_CONFIRMED") {
         for order_id in id.payment_attempt_ids(cx) {
             let request = api::GetOrderRequest {
@@ -261,12 +260,8 @@ async fn payment_state(cx: &Context, basket: &Basket) -> Result<Option<State>, E
 pub async fn payments(cx: &Context, basket: &Basket) -> Result<Vec<api::Payment>, Error> {
     let event_id = basket.id.event_id;
     let fetch = |order_id| cx.call(api::GetPaymentRequest { event_id, order_id });
-    let calls: Vec<_> = basket
-        .id
-        .payment_attempt_ids(cx)
-        .into_iter()
-        .map(fetch)
-        .collect();
+    let attempt_ids = basket.id.payment_attempt_ids(cx);
+    let calls: Vec<_> = attempt_ids.into_iter().map(fetch).collect();
     let mut payments = Vec::new();
     for response in join_all(calls).await {
         match response {

@@ -40,6 +40,7 @@ pub fn timer(cx: &Context, held: &HeldBasket) -> Markup {
                         (cx.tf("checkout.reserved_until", &[("time", &deadline(cx, held, held.hold.deadline_ms))]))
                     } @else {
                         (cx.t("checkout.reserved_for")) " " b role="timer" {
+                            // Five seconds of slack keep a new hold from appearing a minute shorter.
                             (cx.tn("checkout.minutes", (held.remaining_ms() + 5_000) / 60_000))
                         }
                     }
@@ -85,23 +86,16 @@ pub fn totals(cx: &Context, basket: &Basket, held: &HeldBasket) -> Markup {
     let (sale, price, language) = (&held.sale, &held.price, cx.language());
     let mut discounts = Vec::new();
     let mut types = BTreeMap::<&str, (u32, i64)>::new();
-    let seats = Vec::from_iter(
-        held.hold
-            .tickets
-            .iter()
-            .map(|ticket| seat_name(cx, held, ticket)),
-    );
+    let tickets = held.hold.tickets.iter();
+    let seats = Vec::from_iter(tickets.map(|ticket| seat_name(cx, held, ticket)));
     for ticket in &price.tickets {
         let (count, amount) = types.entry(&ticket.ticket_type).or_default();
         *count += 1;
         *amount += ticket.list;
         add_parts(&mut discounts, &ticket.off);
     }
-    let amounts = price
-        .tickets
-        .iter()
-        .map(|ticket| ticket.price)
-        .chain(price.fees.iter().map(|fee| fee.amount));
+    let ticket_prices = price.tickets.iter().map(|ticket| ticket.price);
+    let amounts = ticket_prices.chain(price.fees.iter().map(|fee| fee.amount));
     // Whatever the total has beyond tickets and fees is tax that their prices do not include.
     let added_tax = price.total - amounts.sum::<i64>();
     let row = |label: &str, amount: i64| {
@@ -154,20 +148,14 @@ pub async fn unused_payment_notice(
     basket: &Basket,
     payments: &[api::Payment],
 ) -> Result<Option<Markup>, Error> {
-    let refunds: i64 = payments
-        .iter()
-        .map(|payment| payment.refund_due + payment.refunded)
-        .sum();
+    let refund = |payment: &api::Payment| payment.refund_due + payment.refunded;
+    let is_returned_transfer = |it: &api::Payment| it.transfer.is_some() && refund(it) > 0;
+    let refunds: i64 = payments.iter().map(refund).sum();
     let unmatched: i64 = payments.iter().map(|payment| payment.unmatched).sum();
     let (key, amount) = match (refunds, unmatched) {
         (0, 0) => return Ok(None),
         (0, _) => ("checkout.unmatched", unmatched),
-        _ if payments
-            .iter()
-            .any(|it| it.transfer.is_some() && it.refund_due + it.refunded > 0) =>
-        {
-            ("pending.transfer.returned", refunds)
-        }
+        _ if payments.iter().any(is_returned_transfer) => ("pending.transfer.returned", refunds),
         _ if payments.iter().any(|payment| payment.refund_due > 0) => {
             ("checkout.refunding", refunds)
         }

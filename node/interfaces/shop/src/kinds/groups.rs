@@ -69,10 +69,8 @@ pub fn restrict(cx: &Context, inventory: &api::GetInventoryResponse, products: &
     };
     for product in products.iter_mut().filter(|product| !product.is_add_on) {
         product.prices.retain(|price| {
-            terms
-                .ticket_types
-                .iter()
-                .any(|id| id.eq_ignore_ascii_case(&price.ticket_type))
+            let mut group_types = terms.ticket_types.iter();
+            group_types.any(|id| id.eq_ignore_ascii_case(&price.ticket_type))
         });
     }
 }

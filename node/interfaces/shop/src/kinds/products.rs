@@ -2,7 +2,8 @@
 //! lines.
 //!
 //! A `stock` is one section's availability, and a `part` is the share of a section in one price category. A *leg* is a
-//! coach between two consecutive stops, and an *addition* is an add-on such as parking.
+//! coach between two consecutive stops, and an *addition* is an add-on such as parking. `starts_ms` is 0 for a section
+//! without a time slot.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -56,18 +57,16 @@ impl Product {
 
 /// Lists the sections of one time slot, then those that have no slot, then the add-ons.
 pub fn list(
-    visit: &PickerRequest,
+    picker: &PickerRequest,
     inventory: &api::GetInventoryResponse,
     slot_ms: Option<u64>,
 ) -> Vec<Product> {
-    let offer = &visit.sale.offer;
+    let offer = &picker.sale.offer;
     let mut parts: BTreeMap<u32, Vec<_>> = BTreeMap::new();
     for (category, listed) in (0_u32..).zip(&offer.categories) {
         for part in &listed.sections {
-            parts
-                .entry(part.section)
-                .or_default()
-                .push((category, listed, part));
+            let section_parts = parts.entry(part.section).or_default();
+            section_parts.push((category, listed, part));
         }
     }
     let mut stocks = inventory.sections.clone();
@@ -97,35 +96,31 @@ pub fn list(
                 matches!(stock.kind(), SectionKind::Single | SectionKind::Unspecified)
                     && stock.starts_ms == 0
                     && listed.prices.iter().all(|price| price.sections.is_empty());
-            let own_name = visit.name(plain_name(section_name, stock));
+            let own_name = picker.name(plain_name(section_name, stock));
             // Sections with the same key merge into one product. Interchangeable seats merge by category, and any other
             // section stays separate.
             let (key, name) = if is_seated && (is_leg || is_ordinary) {
-                (format!("c{category}"), visit.name(&listed.name))
+                (format!("c{category}"), picker.name(&listed.name))
             } else if categories.len() > 1 {
-                (
-                    format!("{}c{category}", stock.section),
-                    format!("{own_name} · {}", visit.name(&listed.name)),
-                )
+                let name = format!("{own_name} · {}", picker.name(&listed.name));
+                (format!("{}c{category}", stock.section), name)
             } else {
                 (stock.section.to_string(), own_name)
             };
-            let at = products
-                .iter()
-                .position(|it| it.key == key)
-                .unwrap_or(products.len());
-            if at == products.len() {
-                let sizes = table_sizes(visit, stock);
+            let existing = products.iter().position(|it| it.key == key);
+            let at = existing.unwrap_or(products.len());
+            if existing.is_none() {
+                let sizes = table_sizes(picker, stock);
                 products.push(Product {
                     key,
                     name,
-                    note: note(visit, stock, is_seated),
+                    note: note(picker, stock, is_seated),
                     table_size: sizes.first().copied().filter(|_| sizes.len() == 1),
                     is_seated,
                     can_be_preset: !has_slots || stock.starts_ms > 0,
                     is_add_on: stock.kind() == SectionKind::Addition,
                     category,
-                    prices: prices(visit, listed, stock.section),
+                    prices: prices(picker, listed, stock.section),
                     ..Product::default()
                 });
             }
@@ -138,11 +133,9 @@ pub fn list(
             };
             product.left = product.left.saturating_add(left).min(listed.tickets);
             product.is_on_sale |= stock.is_on_sale;
-            product.next_batch_ms = [product.next_batch_ms, stock.next_batch_ms]
-                .into_iter()
-                .filter(|at_ms| *at_ms > 0)
-                .min()
-                .unwrap_or(0);
+            // Keep the earliest time at which more tickets go on sale. Zero means that none will.
+            let batches = [product.next_batch_ms, stock.next_batch_ms].into_iter();
+            product.next_batch_ms = batches.filter(|at_ms| *at_ms > 0).min().unwrap_or(0);
         }
     }
     products
@@ -153,38 +146,37 @@ fn plain_name<'a>(name: &'a str, stock: &api::SectionOffer) -> &'a str {
     let plain = if stock.kind() == SectionKind::Leg {
         name.rsplit_once(" (").map(|(coach, _)| coach)
     } else if stock.starts_ms > 0 {
-        let parts: Vec<&str> = name.rsplitn(3, ' ').collect();
-        parts.get(2).copied().filter(|_| {
-            parts[..2]
-                .iter()
-                .all(|part| part.starts_with(char::is_numeric))
-        })
+        let is_numeric = |word: &str| word.starts_with(char::is_numeric);
+        match name.rsplitn(3, ' ').collect::<Vec<_>>()[..] {
+            [time, date, plain] if is_numeric(time) && is_numeric(date) => Some(plain),
+            _ => None,
+        }
     } else {
         None
     };
     plain.unwrap_or(name)
 }
 
-fn prices(visit: &PickerRequest, category: &api::CategoryOffer, section: u32) -> Vec<Price> {
+fn prices(picker: &PickerRequest, category: &api::CategoryOffer, section: u32) -> Vec<Price> {
     let price = |price: &api::AllInPrice| {
         let own = price.sections.iter().find(|own| own.section == section);
         Price {
             ticket_type: price.ticket_type.clone(),
-            name: visit.type_name(&price.ticket_type),
+            name: picker.type_name(&price.ticket_type),
             total: Some(own.map_or(price.total, |own| own.total)),
             order_fees: price.order_fees,
         }
     };
     let mut prices: Vec<_> = category.prices.iter().map(price).collect();
-    // Camping that costs the same for everybody needs only one stepper.
+    // An add-on that costs the same for every ticket type needs only one stepper.
     if category.add_on && prices.iter().all(|price| price.total == prices[0].total) {
         prices.truncate(1);
     }
     prices
 }
 
-fn table_sizes(visit: &PickerRequest, stock: &api::SectionOffer) -> BTreeSet<usize> {
-    let plan = visit
+fn table_sizes(picker: &PickerRequest, stock: &api::SectionOffer) -> BTreeSet<usize> {
+    let plan = picker
         .plan
         .iter()
         .filter(|_| stock.kind() == SectionKind::Tables);
@@ -193,81 +185,81 @@ fn table_sizes(visit: &PickerRequest, stock: &api::SectionOffer) -> BTreeSet<usi
         .collect()
 }
 
-fn note(visit: &PickerRequest, stock: &api::SectionOffer, is_seated: bool) -> String {
-    let cx = &visit.cx;
+fn note(picker: &PickerRequest, stock: &api::SectionOffer, is_seated: bool) -> String {
+    let cx = &picker.cx;
     let related = stock
         .related
         .iter()
-        .filter_map(|index| visit.sale.offer.section_names.get(*index as usize));
+        .filter_map(|index| picker.sale.offer.section_names.get(*index as usize));
     let names =
-        Vec::from_iter(related.map(|related| visit.name(related))).join(cx.t("kinds.comma"));
+        Vec::from_iter(related.map(|related| picker.name(related))).join(cx.t("kinds.comma"));
     match stock.kind() {
         SectionKind::Pass => cx.tf("kinds.includes", &[("names", &names)]),
         SectionKind::Addition if names.is_empty() => cx.t("kinds.with_any").into(),
         SectionKind::Addition => cx.tf("kinds.with", &[("names", &names)]),
-        SectionKind::Tables if visit.plan.is_none() => cx.t("kinds.whole_tables").into(),
+        SectionKind::Tables if picker.plan.is_none() => cx.t("kinds.whole_tables").into(),
         SectionKind::Tables => {
             let sizes =
-                Vec::from_iter(table_sizes(visit, stock).iter().map(usize::to_string)).join(" / ");
+                Vec::from_iter(table_sizes(picker, stock).iter().map(usize::to_string)).join(" / ");
             cx.tf("kinds.tables", &[("sizes", &sizes)])
         }
-        _ if stock.starts_ms > 0 => cx.date_time(stock.starts_ms, visit.zone()),
+        _ if stock.starts_ms > 0 => cx.date_time(stock.starts_ms, picker.zone()),
         _ if !is_seated => String::new(),
         _ => cx.t("kinds.best_seats").into(),
     }
 }
 
-pub fn cards(visit: &PickerRequest, products: &[Product]) -> Markup {
-    let cx = &visit.cx;
+pub fn cards(picker: &PickerRequest, products: &[Product]) -> Markup {
+    let cx = &picker.cx;
     html! {
         @for product in products {
             section.card.product data-table=[product.table_size.filter(|_| product.prices.len() == 1)] {
                 div {
                     @if product.is_add_on { p.eyebrow { (cx.t("kinds.add_on")) } }
-                    div.row.between { h2 { (product.name) } (badge(visit, product)) }
+                    div.row.between { h2 { (product.name) } (badge(picker, product)) }
                     @if !product.note.is_empty() { p.small.muted { (product.note) } }
                 }
                 ul.list {
                     @for (at, price) in product.prices.iter().enumerate() {
                         // If there is only one product, preselect one ticket or table of its first type.
                         @let preset = if products.len() == 1 && at == 0 && product.can_be_preset { product.table_size.unwrap_or(1) } else { 0 };
-                        (row(visit, product, price, preset as u32))
+                        (row(picker, product, price, preset as u32))
                     }
                 }
             }
         }
-        @if visit.sale.offer.categories.iter().any(|category| category.has_accessible) {
+        @if picker.sale.offer.categories.iter().any(|category| category.has_accessible) {
             (ui::checkbox(cx, "wheelchair", cx.t("kinds.wheelchair")))
         }
     }
 }
 
-fn row(visit: &PickerRequest, product: &Product, price: &Price, preset: u32) -> Markup {
-    let (cx, field) = (&visit.cx, product.field(&price.ticket_type));
+fn row(picker: &PickerRequest, product: &Product, price: &Price, preset: u32) -> Markup {
+    let (cx, field) = (&picker.cx, product.field(&price.ticket_type));
     let label = format!("{}, {}", product.name, price.name);
     html! {
         li {
             div.grow {
                 @if product.prices.len() > 1 || !product.is_add_on { div { (price.name) } }
                 @if let Some(total) = price.total {
-                    div.price { @if total == 0 { (cx.t("offer.free")) } @else { (visit.money(total)) } }
+                    div.price { @if total == 0 { (cx.t("offer.free")) } @else { (picker.money(total)) } }
                     input type="hidden" name={ "shown." (field) } value={ (total) ":" (price.order_fees) };
                 } @else {
                     div.small.muted { (cx.t("kinds.price_later")) }
                 }
             }
             @if product.left > 0 || cx.number(&field).is_some_and(|requested| requested > 0) {
-                (ui::stepper(cx, &field, &label, preset, 0, product.left.min(visit.tickets_max)))
+                (ui::stepper(cx, &field, &label, preset, 0, product.left.min(picker.tickets_max)))
             }
         }
     }
 }
 
-fn badge(visit: &PickerRequest, product: &Product) -> Markup {
-    let cx = &visit.cx;
+fn badge(picker: &PickerRequest, product: &Product) -> Markup {
+    let cx = &picker.cx;
     match product.left {
         0 if product.next_batch_ms > 0 => {
-            let time = cx.date_time(product.next_batch_ms, visit.zone());
+            let time = cx.date_time(product.next_batch_ms, picker.zone());
             ui::badge(Tone::Info, cx.tf("kinds.on_sale_from", &[("time", &time)]))
         }
         0 if product.is_on_sale => ui::badge(Tone::Danger, cx.t("kinds.sold_out")),
@@ -367,11 +359,8 @@ pub fn explain_shortage(cx: &Context, products: &[Product], error: Error) -> Err
 /// Returns the total of the posted steppers at the prices that the form showed, if it showed all of them.
 pub fn shown_total(cx: &Context) -> Option<i64> {
     let (mut total, mut order_fees) = (0_i64, 0);
-    for (field, _) in cx
-        .fields()
-        .iter()
-        .filter(|(field, _)| field.starts_with("n."))
-    {
+    let fields = cx.fields().iter();
+    for (field, _) in fields.filter(|(field, _)| field.starts_with("n.")) {
         let count = count(cx, field).ok()?;
         if count > 0 {
             let (price, fees) = cx.value(&format!("shown.{field}")).split_once(':')?;

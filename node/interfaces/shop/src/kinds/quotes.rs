@@ -4,6 +4,11 @@ use super::products::{Price, Product};
 use super::visit::PickerRequest;
 use crate::prelude::*;
 
+/// How long the engine's responses are cached, in seconds.
+const QUOTE_TTL_S: u64 = 2;
+const PRICE_LIST_TTL_S: u64 = 5;
+
+/// Returns the total for one ticket. `request` supplies the trip and the promo codes.
 async fn quote_one(
     visit: &PickerRequest,
     product: &Product,
@@ -23,7 +28,7 @@ async fn quote_one(
         lines,
         ..request
     };
-    let quote = visit.cx.cached(request, 2).await?;
+    let quote = visit.cx.cached(request, QUOTE_TTL_S).await?;
     Ok(quote.price.as_ref().map_or(0, |price| price.total))
 }
 
@@ -52,11 +57,8 @@ pub async fn unlock(
         return Ok(false);
     }
     // If the engine is shedding quotes, the code is checked when the hold is placed.
-    let Ok(list) = visit
-        .cx
-        .cached(api::GetPriceListRequest { event_id }, 5)
-        .await
-    else {
+    let list_request = api::GetPriceListRequest { event_id };
+    let Ok(list) = visit.cx.cached(list_request, PRICE_LIST_TTL_S).await else {
         return Ok(false);
     };
     let request = api::QuoteTicketsRequest {
@@ -68,8 +70,8 @@ pub async fn unlock(
     for product in products {
         let listed = list.categories.get(product.category as usize);
         for listed in listed.map_or(&[][..], |category| &category.prices) {
-            // Public types are quoted only to validate the code, so one success is enough. A restricted type is
-            // unlocked if its quote succeeds.
+            // Only public types have an all-inclusive price in the list. They are quoted just to validate the code, so
+            // one success is enough. A restricted type is unlocked if its quote succeeds.
             let is_public = listed.all_in.is_some();
             if is_public && is_accepted {
                 continue;
@@ -81,12 +83,8 @@ pub async fn unlock(
                 Err(_) => continue,
             };
             is_accepted = true;
-            if !is_public
-                && product
-                    .prices
-                    .iter()
-                    .all(|price| price.ticket_type != listed.ticket_type)
-            {
+            let is_same_type = |price: &Price| price.ticket_type == listed.ticket_type;
+            if !is_public && !product.prices.iter().any(is_same_type) {
                 let order_fees = product.prices.first().map_or(0, |price| price.order_fees);
                 let name = type_name(visit, &list, &listed.ticket_type);
                 product.prices.push(Price {
@@ -101,7 +99,7 @@ pub async fn unlock(
     Ok(is_accepted)
 }
 
-/// The offer has no names for the types that need a code.
+/// Looks up a ticket type's name in the price list, because the offer omits the types that need a code.
 fn type_name(visit: &PickerRequest, list: &api::GetPriceListResponse, id: &str) -> String {
     let kind = list.ticket_types.iter().find(|kind| kind.ticket_type == id);
     let name = [visit.cx.language().code(), "", "en"]

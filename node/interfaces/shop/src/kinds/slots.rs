@@ -19,25 +19,17 @@ pub fn calendar(
 ) -> (Markup, Option<u64>) {
     let (cx, now_ms) = (&visit.cx, confirmed_ms());
     let mut days = Days::new();
-    for slot in inventory
-        .sections
-        .iter()
-        .filter(|slot| slot.starts_ms > 0 && slot.sold_until_ms > now_ms)
-    {
-        let day = days
-            .entry(zoned(slot.starts_ms as i64, visit.zone()).date())
-            .or_default();
+    let sections = inventory.sections.iter();
+    for slot in sections.filter(|slot| slot.starts_ms > 0 && slot.sold_until_ms > now_ms) {
+        let date = zoned(slot.starts_ms as i64, visit.zone()).date();
+        let day = days.entry(date).or_default();
         *day.entry(slot.starts_ms).or_default() += slot.tickets;
     }
-    let requested = cx
-        .value("day")
-        .parse::<Date>()
-        .ok()
-        .and_then(|day| days.get_key_value(&day));
-    let earliest = days
-        .iter()
-        .find(|(_, slots)| has_tickets(slots))
-        .or(days.first_key_value());
+    // Show the requested day, or else the first with tickets left, or else the first of all.
+    let requested = cx.value("day").parse::<Date>().ok();
+    let requested = requested.and_then(|day| days.get_key_value(&day));
+    let first_available = days.iter().find(|(_, slots)| has_tickets(slots));
+    let earliest = first_available.or(days.first_key_value());
     let Some((day, slots)) = requested.or(earliest) else {
         let had_slots = inventory.sections.iter().any(|slot| slot.starts_ms > 0);
         return (
@@ -45,11 +37,8 @@ pub fn calendar(
             None,
         );
     };
-    let chosen = cx
-        .value("slot")
-        .parse::<u64>()
-        .ok()
-        .filter(|start_ms| slots.contains_key(start_ms));
+    let chosen = cx.value("slot").parse::<u64>().ok();
+    let chosen = chosen.filter(|start_ms| slots.contains_key(start_ms));
     let first_ms = slots.keys().next().copied().unwrap_or_default();
     let markup = html! {
         section.card {
@@ -82,11 +71,8 @@ fn month(visit: &PickerRequest, days: &Days, chosen: Date) -> Markup {
     let cx = &visit.cx;
     let (first, last) = (chosen.first_of_month(), chosen.last_of_month());
     let url = |day: &Date| visit.url("places", &[("day", &day.to_string())]);
-    let name = cx
-        .t("kinds.months")
-        .split(',')
-        .nth(chosen.month() as usize - 1)
-        .unwrap_or_default();
+    let mut names = cx.t("kinds.months").split(',');
+    let name = names.nth(chosen.month() as usize - 1).unwrap_or_default();
     let unavailable = cx.t("kinds.unavailable");
     let dates = std::iter::successors(Some(first), |day| day.tomorrow().ok())
         .take_while(|day| *day <= last);

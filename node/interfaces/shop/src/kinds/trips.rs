@@ -4,7 +4,7 @@ use super::visit::{PickerRequest, STICKY_PARAMS};
 use crate::prelude::*;
 
 /// Returns the positions of the chosen stops. The default is the whole line.
-fn ends(cx: &Context, line: &api::GetInventoryResponse) -> Option<(usize, usize)> {
+fn chosen_stops(cx: &Context, line: &api::GetInventoryResponse) -> Option<(usize, usize)> {
     let find = |field: &str, default: usize| {
         let typed = cx.value(field).to_lowercase();
         if typed.is_empty() {
@@ -21,57 +21,61 @@ fn ends(cx: &Context, line: &api::GetInventoryResponse) -> Option<(usize, usize)
 }
 
 pub fn chosen(cx: &Context, line: &api::GetInventoryResponse) -> Option<api::Trip> {
-    ends(cx, line).map(|(from, to)| api::Trip {
+    chosen_stops(cx, line).map(|(from, to)| api::Trip {
         from_stop: line.stops[from].clone(),
         to_stop: line.stops[to].clone(),
     })
 }
 
-fn time(visit: &PickerRequest, line: &api::GetInventoryResponse, stop: usize) -> Option<String> {
-    crate::timetable::time(&visit.cx, &visit.sale.event, line, stop)
+fn stop_time(
+    request: &PickerRequest,
+    line: &api::GetInventoryResponse,
+    stop: usize,
+) -> Option<String> {
+    crate::timetable::time(&request.cx, &request.sale.event, line, stop)
 }
 
-pub fn chooser(visit: &PickerRequest, line: &api::GetInventoryResponse) -> Markup {
-    let cx = &visit.cx;
+pub fn chooser(request: &PickerRequest, line: &api::GetInventoryResponse) -> Markup {
+    let cx = &request.cx;
     let option = |(at, stop): (usize, &String)| {
-        let name = visit.name(stop);
+        let name = request.name(stop);
         (
             stop.clone(),
-            time(visit, line, at).map_or(name.clone(), |time| format!("{name} · {time}")),
+            stop_time(request, line, at).map_or(name.clone(), |time| format!("{name} · {time}")),
         )
     };
     let options: Vec<(String, String)> = line.stops.iter().enumerate().map(option).collect();
-    let (Some((first, later)), Some((last, earlier))) =
+    let (Some((first, destinations)), Some((last, origins))) =
         (options.split_first(), options.split_last())
     else {
         return html! {};
     };
-    let ends = ends(cx, line);
+    let ends = chosen_stops(cx, line);
     let minutes = ends.and_then(|(from, to)| {
         line.stop_minutes
             .get(to)?
             .checked_sub(*line.stop_minutes.get(from)?)
     });
     html! {
-        // All tickets of a basket make the same trip.
+        // All tickets of a basket make the same trip, so the stops can be chosen only before there is a basket.
         @if cx.value("basket").is_empty() {
-            form.card action=(visit.url("places", &[])) data-auto-submit {
-                (visit.hidden_fields(&STICKY_PARAMS))
+            form.card action=(request.url("places", &[])) data-auto-submit {
+                (request.hidden_fields(&STICKY_PARAMS))
                 div.columns {
-                    (ui::select(cx, "from", cx.t("kinds.from"), earlier, &first.0))
-                    (ui::select(cx, "to", cx.t("kinds.to"), later, &last.0))
+                    (ui::select(cx, "from", cx.t("kinds.from"), origins, &first.0))
+                    (ui::select(cx, "to", cx.t("kinds.to"), destinations, &last.0))
                 }
                 button.button.no-js-only { (cx.t("kinds.show_fares")) }
             }
         }
         @if let Some((from, to)) = ends {
-            // The train may be late, so the trip stays on sale.
-            @if crate::timetable::stop_ms(&visit.sale.event, line, from).is_some_and(|at_ms| at_ms < confirmed_ms() as i64) {
+            // After the scheduled departure, only warn: the train may be late, so the trip stays on sale.
+            @if crate::timetable::stop_ms(&request.sale.event, line, from).is_some_and(|at_ms| at_ms < confirmed_ms() as i64) {
                 (ui::notice(Tone::Warning, cx.t("kinds.departed")))
             }
             p.row {
                 (ui::icon("train"))
-                b { (visit.name(&line.stops[from])) " → " (visit.name(&line.stops[to])) }
+                b { (request.name(&line.stops[from])) " → " (request.name(&line.stops[to])) }
                 @if let Some(minutes) = minutes {
                     @let (hours, minutes) = (minutes / 60, minutes % 60);
                     span.muted { (cx.tf("kinds.duration", &[("hours", &hours), ("minutes", &minutes)])) }
@@ -83,17 +87,17 @@ pub fn chooser(visit: &PickerRequest, line: &api::GetInventoryResponse) -> Marku
     }
 }
 
-pub fn timetable(visit: &PickerRequest, line: &api::GetInventoryResponse) -> Markup {
-    let ends = ends(&visit.cx, line);
+pub fn timetable(request: &PickerRequest, line: &api::GetInventoryResponse) -> Markup {
+    let ends = chosen_stops(&request.cx, line);
     html! {
         @if !line.stops.is_empty() {
             section.card {
-                h2 { (visit.cx.t("kinds.timetable")) }
+                h2 { (request.cx.t("kinds.timetable")) }
                 ol.stops {
                     @for (at, stop) in line.stops.iter().enumerate() {
                         li.aboard[ends.is_some_and(|(from, to)| (from..=to).contains(&at))] {
-                            span.grow { (visit.name(stop)) }
-                            span { (time(visit, line, at).unwrap_or_default()) }
+                            span.grow { (request.name(stop)) }
+                            span { (stop_time(request, line, at).unwrap_or_default()) }
                         }
                     }
                 }

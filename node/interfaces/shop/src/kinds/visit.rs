@@ -99,11 +99,11 @@ impl PickerRequest {
         Vec::from_iter((!code.is_empty()).then(|| code.to_owned()))
     }
 
-    pub fn code_field(&self, is_open: bool) -> Markup {
+    pub fn code_field(&self, is_expanded: bool) -> Markup {
         let (cx, has_code) = (&self.cx, !self.codes().is_empty());
         html! {
             @if self.sale.offer.takes_codes || has_code {
-                details open[is_open || has_code] {
+                details open[is_expanded || has_code] {
                     summary { (cx.t("kinds.has_code")) }
                     div.promo {
                         (Field::new(cx, "code", cx.t("kinds.code")).autocomplete("off").max(64))
@@ -124,7 +124,8 @@ impl PickerRequest {
         }
     }
 
-    /// Returns a selection with the request's parameters, and no tickets yet.
+    /// Returns a selection with the request's parameters, and no tickets yet. If the buyer has accepted a higher total
+    /// after a price change, that replaces `total_max`.
     pub fn selection(&self, total_max: Option<i64>) -> Selection {
         let accepted: i64 = self.cx.value("accepted").parse().unwrap_or(0);
         Selection {

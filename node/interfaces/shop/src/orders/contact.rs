@@ -19,10 +19,8 @@ struct Problem {
 impl Problem {
     fn from_error(cx: &Context, error: Error) -> Result<Problem, Error> {
         if let Error::Refused(refusal) = &error
-            && let Some(field) = refusal
-                .fields
-                .first()
-                .and_then(|field| field.strip_prefix("contact."))
+            && let Some(path) = refusal.fields.first()
+            && let Some(field) = path.strip_prefix("contact.")
             && let Some(message) = cx.text(&format!("orders.invalid.{field}"))
         {
             return Ok(Problem {
@@ -50,11 +48,8 @@ fn invalid(field: &str) -> Error {
 
 /// Reads a field that must not be empty, and joins its lines with commas.
 fn required(cx: &Context, field: &str) -> Result<String, Error> {
-    let lines = cx
-        .value(field)
-        .lines()
-        .map(str::trim)
-        .filter(|line| !line.is_empty());
+    let lines = cx.value(field).lines().map(str::trim);
+    let lines = lines.filter(|line| !line.is_empty());
     Some(Vec::from_iter(lines).join(", "))
         .filter(|text| !text.is_empty())
         .ok_or_else(|| invalid(field))

@@ -43,10 +43,8 @@ impl Entry {
             )
         };
         if listed.ticket_count > 0 {
-            summary = format!(
-                "{summary} · {}",
-                cx.tn("orders.tickets", listed.ticket_count)
-            );
+            let count = cx.tn("orders.tickets", listed.ticket_count);
+            summary = format!("{summary} · {count}");
         }
         let mut event = event(cx, event_id).await;
         if is_timed && listed.ticket_count > 0 {

@@ -8,7 +8,7 @@ use crate::prelude::*;
 use crate::terms;
 use crate::timetable::at_ticket_time;
 
-/// The page of one order. `path` is its own, with the language.
+/// The page of one order. `path` is the page's URL path, including the language.
 struct View<'a> {
     cx: &'a Context,
     order: &'a Order,
@@ -28,6 +28,7 @@ pub async fn page(cx: Context) -> Reply {
     recent::add(&cx, order.link);
     let terms = async {
         match order.details.season_event_id {
+            // 0 means that the order is not part of a season ticket.
             0 => terms::for_order(&cx, link.event_id, &link.order_id, &event.time_zone).await,
             _ => terms::for_season_order(&cx, link.event_id, link.id(), &event.time_zone).await,
         }
@@ -96,21 +97,19 @@ async fn unpaid(cx: &Context, link: OrderLink, event: &api::Event) -> Reply {
     }
     let is_over = payment.state() == api::PaymentState::Over;
     let is_replaced = is_slow && cx.value("ended") == "paid";
-    let (title, text) = match (is_over, payment.transfer.is_some()) {
+    let has_refund = payment.refund_due + payment.refunded > 0;
+    let is_transfer = payment.transfer.is_some();
+    let (title, text) = match (is_over, is_transfer) {
         (true, _) if is_replaced => ("pending.replaced", "pending.replaced_hint"),
-        (true, true) if payment.refund_due + payment.refunded > 0 => {
-            ("checkout.released", "pending.transfer.late")
-        }
+        (true, true) if has_refund => ("checkout.released", "pending.transfer.late"),
         (true, true) => ("checkout.released", "pending.transfer.ended"),
-        (true, false) if payment.refund_due + payment.refunded > 0 => {
-            ("orders.unpaid.over", "orders.unpaid.refunded")
-        }
+        (true, false) if has_refund => ("orders.unpaid.over", "orders.unpaid.refunded"),
         (true, false) if is_slow => ("orders.unpaid.over", "pending.debit.ended"),
         (true, false) => ("orders.unpaid.over", "orders.unpaid.unchanged"),
         (false, false) if is_slow => ("pending.debit.title", "pending.debit.overdue"),
         (false, _) => ("orders.unpaid.checking", "orders.unpaid.wait"),
     };
-    let should_poll = !is_over && (!is_slow || payment.transfer.is_some());
+    let should_poll = !is_over && (!is_slow || is_transfer);
     let body = html! {
         (ui::event_header(cx, event))
         h1 { (cx.t(title)) }
@@ -133,8 +132,8 @@ async fn unpaid(cx: &Context, link: OrderLink, event: &api::Event) -> Reply {
 async fn successors(cx: &Context, order: &Order) -> Markup {
     let (event_id, mut links) = (order.link.event_id, Vec::new());
     for order_id in &order.order.successor_order_ids {
-        // If the successor's contact was erased after an email change, there is no way to tell whether this link should
-        // still open it, so omit it.
+        // Changing the email address revokes older links. If the successor's contact has been erased since such a
+        // change, nothing shows whether this link should still open it, so it is omitted.
         if order.details.email_changes > 0 {
             let request = api::GetOrderDetailsRequest {
                 event_id,
@@ -202,11 +201,8 @@ impl View<'_> {
     fn tickets(&self) -> Markup {
         let cx = self.cx;
         // Tickets that were given away or are offered for resale have no rotating code.
-        let (usable, others): (Vec<_>, Vec<_>) = self
-            .order
-            .tickets
-            .iter()
-            .partition(|ticket| ticket.rotating.is_some());
+        let tickets = self.order.tickets.iter();
+        let (usable, others): (Vec<_>, Vec<_>) = tickets.partition(|it| it.rotating.is_some());
         html! {
             @if usable.is_empty() && !others.is_empty() { (ui::event_header(cx, &at_ticket_time(self.event, &self.order.tickets))) }
             @if !usable.is_empty() { div.tickets { @for ticket in usable { (self.ticket(ticket)) } } }
@@ -281,11 +277,8 @@ impl View<'_> {
         let tickets: i64 = price.tickets.iter().map(|ticket| ticket.price).sum();
         let is_tax_added =
             price.total > tickets + price.fees.iter().map(|fee| fee.amount).sum::<i64>();
-        let pending_refund = details
-            .payment
-            .as_ref()
-            .map_or(0, |payment| payment.refund_due)
-            .min(details.returned);
+        let refund_due = details.payment.as_ref().map_or(0, |it| it.refund_due);
+        let pending_refund = refund_due.min(details.returned);
         let has_changed = details.returned > 0 || !order.order.successor_order_ids.is_empty();
         html! {
             section.card {

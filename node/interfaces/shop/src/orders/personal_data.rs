@@ -8,7 +8,7 @@ use crate::sign_in;
 /// Each request searches every event and writes to the log.
 const REQUESTS: Limit = Limit::new("personal_data", 10, Duration::from_secs(3_600));
 
-fn person(cx: &Context, email: &str) -> Result<Option<api::Person>, Error> {
+fn rate_limited_person(cx: &Context, email: &str) -> Result<Option<api::Person>, Error> {
     cx.check_rate_limit(&REQUESTS, sign_in::mailbox_key(email).as_bytes(), 1)?;
     Ok(Some(api::Person {
         known_by: Some(api::person::KnownBy::Mail(email.into())),
@@ -19,7 +19,7 @@ pub async fn export(cx: Context) -> Reply {
     let Some(email) = sign_in::email(&cx) else {
         return cx.redirect("/orders");
     };
-    let person = person(&cx, &email)?;
+    let person = rate_limited_person(&cx, &email)?;
     let request = api::ListOrdersRequest {
         person: person.clone(),
     };
@@ -48,15 +48,11 @@ pub async fn export(cx: Context) -> Reply {
 
 fn entry(entry: &api::PersonalEntry) -> Value {
     let mut texts = entry.texts.clone();
-    // Mask ID document numbers. The checkout does not verify email addresses, so a typo would expose them to a
-    // stranger.
+    // Mask ID document numbers: checkout does not verify emails, so a typo would expose them to a stranger.
     if let Some(document) = texts.get_mut("document") {
         let hidden = document.chars().count().saturating_sub(3);
-        *document = "*"
-            .repeat(hidden)
-            .chars()
-            .chain(document.chars().skip(hidden))
-            .collect();
+        let last_three: String = document.chars().skip(hidden).collect();
+        *document = "*".repeat(hidden) + &last_three;
     }
     json!({
         "event_id": entry.event_id,
@@ -83,7 +79,7 @@ pub async fn erase(cx: Context) -> Reply {
         return cx.redirect("/orders");
     };
     if cx.is_post() && cx.has("confirm") {
-        let person = person(&cx, &email)?;
+        let person = rate_limited_person(&cx, &email)?;
         cx.call(api::EraseSubjectRequest { person }).await?;
         sign_in::end_session(&cx);
         return cx.redirect("/orders?done=erased");

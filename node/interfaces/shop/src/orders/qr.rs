@@ -29,7 +29,7 @@ pub fn text_code(text: &str, label: &str) -> Option<Markup> {
 }
 
 pub fn rotating_code(rotating: &api::RotatingCode, now_ms: u64, label: &str) -> Option<Markup> {
-    let code = value(rotating, now_ms)?;
+    let code = code_at(rotating, now_ms)?;
     let level = if code.len() <= MEDIUM_BYTES_MAX {
         EcLevel::M
     } else {
@@ -42,7 +42,7 @@ pub fn rotating_code(rotating: &api::RotatingCode, now_ms: u64, label: &str) -> 
 }
 
 /// Fills a code's pattern with the one-time password of RFC 6238, and the start of its period.
-fn value(rotating: &api::RotatingCode, now_ms: u64) -> Option<String> {
+fn code_at(rotating: &api::RotatingCode, now_ms: u64) -> Option<String> {
     let period_ms = u64::from(rotating.period_ms);
     let counter = now_ms.checked_div(period_ms)?;
     let key = hmac::Key::new(
@@ -98,11 +98,8 @@ mod tests {
             key: hex::encode("12345678901234567890"),
             period_ms: 30_000,
         };
-        assert!(
-            value(&rotating, 1_111_111_109_000)
-                .unwrap()
-                .ends_with(".07081804.1111111080")
-        );
+        let code = code_at(&rotating, 1_111_111_109_000).unwrap();
+        assert!(code.ends_with(".07081804.1111111080"));
         assert!(
             rotating_code(&rotating, 1_111_111_109_000, "").is_some(),
             "the longest code fits"

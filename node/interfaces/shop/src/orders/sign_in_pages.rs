@@ -13,7 +13,7 @@ const NEXT_BYTES_MAX: usize = 300;
 const ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 const CODE_LENGTH: usize = 10;
 
-/// An address over this limit has a code that still works, so the limit locks nobody out.
+/// Limits sign-in emails per address. Its owner is never locked out, because the codes already sent still work.
 const EMAILS: Limit = Limit::new("sign_in_emails", 3, Duration::from_secs(VALID_MINUTES * 60));
 const GUESSES: Limit = Limit::new(
     "sign_in_guesses",
@@ -26,8 +26,10 @@ const GUESSES: Limit = Limit::new(
 #[derive(Serialize, Deserialize)]
 struct Attempt {
     email: String,
+    /// The page to open after the sign-in.
     next: String,
     event_id: u64,
+    /// When the email was requested, in minutes since the Unix epoch. The code is derived from it.
     minute: u64,
 }
 
@@ -133,7 +135,7 @@ async fn send_email(cx: &Context, attempt: &Attempt) -> Result<(), Error> {
         idempotency_key: cx.idempotency_key(&attempt.minute.to_string()),
         mail: attempt.email.clone(),
         language: cx.language().code().into(),
-        // The page checks the time, so that an old link can offer a new one.
+        // The token itself never expires. `link_page` checks `minute` instead, so that it can offer a new email.
         url: cx.absolute_url(format!(
             "/sign-in/link/{}",
             cx.seal("sign-in link", attempt, u64::MAX)
@@ -171,11 +173,8 @@ fn valid_minutes(now_ms: u64) -> std::ops::RangeInclusive<u64> {
 }
 
 fn check_code(cx: &Context, email: &str) -> Result<(), Error> {
-    cx.check_rate_limit(
-        &GUESSES,
-        &[&cx.client_key()[..], email.as_bytes()].concat(),
-        1,
-    )?;
+    let guesser = [&cx.client_key()[..], email.as_bytes()].concat();
+    cx.check_rate_limit(&GUESSES, &guesser, 1)?;
     // Comparing keyed hashes leaks nothing through timing.
     let blind = |code: String| cx.keyed_hash("sign-in guess", &[code.as_bytes()]);
     let typed = blind(read_code(cx.value("code")));

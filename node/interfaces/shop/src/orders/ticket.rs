@@ -4,7 +4,7 @@ use super::{event, qr, ticket_card};
 use crate::order_link::{self, GiftLink, TicketLink, last_segment};
 use crate::prelude::*;
 
-/// Each pass costs a signature.
+/// Limits wallet passes per ticket link, because signing one is expensive.
 const PASSES: Limit = Limit::new("wallet_passes", 20, Duration::from_secs(3_600));
 /// The maximum number of orders to search when following a gift through exchanges.
 const ORDERS_MAX: usize = 8;
@@ -19,7 +19,8 @@ struct Lookup {
 /// its position in its order, and its `generation` rises whenever it gets a new code.
 async fn find(cx: &Context, link: TicketLink) -> Result<Option<Lookup>, Error> {
     let (event_id, mut pending) = (link.event_id, vec![Bytes::copy_from_slice(&link.order_id)]);
-    let renewed = cx.unseal::<GiftLink>("ticket", cx.param("token")).ok();
+    let renewed_link = cx.unseal::<GiftLink>("ticket", cx.param("token")).ok();
+    // An exchange moves tickets to a successor order, so search the link's own order first, and then its successors.
     for step in 0..ORDERS_MAX {
         let Some(order_id) = pending.pop() else { break };
         let request = api::GetOrderDetailsRequest {
@@ -33,17 +34,17 @@ async fn find(cx: &Context, link: TicketLink) -> Result<Option<Lookup>, Error> {
         };
         let gift = details.tickets.iter().find(|it| {
             last_segment(&it.recipient_url) == cx.param("token")
-                || renewed.is_some_and(|link| link.replaces(&it.recipient_url))
+                || renewed_link.is_some_and(|link| link.replaces(&it.recipient_url))
         });
-        let gift = gift.map(|ticket| ticket.place);
+        let gift_place = gift.map(|ticket| ticket.place);
         // A gift is recognised by its recipient's stored link, also in the orders that exchanges created. Any other
         // link is valid only in its own order, and only until the ticket is reissued.
-        if gift.is_some() || step == 0 {
-            let places = vec![gift.unwrap_or(link.place)];
+        if gift_place.is_some() || step == 0 {
+            let places = vec![gift_place.unwrap_or(link.place)];
             let mut tickets = order_link::tickets(cx, event_id, order_id.clone(), places).await?;
             if let Some(ticket) = tickets.pop() {
                 let is_valid = ticket.rotating.is_some()
-                    && (gift.is_some() || ticket.generation == link.generation);
+                    && (gift_place.is_some() || ticket.generation == link.generation);
                 return Ok(is_valid.then_some(Lookup {
                     order_id,
                     details,

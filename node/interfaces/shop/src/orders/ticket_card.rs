@@ -5,7 +5,7 @@ use crate::order_link::ticket_title;
 use crate::prelude::*;
 use crate::timetable::at_ticket_time;
 
-/// A ticket without a holder shows the buyer's name, if that is given. `code` goes in the middle, and `buttons` at the end.
+/// Renders a ticket with `code` in the middle and `buttons` at the end. If it has no holder, it shows the buyer's name.
 pub fn card(
     cx: &Context,
     event: &api::Event,
@@ -21,19 +21,13 @@ pub fn card(
         seat.section = cx.name(event, &seat.section).to_owned();
     }
     let when = cx.event_dates(&at_ticket_time(event, std::slice::from_ref(ticket)));
-    let included = Vec::from_iter(
-        additions
-            .iter()
-            .filter(|_| ticket.trip.is_none())
-            .map(|seat| cx.seats(seat)),
-    );
+    let shown_additions = additions.iter().filter(|_| ticket.trip.is_none());
+    let included = Vec::from_iter(shown_additions.map(|seat| cx.seats(seat)));
+    let buyer = if ticket.holder.is_empty() { buyer } else { "" };
     let facts = [
         (cx.t("orders.ticket.kind"), type_name(cx, event, ticket)),
         (cx.t("orders.ticket.holder"), ticket.holder.clone()),
-        (
-            cx.t("orders.ticket.buyer"),
-            if ticket.holder.is_empty() { buyer } else { "" }.to_owned(),
-        ),
+        (cx.t("orders.ticket.buyer"), buyer.to_owned()),
         (cx.t("orders.ticket.includes"), included.join(" · ")),
         (cx.t("orders.ticket.number"), ticket.typed_number.clone()),
     ];
@@ -63,21 +57,18 @@ pub fn static_code(cx: &Context, ticket: &api::Ticket) -> Markup {
     html! { div.qr { (qr::static_code(&ticket.code, cx.t("orders.ticket.code")).unwrap_or_default()) } }
 }
 
+/// Returns the ticket type's capitalised name in the buyer's language. The type's own translation takes precedence over
+/// the event's, and the default name is the fallback.
 pub fn type_name(cx: &Context, event: &api::Event, ticket: &api::Ticket) -> String {
     let names = ticket.ticket_type_names.iter();
-    let own = names
-        .filter(|(tag, _)| cx.language().matches(tag))
-        .min()
-        .map(|(_, name)| name.as_str());
-    let listed =
+    let in_language = names.filter(|(tag, _)| cx.language().matches(tag));
+    let from_type = in_language.min().map(|(_, name)| name.as_str());
+    let from_event =
         Some(cx.name(event, &ticket.ticket_type)).filter(|name| *name != ticket.ticket_type);
-    let mut letters = own.or(listed).unwrap_or(&ticket.ticket_type_name).chars();
-    letters
-        .next()
-        .into_iter()
-        .flat_map(char::to_uppercase)
-        .chain(letters)
-        .collect()
+    let name = from_type.or(from_event).unwrap_or(&ticket.ticket_type_name);
+    let mut letters = name.chars();
+    let initial = letters.next().into_iter().flat_map(char::to_uppercase);
+    initial.chain(letters).collect()
 }
 
 /// `path` is the ticket's page. The links need no cookie, because phones fetch passes outside the browser.

@@ -21,14 +21,11 @@ pub fn render(form: &Form<'_>, plan: Option<&Plan>) -> Markup {
     let cx = form.cx;
     let entries = entries(form, plan);
     let max = form.tickets_max();
-    let party = form
-        .picker
-        .party
-        .map_or(if cx.has("basket") { 1 } else { 2 }, |(party, _)| party);
-    let quantity = form
-        .picker
-        .quantity
-        .unwrap_or(party.min(form.sale.offer.tickets).clamp(1, max));
+    // Without a known party size, suggest a pair, or one more ticket for an existing basket.
+    let default_party = if cx.has("basket") { 1 } else { 2 };
+    let party = form.picker.party.map_or(default_party, |(size, _)| size);
+    let suggested = party.min(form.sale.offer.tickets).clamp(1, max);
+    let quantity = form.picker.quantity.unwrap_or(suggested);
     let is_wheelchair = |area| matches!(area, Area::Wheelchair(_));
     let available = entries.iter().filter(|entry| entry.tickets > 0);
     // Preselect the requested area if it has tickets. Otherwise prefer one that matches the wheelchair need, then one
@@ -124,7 +121,8 @@ fn entries<'a>(form: &'a Form<'a>, plan: Option<&'a Plan>) -> Vec<Entry<'a>> {
             tickets,
         });
     }
-    // Passes, add-ons and time slots have a picker of their own.
+    // An event with passes, add-ons or time slots (`has_inventory`) sells its standing areas in another picker. They
+    // are listed here only if the quantity is fixed.
     if !offer.has_inventory || form.picker.quantity.is_some() {
         for (category, area) in standing_areas(offer).filter(|(category, _)| form.sells(*category))
         {
@@ -145,7 +143,7 @@ fn entries<'a>(form: &'a Form<'a>, plan: Option<&'a Plan>) -> Vec<Entry<'a>> {
         .filter(|(_, category)| category.has_accessible)
         .collect();
     entries.extend(accessible.iter().map(|(index, category)| Entry {
-        // If wheelchair places have a category to themselves, companions sit in another.
+        // Name the category only if there is a choice, because companions may have to sit in another one.
         area: Area::Wheelchair((accessible.len() > 1).then_some(*index)),
         category: *index,
         section: None,

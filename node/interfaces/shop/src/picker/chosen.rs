@@ -4,19 +4,15 @@ use super::choice::{View, seat_value};
 use super::{Form, Seats};
 use crate::prelude::*;
 
-/// Each suggestion searches a section.
+/// Suggestions are limited, because each one searches a whole section.
 const SUGGESTIONS_MAX: usize = 6;
 
 /// `listed` are the seats that already have a checkbox on the page.
 pub fn render(form: &Form<'_>, seats: &Seats, listed: &[api::SeatRef]) -> Markup {
     let (cx, plan) = (form.cx, &seats.plan);
     let name = |seat| plan.seat_name(cx, &form.sale.event, seat);
-    let valid = form
-        .choice
-        .seats
-        .iter()
-        .copied()
-        .filter(|seat| plan.seat(*seat).is_some());
+    let chosen = form.choice.seats.iter().copied();
+    let valid = chosen.filter(|seat| plan.seat(*seat).is_some());
     let (mut shown, taken): (Vec<_>, Vec<_>) =
         valid.partition(|seat| seats.available.contains(*seat));
     let mut messages = Vec::new();
@@ -58,10 +54,8 @@ fn nearest(seats: &Seats, to: api::SeatRef, except: &[api::SeatRef]) -> Option<a
     let (_, lost) = seats.plan.seat(to)?;
     let kind = |seat: &api::Seat| (seat.category, seat.accessible, seat.companion);
     let distance = |seat: &api::Seat| (seat.x - lost.x).hypot(seat.y - lost.y);
-    let all = seats
-        .plan
-        .rows(to.section)
-        .flat_map(|(first, row)| (first..).zip(&row.seats));
+    let rows = seats.plan.rows(to.section);
+    let all = rows.flat_map(|(first, row)| (first..).zip(&row.seats));
     all.filter(|(_, seat)| kind(seat) == kind(lost))
         .map(|(seat, details)| (api::SeatRef { seat, ..to }, distance(details)))
         .filter(|(seat, _)| seats.available.contains(*seat) && !except.contains(seat))

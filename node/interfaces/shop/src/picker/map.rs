@@ -85,17 +85,11 @@ pub fn legend(form: &Form<'_>) -> Markup {
 
 /// Returns pairs of a name and its translation. The plan's file is the same in every language.
 fn translated_names(form: &Form<'_>, map: &api::SeatMap) -> Value {
-    let labels = map
-        .stage
-        .iter()
-        .chain(&map.shapes)
-        .map(|shape| shape.label.as_str());
-    let names = map
-        .sections
-        .iter()
-        .map(|section| section.name.as_str())
-        .chain(labels);
-    let names = names
+    let shapes = map.stage.iter().chain(&map.shapes);
+    let labels = shapes.map(|shape| shape.label.as_str());
+    let sections = map.sections.iter().map(|section| section.name.as_str());
+    let names = sections
+        .chain(labels)
         .map(|name| (name, form.name(name)))
         .filter(|(name, local)| name != local);
     let stage = ("Stage", form.cx.t("seats.stage"));
@@ -108,22 +102,14 @@ fn translated_names(form: &Form<'_>, map: &api::SeatMap) -> Value {
 
 /// Returns pairs of a section and the uploaded picture whose caption is the section's name.
 fn photos(form: &Form<'_>, map: &api::SeatMap) -> Value {
-    let media = form
-        .sale
-        .event
-        .listing
-        .iter()
-        .flat_map(|listing| &listing.media);
+    let listing = &form.sale.event.listing;
+    let media = listing.iter().flat_map(|listing| &listing.media);
     let photo = |medium: &api::EventMedium| {
         let caption = medium.caption.trim().to_lowercase();
-        let section = map
-            .sections
-            .iter()
-            .position(|section| section.name.to_lowercase() == caption)?;
-        Some(json!([
-            section,
-            offer::picture_path(form.picker.event_id, &medium.upload_id)
-        ]))
+        let mut sections = map.sections.iter();
+        let section = sections.position(|section| section.name.to_lowercase() == caption)?;
+        let path = offer::picture_path(form.picker.event_id, &medium.upload_id);
+        Some(json!([section, path]))
     };
     media
         .filter(|medium| !medium.upload_id.is_empty())

@@ -38,12 +38,9 @@ impl Availability {
             None => Availability::new(&*snapshot(shop, event_id).await?),
         };
         if offer.has_inventory {
-            let inventory = shop.inventory(event_id, 2).await?;
-            for closed in inventory
-                .sections
-                .iter()
-                .filter(|section| !section.is_on_sale)
-            {
+            let max_age_s = 2;
+            let inventory = shop.inventory(event_id, max_age_s).await?;
+            for closed in inventory.sections.iter().filter(|it| !it.is_on_sale) {
                 if let Some(bits) = seats.0.get_mut(closed.section as usize) {
                     bits.fill(0);
                 }
@@ -72,19 +69,14 @@ impl Availability {
     }
 
     pub fn contains(&self, api::SeatRef { section, seat }: api::SeatRef) -> bool {
-        let byte = self
-            .0
-            .get(section as usize)
-            .and_then(|bits| bits.get(seat as usize / 8));
+        let bits = self.0.get(section as usize);
+        let byte = bits.and_then(|bits| bits.get(seat as usize / 8));
         byte.is_some_and(|byte| byte & (1 << (seat % 8)) != 0)
     }
 
     pub fn set(&mut self, api::SeatRef { section, seat }: api::SeatRef, is_available: bool) {
-        if let Some(byte) = self
-            .0
-            .get_mut(section as usize)
-            .and_then(|bits| bits.get_mut(seat as usize / 8))
-        {
+        let bits = self.0.get_mut(section as usize);
+        if let Some(byte) = bits.and_then(|bits| bits.get_mut(seat as usize / 8)) {
             *byte = (*byte & !(1 << (seat % 8))) | (u8::from(is_available) << (seat % 8));
         }
     }
@@ -124,6 +116,8 @@ fn from_watch(shop: &Shop, event_id: u64) -> Option<Availability> {
             let watch = follow(&owned, &watches, event_id);
             let ended_early = tokio::time::timeout(WATCH_LIFETIME, watch).await.is_ok();
             if ended_early {
+                // The stream failed. Keep an empty entry for a while, so that buyers poll instead of starting a new
+                // watch.
                 watches.lock().insert(event_id, None);
                 tokio::time::sleep(RETRY_AFTER).await;
             }

@@ -21,6 +21,7 @@ pub fn encode(map: &api::SeatMap) -> Value {
     let column = |value: &mut dyn FnMut(&api::Seat) -> Value| -> Value {
         seats.iter().map(|seat| value(seat)).collect()
     };
+    // A plain seat number is stored as a delta. Any other label, such as "03" or "2a", is stored as text.
     let numbers = column(&mut |seat| match seat.number.parse::<u32>() {
         Ok(next) if next.to_string() == seat.number => delta(&mut number, next.into()),
         _ => seat.number.as_str().into(),
@@ -33,7 +34,7 @@ pub fn encode(map: &api::SeatMap) -> Value {
         "x": column(&mut |seat| delta(&mut x, (seat.x / unit).round() as i64)),
         "y": column(&mut |seat| delta(&mut y, (seat.y / unit).round() as i64)),
         "numbers": numbers,
-        "kinds": column(&mut kind),
+        "kinds": column(&mut pack_attributes),
     })
 }
 
@@ -48,7 +49,7 @@ fn usual_distance(seats: &[&api::Seat]) -> f64 {
 }
 
 /// Packs the category above four bits of attributes.
-fn kind(seat: &api::Seat) -> Value {
+fn pack_attributes(seat: &api::Seat) -> Value {
     let bits = [
         seat.aisle_after,
         seat.restricted_view,
@@ -65,11 +66,8 @@ fn shape(shape: &api::Shape) -> Value {
 }
 
 fn section(section: &api::Section) -> Value {
-    let rows: Value = section
-        .rows
-        .iter()
-        .map(|row| json!([row.label, row.seats.len()]))
-        .collect();
+    let row = |row: &api::Row| json!([row.label, row.seats.len()]);
+    let rows: Value = section.rows.iter().map(row).collect();
     json!({
         "name": section.name,
         "capacity": section.capacity,
@@ -108,6 +106,9 @@ mod tests {
         });
         assert_eq!(plan["x"], json!([24, 24, 24, 24]));
         assert_eq!(plan["numbers"], json!([5, "03", "2a", -4]));
-        assert_eq!(plan["kinds"], json!([17, 16, 16, 24]));
+        assert_eq!(
+            plan["kinds"],
+            json!([0b1_0001, 0b1_0000, 0b1_0000, 0b1_1000])
+        );
     }
 }

@@ -34,7 +34,7 @@ impl<Q, A> Default for Queues<Q, A> {
 }
 
 impl<Q, A> Queues<Q, A> {
-    /// Returns whether the caller has to start the task.
+    /// Queues a job. Returns whether the queue is new, in which case the caller must spawn the task that drains it.
     fn push(&self, key: Key, job: Job<Q, A>) -> Result<bool, Refusal> {
         let mut queues = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let is_first = !queues.contains_key(&key);
@@ -99,7 +99,8 @@ pub async fn join(shop: &Shop, request: &api::JoinRequest) -> Result<api::Place,
     let key = (request.event_id, Duration::ZERO);
     let (reply, response) = oneshot::channel();
     let queues = shop.state::<Queues<api::JoinRequest, ()>>();
-    // A session takes neither names nor `rejoin`, and a CAPTCHA service would delay the whole batch.
+    // Some joins cannot be batched: a session supports neither holders' names nor `rejoin`, and verifying a CAPTCHA
+    // would delay the whole batch. Dropping `reply` selects the unary call below.
     if request.rejoin || !request.holders.is_empty() || !request.captcha_token.is_empty() {
         drop(reply);
     } else if queues.push(key, (request.clone(), reply))? {
@@ -139,10 +140,8 @@ async fn join_in_session(shop: &Shop, jobs: Vec<Job<api::JoinRequest, ()>>) -> O
     let mut responses = shop.stream(requests).await.ok()?;
     while let Some(response) = responses.next().await.ok()? {
         for result in response.results {
-            if let Some((reply, outcome)) = replies
-                .remove(&result.call_id)
-                .zip(result.result.and_then(decision))
-            {
+            let reply = replies.remove(&result.call_id);
+            if let Some((reply, outcome)) = reply.zip(result.result.and_then(decision)) {
                 _ = reply.send(outcome);
             }
         }

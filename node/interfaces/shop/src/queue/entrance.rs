@@ -23,7 +23,7 @@ pub async fn public_page(cx: Context) -> Reply {
     }
 }
 
-/// Leads to the visitor's place if they have one, unless they came to join again.
+/// Redirects a visitor who is already queued to their status page. A `place` parameter asks to join again instead.
 pub async fn private_page(cx: Context) -> Reply {
     let event_id = cx.id("event")?;
     let Some(overview) = Overview::load(&cx, event_id).await? else {
@@ -71,6 +71,7 @@ pub async fn submit(cx: Context) -> Reply {
         Ok((mut entry, email)) => match join::take_place(&cx, &mut entry, &email).await {
             Ok(()) => {
                 entry.set_cookie(&cx, &overview.room);
+                // Tell the status page if the visitor gave an email address that could not be saved.
                 let query = if email.is_empty() || entry.has_contact {
                     ""
                 } else {
@@ -83,11 +84,8 @@ pub async fn submit(cx: Context) -> Reply {
             }
             // An attendee's identity document is already in the queue or, in the next arm, on a ticket.
             Err(Error::Refused(refusal)) if refusal.is("DOCUMENT_QUEUED") => {
-                let guest = entry
-                    .guests
-                    .get(refusal.number("at").unwrap_or(0) as usize)
-                    .cloned()
-                    .unwrap_or_default();
+                let index = refusal.number("at").unwrap_or(0) as usize;
+                let guest = entry.guests.get(index).cloned().unwrap_or_default();
                 Error::Invalid(cx.tf("queue.names.queued", &[("name", &guest.name)]))
             }
             Err(Error::Refused(refusal)) if refusal.is("DOCUMENT_IN_USE") => {
@@ -142,10 +140,8 @@ fn read_anonymous(cx: &Context, overview: &Overview) -> Result<(Entry, String), 
 async fn show(cx: &Context, overview: &Overview, is_private: bool, error: Option<String>) -> Reply {
     let (room, event) = (&*overview.room, overview.event());
     let url = join_url(cx, event.event_id, None);
-    let until_lobby_s = room
-        .lobby_at_ms
-        .saturating_sub(confirmed_ms())
-        .div_ceil(1000);
+    let until_lobby_ms = room.lobby_at_ms.saturating_sub(confirmed_ms());
+    let until_lobby_s = until_lobby_ms.div_ceil(1000);
     let (title, note) = match room.phase() {
         RoomPhase::Ended => overview.state(cx),
         _ if room.closed => (cx.t("queue.closed.title"), cx.t("queue.closed.note")),

@@ -23,7 +23,7 @@ pub struct Entry {
     /// Whether the engine has registered the guests, so that tickets may be sold only to them.
     pub is_binding: bool,
     pub has_contact: bool,
-    /// Set in the cookie after leaving, so that the old address no longer shows an estimated place.
+    /// Set in the cookie after leaving, so that the visitor's old queue link no longer shows an estimated place.
     pub has_left: bool,
     /// The promo code of the link by which the visitor came.
     pub code: String,
@@ -40,6 +40,7 @@ impl Entry {
         cx.unseal(PURPOSE, cx.param("token"))
     }
 
+    /// Reads the token from the `place` parameter, or else from the cookie.
     pub fn from_request(cx: &Context, event_id: u64) -> Option<Entry> {
         Entry::read(cx, event_id, cx.value("place")).or_else(|| Entry::from_cookie(cx, event_id))
     }
@@ -80,7 +81,7 @@ impl Entry {
             .unwrap_or_default()
     }
 
-    pub fn key(&self) -> Bytes {
+    pub fn visitor_key(&self) -> Bytes {
         Bytes::copy_from_slice(&self.visitor)
     }
 

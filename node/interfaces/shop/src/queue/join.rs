@@ -26,12 +26,13 @@ fn request(cx: &Context, entry: &Entry, email: &str) -> api::JoinRequest {
     };
     api::JoinRequest {
         event_id: entry.event_id,
-        visitor: entry.key(),
+        visitor: entry.visitor_key(),
         party_size: entry.party,
         address_hash: hash("queue address", cx.client_key()),
         device_hash: hash("queue device", cx.buyer()),
         proof_of_work: Bytes::copy_from_slice(cx.value("proof").as_bytes()),
         captcha_token: cx.value("captcha").to_owned(),
+        // A binding entry restricts the tickets to the people named when joining.
         holders: if entry.is_binding {
             entry.holders(&sign_in::subject_id(cx, email))
         } else {
@@ -91,7 +92,7 @@ pub async fn add_contact(cx: &Context, entry: &mut Entry, email: &str) -> Result
 pub async fn leave(cx: &Context, entry: &Entry) -> Result<(), Error> {
     cx.call(api::LeaveRequest {
         event_id: entry.event_id,
-        visitor: entry.key(),
+        visitor: entry.visitor_key(),
     })
     .await?;
     Ok(())

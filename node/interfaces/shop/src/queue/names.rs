@@ -47,18 +47,14 @@ pub fn read(cx: &Context, count: u32) -> Result<Vec<Guest>, Error> {
         if name.is_empty() && document.is_empty() && at > 0 {
             continue;
         }
-        if ![&name, &document]
-            .iter()
-            .all(|text| text.chars().any(char::is_alphanumeric))
-        {
-            return Err(Error::Invalid(
-                cx.tf("queue.names.incomplete", &[("n", &(at + 1))]),
-            ));
+        let has_content = |text: &str| text.chars().any(char::is_alphanumeric);
+        if !has_content(&name) || !has_content(&document) {
+            let message = cx.tf("queue.names.incomplete", &[("n", &(at + 1))]);
+            return Err(Error::Invalid(message));
         }
         if name.len() > NAME_BYTES_MAX || document.len() > DOCUMENT_BYTES_MAX {
-            return Err(Error::Invalid(
-                cx.tf("queue.names.too_long", &[("n", &(at + 1))]),
-            ));
+            let message = cx.tf("queue.names.too_long", &[("n", &(at + 1))]);
+            return Err(Error::Invalid(message));
         }
         guests.push(Guest { name, document });
     }
@@ -67,10 +63,6 @@ pub fn read(cx: &Context, count: u32) -> Result<Vec<Guest>, Error> {
 
 /// Normalises spaces, and the full-width letters and digits that Chinese keyboards produce.
 fn one_line(text: &str) -> String {
-    text.chars()
-        .map(half_width)
-        .collect::<String>()
-        .split_whitespace()
-        .collect::<Vec<_>>()
-        .join(" ")
+    let text: String = text.chars().map(half_width).collect();
+    Vec::from_iter(text.split_whitespace()).join(" ")
 }

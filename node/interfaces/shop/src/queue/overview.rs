@@ -77,14 +77,17 @@ impl Overview {
     fn prices(&self, cx: &Context) -> String {
         let offer = &self.sale.offer;
         let categories = || offer.categories.iter().filter(|category| !category.add_on);
-        let left = || {
+        let available = || {
             categories()
                 .filter(|category| category.tickets > 0)
                 .filter_map(|category| category.prices.first())
         };
-        let min = left().map(|price| price.total).min();
-        let Some((min, max)) = min.zip(left().map(|price| price.total_most.max(price.total)).max())
-        else {
+        let min = available().map(|price| price.total).min();
+        let Some((min, max)) = min.zip(
+            available()
+                .map(|price| price.total_most.max(price.total))
+                .max(),
+        ) else {
             return String::new();
         };
         let money = |amount| cx.money(amount, &offer.currency, offer.decimals);
@@ -117,7 +120,7 @@ impl Overview {
         }
     }
 
-    /// Resale offers need no pass, so the room admits nobody for them.
+    /// Links to the resale offers once the event has sold out. They can be bought without waiting for admission.
     pub async fn resale_link(&self, cx: &Context) -> Markup {
         let event = self.event();
         let is_shown = self.is_sold_out() && crate::browse::has_resale(cx, event).await;

@@ -11,8 +11,9 @@ use crate::prelude::*;
 pub const EXACT_STATUS_AHEAD_MAX: u32 = 200;
 const MINUTE_US: u64 = 60_000_000;
 
-/// Turns the recent pace into a range for the future. The lower end matters most, because a visitor who trusts it may
-/// miss their turn. Admission starts slowly, so that end is lower still in the first minute.
+/// Widens the measured wait per visitor into a range, by lowering the mean and raising the 90th percentile. The lower
+/// end matters most, because a visitor who trusts it may miss their turn. Admission starts slowly, so that end is lower
+/// still in the first minute.
 pub fn widen_wait(room: &mut api::Room) {
     let Some(mean) = room.wait_per_visitor_us else {
         return;
@@ -47,6 +48,7 @@ impl Position {
             lane.lobby_len,
             entry.rank,
         );
+        // `head` is the place that the lane's admissions have reached.
         let ahead = place
             .saturating_sub(lane.head)
             .min(lane.waiting.saturating_sub(1));
@@ -68,10 +70,8 @@ impl Position {
     /// Returns how many visitors of all lanes are admitted first.
     pub fn total_ahead(self, room: &api::Room) -> u64 {
         let ahead = u64::from(self.ahead);
-        let weight = room
-            .lanes
-            .get(self.lane as usize)
-            .map_or(1, |lane| u64::from(lane.weight.max(1)));
+        let own_lane = room.lanes.get(self.lane as usize);
+        let weight = own_lane.map_or(1, |lane| u64::from(lane.weight.max(1)));
         let others = (0..)
             .zip(&room.lanes)
             .filter(|(number, _)| *number != self.lane);

@@ -11,7 +11,7 @@ pub async fn page(cx: Context) -> Reply {
     cx.check_rate_limit(&PROOFS, &cx.client_key(), 1)?;
     let request = api::ProofRequest {
         event_id: entry.event_id,
-        visitor: entry.key(),
+        visitor: entry.visitor_key(),
     };
     let proof = cx.call(request).await?;
     let title = cx.t("queue.draw.entry");

@@ -41,7 +41,7 @@ impl QueuedVisitor {
         // To spare the engine, fetch the exact status only when an estimate will not do: near the front, when the
         // cookie shows that the visitor left or rejoined, on request, or before a change.
         if is_near || is_outdated || cx.has("check") || cx.is_post() {
-            match batch::status(cx, entry.event_id, entry.key()).await {
+            match batch::status(cx, entry.event_id, entry.visitor_key()).await {
                 Ok(status) => place = Some(status),
                 Err(refusal) if cx.is_post() => return Err(refusal.into()),
                 // An outage must not look like a lost place.
@@ -338,11 +338,8 @@ fn progress(cx: &Context, visit: &QueuedVisitor) -> Markup {
 
 /// Shows the number of people ahead and the wait.
 fn position_panel(cx: &Context, visit: &QueuedVisitor) -> Markup {
-    let (room, position, skipped) = (
-        &*visit.overview.room,
-        visit.position(),
-        visit.skipped_notice(cx),
-    );
+    let room = &*visit.overview.room;
+    let (position, skipped) = (visit.position(), visit.skipped_notice(cx));
     html! {
         div.stack id="position" hidden[position.is_none()] {
             dl.queue-numbers {
@@ -358,7 +355,7 @@ fn position_panel(cx: &Context, visit: &QueuedVisitor) -> Markup {
     }
 }
 
-/// Offers the email, and shows or asks for the names.
+/// Renders the forms for an email notification and for the attendees' names.
 fn preparation_forms(cx: &Context, visit: &QueuedVisitor) -> Markup {
     let (entry, url) = (&visit.entry, cx.url(visit.entry.path(cx)));
     let email = visit.form(cx, format!("{url}/notify"), html! {

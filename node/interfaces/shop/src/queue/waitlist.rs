@@ -100,10 +100,8 @@ async fn show(cx: &Context, sale: &Sale, error: Option<String>) -> Reply {
             }
         }
     };
-    let page = Page::new(cx, format!("{title} · {}", cx.title(event)))
-        .event(event.event_id)
-        .narrow();
-    page.status(if error.is_some() { 422 } else { 200 })
-        .show(body)
-        .await
+    let status = if error.is_some() { 422 } else { 200 };
+    let page = Page::new(cx, format!("{title} · {}", cx.title(event)));
+    let page = page.event(event.event_id).narrow().status(status);
+    page.show(body).await
 }

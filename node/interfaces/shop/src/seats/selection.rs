@@ -92,10 +92,8 @@ async fn parts(cx: &Context, sale: &Sale, choice: &Choice) -> Result<Vec<Part>, 
     check_companions(cx, sale, &plan, &choice.seats).await?;
     let mut by_category: BTreeMap<Option<u32>, Vec<api::SeatRef>> = BTreeMap::new();
     for seat in &choice.seats {
-        by_category
-            .entry(plan.category(*seat))
-            .or_default()
-            .push(*seat);
+        let category = plan.category(*seat);
+        by_category.entry(category).or_default().push(*seat);
     }
     let parts = by_category.into_iter().map(|(category, seats)| Part {
         category,
@@ -147,11 +145,8 @@ async fn ticket_type(
 ) -> Result<Option<String>, Error> {
     let (event_id, offer) = (sale.event.event_id, &sale.offer);
     let index = category.unwrap_or(0) as usize;
-    if let Some(price) = offer
-        .categories
-        .get(index)
-        .and_then(|category| category.prices.first())
-    {
+    let offered = offer.categories.get(index);
+    if let Some(price) = offered.and_then(|category| category.prices.first()) {
         return Ok(Some(price.ticket_type.clone()));
     }
     if !offer.takes_codes {
@@ -160,6 +155,7 @@ async fn ticket_type(
     let list = cx.cached(api::GetPriceListRequest { event_id }, 5).await?;
     let code = cx.value("code");
     let prices = list.categories.get(index).filter(|_| !code.is_empty());
+    // The price list does not say which type a code unlocks, so ask for a quote for each type in turn.
     for price in prices.map_or(&[][..], |category| &category.prices) {
         cx.check_rate_limit(&CODE_QUOTES, &cx.client_key(), 1)?;
         let tickets = Some(api::TicketCount {
@@ -202,10 +198,8 @@ pub fn shown_prices(offer: &api::SaleOffer) -> String {
 fn shown_total(prices: &str, parts: &[Part]) -> Option<i64> {
     let (mut total, mut order_fees) = (0_i64, 0);
     for part in parts {
-        let (price, fees) = prices
-            .split(',')
-            .nth(part.category? as usize)?
-            .split_once(':')?;
+        let entry = prices.split(',').nth(part.category? as usize)?;
+        let (price, fees) = entry.split_once(':')?;
         let (price, fees): (i64, i64) = (price.parse().ok()?, fees.parse().ok()?);
         total = total.checked_add(price.checked_sub(fees)?.checked_mul(part.count.into())?)?;
         order_fees = fees.max(order_fees);

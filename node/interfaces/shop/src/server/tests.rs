@@ -85,12 +85,16 @@ impl Fixture {
     }
 }
 
-/// Returns the word that follows `start`. After the first space, that is the status code.
+/// Returns the word that follows `start`.
 fn word_after<'a>(response: &'a str, start: &str) -> &'a str {
     let (_, rest) = response
         .split_once(start)
         .unwrap_or_else(|| panic!("no {start} in {response}"));
     rest.split([' ', '"', '\r']).next().unwrap()
+}
+
+fn status_of(response: &str) -> &str {
+    word_after(response, " ")
 }
 
 #[tokio::test]
@@ -102,10 +106,7 @@ async fn public_page_is_shared_and_has_no_visitor_data() {
     }
     let validator = format!("if-none-match: W/\"{}\"", word_after(&first, "etag: W/\""));
     let tracked = "GET /en?fbclid=1&utm_source=a";
-    assert_eq!(
-        word_after(&shop.send(tracked, &validator, "").await, " "),
-        "304"
-    );
+    assert_eq!(status_of(&shop.send(tracked, &validator, "").await), "304");
     let compressed = shop.send("GET /en", "accept-encoding: br, gzip", "").await;
     assert_eq!(word_after(&compressed, "content-encoding: "), "gzip");
     let private = shop
@@ -135,7 +136,7 @@ async fn requests_are_counted_by_route_unless_a_proxy_takes_them_elsewhere() {
         ("GET /healthz/sales", "", "503"),
     ] {
         let response = shop.send(line, header, "").await;
-        assert_eq!(word_after(&response, " "), status, "{line}");
+        assert_eq!(status_of(&response), status, "{line}");
     }
     let text = prometheus::TextEncoder::new()
         .encode_to_string(&shop.registry.gather())
@@ -188,8 +189,9 @@ async fn form_keeps_its_key_through_an_unknown_outcome() {
     let body = filled(&shop.send("GET /en/form", "", "").await);
     let first = shop.post("", &body).await;
     let retry = shop.post("x-fail: 1", &body).await;
-    assert_eq!(word_after(&retry, " "), "503");
+    assert_eq!(status_of(&retry), "503");
     assert_eq!(word_after(&retry, "name=\"name\" value=\""), "Ada");
+    // The redirect contains the idempotency key: the same for the retried form, and different for changed input.
     assert_eq!(
         word_after(&shop.post("", &filled(&retry)).await, "location: "),
         word_after(&first, "location: ")
@@ -216,11 +218,10 @@ async fn forged_and_oversized_forms_are_refused() {
         ("", large.as_str(), "413"),
     ] {
         let response = shop.post(header, body).await;
-        assert_eq!(word_after(&response, " "), status, "{header}");
+        assert_eq!(status_of(&response), status, "{header}");
     }
-    assert!(
-        word_after(&shop.post("", "name=a%0D%0Ax:y").await, "location: ").ends_with("/a%0Ax:y")
-    );
+    let header_injection = shop.post("", "name=a%0D%0Ax:y").await;
+    assert!(word_after(&header_injection, "location: ").ends_with("/a%0Ax:y"));
 }
 
 #[tokio::test]
@@ -234,17 +235,9 @@ async fn incomplete_paths_lead_to_a_page() {
         let response = shop.send(line, "accept-language: zh-CN", "").await;
         assert_eq!(word_after(&response, "location: "), location);
     }
-    assert_eq!(
-        word_after(
-            &shop.send("GET //elsewhere.example/form", "", "").await,
-            " "
-        ),
-        "404"
-    );
-    assert_eq!(
-        word_after(&shop.send("DELETE /en", "", "").await, " "),
-        "405"
-    );
+    let other_site = shop.send("GET //elsewhere.example/form", "", "").await;
+    assert_eq!(status_of(&other_site), "404");
+    assert_eq!(status_of(&shop.send("DELETE /en", "", "").await), "405");
 }
 
 #[tokio::test]

@@ -171,17 +171,13 @@ fn counts(urls: &[String]) -> anyhow::Result<Counts> {
     let mut metrics = String::new();
     for url in urls {
         let url = format!("{}/metrics", url.trim_end_matches('/'));
-        let mut response = agent
-            .get(&url)
-            .call()
-            .with_context(|| format!("cannot read {url}"))?;
+        let response = agent.get(&url).call();
+        let mut response = response.with_context(|| format!("cannot read {url}"))?;
         if response.status() == 401
             && let Ok(key) = std::env::var("ONSALE_KEY")
         {
-            response = agent
-                .get(&url)
-                .header("authorization", format!("Bearer {key}"))
-                .call()?;
+            let bearer = format!("Bearer {key}");
+            response = agent.get(&url).header("authorization", bearer).call()?;
         }
         ensure!(
             response.status() == 200,

@@ -21,10 +21,8 @@ use crate::box_office::pairing;
 /// Returns a page of the tickets that are inside, and the start of the next page.
 fn tickets_inside(sale: &Sale, from: TicketNumber) -> (Vec<TicketNumber>, Option<TicketNumber>) {
     let mut numbers = sale.tickets_indexed_under(TicketIndexKey::Inside, from);
-    (
-        numbers.by_ref().take(CHECK_OUT_MAX).collect(),
-        numbers.next(),
-    )
+    let page = numbers.by_ref().take(CHECK_OUT_MAX).collect();
+    (page, numbers.next())
 }
 
 /// Returns the check-in report with the people inside each area.
@@ -44,6 +42,7 @@ pub async fn report(admin: &Admin, event_id: u64) -> Answer<Value> {
         });
         (counts, next) = page.await?;
     }
+    // Collect the names of all entrances that the entry rules mention.
     let doors = admin.read(&replica, |sale, _| {
         let rules = &sale.policy().entry.ways;
         BTreeSet::from_iter(rules.iter().flat_map(|rule| rule.doors.clone()))
@@ -63,6 +62,7 @@ pub async fn report(admin: &Admin, event_id: u64) -> Answer<Value> {
 
 /// Records an exit for everybody inside. After an interruption, another call checks out the rest.
 pub async fn check_out(admin: &Admin, caller: &Operator, event_id: u64) -> Answer<CheckedOut> {
+    // Only a phone that was paired for check-in has limits, and it may not check everybody out.
     if pairing::limits(admin, caller)?.is_some() {
         return Err(pairing::check_in_only_error().into());
     }

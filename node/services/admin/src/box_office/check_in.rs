@@ -86,7 +86,8 @@ impl Admin {
         let mut claim = request.claim_at(event_id, |code| {
             venue.codes.verify(code, self.now_ms(), 0).map(Claim::Code)
         });
-        // Another system's barcode can look like a number or a name.
+        // Unless the input is one of our own codes, look it up among the imported barcodes, which can resemble a ticket
+        // number or a name.
         let texts = [&request.code, &request.number, &request.name];
         if !matches!(claim, Ok(Claim::Code(_)))
             && let Some(text) = texts.iter().find_map(|text| text.as_ref())
@@ -99,7 +100,8 @@ impl Admin {
             Ok(claim) => claim,
             Err(error) => return Ok(error.into()),
         };
-        // The log detects a reissued ticket, but not a wristband or name that now belongs to another ticket.
+        // Use an up-to-date replica where recording the scan would not reveal a stale read. The log checks a
+        // ticket's generation, but not which ticket a wristband, name or identity document belongs to.
         if matches!(claim, Claim::Medium(_) | Claim::Name(_)) || request.document.is_some() {
             replica = self.fresh_replica(event_id).await?;
         }
@@ -110,7 +112,7 @@ impl Admin {
         let scan_id = request.scan_id_or(key);
         let passage = Passage {
             scan_id,
-            at_ms: 0,
+            at_ms: 0, // Set from the sale's clock in each attempt.
             gate: request.gate_name(),
             exit: request.exit,
         };
@@ -130,10 +132,8 @@ impl Admin {
             };
             let (holder, verdict, scan) = self.read(&replica, check).await?;
             // A typed number includes check letters, which must match the ticket that was found.
-            if let Some(refusal) = request
-                .check_letters_refusal(event_id, &verdict)
-                .filter(|_| is_number)
-            {
+            let wrong_letters = request.check_letters_refusal(event_id, &verdict);
+            if let Some(refusal) = wrong_letters.filter(|_| is_number) {
                 return Ok(refusal);
             }
             let verdict = self
@@ -143,15 +143,13 @@ impl Admin {
                 Some((id, scan)) if self.record_scan(event_id, id, scan.clone()).await? => {
                     return Ok(verdict);
                 }
-                // Another attempt would count a wrong identity document twice.
+                // A refusal by the leader is final. Retrying would also count a wrong identity document twice.
                 None if attempt > 0 || request.document.is_some() => return Ok(verdict),
                 _ => replica = self.fresh_replica(event_id).await?,
             }
         }
-        Ok(Verdict::refusal(
-            Reason::Rules,
-            units::message!("gate.limit"),
-        ))
+        let message = units::message!("gate.limit");
+        Ok(Verdict::refusal(Reason::Rules, message))
     }
 
     /// Returns the search tags of the ticket holders who match a typed name. An exact match excludes all others.
@@ -213,26 +211,24 @@ impl Admin {
 
     /// Records the scans that a gate made offline, and returns the conflicts on those tickets.
     pub async fn upload_scans(&self, event_id: u64, upload: Upload) -> Answer<Value> {
-        // Truncate to whole seconds, so that network latency does not count as clock skew.
+        // Correct the scans' times by the gate's clock skew, truncated to whole seconds to ignore network latency.
         let shift_ms = upload.clock_ms.map_or(0, |clock_ms| {
             (self.now_ms() as i64).saturating_sub_unsigned(clock_ms) / 1_000 * 1_000
         });
         let (replica, total) = (self.fresh_replica(event_id).await?, upload.scans.len());
         let scans = self.read(&replica, move |sale, _| {
-            let scans = upload
-                .scans
-                .into_iter()
-                .filter_map(|Passed { ticket, passage }| {
-                    let id: TicketId = ticket.parse().ok()?;
-                    let at_ms = passage.at_ms.saturating_add_signed(shift_ms);
-                    let scan = Scan {
-                        at_ms,
-                        is_offline: true,
-                        ..Scan::from(&passage)
-                    };
-                    id.matches_order(sale.nth_order(id.number.order)?)
-                        .then(|| (id, with_gate_name(sale, id, scan)))
-                });
+            let scans = upload.scans.into_iter();
+            let scans = scans.filter_map(|Passed { ticket, passage }| {
+                let id: TicketId = ticket.parse().ok()?;
+                let at_ms = passage.at_ms.saturating_add_signed(shift_ms);
+                let scan = Scan {
+                    at_ms,
+                    is_offline: true,
+                    ..Scan::from(&passage)
+                };
+                id.matches_order(sale.nth_order(id.number.order)?)
+                    .then(|| (id, with_gate_name(sale, id, scan)))
+            });
             scans.collect::<Vec<_>>()
         });
         let scans = scans.await?;
@@ -300,10 +296,8 @@ impl Admin {
                 bundle_entries(sale, &map, tickets.flatten())
             });
             for (listed, holder) in page.await? {
-                let holder = decryptor
-                    .decrypt(holder.as_ref())
-                    .map_err(Problem::rejected)?
-                    .name;
+                let holder = decryptor.decrypt(holder.as_ref());
+                let holder = holder.map_err(Problem::rejected)?.name;
                 kit.tickets.push(Listed { holder, ..listed });
             }
         }

@@ -142,7 +142,7 @@ impl ContactDetails {
                 *current = clean_field(field, &input)?;
             }
         }
-        // A partner may have stored a text that this form refuses. It must not block other corrections.
+        // Validate only the addresses that changed, so that an invalid one from a partner blocks no other correction.
         let mut changed = person.clone();
         if changed.phone == old_phone {
             changed.phone.clear();
@@ -223,14 +223,9 @@ mod tests {
     fn new_email_drops_the_shops_subject_but_not_a_customer_number() {
         let corrected = |person| email(" ada@buyer.example ").apply_to(person).unwrap();
         let shop_buyer = corrected(buyer(&"a".repeat(32)));
-        assert_eq!(
-            [
-                &*shop_buyer.mail,
-                &*shop_buyer.subject,
-                &*shop_buyer.order_url
-            ],
-            ["ada@buyer.example", "", "https://shop.example/zh/orders"]
-        );
+        assert_eq!(shop_buyer.mail, "ada@buyer.example");
+        assert_eq!(shop_buyer.subject, "");
+        assert_eq!(shop_buyer.order_url, "https://shop.example/zh/orders");
         assert!(
             corrected(shop_buyer.clone()) == shop_buyer,
             "a retry sends the same command"

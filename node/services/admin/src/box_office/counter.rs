@@ -63,11 +63,9 @@ pub async fn hold(
 ) -> Answer<Cart> {
     let ((partner, channel), hold) = (seller(caller), HoldId(key.0));
     let (takes_house_seats, is_complimentary) = (request.house_seats, request.complimentary);
-    let replaces = request
-        .replaces
-        .as_deref()
-        .map(|id| requests::id("replaces", id).map(HoldId))
-        .transpose()?;
+    let parse_hold_id = |id: &str| requests::id("replaces", id).map(HoldId);
+    let replaces = request.replaces.as_deref().map(parse_hold_id).transpose()?;
+    // Validate the cart by encoding it as a partner's `PlaceHold`.
     let mut record = Vec::new();
     request
         .into_request(event_id, key)?
@@ -79,6 +77,7 @@ pub async fn hold(
             Problem::bad_request(Vec::from_iter(errors).join("; "))
         })?;
 
+    // Check that this clerk may sell the cart.
     let replica = admin.leading_replica(event_id)?;
     admin.require_feature(Feature::Prices)?;
     let has_waiting_room = admin
@@ -117,7 +116,7 @@ pub async fn hold(
             .await
     } else {
         if let Some(hold) = replaces {
-            // A failure is harmless, because the old hold will expire.
+            // `step` derives a second idempotency key. A failure is harmless, because the old hold will expire.
             let (key, release) = (step(key, 1), Command::ReleaseHold { hold });
             let _refusal = admin
                 .command_as(seller(caller), event_id, key, release)
@@ -133,6 +132,7 @@ pub async fn hold(
         other => other,
     })?;
 
+    // Read the hold back for the response.
     let held = admin.read(&replica, move |sale, now_ms| {
         // A replaced hold keeps its ID. The new ID is used only if a new hold was placed.
         let id = replaces
@@ -173,7 +173,7 @@ pub async fn sell(
     request: CounterOrder,
 ) -> Answer<PrintedOrder> {
     let method: Method = PaymentMethod::of_reference(&request.payment_reference).into();
-    let (expected, tendered) = (request.total, request.tendered);
+    let (expected_total, tendered) = (request.total, request.tendered);
     let code = request.voucher.clone();
     let (hold, payment, contact) = request.into_domain()?;
     let (partner, order) = (seller(caller).0, OrderId(key.0));
@@ -187,7 +187,7 @@ pub async fn sell(
     admin
         .check_in_scope(caller, event_id, Subject::Hold(hold))
         .await?;
-    let voucher = match (code, expected) {
+    let voucher = match (code, expected_total) {
         (None, _) => None,
         (Some(_), None) => {
             let reason = "total: is required with a voucher. Give the amount that is left to pay";
@@ -204,7 +204,7 @@ pub async fn sell(
             check_printable(sale, partner)?;
             let total = sale.price_of_hold(hold).map_or(0, |it| it.price.total);
             let credit = voucher.map_or(0, |(key, _)| sale.spendable(key).min(total));
-            check_amounts(total - credit, expected, tendered)
+            check_amounts(total - credit, expected_total, tendered)
         })
     };
     admin.read(&replica, check).await??;
@@ -232,6 +232,7 @@ pub async fn sell(
             .command_as(seller(caller), event_id, key, sell.into())
             .await?;
     } else {
+        // Without the counter command, confirm the hold and then attach the contact.
         let confirm = Command::ConfirmHold {
             hold,
             order,

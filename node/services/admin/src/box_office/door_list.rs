@@ -82,7 +82,8 @@ type SharedRevisions = Arc<tokio::sync::Mutex<Revisions>>;
 pub struct DoorLists(Mutex<VecDeque<(u64, SharedRevisions)>>);
 
 impl DoorLists {
-    /// Returns the orders that have changed since a cursor. The node must have generated `key` itself.
+    /// Returns the orders that have changed since a cursor. `key` may become the epoch of the event's cursors, which
+    /// must be unique, so the node must have generated it itself.
     pub async fn update(
         &self,
         admin: &Admin,
@@ -97,7 +98,7 @@ impl DoorLists {
         let age_ms = revisions.refresh(admin, &replica).await?;
         let mut last_sent = revisions.parse_cursor(&query.cursor);
         let changed = revisions.since(last_sent);
-        let (mut orders, mut size, decryptor) = (Vec::new(), 0, admin.decryptor(event_id));
+        let (mut orders, mut ticket_count, decryptor) = (Vec::new(), 0, admin.decryptor(event_id));
         for chunk in changed.chunks(ORDERS_PER_READ) {
             let indexes: Vec<u32> = chunk.iter().map(|(_, index)| *index).collect();
             let read = admin.read(&replica, move |sale, _| {
@@ -106,14 +107,15 @@ impl DoorLists {
             });
             let encrypted = read.await?;
             for (order, (revision, index)) in encrypted.into_iter().zip(chunk) {
-                // The order may have changed since the comparison, and may change back before the next.
+                // Record the digest of what is actually sent. The order may have changed since the comparison, and if
+                // it changed back before the next one, the phone would keep a wrong version.
                 revisions.observe(*index, order.digest());
-                size += order.tickets.len().max(1);
+                ticket_count += order.tickets.len().max(1);
                 let order = order.decrypt(*index, &venue.map, &decryptor);
                 orders.push(order.map_err(Problem::rejected)?);
                 last_sent = *revision;
             }
-            if size >= TICKETS_PER_RESPONSE {
+            if ticket_count >= TICKETS_PER_RESPONSE {
                 break;
             }
         }
@@ -217,10 +219,10 @@ impl Revisions {
     }
 
     fn observe(&mut self, index: u32, digest: u64) {
-        let order = &mut self.orders[index as usize];
-        if order.0 != digest {
+        let (stored_digest, revision) = &mut self.orders[index as usize];
+        if *stored_digest != digest {
             self.newest += 1;
-            *order = (digest, self.newest);
+            (*stored_digest, *revision) = (digest, self.newest);
         }
     }
 
@@ -263,10 +265,8 @@ impl RawOrder {
         let Some(id) = sale.nth_order(index) else {
             return RawOrder::default();
         };
-        let (valid, issued) = (
-            sale.tickets(id).unwrap_or_default(),
-            sale.issued_ticket_count(id),
-        );
+        let valid = sale.tickets(id).unwrap_or_default();
+        let issued = sale.issued_ticket_count(id);
         // Collect the imported barcodes (0 means none) of the tickets that are no longer valid.
         let returned = (0..=u16::MAX).take(issued as usize).filter_map(|place| {
             let number = TicketNumber {

@@ -38,17 +38,15 @@ struct NamedTicket<T> {
 
 type Encrypted = NamedTicket<Option<Arc<Envelope>>>;
 
+/// Attaches the encrypted names. A transferred ticket no longer belongs to the buyer, so it omits the buyer's name.
 fn with_names(sale: &Sale, ticket: Ticket) -> Encrypted {
-    let is_transferred = sale
-        .ticket_record(ticket.number)
-        .is_some_and(|it| it.is_given);
+    let record = sale.ticket_record(ticket.number);
+    let is_transferred = record.is_some_and(|it| it.is_given);
+    let buyer = sale.contact(ticket.order).filter(|_| !is_transferred);
     NamedTicket {
         ticket,
         holder: sale.holder(ticket.number).cloned(),
-        buyer: sale
-            .contact(ticket.order)
-            .filter(|_| !is_transferred)
-            .cloned(),
+        buyer: buyer.cloned(),
     }
 }
 
@@ -164,8 +162,8 @@ pub async fn search(admin: &Admin, event_id: u64, query: String) -> Answer<DoorM
         let reason = format!("q: {}", units::message!("input.bytes", "1,000"));
         return Err(Problem::bad_request(reason).into());
     }
-    let (replica, words) = (admin.fresh_replica(event_id).await?, Search::new(&query));
-    let typed = text::words(&query);
+    let (replica, matcher) = (admin.fresh_replica(event_id).await?, Search::new(&query));
+    let query_words = text::words(&query);
     let exact = admin.read(&replica, move |sale, now_ms| {
         find_exact(sale, event_id, query.trim(), now_ms).map(|ticket| with_names(sale, ticket))
     });
@@ -173,23 +171,23 @@ pub async fn search(admin: &Admin, event_id: u64, query: String) -> Answer<DoorM
         Some(named) => {
             vec![decrypt(&admin.decryptor(event_id), &named).map_err(Problem::rejected)?]
         }
-        None if words.is_empty() => Vec::new(),
+        None if matcher.is_empty() => Vec::new(),
         None => {
             let rank = move |name: &str| {
-                let name_words = words.matches([name]).then(|| text::words(name))?;
-                Some(if typed.iter().all(|word| name_words.contains(word)) {
-                    Rank::WholeWords
-                } else {
-                    Rank::Part
-                })
+                let name_words = matcher.matches([name]).then(|| text::words(name))?;
+                Some(
+                    if query_words.iter().all(|word| name_words.contains(word)) {
+                        Rank::WholeWords
+                    } else {
+                        Rank::Part
+                    },
+                )
             };
             find_by_name(admin, &replica, rank).await?
         }
     };
-    if found
-        .iter()
-        .any(|named| !named.holder.is_empty() || !named.buyer.is_empty())
-    {
+    let has_name = |it: &NamedTicket<String>| !it.holder.is_empty() || !it.buyer.is_empty();
+    if found.iter().any(has_name) {
         admin.audit_read(event_id, DisclosureKind::List).await?;
     }
     describe(admin, &replica, found).await

@@ -76,10 +76,8 @@ impl CounterExchange {
         let Some(other) = &self.other_event else {
             return Ok(());
         };
-        let (old, new) = (
-            admin.event_entry(event_id)?,
-            admin.event_entry(other.event_id)?,
-        );
+        let old = admin.event_entry(event_id)?;
+        let new = admin.event_entry(other.event_id)?;
         let reason = if !caller.can_access(&new.organiser) {
             return Err(Problem::unknown_event(other.event_id));
         } else if other.event_id == event_id {
@@ -180,6 +178,7 @@ pub async fn quote(
             ),
             None => sale.quote_counter_exchange(&command, now_ms),
         }?;
+        // A rebooking must replace the old tickets one for one.
         if let Some(new_count) = new_count {
             let mut tickets = sale.tickets(order)?;
             tickets.retain(|it| {
@@ -248,17 +247,15 @@ async fn rebook(
     other: &OtherEvent,
     command: command::CounterExchange,
 ) -> Answer<u64> {
-    let (order, new_order, key) = (
-        command.order,
-        command.new_order,
-        IdempotencyKey(command.new_order.0),
-    );
+    let (order, new_order) = (command.order, command.new_order);
+    let key = IdempotencyKey(new_order.0);
     let (new_event, is_agreed) = match begin(admin, caller, event_id, other, command).await {
         Ok(trade_in) => {
             let decision = admin.decide_rebooking(event_id, trade_in).await;
             (other.event_id, decision.map_err(retry_with_same_key(key))?)
         }
-        // A retry fails because the old tickets or the hold are gone, so look up the earlier decision.
+        // If this is a retry, `begin` fails because the old tickets or the hold are gone. Use the earlier decision if
+        // there is one.
         Err(refusal) => {
             let decision = admin
                 .query(event_id, move |sale, _| sale.rebooked(order, new_order))
@@ -317,10 +314,8 @@ async fn begin(
 }
 
 fn personal_data(rebooking: &mut Rebooking) -> impl Iterator<Item = &mut Arc<Envelope>> {
-    let holders = rebooking
-        .holders
-        .iter_mut()
-        .filter_map(|(_, holder)| holder.as_mut());
+    let holders = rebooking.holders.iter_mut();
+    let holders = holders.filter_map(|(_, holder)| holder.as_mut());
     holders.chain(&mut rebooking.contact)
 }
 
@@ -342,7 +337,7 @@ fn prepare_rebooking(
         tender,
         ..
     } = command;
-    // Under a key that was used before, the old decision would pay for a second order.
+    // The new order's ID is the idempotency key. If it were reused, one accepted trade-in would pay for two orders.
     if sale.rebooked(order, new_order).is_some() {
         return Err(Rejection::OrderIdInUse);
     }

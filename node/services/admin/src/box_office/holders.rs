@@ -36,7 +36,7 @@ pub async fn transfer(
     admin: &Admin,
     event_id: u64,
     key: IdempotencyKey,
-    (order, place): (OrderId, u16),
+    (order, ticket_index): (OrderId, u16),
     to: TicketRecipient,
 ) -> Answer<PrintedOrder> {
     requests::validate_text("holder", &to.holder, true)?;
@@ -56,6 +56,7 @@ pub async fn transfer(
         ..Person::default()
     };
     check_addresses(&recipient)?;
+    // The recipient gets the ticket by email, which cannot carry a rotating code.
     let is_rotating_only = stored.tickets.iter().any(|it| it.listed.is_rotating_only);
     if is_rotating_only || !admin.message_channels(event_id).await?.has_email() {
         let reason = units::message!("order.no_ticket");
@@ -64,7 +65,7 @@ pub async fn transfer(
     let partner = stored.order.partner;
     let send = Service::SendTicket {
         order,
-        place,
+        place: ticket_index,
         holder: Some(admin.encrypt_person(event_id, partner, &holder).await?),
         recipient: admin.encrypt_person(event_id, partner, &recipient).await?,
     };
@@ -75,17 +76,16 @@ pub async fn link_medium(
     admin: &Admin,
     event_id: u64,
     key: IdempotencyKey,
-    (order, place): (OrderId, u16),
+    (order, ticket_index): (OrderId, u16),
     TicketMedium { medium }: TicketMedium,
 ) -> Answer<PrintedOrder> {
     let describe = Service::DescribeTicket {
         order,
-        place,
+        place: ticket_index,
         holder: None,
         medium: Some(clean_field("medium", &medium)?),
         by_staff: true,
     };
-    admin
-        .change_ticket(event_id, key, order, describe.into())
-        .await
+    let command = describe.into();
+    admin.change_ticket(event_id, key, order, command).await
 }

@@ -77,10 +77,8 @@ impl Admin {
     pub async fn leases(&self, caller: &Operator, event_id: u64) -> Answer<Value> {
         let own = self.order_scope(caller).map(|scope| scope.partner);
         let report = self.query(event_id, move |sale, now_ms| {
-            let rows = sale
-                .after_sale_header()
-                .leases
-                .iter()
+            let order_ids = sale.after_sale_header().leases.iter();
+            let rows = order_ids
                 .filter(|id| own.is_none() || own == sale.order(**id).map(|order| order.partner))
                 .filter_map(|order| row(sale, *order, now_ms));
             json!({ "leases": rows.collect::<Value>() })
@@ -108,6 +106,7 @@ fn row(sale: &Sale, order: OrderId, now_ms: u64) -> Option<Value> {
         "leased": sale.issued_ticket_count(order),
         "reported_sold": lease.sold.len(),
         "unreported": sale.unreported(order).len(),
+        // Tickets are numbered from 1 in responses.
         "lost": lease.lost.iter().map(|place| place + 1).collect::<Value>(),
     }))
 }

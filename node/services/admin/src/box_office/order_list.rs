@@ -62,10 +62,8 @@ impl Admin {
                     self.check_event_owner(event_id, own)?;
                 }
                 let (_, facts) = self.event_facts(event_id).await?;
-                (
-                    self.report_header(list.name(), Some(&facts)),
-                    vec![event_id],
-                )
+                let header = self.report_header(list.name(), Some(&facts));
+                (header, vec![event_id])
             }
             None => {
                 let visible = self.events_visible_to(caller).into_iter().rev();
@@ -99,10 +97,8 @@ impl Admin {
 impl OrderScan {
     /// Returns the event ID and order number at which the scan resumes, or `None` at its end.
     pub fn position(&self) -> Option<(u64, u32)> {
-        let current = self
-            .current
-            .as_ref()
-            .map(|it| (it.event.event_id, it.below));
+        let current = self.current.as_ref();
+        let current = current.map(|it| (it.event.event_id, it.below));
         current.or(self.events.last().copied())
     }
 
@@ -172,12 +168,14 @@ impl OrderScan {
         if self.filter.may_name_seats() && event.orders > 0 {
             event = self.admin.with_plan(&replica, event).await?;
         }
+        // The master key is needed only to search personal data, which a masked caller may not do.
         let master = if self.is_masked || self.filter.words.trim().is_empty() {
             None
         } else {
             self.admin.event_master_key(&replica).await?
         };
         let (mut filter, map) = (self.filter.clone(), Arc::clone(&event.map));
+        // Restrict the filter to the caller's own partner, if the caller is confined to one.
         if let Some(own) = self.admin.confined_to(self.scope, Some(event_id)).await?
             && *filter.partner.get_or_insert(own.0) != own.0
         {

@@ -125,13 +125,8 @@ pub async fn create(
 
 /// Returns when the caller's own key expires, if it does.
 fn caller_expiry_ms(admin: &Admin, caller: &Operator) -> Option<u64> {
-    let until_ms = admin
-        .map()
-        .keys
-        .get(&caller.key_id)?
-        .access
-        .as_ref()?
-        .until_ms;
+    let map = admin.map();
+    let until_ms = map.keys.get(&caller.key_id)?.access.as_ref()?.until_ms;
     (until_ms != 0).then_some(until_ms)
 }
 
@@ -260,7 +255,7 @@ pub fn limits(admin: &Admin, caller: &Operator) -> Result<Option<PairingLimits>,
     let map = admin.map();
     match map.keys.get(&caller.key_id) {
         Some(key) => Ok(as_pairing(key).map(|(.., limits)| limits.clone())),
-        // A key that is revoked during a request must not lose its limits.
+        // The key was revoked during this request. Fail, because `None` would mean that it is unrestricted.
         None if key::is_id(&caller.key_id) => {
             Err(Problem::new(Reason::Unauthenticated, message!("api.key")))
         }

@@ -98,19 +98,12 @@ impl Admin {
         let print = move || {
             let tickets = stored.tickets.iter().map(|item| {
                 let code = item.is_printable().then(|| item.code(&venue.key));
+                let ticket = &item.ticket;
                 PrintedTicket {
-                    number: TicketId::short(item.ticket.number),
-                    typed_number: TicketId::display_number(
-                        event_id,
-                        item.ticket.number,
-                        item.ticket.order,
-                    ),
+                    number: TicketId::short(ticket.number),
+                    typed_number: TicketId::display_number(event_id, ticket.number, ticket.order),
                     ticket_type: item.listed.kind.clone(),
-                    place: ticket_seat_name(
-                        &venue.map,
-                        item.ticket.place,
-                        item.ticket.last_section,
-                    ),
+                    place: ticket_seat_name(&venue.map, ticket.place, ticket.last_section),
                     holder: item.listed.holder.clone(),
                     drawn: code.as_deref().and_then(tickets::svg),
                     code,

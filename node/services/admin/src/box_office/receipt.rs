@@ -123,18 +123,16 @@ pub async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<OrderR
 impl OrderReceipt {
     fn new(sale: &Sale, order: OrderId, seats: &SeatMap) -> Option<OrderReceipt> {
         let number = sale.printed_number(order)?;
-        let (amounts, priced) = (sale.paid_amounts(order), sale.price_of_order(order));
-        let list = priced.as_ref().map(|priced| &priced.by.list);
+        let (amounts, pricing) = (sale.paid_amounts(order), sale.price_of_order(order));
+        let list = pricing.as_ref().map(|priced| &priced.by.list);
         let lines = (amounts.lines.iter())
             .filter_map(|line| receipt_line(sale, list, seats, number - 1, line));
-        let taxes = amounts
-            .by_rate()
-            .into_iter()
-            .map(|(tax_ppm, it)| ReceiptTax {
-                tax_ppm,
-                net: it.gross - it.tax,
-                tax: it.tax,
-            });
+        let rates = amounts.by_rate().into_iter();
+        let taxes = rates.map(|(tax_ppm, it)| ReceiptTax {
+            tax_ppm,
+            net: it.gross - it.tax,
+            tax: it.tax,
+        });
         let payments = sale.till_entries(order).map(|entry| ReceiptPayment {
             at: time_text(entry.at_ms),
             method: entry.tender.method.into(),

@@ -38,9 +38,8 @@ pub async fn reserve(
         let reason = units::message!("sell.until", zone.format_time(latest_ms as i64));
         return Err(Problem::bad_request(reason).into());
     }
-    let contact = admin
-        .encrypt_person(event_id, seller(caller).0, &person)
-        .await?;
+    let (partner, _) = seller(caller);
+    let contact = admin.encrypt_person(event_id, partner, &person).await?;
     let reserve = Service::ReserveHold {
         hold,
         until_ms,
@@ -67,7 +66,7 @@ pub async fn list(admin: &Admin, caller: &Operator, event_id: u64) -> Answer<Res
         return Ok(Reservations::default());
     }
     admin.audit_read(event_id, DisclosureKind::List).await?;
-    let map = admin.seat_names(&admin.replica(event_id)?).await?;
+    let seat_names = admin.seat_names(&admin.replica(event_id)?).await?;
     let decryptor = admin.decryptor(event_id);
     let describe = move || -> Result<Reservations, Problem> {
         let mut reservations = Vec::new();
@@ -80,7 +79,7 @@ pub async fn list(admin: &Admin, caller: &Operator, event_id: u64) -> Answer<Res
                 email: person.mail,
                 phone: person.phone,
                 codes: held.codes(),
-                cart: held.cart(&map),
+                cart: held.cart(&seat_names),
             });
         }
         reservations.sort_by_cached_key(|reservation| units::text::fold(&reservation.name));

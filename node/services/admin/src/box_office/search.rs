@@ -70,12 +70,8 @@ impl Admin {
     }
 
     fn remote_sales(&self, caller: &Operator) -> RemoteSales {
-        let map = self.map();
-        remote_sales(
-            &map,
-            self.parts.cluster.node_id(),
-            caller.organiser.as_deref(),
-        )
+        let (map, node) = (self.map(), self.parts.cluster.node_id());
+        remote_sales(&map, node, caller.organiser.as_deref())
     }
 
     /// Counts the events that a search misses. A search within one event misses none, because it is redirected.
@@ -135,7 +131,7 @@ impl Admin {
             if let Some(own) = &caller.organiser {
                 self.check_event_owner(event_id, own)?;
             }
-            // A sale without a replica here is in another node's index.
+            // Without a local replica, this redirects to a node whose index has the sale.
             self.replica(event_id)?;
         }
         let query = Query {
@@ -143,11 +139,7 @@ impl Admin {
             event: search.event.map(SaleId),
             partner: search.partner.map(PartnerId),
             buyer: search.buyer.map(BuyerId),
-            states: search
-                .state
-                .as_deref()
-                .map(parse_states)
-                .unwrap_or_default(),
+            states: parse_states(search.state.as_deref().unwrap_or_default()),
             from_ms: search.from_ms,
             to_ms: search.to_ms,
             limit: search.page_size,
@@ -235,7 +227,8 @@ fn not_found(unknown: Reason, page: &Page, remote: &RemoteSales) -> Problem {
     Problem::new(unknown, "not found in this node's index")
 }
 
-/// The index has one row for a hold and the order it became.
+/// Parses a state filter, where an empty result means no filter. A hold shares its index row with the order that it
+/// became, so a confirmed hold is a paid or cancelled order.
 fn parse_states(text: &str) -> Vec<RowState> {
     match text {
         "held" => vec![RowState::Held],
@@ -308,10 +301,8 @@ mod tests {
         remote.sales = 3;
         remote.nodes = BTreeSet::from([4, 5]);
         let partial = not_found(Reason::UnknownOrder, &page, &remote);
-        assert_eq!(
-            (partial.status, &*partial.in_the_way["nodes"]),
-            (503, "4, 5")
-        );
+        assert_eq!(partial.status, 503);
+        assert_eq!(&*partial.in_the_way["nodes"], "4, 5");
         assert!(partial.to_string().contains("3 events are on other nodes"));
         page.sales_missing = 2;
         let lagging = not_found(Reason::UnknownOrder, &page, &remote);

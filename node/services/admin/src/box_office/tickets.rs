@@ -118,12 +118,10 @@ fn verify(sale: &Sale, event_id: u64, code: &str, now_ms: u64) -> Result<ValidTi
     let current = TicketId::from(&ticket);
     if current != payload.ticket {
         // `print` is a fingerprint of the order's ID.
-        return Err(if current.print == payload.ticket.print {
-"the ticket was reissued, so this code is no longer valid"
-} else {
-"the ticket's order no longer has this number: it was lost in a restore, or a test sale was reset"
-}
-        .to_owned());
+        let reissued = "the ticket was reissued, so this code is no longer valid";
+        let order_lost = "the ticket's order no longer has this number: it was lost in a restore, or a test sale was reset";
+        let is_same_order = current.print == payload.ticket.print;
+        return Err(if is_same_order { reissued } else { order_lost }.to_owned());
     }
     if !payload.is_rotating && sale.is_rotating_only(ticket.order) {
         return Err("only the ticket's rotating code is valid".to_owned());

@@ -160,7 +160,7 @@ fn ticket_number(order: u32, place: Option<u16>) -> String {
 
 /// Returns the steps that are stored with the order. The first is its sale.
 fn stored_steps(sale: &Sale, event_id: u64, order: OrderId, number: u32) -> Option<Vec<Step>> {
-    let at_counter = |at_ms: u64, kind: Kind| {
+    let step_with_clerk = |at_ms: u64, kind: Kind| {
         let entry = sale.till_entries(order).find(|entry| entry.at_ms == at_ms);
         Step {
             by: entry.map(|it| it.tender.clerk.clone()).unwrap_or_default(),
@@ -172,23 +172,21 @@ fn stored_steps(sale: &Sale, event_id: u64, order: OrderId, number: u32) -> Opti
     } else {
         Kind::Sold
     };
-    let mut steps = vec![at_counter(sale.order(order)?.placed_at_ms, origin)];
+    let mut steps = vec![step_with_clerk(sale.order(order)?.placed_at_ms, origin)];
     for (index, reversal) in (0_u32..).zip(sale.reversals(order)) {
         let after_sale = sale.case(order)?;
         let is_void = sale
             .till_entries(order)
             .any(|it| it.at_ms == reversal.at_ms && matches!(it.purpose, Purpose::Void));
         let new_seats = after_sale.exchanges.iter().find(|(at, _)| *at == index);
-        let new_date = after_sale
-            .rebooked
-            .iter()
-            .find(|it| it.reversal == Some(index));
+        let rebookings = &after_sale.rebooked;
+        let new_date = rebookings.iter().find(|it| it.reversal == Some(index));
         steps.push(Step {
             reversal: Some(index),
             detail: String::from(if is_void { "void" } else { "" }),
             exchange: (new_seats.map(|(_, new)| RelatedOrder::new(event_id, *new)))
                 .or(new_date.map(|it| RelatedOrder::new(it.event.0, it.order))),
-            ..at_counter(reversal.at_ms, Kind::Reversal)
+            ..step_with_clerk(reversal.at_ms, Kind::Reversal)
         });
     }
     let payments = sale.till_entries(order).filter(|entry| entry.amount != 0);
@@ -196,7 +194,7 @@ fn stored_steps(sale: &Sale, event_id: u64, order: OrderId, number: u32) -> Opti
         amount: entry.amount,
         detail: String::from(if is_credit(entry) { "credit" } else { "" }),
         method: Some(entry.tender.method.into()),
-        ..at_counter(entry.at_ms, Kind::Payment)
+        ..step_with_clerk(entry.at_ms, Kind::Payment)
     }));
     for place in (0..=u16::MAX).take(sale.issued_ticket_count(order) as usize) {
         let record = sale.ticket_record(TicketNumber {
@@ -229,7 +227,8 @@ fn add_audit_steps(steps: &mut Vec<Step>, log: &AuditLog, order: OrderId, number
         };
         let target = path_param("orders").or(path_param("debts"));
         let target = target.and_then(|id| requests::id("order_id", id).ok().map(OrderId));
-        // A counter order's ID is the idempotency key of the request that placed it.
+        // A counter order's ID is the idempotency key of the request that placed it, so this record belongs to the
+        // sale, which is the first step. If its path names another order, the sale was an exchange for that order.
         if principal.call[..] == order.0.to_be_bytes() {
             steps[0].exchange = target
                 .filter(|old| *old != order)
@@ -256,10 +255,8 @@ fn add_audit_steps(steps: &mut Vec<Step>, log: &AuditLog, order: OrderId, number
             }
             // Any other command adds no step, but names the author of a reversal with the same timestamp.
             _ => {
-                for step in steps
-                    .iter_mut()
-                    .filter(|it| it.kind == Kind::Reversal && it.at_ms == record.at_ms)
-                {
+                let reversals = steps.iter_mut().filter(|it| it.kind == Kind::Reversal);
+                for step in reversals.filter(|it| it.at_ms == record.at_ms) {
                     step.by.clone_from(&principal.actor);
                 }
                 continue;

@@ -68,7 +68,8 @@ impl Admin {
             self.require_feature(Feature::Branding)?;
         }
         self.check_pictures(&put, &entry.organiser)?;
-        // Writing back a listing that was read must not turn an inferred zone into a chosen one.
+        // `read_listing` fills in the event's effective time zone. If the client just sends that back, it has not
+        // chosen one. Then keep the listing's stored zone, unless that is UTC or the event's details have their own.
         if put.zone.is_empty() || put.zone == self.zone(put.sale_id).name() {
             let listed = Some(self.listed_zone(put.sale_id));
             put.zone = listed
@@ -115,19 +116,16 @@ impl Admin {
     pub async fn read_plan(&self, event_id: u64) -> Answer<PlanFile> {
         let replica = self.replica(event_id)?;
         let stage = self.read(&replica, |sale, _| {
-            sale.venue()
-                .sections
-                .iter()
-                .find_map(|section| match *section {
-                    SectionPlan::Seated {
-                        focal_x, focal_y, ..
-                    } => Some(format!(
-                        "{},{}",
-                        f64::from(focal_x) / 10.0,
-                        f64::from(focal_y) / 10.0
-                    )),
-                    SectionPlan::General { .. } => None,
-                })
+            let mut sections = sale.venue().sections.iter();
+            sections.find_map(|section| match *section {
+                SectionPlan::Seated {
+                    focal_x, focal_y, ..
+                } => {
+                    let [x, y] = [focal_x, focal_y].map(|tenths| f64::from(tenths) / 10.0);
+                    Some(format!("{x},{y}"))
+                }
+                SectionPlan::General { .. } => None,
+            })
         });
         let (stage, map) = (stage.await?, self.read_layout(event_id).await?.map);
         let plan = blocking(move || serde_json::from_slice(&plan::write(&map))).await?;

@@ -28,6 +28,7 @@ impl Admin {
 
     pub async fn checklist(&self, event_id: u64) -> Answer<Checklist> {
         let read = self.query(event_id, |sale, _| {
+            // The outbox keeps one delivery position for each notification destination.
             let has_destination = !sale.after_sale_header().positions.is_empty();
             let policy = Arc::clone(sale.policy());
             (sale.price_list(), policy, has_destination)

@@ -204,14 +204,13 @@ impl Admin {
             }
         };
         let mut wanted = self::entry(sale_id, entry.group, event);
-        // The listing and files that follow a creation may have set the time zone since.
-        wanted.details.zone.clone_from(&entry.details.zone);
-        wanted
-            .details
-            .file_zone
-            .clone_from(&entry.details.file_zone);
-        wanted.details.offset.clone_from(&entry.details.offset);
-        wanted.details.open_ended = entry.details.open_ended;
+        // A retry must match the stored entry, except for these details, which may have been set since the first
+        // attempt.
+        let (details, stored) = (&mut wanted.details, &entry.details);
+        details.zone.clone_from(&stored.zone);
+        details.file_zone.clone_from(&stored.file_zone);
+        details.offset.clone_from(&stored.offset);
+        details.open_ended = stored.open_ended;
         if entry.to_reserve_change() != wanted.to_reserve_change() {
             let difference = "with a different name, venue, organiser, time or mode";
             return Err(key_reused(sale_id, difference).into());

@@ -15,7 +15,9 @@ use crate::Admin;
 use crate::events::moves::still_moving;
 
 impl Admin {
-    /// Stores an event's description. Unless `sets_zone`, the map keeps its time zone, which a listing may have changed.
+    /// Stores an event's description. Without `sets_zone`, it sends an empty time zone, which tells the cluster map to
+    /// keep its current one. That may be newer than the zone in `entry`, because a catalogue listing can also change
+    /// it.
     pub(crate) async fn store_description(
         &self,
         mut entry: SaleEntry,
@@ -44,9 +46,10 @@ impl Admin {
         let sale = SaleId(event_id);
         if let Some(handle) = self.router().assigned_replica(sale) {
             match sales.delete(&handle).await {
+                // The sale decides when it applies the entry. If it still exists afterwards, it has refused.
                 ProposalOutcome::Committed { .. } if sales.get(sale).is_none() => {}
                 ProposalOutcome::Committed { .. } => {
-                    return Err(self.in_use(event_id).await?.into());
+                    return Err(self.explain_refusal(event_id).await?.into());
                 }
                 ProposalOutcome::NotLeader { .. } => return Err(self.redirect_to_leader(group)),
                 ProposalOutcome::DiskFull => {
@@ -59,6 +62,7 @@ impl Admin {
                 }
             }
         }
+        // Any copy that remains in the group belongs to an unfinished move.
         if sales.has_copy(group, sale).await {
             return Err(still_moving(event_id).into());
         }
@@ -70,7 +74,7 @@ impl Admin {
     }
 
     /// Explains why an event cannot be deleted.
-    async fn in_use(&self, event_id: u64) -> Answer<Problem> {
+    async fn explain_refusal(&self, event_id: u64) -> Answer<Problem> {
         let responses::EventSummary {
             phase,
             holds,
@@ -93,6 +97,7 @@ impl Admin {
             })
             .await?
         {
+            // The summary's phase accounts for the sales window, but the stored phase does not.
             "cannot delete the event: only its sales window keeps it off sale. Close it first with `onsale ctl events \
              close`"
         } else if holds == 0 {

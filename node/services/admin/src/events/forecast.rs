@@ -44,8 +44,8 @@ impl Admin {
         categories: &[Category],
     ) -> Answer<responses::PriceProposal> {
         let state = self.forecast_state(event_id)?;
-        let proposed = PricingInputs::of(&state)
-            .and_then(|prospect| OneStepPricer.propose(&prospect, categories));
+        let proposed =
+            PricingInputs::of(&state).and_then(|inputs| OneStepPricer.propose(&inputs, categories));
         let (reason, suggestions) = match proposed {
             Ok(proposed) => proposed,
             Err(error @ NoProposal::Unusable(_)) => {
@@ -101,16 +101,8 @@ impl Admin {
             self.proposals.put(SaleId(event_id), pending.clone());
         })?;
         let key_id = caller.key_id;
-        let prices: Vec<(&str, i64, i64)> = pending
-            .suggestions
-            .iter()
-            .map(|item| {
-                (
-                    item.category.name.as_str(),
-                    item.category.price,
-                    item.proposed,
-                )
-            })
+        let prices: Vec<(&str, i64, i64)> = (pending.suggestions.iter())
+            .map(|it| (it.category.name.as_str(), it.category.price, it.proposed))
             .collect();
         tracing::info!(
             target: LOG_TARGET,
@@ -178,15 +170,15 @@ impl Admin {
         event_id: u64,
         caller: &Operator,
     ) -> Answer<responses::RecommendationList> {
-        // A sale without a replica here is in another node's index.
+        // Each node indexes only the sales of which it has a replica, so require one.
         self.replica(event_id)?;
         let index = self.index()?;
-        let key = random().map_err(internal)?;
+        let pseudonym_key = random().map_err(internal)?;
         let sale = SaleId(event_id);
         let scope = (caller.tenant(), self.visible_event_ids(caller));
         let found = self
             .recommendations
-            .within(scope, sale, usize::MAX, index, &key);
+            .within(scope, sale, usize::MAX, index, &pseudonym_key);
         let found = found
             .await
             .map_err(crate::box_office::search::query_problem)?;
@@ -245,12 +237,8 @@ fn forecast(event_id: u64, state: &State) -> responses::Forecast {
     };
     let sold_in = |horizon_index: usize| {
         let outlook = outlook.as_ref()?;
-        outlook
-            .sold_at
-            .get(horizon_index)
-            .copied()
-            .flatten()
-            .map(seats)
+        let sold = outlook.sold_at.get(horizon_index).copied().flatten();
+        sold.map(seats)
     };
     let note = match outlook {
         Some(_) => format!("made {age_s:.0} s ago"),

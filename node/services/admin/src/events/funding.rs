@@ -76,6 +76,7 @@ impl Admin {
         };
         let map = self.read_layout(event_id).await?.map;
         let starts = [self.event_entry(event_id)?.starts_at_ms, starts_at_ms];
+        // Evaluate the price list for the old and the new start, and check the difference like an edit of the list.
         let result = self.parse(event_id, move || {
             let mut parsed = price_list::read_stored(&prices.source)?;
             let is_corrected = prices.list.terms.is_corrected();
@@ -202,34 +203,32 @@ fn indirect_increase(old: RuleRef<'_>, new: RuleRef<'_>) -> Option<String> {
             "replace a list from before the upgrade, in which bundles do not repeat".into(),
         );
     }
-    for (at, kind) in new.types() {
-        let old_type = old
-            .types()
-            .find(|(_, other)| other.id.eq_ignore_ascii_case(&kind.id));
-        let conditions =
-            |kind: &TicketType| (kind.who.clone(), kind.most, kind.from_ms, kind.until_ms);
+    for (index, ticket_type) in new.types() {
+        let id = &ticket_type.id;
+        let old_type = old.types().find(|(_, it)| it.id.eq_ignore_ascii_case(id));
+        // These are the eligible buyers, the quantity limit and the sales period.
+        let conditions = |it: &TicketType| (it.who.clone(), it.most, it.from_ms, it.until_ms);
         if new.is_limited_to_types()
-            && old_type.is_some_and(|(_, other)| conditions(other) != conditions(kind))
+            && old_type.is_some_and(|(_, other)| conditions(other) != conditions(ticket_type))
         {
-            return Some(format!("change who can buy {:?} tickets", kind.id));
+            return Some(format!("change who can buy {id:?} tickets"));
         }
         // A new type may cost as much as the most expensive one that the rule already covers.
         let peers: Vec<_> = old_type.map_or_else(|| old.types().collect(), |same| vec![same]);
         let is_raised = |category| {
-            let agreed = peers
-                .iter()
-                .filter_map(|(peer, _)| old.list.list_price(category, *peer))
-                .max();
+            let old_price = |peer| old.list.list_price(category, peer);
+            let agreed = peers.iter().filter_map(|(peer, _)| old_price(*peer)).max();
             // A ticket that already gets the whole of a fixed amount cannot get more.
             let is_capped = matches!(new.rule.kind, Kind::Amount { off }
                 if agreed >= Some(new.rule.min_total.max(off + after.floor())));
-            !is_capped && new.list.list_price(category, at) > agreed
+            !is_capped && new.list.list_price(category, index) > agreed
         };
         if (0..new.list.prices.len() as u16).any(is_raised) {
-            return Some(format!("raise the price of {:?} tickets", kind.id));
+            return Some(format!("raise the price of {id:?} tickets"));
         }
     }
-    // Buyers can leave out a promo code, so the platform could never rely on a rule that needs one.
+    // Other rules that reduce the funded discount must stay as they are. Rules that need a promo code are exempt:
+    // buyers can leave the code out, so the platform could never rely on them.
     let mut relied_on =
         RuleRef::all(old.list).filter(|other| other.reduces(old) && !other.limits.who.needs_code());
     let changed = relied_on.find(|other| {
@@ -237,11 +236,9 @@ fn indirect_increase(old: RuleRef<'_>, new: RuleRef<'_>) -> Option<String> {
             !now.equals(*other) || !now.reduces(new) || now.alternatives() != other.alternatives()
         })
     });
-    changed.map(|other| {
-        format!(
-            "change, move or remove the rule {:?}, which reduces its cost",
-            other.limits.id
-        )
+    changed.map(|rule| {
+        let id = &rule.limits.id;
+        format!("change, move or remove the rule {id:?}, which reduces its cost")
     })
 }
 
@@ -274,17 +271,17 @@ impl<'a> RuleRef<'a> {
         !self.rule.types.is_empty() || matches!(self.rule.kind, Kind::Bundle { .. })
     }
 
-    fn covers(self, kind: u16) -> bool {
+    fn covers(self, type_index: u16) -> bool {
         match &self.rule.kind {
-            Kind::Bundle { of, .. } => of.iter().any(|(bundled, _)| *bundled == kind),
-            _ => self.rule.types.is_empty() || self.rule.types.contains(&kind),
+            Kind::Bundle { of, .. } => of.iter().any(|(bundled, _)| *bundled == type_index),
+            _ => self.rule.types.is_empty() || self.rule.types.contains(&type_index),
         }
     }
 
     fn types(self) -> impl Iterator<Item = (u16, &'a TicketType)> {
         (0..)
             .zip(&self.list.types)
-            .filter(move |(kind, _)| self.covers(*kind))
+            .filter(move |(type_index, _)| self.covers(*type_index))
     }
 
     fn added_tax_ppm(self) -> u32 {
@@ -302,18 +299,16 @@ impl<'a> RuleRef<'a> {
 
     /// Returns whether this rule discounts the tickets of `other` before `other` does, or instead of it.
     fn reduces(self, other: RuleRef<'_>) -> bool {
-        // Tickets are grouped for the lowest total, so every automatic rule affects the grouping.
+        // A corrected list groups tickets for the lowest total. So if `other` applies to groups, even a later rule can
+        // change which tickets it gets.
         let decides_groups = self.list.terms.is_corrected()
             && other.rule.is_repeatable()
             && (self.rule.is_repeatable() || self.rule.is_per_ticket())
             && !other.rule.is_per_ticket();
-        // It must be another rule, able to apply in this event, take precedence or compete, and share a ticket type.
-        self.at != other.at
-            && (!self.rule.misses_slot || self.rule.add_on_slots.is_some())
-            && (self.at < other.at
-                || decides_groups
-                || self.alternatives().contains(&&other.limits.id))
-            && self.types().any(|(kind, _)| other.covers(kind))
+        let can_apply = !self.rule.misses_slot || self.rule.add_on_slots.is_some();
+        let competes = decides_groups || self.alternatives().contains(&&other.limits.id);
+        let shares_type = self.types().any(|(index, _)| other.covers(index));
+        self.at != other.at && can_apply && (self.at < other.at || competes) && shares_type
     }
 
     /// Compares rules of two lists, which may number their ticket types and groups differently.
@@ -324,20 +319,18 @@ impl<'a> RuleRef<'a> {
     /// Returns the rule with the ticket type indexes of `like`, and without the values that depend on its list or
     /// event.
     fn renumbered(self, like: &List) -> Rule {
-        let renumber = |kind: &mut u16| {
-            let id = &self.list.types[usize::from(*kind)].id;
-            let at = like
-                .types
-                .iter()
-                .position(|other| other.id.eq_ignore_ascii_case(id));
-            *kind = at.map_or(u16::MAX, |at| at as u16);
+        let renumber = |index: &mut u16| {
+            let id = &self.list.types[usize::from(*index)].id;
+            let mut types = like.types.iter();
+            let at = types.position(|other| other.id.eq_ignore_ascii_case(id));
+            *index = at.map_or(u16::MAX, |at| at as u16);
         };
         let mut rule = self.rule.clone();
         rule.types.iter_mut().for_each(renumber);
         rule.types.sort_unstable();
         rule.types.dedup();
         if let Kind::Bundle { of, .. } = &mut rule.kind {
-            of.iter_mut().for_each(|(kind, _)| renumber(kind));
+            of.iter_mut().for_each(|(index, _)| renumber(index));
             of.sort_unstable();
         }
         rule.best_of = rule.best_of.map(|_| 0);

@@ -82,10 +82,8 @@ impl Admin {
     /// Looks up a hall. Another organiser's hall is reported as not found.
     fn hall(&self, id: &str, caller: &Operator) -> Result<Arc<PutHall>, Problem> {
         let map = self.map();
-        let hall = map
-            .halls
-            .get(id)
-            .filter(|hall| caller.can_access(&hall.organiser));
+        let hall = map.halls.get(id);
+        let hall = hall.filter(|hall| caller.can_access(&hall.organiser));
         hall.cloned()
             .ok_or_else(|| Problem::new(Reason::UnknownHall, units::message!("plan.unknown")))
     }

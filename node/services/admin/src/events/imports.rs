@@ -44,9 +44,8 @@ impl Admin {
     ) -> Answer<ImportReport> {
         self.require_feature(Feature::Imports)?;
         // Check this before parsing, because a client waits for a long import by repeating its request.
-        self.query(event_id, |sale, _| sale.check_no_import())
-            .await?
-            .map_err(Problem::rejected)?;
+        let no_import = self.query(event_id, |sale, _| sale.check_no_import());
+        no_import.await?.map_err(Problem::rejected)?;
         let (performances, zone) = (self.related_performances(event_id)?, self.zone(event_id));
         let (kind, now_ms) = (query.kind, self.now_ms());
         let read = move || File::read(&bytes, query, event_id, performances, &zone, now_ms);
@@ -54,6 +53,7 @@ impl Admin {
         if kind == ImportKind::PromoCodes {
             return self.import_code_file(caller, event_id, key, file).await;
         }
+        // Refuse vouchers that a related event already has.
         if kind == ImportKind::Vouchers {
             for other in self.related_performances(event_id)? {
                 if other.event_id != event_id

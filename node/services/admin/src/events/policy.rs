@@ -66,17 +66,17 @@ impl Admin {
         let event = self.event_entry(event_id)?;
         let list = prices.as_ref().map(|(_, prices)| &prices.list);
         let names = self.policy_names(&event, &venue.map, list, &before);
-        let read = move || prices::policy::read_with_warnings(&source, &names, timestamp::parse);
-        let read = self.parse(event_id, read).await?;
-        let (mut policy, warnings) =
-            read.map_err(|errors| Problem::bad_request(errors.to_string().replace('\n', "; ")))?;
+        let parse = move || prices::policy::read_with_warnings(&source, &names, timestamp::parse);
+        let parsed = self.parse(event_id, parse).await?;
+        let (mut policy, warnings) = parsed
+            .map_err(|errors| Problem::bad_request(errors.to_string().replace('\n', "; ")))?;
         if policy.slow_payment_ms > 0 || policy.bank_transfer.is_some() {
             self.require_feature(Feature::SlowPayments)?;
         }
         if policy.is_rotating_only || !policy.statement_descriptor.is_empty() {
             self.require_feature(Feature::ExtendedPolicies)?;
         }
-        // Only an event from log level 3 has a default email to turn off.
+        // `is_silent` turns off the default email, which only events created from log level 3 on have.
         let has_default = self
             .read(&replica, |sale, _| {
                 !sale.after_sale_header().default_email.is_empty()
@@ -135,7 +135,8 @@ impl Admin {
                 .collect(),
             starts_at_ms: u64::try_from(event.starts_at_ms).unwrap_or(0),
         };
-        // A funded rule may have left the price list, and an organiser cannot remove its ID here.
+        // Keep accepting the discount rules that the platform pays for, even if they have left the price list, because
+        // an organiser may not remove them from the policy.
         for id in &before.platform_pays {
             if !names.rules.iter().any(|rule| rule.eq_ignore_ascii_case(id)) {
                 names.rules.push(id.clone());

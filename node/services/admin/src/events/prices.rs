@@ -132,6 +132,7 @@ impl Admin {
             None => Problem::rejected(Rejection::NoPrices),
         })?;
         let map = self.read_layout(event_id).await?.map;
+        // A list is outdated if setting its file again would switch it to the corrected price calculation.
         let outdated = self.uses_corrected_pricing() && !stored.list.terms.is_corrected();
         let reads_codes = caller.reads_codes();
         let view = self.parse(event_id, move || {
@@ -142,7 +143,7 @@ impl Admin {
             };
             // A stored file should always parse. If it does not, the list is still shown.
             let parsed = price_list::read_stored(&stored.source);
-            // Setting the file again would change nothing if it needs the earlier calculation.
+            // That is not so for a file that only the earlier calculation supports.
             let outdated = outdated && parsed.iter().all(|it| it.list.terms.is_corrected());
             let unmatched = parsed.map(|parsed| parsed.for_event(&event).1);
             responses::Prices {

@@ -46,7 +46,8 @@ impl Admin {
     ) -> Answer<CodesAdded> {
         let target = code_target(&request.rule, &request.ticket_type)?;
         let locked = self.lock_target_codes(caller, event_id, target).await?;
-        // A waiting room publishes the seed for its event's ID. Inverting the ID gives a seed that stays secret.
+        // The codes must be unguessable, but a waiting room publishes the seed for its event's ID. So use the seed for
+        // the bitwise inverse of that ID, which stays secret.
         let secret = self.seed(!event_id, key).await?.0;
         let make = move || {
             let codes = generate(&secret, &request.prefix.unwrap_or_default(), request.count)?;
@@ -87,7 +88,8 @@ impl Admin {
             added,
             guard: _guard,
         } = locked;
-        // The closure drops `added`. While it lives, the sale would have to copy all codes to add one.
+        // `added` moves into the closure, so that it is dropped before the command runs. It shares the sale's codes,
+        // which the sale would otherwise have to copy to add one.
         let prepare = move || {
             let audience = target.audience_in(&prices.list).ok_or_else(|| {
                 conflict(format!(
@@ -157,10 +159,7 @@ impl Admin {
                 )));
             }
             let existing = added.0.get(&target).cloned().unwrap_or_default();
-            let found = keys
-                .iter()
-                .filter(|key| existing.contains_key(*key))
-                .count();
+            let found = keys.iter().filter(|it| existing.contains_key(*it)).count();
             let response = CodesRemoved {
                 removed: if request.all { existing.len() } else { found },
                 unknown: request
@@ -190,11 +189,10 @@ impl Admin {
             TargetKind::Rule => prices.list.limits.iter().map(|it| &*it.id).collect(),
             TargetKind::TicketType => prices.list.types.iter().map(|it| &*it.id).collect(),
         };
-        // A change of leader can let a list drop a rule while its codes are being added.
-        let orphans = added
-            .0
-            .keys()
-            .filter(|it| it.kind == kind && it.audience_in(&prices.list).is_none());
+        // Also accept targets that have codes but are no longer in the price list, so that those can be removed. This
+        // can happen if the leader changes while codes are being added.
+        let targets = added.0.keys().filter(|it| it.kind == kind);
+        let orphans = targets.filter(|it| it.audience_in(&prices.list).is_none());
         ids.extend(orphans.map(|it| &*it.id));
         let at = find(ids.iter().copied(), typed).ok_or_else(|| {
             Problem::bad_request(format!(

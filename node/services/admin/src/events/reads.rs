@@ -91,6 +91,7 @@ impl Admin {
         // `stays` holds each event's group assignment, including any move in progress.
         let moving = self.map().stays.get(&sale.sale_id).and_then(|it| it.moving);
         let (zone, details) = (self.zone_of(sale), &sale.details);
+        // An unset zone is reported as the default one only if the cluster's log level supports time zones.
         let has_zone = zone.is_some() || self.has_feature(Feature::Schedules);
         let zone = zone.unwrap_or_default();
         let local = |at_ms: i64| (at_ms != 0).then(|| zone.local(at_ms).to_string());
@@ -135,11 +136,9 @@ impl Admin {
         let remarks = handle.remarks().await;
         let remarks = remarks.map_err(|failure| self.read_failed(failure))?;
         let counts = summary.counts;
+        let by_state = [counts.free, counts.held, counts.sold, counts.blocked];
         let seats = responses::SeatCounts {
-            total: [counts.free, counts.held, counts.sold, counts.blocked]
-                .into_iter()
-                .map(u64::from)
-                .sum(),
+            total: by_state.into_iter().map(u64::from).sum(),
             free: counts.free.into(),
             held: counts.held.into(),
             sold: counts.sold.into(),
@@ -194,9 +193,13 @@ impl Admin {
         Ok(Layout { etag, map })
     }
 
-    pub async fn read_seats(&self, event_id: u64, linear: bool) -> Answer<responses::Seats> {
+    pub async fn read_seats(
+        &self,
+        event_id: u64,
+        is_linearizable: bool,
+    ) -> Answer<responses::Seats> {
         let handle = self.replica(event_id)?;
-        let seats = handle.seats(linear).await;
+        let seats = handle.seats(is_linearizable).await;
         let seats = seats.map_err(|failure| self.read_failed(failure))?;
         Ok(seats_view(event_id, &seats))
     }
@@ -237,7 +240,7 @@ impl Admin {
 
     pub async fn dump_replica(&self, event_id: u64) -> Answer<Dump> {
         let Some(handle) = self.router().sales.get(SaleId(event_id)) else {
-            self.event_entry(event_id)?;
+            self.event_entry(event_id)?; // An unknown event gets its own error.
             let reason = "this node has no replica of the event's group. Use another node";
             return Err(Problem::new(Reason::NoReplicaHere, reason).into());
         };

@@ -130,7 +130,9 @@ impl Admin {
         }
         sleep(Duration::from_millis(random(3, 2_000))).await;
         // Two in five visitors only browse.
-        (random(4, 5) >= 2 && self.is_same_run(target).await).then_some(())?;
+        if random(4, 5) < 2 || !self.is_same_run(target).await {
+            return None;
+        }
         let line = match target.areas.as_slice() {
             [] => HoldLine::BestAvailable {
                 quantity,
@@ -155,6 +157,7 @@ impl Admin {
             token: None,
             wishes: None,
         });
+        // Encode the hold here, so that it can be marked as having a verified pass.
         let mut record = Vec::new();
         let request = Request {
             partner: OPERATOR,
@@ -197,10 +200,8 @@ impl Admin {
         loop {
             sleep(POLL_INTERVAL).await;
             let replica = self.replica(event_id).ok()?;
-            let places = replica
-                .queue_positions(vec![(visitor, OPERATOR)])
-                .await
-                .ok()??;
+            let read = replica.queue_positions(vec![(visitor, OPERATOR)]);
+            let places = read.await.ok()??;
             match places.statuses.first()?.as_ref()?.turn {
                 QueueState::Admitted { .. } => return Some(()),
                 QueueState::Lobby | QueueState::Waiting { .. }

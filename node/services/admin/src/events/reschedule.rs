@@ -46,10 +46,7 @@ impl OldState {
             status: sale.after_sale_header().fate,
             has_buyers: sale.orders_placed() > 0 || sale.counts().holds > 0,
             is_over: sale.event_ends_ms().is_some_and(|at_ms| at_ms <= now_ms),
-            moves: sale
-                .after_sale_header()
-                .schedule
-                .map_or(0, |schedule| schedule.moves),
+            moves: sale.after_sale_header().schedule.map_or(0, |it| it.moves),
         }
     }
 
@@ -105,29 +102,29 @@ impl Admin {
             });
         }
         let zone = self.zone_of(&new).unwrap_or_default();
-        let before = self.query(event_id, OldState::read).await?;
-        let deadline_ms = self.refund_deadline(&change, &new, &before, &zone)?;
-        let policy = self.policy_for(&new, &before.policy).await?;
+        let sale = self.query(event_id, OldState::read).await?;
+        let deadline_ms = self.refund_deadline(&change, &new, &sale, &zone)?;
+        let policy = self.policy_for(&new, &sale.policy).await?;
         // Validate a new start. More than a day in the past is probably a mistyped year.
         if new.starts_at_ms != old.starts_at_ms {
             let now_ms = self.confirmed_ms() as i64;
             let is_past = new.starts_at_ms != 0 && new.starts_at_ms < now_ms - 86_400_000;
-            if is_past && old.starts_at_ms > now_ms && before.has_buyers && !change.is_correction {
+            if is_past && old.starts_at_ms > now_ms && sale.has_buyers && !change.is_correction {
                 return Err(Problem::bad_request(format!("starts_at: {} is in the past, and the event has buyers. Check the year. If the event took place \
                      then, use `onsale ctl events change --correction`", zone.format_time(new.starts_at_ms))).into());
             }
             self.check_funded_start(caller, event_id, new.starts_at_ms)
                 .await?;
-            if before.has_buyers || deadline_ms.is_some() {
-                check_entry((&before.policy, &old), (&policy, &new))?;
+            if sale.has_buyers || deadline_ms.is_some() {
+                check_entry((&sale.policy, &old), (&policy, &new))?;
             }
         }
         // Decide whether to notify buyers. Correcting a mistake, or editing a finished event, is no change of venue.
         let is_same_place =
-            change.is_correction || before.is_over && new.starts_at_ms == old.starts_at_ms;
+            change.is_correction || sale.is_over && new.starts_at_ms == old.starts_at_ms;
         let announcement = rescheduling(&old, &new, is_same_place).or_else(|| {
             // A new refund deadline announces the last change again.
-            let is_new = !before.offers_refunds_until(deadline_ms?);
+            let is_new = !sale.offers_refunds_until(deadline_ms?);
             is_new.then(|| old.details.last_move.clone().unwrap_or_default())
         });
         // By default, buyers can ask for a refund until the new start.
@@ -138,8 +135,9 @@ impl Admin {
             now_ms + REFUND_PERIOD_MS
         });
         let notifies =
-            announcement.is_some() && before.has_buyers && before.status != EventStatus::Cancelled;
-        // Warn of side effects on the address, the displayed start and the entry rules (`ways`).
+            announcement.is_some() && sale.has_buyers && sale.status != EventStatus::Cancelled;
+        // Warn of side effects on the address, the displayed start and the entry rules.
+        let entry_rules = &policy.entry.ways;
         let mut warnings = Vec::new();
         let has_new_venue = !change.is_correction
             && !old.venue.is_empty()
@@ -159,12 +157,10 @@ impl Admin {
                     "the event has not moved, but its start now reads {new_text} instead of {old_text}"
                 ));
             }
-        } else if policy.entry == before.policy.entry
-            && policy
-                .entry
-                .ways
+        } else if policy.entry == sale.policy.entry
+            && entry_rules
                 .iter()
-                .any(|rule| rule.from_ms > 0 || rule.until_ms > 0)
+                .any(|it| it.from_ms > 0 || it.until_ms > 0)
         {
             warnings.push(
                 "the entry rules and time slots have not moved: check that they suit the new date"
@@ -179,7 +175,7 @@ impl Admin {
         } else if let Some(announcement) = announcement {
             let last = old.details.last_move.as_ref().map_or(0, |last| last.number);
             new.details.last_move = Some(Rescheduling {
-                number: last.max(before.moves) + 1,
+                number: last.max(sale.moves) + 1,
                 refund_until_ms: until_ms,
                 ..announcement
             });
@@ -190,7 +186,8 @@ impl Admin {
             .await?;
         self.sync_files(event_id).await?;
         self.sync_schedule(event_id).await?;
-        // This has no effect if the schedule has already made the same offer.
+        // Offer refunds if the caller set a deadline, or if there is no schedule to announce the change. This has no
+        // effect if the schedule has already made the same offer. `step` derives the command's idempotency key.
         if deadline_ms.is_some() || notifies && !has_schedules {
             let postpone = Service::PostponeEvent {
                 starts_at_ms,
@@ -204,7 +201,7 @@ impl Admin {
             warnings,
             entry: self.view(&self.event_entry(event_id)?),
             refund_until: notifies.then(|| zone.local(until_ms as i64).to_string()),
-            entry_rules_moved: policy.entry != before.policy.entry,
+            entry_rules_moved: policy.entry != sale.policy.entry,
         })
     }
 
@@ -252,11 +249,10 @@ impl Admin {
         let Some((field, text)) = &change.refund_until else {
             return Ok(None);
         };
-        let (until_ms, now_ms) = (
-            performance::parse_timestamp(zone, field, text)?,
-            self.now_ms() as i64,
-        );
-        // An event that is under way can still change its venue.
+        let until_ms = performance::parse_timestamp(zone, field, text)?;
+        let now_ms = self.now_ms() as i64;
+        // The start limits the deadline only if it is in the future or is being set, so that an event that is under way
+        // can still offer refunds for a change of venue.
         let has_limit =
             new.starts_at_ms > now_ms || new.starts_at_ms != 0 && change.starts_at.is_some();
         if until_ms < now_ms || has_limit && until_ms > new.starts_at_ms {
@@ -271,6 +267,7 @@ impl Admin {
 
     async fn change_warnings(&self, event_id: u64, notifies: bool) -> Answer<Vec<String>> {
         let mut warnings = self.file_warnings(event_id).await?;
+        // The sale keeps one outbox position for each destination of its messages.
         let destinations = self
             .query(event_id, |sale, _| sale.after_sale_header().positions.len())
             .await?;
@@ -286,7 +283,7 @@ impl Admin {
     }
 }
 
-/// Returns the change to announce to buyers. Setting a venue or address for the first time, or respelling it, is none.
+/// Returns the change to announce to buyers, if any. A first or merely respelled venue or address does not count.
 fn rescheduling(old: &SaleEntry, new: &SaleEntry, is_same_place: bool) -> Option<Rescheduling> {
     let has_new_date = old.starts_at_ms != new.starts_at_ms;
     let places = [

@@ -74,16 +74,15 @@ impl Admin {
     /// the work as done.
     pub(crate) async fn sync_files(&self, event_id: u64) -> Answer<()> {
         let entry = self.event_entry(event_id)?;
-        // Each attempt compares states afresh, so it needs its own idempotency key.
+        // Each attempt compares states afresh, so it needs its own idempotency key. As in a UUIDv7, the top 48 bits are
+        // the time.
         let hash = xxh3_64(&entry.to_describe_change().encode_to_vec());
         let key = IdempotencyKey(u128::from(self.confirmed_ms()) << 80 | u128::from(hash));
         self.refresh_slots(event_id, key).await?;
-        let stored = self
-            .query(event_id, |sale, _| {
-                sale.after_sale_header().policies.last().cloned()
-            })
-            .await?;
-        if let Some((_, stored)) = stored {
+        let latest = self.query(event_id, |sale, _| {
+            sale.after_sale_header().policies.last().cloned()
+        });
+        if let Some((_, stored)) = latest.await? {
             let policy = self.policy_for(&entry, &stored).await?;
             if policy != stored {
                 self.run_service(event_id, step(key, 2), Service::SetPolicy { policy })
@@ -93,7 +92,7 @@ impl Admin {
         Ok(())
     }
 
-    /// Returns a policy as it applies at the entry's start.
+    /// Returns the policy with its times shifted to match the event's start time in the map, if it has one.
     pub(crate) async fn policy_for(
         &self,
         entry: &SaleEntry,
@@ -116,6 +115,7 @@ impl Admin {
     /// disagrees with the event. The caller holds the event's lock.
     pub(crate) async fn sync_zone(&self, event_id: u64) -> Answer<Vec<String>> {
         let replica = self.replica(event_id)?;
+        // An archived sale yields no files, so that it is not loaded just for this.
         let files = replica.read_or_cached(
             |sale, _| Some((Arc::clone(sale.policy()), sale.price_list())),
             |_: &ArchiveSummary| Some(None),
@@ -126,6 +126,7 @@ impl Admin {
         };
         let list = list.map(|(_, list)| ("price list", list.source.clone()));
         let files = [("policy", policy.source.clone())].into_iter().chain(list);
+        // Parse only the files that might name a time zone.
         let files: Vec<_> = files
             .filter(|(_, source)| source.to_ascii_lowercase().contains("zone"))
             .collect();
@@ -139,29 +140,27 @@ impl Admin {
             zones.collect::<Vec<_>>()
         });
         let (zones, mut entry) = (zones.await?, self.event_entry(event_id)?);
-        // Price lists are shared between venues, so one must not change the start that the organiser wrote.
+        // The policy's zone is always adopted. Price lists are shared between venues, so a list's zone is adopted only
+        // if it gives the same local start time as the UTC offset that the organiser wrote.
         let start_in = |zone: &Zone| zone.local(entry.starts_at_ms);
         let offset = Zone::find(&entry.details.offset).filter(|_| !entry.details.offset.is_empty());
-        let usable = zones.iter().find(|(file, zone)| {
-            *file == "policy"
-                || offset
-                    .as_ref()
-                    .is_none_or(|it| start_in(it) == start_in(zone))
-        });
+        let keeps_start = |zone: &Zone| offset.iter().all(|it| start_in(it) == start_in(zone));
+        let mut candidates = zones.iter();
+        let usable = candidates.find(|(file, zone)| *file == "policy" || keeps_start(zone));
         if let Some((_, zone)) = usable.filter(|(_, zone)| zone.name() != entry.details.file_zone) {
             entry.details.file_zone = zone.name().to_owned();
             self.store_description(entry.clone(), false).await?;
         }
-        let own = self.zone(event_id);
+        let event_zone = self.zone(event_id);
         let at_ms = entry.starts_at_ms.max(self.now_ms() as i64);
         let others = zones
             .iter()
-            .filter(|(_, zone)| zone.local(at_ms) != own.local(at_ms));
+            .filter(|(_, zone)| zone.local(at_ms) != event_zone.local(at_ms));
         Ok(Vec::from_iter(others.map(|(file, zone)| {
             format!(
                 "the {file} uses the time zone {}, but buyers see the event's times in {}. Change one of them",
                 zone.name(),
-                own.name()
+                event_zone.name()
             )
         })))
     }
@@ -170,7 +169,8 @@ impl Admin {
     pub async fn run_schedule_sync(self: Arc<Self>) {
         let cluster = &self.parts.cluster;
         let mut version = cluster.map_version();
-        // The schedules that sales have, by ID, and the map version and groups for which that list is complete.
+        // `synced` has the schedule last given to each sale, sorted by ID. `complete_for` is the map version and the
+        // led groups of the last round in which every sale was synced. No work is needed until those change.
         let (mut synced, mut complete_for) = (Vec::<(u64, Schedule)>::new(), None);
         loop {
             sleep((PAUSE_PER_EVENT * synced.len() as u32).clamp(PAUSE_MIN, PAUSE_MAX)).await;

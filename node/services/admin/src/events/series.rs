@@ -106,7 +106,7 @@ impl Admin {
             notes.push("the performance is cancelled".into());
             return Ok((PerformanceOutcome::Skipped, notes));
         }
-        // A new performance takes the original's policy, whatever it says.
+        // Skip the date check for a performance that is still being created, which must copy the original's policy.
         if let Some(policy) = change.policy.clone()
             && self.require_set_up(event_id).is_ok()
         {
@@ -115,9 +115,8 @@ impl Admin {
         let (prices, policy) = self.shifted_files(event_id, written_for, change).await?;
         // An identical file is still set again if the stored list uses the price calculation of an earlier release.
         let has_prices = |text: &String| {
-            old_prices
-                .as_ref()
-                .is_some_and(|(_, old)| old.source == *text && old.list.terms.is_corrected())
+            let old = old_prices.as_ref();
+            old.is_some_and(|(_, old)| old.source == *text && old.list.terms.is_corrected())
         };
         if let Some(text) = prices.filter(|text| !has_prices(text)) {
             let applied = self.set_prices(caller, event_id, step(key, 0x10), text.as_bytes());
@@ -131,9 +130,8 @@ impl Admin {
             if let Err(Refusal::Problem(problem)) = &mut applied
                 && change.prices.is_some()
             {
-                problem
-                    .detail
-                    .insert_str(0, "the price list is set, but the policy is not: ");
+                let prefix = "the price list is set, but the policy is not: ";
+                problem.detail.insert_str(0, prefix);
             }
             notes = applied?.warnings;
             is_changed = true;
@@ -210,11 +208,10 @@ impl Admin {
         let shift = move || {
             let zone = &to.zone;
             let shifted = |at_ms| zone.local(zone.shift(at_ms, from_ms, to_ms)).to_string();
+            // With fixed sale dates, only the entry times move. Otherwise every date in both files does.
             if is_fixed {
-                return (
-                    list,
-                    policy.map(|text| prices::policy::shift(&text, timestamp::parse, shifted)),
-                );
+                let policy = policy.map(|it| prices::policy::shift(&it, timestamp::parse, shifted));
+                return (list, policy);
             }
             let all = |text: String| prices::dates::shift(&text, timestamp::parse, shifted);
             (list.map(all), policy.map(all))
@@ -225,7 +222,8 @@ impl Admin {
     /// Returns whether the listing changed.
     async fn publish(&self, sale_id: u64, published: bool) -> Answer<bool> {
         let listing = self.performance(sale_id)?.listing.unwrap_or_default();
-        if listing.is_draft != published {
+        let is_published = !listing.is_draft;
+        if is_published == published {
             return Ok(false);
         }
         let put = PutListing {

@@ -27,6 +27,7 @@ impl Admin {
         mut change: ChangeTerms,
     ) -> Answer<TermsPreview> {
         let (saved, now_ms) = (self.saved_terms(event_id).await?, self.now_ms());
+        // A preview shows the caller's edits, even if they conflict with what was saved in the meantime.
         change.on_conflict = Some(OnConflict::Replace);
         let prepare = move || {
             let draft = saved.draft(&change)?;
@@ -77,7 +78,8 @@ impl Admin {
             self.require_created(event_id).await?;
         }
         let previous = self.file_warnings(event_id).await.unwrap_or_default();
-        // Each step warns about all files, so the last one's warnings count.
+        // Each write reports the warnings of both the prices and the policy, so keep only the last write's. `step`
+        // derives a separate idempotency key for each write.
         let mut warnings = None;
         if draft.sets_prices {
             let applied = self.put_prices(caller, event_id, step(key, 0x10), draft.prices.text);
@@ -107,18 +109,12 @@ impl Admin {
         let read = self.read(&replica, |sale, _| {
             let targets = Vec::from_iter(sale.added_codes().0.keys().cloned());
             let policy = Arc::clone(sale.policy());
-            (
-                sale.price_list(),
-                policy,
-                targets,
-                sale.after_sale_header().fate,
-            )
+            let status = sale.after_sale_header().fate;
+            (sale.price_list(), policy, targets, status)
         });
         let (prices, policy, code_targets, status) = read.await?;
-        let (map, event) = (
-            self.seat_names(&replica).await?,
-            self.event_entry(event_id)?,
-        );
+        let map = self.seat_names(&replica).await?;
+        let event = self.event_entry(event_id)?;
         Ok(Saved {
             prices: prices.map(|(_, it)| it.source.clone()).unwrap_or_default(),
             known: self.policy_names(&event, &map, None, &policy),

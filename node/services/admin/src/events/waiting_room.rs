@@ -97,6 +97,7 @@ impl Admin {
         options: QueueOptions,
     ) -> Answer<responses::Applied> {
         self.event_entry(event_id)?;
+        // Only high-demand mode needs a secret, from which it derives aliases. Zeros stand for none.
         let secret = match options.high_demand {
             Some(true) => {
                 self.room_secret("onsale aliases of an event", event_id, key)
@@ -125,7 +126,7 @@ impl Admin {
 
     /// Refuses to open a sale before its waiting room opens, because nobody could buy yet.
     pub(crate) async fn check_room_is_open(&self, event_id: u64) -> Answer<()> {
-        // If the room cannot be read here, the sale decides.
+        // If the room cannot be read on this node, leave the decision to the sale when it applies the command.
         if let Ok(handle) = self.replica(event_id)
             && let Ok(Some(report)) = handle.room().await
             && let Some(problem) = room_not_open(&report.room, &self.zone(event_id))

@@ -43,31 +43,32 @@ impl Admin {
             return Ok(Vec::from_iter(late));
         }
         let map = self.read_layout(event_id).await?.map;
-        let warning = |(kind, sections): (String, Vec<u16>)| {
+        // Each gap is a ticket type, and the sections in which no entry rule admits it.
+        let warning = |(ticket_type, sections): (String, Vec<u16>)| {
             let affected = sections
                 .iter()
                 .filter_map(|at| map.sections.get(usize::from(*at)));
-            let mut places =
+            let mut section_names =
                 Vec::from_iter(affected.take(NAMED_MAX).map(|it| format!("{:?}", it.name)))
                     .join(", ");
             if sections.len() == map.sections.len() {
-                places = "any section".into();
+                section_names = "any section".into();
             } else if sections.len() > NAMED_MAX {
-                places += &format!(" and {} more", sections.len() - NAMED_MAX);
+                section_names += &format!(" and {} more", sections.len() - NAMED_MAX);
             }
-            let tickets = if kind.is_empty() {
+            let tickets = if ticket_type.is_empty() {
                 "tickets".into()
             } else {
-                units::message!("terms.gap.type", kind)
+                units::message!("terms.gap.type", ticket_type)
             };
-            units::message!("terms.gap", tickets, places)
+            units::message!("terms.gap", tickets, section_names)
         };
         Ok(gaps.into_iter().map(warning).chain(late).collect())
     }
 
     /// Lints the price list and the policy. This also stores their time zone, so the caller holds the event's lock.
     pub(crate) async fn file_warnings(&self, event_id: u64) -> Answer<Vec<String>> {
-        let other_zones = self.sync_zone(event_id).await.unwrap_or_default();
+        let zone_warnings = self.sync_zone(event_id).await.unwrap_or_default();
         let now_ms = self.now_ms();
         let (prices, policy, times) = self
             .read(&self.replica(event_id)?, move |sale, _| {
@@ -87,7 +88,7 @@ impl Admin {
             None => Vec::new(),
         };
         all.extend(self.entry_warnings(event_id).await.unwrap_or_default());
-        all.extend(other_zones);
+        all.extend(zone_warnings);
         let check = move || {
             let list = prices.iter().map(|(_, list)| ("price list", &list.source));
             for (file, source) in list.chain([("policy", &policy.source)]) {
@@ -107,10 +108,11 @@ impl Admin {
         until_ms: u64,
     ) -> Vec<String> {
         let mut warnings = Vec::new();
+        // 0 means that the key never expires.
         if (1..=self.now_ms()).contains(&until_ms) {
             warnings.push("`until` has passed, so the key cannot be used".into());
         }
-        // The name separates tenants, so a similar one must not grant access.
+        // Organisers' names must match exactly, because they separate tenants. A near match is probably a mistake.
         let map = self.map();
         let others = map.sales.values().map(|sale| &sale.organiser);
         let others = others.filter(|other| {

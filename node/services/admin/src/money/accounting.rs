@@ -25,6 +25,7 @@ impl Admin {
         query: &AccountingQuery,
     ) -> Answer<(Accounting, Vec<EventFacts>, LocalPeriod)> {
         let (mut entries, mut period) = (self.events_visible_to(caller), query.period());
+        // Reject an invalid period even if no event is selected.
         period.at(&Zone::default())?;
         let selected = query.events()?;
         let visible: BTreeSet<u64> = entries.iter().map(|entry| entry.sale_id).collect();
@@ -52,14 +53,15 @@ impl Admin {
         }
 
         // On a performance basis, the period selects events by their start, and all of their revenue counts.
-        let starts = (query.basis == Some(AccountingBasis::Performance))
+        let start_period = (query.basis == Some(AccountingBasis::Performance))
             .then(|| std::mem::take(&mut period));
-        let (starts, mut events) = (starts.unwrap_or_default(), Vec::new());
-        entries.retain(|entry| entry.starts_at_ms != 0 || starts.until.is_none());
+        let (start_period, mut events) = (start_period.unwrap_or_default(), Vec::new());
+        // An event without a start time (0) cannot be placed before the end of a period.
+        entries.retain(|entry| entry.starts_at_ms != 0 || start_period.until.is_none());
         for entry in entries {
             let zone = self.zone(entry.sale_id);
             let start_ms = entry.starts_at_ms.max(0) as u64;
-            if starts.at(&zone)?.contains(&start_ms) {
+            if start_period.at(&zone)?.contains(&start_ms) {
                 events.push(EventFacts {
                     event_id: entry.sale_id,
                     name: entry.name,
@@ -85,20 +87,21 @@ impl Admin {
         let period_ms = period.at(&zone)?;
         let mut walk = RevenueWalk::new(zone, period_ms.clone());
         loop {
-            // For an archived event, `if_archived` runs first. It either skips the event or lifts the page size.
-            let size = Arc::new(AtomicU32::new(PAGE_SIZE));
-            let (archived_size, period_ms) = (Arc::clone(&size), period_ms.clone());
-            let if_archived = move |note: &ArchiveSummary| {
+            // For an archived event, `if_archived` runs before `step`. It returns `Some(None)` to skip an event that
+            // had no revenue in the period. Otherwise `step` reads the whole event as one page.
+            let page_size = Arc::new(AtomicU32::new(PAGE_SIZE));
+            let (archived_size, period_ms) = (Arc::clone(&page_size), period_ms.clone());
+            let if_archived = move |summary: &ArchiveSummary| {
                 archived_size.store(u32::MAX, Ordering::Relaxed);
-                (!overlaps(&period_ms, &note.revenue_period_ms)).then_some(None)
+                (!overlaps(&period_ms, &summary.revenue_period_ms)).then_some(None)
             };
             let step = move |sale: &Sale, _: u64| {
-                Some((walk.step(sale, size.load(Ordering::Relaxed)), walk))
+                Some((walk.step(sale, page_size.load(Ordering::Relaxed)), walk))
             };
             let read = replica.read_or_cached(step, if_archived).await;
             match read.map_err(|failure| self.read_failed(failure))? {
-                Some((false, unfinished)) => walk = unfinished,
-                Some((true, complete)) => return Ok(complete.finish()),
+                Some((is_complete, finished)) if is_complete => return Ok(finished.finish()),
+                Some((_, unfinished)) => walk = unfinished,
                 None => return Ok(DailyRevenue::default()),
             }
         }

@@ -108,24 +108,20 @@ pub async fn import(
         findings.map_err(|it| Problem::bad_request(units::message!("payments.statement", it)))?;
 
     // Group the new bookings by order. Orders are recorded concurrently, and each order's bookings one at a time.
-    let (mut lines, mut new) = (Vec::new(), BTreeMap::<usize, Vec<_>>::new());
+    let (mut lines, mut new_bookings) = (Vec::new(), BTreeMap::<usize, Vec<_>>::new());
     for finding in findings {
         let order = finding.order.map(|at| (orders[at], &expected[at]));
         let line = line(&finding, order);
         match (finding.order, finding.verdict) {
             (Some(at), Verdict::New(name)) if !query.dry_run => {
-                new.entry(at).or_default().push((name, line))
+                new_bookings.entry(at).or_default().push((name, line))
             }
             _ => lines.push(line),
         }
     }
-    let work = Vec::from_iter(new.into_iter().map(|(at, lines)| {
-        record_lines(
-            admin,
-            (event_id, orders[at]),
-            expected[at].is_awaited,
-            lines,
-        )
+    let work = Vec::from_iter(new_bookings.into_iter().map(|(at, lines)| {
+        let order = (event_id, orders[at]);
+        record_lines(admin, order, expected[at].is_awaited, lines)
     }));
     let recorded = stream::iter(work).buffered(ORDERS_AT_ONCE).try_concat();
     lines.extend(recorded.await?);

@@ -71,17 +71,17 @@ pub async fn list(
 ) -> Answer<BankTransfers> {
     let input = request.search.unwrap_or_default();
     let search = fold(&input).to_uppercase();
-    let master = if reads_personal && !search.is_empty() {
-        admin
-            .event_master_key(&admin.fresh_replica(event_id).await?)
-            .await?
+    let master_key = if reads_personal && !search.is_empty() {
+        let replica = admin.fresh_replica(event_id).await?;
+        admin.event_master_key(&replica).await?
     } else {
         None
     };
-    let person = master.map(|master| PersonSearch::new(master, event_id, input.trim()));
+    let person = master_key.map(|master_key| PersonSearch::new(master_key, event_id, input.trim()));
     let order = u128::from_str_radix(&search, 16).ok().map(OrderId);
     let list = admin.query(event_id, move |sale, _| {
         let matches = |payment: &&Payment| match search.as_str() {
+            // Without a search term, list the transfers that are still awaited.
             "" => payment.is_processing(),
             part => {
                 order == Some(payment.order)
@@ -110,8 +110,8 @@ pub async fn record_by_hand(
     receipt: BankReceipt,
 ) -> Answer<BankTransfer> {
     let payment = read(admin, event_id, order).await?;
-    let rest = payment.money.amount.saturating_sub(payment.received());
-    let amount = receipt.amount.unwrap_or(rest);
+    let unpaid = payment.money.amount.saturating_sub(payment.received());
+    let amount = receipt.amount.unwrap_or(unpaid);
     let now = Timestamp::from_millisecond(admin.now_ms() as i64).unwrap_or_default();
     let today = TimeZone::UTC.to_datetime(now).date();
     let day = match &receipt.booked_on {
@@ -125,7 +125,8 @@ pub async fn record_by_hand(
         let reason = format!("booked_on: {day} is in the future. Use the date on the statement");
         return Err(Problem::bad_request(reason).into());
     }
-    // Two people who mark the same order as paid record one booking.
+    // A booking's name deduplicates it, so that two people who enter the same receipt record it once. An amount without
+    // a date could be a second instalment, so only the request's idempotency key identifies it.
     let name = match (receipt.amount, &receipt.booked_on) {
         (None, _) => manual_booking_name(day, "rest"),
         (Some(amount), Some(_)) => manual_booking_name(day, &amount.to_string()),
@@ -167,6 +168,7 @@ pub(crate) async fn record(
         money,
         is_open: true,
     };
+    // The name already makes the command idempotent, so it needs no key.
     admin.command(event_id, IdempotencyKey(0), command).await?;
     read(admin, event_id, order).await
 }
@@ -183,10 +185,11 @@ pub(crate) fn reference(payment: &Payment) -> &str {
 
 /// Returns the name and amount of each booking, including those in other currencies.
 pub(crate) fn bookings(payment: &Payment) -> Vec<(String, i64)> {
-    let own = payment.transfer().into_iter().flat_map(|it| &it.bookings);
+    let same_currency = payment.transfer().into_iter().flat_map(|it| &it.bookings);
     let charges = payment.charges.iter();
     let foreign = charges.filter(|it| it.money.currency != payment.money.currency);
-    own.map(|(name, amount)| (name, *amount))
+    same_currency
+        .map(|(name, amount)| (name, *amount))
         .chain(foreign.map(|it| (&it.reference, it.money.amount)))
         .map(|(name, amount)| (String::from_utf8_lossy(name.as_bytes()).into(), amount))
         .collect()
@@ -194,7 +197,7 @@ pub(crate) fn bookings(payment: &Payment) -> Vec<(String, i64)> {
 
 fn view(payment: &Payment) -> BankTransfer {
     let charges = payment.charges.iter();
-    let own = charges.filter(|it| it.money.currency == payment.money.currency);
+    let same_currency = charges.filter(|it| it.money.currency == payment.money.currency);
     BankTransfer {
         order_id: id_text(payment.order.0),
         hold_id: id_text(payment.hold.0),
@@ -206,7 +209,7 @@ fn view(payment: &Payment) -> BankTransfer {
         },
         amount: payment.money.amount,
         received: payment.received(),
-        refund_due: own.map(|it| it.owed()).sum(),
+        refund_due: same_currency.map(|it| it.owed()).sum(),
         currency: payment.money.currency().into(),
         deadline: time_text(payment.slow_deadline_ms()),
     }

@@ -58,6 +58,7 @@ impl Admin {
         if is_late || matches!(self.payment_state(link.terms.id).await, LocalState::Ended) {
             return Ok(NextAction::Ended);
         }
+        // The link already carries the provider's QR code, so no call is needed.
         if !link.code.is_empty() {
             return Ok(NextAction::Code(link.code.clone()));
         }
@@ -67,6 +68,7 @@ impl Admin {
             .await;
         let failure = match result {
             Ok(target) => {
+                // `phone` is set for a mobile browser, which should get the mobile payment page (WeChat Pay's "H5").
                 if matches!(target, NextAction::Code(_))
                     && link.purchase.phone.is_some()
                     && checkout.real.has_mobile_page()

@@ -71,7 +71,7 @@ impl Admin {
         let (partners, period_ms) = (partners.collect(), from_ms.unwrap_or(0)..end_ms);
         let mut settlement =
             blocking(move || ledger::full_settlement(&ledger, period_ms, &partners)).await?;
-        // Debts have no history, and a closed period must not change.
+        // Only the current debts are known, so they are left out of a period with an end, whose report must not change.
         let debts = match until_ms {
             Some(_) => json!([]),
             None => {
@@ -163,6 +163,7 @@ impl Admin {
             _ => None,
         };
         let mut answer = self.run_service(event_id, key, service).await;
+        // `in_the_way` holds the rejection's details, in which `most` is the highest amount allowed.
         if let Err(Refusal::Problem(problem)) = &mut answer
             && problem.reason == "AMOUNT_NOT_ALLOWED"
             && let Some(max) = problem.in_the_way.get("most")
@@ -170,8 +171,7 @@ impl Admin {
         {
             let currency = self.event_currency(event_id).await?;
             let shown = currency.format_amount(max);
-            // The rejection carries the maximum. An amount within it was refused for not being a multiple of the price
-            // step.
+            // An amount within the maximum was refused for not being a multiple of the price step.
             problem.detail = if max == 0 {
                 format!("amount: nothing is {limit}. Check the ID, and whether it was already paid")
             } else if amount.saturating_abs() > max {
@@ -195,10 +195,8 @@ impl Admin {
         let currency = self.event_currency(event_id).await?;
         let provider = request.provider.as_deref();
         let provider = provider.map(|it| self.provider(event_id, it)).transpose()?;
-        let partner = request
-            .partner_id
-            .map(|id| self.partner_id(id))
-            .transpose()?;
+        let partner = request.partner_id.map(|id| self.partner_id(id));
+        let partner = partner.transpose()?;
         let code = request.code.clone().unwrap_or_default();
         let mut service = request.into_service(&currency, provider, partner)?;
         // A voucher is identified by a key that is derived from its code, which needs the sale's state.
@@ -209,11 +207,10 @@ impl Admin {
         } = &mut service
         {
             let level = self.map().log_level();
-            *voucher = self
-                .query(event_id, move |sale, _| {
-                    onsale_api::voucher::key_in(sale, &code, level)
-                })
-                .await?;
+            let lookup = self.query(event_id, move |sale, _| {
+                onsale_api::voucher::key_in(sale, &code, level)
+            });
+            *voucher = lookup.await?;
             let amount = *amount;
             let limit = if amount < 0 {
                 "left on the voucher"
@@ -268,7 +265,8 @@ impl Admin {
                 Collector::Provider(name)
             }
             (None, name) => {
-                // A statement is compared with every event, and its account may have been deleted.
+                // Prefer a provider named in the ledger, as its account may have been deleted. Then accept any
+                // configured one, as a statement is also compared with events that its provider does not serve.
                 let name = name.unwrap_or_default();
                 let used = self
                     .query(event_id, |sale, _| sale.ledger().providers().to_vec())
@@ -279,10 +277,8 @@ impl Admin {
                 Collector::Provider(provider.as_str().to_owned())
             }
         };
-        let (replica, (ledger, _)) = (
-            self.fresh_replica(event_id).await?,
-            self.read_ledger(event_id).await?,
-        );
+        let replica = self.fresh_replica(event_id).await?;
+        let (ledger, _) = self.read_ledger(event_id).await?;
         let times = Arc::new(blocking(move || movements::posting_times(&ledger)).await?);
         let mut lines = Vec::new();
         for first in (0..).step_by(PAGE_SIZE as usize) {

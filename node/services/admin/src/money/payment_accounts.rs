@@ -112,7 +112,7 @@ pub async fn put(
     let master = master_key(admin).await?;
     let account = form.into_stored(admin, name, caller, &master)?;
     let provider = admin.providers().open_stored(&account, &master);
-    provider.map_err(Problem::bad_request)?;
+    provider.map_err(Problem::bad_request)?; // Opened only to validate the settings.
     store(admin, &account).await?;
     Ok(show(admin, &account))
 }
@@ -126,6 +126,7 @@ pub async fn test(
     caller: &Operator,
 ) -> Answer<()> {
     let master = master_key(admin).await?;
+    // An empty form tests the account as it is stored.
     let account = if form == PaymentAccountForm::default() {
         find(admin, name, caller)?
     } else {
@@ -144,7 +145,7 @@ pub async fn test(
     client.test().await.map_err(failed)?;
     if let Some(currency) = query.payment_in {
         let now_ms = admin.now_ms();
-        // No cluster has an event 0.
+        // No cluster has an event 0, so this payment cannot be mistaken for a real one.
         let terms = PaymentTerms {
             id: PaymentId {
                 event: 0,
@@ -158,10 +159,8 @@ pub async fn test(
             let reason = "payment_in: must be a currency that the provider supports";
             return Err(Problem::bad_request(reason).into());
         }
-        client
-            .begin(terms.clone(), terms.started_s + 600)
-            .await
-            .map_err(failed)?;
+        let until_s = terms.started_s + 600;
+        client.begin(terms.clone(), until_s).await.map_err(failed)?;
         client.close(terms).await.map_err(failed)?;
     }
     Ok(())
@@ -222,6 +221,7 @@ fn check_can_manage(admin: &Admin, kind: &str, caller: &Operator) -> Result<(), 
     let reason = if [stored::PLATFORM, stored::CONNECTED].contains(&kind) && !is_operator(caller) {
         "only an operator can change Stripe Connect accounts and their fees. Ask the operator"
     } else if admin.must_not_outlive(caller, 0).is_err() {
+        // An account never expires (0), so it would outlive this caller's access.
         "a user or key that expires cannot change payment accounts. Ask a colleague whose access does not expire"
     } else {
         return Ok(());

@@ -18,13 +18,10 @@ const SEARCHED_MAX: usize = 50_000;
 /// Lists the unfinished payments, those with stopped refunds first, and the latest that a provider refused.
 pub(crate) fn list(sale: &Sale) -> responses::Payments {
     let counts = sale.payment_counts();
-    let others = sale
-        .unsettled_payments()
-        .filter(|it| !it.has_stopped_refund());
-    let recent = (0..sale.payment_slot_count())
-        .rev()
-        .take(SEARCHED_MAX)
-        .filter_map(|index| sale.payment_at(index));
+    let unsettled = sale.unsettled_payments();
+    let others = unsettled.filter(|it| !it.has_stopped_refund());
+    let newest_slots = (0..sale.payment_slot_count()).rev().take(SEARCHED_MAX);
+    let recent = newest_slots.filter_map(|index| sale.payment_at(index));
     let mut refused =
         Vec::from_iter(recent.filter(|it| it.charges.is_empty() && !it.refusal().is_empty()));
     refused.sort_by_key(|it| std::cmp::Reverse(it.asked_at_ms));

@@ -65,11 +65,12 @@ impl Admin {
             && let Ok(id) = status.payment.parse()
         {
             let local = self.local_payment(id).await;
-            // The payment worker never polls a refund that a lost dispute has replaced, so dropping the refund here
-            // would pay it twice.
+            // Without a local record of the payment, the check drops the reported refunds, and the payment worker polls
+            // them later. It does not poll after a lost dispute, so skip the check then, or a refund would be paid
+            // twice.
             let mut disputes = status.charges.iter().flat_map(|it| it.dispute);
-            let is_final = disputes.any(|it| it.state == DisputeState::Lost);
-            if local.is_some() || !is_final {
+            let has_lost_dispute = disputes.any(|it| it.state == DisputeState::Lost);
+            if local.is_some() || !has_lost_dispute {
                 provider.check_refunds(&mut status, local.as_ref());
             }
         }
@@ -95,7 +96,7 @@ impl Admin {
         if !self.has_event(payment.event) {
             return Box::pin(self.store_unmatched(payment, &commands)).await;
         }
-        // Until an upgrade is finished, the sale records what the older release would.
+        // During an upgrade, skip the commands that the older release does not know.
         let current = self.map().log_level();
         let level = current.max(Feature::Payments.level());
         for command in commands.into_iter().filter(|it| it.level() <= level) {

@@ -63,11 +63,13 @@ impl Admin {
             return Ok(may_collect);
         };
         let has_collected = |charge| payment.provider_of(charge) == provider.name;
-        let is_own = payment.provider == provider.name || payment.charges.iter().any(has_collected);
-        // A merchant who is connected twice reports each charge twice, and the second would be refunded.
-        let is_stored = [payment.provider, provider.name]
+        let is_payments_account =
+            payment.provider == provider.name || payment.charges.iter().any(has_collected);
+        // Another account may report only if neither it nor the payment's account belongs to an organiser. An organiser
+        // can connect one merchant twice. Each charge would then be reported twice, and refunded as a duplicate.
+        let involves_organiser_account = [payment.provider, provider.name]
             .iter()
             .any(|it| map.payment_accounts.contains_key(it.as_str()));
-        Ok(is_own || may_collect && !is_stored)
+        Ok(is_payments_account || may_collect && !involves_organiser_account)
     }
 }

@@ -21,10 +21,10 @@ use serde_json::json;
 use crate::Admin;
 use crate::type_erased::blocking;
 
-/// The orders in one read.
+/// The number of orders in one read.
 pub(crate) const PAGE_SIZE: u32 = 500;
-const EARLIER_EVENTS: usize = 3;
-const RUNS_MAX: usize = 250_000;
+const DEFAULT_COMPARED_EVENTS: usize = 3;
+const SEAT_RUNS_MAX: usize = 250_000;
 
 static SETTLEMENT: [Column; 8] = [
     Column::new("account", Kind::Text),
@@ -51,7 +51,7 @@ impl Admin {
         }
         let (replica, event) = self.event_facts(event_id).await?;
         let event = self.with_plan(&replica, event).await?;
-        let mut about =
+        let mut header =
             self.report_header(json!(report).as_str().unwrap_or_default(), Some(&event));
         let mut tally: Box<dyn Tally> = match report {
             Report::Sales => Box::new(tallies::Sales::by(query.step)),
@@ -67,7 +67,7 @@ impl Admin {
             Report::Entries => Box::<tallies::Entries>::default(),
             Report::Settlement => {
                 let rows = self.settlement_rows(event_id, query.until).await?;
-                return Ok(Table::new(about, &SETTLEMENT, rows));
+                return Ok(Table::new(header, &SETTLEMENT, rows));
             }
         };
         let others = match report {
@@ -80,24 +80,25 @@ impl Admin {
                 Some((replica, other)) => {
                     rows.extend(self.tally(&replica, &other, tally.as_mut()).await?)
                 }
-                None => about.events_elsewhere += 1,
+                None => header.events_elsewhere += 1,
             }
         }
-        Ok(Table::new(about, tally.columns(), rows))
+        Ok(Table::new(header, tally.columns(), rows))
     }
 
     pub async fn returning_buyers(&self, caller: &Operator) -> Answer<Table> {
-        // The secret is cluster-wide, so that all nodes compute the same pseudonyms.
-        let mut buyers = tallies::ReturningBuyers::new(self.seed(0, IdempotencyKey(0)).await?.0);
-        let mut about = self.report_header("returning-buyers", None);
+        // The secret belongs to no event or request (hence the zeros), so all nodes compute the same pseudonyms.
+        let secret = self.seed(0, IdempotencyKey(0)).await?.0;
+        let mut buyers = tallies::ReturningBuyers::new(secret);
+        let mut header = self.report_header("returning-buyers", None);
         for event in self.events_visible_to(caller) {
             match self.local_event_facts(event.sale_id).await? {
                 Some((replica, event)) => drop(self.tally(&replica, &event, &mut buyers).await?),
-                None => about.events_elsewhere += 1,
+                None => header.events_elsewhere += 1,
             }
         }
         let columns = buyers.columns();
-        Ok(blocking(move || Table::new(about, columns, buyers.into_rows())).await?)
+        Ok(blocking(move || Table::new(header, columns, buyers.into_rows())).await?)
     }
 
     /// Lists each run of adjacent sold seats, with the channel and the time of its sale.
@@ -122,12 +123,12 @@ impl Admin {
                     ]
                 }));
             }
-            if runs.len() > RUNS_MAX {
+            if runs.len() > SEAT_RUNS_MAX {
                 break;
             }
         }
-        let is_complete = runs.len() <= RUNS_MAX;
-        runs.truncate(RUNS_MAX);
+        let is_complete = runs.len() <= SEAT_RUNS_MAX;
+        runs.truncate(SEAT_RUNS_MAX);
         Ok(SeatSales {
             revision: event.revision,
             runs,
@@ -136,14 +137,12 @@ impl Admin {
     }
 
     pub(crate) fn report_header(&self, report: &str, event: Option<&EventFacts>) -> Provenance {
+        let start = event.and_then(EventFacts::start);
         Provenance {
             report: report.into(),
             event: event.map(|event| event.name.clone()).unwrap_or_default(),
             zone: event.map(|it| it.zone.name().into()).unwrap_or_default(),
-            starts_at: event
-                .and_then(EventFacts::start)
-                .map(|start| start.to_string())
-                .unwrap_or_default(),
+            starts_at: start.map(|start| start.to_string()).unwrap_or_default(),
             revision: event.map(|event| event.revision),
             made_at: time_text(self.now_ms()),
             ..Provenance::default()
@@ -152,22 +151,17 @@ impl Admin {
 
     /// Returns an event's facts without its seating plan, which is costly to unpack.
     pub(crate) async fn event_facts(&self, event_id: u64) -> Answer<(SaleHandle, EventFacts)> {
-        let (replica, entry, map) = (
-            self.replica(event_id)?,
-            self.event_entry(event_id)?,
-            self.map(),
-        );
+        let replica = self.replica(event_id)?;
+        let entry = self.event_entry(event_id)?;
+        let map = self.map();
+        let partners = map.partners.values();
+        let partner_names = partners.map(|it| (it.id, it.name.clone())).collect();
         let facts = EventFacts {
             event_id,
             name: entry.name,
             starts_at_ms: entry.starts_at_ms,
             zone: self.zone(event_id),
-            partners: Arc::new(
-                map.partners
-                    .values()
-                    .map(|partner| (partner.id, partner.name.clone()))
-                    .collect(),
-            ),
+            partners: Arc::new(partner_names),
             ..EventFacts::default()
         };
         let event = self.read(&replica, |sale, _| facts.with_sale(sale)).await?;
@@ -220,11 +214,9 @@ impl Admin {
         event_id: u64,
         selected: Option<Vec<u64>>,
     ) -> Result<Vec<u64>, Problem> {
-        let with_start = |event_id| {
-            let event = self
-                .event_entry(event_id)
-                .ok()
-                .filter(|event| caller.can_access(&event.organiser));
+        let dated_event = |event_id| {
+            let event = self.event_entry(event_id).ok();
+            let event = event.filter(|event| caller.can_access(&event.organiser));
             let event = event.ok_or_else(|| Problem::unknown_event(event_id))?;
             if event.starts_at_ms == 0 {
                 let reason = format!(
@@ -235,12 +227,12 @@ impl Admin {
             }
             Ok(event)
         };
-        let this = with_start(event_id)?;
+        let this = dated_event(event_id)?;
         if let Some(selected) = selected {
             return selected
                 .into_iter()
                 .filter(|other| *other != event_id)
-                .map(|other| Ok(with_start(other)?.sale_id))
+                .map(|other| Ok(dated_event(other)?.sale_id))
                 .collect();
         }
         let is_earlier = |other: &SaleEntry| {
@@ -252,7 +244,7 @@ impl Admin {
         let mut earlier = self.events_visible_to(caller);
         earlier.retain(is_earlier);
         earlier.sort_by_key(|event| std::cmp::Reverse(event.starts_at_ms));
-        earlier.truncate(EARLIER_EVENTS);
+        earlier.truncate(DEFAULT_COMPARED_EVENTS);
         Ok(earlier.iter().map(|event| event.sale_id).collect())
     }
 

@@ -79,6 +79,7 @@ pub fn tender(admin: &Admin, caller: &Operator, event_id: u64, method: Method) -
     Tender {
         clerk: caller.key_id.clone(),
         seller: till.map_or(seller(caller).0, |till| PartnerId(till.partner_id)),
+        // Session 0 means that the money belongs to no cash session.
         session: till
             .and_then(|till| requests::id("till_id", &till.id).ok())
             .unwrap_or(0),
@@ -100,10 +101,8 @@ pub fn clerk_name(admin: &Admin, key_id: &str) -> String {
 
 /// Returns the open session that the caller opened or joined last.
 fn current<'a>(map: &'a Map, caller: &Operator) -> Option<&'a Till> {
-    let open = map
-        .tills
-        .open_sessions()
-        .filter(|till| caller.can_access(&till.organiser));
+    let open = map.tills.open_sessions();
+    let open = open.filter(|till| caller.can_access(&till.organiser));
     let joined = open.filter_map(|till| Some((joined_ms(till, caller)?, till)));
     joined.max_by_key(|(at_ms, _)| *at_ms).map(|(_, till)| till)
 }
@@ -115,7 +114,7 @@ fn joined_ms(till: &Till, caller: &Operator) -> Option<u64> {
         .max()
 }
 
-/// A session of the platform's own staff covers every organiser's events.
+/// A session without an organiser belongs to the platform's own staff, and covers every organiser's events.
 fn covers(till: &Till, organiser: &str) -> bool {
     till.organiser.is_empty() || till.organiser == organiser
 }

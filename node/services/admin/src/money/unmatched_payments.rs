@@ -107,10 +107,8 @@ impl Admin {
             is_part: false,
             parts: 0,
         };
-        let updates = self
-            .provider_client
-            .settle(SaleId(event_id), &refund, terms)
-            .await;
+        let client = &self.provider_client;
+        let updates = client.settle(SaleId(event_id), &refund, terms).await;
         let Some(updates) = updates.filter(|updates| !updates.is_empty()) else {
             let reason = format!(
                 "the payment provider {:?} did not respond or refused the request. Try \
@@ -193,6 +191,7 @@ impl Admin {
             order,
         };
         self.store_unmatched(payment, updates).await?;
+        // No sale applied a command, so there is no revision or log index to report.
         Ok(responses::Applied {
             event_id,
             revision: 0,

@@ -171,6 +171,7 @@ impl Dispatcher {
     async fn redirect(&self, sale: &SaleHandle, from: &OutboxCursor) -> Option<Service> {
         let organiser = self.organiser(sale.id().0)?;
         if self.default_email(&organiser, &from.destination) == NO_SERVER {
+            // Wait, so that one log entry skips all the emails that arrive meanwhile.
             tokio::time::sleep(RECORD_EVERY).await;
             // The map of a node that is starting may lack the organiser's server.
             self.router.upgrade().filter(|router| router.is_ready())?;

@@ -24,6 +24,7 @@ use crate::order_details::WholeOrder;
 /// One invoice or credit note, taken from the sale in one read.
 pub struct InvoiceDraft {
     issued: IssuedInvoice,
+    /// The document's position in the outbox, from 1.
     sequence: u32,
     order_number: u32,
     /// `None` if it was erased.
@@ -59,13 +60,11 @@ impl InvoiceDraft {
         let issued = sale.invoice_in_outbox(number)?;
         let stored = WholeOrder::of(sale, issued.order)
             .filter(|it| only.is_none_or(|only| only == it.order.partner))?;
+        let customer = sale.vault().envelope(Some(issued.document.customer));
         Some(InvoiceDraft {
             sequence: number + 1,
             order_number: sale.outbox_entry(number)?.subject,
-            customer: sale
-                .vault()
-                .envelope(Some(issued.document.customer))
-                .cloned(),
+            customer: customer.cloned(),
             is_test: sale.rules().test_mode,
             issued,
             stored,
@@ -91,7 +90,8 @@ impl InvoiceDraft {
         let mut data = self.order_json(event.map);
         match &document.kind {
             InvoiceKind::Credit { reversal } if self.issued.number.is_none() => {
-                // Log level 2 did not record where a refund went, or why.
+                // A credit note without a number dates from log level 2, which did not record a refund's route or
+                // reason.
                 data["credit"] = reversal.credit.into();
             }
             InvoiceKind::Credit { reversal } => reversals::describe(&mut data, reversal),
@@ -123,7 +123,7 @@ impl InvoiceDraft {
             document,
             ..
         } = &self.issued;
-        // The parts of a season ticket share their order ID.
+        // The ID includes the event, because the parts of a season ticket share their order ID.
         let id = |number: usize| format!("{}-{}-{}", event.event_id, id_text(order.0), number + 1);
         let (zone, amounts) = (&event.performance.zone, &document.amounts);
         let taxes = amounts.by_rate().into_iter().map(|(rate_ppm, it)| {
@@ -180,7 +180,7 @@ impl InvoiceDraft {
                 (false, true) => "partly returned",
                 (false, false) => "paid",
             },
-            "currency": self.list().map_or("", |list| &list.currency),
+            "currency": self.price_list().map_or("", |list| &list.currency),
             "total": balance.total(),
             "tax": balance.tax(),
             "tickets": tickets,
@@ -236,16 +236,14 @@ impl InvoiceDraft {
                 ..
             } => {
                 let place = ticket_seat_name(map, SeatRef { section, seat }, last_section);
-                let kind = self
-                    .type_id(kind)
-                    .map(|id| format!(" ({id})"))
-                    .unwrap_or_default();
+                let type_id = self.type_id(kind);
+                let kind = type_id.map(|id| format!(" ({id})")).unwrap_or_default();
                 ("ticket", format!("Ticket{kind}, {place}"))
             }
             InvoiceItem::Fee { index } => {
                 let fee = self
-                    .list()
-                    .and_then(|list| list.fees.get(usize::from(index)));
+                    .price_list()
+                    .and_then(|it| it.fees.get(usize::from(index)));
                 ("fee", fee.map_or("Fee", |fee| &fee.name).to_owned())
             }
             InvoiceItem::Retained if is_refund && line.amount > 0 => ("retained", "Refund".into()),
@@ -259,11 +257,11 @@ impl InvoiceDraft {
         })
     }
 
-    fn list(&self) -> Option<&List> {
+    fn price_list(&self) -> Option<&List> {
         self.stored.priced.as_ref().map(|priced| &priced.by.list)
     }
 
     fn type_id(&self, kind: Option<u16>) -> Option<&str> {
-        Some(&self.list()?.types.get(usize::from(kind?))?.id)
+        Some(&self.price_list()?.types.get(usize::from(kind?))?.id)
     }
 }

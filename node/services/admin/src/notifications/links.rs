@@ -21,8 +21,8 @@ pub struct OwnShop {
     pub renew: Renew,
 }
 
-/// Returns the current form of a stored path, given the shop's secrets. Without a target, a token that none of the
-/// secrets decrypts is not replaced.
+/// Returns the current form of a stored path, given the shop's secrets. If none of them decrypts the path's token, a
+/// new token is issued for the target, provided that one is given.
 type Renew = fn(&str, &[Vec<u8>], Option<LinkTarget>) -> Option<String>;
 
 /// The order or ticket to which the link gives access.
@@ -80,7 +80,8 @@ impl OwnShop {
     }
 }
 
-/// Keeps the stored origin while a shop serves it, or if the operator has chosen no other.
+/// Chooses a link's origin. The stored one stays while a shop still serves it. Otherwise this node's configured URL is
+/// preferred, then a running instance's public URL. Each announced instance comes with whether it is running.
 fn current_origin<'a>(
     stored: &'a str,
     own: Option<&'a str>,

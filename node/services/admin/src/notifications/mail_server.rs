@@ -45,6 +45,7 @@ impl Admin {
 
     pub async fn remove_mail_server(&self, owner: Option<String>, caller: &Operator) -> Answer<()> {
         let organiser = organiser(owner, caller)?.unwrap_or_default();
+        // Empty settings delete the organiser's server.
         let put = PutMailServer {
             organiser: organiser.clone(),
             ..Default::default()
@@ -83,7 +84,8 @@ impl Admin {
         caller: &Operator,
     ) -> Result<PutMailServer, Problem> {
         let mut put = server.to_stored(organiser(owner, caller)?.unwrap_or_default())?;
-        // The owner of a mail server can read the links that reset passwords.
+        // A mail server's owner can read password-reset links, and could use them to keep access after their key has
+        // expired. So only a key that never expires (0) may set one.
         self.must_not_outlive(caller, 0)
             .map_err(|_| Problem::new(Reason::Forbidden, units::message!("smtp.expires")))?;
         put.is_trusted = caller.organiser.is_none() && caller.role.may(Right::ManageNodes);

@@ -31,7 +31,7 @@ use crate::order_details::WholeOrder;
 pub struct Draft {
     /// The position of the entry in the outbox, counted from 1.
     pub sequence: u32,
-    /// Whether the ID has the entry's fingerprint. Older messages keep the ID with the feed's epoch.
+    /// Whether the message ID ends in the entry's fingerprint. Older IDs end in the sale's count of test resets.
     pub has_stable_id: bool,
     entry: OutboxEntry,
     order: Option<OrderId>,
@@ -51,12 +51,13 @@ enum Subject {
 }
 
 impl Draft {
-    /// Returns `None` if this kind of destination does not receive the entry. `only` limits it to one partner's orders.
+    /// Reads the outbox entry at index `number`. Returns `None` if this kind of destination does not receive it, or if
+    /// `only_partner` is set and the entry concerns another partner.
     pub fn read(
         sale: &Sale,
         number: u32,
-        carries: PayloadKind,
-        only: Option<PartnerId>,
+        payload_kind: PayloadKind,
+        only_partner: Option<PartnerId>,
     ) -> Option<Draft> {
         let entry = sale.outbox_entry(number)?;
         let topic = entry.what;
@@ -66,25 +67,26 @@ impl Draft {
         let reversal = match topic {
             OutboxTopic::Reversed { number } => {
                 let reversal = sale.reversals(order?).get(number as usize)?;
-                if !reversals::is_sent_to(carries, reversal) {
+                if !reversals::is_sent_to(payload_kind, reversal) {
                     return None;
                 }
                 Some(reversal.clone())
             }
             _ => None,
         };
-        let is_allowed = |partner: PartnerId| only.is_none_or(|only| only == partner);
+        let is_allowed =
+            |partner: PartnerId| only_partner.is_none_or(|only_partner| only_partner == partner);
         let read_order = || {
             WholeOrder::of(sale, order?)
                 .filter(|stored| is_allowed(stored.order.partner))
                 .map(Box::new)
         };
-        let subject = match (carries, topic) {
+        let subject = match (payload_kind, topic) {
             (PayloadKind::Invoices, _) => {
-                Subject::Invoice(Box::new(InvoiceDraft::read(sale, number, only)?))
+                Subject::Invoice(Box::new(InvoiceDraft::read(sale, number, only_partner)?))
             }
             (PayloadKind::Accounting, OutboxTopic::Posting) => {
-                Subject::Posting(posting(sale, entry.subject, only)?)
+                Subject::Posting(posting(sale, entry.subject, only_partner)?)
             }
             (PayloadKind::Paper, OutboxTopic::Addressed { paper: true, .. }) => {
                 Subject::Paper(read_order().filter(|stored| {
@@ -102,7 +104,8 @@ impl Draft {
             (PayloadKind::Orders, _) if topic.is_for_guest() => return None,
             (PayloadKind::Orders, _) => Subject::Order(read_order()?),
             (PayloadKind::Mail | PayloadKind::Sms, _) => {
-                // A cancelled event has its own message, and another event may refund a season ticket.
+                // Skip the notice of a cancellation without a refund if the event was cancelled, which has its own
+                // message, or if the order is a season ticket, which another event may refund.
                 if let Some(reversal) = &reversal
                     && reversals::is_imposed_without_money(reversal)
                     && (sale.after_sale_header().fate == EventStatus::Cancelled
@@ -111,12 +114,12 @@ impl Draft {
                     return None;
                 }
                 let (partner, contact) = recipient(sale, entry, order)?;
-                let address = if carries == PayloadKind::Sms {
+                let address_tag = if payload_kind == PayloadKind::Sms {
                     contact.tags.phone
                 } else {
                     contact.tags.mail
                 };
-                if address == 0 || !is_allowed(partner) {
+                if address_tag == 0 || !is_allowed(partner) {
                     return None;
                 }
                 let facts = Box::new(Facts::read(sale, entry, reversal.clone())?);
@@ -171,8 +174,8 @@ impl Draft {
     pub fn render(
         &self,
         context: &RenderContext,
-        to: &DestinationConfig,
-        previous: u32,
+        destination: &DestinationConfig,
+        previous_sequence: u32,
     ) -> Notification {
         let (contact, mut notice) = (&self.to, None);
         let mut data = match &self.subject {
@@ -181,33 +184,40 @@ impl Draft {
             Subject::Paper(stored) => paper(stored, context, contact),
             Subject::Invoice(invoice) => invoice.data(contact, &invoice_facts(context)),
             Subject::Notice(facts, ..) => {
-                let content =
-                    notice.insert(notices::write(facts, context, contact, format_for(to)));
+                let content = notice.insert(notices::write(
+                    facts,
+                    context,
+                    contact,
+                    format_for(destination),
+                ));
                 json!({ "name": content.name, "to": content.to })
             }
         };
         data["event_id"] = context.event_id.into();
         if let OutboxTopic::Returned { amount, credit } = self.entry.what
-            && to.carries != PayloadKind::Invoices
+            && destination.carries != PayloadKind::Invoices
         {
             (data["amount"], data["credit"]) = (amount.into(), credit.into());
         }
         if let Some(reversal) = &self.reversal {
             reversals::describe(&mut data, reversal);
         }
-        let epoch = if self.has_stable_id {
+        let id_suffix = if self.has_stable_id {
             fingerprint(self.entry, self.order)
         } else {
             context.resets
         };
         Notification {
-            id: format!("{}-{}-{epoch}-{}", to.name, context.event_id, self.sequence),
+            id: format!(
+                "{}-{}-{id_suffix}-{}",
+                destination.name, context.event_id, self.sequence
+            ),
             kind: format!("onsale.{}", self.kind()),
             source: format!("/v1/events/{}", context.event_id),
             subject: self.order.map(|order| id_text(order.0)).unwrap_or_default(),
             at_ms: self.entry.at_ms,
             sequence: self.sequence.into(),
-            previous: previous.into(),
+            previous: previous_sequence.into(),
             data,
             notice,
         }
@@ -281,11 +291,11 @@ fn format_for(destination: &DestinationConfig) -> Format {
 }
 
 /// Returns a ledger posting. A partner gets only the legs of its own account.
-fn posting(sale: &Sale, number: u32, only: Option<PartnerId>) -> Option<Value> {
+fn posting(sale: &Sale, number: u32, only_partner: Option<PartnerId>) -> Option<Value> {
     let mut posting = ledger::posting(sale.ledger(), number)?;
     let legs = posting["legs"].as_array_mut()?;
     legs.retain(|leg| {
-        only.is_none_or(|partner| leg["account"] == format!("partner:{}", partner.0))
+        only_partner.is_none_or(|partner| leg["account"] == format!("partner:{}", partner.0))
     });
     (!legs.is_empty()).then_some(posting)
 }

@@ -59,11 +59,8 @@ pub fn write(facts: &Facts, context: &RenderContext, to: &Person, format: Format
         tag,
         format,
     };
-    let (performance, purchase, about) = (
-        &context.performance,
-        facts.purchase.as_ref(),
-        writer.about(),
-    );
+    let (performance, purchase) = (&context.performance, facts.purchase.as_ref());
+    let about = writer.kind();
     let mut details = Details {
         languages: languages.clone(),
         organiser: writer.organiser(),
@@ -108,7 +105,7 @@ pub fn write(facts: &Facts, context: &RenderContext, to: &Person, format: Format
 
 impl Writer<'_> {
     /// Returns the topic of the message, with the values that its text needs.
-    fn about(&self) -> NoticeKind {
+    fn kind(&self) -> NoticeKind {
         let bill = self.bill().filter(|_| self.facts.occasion.is_purchase());
         let total = bill.map(|bill| self.amount(bill.total)).unwrap_or_default();
         match self.facts.occasion {
@@ -136,6 +133,7 @@ impl Writer<'_> {
             },
             Occasion::Reversal(ref reversal, status) => {
                 let mut about = reversals::notice(reversal, self.currency(), status);
+                // The sale records a bank transfer as a provider's payment, but the buyer needs its real name.
                 if self.facts.is_bank_transfer
                     && let NoticeKind::Reversal { refunds, .. } = &mut about
                     && let Some(part) = refunds.iter_mut().find(|it| it.0 == RefundMethod::Provider)
@@ -253,18 +251,15 @@ impl Writer<'_> {
 
     fn organiser(&self) -> Organiser {
         let profile = &self.context.profile;
-        let logo = profile
-            .logo
-            .as_ref()
-            .filter(|_| self.format == Format::Email)
-            .map(|logo| {
-                let picture = Attachment {
-                    name: logo.media_type.replace("image/", "logo."),
-                    content_type: logo.media_type.clone(),
-                    bytes: logo.content[..].into(),
-                };
-                (picture, logo.width, logo.height)
-            });
+        let logo = profile.logo.as_ref();
+        let logo = logo.filter(|_| self.format == Format::Email).map(|logo| {
+            let picture = Attachment {
+                name: logo.media_type.replace("image/", "logo."),
+                content_type: logo.media_type.clone(),
+                bytes: logo.content[..].into(),
+            };
+            (picture, logo.width, logo.height)
+        });
         let message = if self.facts.occasion.has_codes() {
             profile.message(self.tag)
         } else {
@@ -310,14 +305,13 @@ impl Writer<'_> {
 
     /// Picks a ticket type's name in the recipient's language, or else the listing's translation, or else a fallback.
     fn type_name<'n>(&'n self, names: &'n TypeNames) -> &'n str {
+        // The last entry holds the type's ID. The others pair a language tag with a name.
         let Some(((_, id), names)) = names.split_last() else {
             return "";
         };
         let primary = |tag: &str| {
-            tag.split(['-', '_'])
-                .next()
-                .unwrap_or_default()
-                .to_ascii_lowercase()
+            let language = tag.split(['-', '_']).next().unwrap_or_default();
+            language.to_ascii_lowercase()
         };
         // Prefer the exact language tag, then the same language, then the untagged name, then English.
         let best = names.iter().min_by_key(|(tag, _)| {
@@ -329,6 +323,7 @@ impl Writer<'_> {
             )
         });
         let listed = self.context.performance.translate(id, self.tag);
+        // A name in another language is used only if the listing has no translation, and so returned the ID.
         best.filter(|(tag, _)| listed == id || primary(tag) == primary(self.tag))
             .map_or(listed, |(_, name)| name)
     }

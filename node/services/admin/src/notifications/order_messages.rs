@@ -16,19 +16,17 @@ pub struct Channels(Vec<(String, PayloadKind)>);
 impl Admin {
     pub async fn message_channels(&self, event_id: u64) -> Answer<Channels> {
         let read = self.query(event_id, |sale, _| {
-            let names =
-                (sale.after_sale_header().positions.iter()).map(|it| it.destination.clone());
-            (
-                Vec::from_iter(names),
-                sale.after_sale_header().uses_default_email(),
-            )
+            let header = sale.after_sale_header();
+            let names = header.positions.iter().map(|it| it.destination.clone());
+            (Vec::from_iter(names), header.uses_default_email())
         });
         let ((names, is_default), organiser) = (read.await?, self.event_entry(event_id)?.organiser);
         let dispatcher = self.dispatcher();
         let channels = names.into_iter().filter_map(|name| {
+            // An event that uses the default email destination follows its organiser's current default.
             let default = is_default.then(|| dispatcher.default_email(&organiser, &name));
-            let carries = dispatcher.kind(default.unwrap_or(&name))?;
-            Some((name, carries))
+            let kind = dispatcher.kind(default.unwrap_or(&name))?;
+            Some((name, kind))
         });
         Ok(Channels(channels.collect()))
     }
@@ -36,46 +34,41 @@ impl Admin {
 
 impl Channels {
     pub fn has_email(&self) -> bool {
-        self.0
-            .iter()
-            .any(|(_, carries)| *carries == PayloadKind::Mail)
+        self.0.iter().any(|(_, kind)| *kind == PayloadKind::Mail)
     }
 
     pub fn has_sms(&self) -> bool {
-        self.0
-            .iter()
-            .any(|(_, carries)| *carries == PayloadKind::Sms)
+        self.0.iter().any(|(_, kind)| *kind == PayloadKind::Sms)
     }
 
     /// Returns the messages of an outbox entry, counted from 0. There is at most one for each channel.
     pub fn messages(&self, sale: &Sale, index: u32) -> Vec<OrderMessage> {
-        let (sequence, delivered) = (
-            index + 1,
-            sale.outbox_entry(index).map_or(0, |it| it.delivered),
-        );
+        let sequence = index + 1;
+        // A bit for each channel that has delivered the entry.
+        let delivered = sale.outbox_entry(index).map_or(0, |it| it.delivered);
         let cause_in = |list: &[UndeliveredMessage]| {
-            let at = list
-                .binary_search_by_key(&sequence, |it| it.sequence)
-                .ok()?;
-            Some(list[at].cause.to_string())
+            let found = list.binary_search_by_key(&sequence, |it| it.sequence);
+            Some(list[found.ok()?].cause.to_string())
         };
-        Vec::from_iter(CHANNELS.into_iter().filter_map(|(carries, bit, channel)| {
-            let names = self.0.iter().filter(|(_, own)| *own == carries);
+        Vec::from_iter(CHANNELS.into_iter().filter_map(|(kind, bit, channel)| {
+            let names = self.0.iter().filter(|(_, own)| *own == kind);
+            // A position is a destination's progress through the outbox, with its undelivered messages.
             let positions = Vec::from_iter(names.filter_map(|(name, _)| sale.position(name)));
             let failed = positions.iter().find_map(|it| cause_in(&it.failed));
             let retried = positions.iter().find_map(|it| cause_in(&it.retrying));
             let is_waiting = retried.is_some() || positions.iter().any(|it| it.next < sequence);
-            let is_needed = || Draft::read(sale, index, carries, None).is_some();
+            let is_needed = || Draft::read(sale, index, kind, None).is_some();
             let state = if failed.is_some() {
                 MessageState::Failed
             } else if delivered & bit != 0 && retried.is_none() {
                 MessageState::Sent
             } else if is_waiting && is_needed() {
                 MessageState::Waiting
-            } else if carries != PayloadKind::Mail || !is_needed() {
+            } else if kind != PayloadKind::Mail || !is_needed() {
+                // Of the messages that were never sent, only an email that was due is worth showing.
                 return None;
             } else if sale.after_sale_header().default_email.is_empty() {
-                // The event is older than log level 3, which began to record deliveries.
+                // Log level 3 introduced both `default_email` and delivery records, so this event has no records.
                 MessageState::Unknown
             } else {
                 MessageState::NotSent

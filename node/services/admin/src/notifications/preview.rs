@@ -23,6 +23,8 @@ const PAGE_EMAILS_MAX: usize = 20;
 const PAGE_ENTRIES_MAX: usize = 2_000;
 
 impl Admin {
+    /// Lists a page of emails, newest first, and whether an email server is set up to send them. `before` is a sequence
+    /// number, which is the outbox index plus one.
     pub async fn list_emails(
         &self,
         caller: &Operator,
@@ -38,8 +40,9 @@ impl Admin {
             let chosen = sale.policy().destinations.clone();
             (sale.after_sale_header().uses_default_email(), chosen)
         });
-        let ((uses_default, chosen), organiser) =
-            (read.await?, self.event_entry(event_id)?.organiser);
+        let (uses_default, chosen) = read.await?;
+        let organiser = self.event_entry(event_id)?.organiser;
+        // The candidates are the servers in the node's configuration, and the organiser's stored one.
         let stored = self
             .dispatcher()
             .stored_server(&organiser)
@@ -54,6 +57,7 @@ impl Admin {
         );
         Ok(EmailList {
             has_server: !servers.is_empty(),
+            // A server sends if the event's policy names it, or by default unless it is reserved for a partner.
             is_sending: servers.iter().any(|server| {
                 (uses_default && server.partner.is_empty()) || chosen.contains(&server.name)
             }),
@@ -90,7 +94,8 @@ impl Admin {
         Ok(part.ok_or_else(|| Problem::new(Reason::UnknownPath, reason))?)
     }
 
-    /// Renders one page from the end of a range of outbox entries. Also returns the end of the unread entries.
+    /// Renders one page of emails, going backwards from the end of a range of outbox indexes. Also returns the index at
+    /// which the scan stopped: all entries below it are still unread.
     async fn render_emails<T: Send + 'static>(
         &self,
         caller: &Operator,
@@ -123,7 +128,7 @@ impl Admin {
             return Ok((Vec::new(), unread));
         }
         self.audit_read(event_id, DisclosureKind::List).await?;
-        // This creates the secret of the ticket codes, if nothing has needed it yet.
+        // Rendering tickets needs the event's ticket secret, which this call creates on first use.
         self.scanner_key(event_id, key).await?;
         let facts = self.read(&replica, |sale, _| SaleFacts::read(sale)).await?;
         let seats = self.seat_names(&replica).await?;

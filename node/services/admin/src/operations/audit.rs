@@ -119,15 +119,13 @@ impl Admin {
         if let (Some(event_id), Some(organiser)) = (query.event_id, &caller.organiser) {
             self.check_event_owner(event_id, organiser)?;
         }
-        let own = caller.organiser.as_ref().map(|_| {
-            let own = map
-                .sales
-                .values()
-                .filter(|sale| caller.can_access(&sale.organiser));
-            own.map(|sale| sale.sale_id).collect()
+        let visible_events = caller.organiser.as_ref().map(|_| {
+            let sales = map.sales.values();
+            let visible = sales.filter(|sale| caller.can_access(&sale.organiser));
+            visible.map(|sale| sale.sale_id).collect()
         });
-        let mut search =
-            Search::new(query.clone(), caller.role, own).map_err(Problem::bad_request)?;
+        let search = Search::new(query.clone(), caller.role, visible_events);
+        let mut search = search.map_err(Problem::bad_request)?;
         search.organiser = caller.organiser.as_deref().map(str::to_owned);
         if let Some(group) = query.group {
             return self.search_group(group, &search).await;
@@ -143,7 +141,7 @@ impl Admin {
             let remote = ("GET", format!("/v1/audit?{params}"));
             pages.push(self.call_leader(local, remote, credentials).await?);
         }
-        self.must_not_have_moved(&map)?;
+        self.check_no_event_moved(&map)?;
         Ok(search.merge(pages))
     }
 
@@ -172,7 +170,7 @@ impl Admin {
             let result = self.call_leader(|| self.record_tree_heads(group), remote, credentials);
             size = result.await?.size.max(size);
         }
-        self.must_not_have_moved(&map)?;
+        self.check_no_event_moved(&map)?;
         let log = self.cluster_audit_log(size).await?;
         let size = log.size() as u64;
         let root = self.with_trees(ROOT_GROUP, move |trees| trees.root(&log));
@@ -226,6 +224,7 @@ impl Admin {
             }
             None if name == CLUSTER => {
                 let own = self.parts.cluster.audit_log();
+                // The local copy suffices if it reaches the requested end, or if no end was requested (`None`).
                 if request.through <= Some(own.len() as u64) {
                     Some(AuditLog::of_cluster(own))
                 } else {
@@ -271,15 +270,13 @@ impl Admin {
             .audit_logs(group, scope, |id| wanted(id.0))
             .await;
         let sales = sales.map_err(|failure| self.read_failed(failure))?;
-        // A sale that is paused for a move is in neither group. If an event that is assigned to this group (in `stays`)
-        // is missing for that reason, fail with an error that the caller retries.
+        // A sale that is paused for a move is in neither group. If an event of this group is missing for that reason,
+        // fail with an error that the caller retries.
         let map = cluster.map();
-        let mut placed = map
-            .stays
-            .iter()
-            .filter(|(id, it)| it.group == group && wanted(**id));
-        if placed.any(|(id, it)| it.moving.is_some() && sales.iter().all(|(sale, _)| sale.0 != *id))
-        {
+        let assignments = map.stays.iter();
+        let mut expected = assignments.filter(|(id, it)| it.group == group && wanted(**id));
+        let is_missing = |id: u64| sales.iter().all(|(sale, _)| sale.0 != id);
+        if expected.any(|(id, it)| it.moving.is_some() && is_missing(*id)) {
             return Err(no_leader());
         }
         let logs = sales
@@ -289,15 +286,15 @@ impl Admin {
     }
 
     /// Fails if an event has changed groups since `before`. Groups are queried one by one, so both may have missed it.
-    fn must_not_have_moved(&self, before: &Map) -> Result<(), Problem> {
+    fn check_no_event_moved(&self, before: &Map) -> Result<(), Problem> {
         let now = self.map();
         let mut assignments = now.stays.iter();
         // `came_by` identifies the move that brought the event to its group.
-        match assignments.find(|(id, assignment)| {
-            before
-                .assignment(**id)
-                .is_some_and(|it| it.came_by != assignment.came_by)
-        }) {
+        let moved = assignments.find(|(id, current)| {
+            let previous = before.assignment(**id);
+            previous.is_some_and(|it| it.came_by != current.came_by)
+        });
+        match moved {
             Some((event_id, _)) => Err(event_moved(*event_id)),
             None => Ok(()),
         }

@@ -27,9 +27,9 @@ impl Admin {
         Ok(ClockStatus {
             node_id,
             state: status.state,
-            system_time: in_seconds(status.system_ms),
-            proposed_time: in_seconds(status.proposed_ms),
-            confirmed_time: in_seconds(status.confirmed_ms),
+            system_time: format_whole_seconds(status.system_ms),
+            proposed_time: format_whole_seconds(status.proposed_ms),
+            confirmed_time: format_whole_seconds(status.confirmed_ms),
             offset_ms: status.offset_ms(),
         })
     }
@@ -42,18 +42,23 @@ impl Admin {
         };
         let clock = self.clock_of(node_id)?;
         if self.clock_state() == ClockState::Starting {
-            return Err(starting().into());
+            return Err(still_starting().into());
         }
         if !clock.confirm(stated_ms) {
             let status = clock.status();
-            let proposed = in_seconds(status.proposed_ms);
+            let proposed = format_whole_seconds(status.proposed_ms);
             let reason = if status.disagrees {
                 format!(
                     "cannot confirm that time on node {node_id}, because the other nodes' clocks show {proposed}. \
                      Correct the system clocks that are wrong"
                 )
             } else {
-                units::message!("clock.differs", node_id, proposed, in_seconds(stated_ms))
+                units::message!(
+                    "clock.differs",
+                    node_id,
+                    proposed,
+                    format_whole_seconds(stated_ms)
+                )
             };
             return Err(Problem::new(Reason::Conflict, reason).into());
         }
@@ -88,15 +93,15 @@ impl Admin {
 
     fn clock_of(&self, node_id: u64) -> Answer<&NodeClock> {
         self.require_local(node_id)?;
-        let clock = self.router().clock().ok_or_else(starting)?;
+        let clock = self.router().clock().ok_or_else(still_starting)?;
         Ok(clock.as_ref())
     }
 }
 
-fn starting() -> Problem {
+fn still_starting() -> Problem {
     Problem::new(Reason::NotReady, "the node is starting. Try again")
 }
 
-fn in_seconds(unix_ms: u64) -> String {
+fn format_whole_seconds(unix_ms: u64) -> String {
     time_text(unix_ms / 1_000 * 1_000)
 }

@@ -34,8 +34,8 @@ const LOG_TARGET: &str = "onsale::privacy::rotation";
 
 /// The encrypted records that one command rewraps. Such a command has about 18 kB.
 const BATCH: u32 = 200;
-const BUSY_PAUSE: Duration = Duration::from_secs(1);
-const IDLE_PAUSE: Duration = Duration::from_secs(60);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+const CHECK_INTERVAL: Duration = Duration::from_secs(60);
 
 fn conflict(reason: impl ToString) -> Refusal {
     Problem::new(Reason::Conflict, reason.to_string()).into()
@@ -52,10 +52,8 @@ fn describe(node_id: u64, status: Option<GetKeyStatusResponse>, key_ids: &[u64])
         Some(_) => "ok",
     };
     let status = status.unwrap_or_default();
-    let new_key = status
-        .file_key_ids
-        .into_iter()
-        .rfind(|id| !key_ids.contains(id));
+    let mut file_keys = status.file_key_ids.into_iter();
+    let new_key = file_keys.rfind(|id| !key_ids.contains(id));
     NodeKey {
         node_id,
         state: state.into(),
@@ -78,13 +76,11 @@ impl Admin {
         let mut keyring = map.keyring.clone().unwrap_or_default();
         // There is no keyring before the first rotation, so take the key from a node that can read its data.
         if keyring.key_ids.is_empty() {
-            let matching = statuses
-                .iter()
-                .flatten()
-                .find(|it| it.key_id != 0 && !it.is_mismatched);
+            let mut reachable = statuses.iter().flatten();
+            let matching = reachable.find(|it| it.key_id != 0 && !it.is_mismatched);
             keyring.key_ids.extend(matching.map(|it| it.key_id));
         }
-        // If no node has the key, the data still names it.
+        // If no node has the key, take its ID from the first sale that has encrypted data.
         let mut sales = router.sales.all().into_iter();
         while keyring.key_ids.is_empty()
             && let Some(sale) = sales.next()
@@ -142,7 +138,7 @@ impl Admin {
     pub async fn revoke_links(&self) -> Answer<MasterKey> {
         self.require_feature(Feature::KeyRotation)?;
         let master = self.shop_master().await.map_err(conflict)?;
-        // The first keyring permanently decides which key is the cluster's.
+        // A node with the wrong key must not write a keyring, because the first one fixes the cluster's key for good.
         if self.master_key().await.key_id != Some(key_name(master.key_id())) {
             return Err(conflict(
                 "this node lacks the current key. See `onsale ctl master-key show`",
@@ -192,7 +188,7 @@ impl Admin {
     async fn watch_keys(self: Arc<Self>, mismatch: IntGauge) {
         let (mut keyring, mut due) = (None, Instant::now());
         loop {
-            sleep(BUSY_PAUSE).await;
+            sleep(POLL_INTERVAL).await;
             let (map, file) = (self.map(), self.router().master_file());
             if map.keyring != keyring {
                 (keyring, due) = (map.keyring.clone(), Instant::now());
@@ -203,11 +199,12 @@ impl Admin {
                 continue;
             }
             file.needs_attention.store(false, Ordering::Relaxed);
-            due = Instant::now() + IDLE_PAUSE;
-            let found = status(&**self.router()).await;
-            mismatch.set(found.is_mismatched.into());
-            if found.remaining > 0
-                && found.key_id != 0
+            due = Instant::now() + CHECK_INTERVAL;
+            let key_status = status(&**self.router()).await;
+            mismatch.set(key_status.is_mismatched.into());
+            // Rewrap if data remains under an old key, this node has a key (ID 0 means none), and a keyring exists.
+            if key_status.remaining > 0
+                && key_status.key_id != 0
                 && keyring.is_some()
                 && let Ok(master) = file.open()
             {

@@ -57,11 +57,8 @@ impl Admin {
 
     /// Returns the master key, from which an event's search tags are derived, or `None` if it has no personal data.
     pub async fn event_master_key(&self, replica: &SaleHandle) -> Answer<Option<Arc<MasterKeys>>> {
-        if self
-            .read(replica, |sale, _| sale.vault().live_count())
-            .await?
-            == 0
-        {
+        let entry_count = self.read(replica, |sale, _| sale.vault().live_count());
+        if entry_count.await? == 0 {
             return Ok(None);
         }
         let master = self.router().master_file().open();
@@ -97,13 +94,10 @@ impl Admin {
     }
 
     pub async fn privacy(&self, event_id: u64) -> Answer<responses::Privacy> {
-        let starts_at_ms = self
-            .event_entry(event_id)?
-            .starts_at_ms
-            .try_into()
-            .unwrap_or(0);
+        let starts_at_ms = self.event_entry(event_id)?.starts_at_ms;
+        let starts_at_ms = starts_at_ms.try_into().unwrap_or(0);
         let report = self.query(event_id, move |sale, _| {
-            let (vault, ends_ms) = (sale.vault(), sale.retention_starts_ms(starts_at_ms));
+            let (vault, since_ms) = (sale.vault(), sale.retention_starts_ms(starts_at_ms));
             let purposes = Purpose::ALL.map(|purpose| responses::PurposeTerm {
                 purpose: purpose.name().into(),
                 statement: vault.terms().of(purpose).statement.clone(),
@@ -112,7 +106,7 @@ impl Admin {
             responses::Privacy {
                 real_names: vault.terms().real_names,
                 purposes: purposes.into(),
-                counted_from: (ends_ms > 0).then(|| time_text(ends_ms)),
+                counted_from: (since_ms > 0).then(|| time_text(since_ms)),
                 entries: vault.live_count(),
                 erased: vault.header().erased,
                 expired: vault.header().expired,
@@ -141,10 +135,8 @@ impl Admin {
         caller: &Operator,
         query: SubjectQuery,
     ) -> Answer<responses::PersonalEntries> {
-        Ok(view(
-            &self.find_entries(caller, &query).await?,
-            Person::masked,
-        ))
+        let findings = self.find_entries(caller, &query).await?;
+        Ok(view(&findings, Person::masked))
     }
 
     pub async fn export_subject(
@@ -163,7 +155,8 @@ impl Admin {
         query: SubjectQuery,
     ) -> Answer<responses::Erased> {
         let (mut findings, router) = (self.find_person(caller, &query).await?, &**self.router());
-        // An event that is being moved has a copy that no erasure reaches.
+        // An event that is being moved has a copy that no erasure reaches, and `scrub_indexes` fails for it. Wait for
+        // the move to finish, and search again.
         let is_moving =
             |findings: &Findings| privacy_search::scrub_indexes(router, findings, &[]).is_err();
         if is_moving(&findings) {

@@ -49,11 +49,8 @@ impl Admin {
             drop(sender.send(report));
             Ok(sale)
         };
-        let result = self
-            .parts
-            .mover
-            .rewrite_sale(SaleId(event_id), to, Box::new(rewrite))
-            .await;
+        let (mover, sale_id) = (&self.parts.mover, SaleId(event_id));
+        let result = mover.rewrite_sale(sale_id, to, Box::new(rewrite)).await;
         result.map_err(|failure| self.move_failed(event_id, failure))?;
         Ok(view(report.await.map_err(|_| interrupted())?))
     }

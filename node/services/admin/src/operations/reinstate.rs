@@ -3,7 +3,7 @@
 //!
 //! Each step first checks the current state, so a request can be repeated under any idempotency key. The event's rules
 //! apply as usual, except that the buyer needs no waiting-room pass. If an order cannot be reinstated yet, `blocks`
-//! protects its seats until it can.
+//! protects its seats until it can. `step(key, n)` derives a separate idempotency key for each command of a request.
 
 mod blocks;
 
@@ -147,10 +147,10 @@ impl Admin {
         if lost.wishes.is_some() || lost.payment.is_long() {
             self.require_feature(Feature::PurchaseOptions)?;
         }
-        let awaited = self.query(event_id, move |sale, _| sale.payment(order).is_some());
-        let is_awaited = awaited.await? && lost.provider.is_some();
-        // A pending payment still has its hold, which the restore has extended.
-        if !is_awaited {
+        let payment_exists = self.query(event_id, move |sale, _| sale.payment(order).is_some());
+        let has_pending_payment = payment_exists.await? && lost.provider.is_some();
+        // A pending payment still has its hold, which the restore has extended. Any other order needs a matching hold.
+        if !has_pending_payment {
             let was_held = self.is_held(event_id, lost).await?;
             if !was_held {
                 self.recreate_hold(event_id, key, lost, blocks).await?;
@@ -164,6 +164,7 @@ impl Admin {
                 return Err(Problem::new(Reason::Conflict, reason).into());
             }
         }
+        // Without a provider, the partner collected the money, and confirming the hold is enough.
         let Some((provider, (total, currency))) = lost.provider.zip(lost.price.as_ref()) else {
             let payment = lost.payment.clone();
             let confirm = Command::ConfirmHold {
@@ -175,7 +176,7 @@ impl Admin {
                 .await?;
             return Ok(());
         };
-        if !is_awaited {
+        if !has_pending_payment {
             let start = Command::StartPayment {
                 hold,
                 order,
@@ -266,11 +267,11 @@ impl Admin {
             wishes: lost.wishes.as_ref(),
         };
         let fault = domain::rejection::PassFault::AnotherPassUsed;
-        let has_pass = Problem::rejected(Rejection::PassInvalid { fault }).reason;
+        let own_pass_reason = Problem::rejected(Rejection::PassInvalid { fault }).reason;
         let result = self.submit_hold(event_id, step(key, 6), lost, hold, blocks);
         match result.await {
             // A buyer whose own pass is still valid has to use it instead of the token.
-            Err(Refusal::Problem(problem)) if problem.reason == has_pass => {
+            Err(Refusal::Problem(problem)) if problem.reason == own_pass_reason => {
                 let on_pass = PlaceHold {
                     token: None,
                     ..hold

@@ -65,30 +65,28 @@ impl Admin {
         };
         let now_ms = self.confirmed_ms();
         let archived =
-            move |note: &ArchiveSummary| Some(note.expiries.are_due(starts_at_ms, now_ms));
+            move |summary: &ArchiveSummary| Some(summary.expiries.are_due(starts_at_ms, now_ms));
         let needs = replica.read_or_cached(read, archived).await;
         needs.map_err(|failure| self.read_failed(failure))
     }
 
     async fn expire(&self, event_id: u64) -> Answer<()> {
+        // Erasure cannot be undone, so it waits for a confirmed clock.
         if !self.parts.components.wall.is_confirmed() {
             return Ok(());
         }
         for _ in 0..COMMANDS_MAX {
-            let starts_at_ms = self
-                .event_entry(event_id)?
-                .starts_at_ms
-                .try_into()
-                .unwrap_or(0);
+            let starts_at_ms = self.event_entry(event_id)?.starts_at_ms;
+            let starts_at_ms = starts_at_ms.try_into().unwrap_or(0);
             let replica = self.leading_replica(event_id)?;
             let now_ms = self.confirmed_ms();
-            // A wrong clock may have left the sale's time in the future.
+            // Use the earlier of the two times, because a wrong clock may have left the sale's time in the future.
             let is_due = move |sale: &Sale, sale_ms: u64| {
                 has_overdue_data(sale, starts_at_ms, sale_ms.min(now_ms))
             };
             // An archived sale's summary can only rule the work out. Otherwise the sale is loaded and checked.
-            let archived = move |note: &ArchiveSummary| {
-                (!note.expiries.are_due(starts_at_ms, now_ms)).then_some(false)
+            let archived = move |summary: &ArchiveSummary| {
+                (!summary.expiries.are_due(starts_at_ms, now_ms)).then_some(false)
             };
             let is_due = replica.read_or_cached(is_due, archived).await;
             if !is_due.map_err(|failure| self.read_failed(failure))? {

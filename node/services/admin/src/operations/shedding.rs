@@ -78,6 +78,7 @@ impl Admin {
         manual.filter(|manual| self.confirmed_ms() < manual.until_ms)
     }
 
+    /// Overrides a breaker, or load shedding if the name is empty. Without a duration, it ends the override.
     async fn put_override(&self, breaker: String, classes: u8, for_s: Option<u32>) -> Answer<()> {
         self.require_feature(Feature::LoadShedding)?;
         let set_at_ms = self.confirmed_ms();

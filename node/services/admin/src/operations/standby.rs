@@ -70,6 +70,7 @@ impl Admin {
         takeover: Result<Option<ForcedTakeover>, AdminFailure>,
     ) -> Answer<TakenOver> {
         let cluster = &self.parts.cluster;
+        // `None` means that the site is already active.
         let Some(takeover) = takeover.map_err(|failure| self.admin_failed(failure))? else {
             return Ok(TakenOver::default());
         };

@@ -49,11 +49,9 @@ impl Admin {
     async fn examine(&self, entry: SaleEntry, level: u32, deadline: Instant) -> AffectedEvent {
         let (event_id, name) = (entry.sale_id, entry.name.clone());
         let read = async {
-            let replica = self
-                .replica(event_id)
-                .ok()
-                .filter(|_| Instant::now() < deadline)?;
-            // An archived event's cached note cannot answer this, so `None` has the event loaded.
+            let replica = self.replica(event_id).ok();
+            let replica = replica.filter(|_| Instant::now() < deadline)?;
+            // An archived event's summary is not enough here. Returning `None` for it forces the event to be loaded.
             let read = replica.read_or_cached(
                 move |sale, _| effects::changes(level, Some((sale, &entry))),
                 |_: &ArchiveSummary| None,
@@ -73,10 +71,9 @@ impl Admin {
     #[doc(hidden)]
     pub fn upgraded_peers(&self, upgrade: &Upgrade) -> Vec<String> {
         let (map, own_id) = (self.map(), self.parts.cluster.node_id());
-        let peers = upgrade
-            .nodes
-            .iter()
-            .filter(|node| node.missing.is_empty() && node.node_id != own_id);
+        // `missing` is the reason why a node is not ready, and is empty if it is.
+        let ready = upgrade.nodes.iter().filter(|node| node.missing.is_empty());
+        let peers = ready.filter(|node| node.node_id != own_id);
         peers
             .filter_map(|node| Some(map.nodes.get(&node.node_id)?.http_address.clone()))
             .collect()

@@ -24,6 +24,7 @@ pub(crate) struct Entry {
 impl KeyHistory {
     pub(crate) fn read(audit_log: &RootAuditLog) -> KeyHistory {
         let mut history = KeyHistory::default();
+        // A rejection code of 0 means that the change was applied.
         for record in audit_log.iter().filter(|record| record.rejection == 0) {
             match (record.change.as_str(), record.subject.strip_prefix("key ")) {
                 ("put_key", Some(key_id)) => {
@@ -53,10 +54,8 @@ impl KeyHistory {
         let mut found = Vec::new();
         // A creator always precedes the keys that it created, so one pass finds them all.
         for (index, entry) in self.entries.iter().enumerate() {
-            if entry
-                .created
-                .is_some_and(|(creator, _)| creators.contains(&creator))
-            {
+            let creator = entry.created.map(|(creator, _)| creator);
+            if creator.is_some_and(|creator| creators.contains(&creator)) {
                 creators.insert(index);
                 // Skip an entry whose username has since been given to a new key.
                 if !entry.is_revoked && self.latest[&entry.key_id] == index {

@@ -146,9 +146,8 @@ impl Admin {
         {
             return Err(Problem::rejected(Rejection::KeyReused).into());
         }
-        Ok(self
-            .send_link(&key, Some(caller), &request.language)
-            .await?)
+        let link = self.send_link(&key, Some(caller), &request.language);
+        Ok(link.await?)
     }
 
     pub async fn edit_member(
@@ -210,9 +209,8 @@ impl Admin {
         }
         self.ensure_signing_key().await?;
         self.replace_key(&before, &after).await?;
-        Ok(self
-            .send_link(&after, Some(caller), &request.language)
-            .await?)
+        let link = self.send_link(&after, Some(caller), &request.language);
+        Ok(link.await?)
     }
 
     /// Checks that the caller may give these settings, and writes them to `access`.
@@ -318,33 +316,34 @@ impl Admin {
             self.console_url(&access.console_url)
         );
         let (member, mail_server_owner) = (self.member_view(key, caller), serving_organiser(key));
+        let can_email =
+            self.sends_email(mail_server_owner) && team::username(&member.username).is_ok();
+        let is_throttled =
+            |caller: &Operator| self.link_emails.check(caller.tenant().into(), 1).is_err();
         // `None` means that no email was attempted: there is no mail server, or the username is not an address.
-        let sent =
-            if !self.sends_email(mail_server_owner) || team::username(&member.username).is_err() {
-                None
-            } else if caller
-                .is_some_and(|caller| self.link_emails.check(caller.tenant().into(), 1).is_err())
-            {
-                Some(Err("a team can send 200 links an hour".to_owned()))
+        let sent = if !can_email {
+            None
+        } else if caller.is_some_and(is_throttled) {
+            Some(Err("a team can send 200 links an hour".to_owned()))
+        } else {
+            let team = if access.organiser.is_empty() {
+                "Onsale"
             } else {
-                let team = if access.organiser.is_empty() {
-                    "Onsale"
-                } else {
-                    &access.organiser
-                };
-                let email = StaffEmail {
-                    organiser: mail_server_owner.into(),
-                    to: member.username.clone(),
-                    name: member.name.clone(),
-                    language: language.into(),
-                    occasion,
-                    values: vec![("team", team.into())],
-                    link: link.clone(),
-                    is_privileged: mail_server_owner.is_empty(),
-                };
-                let result = self.send_staff_email(email).await;
-                Some(result.map_err(|problem| problem.detail))
+                &access.organiser
             };
+            let email = StaffEmail {
+                organiser: mail_server_owner.into(),
+                to: member.username.clone(),
+                name: member.name.clone(),
+                language: language.into(),
+                occasion,
+                values: vec![("team", team.into())],
+                link: link.clone(),
+                is_privileged: mail_server_owner.is_empty(),
+            };
+            let result = self.send_staff_email(email).await;
+            Some(result.map_err(|problem| problem.detail))
+        };
         Ok(MemberLink {
             member,
             link,
@@ -393,10 +392,8 @@ impl Admin {
     /// Returns the caller's name for display, and whether the caller has a password.
     pub fn account(&self, caller: &Operator) -> (String, bool) {
         let map = self.map();
-        let access = map
-            .keys
-            .get(&caller.key_id)
-            .and_then(|key| key.access.as_ref());
+        let key = map.keys.get(&caller.key_id);
+        let access = key.and_then(|key| key.access.as_ref());
         let name = match access {
             Some(access) if !access.holder.is_empty() => access.holder.as_str(),
             Some(_) => username::without_suffix(&caller.key_id),

@@ -52,7 +52,7 @@ impl Admin {
             return Err(self.redirect_to_leader(ROOT_GROUP));
         }
         let _guard = self.partner_id_lock.lock().await;
-        // A new leader may not have applied the first attempt yet.
+        // This may be a retry whose first attempt a new leader has not applied yet, so catch up first.
         let root = cluster
             .group(ROOT_GROUP)
             .ok_or_else(|| self.redirect_to_leader(ROOT_GROUP))?;
@@ -112,10 +112,8 @@ impl Admin {
     pub async fn list_keys(&self, caller: &Operator) -> Answer<KeyList> {
         let map = self.map();
         let history = self.key_history().await?;
-        let keys = map
-            .keys
-            .values()
-            .filter(|key| caller.can_access(organiser_of(key)));
+        let keys = map.keys.values();
+        let keys = keys.filter(|key| caller.can_access(organiser_of(key)));
         Ok(KeyList {
             keys: keys.map(|key| key_view(key, caller, &history)).collect(),
         })
@@ -177,10 +175,8 @@ impl Admin {
         // Derive the key from this process's random seed and the request, so that a retry yields the same key.
         let fresh = random().map_err(internal)?;
         let seed = hmac::Key::new(hmac::HMAC_SHA512, self.key_seed.get_or_init(|| fresh));
-        let bytes = hmac::sign(
-            &seed,
-            format!("{} {}", request_key.0, caller.key_id).as_bytes(),
-        );
+        let request_id = format!("{} {}", request_key.0, caller.key_id);
+        let bytes = hmac::sign(&seed, request_id.as_bytes());
         let new_key = key::make(std::array::from_fn(|index| bytes.as_ref()[index]));
         let earlier = self.key_added_with(caller, request_key).await?;
         // Build the map entry, and the secret to return: a person's password, or else the API key.
@@ -193,16 +189,9 @@ impl Admin {
                     }
                     _ => usernames::new_id(&self.map(), &person.name, &organiser)?,
                 };
-                let password = match person.password {
-                    Some(password) => password,
-                    // Use the secret part of the derived key as a generated password.
-                    None => new_key
-                        .text
-                        .rsplit('_')
-                        .next()
-                        .unwrap_or_default()
-                        .to_owned(),
-                };
+                // Without a chosen password, use the secret part of the derived key.
+                let generated = new_key.text.rsplit('_').next().unwrap_or_default();
+                let password = person.password.unwrap_or_else(|| generated.to_owned());
                 let salt = std::array::from_fn(|index| new_key.salt[index]);
                 let hash = self.passwords.hash(password.clone(), salt).await;
                 let hash = hash.map_err(throttled)?.map_err(internal)?;
@@ -254,10 +243,8 @@ impl Admin {
                 .map_err(map_change_failed)?;
         }
         let history = self.key_history().await?;
-        let view = map
-            .keys
-            .get(&key_id)
-            .map(|key| key_view(key, caller, &history));
+        let stored = map.keys.get(&key_id);
+        let view = stored.map(|key| key_view(key, caller, &history));
         Ok(NewKey {
             view: view.ok_or_else(|| {
                 Problem::new(Reason::UnknownKey, "the new key has already been revoked")
@@ -285,13 +272,11 @@ impl Admin {
         Ok(blocking(find).await?)
     }
 
-    /// Refuses a key that would last longer than the key that makes it.
+    /// Refuses a key that would last longer than the key that makes it. An end time of 0 means never.
     pub fn must_not_outlive(&self, caller: &Operator, until_ms: u64) -> Result<(), Problem> {
         let map = self.map();
-        let own = map
-            .keys
-            .get(&caller.key_id)
-            .and_then(|key| key.access.as_ref());
+        let own_key = map.keys.get(&caller.key_id);
+        let own = own_key.and_then(|key| key.access.as_ref());
         let ends_ms = own.map_or(0, |access| access.until_ms);
         if ends_ms == 0 || (1..=ends_ms).contains(&until_ms) {
             return Ok(());
@@ -333,7 +318,7 @@ impl Admin {
         // An ID that is still in use belongs to somebody whom the caller cannot revoke.
         creators.retain(|id| key.is_some() || !map.keys.contains_key(id));
         let mut outcome = result;
-        // Until it is revoked, a key can create more.
+        // Repeat until no descendant is left, because each can create more keys until it is revoked.
         loop {
             let (history, map) = (self.key_history().await?, self.map());
             let created: Vec<&ApiKey> = (creators.iter().flat_map(|id| history.descendants(id)))
@@ -368,10 +353,8 @@ impl Admin {
             }
         }
         let key_id = key.map_or(name, |key| &key.key_id).to_owned();
-        let revoke = self
-            .parts
-            .cluster
-            .change_map(Change::RevokeKey(RevokeKey { key_id }));
+        let change = Change::RevokeKey(RevokeKey { key_id });
+        let revoke = self.parts.cluster.change_map(change);
         let result = author::with_organiser(key.map_or("", organiser_of), revoke).await;
         result.map(|_| ()).map_err(map_change_failed)
     }
@@ -414,10 +397,8 @@ pub(crate) fn roles_of(key: &ApiKey) -> Roles {
     } else {
         Role::Partner
     };
-    key.access
-        .as_ref()
-        .and_then(Roles::of)
-        .unwrap_or(plain.into())
+    let roles = key.access.as_ref().and_then(Roles::of);
+    roles.unwrap_or(plain.into())
 }
 
 fn key_view(key: &ApiKey, caller: &Operator, history: &KeyHistory) -> KeyView {

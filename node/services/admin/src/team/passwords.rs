@@ -120,7 +120,8 @@ impl Admin {
         let map = self.map();
         for key_id in usernames::candidates(&map, &request.email) {
             let may_reset = |key: &&ApiKey| match member(key) {
-                // Somebody who has only used single sign-on must lose access when the provider's account is closed.
+                // A member who has only used single sign-on may not set a password, which would outlive their account
+                // at the identity provider.
                 Some(access) if access.invited_until_ms == 0 => {
                     password::is_set(&access.password_hash)
                 }

@@ -76,14 +76,8 @@ impl Admin {
         self.ensure_signing_key().await?;
         let configured = &self.parts.settings.operator_key;
         if bearer == configured {
-            let keys = self.router().pass_keys();
-            let signed = access_token::sign(
-                &keys,
-                &caller.key_id,
-                configured.as_bytes(),
-                lifetime,
-                now_ms,
-            );
+            let (keys, secret) = (self.router().pass_keys(), configured.as_bytes());
+            let signed = access_token::sign(&keys, &caller.key_id, secret, lifetime, now_ms);
             signed.ok_or_else(no_signing_key)
         } else if key::parse(bearer).is_some() {
             self.issue_token(&caller.key_id, lifetime).await

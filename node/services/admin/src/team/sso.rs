@@ -84,6 +84,7 @@ impl Admin {
             ] {
                 requests::validate_text(field, text, true)?;
             }
+            // Only a provider that the cluster's operator sets up may be on the node's private network.
             put.is_trusted = caller.organiser.is_none() && caller.role.may(Right::ManageNodes);
             let issuer = request.issuer.trim().trim_end_matches(flow::DISCOVERY_PATH);
             put.issuer = if issuer.contains("://") {
@@ -126,10 +127,8 @@ impl Admin {
         let map = self.map();
         let is_shown = |owner: &str| owner.is_empty() || requested == Some(owner);
         let is_single_tenant = !map.identity_providers.is_empty() && organisers(&map).len() <= 1;
-        let stored = map
-            .identity_providers
-            .values()
-            .filter(|it| is_single_tenant || is_shown(&it.organiser));
+        let stored = map.identity_providers.values();
+        let stored = stored.filter(|it| is_single_tenant || is_shown(&it.organiser));
         let stored = stored.map(|it| SignOnOption {
             provider: format!("{STORED}{}", it.organiser),
             name: it.name.clone(),
@@ -284,6 +283,7 @@ impl Admin {
             let reason = "too many people are signing in at once. Try again shortly";
             Problem::new(Reason::Busy, reason)
         };
+        // Limit both the rate and the number of concurrent calls.
         self.provider_calls
             .check(provider.into(), 1)
             .map_err(|_| busy())?;

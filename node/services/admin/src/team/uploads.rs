@@ -46,10 +46,8 @@ impl Admin {
     pub fn list_uploads(&self, filter: Option<String>, caller: &Operator) -> Answer<UploadList> {
         let (owner, map) = (organiser(filter, caller)?, self.map());
         let owner = owner.as_deref();
-        let listed = map
-            .uploads
-            .iter()
-            .filter(|upload| owner.is_none_or(|own| own == upload.organiser));
+        let all = map.uploads.iter();
+        let listed = all.filter(|upload| owner.is_none_or(|own| own == upload.organiser));
         let mut uploads: Vec<_> = listed.map(UploadedPicture::from).collect();
         uploads.sort_by(|a, b| (&a.organiser, &a.name).cmp(&(&b.organiser, &b.name)));
         Ok(UploadList {

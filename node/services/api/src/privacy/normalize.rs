@@ -24,8 +24,8 @@ pub fn fold_text(text: &str) -> String {
     normalize_name(&half_width(text))
 }
 
-/// Returns the positions at which a dash or slash separates digits. [`fold_text`] removes these, but house number `1-2` must
-/// differ from `12`.
+/// Returns the indexes, among a text's digits, of those that a dash or slash separates from the next digit, joined by
+/// `x`. [`fold_text`] removes these separators, but house number `1-2` must differ from `12`.
 pub fn digit_separator_positions(text: &str) -> String {
     let letters = Vec::from_iter(half_width(text).chars().filter(|letter| *letter != ' '));
     let from_digits = letters.windows(3).filter(|it| it[0].is_ascii_digit());

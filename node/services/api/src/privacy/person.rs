@@ -172,7 +172,8 @@ impl Person {
 
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = Vec::new();
-        // Equal contacts must have equal bytes in every version, or a repeated call would notify the buyer again.
+        // Empty newer fields are omitted, so that a contact keeps the bytes that earlier versions gave it. Otherwise a
+        // repeated call would look like a change, and notify the buyer again.
         let count = if Feature::ContactDetails.is_active_at(self.level()) {
             usize::MAX
         } else {

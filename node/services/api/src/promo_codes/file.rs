@@ -48,10 +48,8 @@ fn choose_sheet<'a>(sheets: &'a [Sheet], options: &ImportCodes) -> Result<&'a Sh
         Some(name) => units::text::same(name, &sheet.name),
         None => sheets.len() == 1 || !headings(sheet, options.column.as_deref()).is_empty(),
     };
-    match (
-        &sheets.iter().filter(matches).collect::<Vec<_>>()[..],
-        sheets,
-    ) {
+    let matching: Vec<_> = sheets.iter().filter(matches).collect();
+    match (&matching[..], sheets) {
         ([sheet], _) => Ok(*sheet),
         (_, []) => Err(units::message!("import.empty").into()),
         (_, [only]) if only.name.is_empty() => {
@@ -102,7 +100,8 @@ fn headings<'a>(sheet: &'a Sheet, name: Option<&str>) -> Vec<&'a Cell> {
     let mut header: &[Cell] = &[];
     for row in rows(sheet).take(HEADER_ROWS_MAX) {
         if row.iter().any(|cell| matches(&cell)) {
-            // Below a header of several columns, a word such as "Voucher" is data.
+            // A match alone in its row may be a title, so keep looking. A row of several cells is the real header, and
+            // a word such as "Voucher" below it is data.
             header = row;
             if row.len() > 1 {
                 break;
@@ -118,11 +117,8 @@ fn headings<'a>(sheet: &'a Sheet, name: Option<&str>) -> Vec<&'a Cell> {
 }
 
 fn resembles_code(cell: &Cell) -> bool {
-    (4..=ID_MAX).contains(&cell.text.len())
-        && cell
-            .text
-            .chars()
-            .all(|it| it.is_alphanumeric() || "-_".contains(it))
+    let is_allowed = |letter: char| letter.is_alphanumeric() || "-_".contains(letter);
+    (4..=ID_MAX).contains(&cell.text.len()) && cell.text.chars().all(is_allowed)
 }
 
 /// Returns the column of the codes, and its heading if it has one.
@@ -140,11 +136,8 @@ fn choose_column<'a>(
     let found = find(options.column.as_deref());
     // Records for each column whether all of its cells look like codes.
     let mut columns: BTreeMap<u32, bool> = BTreeMap::new();
-    for cell in sheet
-        .cells
-        .iter()
-        .filter(|cell| options.no_header || !is_placeholder(cell))
-    {
+    let is_relevant = |cell: &&Cell| options.no_header || !is_placeholder(cell);
+    for cell in sheet.cells.iter().filter(is_relevant) {
         *columns.entry(cell.column).or_insert(true) &= resembles_code(cell);
     }
     let mut candidates = columns
@@ -169,10 +162,8 @@ fn choose_column<'a>(
             quoted(widest.into_iter().flatten().map(|cell| &*cell.text))
         )
     })?;
-    Ok((
-        column,
-        find(None).into_iter().find(|it| it.column == column),
-    ))
+    let heading = find(None).into_iter().find(|it| it.column == column);
+    Ok((column, heading))
 }
 
 fn read_sheet(sheet: &Sheet, options: &ImportCodes) -> Result<CodeFile, String> {
@@ -185,15 +176,12 @@ fn read_sheet(sheet: &Sheet, options: &ImportCodes) -> Result<CodeFile, String> 
     // Sort the rows into codes, placeholders and skipped rows.
     for row in rows(sheet).filter(|row| heading.is_none_or(|it| it.row != row[0].row)) {
         let is_footer = !options.no_header && Some(row[0].row) == last_row && is_total(&row[0]);
-        // Joined exports repeat their header.
+        // A file made by concatenating several exports repeats its header, which is not a code.
         let is_data = |cell: &&Cell| {
             heading.is_none_or(|it| cell.row > it.row && folded(cell) != heading_text)
         };
-        match row
-            .iter()
-            .find(|cell| cell.column == column)
-            .filter(is_data)
-        {
+        let code_cell = row.iter().find(|cell| cell.column == column);
+        match code_cell.filter(is_data) {
             Some(cell) if is_placeholder(cell) && !options.no_header => placeholders.push(cell),
             Some(cell) if !is_footer => cells.push(cell),
             _ => skipped.push(row[0].row),
@@ -284,6 +272,7 @@ fn parse_code(cell: &Cell) -> Result<(String, String), String> {
         .strip_prefix("=\"")
         .and_then(|it| it.strip_suffix('"'));
     let text = formula.unwrap_or(cell.text.trim_start_matches('\''));
+    // A spreadsheet rewrites a numeric code as `1.2E+15` or `1234.0`.
     let is_rounded = (text.contains('+') || text.ends_with(".0"))
         && text.replace(',', ".").parse::<f64>().is_ok();
     let is_error = text == "#N/A" || text.starts_with('#') && text.ends_with(['!', '?']);

@@ -9,12 +9,7 @@ use super::*;
 /// Returns the codes, or the error message.
 fn read_with(file: impl AsRef<[u8]>, options: Value) -> String {
     match read_file(file.as_ref(), &serde_json::from_value(options).unwrap()) {
-        Ok(file) => file
-            .codes
-            .values()
-            .map(|it| display(it))
-            .collect::<Vec<_>>()
-            .join(" "),
+        Ok(file) => Vec::from_iter(file.codes.values().map(|it| display(it))).join(" "),
         Err(problem) => problem.detail,
     }
 }
@@ -50,12 +45,8 @@ fn workbook(cells: &[&str]) -> Vec<u8> {
     ];
     let mut archive = zip::ZipWriter::new(Cursor::new(Vec::new()));
     for (name, text) in parts {
-        archive
-            .start_file(
-                format!("xl/{name}"),
-                zip::write::SimpleFileOptions::default(),
-            )
-            .unwrap();
+        let options = zip::write::SimpleFileOptions::default();
+        archive.start_file(format!("xl/{name}"), options).unwrap();
         archive.write_all(text.as_bytes()).unwrap();
     }
     archive.finish().unwrap().into_inner()

@@ -118,25 +118,17 @@ impl CounterHold {
         event_id: u64,
         key: IdempotencyKey,
     ) -> Result<pb::PlaceHoldRequest, Problem> {
-        if self
-            .lines
-            .iter()
-            .map(CounterLine::ticket_count)
-            .sum::<u64>()
-            > TICKETS_MAX
-        {
+        let tickets: u64 = self.lines.iter().map(CounterLine::ticket_count).sum();
+        if tickets > TICKETS_MAX {
             return Err(Problem::bad_request(format!(
                 "lines: must add up to {TICKETS_MAX} tickets or fewer"
             )));
         }
+        let lines = self.lines.into_iter().map(CounterLine::into_line);
         Ok(pb::PlaceHoldRequest {
             event_id,
             idempotency_key: Bytes::copy_from_slice(&key.0.to_be_bytes()),
-            lines: self
-                .lines
-                .into_iter()
-                .map(CounterLine::into_line)
-                .collect::<Result<_, _>>()?,
+            lines: lines.collect::<Result<_, _>>()?,
             codes: self.codes,
             ..pb::PlaceHoldRequest::default()
         })
@@ -232,11 +224,8 @@ impl Reserve {
 
 impl Holder {
     pub fn into_person(self) -> Result<Person, Problem> {
-        validate_text(
-            "holder",
-            &domain::check_in::normalize_name(&self.holder),
-            true,
-        )?;
+        let normalized = domain::check_in::normalize_name(&self.holder);
+        validate_text("holder", &normalized, true)?;
         Ok(Person {
             name: personal("holder", &self.holder)?,
             document: personal("document", &self.document)?,

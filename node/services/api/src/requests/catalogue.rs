@@ -103,19 +103,13 @@ pub fn listing(event_id: u64, listing: Listing) -> Result<PutListing, Problem> {
     validate_text("kind", &kind, false)?;
     validate_text("city", &city, false)?;
     let unknown = || Problem::bad_request(message!("input.zone", zone));
-    let mut texts = texts
-        .into_iter()
-        .map(listed_text)
-        .collect::<Result<Vec<_>, _>>()?;
+    let texts = texts.into_iter().map(listed_text);
+    let mut texts = texts.collect::<Result<Vec<_>, _>>()?;
     texts.sort_by(|a, b| a.language.cmp(&b.language));
-    if let Some(pair) = texts
-        .windows(2)
-        .find(|pair| pair[0].language == pair[1].language)
-    {
-        return Err(Problem::bad_request(format!(
-            "texts: {} is listed twice",
-            pair[0].language
-        )));
+    let mut pairs = texts.windows(2);
+    if let Some(pair) = pairs.find(|pair| pair[0].language == pair[1].language) {
+        let detail = format!("texts: {} is listed twice", pair[0].language);
+        return Err(Problem::bad_request(detail));
     }
     let put = PutListing {
         sale_id: event_id,

@@ -45,10 +45,8 @@ pub struct Upload {
 /// Checks the name of a gate or door, and trims it.
 pub fn gate_name<'a>(field: &str, name: &'a str) -> Result<&'a str, Problem> {
     if name.len() > GATE_BYTES_MAX {
-        return Err(Problem::bad_request(format!(
-            "{field}: {}",
-            units::message!("input.bytes", 64)
-        )));
+        let reason = units::message!("input.bytes", 64);
+        return Err(Problem::bad_request(format!("{field}: {reason}")));
     }
     validate_text(field, name, true)?;
     Ok(name.trim())

@@ -156,7 +156,7 @@ impl Reinstate {
         let is_valid = |run: &ReinstatedSeats| {
             run.count > 0 && run.first.checked_add(run.count.into()).is_some()
         };
-        // The last two variants create an order.
+        // Only `Confirmed` and `ConfirmedAndCancelled` create an order.
         let needs_seats = self.told >= Acknowledged::Confirmed;
         if needs_seats && !((1..=TICKETS_MAX).contains(&tickets) && self.seats.iter().all(is_valid))
         {
@@ -192,7 +192,7 @@ impl Reinstate {
             wishes: self.purchase_options()?,
             price: price.map(|price| (price.total, price.currency.clone())),
             provider: provider
-                .map(|name| word("price.provider", name))
+                .map(|name| short_string("price.provider", name))
                 .transpose()?,
         })
     }
@@ -201,25 +201,30 @@ impl Reinstate {
         let mut options = PurchaseOptions::default();
         match self.trip.as_slice() {
             [] => {}
-            [from, to] => options.trip = Some((word("trip", from)?, word("trip", to)?)),
+            [from, to] => {
+                options.trip = Some((short_string("trip", from)?, short_string("trip", to)?))
+            }
             _ => return Err(Problem::bad_request("trip: must be two stops")),
         }
         if let Some(price) = &self.price {
             for group in price.ticket_types.chunk_by(|a, b| a == b) {
                 options.tickets.push(TicketChoice {
-                    kind: word("price.ticket_types", &group[0])?,
+                    kind: short_string("price.ticket_types", &group[0])?,
                     count: u16::try_from(group.len()).unwrap_or(u16::MAX),
                 });
             }
-            let codes = price.codes.iter().map(|code| word("price.codes", code));
+            let codes = price
+                .codes
+                .iter()
+                .map(|code| short_string("price.codes", code));
             options.codes = codes.collect::<Result<_, _>>()?;
-            options.member = word("price.member", &price.member)?;
+            options.member = short_string("price.member", &price.member)?;
         }
         Ok((options != PurchaseOptions::default()).then_some(options))
     }
 }
 
-fn word(field: &str, text: &str) -> Result<ShortString, Problem> {
+fn short_string(field: &str, text: &str) -> Result<ShortString, Problem> {
     ShortString::new(text)
         .ok_or_else(|| Problem::bad_request(format!("{field}: {text:?} is too long")))
 }

@@ -60,16 +60,12 @@ impl Rules {
     pub fn into_domain(self, test_mode: bool) -> Result<SaleRules, Problem> {
         let max_s = self.hold_life_max_s;
         if self.hold_seats_max == 0 {
-            return Err(Problem::bad_request(format!(
-                "rules.hold_seats_max: {}",
-                message!("input.one")
-            )));
+            let reason = format!("rules.hold_seats_max: {}", message!("input.one"));
+            return Err(Problem::bad_request(reason));
         }
         if self.hold_ttl_s == 0 {
-            return Err(Problem::bad_request(format!(
-                "rules.hold_ttl_s: {}",
-                message!("input.one")
-            )));
+            let reason = format!("rules.hold_ttl_s: {}", message!("input.one"));
+            return Err(Problem::bad_request(reason));
         }
         let hold_ttl_ms = milliseconds("rules.hold_ttl_s", self.hold_ttl_s)?;
         let hold_life_max_ms = milliseconds("rules.hold_lifetime_max_s", max_s)?;
@@ -79,14 +75,10 @@ impl Rules {
             channels.push(channel.into_domain(max_s)?);
         }
         channels.sort_by_key(|rules| rules.channel);
-        if let Some(pair) = channels
-            .windows(2)
-            .find(|pair| pair[0].channel == pair[1].channel)
-        {
-            return Err(Problem::bad_request(message!(
-                "input.channel",
-                pair[0].channel.0
-            )));
+        let mut neighbours = channels.windows(2);
+        if let Some(pair) = neighbours.find(|pair| pair[0].channel == pair[1].channel) {
+            let duplicate = pair[0].channel.0;
+            return Err(Problem::bad_request(message!("input.channel", duplicate)));
         }
         Ok(SaleRules {
             hold_ttl_ms,

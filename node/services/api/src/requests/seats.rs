@@ -98,7 +98,7 @@ impl SeatList {
 
     /// Resolves the names against the seat map, and returns every seat in the list.
     pub fn into_domain(mut self, map: &SeatMap) -> Result<Vec<SeatRef>, Problem> {
-        // Seats in a named range of numbers that lie outside the one adjacent run that `resolve` returns.
+        // Consecutive seat numbers need not be adjacent. `resolve` returns one adjacent run; these are the other seats.
         let mut non_adjacent = std::collections::BTreeSet::new();
         for name in &self.names {
             let range = plan::names::resolve(map, name);

@@ -370,10 +370,8 @@ mod tests {
             assert!(settings.into_domain().is_ok());
             for paused in [false, true] {
                 let body = json!({ "paused": paused, "closed": false, "hold_ms": 1, field: 0 });
-                assert_eq!(
-                    from_value::<QueueSettings>(body).unwrap().check().is_ok(),
-                    paused
-                );
+                let settings = from_value::<QueueSettings>(body).unwrap();
+                assert_eq!(settings.check().is_ok(), paused);
             }
         }
     }

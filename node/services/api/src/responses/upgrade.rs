@@ -43,12 +43,11 @@ impl UpgradeReport {
     /// ID.
     pub fn complete_with(&mut self, other: UpgradeReport) {
         for event in other.events {
-            if let Ok(index) = self
-                .events
-                .binary_search_by_key(&event.event_id, |it| it.event_id)
-                && !self.events[index].examined
+            let events = &mut self.events;
+            if let Ok(index) = events.binary_search_by_key(&event.event_id, |it| it.event_id)
+                && !events[index].examined
             {
-                self.events[index] = event;
+                events[index] = event;
             }
         }
     }

@@ -21,8 +21,8 @@ const WEEKDAYS: [&str; 7] = [
 /// Reads a whole day, one instant, or `FIRST..LAST`, as wall-clock times.
 pub fn period(field: &str, text: &str, zone: &Zone) -> Result<RangeInclusive<DateTime>, Problem> {
     let (first, last) = text.split_once("..").unwrap_or((text, text));
-    let first = bound(field, first, Time::MIN, zone)?;
-    let last = bound(field, last, Time::MAX, zone)?;
+    let first = parse_bound(field, first, Time::MIN, zone)?;
+    let last = parse_bound(field, last, Time::MAX, zone)?;
     if last < first {
         return Err(Problem::bad_request(format!(
             "{field}: {text:?} ends before it starts"
@@ -32,7 +32,12 @@ pub fn period(field: &str, text: &str, zone: &Zone) -> Result<RangeInclusive<Dat
 }
 
 /// Reads a date with or without a time. A date alone gets the `default` time.
-pub fn bound(field: &str, text: &str, default: Time, zone: &Zone) -> Result<DateTime, Problem> {
+pub fn parse_bound(
+    field: &str,
+    text: &str,
+    default: Time,
+    zone: &Zone,
+) -> Result<DateTime, Problem> {
     let text = text.trim();
     let (day, clock) = text.split_once(['T', 't', ' ']).unwrap_or((text, ""));
     let clock = if clock.is_empty() {
@@ -43,6 +48,7 @@ pub fn bound(field: &str, text: &str, default: Time, zone: &Zone) -> Result<Date
     let local = parse_date(day)
         .zip(clock)
         .map(|(day, clock)| day.to_datetime(clock));
+    // Otherwise, the text may be a timestamp with an offset, which is converted to the zone's local time.
     local
         .or_else(|| Some(zone.civil(zone.parse_time(text)?)))
         .ok_or_else(|| {
@@ -112,10 +118,10 @@ fn parse_time(text: &str) -> Option<Time> {
         (hour @ 1..=12, "pm") => hour % 12 + 12,
         _ => return None,
     };
-    let mut next = || {
+    let mut next_two_digits = || {
         parts.next().map_or(Some(0), |part| {
             part.parse::<i8>().ok().filter(|_| part.len() == 2)
         })
     };
-    Time::new(hour, next()?, next()?, 0).ok()
+    Time::new(hour, next_two_digits()?, next_two_digits()?, 0).ok()
 }

@@ -97,7 +97,7 @@ impl Repetition {
         };
         for text in &self.dates {
             for time in &times {
-                let start = calendar::bound("dates", text, *time, zone)?;
+                let start = calendar::parse_bound("dates", text, *time, zone)?;
                 if is_included(&start) {
                     starts.insert(to_unix_ms(start, zone)?);
                 }
@@ -122,7 +122,7 @@ impl Repetition {
         is_included: impl Fn(&DateTime) -> bool,
     ) -> Result<BTreeSet<i64>, Problem> {
         let until = match &self.until {
-            Some(text) => calendar::bound("until", text, Time::MAX, zone)?,
+            Some(text) => calendar::parse_bound("until", text, Time::MAX, zone)?,
             None if self.count.is_some() => DateTime::MAX,
             None => {
                 return Err(Problem::bad_request(

@@ -85,6 +85,8 @@ impl Saved {
         }
     }
 
+    /// Applies the edits without saving them. If they were made on another performance of a series, `written_for` is
+    /// that performance's start, and their times are shifted to this event's date.
     pub fn draft(&self, change: &ChangeTerms) -> Result<Draft, Problem> {
         let written_for = change.written_for.as_deref();
         let from_ms = written_for
@@ -133,11 +135,10 @@ impl Draft {
             );
         }
         match self.errors.first() {
-            Some(error) => Err(Problem::bad_request(format!(
-                "{}: {}",
-                error.path.join("."),
-                error.message
-            ))),
+            Some(error) => {
+                let detail = format!("{}: {}", error.path.join("."), error.message);
+                Err(Problem::bad_request(detail))
+            }
             None => Ok(()),
         }
     }
@@ -192,7 +193,7 @@ impl Editor<'_> {
         let saved = self.saved;
         let mut text = self.apply_edit("policy", &saved.policy.source, edit)?;
         let is_edited = text != saved.policy.source;
-        // An empty file causes a warning, so one default is spelled out.
+        // An empty policy would cause a warning, so add one setting with its default value.
         if is_edited && self.notation.read(&text) == json!({}) {
             text.insert_str(0, "transfer = \"gift\"\n");
         }
@@ -202,7 +203,7 @@ impl Editor<'_> {
         if !self.draft.errors.is_empty() || !(is_edited || self.draft.sets_prices) {
             return Ok(());
         }
-        let names = |list: Option<&PriceList>| {
+        let policy_context = |list: Option<&PriceList>| {
             let mut names = saved.known.clone();
             if let Some(PriceList { list, .. }) = list {
                 names.currency = Currency::from_code(&list.currency);
@@ -217,7 +218,8 @@ impl Editor<'_> {
         } else {
             prices::policy::read
         };
-        let parse = |list: Option<&PriceList>| parser(&text, &names(list), timestamp::parse);
+        let parse =
+            |list: Option<&PriceList>| parser(&text, &policy_context(list), timestamp::parse);
         let new = parse(self.draft.list.as_ref());
         // An unedited policy is left alone unless the new price list changes its meaning.
         if !is_edited && new == parse(price_list::read_stored(&saved.prices).ok().as_ref()) {
@@ -232,6 +234,8 @@ impl Editor<'_> {
         Ok(())
     }
 
+    /// Merges the edited sales window with the saved one. Fixed sale dates pin the opening, but the closing time always
+    /// moves with the event's start.
     fn edit_window(&mut self, change: &ChangeTerms) {
         let saved = self.saved;
         self.draft.details = saved.details.clone();
@@ -259,13 +263,11 @@ impl Editor<'_> {
         match window.change(None, saved.starts_at_ms, &saved.details, saved.zone.name()) {
             Ok((_, details)) => self.draft.details = details,
             Err(problem) => match problem.detail.split_once(": ") {
-                Some((key, detail)) => self.error(
-                    &["window", key],
-                    units::message::reword(
-                        detail,
-                        detail.replace("sale_closes_at", "closing time"),
-                    ),
-                ),
+                // The detail has the form "field: message".
+                Some((key, detail)) => {
+                    let readable = detail.replace("sale_closes_at", "closing time");
+                    self.error(&["window", key], units::message::reword(detail, readable));
+                }
                 None => self.error(&["window"], problem.detail.clone()),
             },
         }

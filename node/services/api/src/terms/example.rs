@@ -130,8 +130,10 @@ impl Draft {
             examples: Examples {
                 decimals: list.as_ref().map_or(0, |it| it.list.decimals),
                 scans: scans(&self.parsed_policy.entry, ticket, starts_ms),
-                sale_opens_at: schedule.sale_opens_at_ms.map(show),
-                sale_closes_at: schedule.sale_closes_ms(&self.parsed_policy).map(show),
+                sale_opens_at: schedule.sale_opens_at_ms.map(format_time),
+                sale_closes_at: schedule
+                    .sale_closes_ms(&self.parsed_policy)
+                    .map(format_time),
                 ..Examples::default()
             },
             order: list.map(|mut list| {
@@ -181,7 +183,7 @@ impl UnpricedExample {
         };
         let refunds = tiers.iter().map(|tier| ExampleRefund {
             until: (*tier != RefundTier::UNTIL_END)
-                .then(|| show(self.starts_ms.saturating_sub(tier.before_ms))),
+                .then(|| format_time(self.starts_ms.saturating_sub(tier.before_ms))),
             amount: tier.refund_of(list, &price, with_fees),
         });
         self.examples.refunds = refunds.collect();
@@ -190,7 +192,7 @@ impl UnpricedExample {
     }
 }
 
-fn show(at_ms: u64) -> String {
+fn format_time(at_ms: u64) -> String {
     timestamp::format(at_ms as i64)
 }
 
@@ -232,7 +234,7 @@ fn scans(policy: &CheckInPolicy, ticket: TicketClass<'_>, starts_ms: u64) -> Vec
         };
         ExampleScan {
             visit,
-            at: show(at_ms),
+            at: format_time(at_ms),
             door,
             result,
         }
@@ -244,12 +246,11 @@ fn scans(policy: &CheckInPolicy, ticket: TicketClass<'_>, starts_ms: u64) -> Vec
     {
         at_ms = from_ms;
     }
-    let arrivals = [
-        at_ms.saturating_sub(105 * MINUTE_MS),
-        at_ms,
-        at_ms + 45 * MINUTE_MS,
-    ];
+    let early_ms = at_ms.saturating_sub(105 * MINUTE_MS);
+    let late_ms = at_ms + 45 * MINUTE_MS;
+    let arrivals = [early_ms, at_ms, late_ms];
     let mut scans = Vec::from(arrivals.map(|at_ms| simulate("arrives", at_ms, &[])));
+    // If the on-time scan admits, try again while the visitor is inside, and once more after an exit.
     if scans[1].result == "admitted" {
         let history = [scan(at_ms, false), scan(at_ms + 75 * MINUTE_MS, true)];
         scans.push(simulate("again", at_ms + 5 * MINUTE_MS, &history[..1]));

@@ -34,10 +34,8 @@ impl Merge {
             let keys = BTreeSet::from_iter(ours.keys().chain(theirs.keys()));
             let fields = keys.into_iter().map(|key| {
                 let path = [path, &[key.as_str()]].concat();
-                (
-                    key.clone(),
-                    self.merge(&path, versions.map(|table| &table[key])),
-                )
+                let merged = self.merge(&path, versions.map(|table| &table[key]));
+                (key.clone(), merged)
             });
             return Value::Object(fields.filter(|(_, value)| !value.is_null()).collect());
         }
@@ -48,6 +46,7 @@ impl Merge {
                 Value::Array(rows)
             };
         }
+        // Both sides changed the value and it cannot be merged in parts, so this is a conflict.
         if self.on_conflict == OnConflict::Refuse && self.conflicts.len() < CONFLICTS_MAX {
             self.conflicts.push(TermsConflict {
                 path: path.iter().map(|key| (*key).to_owned()).collect(),
@@ -78,7 +77,8 @@ impl Merge {
         if !old_positions.is_sorted() {
             return None;
         }
-        // A fee that one side lacks may have been renamed. If the other side changed it too, it could be charged twice.
+        // Renaming a fee looks like removing one row and adding another. If the other side also changed or renamed that
+        // fee, a merge could keep both rows and charge it twice, so the whole list is a conflict.
         let is_ambiguous = |id: &&str| {
             let [base, edited, saved] = all.map(|rows| rows.get(id).map(|(_, row)| *row));
             edited.and(saved).is_none() && edited != base && saved != base
@@ -106,10 +106,8 @@ fn by_identity(list: &Value) -> Option<BTreeMap<&str, (usize, &Value)>> {
         return Some(BTreeMap::new());
     }
     let rows = list.as_array()?;
-    let named = rows
-        .iter()
-        .enumerate()
-        .filter_map(|(at, row)| Some((identity(row)?, (at, row))));
+    let indexed = rows.iter().enumerate();
+    let named = indexed.filter_map(|(at, row)| Some((identity(row)?, (at, row))));
     let named = BTreeMap::from_iter(named);
     (named.len() == rows.len()).then_some(named)
 }

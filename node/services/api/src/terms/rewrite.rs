@@ -24,7 +24,8 @@ const ORPHAN_HEADING: &str = "# Comments on settings that were removed or change
 /// Edits `source` so that it parses to `values`. Invalid TOML is returned unchanged, for the parser to report.
 pub(super) fn rewrite(source: &str, values: &Value, notation: &mut Notation<'_>) -> String {
     let mut text = source.to_owned();
-    // A single price stands for all ticket types, so its meaning changes when they do. The second pass handles that.
+    // Two passes are needed. A lone price is shorthand for the same price for every ticket type, so after the first
+    // pass has changed the types, it may read differently.
     for _ in 0..2 {
         let old = notation.read(&text);
         if old != *values
@@ -142,13 +143,18 @@ impl Notation<'_> {
     }
 
     fn update_list(&self, item: &mut Item, path: &[&str], old: &[Value], new: &[Value]) {
-        let rows = match_rows(old, new).into_iter().zip(new).map(|(at, new)| {
-            let Some((at, mut row)) = at.and_then(|at| Some((at, item.get(at)?.clone()))) else {
-                return Item::Value(self.inline(path, new));
-            };
-            self.update(&mut row, path, &old[at], new);
-            row
-        });
+        let rows = match_rows(old, new)
+            .into_iter()
+            .zip(new)
+            .map(|(index, new)| {
+                let Some((index, mut row)) =
+                    index.and_then(|index| Some((index, item.get(index)?.clone())))
+                else {
+                    return Item::Value(self.inline(path, new));
+                };
+                self.update(&mut row, path, &old[index], new);
+                row
+            });
         let rows = Vec::from_iter(rows);
         if let Some(array) = item.as_array_mut() {
             // In a multi-line array, new rows get the indentation of the last old one.

@@ -98,6 +98,7 @@ fn edit_changes_only_its_own_bytes() {
 fn every_notation_takes_edits_and_keeps_its_comments() {
     let others = "Boxes = 5, Balcony = 5, 'stalls front' = 5";
     let lines = others.replace(", ", "\n");
+    // The notations: the example files, inline tables, dotted keys, and table headers.
     for (prices, policy) in [
         (PRICES.to_owned(), POLICY),
         (
@@ -257,6 +258,7 @@ fn times_move_to_another_performance() {
         base: SalesWindow::default(),
     });
     change.written_for = Some(START.into());
+    // The other performance starts three days later and five hours earlier in the day, after summer time has begun.
     other.starts_at_ms = timestamp::parse("2083-03-29T14:30+02:00").unwrap();
     for (is_fixed, opens_at) in [(true, "2083-01-10T10:00"), (false, "2083-01-13T05:00")] {
         change.fixed_sale_dates = is_fixed;
@@ -294,6 +296,7 @@ fn example_follows_the_unsaved_terms() {
         .prepare_example(&saved, &order, 0)
         .unwrap()
         .finish(None);
+    // Two tickets at 50.00, less the code's discount, plus fees.
     assert_eq!(examples.quote.unwrap().total, 9_400);
     let refunds = examples
         .refunds

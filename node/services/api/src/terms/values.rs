@@ -89,6 +89,7 @@ impl<'a> Notation<'a> {
     fn field(&self, path: &[&str], value: &DeValue<'_>) -> Value {
         match (path, self.value(path, value)) {
             (["tax"], Value::String(rate)) => json!({ "rate": rate }),
+            // A single price for a category applies to every ticket type.
             (["prices", _], Value::String(price)) if price.len() <= PRICE_BYTES_MAX => {
                 let types = self.types.names.iter();
                 Map::from_iter(types.map(|id| (id.clone(), json!(price)))).into()
@@ -150,7 +151,7 @@ impl<'a> Notation<'a> {
                 _ if is_list(&path) => element(0, value),
                 _ => within(value),
             };
-            // Errors about the whole file are reported at its first byte.
+            // Byte 0 matches no key, because errors about the whole file are reported there.
             let is_here = byte > 0 && [raw_key.span().start, value.span().start].contains(&byte);
             Some([vec![key.clone()], rest.or(is_here.then(Vec::new))?].concat())
         })

@@ -124,6 +124,7 @@ impl CaptchaConfig {
                 "score_min",
                 "must be 0 to 1",
             ),
+            // Requests carry the secret, so they must not be readable in transit.
             (
                 !is_secure(self.address()),
                 "address",

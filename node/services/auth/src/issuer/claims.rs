@@ -70,11 +70,8 @@ impl Claims {
     /// Returns `NAME (SUBJECT at ISSUER)`. People may be able to change their name, but not their subject.
     fn actor(&self) -> String {
         let subject = format!("{} at {}", self.sub, self.iss);
-        let Some(name) = self
-            .email()
-            .or(self.text("preferred_username"))
-            .or(self.text("name"))
-        else {
+        let name = self.email().or(self.text("preferred_username"));
+        let Some(name) = name.or(self.text("name")) else {
             return subject;
         };
         let letters = name

@@ -53,6 +53,7 @@ impl IssuerConfig {
 }
 
 impl Issuers {
+    /// Returns the person of a session token, if an issuer still has the configuration that it was signed for.
     pub(crate) fn session(&self, token: &AccessClaims) -> Option<Identity> {
         let fields = token.key_id.strip_prefix(PREFIX)?;
         self.clients()

@@ -97,10 +97,8 @@ impl<'a> Events<'a> {
     /// Erases the personal data that the commands have stored and that the later state no longer has.
     pub fn repeat_erasures(&mut self, later: &mut Events<'_>) -> anyhow::Result<()> {
         for (event, first) in self.changed.clone() {
-            let remaining = later
-                .get(event)?
-                .into_iter()
-                .flat_map(|sale| envelopes(sale, first));
+            let later_sale = later.get(event)?.into_iter();
+            let remaining = later_sale.flat_map(|sale| envelopes(sale, first));
             let remaining: BTreeSet<Vec<u8>> = remaining.map(|(_, bytes)| bytes).collect();
             let erased =
                 envelopes(&self.unpacked[&event], first).filter(|it| !remaining.contains(&it.1));

@@ -66,8 +66,10 @@ impl Exchanges {
             && let RebookStep::Begin { rebooking, .. } = &**step
         {
             let new = (event, rebooking.trade_in.new_order);
-            // The state has the terms that were accepted for an unfinished exchange.
-            if self.open.get(&new) != Some(&None) {
+            // An open exchange without an outcome came from `add_state`, whose terms are the ones that were actually
+            // accepted. A logged `Begin` must not replace them.
+            let has_accepted_terms = self.open.get(&new) == Some(&None);
+            if !has_accepted_terms {
                 self.terms.insert(new, (**rebooking).clone());
             }
         }
@@ -146,27 +148,28 @@ fn finish(
         step: Box::new(step),
     };
     // A decision that the old event has already stored overrides the expected outcome.
-    let before = decision(events, terms)?;
-    let outcome = before.or(outcome);
+    let stored_decision = decision(events, terms)?;
+    let outcome = stored_decision.or(outcome);
     if outcome.is_none() && !events.takes_commands(old.0) {
-        // The running cluster finishes it.
+        // Nothing is decided, and the old event cannot take commands now. The restored cluster finishes the exchange
+        // once it runs.
         return Ok(None);
     }
     if outcome != Some(false) {
         let trade_in = Box::new(terms.trade_in.clone());
         events.apply_command(old.0, at_ms, command(RebookStep::Decide { trade_in }))?;
     }
-    let after = decision(events, terms)?;
-    let (order, is_agreed) = (new.1, outcome.or(after) == Some(true));
+    let final_decision = decision(events, terms)?;
+    let (order, is_agreed) = (new.1, outcome.or(final_decision) == Some(true));
     let step = RebookStep::Finish { order, is_agreed };
     events.apply_command(new.0, at_ms, command(step))?;
     let has_old_order = events
         .get(old.0)?
         .is_some_and(|sale| sale.order(old.1).is_some());
     // The operator needs no note if the old event had already decided, or the exchange was refused anyway.
-    let result = if before.is_some() || outcome == Some(false) {
+    let result = if stored_decision.is_some() || outcome == Some(false) {
         return Ok(None);
-    } else if after == Some(true) {
+    } else if final_decision == Some(true) {
         "The restore has completed that exchange"
     } else if !is_agreed {
         "The old event cannot confirm that exchange, so the new order is void. Notify the buyer, and settle any \

@@ -1,10 +1,10 @@
 //! Finishes the season-ticket transactions that were in progress where the backup's logs end, with the commands that a
 //! leader would send.
 //!
-//! A season ticket has one *part* in each of its events, and a part's `SeasonStatus` says whether it is unsold, sold or
-//! cancelled. A *round* is one numbered two-phase commit: the purchase (`PURCHASE_ROUND`) or a cancellation. Every event
-//! *pins* (prepares) its part, the first event decides, and the others *settle* (commit or abort). A part is *at rest*
-//! when no round is in progress.
+//! A season ticket has one *part* in each of its events, and a part's `standing` says whether it is unsold, sold or
+//! cancelled. A *round* is one numbered two-phase commit: the purchase (`PURCHASE_ROUND`) or a cancellation. Every
+//! event *pins* (prepares) its part, the first event decides, and the others *settle* (commit or abort). A part is
+//! *idle* when no round is in progress.
 //!
 //! A sold or cancelled part shows what was decided, so the other events are brought into line. A purchase that some
 //! event's log cannot complete is undone in all events. Undecided rounds are left to the running cluster.
@@ -73,7 +73,7 @@ pub fn settle(groups: &mut BTreeMap<GroupId, GroupSnapshot>) -> anyhow::Result<V
             others,
         };
         if has_first && !ticket.is_consistent() {
-            notes.extend(ticket.settle());
+            notes.extend(ticket.repair());
             changed.extend(ticket.events());
         }
     }
@@ -118,7 +118,7 @@ impl Ticket<'_> {
     }
 
     /// Brings all parts into the same state. Returns a note if the operator has to act.
-    fn settle(&mut self) -> Option<String> {
+    fn repair(&mut self) -> Option<String> {
         let first = self.terms.first;
         let mut note = None;
         if self.any_is(SeasonStatus::Cancelled) {
@@ -139,16 +139,12 @@ impl Ticket<'_> {
                  remaining ones"
             });
         }
-        // No decision will come for a round that the first event has ended or has no record of.
-        let open_round = self
-            .part(first)
-            .filter(|it| !it.is_idle())
-            .map(|it| it.round);
+        // Abort the rounds that the first event has ended or has no record of, because no decision will come for them.
+        let busy_first_part = self.part(first).filter(|it| !it.is_idle());
+        let open_round = busy_first_part.map(|it| it.round);
         for event in self.others.clone() {
-            if let Some(part) = self
-                .part(event)
-                .filter(|it| it.is_pinned() && Some(it.round) != open_round)
-            {
+            let is_orphaned = |part: &Season| part.is_pinned() && Some(part.round) != open_round;
+            if let Some(part) = self.part(event).filter(is_orphaned) {
                 self.settle_part(event, part.round, false);
             }
         }
@@ -215,10 +211,8 @@ impl Ticket<'_> {
         }
         let round = self.part(first).map_or(PURCHASE_ROUND, |part| part.round);
         for event in self.others.clone() {
-            let Some(part) = self
-                .part(event)
-                .filter(|part| part.standing == SeasonStatus::Sold)
-            else {
+            let is_sold = |part: &Season| part.standing == SeasonStatus::Sold;
+            let Some(part) = self.part(event).filter(is_sold) else {
                 continue;
             };
             // A pinned part is already in a cancellation round. Any other needs a round newer than its last.

@@ -67,6 +67,7 @@ fn import_price_lists(state: &mut SaleState, versions: &Versions<'_>, plan: &mut
             Arc::make_mut(price).version = *number;
         }
     }
+    // The last list is the one in force, so append it again after the imported ones.
     if !numbers.is_empty() && lists.last() != in_force.as_ref() {
         lists.extend(in_force);
     }
@@ -86,7 +87,7 @@ fn import_envelopes(state: &mut SaleState, versions: &Versions<'_>, plan: &mut P
     let vault = state.vault.get_or_insert_default();
     plan.report.has_missed_erasures =
         vault.ledger.erasures > base.map_or(0, |it| it.ledger.erasures);
-    let shared = base.map_or(0, |it| it.kept.len() as u32);
+    let base_len = base.map_or(0, |it| it.kept.len() as u32);
     let newest = vault.kept.iter().flatten().next_back();
     let newest_ms = newest.map_or(0, |entry| entry.at_ms);
     let envelope = |number: u32| recorded.kept.get(number as usize)?.as_ref();
@@ -95,9 +96,11 @@ fn import_envelopes(state: &mut SaleState, versions: &Versions<'_>, plan: &mut P
     for same in references.chunk_by_mut(|prev, next| prev == next) {
         let mut entry = envelope(*same[0] - FOREIGN).cloned();
         if let Some(entry) = &mut entry {
+            // Keep the envelopes in time order.
             entry.at_ms = entry.at_ms.max(newest_ms);
-            // An erasure follows this chain, so it must skip the envelopes that are not reinstated.
-            while let Some(number) = entry.replaces.filter(|number| *number >= shared) {
+            // `replaces` links an envelope to its predecessor. An erasure follows these links, so skip the predecessors
+            // from after the restore point, whose numbers are not valid in the merged state.
+            while let Some(number) = entry.replaces.filter(|number| *number >= base_len) {
                 entry.replaces = envelope(number)
                     .and_then(|it| it.replaces)
                     .filter(|it| *it < number);
@@ -112,9 +115,9 @@ fn import_envelopes(state: &mut SaleState, versions: &Versions<'_>, plan: &mut P
 /// Returns references to the contacts and holders of reinstated orders that are still unpaid.
 fn missing_checkouts(versions: &Versions<'_>, plan: &Plan) -> Vec<u32> {
     let base = versions.base.state.vault.as_ref();
-    let shared = base.map_or(0, |it| it.kept.len());
+    let base_len = base.map_or(0, |it| it.kept.len());
     let recorded = versions.recorded.state.vault.iter().flat_map(|it| &it.kept);
-    let later = (FOREIGN..).zip(recorded).skip(shared);
+    let later = (FOREIGN..).zip(recorded).skip(base_len);
     let missing = later.filter_map(|(number, entry)| match entry.as_ref()?.origin {
         Origin::Checkout { order, .. } if plan.records.contains_key(&order) => Some(number),
         _ => None,
@@ -164,6 +167,7 @@ fn put_tables(state: &mut SaleState, records: &BTreeMap<&OrderId, &Record>, plan
         if hold.deadline_ms != PINNED_MS {
             // An overdue hold expires with the next command, and its payment lapses as usual.
             hold.deadline_ms = hold.deadline_ms.max(state.now_ms + 1);
+            // A hold's lifetime must fit in a `u32` of milliseconds.
             let earliest_ms = hold.deadline_ms.saturating_sub(u32::MAX.into());
             hold.placed_at_ms = hold.placed_at_ms.max(earliest_ms.min(state.now_ms));
         }
@@ -211,11 +215,11 @@ fn put_policies(
         let entry = policies.rfind(|(from, _)| *from <= number);
         Arc::clone(entry.map_or(&default, |(_, policy)| policy))
     };
-    // Maps each order's merged number to its number in the recorded version, which is at index 1.
-    let numbers = plan
-        .records
-        .iter()
-        .filter_map(|(id, it)| it.number().zip(versions.get(*id)[1].number()));
+    // Maps each order's merged number to its number in the recorded version.
+    let numbers = plan.records.iter().filter_map(|(id, record)| {
+        let [_, recorded, _] = versions.get(*id);
+        record.number().zip(recorded.number())
+    });
     let numbers: BTreeMap<u32, u32> = numbers.collect();
     let (mut policies, mut last) = (Vec::new(), Arc::clone(&default));
     for number in 0..=orders {
@@ -246,7 +250,8 @@ fn put_ledger(
     let mut missing: Vec<_> = plan.records.values().flat_map(|it| &it.postings).collect();
     missing.sort_by_key(|(number, _)| *number);
     let mut legs = missing.iter().flat_map(|(_, posting)| posting.legs.iter());
-    // All orders that use vouchers are one family with the transfers.
+    // Voucher transfers and all orders that use vouchers are reinstated together or not at all. If one of them is in
+    // the plan, the recorded voucher state therefore applies as a whole.
     if plan.records.contains_key(&TRANSFERS) || legs.any(|leg| leg.account == Account::Vouchers) {
         merged.vouchers.clone_from(&recorded.vouchers);
         merged.voucher_labels.clone_from(&recorded.voucher_labels);
@@ -261,13 +266,23 @@ fn put_ledger(
         numbers.insert(number, merged.postings.len() as u32);
         merged.postings.push(posting);
     }
+    put_unsent_notifications(merged, recorded, versions, plan, &numbers);
+}
 
+/// `numbers` maps each reinstated posting's recorded number to its merged one.
+fn put_unsent_notifications(
+    merged: &mut AfterSaleState,
+    recorded: &AfterSaleState,
+    versions: &Versions<'_>,
+    plan: &Plan,
+    numbers: &BTreeMap<usize, u32>,
+) {
     // `positions` has each notification destination's progress through the outbox.
     if merged.desk.positions.is_empty() {
         return;
     }
     let base = versions.base.state.office.as_ref();
-    let shared = base.map_or(0, |it| it.news.len());
+    let base_len = base.map_or(0, |it| it.news.len());
     let positions = &recorded.desk.positions;
     let sent = positions.iter().map(|it| it.next as usize).min();
     let sent = sent.unwrap_or(usize::MAX);
@@ -276,7 +291,7 @@ fn put_ledger(
         .flat_map(|it| it.retrying.iter().chain(&it.failed))
         .map(|message| message.sequence as usize)
         .collect();
-    let later = recorded.news.iter().zip(1_usize..).skip(shared);
+    let later = recorded.news.iter().zip(1_usize..).skip(base_len);
     let unsent = later.filter(|(_, sequence)| *sequence > sent || undelivered.contains(sequence));
     // An entry's `subject` is the number of a posting or an order, which may have changed. Entries about anything else
     // are dropped.
@@ -335,7 +350,7 @@ fn put_lists(
     if merged.desk.fate == EventStatus::Cancelled {
         merged.desk.swept = 0;
     }
-    // These sums cannot be split by order.
+    // These sums cannot be split by order, so they are merged only if everything is reinstated.
     if plan.is_complete {
         let base = versions.base.state.office.as_ref();
         let base = base.map_or(&[][..], |it| &it.forfeits);

@@ -19,7 +19,7 @@ use super::record::{Record, TRANSFERS, Versions};
 enum Link {
     Order(OrderId),
     Hold(HoldId),
-    /// Exchanged tickets inherit the time at which the first ones were chosen.
+    /// The time at which the original tickets were chosen. An exchange inherits it, so it connects both orders.
     Exchange(u64),
     Resale,
     Group(PartnerId, String),
@@ -27,6 +27,8 @@ enum Link {
 
 /// Returns the families in which the backup has a change, in the order of their numbers.
 pub fn all(versions: &Versions<'_>) -> Vec<Vec<OrderId>> {
+    // Collect the links of every order that has changed since the restore point. Only changes in the backup start a
+    // family, but orders that were changed after the restore can join one.
     let (mut certain, mut possible, mut starts) = (Vec::new(), Vec::new(), Vec::new());
     for (side, is_recorded) in [(&versions.recorded, true), (&versions.current, false)] {
         for (&id, record) in &side.records {
@@ -43,10 +45,8 @@ pub fn all(versions: &Versions<'_>) -> Vec<Vec<OrderId>> {
     possible.retain(|(_, link)| used.contains(link));
     let mut neighbours = BTreeMap::<Link, Vec<Link>>::new();
     for (id, link) in certain.into_iter().chain(possible) {
-        neighbours
-            .entry(link.clone())
-            .or_default()
-            .push(Link::Order(id));
+        let linked_orders = neighbours.entry(link.clone()).or_default();
+        linked_orders.push(Link::Order(id));
         neighbours.entry(Link::Order(id)).or_default().push(link);
     }
 

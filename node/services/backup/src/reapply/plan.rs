@@ -43,7 +43,8 @@ pub fn make(versions: &Versions<'_>, choices: &Choices) -> Plan {
             Err(conflict) => plan.refuse(versions, family, &conflict, choices),
         }
     }
-    // A family that is refused keeps the seats that it would have freed, which may stop others.
+    // Refuse the families whose seats are taken. A refused family keeps the seats that it would have freed, which may
+    // block others, so repeat until no more are refused.
     loop {
         let changed = families.iter().flatten().map(|(id, _)| *id);
         plan.report.changed = changed.collect();
@@ -77,10 +78,11 @@ pub fn make(versions: &Versions<'_>, choices: &Choices) -> Plan {
         plan.records.insert(id, record);
     }
     if versions.has_lost_secret() {
-        // Orders that were never lost may have had their codes from that secret too.
+        // The event's ticket secret was lost, so even the orders that survived the restore may get new codes.
         let recorded = versions.recorded.records.iter();
         for (id, _) in recorded.filter(|(_, it)| it.order.is_some()) {
-            let record = plan.records.get(id).unwrap_or(versions.get(*id)[2]);
+            let [_, _, current] = versions.get(*id);
+            let record = plan.records.get(id).unwrap_or(current);
             if record.order.is_some() && !record.is_cancelled() {
                 plan.report.renumbered.insert(*id);
             }
@@ -101,7 +103,8 @@ impl Plan {
         self.is_complete = false;
         for id in family {
             let [base, recorded, current] = versions.get(id);
-            // Only the old event knows of an exchange. The caller skips these orders in their own events.
+            // An exchange into another event is recorded only in this one. Report its new order too, so that the caller
+            // skips it in the other event.
             for new in recorded.rebookings_missing_from(current) {
                 if !choices.skipped.contains(&new.order.0) {
                     let reason =
@@ -110,7 +113,8 @@ impl Plan {
                 }
             }
             if choices.skipped.contains(&id.0) {
-                // Its next refund would reuse this one's number, and the provider would take it for a retry.
+                // A refunded order cannot be skipped: its next refund would reuse the lost refund's number, and the
+                // provider would take it for a retry.
                 if current.order.is_some() && recorded.refunded() > current.refunded() {
                     let reason = "it is left out, but the payment provider has paid its refund, which \
                          cannot be undone. Put its line back";
@@ -142,12 +146,14 @@ impl Plan {
             self.holds.remove(&hold.id);
         }
         for (_, order) in changed.flat_map(|it| &it.order) {
-            if versions.get(order.id)[2].order.is_none() {
+            let [_, _, current] = versions.get(order.id);
+            if current.order.is_none() {
                 self.holds.remove(&order.hold);
             }
         }
         let refused = self.report.unfit.keys();
-        let refused = refused.flat_map(|id| &versions.get(*id)[1].order);
+        let refused = refused.map(|id| versions.get(*id));
+        let refused = refused.flat_map(|[_, recorded, _]| &recorded.order);
         let needed: BTreeSet<HoldId> = refused.map(|(_, order)| order.hold).collect();
         self.report.released.clear();
         // A hold that is unchanged since the restore takes its recorded state, or is released if it has none.
@@ -183,7 +189,7 @@ fn merge_family(
 ) -> Result<Vec<(OrderId, Record)>, Conflict> {
     let members = || family.iter().map(|id| (*id, versions.get(*id)));
     // The family is in conflict if the backup and the current state each have a change that the other lacks.
-    let is_ahead = members().any(|(_, [_, recorded, current])| {
+    let is_backup_ahead = members().any(|(_, [_, recorded, current])| {
         recorded.is_ahead_of(current) || current.is_early_report_of(recorded)
     });
     let changed_since_restore = members().find(|(_, [_, recorded, current])| {
@@ -192,7 +198,7 @@ fn merge_family(
             && !recorded.has_lost_more_than(current);
         was_returned || (current.is_ahead_of(recorded) && !current.is_early_report_of(recorded))
     });
-    if let Some((id, _)) = changed_since_restore.filter(|_| is_ahead) {
+    if let Some((id, _)) = changed_since_restore.filter(|_| is_backup_ahead) {
         let reason = "has changed in a conflicting way since the restore";
         return Err((id, reason.into()));
     }
@@ -202,13 +208,14 @@ fn merge_family(
     });
     // The recorded payment, season ticket and hold win if the backup is ahead, or if they have not changed since the
     // restore.
-    let uses_recorded_payment = is_ahead || (is_untouched && changed_since_restore.is_none());
+    let uses_recorded_payment =
+        is_backup_ahead || (is_untouched && changed_since_restore.is_none());
     let mut records = Vec::new();
     for (id, sides @ [_, recorded, current]) in members() {
-        if is_ahead && current.hold.is_some() && *recorded == Record::default() {
+        if is_backup_ahead && current.hold.is_some() && *recorded == Record::default() {
             return Err((id, "has a payment in progress for the same hold".into()));
         }
-        let mut merged = merge_record(sides, uses_recorded_payment, is_ahead);
+        let mut merged = merge_record(sides, uses_recorded_payment, is_backup_ahead);
         let postings = missing_postings(recorded, current);
         if merged == *current && postings.is_empty() {
             continue;
@@ -248,9 +255,9 @@ fn merge_family(
     Ok(records)
 }
 
-/// Merges everything but the postings. `is_ahead` means that the backup has sales, returns or money that the family
-/// lacks now.
-fn merge_record(sides: [&Record; 3], uses_recorded_payment: bool, is_ahead: bool) -> Record {
+/// Merges everything but the postings. `is_backup_ahead` means that the backup has sales, returns or money that the
+/// family lacks now.
+fn merge_record(sides: [&Record; 3], uses_recorded_payment: bool, is_backup_ahead: bool) -> Record {
     let [_, recorded, current] = sides;
     let mut merged = current.clone();
     if uses_recorded_payment {
@@ -258,7 +265,7 @@ fn merge_record(sides: [&Record; 3], uses_recorded_payment: bool, is_ahead: bool
         merged.season.clone_from(&recorded.season);
         merged.hold.clone_from(&recorded.hold);
     }
-    if is_ahead {
+    if is_backup_ahead {
         let order = recorded.order.clone();
         merged.order = order.map(|(number, order)| (current.number().unwrap_or(number), order));
         merged.price.clone_from(&recorded.price);

@@ -19,7 +19,8 @@ use sha2::{Digest as _, Sha256};
 /// The pseudo-order that holds the ledger postings without an order.
 pub const TRANSFERS: OrderId = OrderId(0);
 
-/// Marks the number of a price list or an envelope (encrypted personal data) that only the recorded state has.
+/// Records refer to price lists and envelopes (encrypted personal data) by number. This bit marks a number that exists
+/// only in the recorded state.
 pub const FOREIGN: u32 = 1 << 31;
 
 /// The ID of a placeholder is this plus its number. The bits are the version and variant of a UUIDv8.
@@ -47,7 +48,6 @@ pub struct Record {
     pub postings: Vec<(usize, Posting)>,
 }
 
-/// A state, and its records.
 pub struct Version<'a> {
     pub state: &'a SaleState,
     pub records: Records,
@@ -67,13 +67,14 @@ impl<'a> Versions<'a> {
     pub fn new(base: &'a SaleState, recorded: &'a SaleState, current: &'a SaleState) -> Self {
         let providers_of = |state: &'a SaleState| state.office.iter().flat_map(|it| &it.providers);
         let mut providers: Vec<ShortString> = providers_of(current).copied().collect();
-        let numbers = providers_of(recorded).map(|name| index_or_push(&mut providers, name));
-        let numbers: Vec<u32> = numbers.collect();
+        let provider_numbers =
+            providers_of(recorded).map(|name| index_or_push(&mut providers, name));
+        let provider_numbers: Vec<u32> = provider_numbers.collect();
         let lists = recorded.prices.lists.iter().zip(&current.prices.lists);
         let is_shared: Vec<bool> = lists
             .map(|(list, other)| list.is_copy_of(other) || other.is_copy_of(list))
             .collect();
-        let envelopes = base.vault.as_ref().map_or(0, |vault| vault.kept.len());
+        let base_envelopes = base.vault.as_ref().map_or(0, |vault| vault.kept.len());
 
         let [base, mut recorded, current] = [base, recorded, current].map(|state| Version {
             state,
@@ -88,12 +89,12 @@ impl<'a> Versions<'a> {
                     Arc::make_mut(price).version |= FOREIGN;
                 }
             }
-            let later = record
+            let added = record
                 .envelopes_mut()
-                .filter(|it| **it as usize >= envelopes);
-            later.for_each(|number| *number |= FOREIGN);
+                .filter(|it| **it as usize >= base_envelopes);
+            added.for_each(|number| *number |= FOREIGN);
             for (_, posting) in &mut record.postings {
-                renumber_providers(posting, &numbers);
+                renumber_providers(posting, &provider_numbers);
             }
         }
         Versions {
@@ -236,9 +237,7 @@ impl Record {
     }
 
     pub fn is_cancelled(&self) -> bool {
-        self.order
-            .as_ref()
-            .is_some_and(|(_, order)| order.state == OrderState::Cancelled)
+        matches!(&self.order, Some((_, order)) if order.state == OrderState::Cancelled)
     }
 
     /// Returns whether the ticket at this position no longer belongs to the order.
@@ -246,6 +245,7 @@ impl Record {
         self.is_cancelled() || self.case.iter().any(|case| case.gone.contains(&place))
     }
 
+    /// Returns whether it has a cancellation or a removed ticket (`gone`) that the other record lacks.
     pub fn has_lost_more_than(&self, other: &Record) -> bool {
         let mut returned = self.case.iter().flat_map(|case| &case.gone);
         (self.is_cancelled() && !other.is_cancelled())
@@ -282,16 +282,17 @@ impl Record {
         for (_, posting) in &other.postings {
             *unpaired.entry(key(posting)).or_default() += 1;
         }
-        let beyond = self.postings.iter().filter(|(_, posting)| {
+        let missing = self.postings.iter().filter(|(_, posting)| {
             let left = unpaired.entry(key(posting)).or_default();
             *left -= 1;
             *left < 0
         });
-        beyond.cloned().collect()
+        missing.cloned().collect()
     }
 
-    /// Returns whether it is only a provider's report about a payment that the restore had lost. The recorded payment has
-    /// that money, or is still open and will find it.
+    /// Returns whether this record exists only because a provider reported charges for a payment that the restore had
+    /// lost. Each charge must be unmatched, and the recorded payment must either contain it or still be open to receive
+    /// it.
     pub fn is_early_report_of(&self, recorded: &Record) -> bool {
         let (Some(reported), Some(payment)) = (&self.payment, &recorded.payment) else {
             return false;

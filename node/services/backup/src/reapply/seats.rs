@@ -27,6 +27,7 @@ impl Occupancy {
         holds: &BTreeMap<HoldId, PricedHold>,
     ) -> Occupancy {
         let mut planes = cleared(&versions.current.state.planes);
+        // Clear the seats that were already blocked at the restore point.
         for pair in planes.iter_mut().zip(&versions.base.state.planes) {
             if let (Seated { blocked, .. }, Seated { blocked: old, .. }) = pair {
                 for (word, old) in blocked.iter_mut().zip(old) {
@@ -52,7 +53,8 @@ impl Occupancy {
         Occupancy(planes)
     }
 
-    /// Adds the places of a family, or names an order whose places are not available.
+    /// Adds the places of a family (orders that must be reinstated together), or names an order whose places are not
+    /// available.
     pub fn add(&mut self, family: &[(OrderId, Record)]) -> Result<(), (OrderId, String)> {
         for (id, record) in family {
             for run in record.seats() {
@@ -83,6 +85,7 @@ pub fn rebuild_planes(state: &mut SaleState) {
             occupy(&mut planes, run, is_sold);
         }
     }
+    // After-sale records (`cases`) can occupy further places, which count as sold.
     let cases = state.office.iter().flat_map(|it| &it.cases);
     for run in cases.flat_map(|(_, case)| case.occupied()) {
         occupy(&mut planes, run, true);

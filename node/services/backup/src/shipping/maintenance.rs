@@ -16,11 +16,11 @@ use crate::{Backup, History, compaction, retention};
 
 const LOG_TARGET: &str = "onsale::backup::upkeep";
 
-/// The shipping rounds between two passes.
+/// The time between two maintenance passes, in backup upload intervals.
 const PASS_ROUNDS: u32 = 30;
 /// The most merges for one group in one pass.
 const MERGES_MAX: usize = 10;
-/// The passes for which a chunk outlives the merged one that contains it. A restore may have listed it just before.
+/// The number of passes for which a chunk is kept after it was merged, because a running restore may still need it.
 const GRACE_PASSES: u32 = 60;
 const RETENTION_INTERVAL: Duration = Duration::from_secs(3_600);
 
@@ -44,6 +44,7 @@ pub fn run(shared: &Shared) {
         }
         let led_groups = shared.led_groups();
         groups.retain(|group, _| led_groups.contains(group));
+        // Only the root group's leader enforces retention, and only with a confirmed clock, since it deletes by age.
         if !led_groups.contains(&ROOT_GROUP) || !shared.cluster.clock().is_confirmed() {
             pruned_at = None;
             shared.metrics.retention_failing.set(0);
@@ -132,10 +133,8 @@ impl GroupState {
         let contained = contained.filter(|chunk| !outer.contains(chunk));
         let passes = |chunk| self.contained.get(&chunk).map_or(1, |passes| passes + 1);
         self.contained = contained.map(|chunk| (chunk, passes(chunk))).collect();
-        let due = self
-            .contained
-            .iter()
-            .filter(|(_, passes)| **passes > GRACE_PASSES);
+        let contained = self.contained.iter();
+        let due = contained.filter(|(_, passes)| **passes > GRACE_PASSES);
         let due: Vec<Chunk> = due.map(|(chunk, _)| *chunk).collect();
         if due.is_empty() {
             return Ok(());

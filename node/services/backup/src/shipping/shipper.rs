@@ -4,7 +4,8 @@
 //! same entries. At most one chunk is held in memory, however long the store is unavailable.
 //!
 //! A [`Mark`] states that everything acknowledged before a time is at or before a log index. A *proof* is a new mark
-//! that the leader gets from a Raft read barrier. The [`Claim`] shows that the store belongs to this cluster.
+//! that the leader gets from a Raft read barrier. The store's *heads* are small objects with the latest marks. The
+//! [`Claim`] shows that the store belongs to this cluster.
 
 use std::sync::Arc;
 use std::thread::JoinHandle;
@@ -137,6 +138,7 @@ impl Shipper {
                     history.chunks.insert(0, (earlier, 0));
                     return Ok(history);
                 }
+                // The window does not reach back to the start of a chunk, so widen it.
                 _ => window = window.saturating_mul(16),
             }
         }
@@ -192,6 +194,7 @@ impl Shipper {
                         && stored.map(|it| &it.payload) == entries.first().map(|it| &it.payload)
                 }
                 Err(error) => {
+                    // A damaged chunk cannot be compared either. A new snapshot lets restores start after it.
                     error.downcast::<Damage>()?;
                     self.shared.request_snapshot(group);
                     true
@@ -337,10 +340,8 @@ impl Shipper {
     }
 
     fn read(&self, from: u64, bytes_max: usize) -> anyhow::Result<LogPiece> {
-        let read = self
-            .shared
-            .cluster
-            .read_committed(self.group, from, bytes_max);
+        let cluster = &self.shared.cluster;
+        let read = cluster.read_committed(self.group, from, bytes_max);
         Ok(self.shared.runtime.block_on(read)?)
     }
 

@@ -79,7 +79,7 @@ impl Bucket {
         let region = non_empty(&config.region).or_else(|| variable("AWS_REGION"));
         let region = region.or_else(|| variable("AWS_DEFAULT_REGION"));
         let region = region.unwrap_or_else(|| "us-east-1".into());
-        // The client puts it into a header, and would panic.
+        // The client puts the region into a header, and would panic on an invalid character.
         ensure!(
             region.chars().all(is_plain),
             "{region:?} is not a valid region"
@@ -180,7 +180,7 @@ fn with_credentials(
         let secret = config.secret_access_key.clone();
         (config.access_key_id.clone(), secret, None)
     };
-    // The client puts these into headers, and would panic.
+    // The client puts the ID and the token into headers, and would panic on an invalid character.
     let is_printable = |text: &String| text.bytes().all(|byte| byte.is_ascii_graphic());
     ensure!(
         [&id].into_iter().chain(&token).all(is_printable),
@@ -236,7 +236,8 @@ impl Backend for Bucket {
         if replace || !result.as_ref().is_err_and(is_unsupported) {
             return result;
         }
-        // Without conditional writes, the last writer wins. After the pause, all writers read the same content.
+        // This store cannot create conditionally, so the last writer wins. Wait for competing writes to land, so that
+        // all writers read back the same content.
         if self.get(name)?.is_none() {
             self.put(name, bytes, true)?;
         }

@@ -40,6 +40,7 @@ impl Backend for Directory {
             if replace {
                 return fs::rename(&draft, &path);
             }
+            // Unlike a rename, a link never overwrites an existing object.
             match fs::hard_link(&draft, &path) {
                 Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Ok(()),
                 result => result,

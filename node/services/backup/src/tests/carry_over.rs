@@ -241,10 +241,8 @@ async fn event_in_transit_between_groups_is_not_treated_as_deleted() {
     let discard = Step::Discard(log::DiscardCopy {});
     let steps = vec![(COMPLETE_MS + 1, fence()), (COMPLETE_MS + 2, discard)];
     let fixture = Fixture::backup_with_sales(Vec::new(), steps);
-    let restored = fixture
-        .restore(&restore_options_at(POINT_MS))
-        .await
-        .unwrap();
+    let options = restore_options_at(POINT_MS);
+    let restored = fixture.restore(&options).await.unwrap();
     assert_eq!((restored.orders(), restored.gap.channels.len()), (1, 1));
     assert_only_later_order(&restored.gap.channels[0].lines);
 }
@@ -253,12 +251,12 @@ async fn event_in_transit_between_groups_is_not_treated_as_deleted() {
 async fn copy_from_the_last_move_is_the_later_state() {
     let fixture = Fixture::backup_with_sales(Vec::new(), Vec::new());
     for (stale, newest) in [(1, 2), (2, 1)] {
-        let mut cut = RestoreState::at(&fixture.backup(), POINT_MS).await.unwrap();
-        let mut moved = cut.later_groups[&1].clone();
-        // The log of its new group is shorter than that of its old one.
+        let mut state = RestoreState::at(&fixture.backup(), POINT_MS).await.unwrap();
+        let mut moved = state.later_groups[&1].clone();
+        // The moved copy is at index 1 after its first move. It must win, although its old group's log is longer.
         moved.sales[0].applied_index = sale_index(1, 1);
-        cut.later_groups = [(stale, cut.groups[&1].clone()), (newest, moved)].into();
-        assert_only_later_order(&prepare(&mut cut).unwrap().gap);
+        state.later_groups = [(stale, state.groups[&1].clone()), (newest, moved)].into();
+        assert_only_later_order(&prepare(&mut state).unwrap().gap);
     }
 }
 
@@ -285,6 +283,7 @@ async fn feature_flag_keeps_later_reductions_but_not_increases() {
         returned: "too slow".into(),
         ..put(name, 500)
     };
+    // Each flag has 500 buckets at the restore point, and is named after what happens to it later.
     let later = [
         put("off", 0),
         put("lowered", 100),
@@ -302,24 +301,22 @@ async fn feature_flag_keeps_later_reductions_but_not_increases() {
     let mut changes: Vec<_> = names
         .map(|name| (START_MS, Change::PutRelease(put(name, 500))))
         .collect();
-    let initial = Fixture::backup_with_sales(changes.clone(), Vec::new())
-        .backup()
-        .map()
-        .unwrap()
-        .releases;
+    let unchanged = Fixture::backup_with_sales(changes.clone(), Vec::new());
+    let initial = unchanged.backup().map().unwrap().releases;
     for put in later.into_iter().chain([put("new", 500)]) {
         let revision = initial.get(&put.name).map_or(0, |flag| flag.revision);
         let change = Change::PutRelease(log::PutRelease { revision, ..put });
         changes.push((LATER_MS, change));
     }
     let fixture = Fixture::backup_with_sales(changes, Vec::new());
+    // Writing at index 100 leaves a hole in the log before this change.
     let after_hole = Change::PutRelease(rolled_back("behind a hole"));
     fixture.log(ROOT_GROUP, 100, [map_entry((LATER_MS, after_hole))]);
 
-    let mut cut = RestoreState::at(&fixture.backup(), POINT_MS).await.unwrap();
-    assert_eq!(cut.map.releases, initial);
-    let notes = prepare(&mut cut).unwrap().notes;
-    let flags = cut.map.releases.values();
+    let mut state = RestoreState::at(&fixture.backup(), POINT_MS).await.unwrap();
+    assert_eq!(state.map.releases, initial);
+    let notes = prepare(&mut state).unwrap().notes;
+    let flags = state.map.releases.values();
     assert_eq!(
         Vec::from_iter(flags.map(|it| (it.name.as_str(), it.buckets, it.returned.as_str()))),
         [
@@ -339,10 +336,8 @@ async fn feature_flag_keeps_later_reductions_but_not_increases() {
 async fn hole_after_the_restore_point_is_reported() {
     let fixture = Fixture::backup_with_sales(Vec::new(), Vec::new());
     fixture.log(1, 100, purchase(COMPLETE_MS, 3).map(sale_entry));
-    let restored = fixture
-        .restore(&restore_options_at(POINT_MS))
-        .await
-        .unwrap();
+    let options = restore_options_at(POINT_MS);
+    let restored = fixture.restore(&options).await.unwrap();
     assert!(restored.to_string().contains("are NOT in gap.json"));
 }
 
@@ -367,11 +362,8 @@ async fn unfenced_copy_lists_manual_steps_for_the_running_cluster() {
         command(LATER_MS, 91, domain::command::Service::CancelEvent.into()),
     ];
     fixture.log(1, 7, later.map(sale_entry));
-    let output = fixture
-        .restore(&restore_options_at(POINT_MS))
-        .await
-        .unwrap()
-        .to_string();
+    let options = restore_options_at(POINT_MS);
+    let output = fixture.restore(&options).await.unwrap().to_string();
     for step in [
         "pause event 7 now",
         "test a ticket code of event 7",
@@ -405,11 +397,8 @@ async fn user_who_changed_the_password_later_is_kept() {
         (LATER_MS, Change::ReplaceKey(replace)),
     ];
     let fixture = Fixture::backup_with_sales(changes, Vec::new());
-    let output = fixture
-        .restore(&restore_options_at(POINT_MS))
-        .await
-        .unwrap()
-        .to_string();
+    let options = restore_options_at(POINT_MS);
+    let output = fixture.restore(&options).await.unwrap().to_string();
     assert!(output.contains(" 0 keys revoked"), "{output}");
     assert!(output.contains("check the roles of anna"), "{output}");
 }

@@ -62,19 +62,17 @@ async fn restore_truncated(
     complete_ms: u64,
 ) -> (RestoreState, String) {
     let fixture = truncated_backup(logs, ends);
-    let mut cut = RestoreState::latest(&fixture.backup()).await.unwrap();
-    let notes = converge::settle_sales(&fixture.backup(), complete_ms, &mut cut.later_groups);
-    (cut, notes.unwrap().join("\n"))
+    let mut restored = RestoreState::latest(&fixture.backup()).await.unwrap();
+    let notes = converge::settle_sales(&fixture.backup(), complete_ms, &mut restored.later_groups);
+    (restored, notes.unwrap().join("\n"))
 }
 
 /// Returns the paid orders, and checks that nothing is left under way.
 fn paid_orders<'a>(groups: impl Iterator<Item = &'a log::GroupSnapshot>) -> Vec<u128> {
     let mut paid = Vec::new();
     for sale in groups.map(sale) {
-        assert!(
-            sale.after_sale_header().rebookings.is_empty()
-                && sale.after_sale_header().imports.current.is_none()
-        );
+        let header = sale.after_sale_header();
+        assert!(header.rebookings.is_empty() && header.imports.current.is_none());
         assert!(domain::invariants::check(&sale).is_empty());
         let orders = sale.orders().filter(|it| it.state == OrderState::Paid);
         paid.extend(orders.map(|it| it.id.0));
@@ -138,6 +136,7 @@ fn exchange_chain() -> Logs {
             order,
             is_agreed: true,
         };
+        // Event N has the log at index N - 1, so the first line extends the new event's log, and the second the old's.
         logs[usize::from(old)].extend([hold, rebook(0, begin), rebook(2, finish)]);
         logs[usize::from(old) - 1].push(rebook(1, RebookStep::Decide { trade_in }));
     }
@@ -157,8 +156,8 @@ async fn buyer_has_one_ticket_or_is_listed_wherever_the_logs_end() {
     for ends @ [first, second, third] in ends.into_iter().flatten().flatten() {
         let lost = logs.iter().zip(ends).filter_map(|(log, end)| log.get(end));
         let complete_ms = lost.map(|step| step.0).min().unwrap_or(hour(9));
-        let (cut, notes) = restore_truncated(&logs, ends, complete_ms).await;
-        let paid = paid_orders(cut.later_groups.values());
+        let (restored, notes) = restore_truncated(&logs, ends, complete_ms).await;
+        let paid = paid_orders(restored.later_groups.values());
         let is_listed = |order| notes.contains(&id_text(order));
         let is_right = match ends {
             // Event 2 has no record of either exchange, so the halves in the other events are listed for the operator.
@@ -181,18 +180,16 @@ async fn buyer_has_one_ticket_or_is_listed_wherever_the_logs_end() {
 
 #[tokio::test]
 async fn exchange_at_the_restore_point_ends_as_it_did_and_can_be_reinstated() {
-    let (mut cut, _) = restore_truncated(&exchange_chain(), WHOLE_CHAIN, hour(9)).await;
+    let (mut restored, _) = restore_truncated(&exchange_chain(), WHOLE_CHAIN, hour(9)).await;
     for point in [[2, 2, 0], [3, 2, 0]] {
-        let base = restore_truncated(&exchange_chain(), point, hour(9))
-            .await
-            .0
-            .groups;
-        cut.groups.clone_from(&base);
-        converge::settle_restore_point(&mut cut).unwrap();
-        assert_eq!(paid_orders(cut.groups.values()), [2]);
+        let (at_point, _) = restore_truncated(&exchange_chain(), point, hour(9)).await;
+        let base = at_point.groups;
+        restored.groups.clone_from(&base);
+        converge::settle_restore_point(&mut restored).unwrap();
+        assert_eq!(paid_orders(restored.groups.values()), [2]);
         for group in 1..=3_u32 {
-            let [base, last, current] =
-                [&base, &cut.later_groups, &cut.groups].map(|it| sale(&it[&group]).export());
+            let [base, last, current] = [&base, &restored.later_groups, &restored.groups]
+                .map(|it| sale(&it[&group]).export());
             let recording = Recording::new(base, last).unwrap();
             let (merged, report) = recording.merge(&current, &Choices::default()).unwrap();
             let state = merged.order(OrderId(group.into())).unwrap().state;
@@ -264,8 +261,9 @@ fn import() -> Logs {
 async fn import_is_completed_undone_or_listed_wherever_the_logs_end() {
     let logs = import();
     for ends in (0..=4).flat_map(|home| (0..=4).map(move |other| [home, other, 0])) {
-        let (cut, notes) = restore_truncated(&logs, ends, START_MS).await;
+        let (restored, notes) = restore_truncated(&logs, ends, START_MS).await;
         let mut staged = vec![1_u128, 2];
+        // An event has staged its order after two steps, and committed the import after three.
         staged.retain(|id| ends[*id as usize - 1] >= 2);
         assert!(
             staged.iter().all(|id| notes.contains(&id_text(*id))),
@@ -273,13 +271,17 @@ async fn import_is_completed_undone_or_listed_wherever_the_logs_end() {
         );
         let is_committed = ends.iter().any(|end| *end >= 3);
         let expected = if is_committed { staged } else { Vec::new() };
-        assert_eq!(paid_orders(cut.later_groups.values()), expected, "{ends:?}");
+        assert_eq!(
+            paid_orders(restored.later_groups.values()),
+            expected,
+            "{ends:?}"
+        );
     }
-    let (mut cut, notes) = restore_truncated(&logs, [4, 4, 0], hour(2)).await;
+    let (mut restored, notes) = restore_truncated(&logs, [4, 4, 0], hour(2)).await;
     assert_eq!(notes, "");
     for (point, expected) in [([2, 2, 0], vec![]), ([3, 2, 0], vec![1, 2])] {
-        cut.groups = restore_truncated(&logs, point, START_MS).await.0.groups;
-        converge::settle_restore_point(&mut cut).unwrap();
-        assert_eq!(paid_orders(cut.groups.values()), expected);
+        restored.groups = restore_truncated(&logs, point, START_MS).await.0.groups;
+        converge::settle_restore_point(&mut restored).unwrap();
+        assert_eq!(paid_orders(restored.groups.values()), expected);
     }
 }

@@ -24,10 +24,8 @@ async fn restore_point_before_the_damage_stays_usable() {
         let result = fixture.restore(&Default::default()).await;
         assert_fails(result.as_ref(), &late);
         assert_fails(result, "With --at");
-        let restored = fixture
-            .restore(&restore_options_at(POINT_MS))
-            .await
-            .unwrap();
+        let options = restore_options_at(POINT_MS);
+        let restored = fixture.restore(&options).await.unwrap();
         assert!(restored.to_string().contains(&format!("skipped: {late}")));
         assert_eq!(restored.orders(), 1);
     }
@@ -77,6 +75,7 @@ fn clock_that_was_ahead_extends_no_span() {
 #[test]
 fn unfinished_restore_is_refused_by_nodes_and_restores() {
     let dir = tempfile::tempdir().unwrap();
+    // A restore that fails cleans up when it is dropped. `forget` simulates a crash, which leaves its marker behind.
     drop(target::Target::begin(dir.path()).unwrap());
     ensure_complete(dir.path()).unwrap();
     std::mem::forget(target::Target::begin(dir.path()).unwrap());

@@ -32,6 +32,7 @@ fn day_of_sales() -> Fixture {
         command(START_MS, 1, Command::OpenSale),
     ];
     std::fs::remove_dir_all(fixture.dir.path().join("backup/group-1")).unwrap();
+    // Group 1's log starts with these three entries, and each round below appends two more.
     fixture.log_until(1, 0, START_MS, opening.map(sale_entry));
     for round in 1..=CHUNKS {
         let (at_ms, id) = (START_MS + round * 2_000, round.into());

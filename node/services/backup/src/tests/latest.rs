@@ -20,16 +20,13 @@ use crate::cut::{RestoreState, unpack};
 #[tokio::test]
 async fn newest_copy_of_a_moved_event_wins_regardless_of_the_map() {
     let fixture = Fixture::backup_with_sales(Vec::new(), vec![(LATER_MS, fence())]);
-    let older = RestoreState::at(&fixture.backup(), POINT_MS)
-        .await
-        .unwrap()
-        .groups[&1]
-        .clone();
-    let mut cut = RestoreState::latest(&fixture.backup()).await.unwrap();
-    let mut arrived = cut.groups[&1].clone();
+    let earlier_state = RestoreState::at(&fixture.backup(), POINT_MS).await.unwrap();
+    let older = earlier_state.groups[&1].clone();
+    let mut state = RestoreState::latest(&fixture.backup()).await.unwrap();
+    let mut arrived = state.groups[&1].clone();
     // The copy in group 2 arrived by move number 1, and is not fenced for another move.
     (arrived.moved[0].came_by, arrived.moved[0].fenced_by) = (1, 0);
-    cut.later_groups = [(1, older), (2, arrived)].into();
+    state.later_groups = [(1, older), (2, arrived)].into();
     let (from, to, stage) = (1, 2, MoveStage::Copying);
     let assignment = |group, came_by, moving| Assignment {
         group,
@@ -39,19 +36,20 @@ async fn newest_copy_of_a_moved_event_wins_regardless_of_the_map() {
         ..Assignment::default()
     };
     // The map's assignments (`stays`) still show the event being copied from group 1 to group 2.
-    cut.map
+    state
+        .map
         .stays
         .insert(EVENT, assignment(1, 0, Some(Move { from, to, stage })));
 
-    converge::settle_sales(&fixture.backup(), COMPLETE_MS, &mut cut.later_groups).unwrap();
-    cut.groups.clone_from(&cut.later_groups);
-    let report = prepare(&mut cut).unwrap();
-    converge::settle_map(&mut cut);
+    converge::settle_sales(&fixture.backup(), COMPLETE_MS, &mut state.later_groups).unwrap();
+    state.groups.clone_from(&state.later_groups);
+    let report = prepare(&mut state).unwrap();
+    converge::settle_map(&mut state);
     assert_eq!((report.orders[&EVENT], report.gap.len()), (2, 0));
-    assert_eq!(cut.map.assignment(EVENT), Some(assignment(2, 1, None)));
-    assert_eq!(cut.map.sales[&EVENT].group, 2);
-    assert!(cut.groups[&1].sales.is_empty());
-    assert_eq!(Map::decode(cut.map.encode()).unwrap(), cut.map);
+    assert_eq!(state.map.assignment(EVENT), Some(assignment(2, 1, None)));
+    assert_eq!(state.map.sales[&EVENT].group, 2);
+    assert!(state.groups[&1].sales.is_empty());
+    assert_eq!(Map::decode(state.map.encode()).unwrap(), state.map);
 }
 
 const ORDER: OrderId = OrderId(9);
@@ -110,14 +108,8 @@ fn run_coordinator(sales: &mut [Sale]) {
 async fn season_ticket_is_in_all_events_or_none_wherever_the_logs_end() {
     let fixture = Fixture::backup_with_sales(Vec::new(), Vec::new());
     let sale_now = async || {
-        unpack(
-            &RestoreState::latest(&fixture.backup())
-                .await
-                .unwrap()
-                .groups[&1]
-                .sales[0],
-        )
-        .unwrap()
+        let state = RestoreState::latest(&fixture.backup()).await.unwrap();
+        unpack(&state.groups[&1].sales[0]).unwrap()
     };
     let without_hold = sale_now().await;
     let [hold, _] = purchase(COMPLETE_MS, 9);
@@ -131,13 +123,13 @@ async fn season_ticket_is_in_all_events_or_none_wherever_the_logs_end() {
     // Restore every combination of the three events' states.
     let backup = fixture.backup();
     let [first, second, third] = &histories;
-    let ends = first.iter().flat_map(|a| {
+    let combinations = first.iter().flat_map(|a| {
         second
             .iter()
             .flat_map(move |b| third.iter().map(move |c| [a, b, c]))
     });
-    for ends in ends {
-        let case = format!("{:?}", ends.map(|sale| sale.season(ORDER)));
+    for backed_up in combinations {
+        let case = format!("{:?}", backed_up.map(|sale| sale.season(ORDER)));
         let group = |(sale_id, sale): (u64, &Sale)| {
             let chapters = actors::codec::snapshot::write(&sale.image().state(), 2).chapters;
             let state = log::GroupSnapshot {
@@ -151,12 +143,10 @@ async fn season_ticket_is_in_all_events_or_none_wherever_the_logs_end() {
             };
             (sale_id as u32, state)
         };
-        let mut groups = (1..).zip(ends).map(group).collect();
+        let mut groups = (1..).zip(backed_up).map(group).collect();
         let notes = converge::settle_sales(&backup, u64::MAX, &mut groups).unwrap();
-        let mut sales: Vec<Sale> = groups
-            .values()
-            .map(|state| unpack(&state.sales[0]).unwrap())
-            .collect();
+        let restored = groups.values().map(|it| unpack(&it.sales[0]).unwrap());
+        let mut sales: Vec<Sale> = restored.collect();
         run_coordinator(&mut sales);
 
         let is_paid = |sale: &&Sale| {
@@ -168,8 +158,9 @@ async fn season_ticket_is_in_all_events_or_none_wherever_the_logs_end() {
         let is_settled = |sale: &Sale| sale.season(ORDER).is_none_or(|it| it.is_idle());
         assert!(sales.iter().all(is_settled), "{case}");
         // A cancellation in any log must win. A sale must be completed if every event still has its seats.
-        let any_was = |expected| ends.iter().any(|sale| status(sale) == expected);
-        let is_cancelling = ends
+        let any_was = |expected| backed_up.iter().any(|sale| status(sale) == expected);
+        // Round 0 is the purchase, so a later round is a cancellation.
+        let is_cancelling = backed_up
             .iter()
             .any(|sale| sale.season(ORDER).is_some_and(|it| it.round > 0));
         if any_was(SeasonStatus::Cancelled) {
@@ -177,7 +168,8 @@ async fn season_ticket_is_in_all_events_or_none_wherever_the_logs_end() {
         } else if any_was(SeasonStatus::Sold) && !is_cancelling {
             let has_seats =
                 |sale: &&Sale| sale.season(ORDER).is_some() || sale.hold(HoldId(9)).is_some();
-            let can_be_sold = ends[0].season(ORDER).is_some() && ends.iter().all(has_seats);
+            let can_be_sold =
+                backed_up[0].season(ORDER).is_some() && backed_up.iter().all(has_seats);
             assert_eq!(paid == 3, can_be_sold, "{case}");
             assert_eq!(notes.is_empty(), can_be_sold, "{case}");
         }

@@ -40,6 +40,7 @@ impl Mock {
         let query: BTreeMap<String, String> = serde_urlencoded::from_str(query).unwrap();
         let prefix = &query["prefix"];
         let after = query.get("continuation-token").or(query.get("start-after"));
+        // The NUL makes the range start just after that key.
         let start = format!("{bucket}/{}\0", after.unwrap_or(prefix));
         let (mut items, mut next) = (Vec::new(), String::new());
         for (name, bytes) in self.objects.range(start..) {

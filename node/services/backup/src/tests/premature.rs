@@ -1,6 +1,6 @@
 //! Tests restores of a backup in which personal data expired, on time or too early.
 //!
-//! An *envelope* is one encrypted personal record, and `vault().held()` counts those that are not erased.
+//! An *envelope* is one encrypted personal record, which expires some time after the event's start.
 //! `Fixture::backup_with_sales` writes logs for groups 0, 1 and 2, which continue at indexes 6, 7 and 1.
 
 use std::sync::Arc;
@@ -21,7 +21,8 @@ use crate::cut::{RestoreState, unpack};
 
 const YEAR_MS: u64 = 365 * 86_400_000;
 
-/// Order 1 has a contact at the restore point, and order 2 gets one later. Then `rest` follows.
+/// Returns a backup in which order 1 has a contact at the restore point (`LATER_MS`), and order 2 gets one afterwards.
+/// The timestamped commands in `rest` follow.
 fn with_contacts(rest: Vec<(u64, Body)>) -> Fixture {
     let contacts = [(LATER_MS, 1), (COMPLETE_MS, 2)].map(|(at_ms, number)| {
         let envelope = Envelope {
@@ -52,19 +53,20 @@ fn erasure(number: u32) -> (u64, Body) {
     command(COMPLETE_MS, 12, Service::EraseEnvelopes { numbers }.into())
 }
 
-/// Returns the restored event, and the state that `orders reinstate` gets.
+/// Sets the event's start, and undoes premature expiries. Returns the event at the restore point and at the backup's
+/// end.
 async fn finish_restore(
     fixture: &Fixture,
-    mut cut: RestoreState,
+    mut state: RestoreState,
     at_ms: Option<u64>,
     starts_ms: u64,
 ) -> [Sale; 2] {
-    cut.map.sales.get_mut(&EVENT).unwrap().starts_at_ms = starts_ms as i64;
-    crate::premature::undo(&fixture.backup(), &mut cut, at_ms)
+    state.map.sales.get_mut(&EVENT).unwrap().starts_at_ms = starts_ms as i64;
+    crate::premature::undo(&fixture.backup(), &mut state, at_ms)
         .await
         .unwrap();
-    prepare(&mut cut).unwrap();
-    [cut.groups, cut.later_groups].map(|groups| unpack(&groups[&1].sales[0]).unwrap())
+    prepare(&mut state).unwrap();
+    [state.groups, state.later_groups].map(|groups| unpack(&groups[&1].sales[0]).unwrap())
 }
 
 #[tokio::test]
@@ -83,8 +85,8 @@ async fn only_requested_and_due_erasures_are_repeated() {
         ),
     ] {
         let fixture = with_contacts(rest);
-        let cut = RestoreState::at(&fixture.backup(), LATER_MS).await.unwrap();
-        let sales = finish_restore(&fixture, cut, Some(LATER_MS), starts_ms).await;
+        let state = RestoreState::at(&fixture.backup(), LATER_MS).await.unwrap();
+        let sales = finish_restore(&fixture, state, Some(LATER_MS), starts_ms).await;
         assert!(
             sales.iter().all(|it| it.now_ms() <= crate::now_ms()),
             "{case}"
@@ -94,15 +96,15 @@ async fn only_requested_and_due_erasures_are_repeated() {
 }
 
 #[tokio::test]
-async fn expiry_in_a_hole_is_undone_unless_a_request_may_be_hidden_there() {
+async fn expiry_in_a_log_gap_is_undone_unless_the_gap_may_hide_a_requested_erasure() {
     for (hidden, remaining) in [(None, 1), (Some(erasure(1)), 0)] {
         // The states come from the complete log, but the log that is searched lacks the expiry and any erasure.
         let complete = with_contacts(hidden.into_iter().chain([expiry(now_ms())]).collect());
-        let cut = RestoreState::at(&complete.backup(), LATER_MS)
+        let state = RestoreState::at(&complete.backup(), LATER_MS)
             .await
             .unwrap();
         let [sale, _] =
-            finish_restore(&with_contacts(Vec::new()), cut, Some(LATER_MS), now_ms()).await;
+            finish_restore(&with_contacts(Vec::new()), state, Some(LATER_MS), now_ms()).await;
         assert_eq!(sale.vault().live_count(), remaining);
     }
 }
@@ -111,8 +113,8 @@ async fn expiry_in_a_hole_is_undone_unless_a_request_may_be_hidden_there() {
 async fn latest_state_gets_its_time_contacts_and_holds_back() {
     let ([hold, _], future_ms) = (purchase(now_ms(), 3), now_ms() + 2 * YEAR_MS);
     let fixture = with_contacts(vec![hold, expiry(future_ms)]);
-    let cut = RestoreState::latest(&fixture.backup()).await.unwrap();
-    let [sale, _] = finish_restore(&fixture, cut, None, now_ms()).await;
+    let state = RestoreState::latest(&fixture.backup()).await.unwrap();
+    let [sale, _] = finish_restore(&fixture, state, None, now_ms()).await;
     assert!(sale.now_ms() <= now_ms() && sale.hold(HoldId(3)).is_some());
     assert_eq!(sale.vault().live_count(), 2);
     assert!(domain::invariants::check(&sale).is_empty());
@@ -123,6 +125,7 @@ async fn idle_period_before_a_clock_jump_can_be_restored() {
     let fixture = Fixture::backup_with_sales(Vec::new(), Vec::new());
     let point = restore_options_at(COMPLETE_MS + 60_000);
     assert!(fixture.restore(&point).await.is_err());
+    // The point lies beyond the backup's end, until each group's log gets an empty entry with a later time.
     for (group, index) in [(0, 6), (1, 7), (2, 1)] {
         fixture.log_until(group, index, now_ms() + YEAR_MS, [Bytes::new()]);
     }

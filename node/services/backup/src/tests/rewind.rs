@@ -28,11 +28,15 @@ impl Scenario {
         let level = cluster::level::to_proto(cluster::level::HIGHEST);
         let raise = (START_MS, Change::RaiseLevel(level.clone().unwrap()));
         let fixture = Fixture::backup_with_sales(vec![raise], Vec::new());
-        let mut cut = RestoreState::at(&fixture.backup(), POINT_MS).await.unwrap();
-        for group in cut.groups.values_mut().chain(cut.later_groups.values_mut()) {
+        let mut state = RestoreState::at(&fixture.backup(), POINT_MS).await.unwrap();
+        for group in state
+            .groups
+            .values_mut()
+            .chain(state.later_groups.values_mut())
+        {
             group.log_level.clone_from(&level);
         }
-        let mut case = Scenario(cut);
+        let mut case = Scenario(state);
         case.edit(BEFORE, |sale| sale.raise_level(cluster::level::HIGHEST));
         case
     }
@@ -54,19 +58,23 @@ impl Scenario {
         });
     }
 
-    fn change_map(&mut self, sides: std::ops::Range<usize>, change_map: Change) {
+    fn change_map(&mut self, sides: std::ops::Range<usize>, change: Change) {
         for map in &mut [&mut self.0.map, &mut self.0.later_map][sides] {
-            map.apply(&change_map).unwrap();
+            map.apply(&change).unwrap();
         }
     }
 
+    /// Returns the restored event and the notes for the operator.
     fn restore(&mut self) -> (Sale, String) {
-        let (cut, mut notes) = (&mut self.0, Vec::new());
-        later_orders::add_later_events(cut, &mut notes).unwrap();
-        later_orders::keep_events_live(cut, &mut notes).unwrap();
-        notes.extend(prepare(cut).unwrap().notes);
-        assert_eq!(Map::decode(cut.map.encode()).unwrap(), cut.map);
-        (unpack(&cut.groups[&1].sales[0]).unwrap(), notes.join("\n"))
+        let (state, mut notes) = (&mut self.0, Vec::new());
+        later_orders::add_later_events(state, &mut notes).unwrap();
+        later_orders::keep_events_live(state, &mut notes).unwrap();
+        notes.extend(prepare(state).unwrap().notes);
+        assert_eq!(Map::decode(state.map.encode()).unwrap(), state.map);
+        (
+            unpack(&state.groups[&1].sales[0]).unwrap(),
+            notes.join("\n"),
+        )
     }
 }
 
@@ -84,32 +92,33 @@ async fn unfinished_season_ticket_keeps_its_recorded_part_and_later_order_number
     let [hold, _] = purchase(COMPLETE_MS, 9);
     fixture.log(1, 7, [sale_entry(hold)]);
     let latest = RestoreState::latest(&fixture.backup()).await.unwrap();
-    let mut first = unpack(&latest.groups[&1].sales[0]).unwrap();
-    let mut other = first.clone();
+    let mut coordinator = unpack(&latest.groups[&1].sales[0]).unwrap();
+    let mut participant = coordinator.clone();
     let buy = Service::BuySeason {
         hold: HoldId(9),
         order: OrderId(9),
         events: [1, EVENT].map(SaleId).into(),
         payment: Default::default(),
     };
-    let outcome = apply(&mut first, PartnerId(1), buy.into());
+    let outcome = apply(&mut coordinator, PartnerId(1), buy.into());
     assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
-    for (_, pin) in first.next_season_step(OrderId(9)).unwrap().asks {
-        apply(&mut other, PartnerId(0), pin.into());
+    for (_, pin) in coordinator.next_season_step(OrderId(9)).unwrap().asks {
+        apply(&mut participant, PartnerId(0), pin.into());
     }
-    other.raise_level(cluster::level::HIGHEST);
+    participant.raise_level(cluster::level::HIGHEST);
     let mut case = Scenario::new().await;
-    case.edit(LATER, |sale| sale.clone_from(&other));
-    let Scenario(mut cut) = case;
-    cut.later_groups.get_mut(&2).unwrap().sales = vec![log::SaleSnapshot {
+    case.edit(LATER, |sale| sale.clone_from(&participant));
+    let Scenario(mut state) = case;
+    state.later_groups.get_mut(&2).unwrap().sales = vec![log::SaleSnapshot {
         sale_id: 1,
-        ..actors::codec::snapshot::write(&first.export(), 2)
+        ..actors::codec::snapshot::write(&coordinator.export(), 2)
     }];
 
-    // Placeholders reserve the numbers of the later orders, until the recording brings those orders back.
-    let report = prepare(&mut cut).unwrap();
+    // The restore replaces the later orders with placeholders, which reserve their numbers. It saves the real orders in
+    // a recording, and merging that brings them back.
+    let report = prepare(&mut state).unwrap();
     let [restored, last] =
-        [&cut.groups, &cut.later_groups].map(|it| unpack(&it[&1].sales[0]).unwrap().export());
+        [&state.groups, &state.later_groups].map(|it| unpack(&it[&1].sales[0]).unwrap().export());
     assert_eq!(restored.orders.len(), last.orders.len());
     assert_ne!(restored.orders, last.orders);
     assert_eq!(restored.seasons.len(), 1);
@@ -308,10 +317,8 @@ async fn orders_after_an_upgrade_are_recorded() {
         Fixture::backup_with_sales(vec![(LATER_MS, Change::RaiseLevel(level()))], Vec::new());
     let raise = log::part::Body::RaiseLevel(level());
     fixture.log(1, 7, [sale_entry((LATER_MS, raise))]);
-    let restored = fixture
-        .restore(&restore_options_at(POINT_MS))
-        .await
-        .unwrap();
+    let options = restore_options_at(POINT_MS);
+    let restored = fixture.restore(&options).await.unwrap();
     assert_eq!(restored.gap.recordings.len(), 1);
     assert!(restored.to_string().contains("kept: log level"));
 }

@@ -27,6 +27,7 @@ pub struct File {
 }
 
 impl Directory {
+    /// Deletes the files of the previous run, whose keys are lost.
     pub fn open(path: &Path) -> io::Result<Directory> {
         match fs::remove_dir_all(path) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),

@@ -40,7 +40,7 @@ impl VaultSummary {
         }
     }
 
-    /// Returns `None` if the event has to be loaded.
+    /// Answers a search that is certain to find nothing. Returns `None` if the event has to be loaded to answer it.
     pub(crate) fn answer(&self, request: &FindEnvelopesRequest) -> Page {
         if self.master.is_some_and(|master| master != request.master) {
             return Some(Err(Rejection::OtherMasterKey));
@@ -54,6 +54,7 @@ impl VaultSummary {
         (!may_find).then(|| {
             Ok(FindEnvelopesResponse {
                 has_taken_any: self.has_taken_any,
+                // A search for the marker tag `UNFOLDED` reports such names as skipped, instead of loading the event.
                 is_skipped: self.has_unfolded
                     && Tag::from_bytes(&request.tag) == Some(Tags::UNFOLDED),
                 ..FindEnvelopesResponse::default()
@@ -73,14 +74,12 @@ mod tests {
             ..Default::default()
         };
         for has_unfolded in [false, true] {
-            let note = VaultSummary {
+            let summary = VaultSummary {
                 has_unfolded,
                 ..VaultSummary::of(&Vault::default())
             };
-            assert_eq!(
-                note.answer(&request).unwrap().unwrap().is_skipped,
-                has_unfolded
-            );
+            let response = summary.answer(&request).unwrap().unwrap();
+            assert_eq!(response.is_skipped, has_unfolded);
         }
     }
 }

@@ -32,6 +32,7 @@ pub struct Search {
     starts_ms: Option<RangeInclusive<i64>>,
     /// The currency, and the range in its minor units.
     price: Option<(String, RangeInclusive<i64>)>,
+    /// 0 matches every event, as does an empty `event_ids`.
     series_id: u64,
     event_ids: BTreeSet<u64>,
     organiser: Option<text::Names>,
@@ -72,15 +73,11 @@ impl Search {
             bought_with_event_id: _,
         } = request;
         if event_ids.len() > PAGE_MAX {
-            return Err(InvalidField(
-                "event_ids",
-                format!("must have at most {PAGE_MAX} entries"),
-            ));
+            let reason = format!("must have at most {PAGE_MAX} entries");
+            return Err(InvalidField("event_ids", reason));
         }
-        let (first_day, last_day) = (
-            parse_day("first_day", first_day)?,
-            parse_day("last_day", last_day)?,
-        );
+        let first_day = parse_day("first_day", first_day)?;
+        let last_day = parse_day("last_day", last_day)?;
         for (field, text, max) in [
             ("words", words, WORDS_BYTES_MAX),
             ("kind", kind, NAME_BYTES_MAX),
@@ -93,11 +90,11 @@ impl Search {
         }
         let currency = currency.trim().to_uppercase();
         if currency.is_empty() && price_least.or(*price_most).is_some() {
-            return Err(InvalidField(
-                "currency",
-                "is required when filtering by price".into(),
-            ));
+            let reason = "is required when filtering by price";
+            return Err(InvalidField("currency", reason.into()));
         }
+        let price_range = price_least.unwrap_or(0)..=price_most.unwrap_or(i64::MAX);
+        // `until_ms` is exclusive, and 0 means no limit.
         let last_ms = if *until_ms == 0 {
             i64::MAX
         } else {
@@ -116,31 +113,22 @@ impl Search {
             kind: (!kind.trim().is_empty()).then(|| text::Names::new([kind])),
             place: text::Search::new(place),
             starts_ms: (*from_ms != 0 || *until_ms != 0).then_some(*from_ms..=last_ms),
-            price: (!currency.is_empty()).then(|| {
-                (
-                    currency,
-                    price_least.unwrap_or(0)..=price_most.unwrap_or(i64::MAX),
-                )
-            }),
+            price: (!currency.is_empty()).then_some((currency, price_range)),
             order: EventOrder::try_from(*order)
                 .map_err(|_| InvalidField("order", "is not a supported sort order".into()))?,
             skip: match page_token.as_str() {
                 "" => 0,
                 token => token.parse().map_err(|_| {
-                    InvalidField(
-                        "page_token",
-                        "must be a page token from an earlier response".into(),
-                    )
+                    let reason = "must be a page token from an earlier response";
+                    InvalidField("page_token", reason.into())
                 })?,
             },
             page_size: match *page_size as usize {
                 0 => PAGE_DEFAULT,
                 size @ ..=PAGE_MAX => size,
                 _ => {
-                    return Err(InvalidField(
-                        "page_size",
-                        format!("must be at most {PAGE_MAX}"),
-                    ));
+                    let reason = format!("must be at most {PAGE_MAX}");
+                    return Err(InvalidField("page_size", reason));
                 }
             },
         })
@@ -185,23 +173,17 @@ impl Search {
             matching.map(|named| named.text.as_str()).collect()
         };
         let mut names = vec![city, entry.venue.as_str()];
-        names.extend(
-            summary
-                .into_iter()
-                .flat_map(|summary| &summary.stops)
-                .map(String::as_str),
-        );
+        let stops = summary.into_iter().flat_map(|summary| &summary.stops);
+        names.extend(stops.map(String::as_str));
         names.extend(translated(&names));
         if !self.place.matches(names.iter().copied()) {
             return false;
         }
         names.extend([entry.name.as_str(), kind]);
         names.extend(translated(&[kind]));
-        names.extend(
-            texts
-                .iter()
-                .flat_map(|text| [text.title.as_str(), &text.description]),
-        );
+        for text in texts {
+            names.extend([text.title.as_str(), text.description.as_str()]);
+        }
         self.words.matches(names)
     }
 
@@ -209,11 +191,12 @@ impl Search {
     /// zone.
     pub fn matches_days(&self, entry: &EventEntry, summary: Option<&SaleSummary>) -> bool {
         let starts_ms = entry.starts_at_ms;
+        // An event without a date is never over, but falls on no day.
         if starts_ms == 0 {
             return self.days.is_none();
         }
-        // A sale closes with its last time slot or entry rule. A day after the start is just the default, so ignore
-        // that.
+        // A sale that closes late, with its last time slot or entry rule, shows that the event lasts until then.
+        // Closing exactly a day after the start is the default, which says nothing about the event's end.
         let closes_ms = summary.map(|summary| summary.sale_closes_at_ms as i64);
         let closes_ms = closes_ms.filter(|at_ms| *at_ms != starts_ms + DAY_MS);
         let ends_ms = starts_ms
@@ -256,6 +239,7 @@ impl Search {
 
     /// Returns the sort key. Unknown values sort last, and the start time breaks ties.
     pub fn rank(&self, entry: &EventEntry, summary: Option<&SaleSummary>) -> impl Ord + use<> {
+        // The string groups prices by currency. The other orders leave it empty.
         let primary = summary.and_then(|summary| match self.order {
             EventOrder::Unspecified | EventOrder::Start => None,
             EventOrder::Price => summary
@@ -266,11 +250,9 @@ impl Search {
             EventOrder::Upcoming => (summary.sale_opens_at_ms != 0)
                 .then(|| (String::new(), summary.sale_opens_at_ms as i64)),
         });
+        let mut ranking = self.ranking.iter().flatten();
         (
-            self.ranking
-                .iter()
-                .flatten()
-                .position(|sale| *sale == entry.sale),
+            ranking.position(|sale| *sale == entry.sale),
             primary.is_none(),
             primary,
             entry.starts_at_ms == 0,
@@ -444,13 +426,10 @@ mod tests {
             place: "zurich".into(),
             ..SearchEventsRequest::default()
         };
-        let (search, (entry, _)) = (
-            Search::parse(&request, 0).unwrap(),
-            sample_events().remove(0),
-        );
-        assert!(
-            search.matches_words(&entry, Some(&summary)) && !search.matches_words(&entry, None)
-        );
+        let search = Search::parse(&request, 0).unwrap();
+        let (entry, _) = sample_events().remove(0);
+        assert!(search.matches_words(&entry, Some(&summary)));
+        assert!(!search.matches_words(&entry, None));
     }
 
     #[test]

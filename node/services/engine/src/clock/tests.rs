@@ -1,7 +1,7 @@
 //! Tests the node's clock against system clocks that are off by a given number of milliseconds.
 //!
-//! The time is *provisional* after a jump that no second source has confirmed. A [`ClockCheckpoint`] is the checkpoint that the
-//! previous run saved. `observe_caller_time` reports the time on a caller's clock.
+//! The time is *provisional* after a jump that no second source has confirmed. A checkpoint is the time that the node's
+//! previous run saved.
 
 use ClockState::{Confirmed, Disagrees, Provisional, Starting};
 
@@ -29,11 +29,11 @@ struct Node {
 impl Node {
     /// Starts a node whose log ends at `START_MS`. `offsets` has the error of each reachable voter's clock, its own
     /// first.
-    async fn start(mark: Option<ClockCheckpoint>, offsets: &[i64]) -> Node {
+    async fn start(checkpoint: Option<ClockCheckpoint>, offsets: &[i64]) -> Node {
         let system = Arc::new(System(START_MS.saturating_add_signed(offsets[0]).into()));
         let clock = NodeClock::new(Arc::clone(&system) as _);
-        if let Some(mark) = mark {
-            clock.resume(mark);
+        if let Some(checkpoint) = checkpoint {
+            clock.resume(checkpoint);
         }
         assert_eq!(clock.status().state, Starting);
         let readings = Readings {
@@ -52,6 +52,7 @@ impl Node {
         node
     }
 
+    /// Returns the reading of a clock that is off by `offset` milliseconds.
     fn at(&self, offset: i64) -> u64 {
         (START_MS + self.started.elapsed().as_millis() as u64).saturating_add_signed(offset)
     }
@@ -70,24 +71,24 @@ impl Node {
     }
 }
 
-const MARK: Option<ClockCheckpoint> = Some(ClockCheckpoint {
+const CHECKPOINT: Option<ClockCheckpoint> = Some(ClockCheckpoint {
     confirmed_ms: START_MS,
     provisional_since_ms: None,
 });
 
 #[tokio::test(start_paused = true)]
 async fn wrong_clock_at_boot_leaves_no_trace() {
-    for (mark, wrong) in [
-        (MARK, HOUR),
-        (MARK, 730 * DAY),
+    for (checkpoint, error_ms) in [
+        (CHECKPOINT, HOUR),
+        (CHECKPOINT, 730 * DAY),
         (None, 2 * DAY),
-        (MARK, -20_000 * DAY),
+        (CHECKPOINT, -20_000 * DAY),
     ] {
-        let first = Node::start(mark, &[wrong]).await;
-        let mut node = Node::start(first.clock.checkpoint(), &[wrong]).await;
-        assert_eq!(node.run(100, &[wrong]).await, (Provisional, 0));
-        assert_eq!(WallClock::now_ms(&node.clock), node.at(wrong.max(0)));
-        assert_eq!(node.clock.may_be_slow(), wrong < 0);
+        let first = Node::start(checkpoint, &[error_ms]).await;
+        let mut node = Node::start(first.clock.checkpoint(), &[error_ms]).await;
+        assert_eq!(node.run(100, &[error_ms]).await, (Provisional, 0));
+        assert_eq!(WallClock::now_ms(&node.clock), node.at(error_ms.max(0)));
+        assert_eq!(node.clock.may_be_slow(), error_ms < 0);
         assert!(!node.clock.is_confirmed());
         assert_eq!(node.run(0, &[9_000]).await, (Confirmed, 9_000));
     }
@@ -97,7 +98,7 @@ async fn wrong_clock_at_boot_leaves_no_trace() {
 async fn long_downtime_is_confirmed_by_a_second_source() {
     let gap = 14 * DAY;
     for source in ["operator", "kernel", "standby"] {
-        let mut node = Node::start(MARK, &[gap]).await;
+        let mut node = Node::start(CHECKPOINT, &[gap]).await;
         assert!(!node.clock.confirm(node.at(gap - HOUR)));
         node.clock.observe_caller_time(node.at(gap + HOUR));
         assert_eq!(node.run(5, &[gap]).await, (Provisional, 0));
@@ -117,7 +118,7 @@ async fn long_downtime_is_confirmed_by_a_second_source() {
 #[tokio::test(start_paused = true)]
 async fn correction_in_either_direction_needs_no_restart() {
     for jump in [HOUR, -HOUR] {
-        let mut node = Node::start(MARK, &[0]).await;
+        let mut node = Node::start(CHECKPOINT, &[0]).await;
         assert_eq!(node.run(99, &[HOUR / 6]).await, (Provisional, 0));
         assert_eq!(node.run(20, &[-HOUR / 6]).await, (Confirmed, -HOUR / 6));
         node.clock
@@ -133,20 +134,20 @@ async fn correction_in_either_direction_needs_no_restart() {
 
 #[tokio::test(start_paused = true)]
 async fn node_with_a_wrong_clock_uses_the_time_of_the_others() {
-    for wrong in [DAY, -DAY] {
-        let mut node = Node::start(MARK, &[wrong, 0]).await;
-        for clocks in [&[wrong, 0][..], &[wrong, 0, 0], &[wrong, 0]] {
+    for error_ms in [DAY, -DAY] {
+        let mut node = Node::start(CHECKPOINT, &[error_ms, 0]).await;
+        for clocks in [&[error_ms, 0][..], &[error_ms, 0, 0], &[error_ms, 0]] {
             assert_eq!(node.run(30, clocks).await, (Disagrees, 0));
         }
         assert_eq!(WallClock::now_ms(&node.clock), node.at(0));
-        assert_eq!(node.run(0, &[0, wrong, 0]).await, (Confirmed, 0));
+        assert_eq!(node.run(0, &[0, error_ms, 0]).await, (Confirmed, 0));
         assert_eq!(node.clock.latest_ms(), node.at(0));
     }
 }
 
 #[tokio::test(start_paused = true)]
 async fn running_cluster_follows_only_a_lasting_jump_of_all_clocks() {
-    let mut node = Node::start(MARK, &[DAY; 3]).await;
+    let mut node = Node::start(CHECKPOINT, &[DAY; 3]).await;
     assert_eq!(node.run(0, &[DAY; 3]).await, (Confirmed, DAY));
     assert_eq!(node.run(10, &[9 * DAY; 3]).await, (Provisional, DAY));
     assert_eq!(
@@ -171,7 +172,7 @@ async fn log_that_is_ahead_does_not_advance_the_clock() {
 
 #[tokio::test(start_paused = true)]
 async fn caller_moves_the_time_without_confirming_it() {
-    let mut node = Node::start(MARK, &[DAY]).await;
+    let mut node = Node::start(CHECKPOINT, &[DAY]).await;
     // A caller is ignored while an event is scheduled within the gap.
     node.readings.schedule_ms = vec![node.at(HOUR)];
     node.run(0, &[DAY]).await;

@@ -30,6 +30,7 @@ impl Canary {
         side.slow += u64::from(is_slow);
     }
 
+    /// Counts a join of the waiting room. With the flag on, a visitor can join only by solving a challenge.
     pub fn observe_join(&mut self, is_on: bool) {
         if is_on {
             self.solved += 1;
@@ -45,6 +46,7 @@ impl Canary {
     /// Closes and returns the window if both sides have enough calls. `tolerance` is in percentage points.
     pub fn evaluate(&mut self, tolerance: u32) -> Option<[CohortCounts; 2]> {
         let [off, mut on] = self.current;
+        // Each challenge counts as a call, and each unsolved one as a failure.
         on.calls += self.challenged.max(self.solved);
         on.failed += self.challenged.saturating_sub(self.solved);
         if off.calls.min(on.calls) < CALLS_MIN {
@@ -103,6 +105,7 @@ mod tests {
             assert!(!window(&mut canary, good, bad));
             assert!(!window(&mut canary, good, good));
             assert!(!window(&mut canary, good, bad));
+            // The second bad window is one call short, and closes when that call arrives.
             assert!(!window(&mut canary, [9_000, 0, 0], [199, bad[1], bad[2]]));
             assert!(window(&mut canary, [0; 3], [1, 0, 0]));
             assert!(window(&mut canary, good, good), "the finding stays");

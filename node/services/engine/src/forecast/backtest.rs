@@ -217,8 +217,9 @@ fn trickle(seed: u64) -> Replay {
     let decay = rng.between(0.0, 0.1);
     replay(&mut rng, move |now_s, hall, rng| {
         let day = now_s as f64 / DAY_S;
-        let hour = 1.0 - 0.85 * (std::f64::consts::TAU * day).cos();
-        let rate = hall.capacity as f64 / 2.2 / days / DAY_S * hour * (1.0 - decay).powf(day);
+        let daily_cycle = 1.0 - 0.85 * (std::f64::consts::TAU * day).cos();
+        let rate =
+            hall.capacity as f64 / 2.2 / days / DAY_S * daily_cycle * (1.0 - decay).powf(day);
         for _ in 0..rng.poisson(rate) {
             hall.place_hold(now_s, rng);
         }

@@ -29,6 +29,7 @@ impl Smoothed {
         let (by_level, ..) = factors.run(zeros(), (1.0, 0.0));
         let (by_trend, ..) = factors.run(zeros(), (0.0, 1.0));
         let dot = |a: &[f64], b: &[f64]| a.iter().zip(b).map(|(a, b)| a * b).sum::<f64>();
+        // Dot products of those three series, where `l` stands for the level and `t` for the trend.
         let ll = dot(&by_level, &by_level);
         let lt = dot(&by_level, &by_trend);
         let tt = dot(&by_trend, &by_trend);
@@ -40,6 +41,7 @@ impl Smoothed {
             (lt * l - ll * t) / determinant,
         );
         let (errors, level, trend) = factors.run(points.iter().copied(), initial);
+        // Fitting the initial level and trend uses up two degrees of freedom.
         let freedom = points.len().checked_sub(2).filter(|free| *free > 0)?;
         let smoothed = Smoothed {
             factors,

@@ -51,14 +51,14 @@ impl Totals {
             },
         };
         for state in states.iter().filter(|state| state.size == size) {
-            let now = f64::from(state.now.sold);
+            let sold_so_far = f64::from(state.now.sold);
             let add = |sum: &mut PredictionInterval<f64>,
                        forecast: Option<PredictionInterval<f64>>| {
                 // A sale without a forecast contributes its current count.
                 let band = forecast.unwrap_or(PredictionInterval {
-                    low: now,
-                    likely: now,
-                    high: now,
+                    low: sold_so_far,
+                    likely: sold_so_far,
+                    high: sold_so_far,
                 });
                 sum.low += band.low;
                 sum.likely += band.likely;
@@ -73,6 +73,7 @@ impl Totals {
             if !state.is_selling() {
                 continue;
             }
+            // Subtract the time that has passed since the forecast was made.
             let left = |seconds: f64| (seconds - state.age_s).max(0.0);
             let sell_out = outlook.map(|outlook| outlook.sell_out_s);
             match sell_out {

@@ -11,11 +11,9 @@ use super::{PredictionInterval, SOLD_OUT, State};
 pub use self::proposals::{Proposal, ProposalNotFound, Proposals};
 
 #[doc(hidden)] // Former names, kept for compatibility.
-pub use self::Reason as Why;
-
-#[doc(hidden)] // Former names, kept for compatibility.
 pub use self::{
     OneStepPricer as OneStep, PricingInputs as Prospect, ProposalNotFound as Undecided,
+    Reason as Why,
 };
 
 /// A sale that will sell out within this fraction of its remaining time is underpriced.
@@ -110,13 +108,13 @@ pub struct OneStepPricer;
 impl Pricer for OneStepPricer {
     fn propose(
         &self,
-        prospect: &PricingInputs,
+        inputs: &PricingInputs,
         categories: &[Category],
     ) -> Result<(Reason, Vec<Suggestion>), NoProposal> {
         if let Some(unusable) = categories.iter().find(|category| !is_usable(category)) {
             return Err(NoProposal::Unusable(unusable.name.clone()));
         }
-        let reason = prospect.assess()?;
+        let reason = inputs.assess()?;
         let suggestions: Vec<Suggestion> = categories
             .iter()
             .map(|category| suggest(category, reason))

@@ -17,7 +17,7 @@ const FACTORS: Factors = Factors {
 };
 /// The minimum ratio between a bound and the median, because a smooth curve understates the uncertainty.
 const SPREAD: f64 = 1.25;
-/// The sell-out time may differ from that of `RecentRateForecaster` by at most this factor, because early growth is explosive.
+/// The sell-out time may differ from the fallback's by at most this factor, because early growth is explosive.
 const RATIO_MAX: f64 = 4.0;
 
 #[derive(Clone, Copy, Debug)]
@@ -51,6 +51,7 @@ fn is_plausible(smoothed: &Outlook, simple: &Outlook) -> bool {
     }
 }
 
+/// Predicts the sell-out time from the taken (held or sold) seats, and the sold seats at each time in `at_s`.
 fn smooth(curve: &Curve, at_s: &[f64]) -> Option<Outlook> {
     let last = curve.last();
     let taken = Projection::fit(curve.taken(), last.taken, curve)?;
@@ -62,6 +63,7 @@ fn smooth(curve: &Curve, at_s: &[f64]) -> Option<Outlook> {
     Some(Outlook {
         model: Model::Smoothing,
         sell_out_s: PredictionInterval {
+            // The highest projection sells out first, so it gives the lowest time.
             low: taken.high.reaches(goal).map(at_most),
             likely,
             high: taken.low.reaches(goal).map(at_least),
@@ -78,18 +80,17 @@ struct Projection {
 }
 
 impl Projection {
-    fn fit(points: &[f64], now: u32, curve: &Curve) -> Option<Projection> {
+    fn fit(points: &[f64], current: u32, curve: &Curve) -> Option<Projection> {
         let capacity = f64::from(curve.last().capacity);
         if points.len() < POINTS_MIN || capacity <= 0.0 {
             return None;
         }
         // Percentages make the model independent of the venue's size.
-        let shares: Vec<f64> = points
-            .iter()
-            .map(|seats| 100.0 * seats / capacity)
-            .collect();
+        let percentages = points.iter().map(|seats| 100.0 * seats / capacity);
+        let shares: Vec<f64> = percentages.collect();
         let smoothed = Smoothed::fit(&shares, FACTORS)?;
         let steps = (HORIZON * points.len() as f64) as usize;
+        // A falling trend never sells out, so leave it to the fallback.
         if smoothed.predict(1).0 > smoothed.predict(steps).0 {
             return None;
         }
@@ -98,7 +99,7 @@ impl Projection {
                 let (likely, deviation) = smoothed.predict(step);
                 likely + sigmas * deviation
             });
-            Path::new(shares, f64::from(now), capacity, curve)
+            Path::new(shares, f64::from(current), capacity, curve)
         };
         Some(Projection {
             low: path(-SIGMAS)?,
@@ -109,15 +110,15 @@ impl Projection {
 
     fn at(&self, seconds: f64) -> Option<PredictionInterval<f64>> {
         let likely = self.likely.at(seconds)?;
-        let (now, capacity) = (self.likely.now, self.likely.capacity);
-        let growth = likely - now;
+        let (current, capacity) = (self.likely.current, self.likely.capacity);
+        let growth = likely - current;
         // Beyond the horizon, sold seats stay sold, and cannot exceed the capacity.
         let low = self.low.at(seconds).or(self.low.seats.last().copied())?;
         let high = self.high.at(seconds).unwrap_or(capacity);
         Some(PredictionInterval {
-            low: low.min(now + growth / SPREAD),
+            low: low.min(current + growth / SPREAD),
             likely,
-            high: high.max((now + growth * SPREAD).min(capacity)),
+            high: high.max((current + growth * SPREAD).min(capacity)),
         })
     }
 }
@@ -128,19 +129,19 @@ struct Path {
     step_s: f64,
     /// The seconds from the last sample to the first step.
     first_s: f64,
-    now: f64,
+    current: f64,
     capacity: f64,
 }
 
 impl Path {
     fn new(
         shares: impl Iterator<Item = f64>,
-        now: f64,
+        current: f64,
         capacity: f64,
         curve: &Curve,
     ) -> Option<Path> {
         let mut seats = Vec::new();
-        let mut highest = now;
+        let mut highest = current;
         for share in shares {
             if !share.is_finite() {
                 return None;
@@ -152,7 +153,7 @@ impl Path {
             seats,
             step_s: curve.step_s(),
             first_s: curve.step_s() - curve.since_last_point_s(),
-            now,
+            current,
             capacity,
         })
     }
@@ -161,7 +162,7 @@ impl Path {
     fn reaches(&self, goal: f64) -> Option<f64> {
         let at = self.seats.iter().position(|seats| *seats >= goal)?;
         let before = at.checked_sub(1).and_then(|at| self.seats.get(at));
-        let (from, to) = (before.copied().unwrap_or(self.now), self.seats[at]);
+        let (from, to) = (before.copied().unwrap_or(self.current), self.seats[at]);
         // Interpolate within the step in which the goal is crossed.
         let part = if to > from {
             (goal - from) / (to - from)
@@ -177,17 +178,13 @@ impl Path {
         if steps < 0.0 {
             let first = self.seats.first()?;
             let part = (seconds / self.first_s).clamp(0.0, 1.0);
-            return Some(self.now + part * (first - self.now));
+            return Some(self.current + part * (first - self.current));
         }
         let (from, to) = (steps.floor() as usize, steps.ceil() as usize);
         match (self.seats.get(from), self.seats.get(to)) {
             (Some(from), Some(to)) => Some(from + steps.fract() * (to - from)),
             // A sale that sells out within the horizon stays sold out beyond it.
-            _ => self
-                .seats
-                .last()
-                .copied()
-                .filter(|seats| *seats >= self.capacity),
+            _ => self.seats.last().copied().filter(|it| *it >= self.capacity),
         }
     }
 }

@@ -200,6 +200,7 @@ impl Entry {
             age_s: now_ms.saturating_sub(made_ms) as f64 / 1000.0,
             closes_in_s: forecast.and_then(|forecast| forecast.closes_in_s),
             sold_by_close: forecast.and_then(|forecast| {
+                // If there is a closing time, it is the last of the `target_times`.
                 forecast.closes_in_s?;
                 forecast.outlook.sold_at.last().copied().flatten()
             }),

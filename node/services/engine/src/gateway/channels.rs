@@ -92,10 +92,9 @@ mod tests {
         assert_eq!(series.len(), OUTCOMES.len() * (CHANNELS_MAX + 1));
         let total: f64 = series.iter().map(|it| it.get_counter().get_value()).sum();
         assert_eq!(total, 3.0 * 1002.0);
-        assert_eq!(
-            calls.lookup(ChannelId(7)).each_ref().map(IntCounter::get),
-            [3; 3]
-        );
-        assert_eq!(calls.others[2].get(), 1000 - CHANNELS_MAX as u64);
+        let own_counts = calls.lookup(ChannelId(7)).each_ref().map(IntCounter::get);
+        assert_eq!(own_counts, [3; 3]);
+        let [_, _, other_orders] = &calls.others;
+        assert_eq!(other_orders.get(), 1000 - CHANNELS_MAX as u64);
     }
 }

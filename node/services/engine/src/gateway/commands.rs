@@ -10,7 +10,7 @@ use domain::command::{CommandKind, MetricCategory};
 use crate::answers::CallOutcome;
 
 /// Returns the class of a command record.
-fn load_of(record: &[u8]) -> MetricCategory {
+fn class_of(record: &[u8]) -> MetricCategory {
     let kind = CommandKind::from_number(record::kind_number(record));
     kind.map_or(MetricCategory::Other, |kind| kind.about().load)
 }
@@ -31,7 +31,7 @@ enum Classes {
 impl Commands {
     pub fn new(records: &[u8], calls: usize) -> Commands {
         let mut counts = [0; 4];
-        let mut commands = Records::new(records).map(load_of);
+        let mut commands = Records::new(records).map(class_of);
         let Some(first) = commands.next() else {
             let classes = Classes::Uniform(MetricCategory::Other);
             return Commands { counts, classes };
@@ -48,9 +48,9 @@ impl Commands {
         };
         let mut mixed = Vec::with_capacity(calls);
         mixed.resize(run_len as usize, first);
-        for command in std::iter::once(other).chain(commands) {
-            counts[command as usize] += 1;
-            mixed.push(command);
+        for class in std::iter::once(other).chain(commands) {
+            counts[class as usize] += 1;
+            mixed.push(class);
         }
         Commands {
             counts,
@@ -66,7 +66,7 @@ impl Commands {
     /// Returns the class of one call. `call_ids` must be those of the batch.
     pub fn find(&self, call_ids: &CallIds, call_id: u32) -> MetricCategory {
         let (mixed, next) = match &self.classes {
-            Classes::Uniform(command) => return *command,
+            Classes::Uniform(class) => return *class,
             Classes::Mixed(mixed, next) => (mixed, next),
         };
         let from = next.load(Ordering::Relaxed);
@@ -108,21 +108,21 @@ pub struct Tally {
 }
 
 impl Tally {
-    pub fn add(&mut self, command: MetricCategory, ending: CallOutcome) {
+    pub fn add(&mut self, class: MetricCategory, ending: CallOutcome) {
         let outcome = match ending {
             CallOutcome::Done => Outcome::Done,
             CallOutcome::Rejected | CallOutcome::KeyExpired => Outcome::Rejected,
             CallOutcome::Failed(_) | CallOutcome::Unknown => Outcome::Undecided,
         };
-        self.answers[command as usize][outcome as usize] += 1;
+        self.answers[class as usize][outcome as usize] += 1;
     }
 
-    pub fn count(&self, command: MetricCategory, outcome: Outcome) -> u32 {
-        self.answers[command as usize][outcome as usize]
+    pub fn count(&self, class: MetricCategory, outcome: Outcome) -> u32 {
+        self.answers[class as usize][outcome as usize]
     }
 
-    pub fn for_command(&self, command: MetricCategory) -> u32 {
-        self.answers[command as usize].iter().sum()
+    pub fn for_command(&self, class: MetricCategory) -> u32 {
+        self.answers[class as usize].iter().sum()
     }
 
     pub fn for_outcome(&self, outcome: Outcome) -> u32 {

@@ -1,4 +1,4 @@
-//! A *flight* is one delivery attempt of a batch of calls. It keeps the records so that they can be retried.
+//! One delivery attempt of a batch of calls. An [`InFlightBatch`] keeps the records so that they can be retried.
 //!
 //! Two outcomes are retried, with a short backoff, until the deadline:
 //! - NO_LEADER: the attempt had no effect, so a retry is like a first attempt.
@@ -143,7 +143,7 @@ impl InFlightBatch {
         self.link_full.store(true, Ordering::Relaxed);
     }
 
-    /// Returns the calls to send to the leader, with their answers directed to this flight.
+    /// Returns the calls to send to the leader, with their answers directed to this batch.
     pub fn calls(self: &Arc<Self>) -> Calls {
         Calls {
             records: self.records.records.clone(),
@@ -164,8 +164,8 @@ impl InFlightBatch {
         (BACKOFF_MIN * (1 << self.attempt.min(8))).min(BACKOFF_MAX)
     }
 
-    fn verdict(&self, ending: CallOutcome, time_left: bool) -> Verdict {
-        match ending {
+    fn verdict(&self, outcome: CallOutcome, time_left: bool) -> Verdict {
+        match outcome {
             // `planted` enables a deliberate bug, only in mutation tests.
             CallOutcome::Failed(_) if planted(Bug::DoubtForgotten) && !time_left => Verdict::Pass,
             CallOutcome::Failed(NO_LEADER) if time_left => Verdict::Retry {
@@ -220,7 +220,7 @@ impl InFlightBatch {
             }
             self.deliver(passed.into(), passed_count, &tally);
         }
-        // A flight is uncertain as a whole, so certain and uncertain calls are retried separately.
+        // `uncertain` applies to a whole batch, so certain and uncertain calls are retried separately.
         for uncertain in [false, true] {
             self.retry(uncertain, |call_id| {
                 retries.get(&call_id) == Some(&uncertain)
@@ -247,7 +247,7 @@ impl InFlightBatch {
         }
         self.gateway.inner.metrics.observe_retry(call_ids.len());
         let call = self.span.as_ref().map(|span| Arc::clone(span.call()));
-        let mut flight = InFlightBatch {
+        let mut batch = InFlightBatch {
             gateway: self.gateway.clone(),
             sale: self.sale,
             commands: Commands::new(&records, call_ids.len()),
@@ -263,14 +263,14 @@ impl InFlightBatch {
             span: None,
         };
         let backoff = self.backoff();
-        // There is one task per flight, so `Config::calls_max` bounds their number.
+        // There is one task per batch, so `Config::calls_max` bounds their number.
         tokio::spawn(async move {
             tokio::time::sleep(backoff).await;
-            flight.span = call.and_then(|call| {
-                let (event, calls) = (flight.sale.0, flight.count());
-                call.start_attempt(event, calls, flight.attempt)
+            batch.span = call.and_then(|call| {
+                let (event, calls) = (batch.sale.0, batch.count());
+                call.start_attempt(event, calls, batch.attempt)
             });
-            flight.gateway.clone().dispatch(Arc::new(flight));
+            batch.gateway.clone().dispatch(Arc::new(batch));
         });
     }
 
@@ -278,7 +278,8 @@ impl InFlightBatch {
         self.commands.find(&self.call_ids, call_id)
     }
 
-    /// Records why calls were undecided. Most batches have a single reason, so equal runs are counted together.
+    /// Counts failed and unknown outcomes in the metrics. Consecutive calls with the same class and reason are recorded
+    /// together, because most batches have only one.
     fn count_undecided(&self, packed: &[u8]) {
         let mut run: Option<(MetricCategory, Option<u16>)> = None;
         let mut calls = 0;
@@ -307,12 +308,12 @@ impl InFlightBatch {
         metrics.observe_undecided(self.gateway.entry, command, failure, calls);
         // Every BUSY that the caller gets counts, including one from a remote leader.
         if failure == Some(BUSY) {
-            let full = if self.link_full.load(Ordering::Relaxed) {
+            let cause = if self.link_full.load(Ordering::Relaxed) {
                 BusyCause::Link
             } else {
                 BusyCause::Owner
             };
-            metrics.observe_busy(full, calls as usize);
+            metrics.observe_busy(cause, calls as usize);
             if command == MetricCategory::Checkout && self.attempt == 0 {
                 self.gateway.inner.checkouts.observe_refusals(calls);
             }
@@ -325,10 +326,8 @@ impl InFlightBatch {
         }
         let took = self.started.elapsed();
         self.gateway.finish(self.channel, count, tally, took);
-        let (inner, checkouts) = (
-            &self.gateway.inner,
-            tally.for_command(MetricCategory::Checkout),
-        );
+        let inner = &self.gateway.inner;
+        let checkouts = tally.for_command(MetricCategory::Checkout);
         if checkouts > 0 && self.attempt == 0 {
             let is_slow = took > inner.config.slow_checkout;
             inner.checkouts.observe_answers(checkouts, is_slow);

@@ -161,6 +161,7 @@ impl Stream for Forwarded {
     fn poll_next(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Self::Item>> {
         let this = &mut *self;
         loop {
+            // Ask for at least one answer, because a limit of 0 would not register the waker.
             let room = ANSWERS_PER_FRAME - this.ready.len().min(ANSWERS_PER_FRAME - 1);
             // The queue never closes, because this stream holds a sender.
             if let Poll::Ready(taken) = this.answers.poll_recv_many(cx, &mut this.ready, room) {

@@ -1,7 +1,7 @@
 //! The sending end of a link: one `ForwardService` stream carries all calls to one peer.
 //!
 //! If the stream fails, unsent calls are answered NO_LEADER, because they certainly had no effect, and sent calls are
-//! answered "unknown". Their `Flight` decides whether to retry. The peer's answers pass through unchanged.
+//! answered "unknown". Their `InFlightBatch` decides whether to retry. The peer's answers pass through unchanged.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::{AtomicUsize, Ordering};

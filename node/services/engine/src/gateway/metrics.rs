@@ -183,7 +183,7 @@ impl GatewayMetrics {
         Ok(GatewayMetrics {
             local: to("here"),
             remote: to("there"),
-            busy_calls: BusyCause::ALL.map(|full| busy.with_label_values(&[full.label()])),
+            busy_calls: BusyCause::ALL.map(|cause| busy.with_label_values(&[cause.label()])),
             retried_calls: register_int_counter_with_registry!(
                 "onsale_gateway_repeated_calls_total",
                 "Calls retried because there was no leader or the outcome was unknown.",
@@ -265,8 +265,8 @@ impl GatewayMetrics {
         self.remote.count(calls);
     }
 
-    pub(super) fn observe_busy(&self, full: BusyCause, calls: usize) {
-        self.busy_calls[full as usize].inc_by(calls as u64);
+    pub(super) fn observe_busy(&self, cause: BusyCause, calls: usize) {
+        self.busy_calls[cause as usize].inc_by(calls as u64);
     }
 
     pub(super) fn observe_retry(&self, calls: usize) {

@@ -19,24 +19,18 @@ use super::{CommandBuffers, HasPersonalData as _, ToRecord, Violations};
 
 impl Violations {
     /// Converts a ticket's one-based position in its order to an index.
-    pub fn ticket_index(&mut self, field: &str, ticket_index: u32) -> u16 {
-        let index = u16::try_from(ticket_index)
-            .ok()
-            .and_then(|place| place.checked_sub(1));
+    pub fn ticket_index(&mut self, field: &str, place: u32) -> u16 {
+        let index = u16::try_from(place).ok().and_then(|it| it.checked_sub(1));
         if index.is_none() {
-            self.add(
-                field,
-                "must be the ticket's position in its order, counted from 1",
-            );
+            let message = "must be the ticket's position in its order, counted from 1";
+            self.add(field, message);
         }
         index.unwrap_or(0)
     }
 
     pub fn places(&mut self, field: &str, places: &[u32]) -> Vec<u16> {
-        let indexes = places
-            .iter()
-            .map(|place| u16::try_from(*place).ok()?.checked_sub(1));
-        let indexes: Option<Vec<u16>> = indexes.collect();
+        let to_index = |place: &u32| u16::try_from(*place).ok()?.checked_sub(1);
+        let indexes: Option<Vec<u16>> = places.iter().map(to_index).collect();
         if indexes.is_none() || places.len() > TICKETS_MAX {
             self.add(
                 field,
@@ -64,7 +58,7 @@ impl Violations {
         })
     }
 
-    /// Reads a deal. Returns it with its hold, if it has one, and the buyer of a resale.
+    /// Returns the deal, the ID of its hold if it needs one, and the buyer's ID, which is 0 except for a resale.
     pub fn deal(
         &mut self,
         request: Option<&DealKind>,
@@ -110,16 +104,12 @@ impl Violations {
             return Deal::Exchange { old, places };
         }
         // One run over the limit is enough for the sale to reject the command.
-        let seats =
-            request
-                .seats
-                .iter()
-                .take(TICKETS_MAX + 1)
-                .map(|run| domain::outcome::SeatRun {
-                    section: self.section("exchange.seats", run.section),
-                    count: self.quantity("exchange.seats", run.count),
-                    first: run.first,
-                });
+        let runs = request.seats.iter().take(TICKETS_MAX + 1);
+        let seats = runs.map(|run| domain::outcome::SeatRun {
+            section: self.section("exchange.seats", run.section),
+            count: self.quantity("exchange.seats", run.count),
+            first: run.first,
+        });
         Deal::Move {
             old,
             places,
@@ -255,11 +245,8 @@ impl ToRecord for MakeDealRequest {
     }
 
     fn key(&self) -> Option<&[u8]> {
-        Some(
-            self.order
-                .as_ref()
-                .map_or(&[], |order| &order.idempotency_key),
-        )
+        let order = self.order.as_ref();
+        Some(order.map_or(&[], |order| &order.idempotency_key))
     }
 
     fn command<'a>(
@@ -268,19 +255,19 @@ impl ToRecord for MakeDealRequest {
         violations: &mut Violations,
         _: &'a mut CommandBuffers,
     ) -> Command<'a> {
-        let new = self.order.clone().unwrap_or_default();
-        let order = OrderId(violations.uuid_or("order.order_id", &new.order_id, key));
+        let new_order = self.order.clone().unwrap_or_default();
+        let order = OrderId(violations.uuid_or("order.order_id", &new_order.order_id, key));
         let (deal, hold, buyer) = violations.deal(
             self.deal.as_ref(),
-            new.event_id,
-            ("order.hold_id", &new.hold_id),
+            new_order.event_id,
+            ("order.hold_id", &new_order.hold_id),
         );
         let reference =
             PaymentReference::new(self.payment_reference.as_bytes()).unwrap_or_else(|| {
                 violations.add("payment_reference", "must be at most 255 bytes");
                 PaymentReference::default()
             });
-        let provider = ShortString::new(&new.provider).unwrap_or_default();
+        let provider = ShortString::new(&new_order.provider).unwrap_or_default();
         // With a payment reference, the partner has collected the money. Otherwise a provider does, within the quoted
         // amounts if the request has any.
         let is_quoted = self.total_max.is_some() || self.refund_least != 0;

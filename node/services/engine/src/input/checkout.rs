@@ -25,25 +25,23 @@ pub struct Checkout {
 }
 
 impl Checkout {
-    /// Validates the whole request, unless it has no personal data. `prefix` is prepended to field names in errors.
+    /// Extracts a payment request's personal data, or returns `None` if it has none. The rest of the request is
+    /// validated too, so that no data is stored for an invalid payment. `prefix` is prepended to field names in errors.
     pub fn read(
         request: &impl ToRecord,
         prefix: &str,
         contact: Option<&pb::Contact>,
         holders: &[pb::Holder],
     ) -> Result<Option<Checkout>, Refused> {
-        // A form without entries must not replace the contact that an exchange inherits.
+        // Treat an empty contact as absent, so that it does not replace the contact that an exchange inherits.
         let contact = contact.filter(|contact| **contact != pb::Contact::default());
         if contact.is_none() && holders.is_empty() {
             return Ok(None);
         }
-        let (mut violations, mut lists) = (Violations::default(), CommandBuffers::default());
+        let (mut violations, mut buffers) = (Violations::default(), CommandBuffers::default());
         let key = request.key().unwrap_or_default();
-        let command = request.command(
-            violations.key("idempotency_key", key),
-            &mut violations,
-            &mut lists,
-        );
+        let parsed_key = violations.key("idempotency_key", key);
+        let command = request.command(parsed_key, &mut violations, &mut buffers);
         let checkout = purchase(&command).map(|(order, hold, tickets)| Checkout {
             key: second_key(key),
             order,
@@ -57,7 +55,8 @@ impl Checkout {
     }
 }
 
-/// Returns a purchase's order, hold and maximum ticket count. For a hold, the sale checks the count instead.
+/// Returns a purchase's order, hold and maximum ticket count. A hold's size is unknown here, so its count is
+/// `u32::MAX`, and the sale checks it instead.
 fn purchase(command: &Command<'_>) -> Option<(OrderId, Option<HoldId>, u32)> {
     let (order, hold) = match command {
         Command::StartPayment { order, hold, .. } => (order, hold),
@@ -81,8 +80,8 @@ fn purchase(command: &Command<'_>) -> Option<(OrderId, Option<HoldId>, u32)> {
 }
 
 impl Violations {
-    /// Reads the ticket holders, each with its ticket's index in the order. A `place` of 0 means the holder's position
-    /// in the list.
+    /// Reads the ticket holders, each with its ticket's index in the order. A holder's `place` is the ticket's
+    /// position, counted from 1. If it is 0, the holder's own position in the list is used.
     pub fn holders(
         &mut self,
         field: &str,
@@ -129,10 +128,8 @@ impl Violations {
 /// Derives the idempotency key of a call's second command. It differs from the call's key in its random bits only.
 pub fn second_key(key: &[u8]) -> Vec<u8> {
     let mask = 0x1e37_79b9_7f4a_7c15_u128.to_be_bytes();
-    key.iter()
-        .zip(mask)
-        .map(|(byte, mask)| byte ^ mask)
-        .collect()
+    let pairs = key.iter().zip(mask);
+    pairs.map(|(byte, mask)| byte ^ mask).collect()
 }
 
 /// A command whose personal data is already encrypted.

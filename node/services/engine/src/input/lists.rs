@@ -101,13 +101,8 @@ impl CommandBuffers {
         self.options != PurchaseOptions::default()
     }
 
-    fn read_chosen_seats(
-        &mut self,
-        field: &str,
-        read_chosen_seats: &ChosenSeats,
-        violations: &mut Violations,
-    ) {
-        let ChosenSeats { seats } = read_chosen_seats;
+    fn read_chosen_seats(&mut self, field: &str, line: &ChosenSeats, violations: &mut Violations) {
+        let ChosenSeats { seats } = line;
         let field = format!("{field}.seats");
         if seats.is_empty() || self.seats.len() + seats.len() > SEATS_MAX {
             violations.add(
@@ -129,7 +124,7 @@ impl CommandBuffers {
     fn read_best_available(
         &mut self,
         field: &str,
-        read_best_available: &BestAvailable,
+        line: &BestAvailable,
         violations: &mut Violations,
     ) {
         let BestAvailable {
@@ -139,7 +134,7 @@ impl CommandBuffers {
             sections,
             accessible,
             allow_split,
-        } = read_best_available;
+        } = line;
         let quantity = violations.quantity(&format!("{field}.quantity"), *quantity);
         let category = match category.map(u16::try_from) {
             None => CategoryChoice::Any,
@@ -176,10 +171,10 @@ impl CommandBuffers {
     fn read_general_admission(
         &mut self,
         field: &str,
-        read_general_admission: GeneralAdmission,
+        line: GeneralAdmission,
         violations: &mut Violations,
     ) {
-        let GeneralAdmission { section, quantity } = read_general_admission;
+        let GeneralAdmission { section, quantity } = line;
         let section = violations.section(&format!("{field}.section"), section);
         let quantity = violations.quantity(&format!("{field}.quantity"), quantity);
         self.lines.push(HoldLine::General { section, quantity });
@@ -199,7 +194,7 @@ pub fn read_types(
             count => violations.quantity(field, count),
         };
         choices.push(TicketChoice {
-            kind: word(field, ticket_type, violations),
+            kind: read_name(field, ticket_type, violations),
             count,
         });
     }
@@ -217,9 +212,9 @@ pub fn read_buyer(
         return;
     }
     for code in codes {
-        options.codes.push(word("codes", code, violations));
+        options.codes.push(read_name("codes", code, violations));
     }
-    options.member = word("member", member, violations);
+    options.member = read_name("member", member, violations);
 }
 
 /// Reads the stops of a trip.
@@ -227,30 +222,21 @@ pub fn read_trip(
     trip: Option<&Trip>,
     violations: &mut Violations,
 ) -> Option<(ShortString, ShortString)> {
-    let mut stop = |field: &str, name: &str| {
-        ShortString::new(name).unwrap_or_else(|| {
-            violations.add(
-                field,
-                format!("must be at most {} bytes", ShortString::LEN_MAX),
-            );
-            ShortString::default()
-        })
-    };
-    trip.map(|trip| {
-        (
-            stop("trip.from_stop", &trip.from_stop),
-            stop("trip.to_stop", &trip.to_stop),
-        )
-    })
+    let trip = trip?;
+    let from = short_string("trip.from_stop", &trip.from_stop, violations);
+    let to = short_string("trip.to_stop", &trip.to_stop, violations);
+    Some((from, to))
 }
 
-/// Price lists store non-ASCII letters in lower case, so input is folded too. See `prices::lowercase_non_ascii`.
-fn word(field: &str, text: &str, violations: &mut Violations) -> ShortString {
-    ShortString::new(&prices::lowercase_non_ascii(text)).unwrap_or_else(|| {
-        violations.add(
-            field,
-            format!("must be at most {} bytes", ShortString::LEN_MAX),
-        );
+/// Reads a name that is looked up in the price list, which stores non-ASCII letters in lower case.
+fn read_name(field: &str, text: &str, violations: &mut Violations) -> ShortString {
+    short_string(field, &prices::lowercase_non_ascii(text), violations)
+}
+
+fn short_string(field: &str, text: &str, violations: &mut Violations) -> ShortString {
+    ShortString::new(text).unwrap_or_else(|| {
+        let problem = format!("must be at most {} bytes", ShortString::LEN_MAX);
+        violations.add(field, problem);
         ShortString::default()
     })
 }

@@ -65,6 +65,7 @@ impl Violations {
     /// malformed email address is rejected only if there is no other way to reach them.
     fn lenient_contact(&mut self, field: &str, contact: &pb::Contact) -> Person {
         let mut contact = contact.clone();
+        // Silently strip forbidden characters such as direction overrides. Control characters are left for validation.
         for text in [
             &mut contact.name,
             &mut contact.mail,
@@ -76,10 +77,10 @@ impl Violations {
         }
         let person = self.contact_texts(field, &contact);
         let others = [&person.phone, &person.paper_to, &person.invoice_to];
-        let is_useful =
+        let is_reachable =
             others.iter().any(|text| !text.is_empty()) || is_private_address(&person.mail);
         self.add_errors(field, &person, |name| {
-            name == "phone" || name == "mail" && is_useful
+            name == "phone" || name == "mail" && is_reachable
         });
         person
     }
@@ -121,7 +122,7 @@ impl Violations {
         }
     }
 
-    /// Reads a contact whose only purpose is to be notified.
+    /// Reads a contact whose only purpose is to be notified. Without an email address, the phone number must be valid.
     pub fn notification_contact(&mut self, field: &str, contact: &pb::Contact) -> Person {
         let person = self.contact_texts(field, contact);
         self.add_errors(field, &person, |name| {

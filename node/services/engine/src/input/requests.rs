@@ -1,4 +1,5 @@
-//! Converts partners' hold, order and waiting-room requests to commands.
+//! Converts partners' hold, order and waiting-room requests to commands. Each conversion adds invalid fields to
+//! `violations` and still returns a command, which the caller then discards.
 
 use actors::codec::command::place_hold::SEATS_MAX;
 use domain::command::{ChangeHold, Command, PaymentReference, PlaceHold};
@@ -73,6 +74,7 @@ impl ToRecord for ChangeHoldRequest {
         } else if !self.codes.is_empty() || !self.member.is_empty() || self.trip.is_some() {
             violations.add("lines", "must list the hold's tickets if codes, member or trip is set. GetHold returns them");
         }
+        // The pricing options (`wishes`) are those of a new hold, so reuse its parser.
         let contents = PlaceHoldRequest {
             lines: self.lines.clone(),
             codes: self.codes.clone(),
@@ -153,11 +155,9 @@ impl ToRecord for ReleaseSeatsRequest {
         let hold = HoldId(violations.uuid("hold_id", &self.hold_id));
         if self.seats.is_empty() || self.seats.len() > SEATS_MAX {
             let len = self.seats.len();
-            violations.add(
-                "seats",
-                format!("must have 1 to {SEATS_MAX} seat runs, but has {len}"),
-            );
-            return Command::ReleaseHold { hold };
+            let message = format!("must have 1 to {SEATS_MAX} seat runs, but has {len}");
+            violations.add("seats", message);
+            return Command::ReleaseHold { hold }; // A placeholder, never submitted.
         }
         let runs: Vec<SeatRun> = (self.seats.iter())
             .map(|run| SeatRun {
@@ -290,10 +290,8 @@ impl ToRecord for JoinRequest {
         violations.padded_key("address_hash", &self.address_hash);
         violations.padded_key("device_hash", &self.device_hash);
         if self.proof_of_work.len() > PROOF_MAX {
-            violations.add(
-                "proof_of_work",
-                format!("must be at most {PROOF_MAX} bytes"),
-            );
+            let message = format!("must be at most {PROOF_MAX} bytes");
+            violations.add("proof_of_work", message);
         }
         if self.captcha_token.len() > TOKEN_BYTES_MAX {
             let message = format!("must be at most {TOKEN_BYTES_MAX} bytes");

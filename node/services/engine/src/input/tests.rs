@@ -12,7 +12,7 @@ use proto::channel::v1::{
 
 use super::*;
 
-const STAMP: CallerIdentity = CallerIdentity {
+const CALLER: CallerIdentity = CallerIdentity {
     partner: PartnerId(7),
     channel: ChannelId(3),
 };
@@ -24,7 +24,7 @@ fn uuid(byte: u8) -> bytes::Bytes {
     bytes.into()
 }
 
-fn number(byte: u8) -> u128 {
+fn uuid_as_u128(byte: u8) -> u128 {
     u128::from_be_bytes(uuid(byte)[..].try_into().expect("16 bytes"))
 }
 
@@ -57,7 +57,7 @@ fn hold(lines: Vec<LineMessage>) -> PlaceHoldRequest {
 
 fn bad_fields(request: &impl ToRecord) -> Vec<String> {
     let mut out = Vec::new();
-    let violations = request.to_record(STAMP, &mut out).unwrap_err();
+    let violations = request.to_record(CALLER, &mut out).unwrap_err();
     assert!(out.is_empty(), "nothing is left behind");
     violations.into_iter().map(|it| it.field).collect()
 }
@@ -68,7 +68,7 @@ fn idempotency_key_must_be_a_uuid_v7() {
     let mut key = vec![1; 16];
     key[6] = 0x41;
     request.idempotency_key = key.into();
-    let violations = request.to_record(STAMP, &mut Vec::new()).unwrap_err();
+    let violations = request.to_record(CALLER, &mut Vec::new()).unwrap_err();
     assert_eq!(violations.len(), 1);
     assert_eq!(violations[0].field, "idempotency_key");
     assert_eq!(
@@ -98,7 +98,7 @@ fn a_hold_becomes_its_record() {
         })),
     ]);
     let mut out = Vec::new();
-    request.to_record(STAMP, &mut out).unwrap();
+    request.to_record(CALLER, &mut out).unwrap();
     let mut scratch = Scratch::default();
     let decoded = record::decode(&out, &mut scratch).expect("a record");
     let seat = |section, seat| SeatRef { section, seat };
@@ -106,7 +106,7 @@ fn a_hold_becomes_its_record() {
         (decoded.partner, decoded.channel),
         (PartnerId(7), ChannelId(3))
     );
-    let key = number(1);
+    let key = uuid_as_u128(1);
     assert_eq!(decoded.key, IdempotencyKey(key));
     let mut buyer = [0; 16];
     buyer[0] = b'b';
@@ -198,12 +198,12 @@ fn a_payment_reference_has_1_to_255_bytes() {
     );
     let mut out = Vec::new();
     let longest = confirm(&"x".repeat(255));
-    longest.to_record(STAMP, &mut out).unwrap();
+    longest.to_record(CALLER, &mut out).unwrap();
     let mut scratch = Scratch::default();
     let decoded = record::decode(&out, &mut scratch).unwrap();
     let Command::ConfirmHold { hold, order, .. } = decoded.command else {
         panic!("expected ConfirmHold");
     };
-    assert_eq!(hold, HoldId(number(2)));
-    assert_eq!(order, OrderId(number(1)));
+    assert_eq!(hold, HoldId(uuid_as_u128(2)));
+    assert_eq!(order, OrderId(uuid_as_u128(1)));
 }

@@ -32,7 +32,7 @@ const PHASES: [&str; 3] = ["open", "paused", "closed"];
 /// The metric handles for the sales that this node leads.
 pub struct LeaderMetrics {
     after_sale: after_sale::AfterSaleMetrics,
-    silent: IntGauge,
+    unresponsive: IntGauge,
     oversold: IntGauge,
     queued: IntGauge,
     queued_max: IntGauge,
@@ -43,7 +43,7 @@ pub struct LeaderMetrics {
     overdue_rounds: IntGauge,
     stalled: IntGauge,
     /// In the order of `AdmissionBlocker::ALL`.
-    held_up: [IntGauge; 3],
+    blocked_rooms: [IntGauge; 3],
     phase_changes: [IntCounter; 3],
     by_size: [SizeMetrics; 3],
     channels: ChannelMetrics,
@@ -179,7 +179,7 @@ impl LeaderMetrics {
         let (sales, rooms) = (SaleGauges::new(registry)?, RoomGauges::new(registry)?);
         Ok(LeaderMetrics {
             after_sale: after_sale::AfterSaleMetrics::new(registry)?,
-            silent: gauge(
+            unresponsive: gauge(
                 "onsale_sale_silent",
                 "Sales this node leads that reported no metrics, because they are frozen or \
                  slow to respond.",
@@ -214,7 +214,7 @@ impl LeaderMetrics {
                  admission intervals at the target rate, although visitors are waiting and \
                  seats are available.",
             )?,
-            held_up: AdmissionBlocker::ALL
+            blocked_rooms: AdmissionBlocker::ALL
                 .map(|reason| held_up.with_label_values(&[reason.name()])),
             phase_changes: PHASES.map(|phase| phase_changes.with_label_values(&[phase])),
             by_size: Size::ALL.map(|size| SizeMetrics {
@@ -227,7 +227,7 @@ impl LeaderMetrics {
     }
 
     pub fn update(&mut self, totals: &Totals) {
-        self.silent.set(gauge(totals.silent));
+        self.unresponsive.set(gauge(totals.silent));
         self.oversold.set(gauge(totals.oversold));
         self.queued.set(gauge(totals.queued));
         self.queued_max.set(gauge(totals.queued_most));
@@ -235,7 +235,7 @@ impl LeaderMetrics {
         self.messages_max.set(gauge(totals.messages_most));
         self.overdue_rounds.set(gauge(totals.looks_due));
         self.stalled.set(gauge(totals.stalled));
-        set_all(&self.held_up, &totals.held_up);
+        set_all(&self.blocked_rooms, &totals.held_up);
         for (counter, by) in self.phase_changes.iter().zip(totals.phase_changes) {
             counter.inc_by(by);
         }
@@ -287,6 +287,7 @@ fn set_all(gauges: &[IntGauge], values: &[u64]) {
     }
 }
 
+/// Converts a count to a gauge's value type.
 fn gauge(value: u64) -> i64 {
     i64::try_from(value).unwrap_or(i64::MAX)
 }

@@ -92,12 +92,9 @@ impl ProblemLog {
         current: &BTreeSet<(SaleId, Problem)>,
         now: Instant,
     ) -> (Problems, Problems) {
-        let ended = self
-            .ongoing
-            .iter()
-            .filter(|(key, _)| !current.contains(key));
-        let resolved = ended.filter(|(_, ongoing)| ongoing.logged_at.is_some());
-        let resolved = resolved.map(|(key, _)| *key).collect();
+        let was_logged = self.ongoing.iter().filter(|(_, it)| it.logged_at.is_some());
+        let logged = was_logged.map(|(key, _)| *key);
+        let resolved = logged.filter(|key| !current.contains(key)).collect();
         self.ongoing.retain(|key, _| current.contains(key));
         let mut due = Vec::new();
         for key in current {
@@ -138,10 +135,8 @@ mod tests {
         assert_eq!(logged_at, [10, 70, 130]);
         let later = start + Duration::from_secs(132);
         let (due, resolved) = problems.update(&BTreeSet::new(), later);
-        assert_eq!(
-            (due.len(), resolved),
-            (0, vec![(SaleId(7), Problem::Frozen)])
-        );
+        assert!(due.is_empty());
+        assert_eq!(resolved, [(SaleId(7), Problem::Frozen)]);
     }
 
     #[test]

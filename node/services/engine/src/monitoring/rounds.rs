@@ -56,9 +56,9 @@ pub async fn poll(source: Source, mut metrics: LeaderMetrics) {
     loop {
         // Read before the round, so that a leadership change during it triggers another.
         let groups = led_groups(&source);
-        let (totals, led_count, current) = poll_once(&source, &groups, &mut last).await;
+        let (totals, led_count, current_problems) = poll_once(&source, &groups, &mut last).await;
         metrics.update(&totals);
-        problems.report(&current, Instant::now());
+        problems.report(&current_problems, Instant::now());
         let led_count = u32::try_from(led_count).unwrap_or(u32::MAX);
         let pause = PAUSE.max(PAUSE_PER_SALE.saturating_mul(led_count));
         wait(&source, &groups, pause).await;
@@ -96,7 +96,8 @@ async fn poll_once(
     let is_caught_up = source.cluster.ready();
     let (mut led_sales, mut local) = (Vec::new(), Vec::new());
     let (mut unchanged, mut changed, now_ms) = (Vec::new(), Vec::new(), source.sales.latest_ms());
-    // Sum the queues of all local sales, and decide which of those that this node leads must be read again.
+
+    // First, sum the queues of all local sales, and decide which of the led sales must be read again.
     for sale in source.sales.all() {
         let queued = sale.queued_commands() as u64;
         totals.queued += queued;
@@ -105,7 +106,7 @@ async fn poll_once(
         *unapplied = sale.unapplied_entries().max(*unapplied);
         let messages = sale.queued_messages() as u64;
         totals.messages_most = totals.messages_most.max(messages);
-        // `flow` is the state of the sale's admission controller, and `looks_due` counts its overdue rounds.
+        // `looks_due` counts the overdue ticks of the sales' admission controllers.
         totals.looks_due += sale.admission_rates().pending_ticks();
         local.push(sale.id());
         if groups.contains(&sale.group()) {
@@ -126,12 +127,13 @@ async fn poll_once(
     let led_count = led_sales.len();
     // Drop the forecasts of sales that this node no longer leads.
     source.book.retain_sales(&led_sales.into_iter().collect());
+
+    // Then read the changed sales. Add every led sale to the totals and to its forecast, and detect its problems.
     let fresh = futures::stream::iter(changed)
         .map(|(sale, before)| async move { (read_stats(&sale).await, sale, before) })
         .buffer_unordered(CONCURRENT_READS);
     let mut answers = futures::stream::iter(unchanged).chain(fresh);
     let (mut readings, mut rooms) = (Vec::with_capacity(led_count), BTreeMap::new());
-    // Add each sale's statistics to the totals and to its forecast, and detect its problems.
     while let Some((reading, sale, before)) = answers.next().await {
         let reading = match reading {
             Ok(reading) => reading,
@@ -141,23 +143,23 @@ async fn poll_once(
                 continue;
             }
         };
-        let (id, flow, now) = (sale.id(), sale.admission_rates(), Instant::now());
+        let (id, admission, now) = (sale.id(), sale.admission_rates(), Instant::now());
         let stats = &reading.stats;
         let wait_ms = |room| source.waits.newcomer_wait_ms(id, now, room);
-        let pace = AdmissionRates {
-            target: flow.target_per_1000_s(),
-            capacity: flow.capacity_per_1000_s().unwrap_or(0),
+        let rates = AdmissionRates {
+            target: admission.target_per_1000_s(),
+            capacity: admission.capacity_per_1000_s().unwrap_or(0),
             wait_ms: stats.room.as_ref().and_then(wait_ms),
         };
-        totals.add(stats, before.as_ref(), pace);
+        totals.add(stats, before.as_ref(), rates);
         if stats.oversold_seats > 0 {
             problems.insert((id, Problem::Oversold));
         }
         if let Some(room) = &stats.room {
             let control = Controller {
-                is_on: flow.is_controller_running(),
-                is_halted: flow.is_halted(),
-                target: flow.target_per_1000_s(),
+                is_on: admission.is_controller_running(),
+                is_halted: admission.is_halted(),
+                target: admission.target_per_1000_s(),
             };
             let status = RoomStatus::new(room, control, last.rooms.get(&id), now);
             if status.is_stalled(now) {

@@ -71,7 +71,7 @@ pub struct RoomStatus {
     /// The number of visitors who were ever admitted.
     released: u64,
     /// Since when the room has failed to admit anyone.
-    since: Option<Instant>,
+    idle_since: Option<Instant>,
     grace: Duration,
     pub blocker: Option<AdmissionBlocker>,
     /// Whether only load shedding prevents admissions.
@@ -88,11 +88,11 @@ impl RoomStatus {
         let released = room.census.released;
         let since = before
             .filter(|before| before.released == released)
-            .and_then(|before| before.since);
+            .and_then(|before| before.idle_since);
         let is_due = should_admit(room, control);
         RoomStatus {
             released,
-            since: (is_due && !control.is_halted).then_some(since.unwrap_or(now)),
+            idle_since: (is_due && !control.is_halted).then_some(since.unwrap_or(now)),
             is_halted: is_due && control.is_halted,
             grace: grace(control.target),
             blocker: AdmissionBlocker::detect(room),
@@ -101,17 +101,18 @@ impl RoomStatus {
 
     /// Returns whether nobody has been admitted for longer than the target rate explains.
     pub fn is_stalled(&self, now: Instant) -> bool {
-        let since = self.since;
+        let since = self.idle_since;
         since.is_some_and(|since| now.duration_since(since) >= self.grace)
     }
 }
 
 fn should_admit(room: &RoomView, control: Controller) -> bool {
-    // A target of zero is intended if admitted visitors could take all remaining seats. If it is caused by the limit on
-    // admitted visitors, it counts as a stall.
-    // `at_the_desk` counts the admitted visitors who have not used their pass yet.
-    let may_take = room.census.at_the_desk * u64::from(room.pass_tickets);
-    let is_expected = control.target > 0 || !control.is_on || may_take < u64::from(room.free);
+    let unused_passes = room.census.at_the_desk;
+    let claimable_seats = unused_passes * u64::from(room.pass_tickets);
+    // A running controller rightly targets zero while admitted visitors could take all remaining seats. Any other
+    // reason for admitting nobody counts as a stall.
+    let is_expected =
+        control.target > 0 || !control.is_on || claimable_seats < u64::from(room.free);
     // `finds_enough` means that the available seats suffice for at least one waiting party.
     let finds_seats = room.free > 0 && room.finds_enough;
     room.is_admitting() && !room.is_paused && room.census.waiting > 0 && finds_seats && is_expected
@@ -232,10 +233,8 @@ mod tests {
         let beacon = Some(AdmissionBlocker::AwaitsBeacon);
         assert_eq!(cause(AwaitsBeacon, Phase::Open, false, 5), beacon);
         assert_eq!(cause(AwaitsBeacon, Phase::Open, true, 5), beacon);
-        assert_eq!(
-            cause(Open, Phase::Open, true, 5),
-            Some(AdmissionBlocker::Paused)
-        );
+        let paused = Some(AdmissionBlocker::Paused);
+        assert_eq!(cause(Open, Phase::Open, true, 5), paused);
         let not_open = Some(AdmissionBlocker::SaleNotOpen);
         assert_eq!(cause(Open, Phase::Announced, false, 5), not_open);
         assert_eq!(cause(Open, Phase::Paused, false, 5), not_open);

@@ -13,23 +13,22 @@ const CONTEXT: &str = "keyring";
 impl MasterKeys {
     /// Opens a keyring with the keys of a file. Without a keyring, the file's first key is the current one.
     pub fn unlock(secrets: &[[u8; 32]], keyring: Option<&Keyring>) -> Option<MasterKeys> {
-        let spare: Vec<Key> = secrets.iter().map(Key::new).collect();
+        let file_keys: Vec<Key> = secrets.iter().map(Key::new).collect();
         let mut master = MasterKeys::new(secrets.first()?);
         if let Some(keyring) = keyring {
-            let current = spare
+            let current = file_keys
                 .iter()
                 .find(|key| keyring.key_ids.last() == Some(&key.id))?;
             let content = current.decrypt(CONTEXT, &keyring.encrypted_keys)?;
+            // The plaintext is the link key, followed by the retired secrets, oldest first.
             let (link_key, retired) = content.as_chunks::<32>().0.split_first()?;
+            // Start from the oldest secret, so that the tags and credentials derived from it survive rotations.
             master = MasterKeys::new(retired.first().unwrap_or(&current.secret));
-            master.keys = retired
-                .iter()
-                .chain([&current.secret])
-                .map(Key::new)
-                .collect();
+            let all_secrets = retired.iter().chain([&current.secret]);
+            master.keys = all_secrets.map(Key::new).collect();
             (master.link_key, master.keyring) = (*link_key, keyring.clone());
         }
-        master.spare = spare;
+        master.spare = file_keys;
         Some(master)
     }
 

@@ -32,6 +32,7 @@ pub struct MasterKeys {
     pub(super) keys: Vec<Key>,
     /// Other keys from the file. A node may see data under a new key before its map has the rotation.
     pub(super) spare: Vec<Key>,
+    /// The key of `derive_revocable`, which is replaced when buyers' links are revoked.
     pub(super) link_key: [u8; 32],
     /// Empty until a key is rotated or links are revoked.
     pub(super) keyring: Keyring,
@@ -182,6 +183,7 @@ impl MasterKeys {
     fn wrap_key(&self, event_id: u64, key: Vec<u8>) -> Option<Vec<u8>> {
         let nonce = random::<NONCE_LEN>().ok()?;
         let mut wrapped = encrypt(&self.current().wrapping, nonce, event_id, key)?;
+        // After a rotation, the key's ID is appended. Without one, the first key is implied.
         if self.key_id() != self.id() {
             wrapped.extend(self.key_id().to_le_bytes());
         }
@@ -203,7 +205,7 @@ impl MasterKeys {
 
     /// Returns the tag of a text, ignoring case and ASCII punctuation, or 0 if nothing else remains.
     pub fn tag(&self, event_id: u64, field: Field, text: &str) -> Tag {
-        let (label, form) = match field {
+        let (label, normalized) = match field {
             Field::Subject(partner) => (&*format!("subject {}", partner.0), text.trim().into()),
             Field::Name => ("name", normalize::fold_text(text)),
             Field::Mail => ("mail", normalize::mail(text)),
@@ -213,14 +215,15 @@ impl MasterKeys {
             Field::Document => ("document", normalize::fold_text(text)),
             Field::Word => ("word", normalize::fold_text(text)),
         };
-        if form.is_empty() {
+        if normalized.is_empty() {
             return 0;
         }
-        self.hash(event_id, label, form.as_bytes())
+        self.hash(event_id, label, normalized.as_bytes())
     }
 
     /// Returns the tags of a text's first words.
     pub fn word_tags(&self, event_id: u64, text: &str) -> Vec<Tag> {
+        // One tag is left for the last digits of the phone number.
         let words = normalize::words(text).take(WORDS_MAX - 1);
         words
             .map(|word| self.tag(event_id, Field::Word, &word))
@@ -272,13 +275,14 @@ impl MasterKeys {
             mailbox: tag(Field::Address, &person.mail),
             phone: tag(Field::Phone, &person.phone),
             paper_to: tag(Field::Address, &person.paper_to),
-            // A new VAT number corrects the invoice, as a new address does.
+            // A change of this tag makes the invoice be corrected, so it also covers the VAT number, and the separators
+            // between digits that normalising drops ("1-2" is not "12"). 0 means no address.
             invoice_to: match tag(Field::Address, &person.invoice_to) {
                 0 => 0,
                 address => {
-                    let breaks = normalize::digit_separator_positions(&person.invoice_to);
-                    let breaks = self.tag(event_id, Field::Word, &breaks);
-                    address ^ tag(Field::Document, &person.vat_number) ^ breaks
+                    let separators = normalize::digit_separator_positions(&person.invoice_to);
+                    let separators = self.tag(event_id, Field::Word, &separators);
+                    address ^ tag(Field::Document, &person.vat_number) ^ separators
                 }
             },
             document: tag(Field::Document, &person.document),

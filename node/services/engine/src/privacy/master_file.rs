@@ -1,6 +1,6 @@
 //! The master key file. It is read on first use, so a node that stores no personal data needs none.
 //!
-//! It may hold several keys, one on each line. The keyring says which one is current.
+//! It may hold several keys, one on each line. The *keyring*, replicated in the cluster map, says which is current.
 
 use std::fs;
 use std::io::{self, Write as _};
@@ -49,6 +49,7 @@ impl KeyCache {
         self.keyring.as_ref().map_or(0, |keyring| keyring.revision)
     }
 
+    /// Unlocks the keyring with the keys already in use and those from the file, and caches the result.
     fn unlock(&mut self, file: &[[u8; 32]]) -> Option<Arc<MasterKeys>> {
         let used = self.master.iter().flat_map(|master| master.all_keys());
         let mut secrets = Vec::new();
@@ -57,10 +58,8 @@ impl KeyCache {
                 secrets.push(*secret);
             }
         }
-        self.master = Some(Arc::new(MasterKeys::unlock(
-            &secrets,
-            self.keyring.as_ref(),
-        )?));
+        let master = MasterKeys::unlock(&secrets, self.keyring.as_ref())?;
+        self.master = Some(Arc::new(master));
         self.master.clone()
     }
 }
@@ -141,6 +140,7 @@ impl MasterKeyFile {
         if let Some(master) = cache.unlock(file.as_deref().unwrap_or_default()) {
             return Ok(master);
         }
+        // An unreadable file matters only now that the cached keys have proved insufficient.
         file?;
         let needed = cache.keyring.as_ref().and_then(|it| it.key_ids.last());
         anyhow::bail!(
@@ -155,7 +155,7 @@ impl MasterKeyFile {
         let mut cache = self.cache();
         let is_unused = cache.master.is_none();
         let master = cache.unlock(file.as_deref().unwrap_or_default());
-        // The operator may still replace a key that nothing has used.
+        // Do not cache a key that nothing has used yet, so that the operator can still replace it.
         if is_unused {
             cache.master = None;
         }
@@ -198,9 +198,8 @@ impl MasterKeyFile {
     /// Several nodes on one machine may race here. The hard link publishes exactly one complete file.
     fn create(&self) -> anyhow::Result<()> {
         let digits = hex::encode(random::<32>()?);
-        let draft = self
-            .path
-            .with_extension(format!("{:x}", u64::from_le_bytes(random()?)));
+        let suffix = format!("{:x}", u64::from_le_bytes(random()?));
+        let draft = self.path.with_extension(suffix);
         let mut options = fs::OpenOptions::new();
         let mut file = options
             .write(true)

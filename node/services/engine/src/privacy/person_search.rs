@@ -10,7 +10,7 @@ use super::master::MasterKeys;
 
 /// A query for one event. It matches encrypted records (envelopes) by their keyed hashes (tags) where it can.
 ///
-/// Hits on the tag of a folded whole name, and envelopes without folded tags, are decrypted and compared.
+/// *Folding* normalises case, accents and other spelling variants. Older envelopes have no tags of folded text.
 pub struct PersonSearch {
     master: Arc<MasterKeys>,
     event_id: u64,
@@ -20,7 +20,7 @@ pub struct PersonSearch {
     name: Tag,
     phone: Tag,
     words: Vec<Tag>,
-    /// The tags of the folded text, in which case, accents and other spelling variants are normalised.
+    /// The tags of the folded text.
     term_tags: Terms<Tag>,
     name_tags: Vec<Tag>,
 }
@@ -56,17 +56,17 @@ impl PersonSearch {
         {
             return true;
         }
+        // Two cases need the plain text: a hit on the folded whole name, which may be false, and an older envelope.
         let is_candidate =
             self.name_tags.iter().any(has) || (tags.is_unfolded() && self.may_be_name());
-        is_candidate
-            && self
-                .master
-                .decrypt_person(self.event_id, envelope)
-                .is_ok_and(|stored| {
-                    self.terms
-                        .are_in(&Vec::from_iter(stored.terms().into_all()))
-                        || person::same(&self.text, &stored.name)
-                })
+        if !is_candidate {
+            return false;
+        }
+        let decrypted = self.master.decrypt_person(self.event_id, envelope);
+        decrypted.is_ok_and(|stored| {
+            let stored_terms = Vec::from_iter(stored.terms().into_all());
+            self.terms.are_in(&stored_terms) || person::same(&self.text, &stored.name)
+        })
     }
 
     #[deprecated = "renamed to `matches`"]
@@ -105,11 +105,7 @@ mod tests {
             for envelope in [new, old] {
                 let finds =
                     |text| PersonSearch::new(Arc::clone(&master), 5, text).matches(&envelope);
-                assert_eq!(
-                    [name, same, other].map(finds),
-                    [true, true, false],
-                    "{name}"
-                );
+                assert!(finds(name) && finds(same) && !finds(other), "{name}");
             }
         }
     }

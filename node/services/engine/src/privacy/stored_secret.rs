@@ -76,9 +76,7 @@ mod tests {
         assert_ne!(encrypted, master.encrypt_secret("a", "密码").unwrap());
         assert_eq!(master.decrypt_secret("a", &encrypted).unwrap(), "密码");
         assert_eq!(master.decrypt_secret("b", &encrypted), None);
-        assert_eq!(
-            MasterKeys::new(&[2; 32]).decrypt_secret("a", &encrypted),
-            None
-        );
+        let other_master = MasterKeys::new(&[2; 32]);
+        assert_eq!(other_master.decrypt_secret("a", &encrypted), None);
     }
 }

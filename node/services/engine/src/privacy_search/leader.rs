@@ -31,7 +31,7 @@ pub(super) async fn fetch(
 ) -> Result<FindEnvelopesResponse, SearchFailure> {
     let attempts = async {
         loop {
-            // `keeper` locates the event's leader.
+            // `keeper` locates the event's leader. `None` means retry: only a wrong master key is a final error.
             let page = match router.keeper(SaleId(request.event_id)) {
                 LeaderLocation::Here => fetch_local(router, request.clone()).await,
                 LeaderLocation::There(channel) => match VaultServiceClient::new(channel)
@@ -61,11 +61,13 @@ pub async fn fetch_local(router: &dyn Router, request: FindEnvelopesRequest) -> 
     let replica = router.replica(id)?;
     replica.read_barrier().await.ok()?;
     let query = request.clone();
-    let note = move |note: &ArchiveSummary| note.vault.answer(&query);
-    replica
-        .read_or_cached(move |sale, _| page(sale, &request, starts_at_ms), note)
-        .await
-        .ok()
+    // An archived event's summary may be able to answer without loading the event.
+    let from_summary = move |summary: &ArchiveSummary| summary.vault.answer(&query);
+    let read = replica.read_or_cached(
+        move |sale, _| page(sale, &request, starts_at_ms),
+        from_summary,
+    );
+    read.await.ok()
 }
 
 /// Returns the records with the request's search tag, from number `from` on. Without a tag, returns only record `from`.
@@ -74,7 +76,7 @@ fn page(
     request: &FindEnvelopesRequest,
     starts_at_ms: u64,
 ) -> Result<FindEnvelopesResponse, Rejection> {
-    let (vault, ends_ms) = (sale.vault(), sale.retention_starts_ms(starts_at_ms));
+    let (vault, retention_starts_ms) = (sale.vault(), sale.retention_starts_ms(starts_at_ms));
     vault.check_master(request.master)?;
     let mut numbers: Vec<u32> = match Tag::from_bytes(&request.tag) {
         Some(tag) => vault
@@ -98,7 +100,7 @@ fn page(
                 .of(record.origin.purpose())
                 .statement
                 .clone(),
-            until_ms: vault.retained_until_ms(record, ends_ms),
+            until_ms: vault.retained_until_ms(record, retention_starts_ms),
         })
     });
     Ok(FindEnvelopesResponse {

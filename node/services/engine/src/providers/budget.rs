@@ -142,9 +142,9 @@ impl State {
 
     fn limit(&mut self, name: &str) -> &mut Limit {
         let fits = self.limits.len() < ENDPOINTS_MAX || self.limits.contains_key(name);
-        self.limits
-            .entry(if fits { name } else { "" }.to_owned())
-            .or_default()
+        // All further endpoints share the entry with the empty name.
+        let key = if fits { name } else { "" };
+        self.limits.entry(key.to_owned()).or_default()
     }
 }
 
@@ -152,7 +152,7 @@ impl Budget {
     /// `kind` is `None` for a sandbox. A configured limit of 0 means none.
     pub fn new(kind: Option<&str>, requests_per_s: Option<u32>) -> Budget {
         // Stripe documents 25 for an endpoint and 100 in all. The others' 50 is an assumption, which a 429 corrects.
-        let (default, endpoints) = match kind {
+        let (default, total_factor) = match kind {
             Some("stripe") => (25, 4.0),
             Some(_) => (50, f64::INFINITY),
             None => (0, f64::INFINITY),
@@ -163,7 +163,7 @@ impl Budget {
         };
         Budget {
             per_endpoint,
-            total: per_endpoint * endpoints,
+            total: per_endpoint * total_factor,
             state: Mutex::default(),
         }
     }
@@ -191,6 +191,7 @@ impl Budget {
         let (mut state, rank) = (self.lock(), priority as usize);
         let earliest = now.checked_sub(BURST).unwrap_or(now);
         let (mut send_at, mut reserved) = (now, Vec::new());
+        // The request needs a slot in both limits. Neither is reserved unless both meet the deadline.
         for name in [TOTAL, endpoint] {
             let limit = *state.limit(name);
             let mut slot = limit
@@ -274,6 +275,7 @@ impl Budget {
             return Vec::new();
         }
         let state = self.lock();
+        // `claims` is the number of equal shares that this node wants: one per waiting room, or one if it is saturated.
         let row = |limit: &str, rank: usize, rate: f64, claims: usize| Usage {
             account: account.to_owned(),
             limit: limit.to_owned(),
@@ -324,15 +326,11 @@ impl Budget {
         }
         // Subtract what higher priorities use. Peers that are saturated at this priority share the rest equally, and
         // the others keep what they use.
-        left -= limit.rates[..rank]
-            .iter()
-            .map(|rate| rate.at(now))
-            .sum::<f64>();
+        let higher_rates = limit.rates[..rank].iter().map(|rate| rate.at(now));
+        left -= higher_rates.sum::<f64>();
         let mut shares = 1.0;
-        for peer in peers
-            .iter()
-            .filter(|it| it.limit == name && it.priority as usize <= rank)
-        {
+        let same_limit = peers.iter().filter(|it| it.limit == name);
+        for peer in same_limit.filter(|it| it.priority as usize <= rank) {
             if peer.priority as usize == rank && peer.claims > 0 {
                 shares += 1.0;
             } else {

@@ -58,16 +58,14 @@ pub struct StoredParts {
 }
 
 impl ProviderConfig {
-    pub(super) fn open_account(&self, shop: AccountContext) -> Result<Arc<dyn Account>, String> {
+    pub(super) fn open_account(&self, context: AccountContext) -> Result<Arc<dyn Account>, String> {
         let account = self.account.as_ref().ok_or("a sandbox has no account")?;
         let Some(stored) = &self.stored else {
-            return account.open(shop);
+            return account.open(context);
         };
-        account.open_with(shop, &|name| {
-            let key = stored
-                .keys
-                .get(&*name.to_string_lossy())
-                .map(|key| key.0.clone());
+        account.open_with(context, &|name| {
+            let key = stored.keys.get(&*name.to_string_lossy());
+            let key = key.map(|secret| secret.0.clone());
             key.ok_or_else(|| format!("{}: is required", name.display()))
         })
     }

@@ -62,17 +62,17 @@ pub fn form(url: &str, fields: &[(String, String)]) -> String {
 }
 
 /// Renders a QR code to scan in WeChat.
-pub fn qr_code(title: &str, terms: &PaymentTerms, qr_code: &str, back: &str) -> String {
+pub fn qr_code(title: &str, terms: &PaymentTerms, code: &str, back: &str) -> String {
     let price = prices::Currency::from_code(&terms.currency)
         .map(|currency| currency.format_amount(terms.amount));
-    let svg = tickets::svg(qr_code).unwrap_or_default();
+    let svg = tickets::svg(code).unwrap_or_default();
     document(&format!(
         "<h1>{} {}</h1><p>{}</p><div role=\"img\" aria-label=\"QR\" data-code=\"{}\">{}</div>\
          <p>请用微信扫码支付 · Scan with WeChat to pay</p><p><a href=\"{}\">返回商店 · Back to the shop</a></p>",
         price.unwrap_or_default(),
         escaped(&terms.currency),
         escaped(title),
-        escaped(qr_code),
+        escaped(code),
         &svg[svg.find("<svg").unwrap_or(0)..],
         escaped(back),
     ))

@@ -95,7 +95,7 @@ impl LiveAccount {
         link.sign(self.config.secret.as_bytes())
     }
 
-    /// Verifies and decodes the result of [`LiveAccount::seal`].
+    /// Verifies and decodes the result of [`LiveAccount::sign_link`].
     pub fn verify_link(&self, text: &str) -> Option<Link> {
         Link::verify(text, self.config.secret.as_bytes())
     }
@@ -265,7 +265,8 @@ impl LiveAccount {
             // A step that made no request reveals nothing about the provider's health.
             if let Some(last) = last {
                 permit.record_outcome(last.status.is_some_and(is_up));
-                // Some providers report their rate limit in the body.
+                // Some providers report their rate limit in the body. Count that as a 429, unless the response already
+                // was one or our own budget ran out.
                 if let Err(failure @ Failure::Limited(_)) = &result
                     && last.status != Some(429)
                     && *failure != exhausted()

@@ -4,8 +4,7 @@
 //! reports the lost refund as if it were retried. That amount counts towards the new refund, because requesting the
 //! full amount under a new number would refund the same tickets twice.
 //!
-//! [`Charge`] is the provider's view of a charge, and `domain::Charge` is the sale's record of it. In that record,
-//! `lot` is how the money is used, `parts` are the partial refunds, and `failed` is the next refund number.
+//! [`Charge`] is the provider's view of a charge, and `domain::Charge` is the sale's record of it.
 
 use actors::payment_worker::PaymentLookup;
 use domain::after_sale::TEXT_MAX;
@@ -92,10 +91,8 @@ pub(super) fn failure_reason(
     name: &ChargeName,
     charge: &Charge,
 ) -> Option<Command<'static>> {
-    let failed = charge
-        .refunds
-        .iter()
-        .filter(|it| it.state == RefundState::Failed);
+    let refunds = charge.refunds.iter();
+    let failed = refunds.filter(|it| it.state == RefundState::Failed);
     let number = failed.map(|it| it.number).max()?;
     let reason = charge.refund_failure.as_ref()?;
     Some(refusal(order, name.clone(), number, reason, false))
@@ -147,7 +144,6 @@ impl Provider {
     /// `payment` may come from a replica that lags, because the amount under a number never changes.
     pub fn check_refunds(&self, status: &mut PaymentStatus, payment: Option<&Payment>) {
         for charge in &mut status.charges {
-            // Find the sale's record of the charge. Its `provider_of` is the provider that collected it.
             let recorded = payment.and_then(|payment| {
                 payment.charges.iter().find(|it| {
                     it.reference.as_bytes() == charge.id.as_bytes()
@@ -161,29 +157,30 @@ impl Provider {
     fn check_charge(&self, charge: &mut Charge, recorded: Option<&domain::Charge>) {
         // The amount requested under a refund number. The provider may have executed even a withdrawn request.
         let owed = |number| {
-            let part = recorded?
-                .partial_refunds()
-                .iter()
-                .chain(&recorded?.outside_refunds().withdrawn)
-                .find(|part| part.number == number)?;
-            self.units
-                .to_provider(recorded?.money.currency(), part.amount)
+            let recorded = recorded?;
+            let withdrawn = &recorded.outside_refunds().withdrawn;
+            let mut requested = recorded.partial_refunds().iter().chain(withdrawn);
+            let amount = requested.find(|part| part.number == number)?.amount;
+            self.units.to_provider(recorded.money.currency(), amount)
         };
         drop_unconfirmed_refunds(charge, |refund| {
             owed(refund.number).is_some_and(|owed| refund.amount >= owed)
         });
 
-        // The remainder of a full refund was paid under later numbers. If one of those fails, the refund has failed.
-        if let Some(recorded) = recorded.filter(|recorded| {
-            recorded.lot == ChargeDisposition::Refunded
-                && recorded.partial_refunds().is_empty()
-                && recorded.outside_refunds().withdrawn.is_empty()
-        }) && !is_fully_refunded(charge)
-            && charge
-                .refunds
-                .iter()
-                .any(|it| it.state == RefundState::Failed && it.number > recorded.failed)
-        {
+        // `pay_rest` may have completed a full refund under later numbers, which the sale does not know. If one of
+        // those fails, report the failure under the sale's own number, which is its count of `failed` refunds.
+        let Some(recorded) = recorded else {
+            return;
+        };
+        let was_refunded_whole = recorded.lot == ChargeDisposition::Refunded
+            && recorded.partial_refunds().is_empty()
+            && recorded.outside_refunds().withdrawn.is_empty();
+        let mut later = charge
+            .refunds
+            .iter()
+            .filter(|it| it.number > recorded.failed);
+        let has_later_failure = later.any(|it| it.state == RefundState::Failed);
+        if was_refunded_whole && has_later_failure && !is_fully_refunded(charge) {
             charge.refunds.push(Refund {
                 number: recorded.failed,
                 state: RefundState::Failed,
@@ -194,7 +191,8 @@ impl Provider {
 }
 
 impl ProviderClient {
-    /// Returns the number of the due refund, if it belongs to this charge and the provider has paid it in full.
+    /// Returns the number of the due refund, if it belongs to this charge and the provider has paid it in full. A full
+    /// refund that fell short is topped up first.
     pub(super) async fn paid_refund(
         &self,
         provider: &Provider,
@@ -220,7 +218,7 @@ impl ProviderClient {
         } else {
             charge.amount
         };
-        // The amount is optional in the sandbox's protocol.
+        // 0 means that the provider omitted the amount, which the sandbox's protocol allows.
         if paid == owed || paid == 0 {
             return Some(*number);
         }
@@ -244,10 +242,12 @@ impl ProviderClient {
         is_covered.then_some(*number)
     }
 
-    /// Refunds the rest of a whole charge under the following numbers, some of which may be lost refunds too. Returns `None`
-    /// until all is paid. Every attempt sends the same requests, and no provider returns more than it took.
+    /// Refunds the rest of a whole charge under the following numbers, some of which may be lost refunds too. Returns
+    /// `None` until all is paid. This is safe to repeat: every attempt sends the same requests, and no provider refunds
+    /// more than it charged.
     ///
-    /// A partial refund has no such limit, and the following numbers belong to the order's next refunds.
+    /// It must not be used for a partial refund, which could be overpaid, and whose following numbers belong to the
+    /// order's next refunds.
     async fn pay_rest(
         &self,
         provider: &Provider,
@@ -274,10 +274,8 @@ impl ProviderClient {
             let Reply::Status(status) = self.call(provider, payment, &task, terms).await? else {
                 return None;
             };
-            let charge = status
-                .charges
-                .iter()
-                .find(|it| it.id.as_bytes() == reference.as_bytes())?;
+            let mut charges = status.charges.iter();
+            let charge = charges.find(|it| it.id.as_bytes() == reference.as_bytes())?;
             rest -= paid_under(charge, number).filter(|paid| *paid > 0)?;
         }
         Some(())
@@ -294,10 +292,8 @@ pub(super) fn drop_unconfirmed_refunds(charge: &mut Charge, is_paid: impl Fn(&Re
 }
 
 fn completed(charge: &Charge) -> impl Iterator<Item = &Refund> {
-    charge
-        .refunds
-        .iter()
-        .filter(|it| it.state == RefundState::Done)
+    let refunds = charge.refunds.iter();
+    refunds.filter(|it| it.state == RefundState::Done)
 }
 
 /// Returns the amount of the completed refund with this number.
@@ -306,8 +302,6 @@ fn paid_under(charge: &Charge, number: u16) -> Option<i64> {
 }
 
 fn is_fully_refunded(charge: &Charge) -> bool {
-    completed(charge)
-        .map(|it| it.amount)
-        .fold(0, i64::saturating_add)
-        >= charge.amount
+    let amounts = completed(charge).map(|it| it.amount);
+    amounts.fold(0, i64::saturating_add) >= charge.amount
 }

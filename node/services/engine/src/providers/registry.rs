@@ -105,10 +105,8 @@ impl Providers {
 
     /// Returns the names of the configured accounts.
     pub fn names(&self) -> Vec<&str> {
-        self.configured
-            .iter()
-            .map(|(provider, _)| provider.name.as_str())
-            .collect()
+        let providers = self.configured.iter().map(|(provider, _)| provider);
+        providers.map(|it| it.name.as_str()).collect()
     }
 
     /// Finds any account by its name. A stored account hides a configured one, so its money is never redirected.
@@ -118,7 +116,7 @@ impl Providers {
 
     pub fn all(&self) -> Vec<Arc<Provider>> {
         let map = self.map();
-        let configured = self.visible(&map).map(|(name, _)| name);
+        let configured = self.visible_configured(&map).map(|(name, _)| name);
         let names = configured.chain(map.payment_accounts.keys().map(String::as_str));
         names.filter_map(|name| self.get_in(&map, name)).collect()
     }
@@ -130,11 +128,8 @@ impl Providers {
         let names: Vec<&str> = match map.payment_bindings.get(&sale.0) {
             Some(bound) => {
                 let allowed = self.allowed(&map, organiser, true);
-                bound
-                    .iter()
-                    .map(String::as_str)
-                    .filter(|name| allowed.contains(name))
-                    .collect()
+                let bound = bound.iter().map(String::as_str);
+                bound.filter(|name| allowed.contains(name)).collect()
             }
             None => self.defaults(&map, organiser),
         };
@@ -146,11 +141,14 @@ impl Providers {
 
     /// Returns the accounts used by an organiser's events that are not bound to specific ones.
     pub fn defaults<'a>(&'a self, map: &'a Map, organiser: &'a str) -> Vec<&'a str> {
-        // An account that is switched off counts, so that its money does not quietly go to the operator.
+        // Shared accounts are the default only for the operator (an empty name) and for organisers without an account.
+        // Even a disabled account counts, so that the organiser's money does not quietly go to the operator.
         let has_own = map
             .payment_accounts_of(organiser)
             .any(|it| it.kind != stored::PLATFORM)
-            || self.visible(map).any(|(_, owner)| owner == Some(organiser));
+            || self
+                .visible_configured(map)
+                .any(|(_, owner)| owner == Some(organiser));
         self.allowed(map, organiser, organiser.is_empty() || !has_own)
     }
 
@@ -162,16 +160,12 @@ impl Providers {
         with_shared: bool,
     ) -> Vec<&'a str> {
         let configured = self
-            .visible(map)
+            .visible_configured(map)
             .filter(|(_, owner)| owner.map_or(with_shared, |owner| owner == organiser));
         // Switching a platform off also disables its connected accounts.
         let own = map.payment_accounts_of(organiser).filter(|it| {
-            it.is_active
-                && it.kind != stored::PLATFORM
-                && map
-                    .payment_accounts
-                    .get(&it.platform)
-                    .is_none_or(|it| it.is_active)
+            let platform = map.payment_accounts.get(&it.platform);
+            it.is_active && it.kind != stored::PLATFORM && platform.is_none_or(|it| it.is_active)
         });
         configured
             .map(|(name, _)| name)
@@ -208,8 +202,8 @@ impl Providers {
             (Some(_), None) => {
                 map.strays.keys().filter(|id| id.provider == name).count() < UNMATCHED_MAX
             }
-            // The account is a configured one.
-            (None, _) => self.visible(&map).any(|(other, owner)| {
+            // A configured account qualifies if it is shared, the event is unknown, or the event's organiser owns it.
+            (None, _) => self.visible_configured(&map).any(|(other, owner)| {
                 other == name && (owner.is_none() || organiser.is_none() || owner == organiser)
             }),
         }
@@ -252,10 +246,10 @@ impl Providers {
         let config = stored::config(account, &self.map(), master, &self.allow_private)?;
         stored::check_addresses(account, &self.allow_private)?;
         let provider = Provider::new(&config, Breaker::default());
-        provider
-            .live_account()
-            .map(|real| real.account())
-            .transpose()?;
+        // Load the keys now, so that invalid ones are reported.
+        if let Some(live) = provider.live_account() {
+            live.account()?;
+        }
         Ok(provider)
     }
 
@@ -267,11 +261,12 @@ impl Providers {
     }
 
     /// Returns the name and organiser of each configured account that no stored one hides.
-    fn visible<'a>(&'a self, map: &'a Map) -> impl Iterator<Item = (&'a str, Option<&'a str>)> {
-        let all = self
-            .configured
-            .iter()
-            .map(|(provider, owner)| (provider.name.as_str(), owner.as_deref()));
+    fn visible_configured<'a>(
+        &'a self,
+        map: &'a Map,
+    ) -> impl Iterator<Item = (&'a str, Option<&'a str>)> {
+        let all = self.configured.iter();
+        let all = all.map(|(provider, owner)| (provider.name.as_str(), owner.as_deref()));
         all.filter(|(name, _)| {
             !map.payment_accounts
                 .contains_key(&name.to_ascii_lowercase())

@@ -52,11 +52,8 @@ const KEYS: [&str; 4] = ["private_key", "alipay_key", "wechatpay_key", "issuer"]
 
 /// Returns nothing for an unknown kind.
 pub fn fields(kind: &str) -> &'static [(&'static str, Field)] {
-    KINDS
-        .iter()
-        .find(|(name, _)| *name == kind)
-        .map(|(_, fields)| *fields)
-        .unwrap_or_default()
+    let entry = KINDS.iter().find(|(name, _)| *name == kind);
+    entry.map(|(_, fields)| *fields).unwrap_or_default()
 }
 
 pub fn settings(account: &PutPaymentAccount) -> Settings {
@@ -129,10 +126,8 @@ pub(super) fn config(
     // `source` supplies the addresses and secrets. For a connected account, that is its platform.
     let (mut value, mut source) = (json!({}), account);
     if account.kind == CONNECTED {
-        let platform = map
-            .payment_accounts
-            .get(&account.platform)
-            .filter(|it| it.kind == PLATFORM);
+        let platform = map.payment_accounts.get(&account.platform);
+        let platform = platform.filter(|it| it.kind == PLATFORM);
         source = platform
             .ok_or("platform: must name a Stripe Connect platform. Add one first")?
             .as_ref();
@@ -147,7 +142,8 @@ pub(super) fn config(
         "secrets: cannot be decrypted with this node's master key. Install the cluster's key",
     )?;
     if source.kind == "alipay" {
-        // In a node's configuration it is off by default, because older accounts may lack the contract.
+        // Mobile web payments default to on for a stored account, whose settings may override this below. In a
+        // configuration file they default to off, because older accounts may lack Alipay's contract for them.
         value["mobile_web"] = json!(true);
     }
     let mut keys = BTreeMap::new();

@@ -25,7 +25,7 @@ const RETRY_AFTER_MS: [u64; 5] = [200, 400, 800, 1_600, 3_200];
 thread_local! {
     /// The running step's priority, and its deadline for waiting.
     static STEP: Cell<Option<(Priority, Instant)>> = const { Cell::new(None) };
-    static LAST: Cell<Option<Exchange>> = const { Cell::new(None) };
+    static LAST_EXCHANGE: Cell<Option<Exchange>> = const { Cell::new(None) };
 }
 
 /// A request that was sent.
@@ -47,10 +47,10 @@ pub(super) fn run_step<T>(
     work: impl FnOnce() -> T,
 ) -> (T, Option<Exchange>) {
     STEP.set(Some((priority, deadline)));
-    LAST.set(None);
+    LAST_EXCHANGE.set(None);
     let result = work();
     STEP.set(None);
-    (result, LAST.take())
+    (result, LAST_EXCHANGE.take())
 }
 
 pub fn exhausted() -> Failure {
@@ -122,9 +122,9 @@ impl Https {
 
 impl Transport for Https {
     fn send(&self, request: &Request) -> Result<Response, Failure> {
-        let (priority, deadline) = STEP
-            .get()
-            .unwrap_or((Priority::Bulk, Instant::now() + FILE_TIMEOUT));
+        // A request outside `run_step` has bulk priority.
+        let default_step = (Priority::Bulk, Instant::now() + FILE_TIMEOUT);
+        let (priority, deadline) = STEP.get().unwrap_or(default_step);
         let endpoint = budget::endpoint(request.method, &request.url);
         let mut pauses = RETRY_AFTER_MS.map(Duration::from_millis).into_iter();
         loop {
@@ -134,16 +134,15 @@ impl Transport for Https {
             {
                 sleep(at - Instant::now());
             }
-            let slot = self
-                .budget
-                .reserve(&endpoint, priority, Instant::now(), deadline);
+            let now = Instant::now();
+            let slot = self.budget.reserve(&endpoint, priority, now, deadline);
             sleep(slot.map_err(|_| exhausted())? - Instant::now());
             if !self.budget.spend(&endpoint, priority, Instant::now()) {
                 // The provider asked for a pause after the slot was reserved.
                 continue;
             }
             let response = self.exchange(request);
-            LAST.set(Some(Exchange {
+            LAST_EXCHANGE.set(Some(Exchange {
                 endpoint: endpoint.clone(),
                 status: response.as_ref().ok().map(|it| it.status),
             }));

@@ -35,10 +35,10 @@ impl Recommender for CoPurchases {
     fn recommend(&self, event: SaleId, limit: usize) -> Vec<Recommendation> {
         // For each other event: all its buyers, and those who also bought `event`.
         let mut counts: HashMap<SaleId, (u64, u64)> = HashMap::new();
-        let mut buyers = 0;
+        let mut event_buyers = 0;
         for events in self.buyers.values() {
             let bought = events.contains(&event);
-            buyers += u64::from(bought);
+            event_buyers += u64::from(bought);
             for other in events.iter().filter(|other| **other != event) {
                 let (all, both) = counts.entry(*other).or_default();
                 *all += 1;
@@ -50,14 +50,17 @@ impl Recommender for CoPurchases {
             .into_iter()
             .filter(|(_, (_, both))| *both >= SUPPORT_MIN)
             // Keep pairs that occur more often than if the events were independent.
-            .filter(|(_, (all, both))| both * total > all * buyers)
+            .filter(|(_, (all, both))| both * total > all * event_buyers)
             .map(|(other, (all, both))| {
-                let likeness = both as f64 / ((all * buyers) as f64).sqrt();
+                let likeness = both as f64 / ((all * event_buyers) as f64).sqrt();
                 let recommendation = Recommendation {
                     event: other,
                     likeness: (likeness * 100.0).round() / 100.0,
                 };
-                (ratio(total, buyers, all, both), recommendation)
+                (
+                    log_likelihood_ratio(total, event_buyers, all, both),
+                    recommendation,
+                )
             })
             .filter(|(ratio, _)| *ratio >= RATIO_MIN)
             .collect();
@@ -68,19 +71,19 @@ impl Recommender for CoPurchases {
 }
 
 /// Returns twice the log-likelihood ratio of a 2×2 contingency table.
-fn ratio(total: u64, first: u64, second: u64, both: u64) -> f64 {
+fn log_likelihood_ratio(total: u64, first: u64, second: u64, both: u64) -> f64 {
     let neither = (total + both).saturating_sub(first + second);
     let cells = [both, first - both, second - both, neither];
     let rows = [first, total - first];
     let columns = [second, total - second];
-    let entropy = |counts: &[u64]| -> f64 {
+    let log_likelihood = |counts: &[u64]| -> f64 {
         let all: u64 = counts.iter().sum();
         let parts = counts.iter().filter(|count| **count > 0);
         parts
             .map(|count| *count as f64 * (*count as f64 / all as f64).ln())
             .sum()
     };
-    2.0 * (entropy(&cells) - entropy(&rows) - entropy(&columns))
+    2.0 * (log_likelihood(&cells) - log_likelihood(&rows) - log_likelihood(&columns))
 }
 
 #[cfg(test)]
@@ -154,12 +157,12 @@ mod tests {
     #[test]
     fn ratio_matches_the_textbook_formula() {
         // Independent: 20 of 100 in both rows.
-        assert!(ratio(200, 100, 40, 20).abs() < 1e-9);
+        assert!(log_likelihood_ratio(200, 100, 40, 20).abs() < 1e-9);
         // Of 100 buyers, 10 bought both events, 10 each bought only one, and 70 bought neither.
         let by_hand = 2.0
             * (10.0 * f64::ln(10.0 * 100.0 / 400.0)
                 + 20.0 * f64::ln(10.0 * 100.0 / 1_600.0)
                 + 70.0 * f64::ln(70.0 * 100.0 / 6_400.0));
-        assert!((ratio(100, 20, 20, 10) - by_hand).abs() < 1e-9);
+        assert!((log_likelihood_ratio(100, 20, 20, 10) - by_hand).abs() < 1e-9);
     }
 }

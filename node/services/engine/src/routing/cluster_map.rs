@@ -100,9 +100,8 @@ impl ClusterRouter {
 
     /// Returns the local replica, unless the map has the sale in another group because one of the two lags a move.
     pub fn assigned_replica(&self, sale: SaleId) -> Option<SaleHandle> {
-        let listed = self
-            .map()
-            .and_then(|map| Some(map.sales.get(&sale.0)?.group));
+        let map = self.map();
+        let listed = map.and_then(|map| Some(map.sales.get(&sale.0)?.group));
         let replica = self.sales.get(sale);
         replica.filter(|replica| listed.is_none_or(|group| group == replica.group()))
     }
@@ -113,9 +112,8 @@ impl ClusterRouter {
 
     /// Returns whether the sale's ID is reserved, but its creation has not finished.
     fn is_unfinished(&self, sale: SaleId) -> bool {
-        let state = self
-            .map()
-            .and_then(|map| Some(map.sales.get(&sale.0)?.state));
+        let map = self.map();
+        let state = map.and_then(|map| Some(map.sales.get(&sale.0)?.state));
         state == Some(SaleState::Reserved)
     }
 
@@ -163,14 +161,9 @@ impl Router for ClusterRouter {
         let (Some(map), Some(first)) = (self.map(), after.0.checked_add(1)) else {
             return Vec::new();
         };
-        let created = map
-            .sales
-            .range(first..)
-            .filter(|(_, entry)| entry.state != SaleState::Reserved);
-        created
-            .take(count)
-            .map(|(_, sale)| entry(&map, sale))
-            .collect()
+        let sales = map.sales.range(first..).map(|(_, sale)| sale);
+        let created = sales.filter(|sale| sale.state != SaleState::Reserved);
+        created.take(count).map(|sale| entry(&map, sale)).collect()
     }
 
     fn replica(&self, sale: SaleId) -> Option<SaleHandle> {
@@ -245,10 +238,7 @@ pub(crate) fn entry(map: &Map, entry: &SaleEntry) -> EventEntry {
         test_mode: *test_mode,
         details: details.clone(),
         series_id: map.series_of(*sale_id),
-        listing: map
-            .listings
-            .get(sale_id)
-            .map(|listing| Arc::clone(&listing.0)),
+        listing: map.listings.get(sale_id).map(|it| Arc::clone(&it.0)),
     }
 }
 

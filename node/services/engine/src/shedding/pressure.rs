@@ -203,21 +203,17 @@ mod tests {
         }
         let mut pressure = fresh();
         for _ in 0..50 {
-            depth_after(&mut pressure, 1, load(60_000, 0, [900, 900, 0]));
-            assert_eq!(
-                depth_after(&mut pressure, 1, fast),
-                0,
-                "only one bad sample"
-            );
+            let overloaded = load(60_000, 0, [900, 900, 0]);
+            depth_after(&mut pressure, 1, overloaded);
+            let depth = depth_after(&mut pressure, 1, fast);
+            assert_eq!(depth, 0, "only one bad sample");
         }
         let mut off = Pressure::new(SheddingConfig {
             automatic: false,
             ..SheddingConfig::default()
         });
-        assert_eq!(
-            depth_after(&mut off, 100, load(60_000, 0, [900, 900, 0])),
-            0
-        );
+        let overloaded = load(60_000, 0, [900, 900, 0]);
+        assert_eq!(depth_after(&mut off, 100, overloaded), 0);
     }
 
     #[test]
@@ -233,12 +229,10 @@ mod tests {
         assert_eq!(depth_after(&mut fresh(), 100, slow_disk), 3, "holds go on");
         // Idle samples do not interrupt a streak of bad evaluations.
         let mut pressure = fresh();
-        depth_after(&mut pressure, 1, load(1_000, 0, [100, 0, 100]));
-        depth_after(&mut pressure, 3, load(0, 0, [0, 0, 0]));
-        assert_eq!(
-            depth_after(&mut pressure, 1, load(1_000, 0, [100, 0, 100])),
-            1
-        );
+        let (all_refused, idle) = (load(1_000, 0, [100, 0, 100]), load(0, 0, [0, 0, 0]));
+        depth_after(&mut pressure, 1, all_refused);
+        depth_after(&mut pressure, 3, idle);
+        assert_eq!(depth_after(&mut pressure, 1, all_refused), 1);
         // Sparse checkouts accumulate until there are enough to evaluate.
         let few_checkouts = load(5, 5_000, [2, 2, 0]);
         assert_eq!(depth_after(&mut fresh(), 10, few_checkouts), 1);
@@ -265,14 +259,10 @@ mod tests {
     #[test]
     fn classes_come_back_one_by_one_and_only_after_calm() {
         let mut pressure = fresh();
-        assert_eq!(
-            depth_after(&mut pressure, 8, load(2_048, 0, [100, 0, 50])),
-            4
-        );
-        assert_eq!(
-            depth_after(&mut pressure, 50, load(1_000, 0, [100, 0, 5])),
-            4
-        );
+        let half_refused = load(2_048, 0, [100, 0, 50]);
+        assert_eq!(depth_after(&mut pressure, 8, half_refused), 4);
+        let neither_bad_nor_calm = load(1_000, 0, [100, 0, 5]);
+        assert_eq!(depth_after(&mut pressure, 50, neither_bad_nor_calm), 4);
         // While holds are still being refused, their limit grows by half and the depth is unchanged.
         let backlog = Sample {
             shed: [0, 0, 0, 9_000, 0],

@@ -35,7 +35,8 @@ impl Watch {
         let mut pressure = Pressure::new(self.config.clone());
         let mut versions = self.cluster.map_version();
         let mut sampled_at = Instant::now();
-        let mut logged = (0, 0);
+        // A depth is the number of call classes that are shed.
+        let mut logged_depths = (0, 0);
         loop {
             if sampled_at.elapsed() >= SAMPLE_EVERY {
                 pressure.update(&self.sample(sampled_at.elapsed()));
@@ -44,16 +45,17 @@ impl Watch {
             let manual = self.apply_overrides();
             self.shedder.set(manual, &pressure);
             // While polls are shed, visitors cannot learn that they were admitted, so their passes would expire unused.
-            self.admission
-                .set(manual.max(pressure.depth()) >= Class::Polls.depth());
-            let depths = (manual, pressure.depth());
-            if std::mem::replace(&mut logged, depths) != depths {
+            let automatic = pressure.depth();
+            let sheds_polls = manual.max(automatic) >= Class::Polls.depth();
+            self.admission.set(sheds_polls);
+            let depths = (manual, automatic);
+            if std::mem::replace(&mut logged_depths, depths) != depths {
                 let name =
                     |depth: u8| Class::from_depth(depth.into()).map_or("nothing", Class::name);
-                let (by_hand, by_pressure) = (name(depths.0), name(depths.1));
+                let (by_hand, by_pressure) = (name(manual), name(automatic));
                 tracing::warn!(target: LOG_TARGET, by_hand, by_pressure, "the load-shedding level changed");
             }
-            self.metrics.observe_depths(depths.0, depths.1);
+            self.metrics.observe_depths(manual, automatic);
             self.metrics.observe_breakers(&self.breakers);
             // Wait for the next sample or a change of the map. The channel closes at shutdown.
             if let Ok(Err(_)) = timeout_at(sampled_at + SAMPLE_EVERY, versions.changed()).await {

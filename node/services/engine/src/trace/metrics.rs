@@ -53,7 +53,7 @@ impl TraceMetrics {
         }
     }
 
-    pub(super) fn observe_visit(&self) {
+    pub(super) fn observe_forwarded(&self) {
         self.forwarded.inc();
     }
 

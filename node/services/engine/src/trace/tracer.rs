@@ -131,7 +131,7 @@ impl Tracer {
         Ok(())
     }
 
-    /// Starts a span for a call with these trace headers, or returns `None` if the call is not traced.
+    /// Starts a span for a call with these `traceparent` and `tracestate` headers. Returns `None` if it is not traced.
     pub fn start_call<'a>(
         &self,
         name: &'static str,
@@ -141,8 +141,8 @@ impl Tracer {
         self.start_authenticated_call(name, parent, state, || true)
     }
 
-    /// Like [`Tracer::call`], but only for authenticated callers. `is_authenticated` runs only if the call would be
-    /// traced, and before it counts against the rate limit.
+    /// Like [`Tracer::start_call`], but only for authenticated callers. `is_authenticated` runs only if the call would
+    /// be traced, and before it counts against the rate limit.
     pub fn start_authenticated_call<'a>(
         &self,
         name: &'static str,
@@ -257,7 +257,7 @@ impl Tracer {
 
     /// Counts a traced batch that another node forwarded here.
     pub(super) fn observe_visit(&self) {
-        self.inner.metrics.observe_visit();
+        self.inner.metrics.observe_forwarded();
     }
 
     pub(super) fn count_dropped(&self, spans: u64) {

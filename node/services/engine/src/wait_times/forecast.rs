@@ -52,27 +52,27 @@ struct Samples(VecDeque<(Instant, u64)>);
 
 impl Forecasts {
     /// Records the total number of admissions so far, and returns the admission rate.
-    pub fn look(&self, sale: SaleId, now: Instant, released: u64) -> Option<AdmissionRate> {
+    pub fn look(&self, sale: SaleId, now: Instant, admitted: u64) -> Option<AdmissionRate> {
         let mut sales = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let samples = sales.entry(sale).or_default();
-        samples.push(now, released);
-        let flow = samples.flow();
+        samples.push(now, admitted);
+        let rate = samples.rate();
         // Evict the sales that are no longer queried.
         if sales.len() > 1 {
             sales.retain(|_, samples| samples.is_fresh(now));
         }
-        flow
+        rate
     }
 }
 
 impl Samples {
-    fn push(&mut self, now: Instant, released: u64) {
+    fn push(&mut self, now: Instant, admitted: u64) {
         if let Some((last, _)) = self.0.back()
             && now.duration_since(*last) < SAMPLE_EVERY
         {
             return;
         }
-        self.0.push_back((now, released));
+        self.0.push_back((now, admitted));
         // One sample from before the window is kept, so that the whole window is covered.
         while let Some((second, _)) = self.0.get(1)
             && now.duration_since(*second) >= WINDOW
@@ -87,7 +87,7 @@ impl Samples {
             .is_some_and(|(last, _)| now.duration_since(*last) < WINDOW)
     }
 
-    fn flow(&self) -> Option<AdmissionRate> {
+    fn rate(&self) -> Option<AdmissionRate> {
         let (first, last) = (self.0.front()?, self.0.back()?);
         let mean = per_s(first, last)?;
         let mut slow = mean;
@@ -117,17 +117,17 @@ mod tests {
         let (sale, start) = (SaleId(1), Instant::now());
         let at = |second| start + Duration::from_secs(second);
         assert_eq!(forecasts.look(sale, at(0), 0), None, "only one sample");
-        let mut flow = None;
-        let mut released = 0;
+        let mut rate = None;
+        let mut admitted = 0;
         for second in 1..=300 {
             // 20 a second, 5 in the last ten seconds.
-            released += if second > 290 { 5 } else { 20 };
-            flow = forecasts.look(sale, at(second), released);
+            admitted += if second > 290 { 5 } else { 20 };
+            rate = forecasts.look(sale, at(second), admitted);
         }
-        let flow = flow.unwrap();
-        assert!((flow.mean - 17.5).abs() < 0.5, "{flow:?}");
-        assert!((flow.slow - 5.0).abs() < 3.0, "{flow:?}");
-        let (mean, p90) = flow.wait_ms(1750).unwrap();
+        let rate = rate.unwrap();
+        assert!((rate.mean - 17.5).abs() < 0.5, "{rate:?}");
+        assert!((rate.slow - 5.0).abs() < 3.0, "{rate:?}");
+        let (mean, p90) = rate.wait_ms(1750).unwrap();
         assert!((95_000..105_000).contains(&mean), "{mean}");
         assert!(p90 > 200_000, "{p90}");
     }
@@ -137,7 +137,7 @@ mod tests {
         let forecasts = Forecasts::default();
         let now = Instant::now();
         forecasts.look(SaleId(1), now, 7);
-        let flow = forecasts.look(SaleId(1), now + Duration::from_secs(9), 7);
-        assert_eq!(flow.unwrap().wait_ms(1), None);
+        let rate = forecasts.look(SaleId(1), now + Duration::from_secs(9), 7);
+        assert_eq!(rate.unwrap().wait_ms(1), None);
     }
 }

@@ -162,7 +162,7 @@ fn wait_without_an_admission_is_counted_but_not_measured() {
     };
     node.poll(50, 3, closed, WAITING);
     assert_eq!(node.tracked_count(), 0);
-    // The labels sort as `in_vain`, `left`, `let_in`.
+    // In label order: one visitor waited in vain, two left or were removed, and none was admitted.
     let outcomes = node.counter("onsale_queue_waits_followed_total");
     assert_eq!(outcomes, [1.0, 2.0, 0.0]);
     assert_eq!(node.histogram("onsale_queue_wait_error_seconds"), (0, 0.0));
@@ -219,12 +219,10 @@ fn visitors_are_sampled_uniformly() {
         .map(|visitor| (VisitorId(visitor), PartnerId(1)))
         .collect();
     let mut picks = [0; 10];
-    for at in 0..1_000 {
-        let (at, _) = node
-            .waits
-            .sample_visitor(SALE, node.at(at), &visitors)
-            .unwrap();
-        picks[at] += 1;
+    for second in 0..1_000 {
+        let sampled = node.waits.sample_visitor(SALE, node.at(second), &visitors);
+        let (index, _) = sampled.unwrap();
+        picks[index] += 1;
     }
     assert!(picks.iter().all(|it| (60..140).contains(it)), "{picks:?}");
     assert_eq!(node.waits.sample_visitor(SALE, node.at(0), &[]), None);

@@ -11,7 +11,7 @@ use super::{WalletConfig, is_set, now_s, read};
 
 const LOG_TARGET: &str = "onsale::wallets::certificate";
 
-const RENEWAL_S: i64 = 30 * 86_400;
+const EXPIRY_WARNING_S: i64 = 30 * 86_400;
 
 /// A certificate that phones would reject causes only a warning, so that its expiry cannot prevent startup.
 pub(super) fn open(config: &WalletConfig) -> anyhow::Result<Identity> {
@@ -40,7 +40,7 @@ pub(super) fn open(config: &WalletConfig) -> anyhow::Result<Identity> {
         IdentityError::Intermediate => anyhow!("wallet.apple_intermediate: {error}"),
     })?;
     let expires = identity.expires();
-    if expires.as_second() - now_s() < RENEWAL_S {
+    if expires.as_second() - now_s() < EXPIRY_WARNING_S {
         tracing::warn!(
             target: LOG_TARGET,
             "Apple passes cannot be signed after {expires}. Renew wallet.apple_certificate or wallet.apple_intermediate"

@@ -130,7 +130,8 @@ impl Program {
             .context("cannot start the signer")?;
         let pipes = child.stdin.take().zip(child.stdout.take());
         let (mut input, output) = pipes.context("cannot open the signer's input and output")?;
-        // A manifest fits into a pipe. If the program has ended, its status says more than this error.
+        // A manifest fits into the pipe's buffer, so this cannot block. A write error is reported last, because the
+        // exit status of a program that has ended is more informative.
         let written = input.write_all(manifest).await;
         drop(input);
         let mut signature = Vec::new();

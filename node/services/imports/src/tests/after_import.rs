@@ -16,10 +16,8 @@ const ORDERS: &str =
     "Order,Barcode,Row,Seat,Price,Name\nK7,9002,B,2,10.70,Ada\nK7,9001,B,1,21.40,Ada\n";
 
 fn balances(sale: &Sale) -> Vec<(Account, i64)> {
-    sale.ledger()
-        .balances()
-        .map(|leg| (leg.account, leg.amount))
-        .collect()
+    let legs = sale.ledger().balances();
+    legs.map(|leg| (leg.account, leg.amount)).collect()
 }
 
 #[tokio::test]
@@ -52,10 +50,8 @@ async fn imported_order_posts_only_its_refund_as_a_debt() {
     theatre.apply(0, Service::EraseEnvelopes { numbers: vec![0] });
     let file = format!("{ORDERS}K8,9003,B,3,5,\n");
     assert_eq!(theatre.import(kind("orders"), &file).await, Some((1, 2)));
-    assert_eq!(
-        (theatre.counts()[0], theatre.sale(0).vault().live_count()),
-        ([2, 0, 0], 0)
-    );
+    assert_eq!(theatre.counts()[0], [2, 0, 0]);
+    assert_eq!(theatre.sale(0).vault().live_count(), 0);
     // A file can neither add a ticket to an imported order, nor move a barcode to another order.
     let file = format!("{ORDERS}K7,9004,B,4,5,\nK9,9003,B,5,5,\n");
     let (report, _) = theatre.preview(kind("orders"), file);

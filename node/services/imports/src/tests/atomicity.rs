@@ -39,7 +39,8 @@ async fn import_is_atomic_when_its_node_crashes() {
             theatre.import(query.clone(), file).await.unwrap();
             assert_eq!(theatre.counts(), [complete; 3], "after command {at}");
         }
-        assert_eq!(outcomes, BTreeSet::from([[[0; 3]; 3], [complete; 3]]));
+        let untouched = [0; 3];
+        assert_eq!(outcomes, BTreeSet::from([[untouched; 3], [complete; 3]]));
     }
 }
 
@@ -70,13 +71,9 @@ async fn seat_goes_to_either_a_buyer_or_the_whole_import() {
         let result = theatre.import(kind("season-tickets"), SEASON).await;
         outcomes.insert((result, theatre.counts()));
     }
-    assert_eq!(
-        outcomes,
-        BTreeSet::from([
-            (None, [[0; 3], [0; 3], [0, 1, 0]]),
-            (Some((2, 0)), [[2, 0, 0]; 3])
-        ])
-    );
+    let buyer_wins = (None, [[0; 3], [0; 3], [0, 1, 0]]);
+    let import_wins = (Some((2, 0)), [[2, 0, 0]; 3]);
+    assert_eq!(outcomes, BTreeSet::from([buyer_wins, import_wins]));
 }
 
 #[tokio::test]
@@ -93,10 +90,8 @@ async fn staged_orders_cannot_be_released_or_reset() {
     let theatre = Theatre::new();
     // Interrupt after the decision, but before its three announcements.
     theatre.with(|state| state.interruption = Some((COMMANDS - 3, interfere)));
-    assert_eq!(
-        theatre.import(kind("season-tickets"), SEASON).await,
-        Some((2, 0))
-    );
+    let result = theatre.import(kind("season-tickets"), SEASON).await;
+    assert_eq!(result, Some((2, 0)));
     assert_eq!(theatre.counts(), [[2, 0, 0]; 3]);
 }
 
@@ -116,15 +111,11 @@ async fn largest_order_fits_at_end_of_full_batch() {
 #[tokio::test]
 async fn cancellation_reaches_orders_that_were_still_staged() {
     let theatre = Theatre::new();
-    theatre.with(|state| {
-        state.interruption = Some((COMMANDS - 3, |state| {
-            state.apply(1, Service::CancelEvent).is_err()
-        }))
-    });
-    theatre
-        .import(kind("season-tickets"), SEASON)
-        .await
-        .unwrap();
+    // Cancel the second event after the import's decision, but before it is announced.
+    let cancel: Interruption = |state| state.apply(1, Service::CancelEvent).is_err();
+    theatre.with(|state| state.interruption = Some((COMMANDS - 3, cancel)));
+    let result = theatre.import(kind("season-tickets"), SEASON).await;
+    assert!(result.is_some());
     // A cancelled event's orders are cancelled by a later sweep.
     assert!(theatre.sale(1).is_sweep_due(START_MS));
     theatre.apply(1, Service::SweepOrders);

@@ -65,6 +65,8 @@ fn layouts_encodings_and_spellings_give_the_same_order() {
     let expected = items(&theatre, kind("orders"), plain);
     // The date selects the second event.
     assert_eq!(Vec::from_iter(expected.iter().map(|it| it.0)), [2]);
+    // In order: German in Windows-1252 with a title and a total, UTF-16 with tabs, American, Chinese with a refunded
+    // row, a repeated header, and workbooks with the 1900 and 1904 date systems.
     let files: [Vec<u8>; 7] = [
         b"Verkauf;;\r\n\r\nStrichcode;Datum;Reihe;Platz;Preis (EUR);Vorname;Nachname\r\n;;\r\n'004711;2.3.27;b;07;19,99 \x80;Zo\xeb;Gro\xdf\r\nSumme;;;;19,99\r\n".into(),
         plain.replace(',', "\t").encode_utf16().flat_map(u16::to_le_bytes).collect(),
@@ -128,10 +130,10 @@ fn every_invalid_row_is_reported_with_its_cause() {
     let (report, _) = theatre.preview(kind("orders"), file);
     assert_eq!(report.error_count, rows.len() - 1, "{:?}", report.errors);
     for error in &report.errors {
-        assert!(
-            error.row > 2 && error.message.contains(rows[error.row as usize - 2].1),
-            "{error:?}"
-        );
+        // Row 1 is the header, and row 2 is the only valid one.
+        assert!(error.row > 2, "{error:?}");
+        let (_, cause) = rows[error.row as usize - 2];
+        assert!(error.message.contains(cause), "{error:?}");
     }
     for (name, file, cause) in [
         (
@@ -165,10 +167,8 @@ fn every_invalid_row_is_reported_with_its_cause() {
 fn guests_who_declined_get_no_tickets() {
     let file = "Name,RSVP\nAda,Yes\nBo,no\nCy,Cancelled\nDi,\nEd,maybe\n";
     let (report, _) = Theatre::new().preview(kind("guests"), file);
-    assert_eq!(
-        (report.added, report.error_count, report.errors[0].row),
-        (2, 1, 6)
-    );
+    assert_eq!((report.added, report.error_count), (2, 1));
+    assert_eq!(report.errors[0].row, 6, "\"maybe\" is an error");
 }
 
 #[test]

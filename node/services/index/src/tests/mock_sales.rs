@@ -196,20 +196,20 @@ impl ModelSale {
                 seats,
                 deadline_ms,
             } => {
-                let row = live(rows, hold);
+                let row = active_hold(rows, hold);
                 row.seats = seats;
                 row.deadline_ms = deadline_ms;
             }
             Fact::HoldReleased { hold, .. } => {
-                live(rows, hold).state = RowState::Released;
+                active_hold(rows, hold).state = RowState::Released;
             }
             Fact::HoldExpired { hold, .. } => {
-                live(rows, hold).state = RowState::Expired;
+                active_hold(rows, hold).state = RowState::Expired;
             }
             Fact::OrderPlaced {
                 order, hold, seats, ..
             } => {
-                let row = live(rows, hold);
+                let row = active_hold(rows, hold);
                 row.order = Some(order);
                 row.state = RowState::Paid;
                 row.at_ms = change.at_ms;
@@ -237,8 +237,7 @@ impl ModelSale {
     }
 }
 
-/// Returns the live hold with this ID.
-fn live(rows: &mut [Row], hold: HoldId) -> &mut Row {
+fn active_hold(rows: &mut [Row], hold: HoldId) -> &mut Row {
     let held = |row: &&mut Row| row.state == RowState::Held && row.hold == hold;
     rows.iter_mut().find(held).unwrap()
 }

@@ -30,8 +30,8 @@ fn act() -> impl Strategy<Value = Action> {
 
 /// Generates steps of a sale index, an action, and whether to write the pending changes afterwards.
 fn steps() -> impl Strategy<Value = Vec<(usize, Action, bool)>> {
-    let end = prop::bool::weighted(0.3);
-    prop::collection::vec((0..SALES.len(), act(), end), 1..80)
+    let ends_batch = prop::bool::weighted(0.3);
+    prop::collection::vec((0..SALES.len(), act(), ends_batch), 1..80)
 }
 
 fn query() -> impl Strategy<Value = Query> {
@@ -111,10 +111,10 @@ proptest! {
         let sales = MockSales::with(&SALES);
         let mut index = index(&SALES);
         let mut waiting = Vec::new();
-        for (at, (sale, act, end)) in steps.iter().enumerate() {
+        for (at, (sale, act, ends_batch)) in steps.iter().enumerate() {
             let sale = SALES[*sale];
             waiting.push((SaleId(sale), sales.act(sale, *act)));
-            if !end && at + 1 < steps.len() {
+            if !ends_batch && at + 1 < steps.len() {
                 continue;
             }
             let mut drain = Drain::new(&index);

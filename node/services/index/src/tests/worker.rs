@@ -171,7 +171,7 @@ async fn repeated_rebuilds_back_off_exponentially() {
     }
     // Waits of 1, 2, 4, … seconds give six rebuilds in a minute instead of sixty.
     assert_eq!(harness.metrics.rebuilds(Cause::Gap), 6);
-    // After one more rebuild and a long quiet period, the backoff is reset.
+    // A long quiet period resets the backoff, so the gaps that follow cause rebuilds at once.
     harness.ticks(200 * 20).await;
     harness.assert_in_sync().await;
     assert_eq!(harness.metrics.rebuilds(Cause::Gap), 6);

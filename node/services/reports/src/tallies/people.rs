@@ -12,8 +12,8 @@ use crate::{Cell, Column, EventFacts, OrderFacts, Row};
 
 /// The waiting room's stages count visitors, and the later stages count orders.
 ///
-/// As in the room's conversion rate, a visitor reaches `held` if their pass is neither unused nor expired.
-/// `Census::served` would lag, because it waits for the pass to end.
+/// A visitor reaches the stage `held` by using their pass for a hold. The room's own `served` count would lag, because
+/// it waits for the pass to end.
 #[derive(Default)]
 pub struct Funnel {
     still_paid: u64,
@@ -162,11 +162,11 @@ impl Tally for ReturningBuyers {
 
     fn add(&mut self, event: &EventFacts, facts: &OrderFacts) {
         let order = &facts.order;
-        if !facts.is_paid() || order.buyer.0 == 0 {
+        let is_anonymous = order.buyer.0 == 0;
+        if !facts.is_paid() || is_anonymous {
             return;
         }
-        // Two shops may have the same customer numbers. If they share their buyers, one placeholder stands for all
-        // shops.
+        // Two shops may reuse customer numbers. If they share their buyers, one placeholder stands for all shops.
         let partner = if event.shares_buyers {
             PartnerId(u32::MAX)
         } else {
@@ -182,6 +182,7 @@ impl Tally for ReturningBuyers {
         totals.tickets += facts.tickets.len() as u32;
     }
 
+    /// Only marks the end of an event. The rows span all events, so they come from `into_rows`.
     fn rows(&mut self, _: &EventFacts) -> Vec<Row> {
         self.events += 1;
         Vec::new()

@@ -110,10 +110,13 @@ impl Tally for Prices {
     }
 }
 
-/// The data for a heat map, by section and row (`None` for a standing area). Each entry has the number of tickets whose
-/// first place is there, and for each sold place, the seconds between the event's first order and its sale.
+/// The data for a heat map, by section and row (`None` for a standing area).
 #[derive(Default)]
-pub struct HeatMap(BTreeMap<(usize, Option<usize>), (u64, Vec<u32>)>);
+pub struct HeatMap(BTreeMap<(usize, Option<usize>), RowSales>);
+
+/// The number of tickets whose first place is in a row, and when each of its places was sold, in seconds since the
+/// event's first order.
+type RowSales = (u64, Vec<u32>);
 
 impl Tally for HeatMap {
     fn columns(&self) -> &'static [Column] {
@@ -152,9 +155,8 @@ impl Tally for HeatMap {
             for (row, label, places) in seated.chain(standing) {
                 // The times are already sorted, because orders are added oldest first.
                 let (tickets, times) = self.0.remove(&(index, row)).unwrap_or_default();
-                let median = times
-                    .get(times.len() / 2)
-                    .map_or(Cell::Empty, |seconds| Cell::count(*seconds));
+                let median = times.get(times.len() / 2);
+                let median = median.map_or(Cell::Empty, |seconds| Cell::count(*seconds));
                 let sold = times.len() as u64;
                 rows.push(vec![
                     Cell::text(&section.name),

@@ -82,10 +82,9 @@ fn erasure_covers_snapshots_restarts_and_an_offline_follower() {
     assert!(!bob.keys_in(&dir).is_empty());
     // The ticket has lost its holder's name, but the gate has no reason to refuse it.
     let ticket = sale.block_on(sale.shop.tickets(&order)).remove(0);
-    assert_eq!(
-        (&*ticket.holder, &*sale.redeem("code", &ticket.code)),
-        ("", "")
-    );
+    assert_eq!(&*ticket.holder, "");
+    let refusal = sale.redeem("code", &ticket.code);
+    assert_eq!(&*refusal, "");
 }
 
 #[test]
@@ -128,25 +127,23 @@ fn expired_data_is_also_erased_from_a_former_replica() {
     let first = until("there is a leader", || api.event(sale.event).ok()?.leader);
     let node = sale.local.index_of(first).unwrap();
     let group = api.event(sale.event).unwrap().group;
-    let leftover = sale
-        .data_dir(node)
-        .join(format!("snapshots/g{group:010}-i{:020}-t{:020}.snap", 0, 0));
+    // Plant a snapshot file on the only replica's node, then move the replica away.
+    let snapshot = format!("snapshots/g{group:010}-i{:020}-t{:020}.snap", 0, 0);
+    let leftover = sale.data_dir(node).join(snapshot);
     std::fs::write(&leftover, "").unwrap();
     api.drain(first).unwrap();
     until("the replica has moved", || {
         let log = std::fs::read_to_string(&sale.local.nodes()[node].log).unwrap();
         log.contains("a replica was moved away").then_some(())
     });
-    // A crash between deleting the replica's log and its snapshots leaves such a file behind.
-    until("its snapshots are gone", || {
-        (!leftover.exists()).then_some(())
-    });
+    let is_deleted = || (!leftover.exists()).then_some(());
+    until("its snapshots are gone", is_deleted);
+    // Plant it again, as if the node had crashed between deleting the replica's log and its snapshots.
     sale.local.kill(node);
     std::fs::write(&leftover, "").unwrap();
     sale.restart(node);
-    until("the leftover is gone", || {
-        (!leftover.exists()).then_some(())
-    });
+    until("the leftover is gone", is_deleted);
+    // The node's other files still contain Ada's keys.
     assert!(!ada.keys_in(&sale.data_dir(node)).is_empty());
 
     for (purpose, remaining) in [("admission", 1), ("contact", 0)] {
@@ -174,10 +171,8 @@ fn erasure_covers_the_former_group_of_a_moved_event() {
     api.checkpoint().unwrap();
     // The other of the two sale groups, 1 and 2.
     let to = 3 - api.event(sale.event).unwrap().group;
-    assert_eq!(
-        sale.ctl(&format!("events move EVENT --to {to}"))["to_group"],
-        to
-    );
+    let moved = sale.ctl(&format!("events move EVENT --to {to}"));
+    assert_eq!(moved["to_group"], to);
     for node in 0..3 {
         until("the move has ended", || {
             let event = sale.call(node, "GET /v1/events/EVENT", json!(null)).json();
@@ -212,12 +207,8 @@ fn archived_event_supports_reads_and_erasure() {
     let await_archived = || {
         for node in 0..3 {
             until("the event is archived to a file", || {
-                let _file = sale
-                    .data_dir(node)
-                    .join("resting")
-                    .read_dir()
-                    .ok()?
-                    .next()?;
+                let archive = sale.data_dir(node).join("resting");
+                let _file = archive.read_dir().ok()?.next()?;
                 (metric(node, "onsale_sale_resting") == 1).then_some(())
             });
         }
@@ -227,10 +218,8 @@ fn archived_event_supports_reads_and_erasure() {
     for route in ["GET /v1/catalogue", "GET /v1/attention"] {
         assert_eq!(sale.call(0, route, json!(null)).status, 200);
     }
-    assert_eq!(
-        sale.ctl("privacy erase --mail nobody@example.org")["erased"],
-        0
-    );
+    let no_match = sale.ctl("privacy erase --mail nobody@example.org");
+    assert_eq!(no_match["erased"], 0);
     await_archived();
     assert_eq!(sale.block_on(sale.shop.tickets(&order)).len(), 1);
     await_archived();
@@ -248,6 +237,7 @@ fn retention_applies_to_an_archived_event() {
     assert!([8, 24, 72].into_iter().any(expires_while_archived));
 }
 
+/// Asserts that the contact expires. Returns whether the event was archived before its start.
 fn expires_while_archived(starts_in_s: u64) -> bool {
     let sale = open(|config| config.sale.rest_after_s = 1);
     sale.sell(&sale.shop, sale.event, &ADA);

@@ -133,10 +133,8 @@ fn contents(dir: &Path) -> Vec<(PathBuf, Vec<u8>)> {
                 // A snapshot has a 46-byte header with the metadata's length at offset 14, then metadata and compressed
                 // state.
                 let meta_len = u32::from_le_bytes(bytes[14..18].try_into().unwrap()) as usize;
-                all.push((
-                    path.clone(),
-                    zstd::decode_all(&bytes[46 + meta_len..]).unwrap(),
-                ));
+                let state = zstd::decode_all(&bytes[46 + meta_len..]).unwrap();
+                all.push((path.clone(), state));
             }
             Some("wal") => {
                 // Each 512-byte sector ends with a 4-byte trailer. Unused sectors are all zeros.

@@ -35,11 +35,8 @@ fn partner_export_includes_replaced_entries_but_not_staff_entries() {
         },
         ADA,
     ] {
-        sale.set_holder(
-            &sale.shop,
-            holder_request(&sale.shop, sale.event, &order, &customer),
-        )
-        .unwrap();
+        let request = holder_request(&sale.shop, sale.event, &order, &customer);
+        sale.set_holder(&sale.shop, request).unwrap();
     }
     let order: String = order.iter().map(|byte| format!("{byte:02x}")).collect();
     sale.call_ok(

@@ -69,27 +69,22 @@ fn stored_google_pass_has_a_short_link() {
     };
     let wallets = Wallets::open(&config).unwrap();
     let (api, account) = (wallets.google_api.unwrap(), wallets.account.unwrap());
-    let face = PassContent {
+    let content = PassContent {
         event: "Aida ".repeat(200),
         rotating_pattern: "1-2".into(),
         ..PassContent::default()
     };
-    let pass = google::Pass::new(&face, "33");
+    let pass = google::Pass::new(&content, "33");
     let stored = [0, 1, 2].map(|now_s| api.store(&account, &pass, now_s, Duration::from_secs(60)));
     assert_eq!(stored, [true, true, false]);
     let requests = mock.join().unwrap();
     let assertion = requests[0].split_once("assertion=").unwrap().1;
     assert_eq!(assertion, account.assertion(0).unwrap());
-    assert!(
-        requests[1].starts_with("POST /walletobjects/v1/eventTicketClass ")
-            && requests[1].contains("Aida")
-    );
+    assert!(requests[1].starts_with("POST /walletobjects/v1/eventTicketClass "));
+    assert!(requests[1].contains("Aida"));
     assert!(requests[5].starts_with("PUT /walletobjects/v1/eventTicketObject/33.0-1-2 "));
-    assert!(
-        requests[1..]
-            .iter()
-            .all(|request| request.contains("Bearer granted"))
-    );
+    let mut api_calls = requests[1..].iter();
+    assert!(api_calls.all(|request| request.contains("Bearer granted")));
     assert!(google::save_url(&account.sign_stored(&pass, &[], 0).unwrap()).len() < 1800);
 }
 

@@ -38,20 +38,15 @@ impl Server {
         );
         std::fs::write(&config, settings)?;
         let nodes = local.partner_addresses().join(",");
-        server
-            .run(
-                executable,
-                &[
-                    "shop",
-                    "--nodes",
-                    &nodes,
-                    "--metrics-listen",
-                    &metrics,
-                    "--config",
-                ],
-                &config,
-            )
-            .await?;
+        let arguments = [
+            "shop",
+            "--nodes",
+            &nodes,
+            "--metrics-listen",
+            &metrics,
+            "--config",
+        ];
+        server.run(executable, &arguments, &config).await?;
         Ok((server, metrics))
     }
 
@@ -111,14 +106,12 @@ impl Server {
     fn new() -> anyhow::Result<(Server, String)> {
         let [address, second, _] =
             ports::reserve(|_| false)?.map(|port| format!("127.0.0.1:{port}"));
-        Ok((
-            Server {
-                address,
-                processes: Vec::new(),
-                directory: tempfile::tempdir()?,
-            },
-            second,
-        ))
+        let server = Server {
+            address,
+            processes: Vec::new(),
+            directory: tempfile::tempdir()?,
+        };
+        Ok((server, second))
     }
 
     /// Starts a process with `config` as its last argument, and waits until the server listens.

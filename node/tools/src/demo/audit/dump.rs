@@ -136,8 +136,8 @@ impl Reader<'_> {
         self.skip(4 + 2)?;
         let placed_at_ms = u64::from_le_bytes(self.array()?);
         let state = self.array::<1>()?[0];
-        let payment = usize::from(self.array::<1>()?[0]);
-        let payment = self.bytes.get(self.at..self.at + payment)?;
+        let payment_len = usize::from(self.array::<1>()?[0]);
+        let payment = self.bytes.get(self.at..self.at + payment_len)?;
         self.at += payment.len();
         let count = u16::from_le_bytes(self.array()?);
         let mut seats = Vec::with_capacity(count.into());

@@ -1,5 +1,4 @@
-//! Tests that the demo's audit, which compares confirmed orders with replicas' snapshots, detects each kind of
-//! violation.
+//! Tests that the demo's audit, which compares confirmed orders with snapshots, detects each kind of violation.
 //!
 //! In the sample venue, section 0 has 16 seats, and section 1 has five standing places.
 
@@ -9,6 +8,14 @@ use proto::log::v1::{FrozenSale, SaleContents, SaleSnapshot, SectionPlanes};
 
 use super::dump::DumpError;
 use super::*;
+
+const PAID: u8 = 1;
+const CANCELLED: u8 = 2;
+
+#[track_caller]
+fn assert_fault(findings: &Findings, index: usize, text: &str) {
+    assert!(findings.faults[index].contains(text), "{findings:?}");
+}
 
 /// Returns `count` consecutive seats, starting at `first`.
 fn run(section: u16, first: u32, count: u16) -> Run {
@@ -26,7 +33,7 @@ fn confirmed(order: u8, seats: &[Run]) -> ConfirmedOrder {
     }
 }
 
-/// Encodes an order as a snapshot stores it. `state` is 1 for paid, and 2 for cancelled.
+/// Encodes an order as a snapshot stores it.
 fn encode_order(order: u8, state: u8, seats: &[Run]) -> Vec<u8> {
     let mut bytes = vec![order; 16];
     // The hold and buyer IDs, the partner and channel, the time, the state, and a payment reference with its length.
@@ -87,9 +94,9 @@ fn valid_sale() -> (Vec<ConfirmedOrder>, SaleSnapshot) {
         confirmed(2, &[run(0, 8, 2)]),
     ];
     let stored = [
-        encode_order(1, 1, &[run(0, 0, 3), run(1, 0, 1)]),
-        encode_order(2, 1, &[run(0, 9, 1), run(0, 8, 1)]),
-        encode_order(3, 2, &[run(0, 0, 1)]),
+        encode_order(1, PAID, &[run(0, 0, 3), run(1, 0, 1)]),
+        encode_order(2, PAID, &[run(0, 9, 1), run(0, 8, 1)]),
+        encode_order(3, CANCELLED, &[run(0, 0, 1)]),
     ];
     (orders, snapshot_of(&stored, &[0b111, 0b11], 1))
 }
@@ -113,8 +120,8 @@ fn a_seat_sold_twice_is_found() {
     let (mut orders, snapshot) = valid_sale();
     let valid = replica(1, &snapshot);
     let twice = [
-        encode_order(1, 1, &[run(0, 0, 3), run(1, 0, 1)]),
-        encode_order(2, 1, &[run(0, 2, 1)]),
+        encode_order(1, PAID, &[run(0, 0, 3), run(1, 0, 1)]),
+        encode_order(2, PAID, &[run(0, 2, 1)]),
     ];
     let broken = replica(2, &snapshot_of(&twice, &[0b111, 0], 1));
     let findings = audit(&orders[..1], &[valid.clone(), broken], &standing());
@@ -122,19 +129,13 @@ fn a_seat_sold_twice_is_found() {
         findings.oversold, 2,
         "the duplicate seat, and the mismatch with the bitmap"
     );
-    assert!(
-        findings.faults[0].contains("seat 2 of section 0"),
-        "{findings:?}"
-    );
+    assert_fault(&findings, 0, "seat 2 of section 0");
 
-    orders.push(super::tests::confirmed(9, &[run(0, 1, 1)]));
+    orders.push(confirmed(9, &[run(0, 1, 1)]));
     let findings = audit(&orders, &[valid], &standing());
     assert_eq!(findings.oversold, 1);
     assert_eq!(findings.lost_orders, 1);
-    assert!(
-        findings.faults[0].contains("confirmed to buyers"),
-        "{findings:?}"
-    );
+    assert_fault(&findings, 0, "confirmed to buyers");
 }
 
 #[test]
@@ -150,20 +151,14 @@ fn lost_and_changed_orders_are_found() {
     let (orders, snapshot) = valid_sale();
     let valid = replica(1, &snapshot);
     let other_seats = [
-        encode_order(1, 1, &[run(0, 4, 3), run(1, 0, 1)]),
-        encode_order(2, 2, &[run(0, 8, 2)]),
+        encode_order(1, PAID, &[run(0, 4, 3), run(1, 0, 1)]),
+        encode_order(2, CANCELLED, &[run(0, 8, 2)]),
     ];
     let broken = replica(2, &snapshot_of(&other_seats, &[0b111_0000, 0], 1));
     let findings = audit(&orders, &[valid, broken], &standing());
     assert_eq!((findings.oversold, findings.lost_orders), (0, 2));
-    assert!(
-        findings.faults[0].contains("different seats on node 2"),
-        "{findings:?}"
-    );
-    assert!(
-        findings.faults[1].contains("is not on node 2"),
-        "{findings:?}"
-    );
+    assert_fault(&findings, 0, "different seats on node 2");
+    assert_fault(&findings, 1, "is not on node 2");
 }
 
 #[test]
@@ -171,20 +166,12 @@ fn replicas_that_differ_are_found() {
     let (orders, snapshot) = valid_sale();
     let mut other = snapshot.clone();
     other.contents.as_mut().unwrap().digest += 1;
-    let findings = audit(
-        &orders,
-        &[replica(1, &snapshot), replica(2, &other)],
-        &standing(),
-    );
-    assert!(!findings.replicas_agree);
+    let replicas = [replica(1, &snapshot), replica(2, &other)];
+    assert!(!audit(&orders, &replicas, &standing()).replicas_agree);
     let mut behind = snapshot.clone();
     behind.applied_index -= 1;
-    let findings = audit(
-        &orders,
-        &[replica(1, &snapshot), replica(2, &behind)],
-        &standing(),
-    );
-    assert!(!findings.replicas_agree);
+    let replicas = [replica(1, &snapshot), replica(2, &behind)];
+    assert!(!audit(&orders, &replicas, &standing()).replicas_agree);
 }
 
 #[test]

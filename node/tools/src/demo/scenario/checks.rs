@@ -14,22 +14,14 @@ use crate::local::api::{self, Api};
 impl Scenario {
     /// Reads all replicas, and retries until they are at the same log index.
     async fn replicas(&self) -> anyhow::Result<Vec<Replica>> {
-        let nodes: Vec<(String, u64)> = self
-            .cluster
-            .local
-            .nodes()
-            .iter()
-            .map(|node| (node.http_address.clone(), node.id))
-            .collect();
+        let nodes = self.cluster.local.nodes().iter();
+        let nodes = Vec::from_iter(nodes.map(|node| (node.http_address.clone(), node.id)));
         // The last expiries and leader changes may still be replicating.
         for _ in 0..60 {
             let (api, nodes, event) = (self.api.clone(), nodes.clone(), self.sale.event);
             let replicas = api::run_blocking(move || read_all(&api, &nodes, event)).await?;
             let first = replicas.first().map(|replica| replica.applied_index);
-            if replicas
-                .iter()
-                .all(|replica| Some(replica.applied_index) == first)
-            {
+            if replicas.iter().all(|it| Some(it.applied_index) == first) {
                 return Ok(replicas);
             }
             tokio::time::sleep(Duration::from_millis(250)).await;
@@ -50,57 +42,53 @@ impl Scenario {
         let runs = replicas[0].orders.iter().flat_map(|order| &order.seats);
         let excluded = runs.filter(|run| uncounted.contains(&run.section));
         findings.seats_sold -= excluded.map(|run| u64::from(run.count)).sum::<u64>();
-        // Such a pass or a train journey occupies several places. This reduces each ticket to one.
-        let by_tickets = |with_add_ons| -> Vec<Replica> {
+
+        // Check that nobody bought more tickets than a waiting-room pass allows. A multi-day ticket or a train journey
+        // occupies several places, so first reduce each ticket to one place.
+        let one_place_per_ticket = |with_add_ons| -> Vec<Replica> {
             let convert = |replica: &Replica| match &self.sale.kinds {
                 Some(kinds) => kinds.by_tickets(replica, with_add_ons),
                 None => replica.clone(),
             };
             replicas.iter().map(convert).collect()
         };
-        let spent_twice = audit::passes_spent_twice(&by_tickets(false), queue::PASS_TICKETS);
-        // Compare each replica's orders with the price list and the provider's statement, and keep the worst result. An
-        // `error` is a discrepancy in minor units.
+        let overspent_passes =
+            audit::passes_spent_twice(&one_place_per_ticket(false), queue::PASS_TICKETS);
+
+        // Compare each replica's orders with the price list and the provider's statement, and keep the worst result.
         let checked = replicas.iter().map(|replica| self.prices.check(replica));
-        let (revenue, error) = checked.max_by_key(|(_, error)| *error).unwrap_or_default();
+        let (revenue, discrepancy) = checked
+            .max_by_key(|(_, discrepancy)| *discrepancy)
+            .unwrap_or_default();
         let (api, event) = (self.api.clone(), self.sale.event);
         let earnings = api::run_blocking(move || api.earnings(event)).await?;
         let statement = self.cluster.provider.statement()?;
         let hold_ttl_ms = u64::from(HOLD_TTL_S) * 1_000;
-        let compared = (by_tickets(true).into_iter())
+        let compared = (one_place_per_ticket(true).into_iter())
             .map(|replica| takings::compare(&replica, &statement, hold_ttl_ms));
         let mismatches =
             |takings: &PaymentAudit| takings.paid_without_ticket + takings.ticket_without_payment;
+
         eprintln!("  Refunding some tickets and checking in at two gates ...");
-        let mut results = after_sale::run(
-            &self.cluster,
-            &replicas[0].orders,
-            self.sale.kinds.is_some(),
-        )
-        .await?;
+        let (before, has_kinds) = (&replicas[0], self.sale.kinds.is_some());
+        let mut results = after_sale::run(&self.cluster, &before.orders, has_kinds).await?;
         // After the refunds and exchanges, the replicas must still agree and the money must still add up.
         let later = self.replicas().await?;
-        findings.replicas_agree &= later
-            .iter()
-            .all(|replica| replica.digest == later[0].digest);
-        let (remaining, later_error) = self.prices.check(&later[0]);
-        let error = error
-            + later_error
-            + after_sale::audit(
-                &self.cluster,
-                &mut results,
-                &replicas[0],
-                &later[0],
-                remaining,
-            )?;
+        findings.replicas_agree &= later.iter().all(|it| it.digest == later[0].digest);
+        let (remaining, later_discrepancy) = self.prices.check(&later[0]);
+        let unexplained =
+            after_sale::audit(&self.cluster, &mut results, before, &later[0], remaining)?;
         let summary = Revenue {
             after_sale: results,
             takings: compared.max_by_key(mismatches).unwrap_or_default(),
             revenue,
-            imbalance: error + (revenue - earnings.total).abs(),
+            imbalance: discrepancy
+                + later_discrepancy
+                + unexplained
+                + (revenue - earnings.total).abs(),
             earnings,
         };
-        Ok((findings, spent_twice, summary))
+        Ok((findings, overspent_passes, summary))
     }
 
     /// Checks the waiting room's published evidence against the joins that were acknowledged.

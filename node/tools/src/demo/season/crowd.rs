@@ -34,6 +34,7 @@ const SHOP_PAYMENT_SHARE: f64 = 0.25;
 const WALK_AWAY_TTL_S: u32 = 1;
 const PAUSE: Duration = Duration::from_millis(200);
 
+/// A section's index, and a seat's index within it.
 type Seat = (u16, u32);
 
 /// Outcomes that the `BuyerRecord` of confirmed orders does not include.
@@ -127,7 +128,8 @@ impl Crowd {
         visitor: Admitted,
         mut rng: StdRng,
     ) -> anyhow::Result<()> {
-        // Late buyers always complete their purchase, so that the end of the sale does not drag on.
+        // Each special profile has a chance of 1 in 12. Late buyers never draw the first three, which give up their
+        // seats, so that the end of the sale does not drag on.
         let is_late = self.sold() > self.for_sale() * 9 / 10;
         let mut profile = match rng.random_range(if is_late { 3 } else { 0 }..12) {
             0 => Profile::WalksAway,
@@ -335,11 +337,8 @@ impl Crowd {
     async fn cancel(&self, order: Id) -> anyhow::Result<()> {
         for event in &self.shop.events {
             let codes = self.shop.codes(*event, order).await?;
-            self.tally()
-                .void_codes
-                .entry(*event)
-                .or_default()
-                .extend(codes);
+            let mut tally = self.tally();
+            tally.void_codes.entry(*event).or_default().extend(codes);
         }
         let cancelled = self.shop.cancel(order).await?;
         ensure!(

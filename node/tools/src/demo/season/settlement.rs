@@ -55,6 +55,7 @@ impl Settlement {
         let mut settlement = Settlement::from_statement(&parts, &provider.statement()?);
         settlement.check_in(local, crowd, parts[0]).await?;
 
+        // Read the events again, now that the refunds have settled.
         let mut later = Vec::new();
         for event in events {
             later.push(read_replicas(local, &api, *event).await?.swap_remove(0));
@@ -65,7 +66,8 @@ impl Settlement {
         Ok(settlement)
     }
 
-    /// Compares the statement with the season tickets that were not paid at the shop, each as the sum of its parts.
+    /// Compares the statement with the season tickets, each as the sum of its parts. Those that the shop collected the
+    /// money for (`COLLECTED`) never reach the provider, and are left out.
     fn from_statement(parts: &[&Replica], statement: &[Row]) -> Settlement {
         let mut totals: BTreeMap<Id, i64> = BTreeMap::new();
         for part in parts.iter().flat_map(|event| active_orders(event)) {
@@ -154,17 +156,17 @@ impl Settlement {
                 let accounts = balances.iter().filter(|(name, _)| name.starts_with(kind));
                 accounts.map(|(_, amount)| amount).sum()
             };
-            // Each must be 0. The ledger balances; the partner's account shows what the shop collected; the provider's
-            // account and `seasons` (transfers between the events) show the rest; and the earnings are the sum of both.
+            let (via_shop, via_provider) = (sales(true), sales(false));
+            // Each must be 0. The `seasons` account holds the transfers between the events.
             let differences = [
                 balances.values().sum(),
-                balance("partner:") - sales(true),
-                balance("provider:") + balance("seasons") - sales(false),
-                api.earnings(*event)?.total - sales(true) - sales(false),
+                balance("partner:") - via_shop,
+                balance("provider:") + balance("seasons") - via_provider,
+                api.earnings(*event)?.total - via_shop - via_provider,
             ];
             self.ledger_imbalance += differences.map(i64::abs).iter().sum::<i64>();
             booked += balance("provider:");
-            paid_for += sales(false);
+            paid_for += via_provider;
         }
         self.ledger_imbalance +=
             (self.at_provider - booked).abs() + (self.at_provider - paid_for).abs();
@@ -183,9 +185,8 @@ pub async fn settle(api: &Api, events: &[u64]) -> anyhow::Result<()> {
         // The `seasons` accounts sum to 0 once both sides have recorded every transfer between the events.
         let mut in_transit = 0;
         for event in events {
-            in_transit += after_sale::balances(api, *event)?
-                .get("seasons")
-                .unwrap_or(&0);
+            let balances = after_sale::balances(api, *event)?;
+            in_transit += balances.get("seasons").unwrap_or(&0);
         }
         if in_transit == 0 {
             return scenario::settle(api, events[0]).await;

@@ -200,11 +200,7 @@ impl Shop {
         let reply = reply
             .await?
             .map_err(|reason| anyhow!("cannot read an order's tickets: {reason}"))?;
-        Ok(reply
-            .tickets
-            .into_iter()
-            .map(|ticket| ticket.code)
-            .collect())
+        Ok(reply.tickets.into_iter().map(|it| it.code).collect())
     }
 
     pub async fn cancel(&self, order: Id) -> Outcome<pb::CancelSeasonResponse> {

@@ -8,6 +8,7 @@ const HEAD: CallHeader = CallHeader {
     key: [0xaa; 16],
 };
 
+/// Returns the 32 bytes of `HEAD` for a call of this `kind`. `length` includes the header.
 fn header(length: u16, kind: u8) -> Vec<u8> {
     let mut bytes = length.to_le_bytes().to_vec();
     bytes.extend([kind, 0]);
@@ -50,12 +51,11 @@ fn hold_encodes_every_kind_of_line() {
     };
     let mut body = vec![1; 16];
     body.extend([2; 16]);
-    // The TTL and the number of lines. Each following row is one line, and starts with its kind.
-    body.extend([0x0b, 0x0a, 0, 0, 4]);
-    body.extend([1, 2, 0, 3, 0, 2, 0, 1, 0, 4, 0, 5, 0, 0, 0]);
-    body.extend([2, 4, 0, 2, 0, 5, 2, 7, 0, 8, 1]);
-    body.extend([2, 2, 0, 255, 255, 0, 0]);
-    body.extend([3, 9, 0, 6, 0]);
+    body.extend([0x0b, 0x0a, 0, 0, 4]); // TTL, number of lines
+    body.extend([1, 2, 0, 3, 0, 2, 0, 1, 0, 4, 0, 5, 0, 0, 0]); // kind 1: count, then each section and seat
+    body.extend([2, 4, 0, 2, 0, 5, 2, 7, 0, 8, 1]); // kind 2: quantity, category, flags, count, sections
+    body.extend([2, 2, 0, 255, 255, 0, 0]); // kind 2 in any category and section
+    body.extend([3, 9, 0, 6, 0]); // kind 3: section, quantity
     let mut expected = header(32 + body.len() as u16, 1);
     expected.extend(body);
     assert_eq!(encode(&call), expected);
@@ -121,11 +121,11 @@ fn answer(status: u8, retry: u8, body: &[u8]) -> Vec<u8> {
 
 #[test]
 fn every_kind_of_answer_is_decoded() {
-    let mut done = 77u64.to_le_bytes().to_vec();
-    done.extend([2, 0]);
-    done.extend([1, 0, 4, 0, 8, 0, 0, 0]);
+    let mut done = 77u64.to_le_bytes().to_vec(); // deadline
+    done.extend([2, 0]); // number of seat runs
+    done.extend([1, 0, 4, 0, 8, 0, 0, 0]); // section, count, first seat
     done.extend([2, 0, 1, 0, 0, 0, 1, 0]);
-    let mut rejected = vec![17, 0, 3, 0, 5, 0, 0, 0];
+    let mut rejected = vec![17, 0, 3, 0, 5, 0, 0, 0]; // reason, section, seat; the details `a` and `b` follow
     rejected.extend(2u64.to_le_bytes());
     rejected.extend(6u64.to_le_bytes());
     let mut bytes = answer(0, 0, &done);
@@ -135,20 +135,15 @@ fn every_kind_of_answer_is_decoded() {
 
     let decoded: Vec<_> = Answers::new(&bytes).map(Result::unwrap).collect();
     assert_eq!(decoded.len(), 4);
-    assert!(
-        decoded
-            .iter()
-            .all(|it| (it.call_id, it.revision, it.log_index) == (9, 100, 200))
-    );
+    for it in &decoded {
+        assert_eq!((it.call_id, it.revision, it.log_index), (9, 100, 200));
+    }
     let Outcome::Done { deadline_ms, runs } = decoded[0].outcome else {
         panic!("{:?}", decoded[0]);
     };
     assert_eq!(deadline_ms, 77);
     assert_eq!(runs.seats(), 5);
-    let runs: Vec<_> = runs
-        .iter()
-        .map(|run| (run.section, run.count, run.first))
-        .collect();
+    let runs = Vec::from_iter(runs.iter().map(|run| (run.section, run.count, run.first)));
     assert_eq!(runs, [(1, 4, 8), (2, 1, 65_536)]);
     let Outcome::Rejected(rejection) = decoded[1].outcome else {
         panic!("{:?}", decoded[1]);

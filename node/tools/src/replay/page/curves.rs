@@ -1,4 +1,4 @@
-//! Draws line charts of the sale over time, with one line for the real sale and one for each scenario.
+//! Draws line charts of the sale over time, with one line for each scenario. Scenario 0 is the real sale.
 
 use super::label_html;
 use crate::replay::formatting::{duration, format_count};
@@ -29,11 +29,8 @@ pub fn main_selling_ms(result: &SaleResult) -> u64 {
 
 /// Returns the charts' time range. It covers the longest rush, but not the weeks of returns that may follow.
 pub fn span_ms(study: &Study) -> u64 {
-    let longest = study
-        .scenarios
-        .iter()
-        .map(|it| main_selling_ms(&it.result))
-        .max();
+    let scenarios = study.scenarios.iter();
+    let longest = scenarios.map(|it| main_selling_ms(&it.result)).max();
     (longest.unwrap_or(0) * 11 / 10).max(1_000)
 }
 

@@ -116,10 +116,8 @@ fn paths(result: &SaleResult, venue: &Venue, dots: &[Dot], step_ms: u64) -> Stri
     for dot in dots {
         paths[colours[dot.section][dot.seat]] += &format!("M{} {}h0", dot.x, dot.y);
     }
-    let used = COLOURS
-        .iter()
-        .zip(paths)
-        .filter(|(_, path)| !path.is_empty());
+    let coloured = COLOURS.iter().zip(paths);
+    let used = coloured.filter(|(_, path)| !path.is_empty());
     let used = used.map(|(colour, path)| format!("<path stroke=\"{colour}\" d=\"{path}\"/>"));
     used.collect()
 }

@@ -93,9 +93,9 @@ pub struct Fixture {
     joined: Vec<usize>,
     admitted_ms: BTreeMap<usize, u64>,
     /// The admission times of the fans who placed a hold since the last tick.
-    used: Vec<u64>,
-    /// The number of holds placed, and of tickets in them.
-    uses: (u64, u64),
+    used_passes: Vec<u64>,
+    holds_placed: u64,
+    tickets_held: u64,
 }
 
 pub fn price_file(seats: u32, euros: u32) -> String {
@@ -152,8 +152,9 @@ impl Fixture {
             pace: AdmissionPacer::new(ceilings),
             joined: Vec::new(),
             admitted_ms: BTreeMap::new(),
-            used: Vec::new(),
-            uses: (0, 0),
+            used_passes: Vec::new(),
+            holds_placed: 0,
+            tickets_held: 0,
         };
         let create = Body::CreateSale(pb::CreateSale {
             layout: plan::layout_bytes(&hall.seat_map).unwrap().1,
@@ -255,6 +256,7 @@ impl Fixture {
             (HoldLine::Seats { count: quantity }, &chosen[..]),
             (best, &[]),
         ];
+        // A fan without a favourite section skips the first attempt.
         for (line, seats) in tries.into_iter().skip(usize::from(chosen.is_empty())) {
             let command = Command::PlaceHold(PlaceHold {
                 hold: HoldId(self.id(number)),
@@ -267,8 +269,9 @@ impl Fixture {
                 wishes: None,
             });
             if self.as_fan(number, command) {
-                self.used.extend(self.admitted_ms.get(&number));
-                self.uses = (self.uses.0 + 1, self.uses.1 + u64::from(quantity));
+                self.used_passes.extend(self.admitted_ms.get(&number));
+                self.holds_placed += 1;
+                self.tickets_held += u64::from(quantity);
                 return self.schedule(fan.paying_ms, Action::CheckOut(number));
             }
         }
@@ -336,17 +339,17 @@ impl Fixture {
         let free = self.sale.counts().free;
         let mut is_active = !self.queue.is_empty() || self.sale.counts().holds > 0;
         if let Some(room) = self.sale.room() {
-            let (census, has_seats) = (room.visitor_counts(), room.can_admit(free));
-            is_active |= has_seats && census.waiting > 0;
+            let (counts, has_seats) = (room.visitor_counts(), room.can_admit(free));
+            is_active |= has_seats && counts.waiting > 0;
             let up_to = self.pace.sample(&LoadSample {
                 at_ms: self.now_ms,
-                waiting: census.waiting,
-                released: census.released,
+                waiting: counts.waiting,
+                released: counts.released,
                 // The number of admitted visitors with an unused pass.
-                at_the_desk: census.at_the_desk,
-                used: &std::mem::take(&mut self.used),
-                uses: self.uses.0,
-                tickets: self.uses.1,
+                at_the_desk: counts.at_the_desk,
+                used: &std::mem::take(&mut self.used_passes),
+                uses: self.holds_placed,
+                tickets: self.tickets_held,
                 free: if has_seats { free.into() } else { 0 },
                 busy: 50,
                 hold_p99_ms: 20,
@@ -354,9 +357,9 @@ impl Fixture {
                 pass_tickets: PASS_TICKETS,
                 let_in_lately: room.recently_admitted(self.now_ms),
             });
-            if up_to > census.released {
+            if up_to > counts.released {
                 self.as_operator(Command::ReleaseVisitors { up_to });
-                self.on_admitted(census.released as usize);
+                self.on_admitted(counts.released as usize);
             }
         }
         if is_active {

@@ -20,6 +20,7 @@ struct Group {
     id: u32,
     replica: ShadowReplica,
     index: u64,
+    /// The snapshot that the backup begins with, if any, and the items that follow it.
     backup: GroupBackup,
 }
 
@@ -121,11 +122,8 @@ fn a_backup_may_begin_with_a_snapshot_from_before_the_first_visitor() {
     };
     let expected = results(&fixture.source());
     for cut in [1, 2, SETUP_ENTRIES] {
-        assert_eq!(
-            results(&compacted_at(cut).unwrap()),
-            expected,
-            "cut at {cut}"
-        );
+        let actual = results(&compacted_at(cut).unwrap());
+        assert_eq!(actual, expected, "cut at {cut}");
     }
     for cut in [SETUP_ENTRIES + 1, fixture.entries.len()] {
         assert_fails(compacted_at(cut), "its on-sale had begun");
@@ -137,45 +135,43 @@ fn moving_an_event_does_not_change_its_replay() {
     let fixture = fixture();
     let (entries, unmoved) = (&fixture.entries, fixture.source());
     // The three moves happen after 60%, 70% and 80% of the log.
-    let [a, b, c] = [6, 7, 8].map(|tenths| entries.len() * tenths / 10);
+    let [first_move, second_move, third_move] = [6, 7, 8].map(|tenths| entries.len() * tenths / 10);
     let [mut first, mut idle, mut third] = [1, 2, 3].map(Group::new);
     // Entry 2 raises the log's version, which all groups need.
     for group in [&mut idle, &mut third] {
         group.append(&entries[2..3]);
     }
-    first.append(&entries[..a]);
+    first.append(&entries[..first_move]);
 
     // The first move is aborted. Commands that hit the fence have no effect, and are sent again.
     first.copy_to(&mut idle, 1, 0);
-    first.append(&entries[a..a + 20]);
+    first.append(&entries[first_move..first_move + 20]);
     assert_fails(read(1, &[&first, &idle, &third]), "while it is being moved");
     first.step(1, Step::Lift(pb::LiftFence {}));
     idle.step(1, Step::Discard(pb::DiscardCopy {}));
-    first.append(&entries[a..b]);
+    first.append(&entries[first_move..second_move]);
 
     // The target's backup begins between the copy and its opening.
     first.copy_to(&mut third, 2, 0);
-    first.append(&entries[b..b + 20]);
+    first.append(&entries[second_move..second_move + 20]);
     third.compact();
     assert_fails(read(3, &[&first, &idle, &third]), "does not have it yet");
     third.step(2, Step::Open(pb::OpenArrival {}));
     first.step(2, Step::Discard(pb::DiscardCopy {}));
-    third.append(&entries[b..c]);
+    third.append(&entries[second_move..third_move]);
     try_study(&read(3, &[&first, &idle, &third]).unwrap(), &[]).unwrap();
 
     // The third move brings the sale back.
     third.copy_to(&mut first, 3, 2);
     first.step(3, Step::Open(pb::OpenArrival {}));
     third.step(3, Step::Discard(pb::DiscardCopy {}));
-    first.append(&entries[c..]);
+    first.append(&entries[third_move..]);
     let moved = read(1, &[&first, &idle, &third]).unwrap();
     assert_eq!(moved.proof.commands, unmoved.proof.commands);
     assert_eq!(results(&moved), results(&unmoved));
 
     // Compaction drops the middle part of the history.
     third.compact();
-    assert_fails(
-        read(1, &[&first, &idle, &third]),
-        "it was moved, and the backup",
-    );
+    let incomplete = read(1, &[&first, &idle, &third]);
+    assert_fails(incomplete, "it was moved, and the backup");
 }

@@ -72,10 +72,9 @@ impl Simulation<'_> {
     pub(super) fn join(&mut self, person: usize, request: Request<'_>) {
         let channel = request.channel;
         self.apply(request);
-        let joined = self
-            .sale
-            .room()
-            .map_or(0, |room| room.visitor_counts().joined);
+        let room = self.sale.room();
+        let joined = room.map_or(0, |room| room.visitor_counts().joined);
+        // The count grows only if the join was accepted and was not a retry.
         if joined > self.admitter.visitors.len() as u64 {
             self.admitter.visitors.push(person);
             self.tally.on_join(&self.sale, person, channel);
@@ -126,13 +125,9 @@ impl Simulation<'_> {
     pub(super) fn update_admission(&mut self) {
         let (now_ms, free) = (self.now_ms, self.sale.available_admissions());
         let admitter = &mut self.admitter;
+        let last_free = admitter.availability.last().map(|(_, free)| *free);
         match admitter.admission {
-            Admission::Recorded
-                if admitter
-                    .availability
-                    .last()
-                    .is_none_or(|last| last.1 != free) =>
-            {
+            Admission::Recorded if last_free != Some(free) => {
                 admitter.availability.push((now_ms, free));
             }
             Admission::WhileSimilar(real) => {
@@ -157,6 +152,7 @@ impl Simulation<'_> {
             if up_to > self.admitter.released as u64 {
                 self.admit(internal_request(Command::ReleaseVisitors { up_to }));
             }
+            // The scenario was cut off if it ran out of time while visitors could still be admitted.
             self.guesses.was_cut_off =
                 self.next_tick_ms().is_none() && self.active_room().is_some();
         }

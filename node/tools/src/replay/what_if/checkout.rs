@@ -20,29 +20,32 @@ use crate::replay::intentions::Step;
 impl Simulation<'_> {
     /// Schedules the steps for a hold that has just been placed.
     pub(super) fn plan_checkout(&mut self, task: usize, purchase: usize) {
-        let (intent, state) = (self.inputs.intent, &self.tasks[task]);
+        let (intent, current) = (self.inputs.intent, &self.tasks[task]);
         let mut template = Some(purchase);
+        // This buyer got no hold in the real sale, so follow a stand-in who did, and mark the result as assumed.
         if intent.purchases[purchase].grant.is_none() {
             self.guesses.holds_never_granted += 1;
-            self.tally.assume(state.hold);
-            template = (self.inputs.stand_ins).holder(state.person, &intent.people[state.person]);
+            self.tally.assume(current.hold);
+            template =
+                (self.inputs.stand_ins).holder(current.person, &intent.people[current.person]);
         }
         let Some((template, Some(grant))) =
             template.map(|template| (template, &intent.purchases[template].grant))
         else {
             return;
         };
-        for (number, (time, _)) in grant.steps.iter().enumerate() {
+        for (number, (recorded, _)) in grant.steps.iter().enumerate() {
             let due = Due::Step {
                 task,
                 template,
                 number,
             };
-            let at_ms = self.now_ms + (time.at_ms - grant.at_ms);
-            self.schedule.add(at_ms, time.line, due);
+            let at_ms = self.now_ms + (recorded.at_ms - grant.at_ms);
+            self.schedule.add(at_ms, recorded.line, due);
         }
     }
 
+    /// Replays step `number` of the template for the task's hold.
     pub(super) fn take_step(
         &mut self,
         task: usize,
@@ -54,11 +57,12 @@ impl Simulation<'_> {
         let Some(grant) = &inputs.intent.purchases[template].grant else {
             return;
         };
-        let ((time, step), hold) = (grant.steps[number], state.hold);
-        let Some(mut request) = inputs.log.lines[time.line].request(scratch) else {
+        let ((recorded, step), hold) = (grant.steps[number], state.hold);
+        let Some(mut request) = inputs.log.lines[recorded.line].request(scratch) else {
             return;
         };
-        // A recorded purchase and its own task have the same index, so this step belongs to a stand-in.
+        // A task has the same index as its own recorded purchase. Any other template is a stand-in, whose request must
+        // be rewritten for this buyer.
         if template != task {
             let person = &inputs.intent.people[state.person];
             (request.partner, request.channel) = (person.partner, person.channel);
@@ -76,8 +80,7 @@ impl Simulation<'_> {
             Step::Confirm | Step::StartPayment { was_awaited: true } => {
                 self.apply(request);
             }
-            // The log has no outcome for this payment. If it starts here, assume that it succeeds after the median
-            // time.
+            // The log has no outcome for this payment. If it starts here, assume success after the median time.
             Step::StartPayment { was_awaited: false } => {
                 let is_started = matches!(self.apply(request), Outcome::Done(_));
                 if is_started && self.sale.payment(order).is_some() {
@@ -125,7 +128,7 @@ impl Simulation<'_> {
         self.tally.on_payment(hold);
     }
 
-    /// Applies a step. If it releases seats that the hold lacks in this scenario, releases as many of the held ones.
+    /// Applies a step. If it releases seats that this scenario's hold lacks, releases that many held seats instead.
     fn take_other_step(&mut self, mut request: Request<'_>) {
         let outcome = self.apply(request.clone());
         if let Command::ReleaseSeats { hold, seats } = &mut request.command
@@ -138,10 +141,8 @@ impl Simulation<'_> {
 
     /// Returns the last `wanted` places of a hold.
     fn last_seats(&self, hold: HoldId, mut wanted: u32) -> SeatRuns {
-        let held = self
-            .sale
-            .hold(hold)
-            .map_or(&[][..], |it| it.seats.as_slice());
+        let hold = self.sale.hold(hold);
+        let held = hold.map_or(&[][..], |it| it.seats.as_slice());
         let mut last = Vec::new();
         for run in held.iter().rev() {
             let count = wanted.min(run.count.into()) as u16;

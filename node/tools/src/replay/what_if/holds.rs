@@ -127,7 +127,8 @@ impl Simulation<'_> {
         }
     }
 
-    /// A buyer who misses the deadline only in the scenario copies one who missed it in the real sale, at most once.
+    /// Handles a hold that expires only in the scenario. Its buyer tries again, at most once, by copying the second
+    /// purchase of someone whose hold expired in the real sale.
     pub(super) fn retry_after_expiry(&mut self, task: usize) {
         let person = self.tasks[task].person;
         if let Some((late_ms, purchase)) = self.inputs.stand_ins.late_payer(person)
@@ -181,7 +182,7 @@ impl Simulation<'_> {
             (request.partner, request.channel) = (person.partner, person.channel);
         }
         let was_granted = purchase.grant.is_some() && number + 1 == purchase.tries.len();
-        // The buyer's price limit was the shop's quote for the original seats and prices, so it no longer applies.
+        // If the real request succeeded, drop its price limit, which was the shop's quote for the original seats.
         let options = recorded.wishes.map(|options| PurchaseOptions {
             total_max: options.total_max.filter(|_| !was_granted),
             ..options.clone()
@@ -195,7 +196,7 @@ impl Simulation<'_> {
             ..recorded
         };
         let (buyer, is_assumed) = (state.person, state.is_copied);
-        // The limit still applies to seats of another category, unless the scenario changes the prices.
+        // Keep the original limit for a fallback to another category, unless the scenario changes the prices.
         let agreed = recorded.wishes.filter(|_| self.settings.prices.is_none());
         let (outcome, is_substitute) = self.hold(&request, place, was_granted, agreed);
         let (sale, tally, channel) = (&self.sale, &mut self.tally, request.channel);

@@ -48,7 +48,7 @@ impl Fallback {
         if sale.available_admissions() < u32::from(quantity) {
             return None;
         }
-        // With special ticket kinds, another section may be another day, another train or a car park.
+        // Under inventory rules, another section may be another day, train or car park, so the buyer must not switch.
         let is_plain = *sale.inventory() == Inventory::default();
         let best = |category, split, sections: Vec<u16>| Substitute {
             lines: vec![HoldLine::BestAvailable {

@@ -1,5 +1,5 @@
 //! Picks stand-ins for a scenario. When the log does not show what a person would have done, the simulation copies a
-//! similar person whose behaviour it does show.
+//! similar person whose behaviour it does show. People and purchases are identified by their index in `Intentions`.
 
 use std::collections::BTreeMap;
 
@@ -20,54 +20,57 @@ pub struct StandIns {
 impl StandIns {
     pub fn new(intent: &Intentions) -> StandIns {
         let mut stand_ins = StandIns::default();
-        // The last visitors took leftovers or found nothing, which says little about what people want.
+        // Skip visitors who came too late to have a choice: taking leftovers says little about what people want.
         let people = intent.people.iter().enumerate();
-        for (number, person) in people.filter(|(_, person)| person.had_choice) {
+        for (index, person) in people.filter(|(_, person)| person.had_choice) {
             for key in pool_keys(person) {
-                stand_ins.visitors.entry(key).or_default().push(number);
+                stand_ins.visitors.entry(key).or_default().push(index);
             }
         }
         let purchases = intent.purchases.iter().enumerate();
-        for (number, purchase) in purchases.filter(|(_, purchase)| purchase.grant.is_some()) {
+        for (index, purchase) in purchases.filter(|(_, purchase)| purchase.grant.is_some()) {
             for channel in [Some(intent.people[purchase.person].channel), None] {
-                stand_ins.holders.entry(channel).or_default().push(number);
+                stand_ins.holders.entry(channel).or_default().push(index);
             }
         }
         let purchases = intent.purchases.iter().enumerate();
         let retries = purchases
             .clone()
-            .filter_map(|(number, purchase)| Some((purchase.retry_of?, number)));
+            .filter_map(|(index, purchase)| Some((purchase.retry_of?, index)));
         let retries: BTreeMap<usize, usize> = retries.collect();
-        let late_payers = purchases.filter_map(|(number, purchase)| {
+        let late_payers = purchases.filter_map(|(index, purchase)| {
             let late_ms = purchase.grant.as_ref()?.late_ms?;
             let is_later = |retry: &usize| intent.purchases[*retry].tries[0].at_ms >= late_ms;
-            Some((late_ms, retries.get(&number).copied().filter(is_later)))
+            Some((late_ms, retries.get(&index).copied().filter(is_later)))
         });
         stand_ins.late_payers = late_payers.collect();
         stand_ins
     }
 
     /// Picks a stand-in for a late payer. Returns when it was late and its retry, or `None` if it gave up.
-    pub fn late_payer(&self, number: usize) -> Option<(u64, usize)> {
+    pub fn late_payer(&self, person_index: usize) -> Option<(u64, usize)> {
         if self.late_payers.is_empty() {
             return None;
         }
-        // Square the number, so that this pick is independent of the stand-in that made the buyer late.
-        let (late_ms, retry) = pick(&self.late_payers, number.wrapping_mul(number));
+        // The buyer's other stand-ins were picked with the same index. Square it to make this pick independent.
+        let (late_ms, retry) = pick(&self.late_payers, person_index.wrapping_mul(person_index));
         Some((late_ms, retry?))
     }
 
     /// Picks a visitor's stand-in, with the same channel and party size if possible.
-    pub fn visitor(&self, number: usize, person: &Person) -> Option<usize> {
+    pub fn visitor(&self, person_index: usize, person: &Person) -> Option<usize> {
         let mut pool_keys = pool_keys(person).into_iter();
         let pool = pool_keys.find_map(|key| self.visitors.get(&key))?;
-        Some(pick(pool, number))
+        Some(pick(pool, person_index))
     }
 
     /// Picks the purchase whose checkout is copied by a buyer who never had a hold.
-    pub fn holder(&self, number: usize, person: &Person) -> Option<usize> {
+    pub fn holder(&self, person_index: usize, person: &Person) -> Option<usize> {
         let same_channel = self.holders.get(&Some(person.channel));
-        Some(pick(same_channel.or(self.holders.get(&None))?, number))
+        Some(pick(
+            same_channel.or(self.holders.get(&None))?,
+            person_index,
+        ))
     }
 }
 
@@ -77,9 +80,9 @@ fn pool_keys(person: &Person) -> [(Option<ChannelId>, Option<u8>); 3] {
     [(channel, party), (None, party), (None, None)]
 }
 
-/// Depends only on the person's number, so that a person has the same stand-in in every scenario.
-fn pick<T: Copy>(pool: &[T], number: usize) -> T {
+/// Picks pseudo-randomly by the person's index alone, so that a person has the same stand-in in every scenario.
+fn pick<T: Copy>(pool: &[T], person_index: usize) -> T {
     // Steps of the golden ratio spread any run of numbers evenly over the pool.
-    let fraction = (number as u64).wrapping_mul(0x9E37_79B9_7F4A_7C15);
+    let fraction = (person_index as u64).wrapping_mul(0x9E37_79B9_7F4A_7C15);
     pool[((u128::from(fraction) * pool.len() as u128) >> 64) as usize]
 }

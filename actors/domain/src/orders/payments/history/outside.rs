@@ -94,22 +94,21 @@ impl Charge {
         let refunds = self.outside_refunds().effective();
         let unspecified = refunds.filter(|it| it.kind == OutsideKind::Unspecified);
         let total = sum(unspecified.map(|it| it.amount));
-        // A reversal is always the dispute's money. Unspecified refunds are if one of them, or their sum, equals a lost
-        // dispute.
-        let same = self
-            .outside_refunds()
-            .effective()
-            .filter(|it| match it.kind {
-                OutsideKind::Reversal => true,
-                OutsideKind::Unspecified => {
-                    self.is_lost() && [it.amount, total].contains(&dispute.amount)
-                }
-                OutsideKind::Refund | OutsideKind::Recorded => false,
-            });
+        // A reversal is always the dispute's money. An unspecified refund is too if the dispute was lost, and either
+        // its
+        // own amount or the sum of all unspecified refunds equals the disputed amount.
+        let refunds = self.outside_refunds().effective();
+        let same = refunds.filter(|it| match it.kind {
+            OutsideKind::Reversal => true,
+            OutsideKind::Unspecified => {
+                self.is_lost() && [it.amount, total].contains(&dispute.amount)
+            }
+            OutsideKind::Refund | OutsideKind::Recorded => false,
+        });
         sum(same.map(|it| it.amount)).min(dispute.amount)
     }
 
-    /// Returns the part of the outside refunds that the dispute has counted first.
+    /// Returns the part of `overlap` that was reported as a dispute first, and so does not count as a refund.
     fn counted_by_dispute(&self) -> i64 {
         self.overlap()
             .saturating_sub(self.outside_refunds().of_dispute)
@@ -150,18 +149,14 @@ impl Charge {
 
     /// Returns the part of `refunded` that did not go through the provider.
     pub fn refunded_manually(&self) -> i64 {
-        sum(self
-            .outside_refunds()
-            .manual
-            .iter()
-            .map(|(_, it)| it.amount))
+        let manual = &self.outside_refunds().manual;
+        sum(manual.iter().map(|(_, it)| it.amount))
     }
 
     /// Returns the refunds that were settled without asking the provider.
     pub(super) fn settled_otherwise(&self) -> i64 {
-        self.outside_refunds()
-            .offset
-            .saturating_add(self.refunded_manually())
+        let offset = self.outside_refunds().offset;
+        offset.saturating_add(self.refunded_manually())
     }
 
     /// Returns the outside refunds that are not offset yet. This is negative only within a command, after an offset
@@ -247,7 +242,8 @@ impl Charge {
     /// Offsets the advance against the refunds that are owed.
     ///
     /// The provider may have accepted a refund without saying so yet. Unless `is_last_resort`, a refund is therefore only
-    /// replaced if it has stopped, no longer fits into the charge, or is exactly what was paid.
+    /// replaced if it has stopped, exceeds what is left of the charge, or matches the advance exactly (alone, or
+    /// together with all other owed refunds).
     pub(crate) fn offset_owed(&mut self, is_last_resort: bool, at_ms: u64) {
         let advance = self.advance();
         if advance < 0 {
@@ -265,17 +261,18 @@ impl Charge {
         }
         let refundable =
             sum([self.money.amount, self.refunded_manually()]).saturating_sub(self.refunded());
-        let is_all = is_last_resort || advance == self.owed();
+        let replaces_all = is_last_resort || advance == self.owed();
         let mut owed = Vec::from_iter(self.refunds().filter(|it| !it.is_done));
         // Visit exact matches first, then stopped refunds, then the newest.
         owed.sort_by_key(|it| (it.amount == advance, self.is_stopped(it), it.number));
         for refund in owed.into_iter().rev() {
-            let may_replace = is_all
+            let may_replace = replaces_all
                 || self.is_stopped(&refund)
                 || refund.amount > refundable
                 || refund.amount == advance;
             if may_replace && self.advance() > 0 {
-                // A refund that was refused for being too large can go ahead now.
+                // The rest of a stopped refund stays stopped. The exception is a refund that was too large for the
+                // charge: its smaller rest can go ahead, unless staff have already refunded some money by hand.
                 let stop = self
                     .take_stop(refund.number)
                     .filter(|_| refund.amount <= refundable || self.refunded_manually() > 0);

@@ -30,10 +30,8 @@ stored!(RefundStop: number reason request_id at_ms is_temporary has_timed_out);
 
 impl Charge {
     fn stop_of(&self, refund: &Refund) -> Option<&RefundStop> {
-        let stops = &self.later.as_ref()?.stops;
-        stops
-            .iter()
-            .find(|it| it.number == refund.number && !refund.is_done)
+        let mut stops = self.later.as_ref()?.stops.iter();
+        stops.find(|it| it.number == refund.number && !refund.is_done)
     }
 
     pub(super) fn is_stopped(&self, refund: &Refund) -> bool {
@@ -74,7 +72,8 @@ impl Charge {
         self.later.get_or_insert_default().stops.push(stop);
     }
 
-    /// Counts the failure of refund `number`, which has just been given the highest number.
+    /// Counts the failure of refund `number`. The caller has already rescheduled that refund under a new number, which
+    /// is now the charge's highest.
     pub(crate) fn count_failure(&mut self, number: u16, at_ms: u64) {
         let stop = self.take_stop(number);
         let history = self.later.get_or_insert_default();
@@ -82,8 +81,8 @@ impl Charge {
         let is_temporary = history.failures < FAILURES_MAX;
         // Move the reason to the refund's new number. A failure without a reason is recorded only if it stops the
         // refund.
-        let last = self.refunds().map(|it| it.number).max();
-        if let Some(number) = last.filter(|_| !is_temporary || stop.is_some()) {
+        let new_number = self.refunds().map(|it| it.number).max();
+        if let Some(number) = new_number.filter(|_| !is_temporary || stop.is_some()) {
             let stop = stop.unwrap_or_else(|| RefundStop {
                 reason: "the provider reported that the refund failed".into(),
                 is_temporary: true,
@@ -145,6 +144,7 @@ impl Charge {
         }
         let mut left = paid.amount;
         let mut owed = Vec::from_iter(self.refunds().filter(|it| !it.is_done));
+        // Stopped refunds sort first, and among equals, one of exactly the paid amount.
         owed.sort_by_key(|it| (!self.is_stopped(it), it.amount != left));
         for refund in owed {
             if left > 0 {

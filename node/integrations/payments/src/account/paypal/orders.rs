@@ -92,6 +92,7 @@ impl Paypal {
         terms: &PaymentTerms,
         purchase: &Purchase,
     ) -> Result<(), Failure> {
+        // Such an order has the account's generic title as its description.
         if purchase.event.is_empty()
             || order["purchase_units"][0]["description"] != self.context.title
         {
@@ -129,10 +130,8 @@ impl Paypal {
             return self.order_status(payment, &order);
         }
         let error = response.message.json();
-        match (
-            error_code(&response).as_str(),
-            page(&error).or(page(&order)),
-        ) {
+        let buyer_page = page(&error).or(page(&order));
+        match (error_code(&response).as_str(), buyer_page) {
             (
                 "PAYER_ACTION_REQUIRED"
                 | "REDIRECT_PAYER_FOR_ALTERNATE_FUNDING"

@@ -75,7 +75,7 @@ impl Paypal {
                     DisputeState::Lost => amount == dispute.amount,
                 }
             }
-            // The app may lack the permission to list disputes.
+            // The PayPal app may lack the permission to list disputes. Assume an overlap rather than count it twice.
             Err(Failure::Refused(_) | Failure::Blocked(_)) => true,
             Err(error) => return Err(error),
         };
@@ -89,10 +89,8 @@ impl Paypal {
 
     fn latest_dispute(&self, capture: &str) -> Result<Option<Value>, Failure> {
         let list = self.get(&format!("{DISPUTES}?disputed_transaction_id={capture}"))?;
-        match items(&list["items"])
-            .iter()
-            .max_by_key(|it| string(&it["create_time"]))
-        {
+        let disputes = items(&list["items"]).iter();
+        match disputes.max_by_key(|it| string(&it["create_time"])) {
             Some(latest) => self.find(&format!("{DISPUTES}/{}", id(&latest["dispute_id"])?)),
             None => Ok(None),
         }
@@ -108,16 +106,10 @@ fn refund_number(refund: &Value) -> Option<u16> {
 pub fn add_own_refund(charge: &mut Charge, number: u16, refund: &Value) -> Result<(), Failure> {
     let (state, (amount, _)) = (refund_state(refund), from_paypal(&refund["amount"])?);
     if state == RefundState::Failed {
-        let code = format!(
-            "{} {}",
-            string(&refund["status"]),
-            string(&refund["status_details"]["reason"])
-        );
-        charge.refund_failure = Some(reason(
-            &code,
-            &format!("refund {}", string(&refund["id"])),
-            "",
-        ));
+        let status = string(&refund["status"]);
+        let code = format!("{status} {}", string(&refund["status_details"]["reason"]));
+        let subject = format!("refund {}", string(&refund["id"]));
+        charge.refund_failure = Some(reason(&code, &subject, ""));
     }
     charge.refunds.push(Refund {
         number,
@@ -130,25 +122,22 @@ pub fn add_own_refund(charge: &mut Charge, number: u16, refund: &Value) -> Resul
 pub fn parse_dispute(case: &Value) -> Result<Dispute, Failure> {
     let (claimed, currency) = from_paypal(&case["dispute_amount"])?;
     let amount_of = |money: &Value| {
-        from_paypal(money)
-            .ok()
-            .filter(|it| it.1 == currency)
-            .map(|it| it.0.saturating_abs())
+        let (amount, its_currency) = from_paypal(money).ok()?;
+        (its_currency == currency).then(|| amount.saturating_abs())
     };
-    // Sums the fees or the settlements that the seller has paid, if PayPal lists them.
-    let paid_by_seller = |is_fee: bool| {
+    // Sums what the seller has paid for these reasons, if PayPal lists anything.
+    let paid_by_seller = |reasons: &[&str]| {
         (items(&case["money_movements"]).iter())
             .filter(|it| it["affected_party"] == "SELLER")
-            .filter(|it| match string(&it["reason"]) {
-                "DISPUTE_FEE" | "CHARGEBACK_FEE" => is_fee,
-                reason => reason == "DISPUTE_SETTLEMENT" && !is_fee,
-            })
+            .filter(|it| reasons.contains(&string(&it["reason"])))
             .filter_map(|it| {
                 Some(amount_of(&it["amount"])? * if it["type"] == "CREDIT" { -1 } else { 1 })
             })
             .reduce(i64::saturating_add)
     };
-    let lost = amount_of(&case["dispute_outcome"]["amount_refunded"]).or(paid_by_seller(false));
+    let settlement = paid_by_seller(&["DISPUTE_SETTLEMENT"]);
+    let fees = paid_by_seller(&["DISPUTE_FEE", "CHARGEBACK_FEE"]);
+    let lost = amount_of(&case["dispute_outcome"]["amount_refunded"]).or(settlement);
     let (state, amount) = match (dispute_state(case), lost) {
         // A lost dispute that took none of the payment from the seller counts as won.
         (DisputeState::Lost, Some(..=0)) => (DisputeState::Won, claimed),
@@ -158,7 +147,7 @@ pub fn parse_dispute(case: &Value) -> Result<Dispute, Failure> {
     Ok(Dispute {
         state,
         amount,
-        fee: paid_by_seller(true).unwrap_or(0).max(0),
+        fee: fees.unwrap_or(0).max(0),
     })
 }
 

@@ -69,6 +69,7 @@ fn add(rows: &mut Rows, entry: &Value) -> Result<(), Failure> {
     let own_id = string(&entry["transaction_id"]);
     let parent_id = string(&entry["paypal_reference_id"]);
     let custom = string(&entry["custom_field"]);
+    // Our refunds carry `PAYMENT.NUMBER` in the custom field. Without a number, PayPal's own ID takes its place.
     let (payment, number) = custom.rsplit_once('.').unwrap_or((custom, own_id));
     let id = match kind {
         "charge" => own_id.to_owned(),

@@ -33,11 +33,10 @@ pub fn handle(paypal: &Paypal, webhook: &Message) -> Result<WebhookEvent, Failur
             paypal,
             &paypal.get(&format!("/v2/payments/captures/{}", id(&resource["id"])?))?,
         )?,
-        "refund" => handle_refund(
-            paypal,
-            resource,
-            event["event_type"] == "PAYMENT.CAPTURE.REVERSED",
-        )?,
+        "refund" => {
+            let is_reversal = event["event_type"] == "PAYMENT.CAPTURE.REVERSED";
+            handle_refund(paypal, resource, is_reversal)?
+        }
         "dispute" => handle_dispute(paypal, id(&resource["dispute_id"])?)?,
         _ => None,
     };
@@ -78,9 +77,8 @@ fn fetch_capture(paypal: &Paypal, name: &str) -> Result<Value, Failure> {
     let Ok(name) = safe_id(name) else {
         return Ok(Value::Null);
     };
-    Ok(paypal
-        .find(&format!("/v2/payments/captures/{name}"))?
-        .unwrap_or_default())
+    let capture = paypal.find(&format!("/v2/payments/captures/{name}"))?;
+    Ok(capture.unwrap_or_default())
 }
 
 /// Returns `None` if a capture is not for one of our payments, or paid another merchant.
@@ -105,7 +103,8 @@ fn handle_refund(
     let capture = fetch_capture(paypal, capture_id.unwrap_or(""))?;
     let mut status = payment_status(paypal, &capture)?;
     for charge in status.iter_mut().flat_map(|it| &mut it.charges) {
-        // The refunds API may not know a reversal. In that case the capture must confirm it.
+        // The refunds API may not know a reversal. The webhook's copy is then trusted only if the capture is no longer
+        // `COMPLETED`.
         if fetched.is_none() && (!is_reversal || capture["status"] == "COMPLETED") {
             return Err(missing("the refund"));
         }
@@ -119,12 +118,8 @@ fn handle_dispute(paypal: &Paypal, name: &str) -> Result<Option<PaymentStatus>, 
     let capture_id = string(&dispute["disputed_transactions"][0]["seller_transaction_id"]);
     let mut capture = fetch_capture(paypal, capture_id)?;
     // PayPal shows a capture as pending while it holds the disputed money.
-    if capture["status"] == "PENDING"
-        && matches!(
-            string(&capture["status_details"]["reason"]),
-            "BUYER_COMPLAINT" | "CHARGEBACK"
-        )
-    {
+    let reason = string(&capture["status_details"]["reason"]);
+    if capture["status"] == "PENDING" && matches!(reason, "BUYER_COMPLAINT" | "CHARGEBACK") {
         capture["status"] = "COMPLETED".into();
     }
     let mut status = payment_status(paypal, &capture)?;

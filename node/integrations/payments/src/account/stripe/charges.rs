@@ -10,8 +10,8 @@ use crate::account::text::{id, integer, items, missing, query, reason, string};
 use crate::account::{Failure, charge, outside_refund, paid, processing, refused, unpaid};
 use crate::sandbox::{Charge, Dispute, DisputeState, PaymentStatus, Refund, RefundState};
 
-/// The limit on pages of 100 refunds for one charge.
-const REFUND_PAGES_MAX: usize = 20;
+/// The most pages of 100 refunds or disputes that are read for one charge.
+const PAGES_MAX: usize = 20;
 
 impl Stripe {
     pub(super) fn session_status(
@@ -27,7 +27,8 @@ impl Stripe {
             let intent = self.get(&format!("/v1/payment_intents/{}", intent?))?;
             self.intent_status(payment, &intent)
         } else {
-            Ok(unpaid(payment, session["status"] != "expired"))
+            let is_open = session["status"] != "expired";
+            Ok(unpaid(payment, is_open))
         }
     }
 
@@ -87,6 +88,7 @@ impl Stripe {
             // The amount is not a whole number of minor units. Without a currency, it matches no price.
             Err(_) => charge(id(&json["id"])?, captured, ""),
         };
+        // Use the embedded list of refunds only if it is present and complete.
         if json["refunds"]["has_more"] == false {
             for refund in items(&json["refunds"]["data"]) {
                 add_refund(&mut charge, refund)?;
@@ -97,7 +99,7 @@ impl Stripe {
         if json["disputed"] == true {
             let mut disputes: Vec<Value> = Vec::new();
             let path = format!("/v1/disputes?charge={}", charge.id);
-            self.list(&path, REFUND_PAGES_MAX, |listed| {
+            self.list(&path, PAGES_MAX, |listed| {
                 disputes.push(listed.clone());
                 Ok(())
             })?;
@@ -120,7 +122,7 @@ impl Stripe {
 
     pub(super) fn list_refunds(&self, charge: &mut Charge) -> Result<(), Failure> {
         let path = format!("/v1/refunds?{}", query([("charge", &charge.id)]));
-        self.list(&path, REFUND_PAGES_MAX, |json| add_refund(charge, json))
+        self.list(&path, PAGES_MAX, |json| add_refund(charge, json))
     }
 }
 

@@ -39,7 +39,8 @@ struct Listing {
     current: Option<Scan>,
 }
 
-/// One scan from the newest session back to `stop_s`. Afterwards all sessions from `from_s` to `until_s` are cached.
+/// One scan from the newest session back to `stop_s`. Together with the earlier scans that it extends, it caches all
+/// sessions created from `from_s` to `until_s`.
 #[derive(Default)]
 struct Scan {
     number: u64,
@@ -157,22 +158,23 @@ impl Stripe {
             Err(Failure::Refused(reason)) => return Ok(Err(reason)),
             fields => fields?,
         };
-        let mut key = 0;
-        while key < KEYS_MAX {
-            let idempotency_key = format!("session-{}-{key}", terms.id);
+        let mut key_number = 0;
+        while key_number < KEYS_MAX {
+            let idempotency_key = format!("session-{}-{key_number}", terms.id);
             let response = self.post(PATH, &idempotency_key, query(fields.clone()))?;
             let (status, is_replay) = (response.status, is_replay(&response));
             let has_key_conflict = is_key_conflict(&response);
             if has_key_conflict {
-                // The first request had a different description. A separate scan avoids waiting for the pollers.
+                // An earlier request used this key with another description, so look for the session that it created.
+                // Use a separate scan, so that the buyer does not wait for the lock on the shared one.
                 let lookup = self.look_up(terms, &Mutex::default());
                 if let Some(session) = lookup.map_err(Failure::inconclusive)? {
                     return Ok(Ok(session));
                 }
             }
-            // Stripe also stores failures under their key. No page exists, so every node moves to the next key.
+            // Stripe also stores failures under their key. This key produced no session, so every node tries the next.
             if has_key_conflict || (is_replay && status >= 500) {
-                key += 1;
+                key_number += 1;
                 continue;
             }
             // If Stripe rejected an optional parameter, retry without it.

@@ -1,6 +1,6 @@
 //! Tests that valid packed calls become the right records, regardless of what else is in the message.
 //!
-//! `Splitter::packed(bytes, 100, 50)` accepts up to 100 calls, and refuses the rest with a retry delay of 50 ms.
+//! `collect_packed(bytes, 100, 50)` accepts up to 100 calls, and refuses the rest with a retry delay of 50 ms.
 
 use actors::codec::answer::{self, Answer};
 use actors::codec::command::Scratch;

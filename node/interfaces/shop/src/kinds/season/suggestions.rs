@@ -21,10 +21,12 @@ pub fn find(
     party: u32,
     wheelchair: bool,
 ) -> BTreeMap<u32, Vec<Suggestion>> {
+    // A plan without a stage is assumed to face the middle of its top edge.
     let (x, y) = map.stage.as_ref().map_or((map.width / 2.0, 0.0), |stage| {
         (f64::from(stage.x), f64::from(stage.y))
     });
-    let mut found = Vec::new();
+    // Each candidate is a distance from the stage, a category and a suggestion.
+    let mut candidates = Vec::new();
     for (index, section) in (0_u32..).zip(&map.sections) {
         let states = dates.iter().map(|date| date.sections.get(index as usize));
         let Some(states) = states.collect::<Option<Vec<_>>>().filter(|_| party > 0) else {
@@ -38,13 +40,14 @@ pub fn find(
         let has_room = states.iter().all(|state| {
             state.held_count + state.sold_count + state.blocked_count + party <= state.capacity
         });
+        // A section without rows is for standing. It gets distance 0, so it ranks first in its category.
         if section.rows.is_empty() && has_room {
             let standing = Suggestion {
                 section: index,
                 first: 0,
                 names: names.clone(),
             };
-            found.push((0.0, section.category, standing));
+            candidates.push((0.0, section.category, standing));
         }
         let taken = taken_on_any(&states);
         let is_available = |seat: u32| {
@@ -52,9 +55,10 @@ pub fn find(
                 .get(seat as usize / 8)
                 .is_none_or(|byte| byte & (1 << (seat % 8)) == 0)
         };
-        let mut start = 0_u32;
+        let mut row_start = 0_u32;
         for row in &section.rows {
-            let mut runs: Vec<_> = (start..)
+            // Find each run of `party` free seats, with its total distance from the stage and its first seat's index.
+            let mut runs: Vec<_> = (row_start..)
                 .zip(row.seats.windows(party as usize))
                 .filter(|(first, run)| {
                     is_suitable(run, wheelchair) && (*first..first + party).all(is_available)
@@ -82,14 +86,14 @@ pub fn find(
                     first,
                     names,
                 };
-                found.push((distance, run[0].category, seats));
+                candidates.push((distance, run[0].category, seats));
             }
-            start += row.seats.len() as u32;
+            row_start += row.seats.len() as u32;
         }
     }
-    found.sort_by(|a, b| a.0.total_cmp(&b.0));
+    candidates.sort_by(|(a_distance, ..), (b_distance, ..)| a_distance.total_cmp(b_distance));
     let mut best: BTreeMap<u32, Vec<Suggestion>> = BTreeMap::new();
-    for (_, category, suggestion) in found {
+    for (_, category, suggestion) in candidates {
         let listed = best.entry(category).or_default();
         if listed.len() < PER_CATEGORY {
             listed.push(suggestion);
@@ -103,13 +107,12 @@ fn taken_on_any(states: &[&api::SectionSeats]) -> Vec<u8> {
     let mut taken = Vec::new();
     for bitmap in states
         .iter()
-        .flat_map(|state| [&state.held, &state.sold, &state.blocked])
+        .flat_map(|it| [&it.held, &it.sold, &it.blocked])
     {
         taken.resize(taken.len().max(bitmap.len()), 0_u8);
-        taken
-            .iter_mut()
-            .zip(bitmap.iter())
-            .for_each(|(all, byte)| *all |= byte);
+        for (merged, byte) in taken.iter_mut().zip(bitmap.iter()) {
+            *merged |= byte;
+        }
     }
     taken
 }

@@ -68,10 +68,8 @@ pub(super) async fn page(cx: &Context, visit: &QueuedVisitor) -> Option<Response
                 now_ms: 0,
                 form_key: OnceLock::new(),
             };
-            templates
-                .0
-                .get(&key, TTL, Box::pin(render(cx, dummy, lengths)))
-                .await
+            let rendering = Box::pin(render(cx, dummy, lengths));
+            templates.0.get(&key, TTL, rendering).await
         }
     };
     let cached = cached.ok()?;
@@ -99,6 +97,8 @@ fn personal_values(cx: &Context, visit: &QueuedVisitor) -> Vec<String> {
     values
 }
 
+/// Renders the dummy's page, and cuts gaps of `lengths` bytes where its personal values appear. Returns the cache value
+/// and an estimate of its size.
 async fn render(
     cx: &Context,
     dummy: QueuedVisitor,
@@ -113,11 +113,8 @@ async fn render(
     let cx = Context::new(Shop::clone(cx), request);
     let response = show(&cx, &dummy, None).await?;
     let values = personal_values(&cx, &dummy);
-    let placeholders: Vec<_> = values
-        .iter()
-        .map(|value| value.trim_end())
-        .zip(lengths)
-        .collect();
+    let unpadded = values.iter().map(|value| value.trim_end());
+    let placeholders: Vec<_> = unpadded.zip(lengths).collect();
     let text = String::from_utf8_lossy(response.body()).into_owned();
     let is_complete = placeholders.iter().all(|(value, _)| text.contains(value));
     debug_assert!(is_complete, "the page spells a personal value differently");

@@ -160,12 +160,13 @@ mod tests {
     #[test]
     fn drawing_is_stored_from_log_level_3_and_keeps_the_seed() {
         let event = event(plan::theatre().to_json());
-        let [before, after] = [2, 3].map(|level| {
+        let [(has_stage_at_2, seed_at_2), (has_stage_at_3, seed_at_3)] = [2, 3].map(|level| {
             let blueprint = Blueprint::build(&event, level).map_err(drop).unwrap();
             let (_, map) = plan::layout_from_bytes(&blueprint.layout).unwrap();
             (map.stage.is_some(), blueprint.hash_seed)
         });
-        assert_eq!([before, after], [(false, after.1), (true, before.1)]);
+        assert!(!has_stage_at_2 && has_stage_at_3);
+        assert_eq!(seed_at_2, seed_at_3);
     }
 
     #[test]

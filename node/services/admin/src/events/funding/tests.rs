@@ -1,4 +1,4 @@
-//! Tests which edits an organiser can make to a price list while the platform funds one of its rules.
+//! Tests which edits an organiser can make to a price list while the platform funds its discount rule `bank`.
 
 use super::*;
 
@@ -27,7 +27,8 @@ fn is_allowed(old: &str, new: &str) -> bool {
     check_funded_rules(&["BANK".into()], Some(&list(old)), &list(new)).is_ok()
 }
 
-/// Checks whether each edit is allowed with a budget, and without one.
+/// Applies each `(from, to)` replacement. `expected` says whether it is allowed if `bank` has a budget, and if it has
+/// none.
 #[track_caller]
 fn check(expected: [bool; 2], edits: &[(&str, &str)]) {
     for (from, to) in edits {
@@ -70,6 +71,7 @@ fn funded_rule_is_fixed() {
     assert!(!is_allowed(LIST, &LIST.replace("300", "301")));
 }
 
+/// Without a budget to cap the platform's cost, nothing that could enlarge the discount may change.
 #[test]
 fn rule_without_budget_also_fixes_its_base() {
     check(

@@ -73,6 +73,7 @@ impl Admin {
         if has_room {
             warnings.push(units::message!("setup.rooms").into());
         }
+        // A fixed offset does not follow daylight saving time, so the copies could start at the wrong local time.
         if event.zone.name() == "UTC" || event.zone.name().starts_with(['+', '-']) {
             warnings.push(units::message!("setup.zone", event.zone.name()));
         }
@@ -92,11 +93,12 @@ impl Admin {
             warnings,
             listing: event.listing,
             privacy,
-            blocked: blocked(&seats, purposes),
+            blocked: blocked_by_purpose(&seats, purposes),
         })
     }
 
-    /// Returns the start from which a recurrence rule counts. Moving one performance must not move the other dates.
+    /// Returns the start from which a recurrence rule counts. Once the series has other performances, this is the
+    /// original's planned start, so that rescheduling the original does not shift their dates.
     pub fn rule_start_ms(&self, original: &SourceEvent) -> i64 {
         let (map, event_id) = (self.map(), original.summary.entry.event_id);
         let has_others = map.series_members(original.series_id).count() > 1;
@@ -146,6 +148,7 @@ impl Admin {
             return Ok(existing);
         }
         let first = original.summary.entry.event_id;
+        // The original becomes the first member of a new series.
         if self.map().series_of(first).is_none() {
             let member = PutSeriesMember {
                 sale_id: first,
@@ -173,7 +176,7 @@ impl Admin {
         }
     }
 
-    /// Returns the start of an event whose own creation has finished, or 0 if it has none.
+    /// Returns an event's start time, which is 0 if unset. Returns `None` until the event has been created.
     pub fn created_event_start_ms(&self, event_id: u64) -> Option<i64> {
         let entry = self.event_entry(event_id).ok()?;
         (entry.state != SaleState::Reserved).then_some(entry.starts_at_ms)
@@ -233,8 +236,11 @@ impl Admin {
     }
 }
 
-/// Groups the blocked seats by purpose, without those that are kept for one of the original's buyers.
-fn blocked(seats: &SeatsView, purposes: Vec<Purpose>) -> Vec<(Option<String>, Vec<SeatRef>)> {
+/// Groups the blocked seats by purpose. Seats that were blocked without a purpose are under `None`.
+fn blocked_by_purpose(
+    seats: &SeatsView,
+    purposes: Vec<Purpose>,
+) -> Vec<(Option<String>, Vec<SeatRef>)> {
     let mut unnamed = BTreeSet::new();
     for (section, view) in (0..=u16::MAX).zip(&seats.sections) {
         let is_blocked = |seat: &u32| {
@@ -251,12 +257,12 @@ fn blocked(seats: &SeatsView, purposes: Vec<Purpose>) -> Vec<(Option<String>, Ve
             let section = run.section;
             (run.first..run.first + u32::from(run.count)).map(move |seat| SeatRef { section, seat })
         });
-        // This includes the house seats that are sold.
+        // A purpose also lists its seats that have since been sold. The copy blocks those too.
         let seats: Vec<SeatRef> = seats.collect();
         for seat in &seats {
             unnamed.remove(seat);
         }
-        // This prefix marks seats that are blocked for a particular buyer after a restore.
+        // Seats that were blocked for a buyer whose order was lost in a restore concern only the original.
         if !name.starts_with(LOST_ORDER_PURPOSE) {
             groups.push((Some(name), seats));
         }

@@ -25,7 +25,8 @@ impl DebtTotals {
     pub(crate) fn read(sale: &Sale) -> DebtTotals {
         let mut kinds = BTreeMap::<_, (u64, i64)>::new();
         for debt in sale.debts() {
-            let (count, sum) = kinds.entry(DebtKind::of(debt.creditor).0).or_default();
+            let (kind, _id) = DebtKind::of(debt.creditor);
+            let (count, sum) = kinds.entry(kind).or_default();
             (*count, *sum) = (*count + 1, sum.saturating_add(debt.amount));
         }
         let mut unassigned = 0;
@@ -70,6 +71,7 @@ impl Admin {
                 }
             }
             let DebtTotals { currency, unassigned, .. } = DebtTotals::read(sale);
+            // Unassigned payouts belong to no particular debt, so they reduce only the unfiltered total.
             if id.is_none() && partner.is_none() {
                 total -= unassigned;
             }
@@ -81,6 +83,7 @@ impl Admin {
 
 fn row(sale: &Sale, debt: Debt) -> Value {
     let (kind, id) = DebtKind::of(debt.creditor);
+    // Show the order's payment reference if there is one, except for a voucher, which keeps its own reference.
     let order = debt.order.filter(|_| kind != DebtKind::Voucher);
     let reference = order
         .and_then(|id| sale.order(id))

@@ -27,15 +27,11 @@ pub type PostingTimes = HashMap<OrderId, Vec<(i64, u64)>>;
 pub fn posting_times(ledger: &Ledger) -> PostingTimes {
     let mut times = PostingTimes::new();
     for posting in ledger.postings() {
-        let at_provider = posting
-            .legs
-            .iter()
-            .filter(|leg| matches!(leg.account, Account::Provider { .. }));
+        let legs = posting.legs.iter();
+        let at_provider = legs.filter(|leg| matches!(leg.account, Account::Provider { .. }));
         for leg in at_provider {
-            times
-                .entry(posting.order)
-                .or_default()
-                .push((leg.amount, posting.at_ms));
+            let entries = times.entry(posting.order).or_default();
+            entries.push((leg.amount, posting.at_ms));
         }
     }
     times
@@ -104,7 +100,8 @@ impl Collector {
                 ..movements[0].clone()
             });
         }
-        // After an exchange, a partner also refunds money that it collected under the old order's reference.
+        // After an exchange, a partner may refund under this order what it collected under the old one. The tickets are
+        // then paid for there, and not by this order's charge.
         let is_paid_elsewhere = source == FundSource::Partner && net <= 0;
         (!movements.is_empty()).then(|| Order {
             reference,
@@ -162,7 +159,8 @@ fn provider_movements(
                 fee,
             });
         };
-        // Money that is also reported as a refund or a reversal is listed only as that.
+        // The `overlap` is the part of a dispute that was also reported as a refund or reversal. It is listed below as
+        // that, so it is deducted here.
         if let Some(dispute) = charge.dispute()
             && (dispute.amount > charge.overlap() || dispute.fee != 0)
         {
@@ -188,7 +186,7 @@ fn provider_movements(
             let id = format!("{id}/{}", refund.number);
             add(Kind::Refund, id, -refund.amount, None, true);
         }
-        // Only the bank's own statement shows what staff paid by hand.
+        // Staff pay manual refunds from the bank account, so they count as 0 on any other provider's statement.
         let manual_factor = i64::from(provider == Payment::BANK_TRANSFER);
         let manual = outside.manual.iter();
         let manual = manual.map(|(at_ms, it)| (*at_ms, it, it.amount * manual_factor));
@@ -239,6 +237,7 @@ fn describe_slow_payment(payment: &Payment, movements: &mut Vec<Movement>) {
         fee: None,
     };
     if let Some(transfer) = payment.transfer() {
+        // The bank lists each incoming transfer separately, so those replace the ledger's charges.
         movements.retain(|it| it.kind != Kind::Charge || it.currency != payment.money.currency());
         movements.extend(transfer.bookings.iter().map(|(name, amount)| {
             let at_ms =
@@ -246,6 +245,7 @@ fn describe_slow_payment(payment: &Payment, movements: &mut Vec<Movement>) {
             charge(*amount, at_ms.unwrap_or(payment.asked_at_ms), true)
         }));
     } else if payment.charges.is_empty() && (payment.is_pending() || payment.was_processing()) {
+        // A debit that has not succeeded is listed as an incomplete charge.
         movements.push(charge(payment.money.amount, payment.asked_at_ms, false));
     } else if payment.was_processing()
         && let Some(first) = movements.iter_mut().find(|it| it.kind == Kind::Charge)
@@ -257,21 +257,19 @@ fn describe_slow_payment(payment: &Payment, movements: &mut Vec<Movement>) {
 
 fn partner_movements(sale: &Sale, order: OrderId) -> Option<Vec<Movement>> {
     let currency = &sale.price_of_order(order)?.by.list.currency;
-    let movements = sale
-        .partner_cash_flows(order)
-        .into_iter()
-        .map(|(at_ms, amount)| Movement {
-            kind: if amount < 0 {
-                Kind::Refund
-            } else {
-                Kind::Charge
-            },
-            theirs: String::new(),
-            amount,
-            currency: currency.clone(),
-            at_ms,
-            is_done: true,
-            fee: None,
-        });
+    let cash_flows = sale.partner_cash_flows(order).into_iter();
+    let movements = cash_flows.map(|(at_ms, amount)| Movement {
+        kind: if amount < 0 {
+            Kind::Refund
+        } else {
+            Kind::Charge
+        },
+        theirs: String::new(),
+        amount,
+        currency: currency.clone(),
+        at_ms,
+        is_done: true,
+        fee: None,
+    });
     Some(movements.collect())
 }

@@ -93,11 +93,8 @@ fn available(admin: &Admin, event_id: u64, organiser: &str, caller: &Operator) -
     let map = admin.map();
     let defaults = admin.providers().defaults(&map, organiser);
     let bound = map.payment_bindings.get(&event_id);
-    let all = admin
-        .providers()
-        .allowed(&map, organiser, true)
-        .into_iter()
-        .map(str::to_owned);
+    let allowed = admin.providers().allowed(&map, organiser, true);
+    let all = allowed.into_iter().map(str::to_owned);
     all.filter(|name| {
         is_operator(caller)
             || defaults.contains(&name.as_str())
@@ -128,11 +125,8 @@ pub(super) async fn usage(
         .await?;
     let usages = || results.iter().filter_map(|it| it.usage.get(&account.name));
     // `strays` holds the unmatched payments for events that no longer exist.
-    let unmatched = map
-        .strays
-        .keys()
-        .filter(|id| id.provider == account.name)
-        .count() as u64;
+    let strays = map.strays.keys();
+    let unmatched = strays.filter(|id| id.provider == account.name).count() as u64;
     Ok(AccountRemoval {
         is_deleted: false,
         unfinished_payments: unmatched + usages().map(|it| it.unfinished_payments).sum::<u64>(),
@@ -148,7 +142,7 @@ fn usage_by_account(sale: &Sale) -> BTreeMap<String, AccountUsage> {
             let name = payment.provider.as_str().to_owned();
             usage.entry(name).or_default().unfinished_payments += 1;
         }
-        // A charge counts for the provider that collected it (its `provider_of`). `lot` says what the money is for.
+        // A charge counts for the provider that collected it, which may differ from the payment's current one.
         for charge in &payment.charges {
             let usage = usage
                 .entry(payment.provider_of(charge).as_str().to_owned())

@@ -98,6 +98,8 @@ impl PaymentAccountForm {
         if stored::addresses(&account) != addresses {
             account.is_trusted = is_operator(caller);
         }
+        // The stored secrets are bound to the API addresses. If those changed, decryption fails and all must be
+        // re-entered.
         let mut secrets = stored::decrypt(&account, master).unwrap_or_default();
         secrets.extend(entered);
         for (name, field) in stored::fields(&account.kind) {
@@ -144,10 +146,9 @@ fn new_account(
         return Err(name_in_use());
     }
     if stored::fields(&kind).is_empty() {
-        return Err(Problem::bad_request(format!(
-            "kind: must be one of {}",
-            stored::KINDS.map(|(kind, _)| kind).join(", ")
-        )));
+        let kinds = stored::KINDS.map(|(kind, _)| kind).join(", ");
+        let reason = format!("kind: must be one of {kinds}");
+        return Err(Problem::bad_request(reason));
     }
     let organiser = if kind == stored::PLATFORM {
         String::new()

@@ -91,6 +91,7 @@ impl CounterQuote {
 
 fn payment_method(sale: &Sale, order: OrderId) -> Option<PaymentMethod> {
     let paid = sale.till_entries(order).rfind(|entry| entry.amount > 0)?;
+    // Credit from the old tickets of an exchange is recorded as `Method::Other`. The buyer paid nothing.
     let is_credit = paid.purpose == Purpose::Exchange && paid.tender.method == Method::Other;
     (!is_credit).then(|| paid.tender.method.into())
 }
@@ -130,7 +131,7 @@ pub(crate) fn reword(refusal: impl Into<Refusal>, not_allowed: &str) -> Refusal 
         Refusal::Problem(problem) => problem,
         redirect => return redirect,
     };
-    let reason = match problem.reason.as_str() {
+    let explanation = match problem.reason.as_str() {
         "AMOUNT_NOT_ALLOWED" => {
             let reason = message!("refund.changed");
             return Problem::new(Reason::Conflict, reason).into();
@@ -145,7 +146,7 @@ pub(crate) fn reword(refusal: impl Into<Refusal>, not_allowed: &str) -> Refusal 
         "TICKET_USED" => message!("refund.used"),
         _ => return problem.into(),
     };
-    problem.with_explanation(reason).into()
+    problem.with_explanation(explanation).into()
 }
 
 impl RefundTerms {
@@ -165,10 +166,8 @@ pub async fn quote(
     request: CounterRefund,
 ) -> Answer<CounterQuote> {
     require_upgraded(admin)?;
-    let (places, terms) = (
-        requests::ticket_indexes("places", &request.places)?,
-        request.terms,
-    );
+    let places = requests::ticket_indexes("places", &request.places)?;
+    let terms = request.terms;
     let quote = admin.query(event_id, move |sale, now_ms| {
         let quote = sale.quote_counter_refund(order, &places, terms.into(), now_ms)?;
         Ok::<_, Rejection>(CounterQuote::new(sale, order, quote))
@@ -213,8 +212,8 @@ pub async fn cancel(
     key: IdempotencyKey,
     order: OrderId,
 ) -> Answer<Applied> {
-    let found = admin.query(event_id, move |sale, now_ms| {
-        // A retry has to send the same command again.
+    let void_method = admin.query(event_id, move |sale, now_ms| {
+        // An order that is already voided counts too, because a retry has to send the same command again.
         let is_void = sale
             .till_entries(order)
             .any(|entry| entry.purpose == Purpose::Void)
@@ -223,7 +222,7 @@ pub async fn cancel(
                 .is_ok();
         is_void.then(|| payment_method(sale, order))
     });
-    let Some(method) = found.await? else {
+    let Some(method) = void_method.await? else {
         return admin.cancel_order(event_id, key, order).await;
     };
     let void = CounterRefund {

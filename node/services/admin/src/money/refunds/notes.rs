@@ -78,10 +78,9 @@ pub async fn refund_with_note(
                 index: None,
                 note,
             };
-            admin
-                .run_service(event_id, step(key, 1), command)
-                .await
-                .is_ok()
+            // The note needs an idempotency key of its own, which is derived from the refund's.
+            let stored = admin.run_service(event_id, step(key, 1), command).await;
+            stored.is_ok()
         }
         None => false,
     };

@@ -176,13 +176,8 @@ pub async fn pay_out(
     order: OrderId,
     body: PayOutRefund,
 ) -> Answer<Applied> {
-    let Caller {
-        admin, by: user, ..
-    } = caller;
-    let (amount, tender) = (
-        body.amount,
-        tender(admin, user, event_id, body.method.into()),
-    );
+    let (admin, user, amount) = (&caller.admin, &caller.by, body.amount);
+    let tender = tender(admin, user, event_id, body.method.into());
     admin.add_house_box_office(user).await?;
     let command = Service::PayOut {
         order,

@@ -95,23 +95,25 @@ pub async fn record(
     let record = Service::RecordManualRefund {
         order,
         charge: name,
-        amount: request.amount.unwrap_or(0),
+        amount: request.amount.unwrap_or(0), // 0 means all that is due.
         reference: reference.to_owned(),
         at_provider,
         force: request.force,
     };
+    // The sale reports several causes as a refused amount, so work out which one applies.
     explain(admin.command(event_id, key, record.into()).await, |max| {
         let outside = charge.outside_refunds();
         let mut recorded = outside.manual.iter().chain(&outside.refunds);
         if !reference.is_empty() && recorded.any(|(_, it)| it.reference == reference) {
             message!("payments.reference").into()
-        } else if at_provider && !request.force && charge.outside_refunds().reported() > 0 {
+        } else if at_provider && !request.force && outside.reported() > 0 {
             format!(
                 "the provider has already reported refunds of {} for this charge, and they are counted. If yours is a \
                  further one, repeat with force",
-                format_amount(charge.outside_refunds().reported(), charge.money.currency())
+                format_amount(outside.reported(), charge.money.currency())
             )
         } else if !at_provider && max < charge.owed() {
+            // The provider may still pay the rest, so a bank transfer could refund it twice.
             message!("payments.twice").into()
         } else if max == 0 {
             "no refund of this charge is due. Check whether it is already recorded, or refund the tickets first".into()
@@ -133,16 +135,14 @@ fn select_charge<'a>(
         None => payment.charges.len() == 1 || has_refund(it),
     });
     if reference.is_none() && payment.charges.len() > 1 && candidates.clone().count() != 1 {
-        let ids = payment
-            .charges
-            .iter()
-            .map(|it| String::from_utf8_lossy(it.reference.as_bytes()));
+        let charges = payment.charges.iter();
+        let ids = charges.map(|it| String::from_utf8_lossy(it.reference.as_bytes()));
         return Err(Problem::bad_request(format!(
             "charge: the order has several charges. Name one of them: {}",
             Vec::from_iter(ids).join(", ")
         )));
     }
-    // Two providers may use the same ID.
+    // Two providers may use the same ID. Prefer the charge on which the largest refund is owed.
     let charge = candidates
         .max_by_key(|it| it.owed())
         .ok_or_else(|| Problem::rejected(Rejection::UnknownPayment))?;
@@ -158,7 +158,8 @@ fn explain<T>(mut answer: Answer<T>, describe: impl FnOnce(i64) -> String) -> An
     if let Err(Refusal::Problem(problem)) = &mut answer
         && problem.reason == "AMOUNT_NOT_ALLOWED"
     {
-        let max = problem.in_the_way.remove("most");
+        let details = &mut problem.in_the_way;
+        let max = details.remove("most");
         let max = max.and_then(|text| text.parse().ok()).unwrap_or(0);
         problem.detail = describe(max);
         if max == 0 {

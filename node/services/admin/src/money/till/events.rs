@@ -1,4 +1,5 @@
-//! Runs a read on each of a caller's events at its leader, which may be another node. Archived events stay archived.
+//! Runs a read on each of a caller's events at its leader, which may be another node. An archived event is loaded only
+//! if its summary shows that it is relevant.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -75,6 +76,7 @@ impl Caller {
         Ok((all, unavailable))
     }
 
+    /// Returns `None` if the event is unavailable.
     async fn read_event<T: DeserializeOwned>(
         &self,
         event: &SaleEntry,
@@ -112,7 +114,7 @@ pub async fn read<T: Default + Send + 'static>(
     is_relevant: impl FnOnce(&ArchiveSummary) -> bool + Send + 'static,
     read: impl FnOnce(&Sale, u64) -> T + Send + 'static,
 ) -> Answer<T> {
-    let if_archived = move |note: &ArchiveSummary| (!is_relevant(note)).then(T::default);
+    let if_archived = move |summary: &ArchiveSummary| (!is_relevant(summary)).then(T::default);
     let replica = admin.fresh_replica(event_id).await?;
     let result = replica.read_or_cached(read, if_archived).await;
     result.map_err(|failure| admin.read_failed(failure))

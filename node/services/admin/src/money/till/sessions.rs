@@ -1,4 +1,5 @@
-//! Opens, joins, reports on and closes cash sessions.
+//! Opens, joins, reports on and closes cash sessions. A session (a *till*) covers one cash drawer from opening to
+//! counting. It is stored in the cluster map as a list of steps.
 
 use cluster::map::CashSessions;
 use domain::ids::IdempotencyKey;
@@ -121,11 +122,8 @@ pub fn list(admin: &Admin, caller: &Operator, query: &TillQuery) -> Answer<TillL
     let first = query.page.as_deref().map(|id| requests::id("page", id));
     let first = first.transpose()?.map(id_text);
     let map = admin.map();
-    let visible = map
-        .tills
-        .iter()
-        .rev()
-        .filter(|till| is_visible(till, caller));
+    let newest_first = map.tills.iter().rev();
+    let visible = newest_first.filter(|till| is_visible(till, caller));
     let (open, mut closed): (Vec<&Till>, Vec<&Till>) =
         visible.partition(|till| CashSessions::closing(till).is_none());
     closed.retain(|till| first.as_ref().is_none_or(|first| till.id <= *first));
@@ -197,6 +195,7 @@ pub async fn close(
     let (amount, note) = (in_range("counted", body.counted, 0)?, body.note);
     let report = report(caller, id).await?;
     let (expected, is_open) = (report.expected, CashSessions::closing(&till).is_none());
+    // These checks are skipped for a closed session, so that retrying a successful close does not fail them.
     if is_open
         && !body.allow_incomplete
         && let Some(event) = report.unavailable.first()
@@ -286,10 +285,8 @@ fn view(admin: &Admin, till: &Till) -> TillSession {
         amount: step.amount,
         note: step.note.clone(),
     };
-    let movements = till
-        .steps
-        .iter()
-        .filter(|step| step.action() == TillAction::MoveCash);
+    let steps = till.steps.iter();
+    let movements = steps.filter(|step| step.action() == TillAction::MoveCash);
     TillSession {
         till_id: till.id.clone(),
         name: till.name.clone(),

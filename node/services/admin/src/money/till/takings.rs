@@ -151,17 +151,21 @@ pub async fn of_event(
         until_ms = CashSessions::closing(&till)
             .map_or(u64::MAX, |step| step.at_ms.saturating_add(SLACK_MS));
     }
-    let clerk =
+    // Outside a session, a caller who may not read the finances sees only their own payments.
+    let only_clerk =
         (session.is_none() && !caller.role.may(Right::ReadMoney)).then(|| caller.key_id.clone());
     let is_wanted = move |entry: &TillEntry| {
         entry.amount != 0
             && period.contains(&entry.at_ms)
             && session.is_none_or(|id| id == entry.tender.session)
-            && clerk.as_ref().is_none_or(|id| *id == entry.tender.clerk)
+            && only_clerk
+                .as_ref()
+                .is_none_or(|id| *id == entry.tender.clerk)
     };
     // An archived event is loaded only if its till entries overlap the period or session.
-    let is_relevant = move |note: &ArchiveSummary| {
-        note.till_period_ms
+    let is_relevant = move |summary: &ArchiveSummary| {
+        summary
+            .till_period_ms
             .is_some_and(|(first, last)| from_ms <= last && first < until_ms)
     };
     let sum = move |sale: &Sale, _| add_up(sale, is_wanted);
@@ -176,6 +180,7 @@ pub async fn of_event(
     Ok(takings)
 }
 
+/// Totals the wanted entries. Each payment's `clerk` is still a key ID, which the caller replaces with a name.
 fn add_up(sale: &Sale, is_wanted: impl Fn(&TillEntry) -> bool) -> EventTakings {
     let mut entries = Vec::from_iter(sale.all_till_entries().filter(|entry| is_wanted(entry)));
     entries.sort_by_key(|entry| Reverse(entry.at_ms));
@@ -247,7 +252,7 @@ fn reconcile(sale: &Sale, entries: &[&TillEntry]) -> TillReconciliation {
         .filter(|debt| debt.partner.is_some_and(is_own))
         .map(|debt| debt.amount)
         .sum();
-    // A transfer without an order is a settlement.
+    // Leave out settlements with the partner, which are the transfers that have no order (ID 0).
     let postings = sale
         .ledger()
         .postings()

@@ -111,22 +111,22 @@ impl Destination {
     ) -> Result<AttemptResult, DeliveryError> {
         let connection = Arc::clone(&self.connections).acquire_owned().await;
         self.throttle().await;
-        let (carries, partner, resets) = (self.config.carries, event.partner, event.resets);
+        let (kind, partner, resets) = (self.config.carries, event.partner, event.resets);
         let threads = Arc::clone(&event.rendering.threads);
-        // `carries` is the kind of message that the destination takes. Only emails are costly to render.
-        let render_permit = match carries {
+        // Only emails are costly to render.
+        let render_permit = match kind {
             PayloadKind::Mail => threads.acquire_owned().await.ok(),
             _ => None,
         };
         // Reading only now lets a correction or an erasure apply to a message that has waited.
         let draft = event.sale.read(move |sale| {
-            Draft::read(sale, job.sequence - 1, carries, partner)
+            Draft::read(sale, job.sequence - 1, kind, partner)
                 .filter(|_| sale.reset_count() == resets)
         });
         let Some(draft) = draft.await.map_err(unavailable)? else {
             return Ok((Outcome::Obsolete, None));
         };
-        // A thread cannot raise its priority again, so this must not run on the runtime's blocking pool.
+        // Rendering lowers the thread's priority for good, so it gets a new thread instead of one from the pool.
         let (sender, receiver) = oneshot::channel();
         let thread = std::thread::Builder::new().name("notification".into());
         let send = move || {
@@ -158,7 +158,7 @@ impl Destination {
         result.map_err(|reason| unavailable(onsale_api::rejection::explanation(reason)))?;
         draft.renew_link(event.own_shop.as_ref(), &event.router, context.event_id);
         let render = || draft.render(context, &self.config, previous);
-        // Emails without an order, such as "your turn", are cheap and urgent.
+        // Render an order's email only when the CPU is idle. Other emails, such as "your turn", are cheap and urgent.
         let message =
             if render_permit.is_some() && niceness == priority::IDLE && draft.order().is_some() {
                 priority::when_idle(render).map_err(unavailable)?
@@ -207,7 +207,7 @@ impl Destination {
         self.metrics
             .count_attempt(self.config.carries, result.as_ref().err());
         if let Err(error) = &mut result {
-            // A webhook's response could quote the sign-in link.
+            // Such a message may contain a sign-in link, which the response could quote. It has no event, hence ID 0.
             let cause = without_addresses(&to.redact(cause_of(error)));
             self.record_error(0, storable(&cause, is_webhook(&self.config)));
         }
@@ -276,7 +276,7 @@ fn without_addresses(cause: &str) -> String {
 /// anything from its payload.
 fn storable(cause: &str, is_webhook: bool) -> String {
     let words_max = if is_webhook && cause.starts_with("HTTP ") {
-        2
+        2 // Only "HTTP" and the status.
     } else {
         usize::MAX
     };

@@ -67,13 +67,14 @@ impl Dispatcher {
     pub(super) fn sign_in_destination(&self, organiser: &str) -> Option<Arc<Destination>> {
         let map = self.router.upgrade()?.map()?;
         let server = map.mail_servers.get(organiser);
-        let is_own = server.is_some_and(|server| !server.is_trusted);
+        let is_untrusted = server.is_some_and(|server| !server.is_trusted);
         let has_others = || {
             map.sales
                 .values()
                 .any(|sale| !sale.test_mode && sale.organiser != organiser)
         };
-        let owner = if is_own && has_others() {
+        // The empty name selects the shared server.
+        let owner = if is_untrusted && has_others() {
             ""
         } else {
             organiser
@@ -133,7 +134,7 @@ impl Dispatcher {
             MailSecurity::Plain => Security::Plain,
         };
         let mut allow_private = self.allow_private.clone();
-        // This is how an operator names a relay in the node's own network.
+        // An operator who sets up a server without TLS means a relay in the node's own network, so allow its address.
         if server.is_trusted && security == Security::Plain {
             allow_private.push(server.host.clone());
         }

@@ -53,7 +53,7 @@ pub struct Job {
 }
 
 pub struct Queue {
-    overtaking: Reordering,
+    reordering: Reordering,
     connections: usize,
     items: BTreeMap<u32, Item>,
     /// The destination's position as recorded in the sale.
@@ -65,7 +65,7 @@ pub struct Queue {
     /// The number of attempts that have shown the destination to work.
     responses: u64,
     /// The number of recipients that have failed ambiguously since the last such attempt.
-    suspects: u32,
+    ambiguous_failures: u32,
     /// The end of a pause that the destination asked for.
     quiet_until_ms: u64,
     outage: Option<Outage>,
@@ -104,10 +104,10 @@ struct Outage {
 }
 
 impl Queue {
-    pub fn new(position: &OutboxCursor, overtaking: Reordering, connections: usize) -> Queue {
+    pub fn new(position: &OutboxCursor, reordering: Reordering, connections: usize) -> Queue {
         Queue {
-            overtaking,
-            connections: if overtaking == Reordering::Never {
+            reordering,
+            connections: if reordering == Reordering::Never {
                 1
             } else {
                 connections
@@ -118,7 +118,7 @@ impl Queue {
             previous: position.previous,
             sending: 0,
             responses: 0,
-            suspects: 0,
+            ambiguous_failures: 0,
             quiet_until_ms: 0,
             outage: None,
         }
@@ -240,7 +240,7 @@ impl Queue {
     /// Ends an attempt. Returns whether the destination works, if the attempt shows that.
     pub fn finish(&mut self, job: Job, outcome: Outcome, now_ms: u64) -> Option<bool> {
         self.sending -= 1;
-        let is_free = self.overtaking == Reordering::Free;
+        let reorders_freely = self.reordering == Reordering::Free;
         let item = self.item(job);
         item.state = State::Waiting;
         match outcome {
@@ -258,15 +258,17 @@ impl Queue {
                 return None;
             }
             // A receiver may refuse a probe only because it is out of order.
-            Outcome::Undelivered(DeliveryError::Refused(reason)) if is_free || !job.is_probe => {
+            Outcome::Undelivered(DeliveryError::Refused(reason))
+                if reorders_freely || !job.is_probe =>
+            {
                 item.defer(reason, now_ms);
                 item.end(State::Failed);
             }
-            Outcome::Undelivered(DeliveryError::Deferred { why: reason, after }) if is_free => {
-                item.defer(
-                    reason,
-                    now_ms + after.unwrap_or_default().as_millis() as u64,
-                );
+            Outcome::Undelivered(DeliveryError::Deferred { why: reason, after })
+                if reorders_freely =>
+            {
+                let delay_ms = after.unwrap_or_default().as_millis() as u64;
+                item.defer(reason, now_ms + delay_ms);
                 if item.message.attempts >= ATTEMPTS_MAX {
                     item.end(State::Failed);
                 }
@@ -276,7 +278,7 @@ impl Queue {
         // The destination works, so any outage is over. The earlier messages that failed during it were at fault
         // themselves, and get their own backoff.
         self.responses += 1;
-        self.suspects = 0;
+        self.ambiguous_failures = 0;
         if self.outage.take().is_some() {
             for (sequence, item) in &mut self.items {
                 let has_failed = std::mem::take(&mut item.failures) > 0;
@@ -290,7 +292,7 @@ impl Queue {
 
     /// Handles a failure that may be the message's or the destination's.
     fn finish_ambiguous(&mut self, job: Job, error: DeliveryError, now_ms: u64) -> Option<bool> {
-        let (reason, after, suggests_message) = match error {
+        let (reason, after, blames_message) = match error {
             DeliveryError::Refused(reason) => (reason, None, true),
             DeliveryError::Deferred { why: reason, after } => (reason, after, true),
             DeliveryError::Later { why: reason, after } => {
@@ -303,12 +305,10 @@ impl Queue {
             pause.tried.push(job.sequence);
         }
         let others_succeed = self.responses > job.responses;
-        let is_out_of_order = self
-            .items
-            .values()
-            .any(|item| item.message.attempts > 0 && item.is_open());
-        let suspects_recipient = self.overtaking == Reordering::Free
-            && self.suspects < AMBIGUOUS_FAILURES_MAX
+        let is_deferred = |item: &Item| item.message.attempts > 0 && item.is_open();
+        let is_out_of_order = self.items.values().any(is_deferred);
+        let suspects_recipient = self.reordering == Reordering::Free
+            && self.ambiguous_failures < AMBIGUOUS_FAILURES_MAX
             && reason.starts_with("SMTP recipient");
         let item = self.item(job);
         // Blame the message if the destination has answered others meanwhile, or if it was blamed before.
@@ -318,7 +318,7 @@ impl Queue {
         }
         if suspects_recipient {
             item.defer(reason, now_ms);
-            self.suspects += 1;
+            self.ambiguous_failures += 1;
             return None;
         }
         // Otherwise suspect the destination, and start a pause unless one is under way.
@@ -330,11 +330,11 @@ impl Queue {
         }
         // A probe overtakes this message. A receiver that may rely on the order is probed only if the order is already
         // broken, or after repeated failures, and never if it has asked for a delay.
-        outage.probes = match self.overtaking {
+        outage.probes = match self.reordering {
             Reordering::Free => PROBES_MAX,
             Reordering::Never => 0,
             Reordering::LastResort if after.is_some() => 0,
-            Reordering::LastResort if is_out_of_order || suggests_message && failures >= 3 => {
+            Reordering::LastResort if is_out_of_order || blames_message && failures >= 3 => {
                 PROBES_MAX
             }
             Reordering::LastResort => u32::from(failures >= 6),

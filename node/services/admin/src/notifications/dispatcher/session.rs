@@ -44,6 +44,7 @@ pub struct Session<'a> {
 
 /// One read of the outbox.
 struct Scan {
+    /// Each message's sequence number, which is its outbox index plus 1, and its order.
     messages: Vec<(u32, Option<OrderId>)>,
     end: u32,
     is_behind: bool,
@@ -62,22 +63,28 @@ impl<'a> Session<'a> {
     ) -> anyhow::Result<()> {
         let read = sale.read(|sale| {
             let has_secret = sale.ticket_secret().is_some();
-            let is_older_event = sale.after_sale_header().default_email.is_empty();
-            (sale.reset_count(), sale.level(), has_secret, is_older_event)
+            // Only events that were created by release 0.2 or earlier lack a default email.
+            let is_legacy_event = sale.after_sale_header().default_email.is_empty();
+            (
+                sale.reset_count(),
+                sale.level(),
+                has_secret,
+                is_legacy_event,
+            )
         });
-        let (resets, level, has_secret, is_older_event) = read.await?;
+        let (resets, level, has_secret, is_legacy_event) = read.await?;
         if !has_secret {
             make_ticket_secret(sale).await?;
         }
         let connections = destination.config.connections();
-        let overtaking = overtaking(&destination.config, level, is_older_event);
+        let reordering = allowed_reordering(&destination.config, level, is_legacy_event);
         let mut session = Session {
             dispatcher,
             destination,
             sale,
             reset_count: resets,
             log_level: level,
-            queue: Queue::new(from, overtaking, connections),
+            queue: Queue::new(from, reordering, connections),
             attempts: JoinSet::new(),
             receipts: Vec::new(),
             read_at: (Instant::now(), 0),
@@ -117,13 +124,13 @@ impl<'a> Session<'a> {
             _ => anyhow::bail!("{wanted:?} does not identify exactly one partner"),
         };
 
-        let (name, carries) = (config.name.clone(), config.carries);
+        let (name, payload_kind) = (config.name.clone(), config.carries);
         let expected = (self.reset_count, self.log_level, self.queue.recorded());
         let (first, capacity) = (self.queue.scanned(), self.queue.capacity());
         let read = self.sale.read_now(move |sale, now_ms| {
             let position = sale.position(&name)?;
             ((sale.reset_count(), sale.level(), position.next) == expected).then(|| {
-                let scan = Scan::read(sale, position, carries, partner, first, capacity);
+                let scan = Scan::read(sale, position, payload_kind, partner, first, capacity);
                 (scan, SaleFacts::read(sale), now_ms)
             })
         });
@@ -175,9 +182,9 @@ impl<'a> Session<'a> {
                 return Ok(());
             };
             let (job, permit, (outcome, receipt)) = joined?;
-            let works = self.queue.finish(job, outcome, self.now_ms());
-            if let Some((permit, works)) = permit.zip(works) {
-                permit.record_outcome(works);
+            let is_healthy = self.queue.finish(job, outcome, self.now_ms());
+            if let Some((permit, is_healthy)) = permit.zip(is_healthy) {
+                permit.record_outcome(is_healthy);
             }
             self.receipts.extend(receipt);
         }
@@ -220,9 +227,10 @@ impl<'a> Session<'a> {
             };
             Service::RecordDelivery { delivery }
         } else {
-            let carries = self.destination.config.carries;
+            let payload_kind = self.destination.config.carries;
+            let channel = CHANNELS.iter().find(|(kind, ..)| *kind == payload_kind);
             let attempts = Attempts {
-                channel: (CHANNELS.iter().find(|it| it.0 == carries)).map_or(0, |it| it.1),
+                channel: channel.map_or(0, |(_, bit, _)| *bit),
                 destination,
                 trials: resets,
                 ..progress
@@ -233,7 +241,8 @@ impl<'a> Session<'a> {
     }
 
     fn now_ms(&self) -> u64 {
-        self.read_at.1 + self.read_at.0.elapsed().as_millis() as u64
+        let (read_at, sale_clock_ms) = self.read_at;
+        sale_clock_ms + read_at.elapsed().as_millis() as u64
     }
 }
 
@@ -269,14 +278,14 @@ impl Scan {
     fn read(
         sale: &Sale,
         position: &OutboxCursor,
-        carries: PayloadKind,
+        payload_kind: PayloadKind,
         partner: Option<PartnerId>,
         first: u32,
         capacity: usize,
     ) -> Scan {
         let mut numbers = first..sale.outbox_len().min(first.saturating_add(ENTRIES_MAX));
         let messages = numbers.by_ref().filter_map(|number| {
-            let draft = Draft::read(sale, number, carries, partner)?;
+            let draft = Draft::read(sale, number, payload_kind, partner)?;
             let entry = sale.outbox_entry(number)?;
             // Find the message's order, because the messages of one order must not overtake each other.
             let order = match entry.what {
@@ -293,7 +302,7 @@ impl Scan {
         // A buyer's new contact gets its own confirmation, which replaces an undelivered one.
         let is_confirmation = |sequence: u32| {
             let topic = sale.outbox_entry(sequence - 1).map(|entry| entry.what);
-            matches!(carries, PayloadKind::Mail | PayloadKind::Sms)
+            matches!(payload_kind, PayloadKind::Mail | PayloadKind::Sms)
                 && matches!(topic, Some(OutboxTopic::Addressed { .. }))
         };
         let confirmations = messages
@@ -313,14 +322,18 @@ impl Scan {
     }
 }
 
-/// Release 0.2 promised webhooks in strict order. That holds for its events, which are those without a default email,
-/// and for any destination that asks for one connection.
-fn overtaking(config: &post::DestinationConfig, level: u32, is_older_event: bool) -> Reordering {
+/// Decides whether messages may overtake each other. Release 0.2 promised webhooks in strict order. That still holds
+/// for a destination that is set to one connection, and by default for *legacy* events, which that release created.
+fn allowed_reordering(
+    config: &post::DestinationConfig,
+    level: u32,
+    is_legacy_event: bool,
+) -> Reordering {
     if !Feature::RetryLists.is_active_at(level) {
         Reordering::Never
     } else if !is_webhook(config) {
         Reordering::Free
-    } else if config.connections.map_or(is_older_event, |it| it == 1) {
+    } else if config.connections.map_or(is_legacy_event, |it| it == 1) {
         Reordering::Never
     } else {
         Reordering::LastResort
@@ -333,7 +346,7 @@ mod tests {
 
     #[test]
     fn webhooks_keep_strict_order_for_older_events_and_on_request() {
-        for (connections, is_older_event, expected) in [
+        for (connections, is_legacy_event, expected) in [
             (None, true, Reordering::Never),
             (Some(1), false, Reordering::Never),
             (None, false, Reordering::LastResort),
@@ -344,7 +357,7 @@ mod tests {
                 connections,
                 ..Default::default()
             };
-            let actual = overtaking(&config, Feature::HIGHEST_LEVEL, is_older_event);
+            let actual = allowed_reordering(&config, Feature::HIGHEST_LEVEL, is_legacy_event);
             assert_eq!(actual, expected);
         }
     }

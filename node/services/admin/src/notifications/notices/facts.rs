@@ -168,6 +168,7 @@ impl Facts {
             order: entry.subject,
             place,
         };
+        // `place` is the position of the one ticket that the message concerns, or `None` for all.
         let (occasion, place) = match entry.what {
             OutboxTopic::Addressed { .. } => (purchase_occasion(sale, &order()?), None),
             OutboxTopic::Reissued => (Occasion::Reissued, None),
@@ -190,6 +191,7 @@ impl Facts {
                 let payment = SlowPayment::new(slow?, stage, entry.at_ms, held_until_ms);
                 (Occasion::SlowPayment(Box::new(payment)), None)
             }
+            // A cancellation makes all the remaining topics obsolete.
             _ if status == EventStatus::Cancelled => return None,
             OutboxTopic::HolderNamed { place } => {
                 (Occasion::Issued(IssueReason::Named), Some(place))
@@ -253,21 +255,21 @@ impl Facts {
             self.own_starts_ms = own_starts_of(sale, &order.seats);
         }
         let slots = &sale.policy().inventory.slots;
+        let has_slot = |section: u16| slots.iter().any(|slot| slot.section == section);
         self.has_slots = self
             .own_starts_ms
             .iter()
-            .any(|(section, _)| slots.iter().any(|slot| slot.section == *section));
-        let count = tickets.len();
+            .any(|(section, _)| has_slot(*section));
+        let all_count = tickets.len();
         if self.occasion.has_codes() {
             // Withhold the codes of tickets that are offered for resale, and do not show a buyer those they gave away.
             tickets.retain(|item| {
                 let record = sale.ticket_record(item.ticket.number);
                 record.is_none_or(|record| record.offer.is_none() && !(is_buyer && record.is_given))
             });
-            // The buyer is notified of a move even after giving away every ticket, because any refund goes to them.
-            if count == 0
-                || tickets.is_empty() && !(is_buyer && matches!(self.occasion, Occasion::Moved))
-            {
+            // A message without codes is dropped, except that the buyer must hear of a move: any refund goes to them.
+            let may_lack_codes = is_buyer && matches!(self.occasion, Occasion::Moved);
+            if all_count == 0 || tickets.is_empty() && !may_lack_codes {
                 return None;
             }
         }
@@ -277,7 +279,7 @@ impl Facts {
             bill,
             is_season: sale.season(order.id).is_some(),
             is_refunded: sale.case(order.id).is_some_and(|case| case.returned > 0),
-            has_hidden_tickets: tickets.len() < count,
+            has_hidden_tickets: tickets.len() < all_count,
             refund_until_ms: match sale.after_sale_header().fate {
                 EventStatus::Postponed {
                     answer_until_ms, ..
@@ -285,9 +287,7 @@ impl Facts {
                 _ => None,
             },
         });
-        self.group = sale
-            .group_membership(order.id)
-            .map(|gathering| gathering.stage);
+        self.group = sale.group_membership(order.id).map(|it| it.stage);
         self.is_rotating_only = sale.is_rotating_only(order.id);
         self.is_bank_transfer = sale
             .payment(order.id)
@@ -298,7 +298,7 @@ impl Facts {
 }
 
 fn purchase_occasion(sale: &Sale, order: &Order) -> Occasion {
-    // An exchange inherits the time at which its buyer chose the event. A resale records its own.
+    // Only exchanges and resales set `chosen_at_ms`. An exchange inherits it from the old order, so it is earlier.
     match sale.case(order.id).and_then(|case| case.chosen_at_ms) {
         Some(at_ms) if at_ms < order.placed_at_ms => Occasion::Issued(IssueReason::Exchange),
         Some(_) => Occasion::Issued(IssueReason::Resale),
@@ -313,6 +313,7 @@ fn purchase_occasion(sale: &Sale, order: &Order) -> Occasion {
 /// Returns the value of the old tickets if the order was paid for in an exchange from another event.
 fn rebooking_credit(sale: &Sale, order: OrderId) -> Option<i64> {
     let case = sale.case(order).filter(|it| it.chosen_at_ms.is_none())?;
+    // Such an order's first till entry is the credit, with the method `Other`, unless there was no credit.
     let first = case.till.first()?;
     let credit = if first.tender.method == Method::Other {
         first.amount
@@ -337,11 +338,8 @@ fn tickets_of(sale: &Sale, order: OrderId) -> Vec<TicketFacts> {
                     priced.and_then(|priced| priced.by.list.types.get(usize::from(ticket.kind?)));
                 let mut names = kind.map(|kind| kind.names.clone()).unwrap_or_default();
                 names.extend(kind.map(|kind| (String::new(), kind.id.clone())));
-                let entry_ms = entry_periods(
-                    sale,
-                    ticket.place.section,
-                    Some(sale.ticket_class(&ticket).kind),
-                );
+                let type_id = sale.ticket_class(&ticket).kind;
+                let entry_ms = entry_periods(sale, ticket.place.section, Some(type_id));
                 let own_start_ms = own_start_ms(sale, ticket.place.section, &entry_ms);
                 let mut passes = sale.policy().inventory.passes.iter();
                 Arc::new(Terms {
@@ -376,11 +374,8 @@ fn entry_periods(sale: &Sale, section: u16, kind: Option<&str>) -> BTreeSet<(u64
 /// Returns the start times of seats that have no tickets.
 fn own_starts_of(sale: &Sale, seats: &SeatRuns) -> BTreeSet<(u16, u64)> {
     // Only the first leg of a trip has a start of its own.
-    let first_legs = sale
-        .inventory()
-        .line
-        .as_ref()
-        .map(|_| sale.primary_places(seats));
+    let transport_line = sale.inventory().line.as_ref();
+    let first_legs = transport_line.map(|_| sale.primary_places(seats));
     let runs = first_legs.as_ref().unwrap_or(seats).as_slice();
     let start = |section| {
         let periods = entry_periods(sale, section, None);
@@ -417,10 +412,11 @@ fn bill(sale: &Sale, order: &Order, tickets: &[TicketFacts]) -> Option<Bill> {
     let is_exchange = matches!(occasion, Occasion::Issued(IssueReason::Exchange));
     let charged = match sale.payment(order.id) {
         Some(payment) => Some(payment.money.amount),
-        // A seller's refunds are negative, and follow what it collected.
-        None => sale
-            .case(order.id)
-            .and_then(|case| Some(case.at_partner.first()?.1.max(0))),
+        // The partner's first cash flow is what it collected. A negative one is a refund, so nothing was charged.
+        None => sale.case(order.id).and_then(|case| {
+            let (_, amount) = *case.at_partner.first()?;
+            Some(amount.max(0))
+        }),
     };
     let credit = rebooking_credit(sale, order.id).unwrap_or(0);
     Some(Bill {

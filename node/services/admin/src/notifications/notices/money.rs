@@ -85,10 +85,8 @@ impl Writer<'_> {
                 lines.extend(tiers);
                 break;
             }
-            let date = terms
-                .own_start_ms
-                .map(|at_ms| self.date("date.short", at_ms))
-                .unwrap_or_default();
+            let start_ms = terms.own_start_ms;
+            let date = start_ms.map_or_else(String::new, |at_ms| self.date("date.short", at_ms));
             let label = language.list(&[self.type_name(&terms.names), &date]);
             let line = language.labelled(&label, &language.paragraph(&tiers));
             if !tiers.is_empty() && !lines.contains(&line) {
@@ -101,14 +99,15 @@ impl Writer<'_> {
         lines
     }
 
-    /// Describes the refund tiers that have not ended, and that outlast the full refund after a move.
+    /// Describes the refund tiers that have not ended. A rescheduled event grants a full refund until
+    /// `refund_until_ms`, so tiers that end before then are omitted too.
     fn tiers(&self, terms: &Terms, bill: &Bill) -> Vec<String> {
         let (language, mut lines) = (self.language, Vec::new());
         let purchase = self.facts.purchase.as_ref();
         let from_ms = purchase
             .and_then(|purchase| purchase.refund_until_ms)
             .unwrap_or(self.facts.at_ms);
-        let mut closing = Vec::new();
+        let mut footnotes = Vec::new();
         let keeps_fees = !terms.refunds_fees && bill.fees.iter().any(|(_, amount)| *amount > 0);
         let is_season = purchase.is_some_and(|purchase| purchase.is_season);
         for (end_ms, tier) in terms.refunds.iter().filter(|(end_ms, _)| *end_ms > from_ms) {
@@ -121,7 +120,8 @@ impl Writer<'_> {
                 break;
             }
             if *tier == RefundTier::UNTIL_END {
-                // The organiser has set no terms, so the message does not advertise refunds after the start.
+                // This is the default tier, for organisers who set no terms. It lasts until the event ends, but the
+                // message advertises it only until the start.
                 let start_ms = terms.own_start_ms.or_else(|| self.first_start_ms());
                 let until_ms = start_ms.unwrap_or(*end_ms).min(*end_ms);
                 if until_ms <= from_ms {
@@ -143,18 +143,18 @@ impl Writer<'_> {
                 sentences.push(language.fill("terms.fee", &[("amount", &self.amount(tier.fee))]));
             }
             lines.push(language.paragraph(&sentences));
-            closing = vec![language.text("terms.later")];
+            footnotes = vec![language.text("terms.later")];
         }
         if lines.is_empty() {
             return vec![language.text("terms.none").to_owned()];
         }
         if keeps_fees {
-            closing.push(language.text("terms.fees_kept"));
+            footnotes.push(language.text("terms.fees_kept"));
         }
         if bill.premium > 0 {
-            closing.push(language.text("terms.premium_kept"));
+            footnotes.push(language.text("terms.premium_kept"));
         }
-        lines.extend((!closing.is_empty()).then(|| language.paragraph(&closing)));
+        lines.extend((!footnotes.is_empty()).then(|| language.paragraph(&footnotes)));
         lines
     }
 }

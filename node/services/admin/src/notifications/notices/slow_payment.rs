@@ -34,7 +34,8 @@ impl SlowPayment {
             stage,
             order: payment.order,
             due,
-            // An instalment may be recorded in the grace period, when the deadline has passed.
+            // Use the hold's expiry if the payment's own deadline no longer applies: the payment has failed, or an
+            // instalment arrived in the grace period after the deadline.
             until_ms: if stage == SlowPaymentStage::Failed || payment.slow_deadline_ms() < at_ms {
                 held_until_ms
             } else {
@@ -48,7 +49,7 @@ impl SlowPayment {
 impl Writer<'_> {
     pub(super) fn slow_payment(&self, payment: &SlowPayment) -> NoticeKind {
         use SlowPaymentStage::{Cancelled, Failed, Lapsed, Reminder, Started, Underpaid};
-        let (occasion, transfer) = match (payment.stage, &payment.transfer) {
+        let (occasion, payable) = match (payment.stage, &payment.transfer) {
             (Cancelled, _) => ("cancelled_unpaid", None),
             (Started, Some(transfer)) => ("transfer", Some(transfer)),
             (Reminder, Some(transfer)) => ("transfer_reminder", Some(transfer)),
@@ -60,7 +61,7 @@ impl Writer<'_> {
             (Failed, None) => ("debit_failed_late", None),
         };
         let amount = format_amount(payment.due.amount, payment.due.currency());
-        let rows = transfer.into_iter().flat_map(|(account, reference)| {
+        let rows = payable.into_iter().flat_map(|(account, reference)| {
             [
                 ("bank.amount", amount.clone()),
                 ("bank.reference", in_fours(reference)),
@@ -74,8 +75,8 @@ impl Writer<'_> {
                 ("bank.name", account.bank_name.clone()),
             ]
         });
-        // A buyer with two reservations must know which one has ended.
-        let ended = payment.transfer.iter().filter(|_| transfer.is_none());
+        // A lapsed or cancelled transfer shows only its reference, so that a buyer with two knows which one has ended.
+        let ended = payment.transfer.iter().filter(|_| payable.is_none());
         let bank_details = rows
             .chain(ended.map(|(_, reference)| ("bank.reference", in_fours(reference))))
             .filter(|(_, value)| !value.is_empty())

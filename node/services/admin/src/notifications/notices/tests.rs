@@ -66,7 +66,8 @@ fn context() -> RenderContext {
     }
 }
 
-/// Returns the facts of order 42, with `count` adult tickets at 45.00 EUR and three refund tiers.
+/// Returns the facts of order 42 (stored zero-based, as 41), with `count` adult tickets at 45.00 EUR and three refund
+/// tiers.
 fn facts(occasion: Occasion, count: u16) -> Facts {
     let names = [("en", "Adult"), ("zh", "成人票"), ("", "adult")];
     let names = names
@@ -134,7 +135,7 @@ fn facts(occasion: Occasion, count: u16) -> Facts {
     }
 }
 
-fn ada(language: &str) -> Person {
+fn recipient(language: &str) -> Person {
     Person {
         name: "Ada".into(),
         language: language.into(),
@@ -157,10 +158,8 @@ fn samples() -> Vec<(&'static str, Facts, &'static str)> {
             ..Reversal::default()
         };
         change(&mut reversal);
-        facts(
-            Occasion::Reversal(reversal, EventStatus::AsPlanned),
-            remaining,
-        )
+        let occasion = Occasion::Reversal(reversal, EventStatus::AsPlanned);
+        facts(occasion, remaining)
     };
     let to_voucher = Reversal {
         to_voucher: 4_500,
@@ -233,8 +232,8 @@ fn samples() -> Vec<(&'static str, Facts, &'static str)> {
 }
 
 fn render(name: &str, facts: &Facts, context: &RenderContext, tag: &str) -> (Email, String) {
-    let email = write(facts, context, &ada(tag), Format::Email).email();
-    let sms = write(facts, context, &ada(tag), Format::Sms).sms();
+    let email = write(facts, context, &recipient(tag), Format::Email).email();
+    let sms = write(facts, context, &recipient(tag), Format::Sms).sms();
     if let Some(directory) = std::env::var_os("EMAIL_SAMPLES") {
         save(&Path::new(&directory).join(tag).join(name), &email, &sms);
     }
@@ -242,7 +241,7 @@ fn render(name: &str, facts: &Facts, context: &RenderContext, tag: &str) -> (Ema
 }
 
 fn email_as(format: Format, facts: &Facts) -> Email {
-    write(facts, &context(), &ada(""), format).email()
+    write(facts, &context(), &recipient(""), format).email()
 }
 
 fn save(directory: &Path, email: &Email, sms: &str) {
@@ -369,10 +368,10 @@ fn calendar_entry_keeps_its_id_through_a_move_and_a_cancellation() {
         (Occasion::Moved, ["SEQUENCE:1", "DTSTART:20310302T183000Z"]),
         (Occasion::Cancelled, ["SEQUENCE:2", "STATUS:CANCELLED"]),
     ] {
-        let email = write(&facts(occasion, 1), &context, &ada(""), Format::Email).email();
+        let email = write(&facts(occasion, 1), &context, &recipient(""), Format::Email).email();
         let file = calendar(&email);
         assert!(expected.iter().all(|line| file.contains(line)), "{file}");
-        assert!(file.contains("07-0-1\r\n"), "{file}");
+        assert!(file.contains("07-0-1\r\n"), "the UID has changed: {file}");
         assert!(!file.contains("shop.example"), "{file}");
         context.performance.starts_at_ms = Some((START_MS + DAY_MS) as i64);
         context.performance.last_move = Some(Move {
@@ -417,13 +416,12 @@ fn slot_ticket_has_its_own_time() {
     (terms.own_start_ms, terms.entry_ms) = (Some(slot_ms), [(slot_ms, slot_ms + HOUR_MS)].into());
     let email = email_as(Format::Email, &facts);
     assert_eq!(email.subject, "Your order: Twelfth Night, 9 Jun 2031 20:30");
-    assert!(
-        email.text.contains("Entry: 9 Jun 2031 20:30 – 21:30") && !email.text.contains("March")
-    );
+    assert!(email.text.contains("Entry: 9 Jun 2031 20:30 – 21:30"));
+    assert!(!email.text.contains("March"));
     assert!(calendar(&email).contains("DTSTART:20310609T183000Z"));
 
     (facts.occasion, facts.has_slots) = (Occasion::Moved, true);
-    let sms = write(&facts, &context(), &ada(""), Format::Sms).sms();
+    let sms = write(&facts, &context(), &recipient(""), Format::Sms).sms();
     assert!(sms.contains("9 Jun") && !sms.contains("has moved"), "{sms}");
 }
 
@@ -447,7 +445,8 @@ fn season_ticket_promises_no_partial_refund() {
 
 #[test]
 fn user_input_is_escaped() {
-    let (mut context, mut to, mut facts) = (context(), ada(""), facts(Occasion::Confirmation, 1));
+    let (mut context, mut to, mut facts) =
+        (context(), recipient(""), facts(Occasion::Confirmation, 1));
     let (performance, profile) = (&mut context.performance, &mut context.profile);
     let holder = &mut facts.tickets[0].holder;
     for field in [
@@ -497,6 +496,7 @@ fn closed_sale_sends_no_reminder() {
     let close = Request {
         partner: PartnerId(0),
         channel: ChannelId(0),
+        // A UUIDv7 with the current time.
         key: IdempotencyKey(u128::from(NOW_MS) << 80 | 7 << 76 | 1),
         hash: 0,
         command: Command::CloseSale,

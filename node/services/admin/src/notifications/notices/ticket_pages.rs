@@ -13,9 +13,8 @@ impl Writer<'_> {
         Vec::from_iter(self.facts.tickets.iter().enumerate().map(|(index, item)| {
             let mut ticket = self.ticket(item);
             if let Some(at_ms) = item.terms.own_start_ms.filter(|_| has_several_dates) {
-                ticket
-                    .details
-                    .insert(0, self.detail("label.date", self.date("date.short", at_ms)));
+                let date = self.detail("label.date", self.date("date.short", at_ms));
+                ticket.details.insert(0, date);
             }
             if self.format == Format::Email
                 && index < NoticeTicket::SHOWN_MAX
@@ -29,6 +28,7 @@ impl Writer<'_> {
 
     fn ticket(&self, item: &TicketFacts) -> NoticeTicket {
         let (context, ticket) = (self.context, &item.ticket);
+        // A ticket that is valid only as a rotating code gets no printed one.
         let code = context
             .key
             .as_ref()
@@ -63,6 +63,7 @@ impl Writer<'_> {
             return Vec::new();
         }
         let resources = &self.context.resources;
+        // These texts stand in for the language's script when checking the fonts.
         let samples = [
             "label.type",
             "seat.row",
@@ -85,11 +86,8 @@ impl Writer<'_> {
     }
 
     fn print(&self) -> Vec<u8> {
-        let (language, profile, performance) = (
-            self.language,
-            &self.context.profile,
-            &self.context.performance,
-        );
+        let (language, profile) = (self.language, &self.context.profile);
+        let performance = &self.context.performance;
         let count = self.facts.tickets.len().to_string();
         let first_date = self.dates().into_iter().next().unwrap_or_default();
         let pages = self.facts.tickets.iter().enumerate().map(|(index, item)| {

@@ -18,9 +18,8 @@ impl Writer<'_> {
     }
 
     pub(super) fn date(&self, pattern: &str, at_ms: u64) -> String {
-        let text = self
-            .language
-            .date(pattern, self.context.performance.zone.civil(at_ms as i64));
+        let local_time = self.context.performance.zone.civil(at_ms as i64);
+        let text = self.language.date(pattern, local_time);
         if self.zone_name().is_some() {
             text
         } else {
@@ -66,12 +65,14 @@ impl Writer<'_> {
         }
     }
 
-    /// Returns each time at which the recipient is expected, with its section unless it is the event's start.
+    /// Returns each time at which the recipient is expected. The value is the section that starts then, such as a time
+    /// slot, or `None` for the start of the event itself.
     pub(super) fn starts(&self) -> BTreeMap<u64, Option<u16>> {
         let facts = self.facts;
         let own = facts.own_starts_ms.iter();
         let mut starts = BTreeMap::from_iter(own.map(|(section, at_ms)| (*at_ms, Some(*section))));
-        // A ticket with no times at all, such as an add-on, goes with the others. A festival pass does not.
+        // A festival pass or a ticket with entry times refers to the event's start, unless it has its own. A ticket
+        // without any times, such as an add-on, contributes no date.
         let uses_event_start =
             |it: &Terms| it.own_start_ms.is_none() && (it.is_pass || it.has_entry_times());
         if starts.is_empty() || facts.tickets.iter().any(|it| uses_event_start(&it.terms)) {
@@ -86,6 +87,7 @@ impl Writer<'_> {
         self.starts().into_keys().next()
     }
 
+    /// Returns the event's end time, which does not apply to a section with its own start.
     fn end_ms(&self, start_ms: u64, section: Option<u16>) -> Option<u64> {
         let end_ms = u64::try_from(self.context.performance.ends_at_ms?).ok()?;
         (section.is_none() && end_ms > start_ms).then_some(end_ms)
@@ -110,6 +112,7 @@ impl Writer<'_> {
             self.language
                 .fill(key, &[("time", &self.date("date.short", at_ms))])
         };
+        // A bound of 0 leaves that side of the period open.
         let periods = terms.entry_ms.iter().map(|period| match *period {
             (0, until_ms) => open_ended("ticket.until", until_ms),
             (from_ms, 0) => open_ended("ticket.from", from_ms),
@@ -123,8 +126,8 @@ impl Writer<'_> {
         if !is_cancelled && !self.facts.occasion.has_codes() {
             return Calendar::default();
         }
-        // An ID must survive rescheduling, so it has the section instead of the time. The counter is for ticket types
-        // that start at different times in one section.
+        // An ID must survive rescheduling, so it has the section (from 1, or 0 for the whole event) instead of the
+        // time. The counter distinguishes ticket types that start at different times in one section.
         let mut counts: BTreeMap<u32, u32> = BTreeMap::new();
         let mut id = |section: Option<u16>| {
             let section = section.map_or(0, |section| u32::from(section) + 1);
@@ -132,19 +135,17 @@ impl Writer<'_> {
             *count += 1;
             format!("{:032x}-{section}-{count}", self.context.calendar_id)
         };
-        let entries = self
-            .starts()
-            .into_iter()
-            .map(|(at_ms, section)| CalendarEntry {
-                id: id(section),
-                starts_at_ms: at_ms as i64,
-                ends_at_ms: self.end_ms(at_ms, section).map(|end_ms| end_ms as i64),
-            });
+        let starts = self.starts().into_iter();
+        let entries = starts.map(|(at_ms, section)| CalendarEntry {
+            id: id(section),
+            starts_at_ms: at_ms as i64,
+            ends_at_ms: self.end_ms(at_ms, section).map(|end_ms| end_ms as i64),
+        });
         let last_move = self.context.performance.last_move.as_ref();
-        let moves = last_move.map_or(0, |last| last.number);
+        let reschedule_count = last_move.map_or(0, |last| last.number);
         Calendar {
             entries: entries.collect(),
-            revision: moves + u32::from(is_cancelled),
+            revision: reschedule_count + u32::from(is_cancelled),
             written_at_ms: self.facts.at_ms as i64,
         }
     }

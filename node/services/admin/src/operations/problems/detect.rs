@@ -65,20 +65,16 @@ impl Admin {
     fn unreachable_peers(&self) -> Vec<String> {
         let (cluster, map) = (&self.parts.cluster, self.map());
         // The map of a node that is joining may list nodes that left long ago.
-        let silent = map
-            .nodes
-            .keys()
-            .filter(|node| cluster.is_member() && cluster.is_silent(**node));
+        let nodes = map.nodes.keys();
+        let silent = nodes.filter(|node| cluster.is_member() && cluster.is_silent(**node));
         silent.map(u64::to_string).collect()
     }
 
     /// Includes the accounts that this node cannot open, but not those that are switched off.
     fn failing_payment_accounts(&self) -> Vec<String> {
         let (providers, map) = (&self.parts.settings.providers, self.map());
-        let stored = map
-            .payment_accounts
-            .values()
-            .filter(|it| it.is_active && it.kind != PLATFORM);
+        let stored = map.payment_accounts.values();
+        let stored = stored.filter(|it| it.is_active && it.kind != PLATFORM);
         let names = stored.map(|it| it.name.as_str()).chain(providers.names());
         names
             .filter(|name| providers.get(name).is_none_or(|it| it.is_failing()))
@@ -105,7 +101,7 @@ fn shop_reasons(metrics: &[MetricFamily]) -> Vec<String> {
         .collect()
 }
 
-/// A gauge is missing if its part does not run on this node.
+/// Returns the problems that the gauges show. `gauge` returns `None` if a component does not run on this node.
 fn from_gauges(gauge: impl Fn(&str) -> Option<f64>) -> Vec<Kind> {
     let exceeds = |name: &str, limit: f64| gauge(name).is_some_and(|value| value > limit);
     let space = gauge("onsale_node_disk_free_bytes").zip(gauge("onsale_node_disk_bytes"));

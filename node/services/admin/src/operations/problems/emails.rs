@@ -1,4 +1,6 @@
-//! Emails problems to the platform's operators, straight to the mail server and not through an outbox.
+//! Emails cluster problems to the platform's operators, straight to the mail server and not through an outbox.
+//!
+//! Every node runs this task. To avoid duplicates, nodes share which email they last sent about each kind of problem.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -24,9 +26,9 @@ use crate::team::partners::roles_of;
 
 const LOG_TARGET: &str = "onsale::problems";
 
-/// The saved ages of the emails are at most this much out of date.
+/// How often to save how long ago each email was sent.
 const SAVE_EVERY: Duration = Duration::from_secs(600);
-/// Nothing clears the error of an email that is no longer due, so it expires.
+/// How long a delivery error is shown. If the problem goes away, there may be no later attempt to clear the error.
 const ERROR_TTL: Duration = Duration::from_secs(3_600);
 
 #[derive(Debug, PartialEq, Eq)]
@@ -60,6 +62,7 @@ impl FromStr for Recipients {
 }
 
 impl Admin {
+    /// Sends the emails that are due until the node stops. `file` remembers the latest ones across restarts.
     pub(super) async fn email_problems(self: Arc<Self>, language: String, file: PathBuf) {
         let cluster = &self.parts.cluster;
         // Without the file, as on a full disk, a restart at worst repeats an email or omits a resolution.
@@ -71,7 +74,7 @@ impl Admin {
         for schedule in &mut schedules {
             schedule.adopt(&saved.emails, saved_at);
         }
-        let count =
+        let emails_sent =
             |report: &ProblemReport| report.emails.iter().map(|it| it.sequence).sum::<u64>();
         while !*self.parts.leaving.borrow() && !cluster.is_removed() {
             let mut current = ProblemReport::default();
@@ -81,7 +84,7 @@ impl Admin {
             }
             cluster.update_problem_report(|report| report.emails.clone_from(&current.emails));
             // Save at once after a new email, and only occasionally if just the ages have changed.
-            if count(&current) != count(&saved)
+            if emails_sent(&current) != emails_sent(&saved)
                 || (current != saved && saved_at.elapsed() > SAVE_EVERY)
             {
                 let (file, bytes) = (file.clone(), current.encode_to_vec());
@@ -95,6 +98,7 @@ impl Admin {
     async fn email_if_due(&self, schedule: &mut Schedule, language: &str) {
         let (cluster, kind) = (&self.parts.cluster, schedule.kind);
         let reports = cluster.problem_reports();
+        // Nodes take turns to send in the order of their IDs. The reports are complete only if no node is down.
         let round = Round {
             now: Instant::now(),
             rank: reports.range(..cluster.node_id()).count() as u32,
@@ -155,7 +159,7 @@ impl Admin {
         is_sent
     }
 
-    /// Returns the organiser whose server to use: the platform's, or else that of the only organiser.
+    /// Returns the organiser whose mail server to use: the platform (an empty name), or else the only organiser.
     fn problem_mail_server(&self) -> Option<String> {
         if self.sends_email("") {
             return Some(String::new());

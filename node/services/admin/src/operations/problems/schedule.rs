@@ -78,6 +78,7 @@ impl Schedule {
         } else if now - self.seen_at >= OVER_AFTER {
             self.duration = Duration::ZERO;
         }
+        // An unreachable node may still have the problem, so this round does not count towards its resolution.
         if !round.is_complete && self.is_announced() {
             self.seen_at = now;
         }
@@ -128,6 +129,7 @@ impl Schedule {
             // A problem that returns within a day of its resolution is flapping.
             self.last.is_recurring = self.last.sequence > 0 && now - self.sent_at < DAY;
         }
+        // Remember the earlier subjects too, so that one which returns is not announced again.
         if occasion == Occasion::Began {
             subjects.extend(self.last.subjects.iter().cloned());
         }

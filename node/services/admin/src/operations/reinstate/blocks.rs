@@ -67,10 +67,8 @@ impl Admin {
             SeatState::InOwnHold { .. } => snapshot.may_end_hold,
             _ => seat == SeatState::Free,
         };
-        let targets = snapshot
-            .seats
-            .iter()
-            .filter(|(_, seat)| should_block(**seat));
+        let states = snapshot.seats.iter();
+        let targets = states.filter(|(_, seat)| should_block(**seat));
         let seats: Vec<SeatRef> = targets.map(|(place, _)| *place).collect();
         if seats.is_empty() {
             return Ok(snapshot.report(false));
@@ -117,7 +115,8 @@ impl Admin {
         event_id: u64,
         lost: &LostOperation,
     ) -> Answer<Vec<Block>> {
-        // `told` is the last state that was acknowledged to the partner. Only a sale needs seats.
+        // `told` is the lost operation that was acknowledged to the partner. Only the last two kinds, `Confirmed` and
+        // `ConfirmedAndCancelled`, create an order and so need seats.
         if lost.told < Acknowledged::Confirmed {
             return Ok(Vec::new());
         }
@@ -239,15 +238,16 @@ impl Snapshot {
         });
         let mut standing = lost.seats.clone();
         standing.retain(|run| is_standing(sale, run.section));
-        // Only a hold keeps standing places, takes a provider's money, and can be confirmed in a closed sale.
-        let is_needed = !standing.is_empty()
+        // A block cannot replace the hold if it has standing places (which cannot be blocked), if a payment depends on
+        // it, or if the sale is closed (where no new hold can be placed).
+        let needs_hold = !standing.is_empty()
             || sale.payment(lost.order).is_some()
             || sale.phase_at(now_ms) == Phase::Closed;
         Snapshot {
             seats: seats.collect(),
             standing,
             held_until_ms: hold.map(|hold| hold.deadline_ms),
-            may_end_hold: hold.is_some() && !is_needed,
+            may_end_hold: hold.is_some() && !needs_hold,
         }
     }
 

@@ -78,7 +78,6 @@ fn effects(feature: Feature) -> Option<Vec<Effect>> {
         AnySpelling | QuotesFindSections | AllInPrices | VoucherSales | LeaseLimits =>
             when(|sale, _| is_selling(sale) && sale.price_list().is_some()),
         ChargeableAmounts => when(|sale, _| sale.price_step(None) > 1),
-        // `payment_slot_count` is the size of the sale's table of payments.
         LateMoneyIsRefunded | PaymentDescriptions | PaymentRefusals | RefundFailures | DisputeSettlement =>
             when(|sale, _| sale.payment_slot_count() > 0),
         SeasonDisputes =>
@@ -132,7 +131,8 @@ fn lacks_end(sale: &Sale, entry: &SaleEntry) -> bool {
     entry.starts_at_ms > 0 && entry_ends_ms(sale).is_none()
 }
 
-/// Predicts `Sale::entry_misses_event`, which needs the new log level and the start from the map.
+/// Returns whether all entry rules end more than a day before the event starts. This mirrors
+/// `Sale::entry_misses_event`, which works only at the new log level.
 fn is_misdated(sale: &Sale, entry: &SaleEntry) -> bool {
     let day_before_ms = u64::try_from(entry.starts_at_ms - 86_400_000).unwrap_or(0);
     sale.policy().inventory.slots.is_empty()

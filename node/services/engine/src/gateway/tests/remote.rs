@@ -1,4 +1,7 @@
 //! Tests forwarding to another node over working, unresponsive and broken connections.
+//!
+//! A `Script` is a fake router that handles each batch with its next `Step`. `local` is the gateway's own node, and
+//! `owner` the node that leads the sale. `Step::Remote(2)` routes to node 2.
 
 use tonic::transport::{Endpoint, Server};
 
@@ -86,6 +89,8 @@ async fn busy_metric_names_the_limit_that_was_hit() {
         ..Config::default()
     };
     let (gateway, registry) = with_metrics(config, &local);
+    // The first batch meets a full local queue, and the second a full remote one, which add to the same counter. The
+    // third exceeds the link's limit of two calls.
     for (ids, bound, expected) in [
         (vec![1], "owner_queue", 1.0),
         (vec![2, 3], "owner_queue", 3.0),
@@ -107,10 +112,8 @@ async fn a_peer_that_falls_silent_leaves_the_outcome_unknown() {
     let (channel, _wire) = peer(&owner);
     *local.peer.lock().unwrap() = Some(channel);
     let wait = Duration::from_millis(50);
-    assert_eq!(
-        send(&gateway(&local), &[1], wait).await,
-        [(1, Answer::Unknown)]
-    );
+    let answers = send(&gateway(&local), &[1], wait).await;
+    assert_eq!(answers, [(1, Answer::Unknown)]);
 }
 
 #[tokio::test]

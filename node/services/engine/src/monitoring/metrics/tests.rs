@@ -51,12 +51,12 @@ fn pace(target: u64) -> AdmissionRates {
 fn sales_and_rooms_are_added_up() {
     let mut totals = Totals::default();
     let (before, now) = (stats(90, 10, 5, 50), stats(80, 30, 5, 50));
-    let slow = AdmissionRates {
+    let rates = AdmissionRates {
         target: 4_000,
         capacity: 9_000,
         wait_ms: Some(20_000),
     };
-    totals.add(&now, Some(&PreviousPoll::new(&before)), slow);
+    totals.add(&now, Some(&PreviousPoll::new(&before)), rates);
     totals.add(&stats(7, 0, 0, 1), None, pace(1_000));
     let [small, middle, large] = totals.by_size;
     let SizeClassTotals { sales, rooms } = small;

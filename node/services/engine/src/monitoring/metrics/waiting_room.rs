@@ -42,9 +42,9 @@ pub struct AdmissionRates {
 }
 
 impl RoomTotals {
-    /// `before` is the census of the previous round, if this node led the sale then.
-    pub fn add(&mut self, room: &RoomView, before: Option<&VisitorCounts>, pace: AdmissionRates) {
-        let census = &room.census;
+    /// `before` holds the visitor counts of the previous polling round, if this node led the sale then.
+    pub fn add(&mut self, room: &RoomView, before: Option<&VisitorCounts>, rates: AdmissionRates) {
+        let visitors = &room.census;
         // An index into `ROOM_STATES`.
         let state = match room.phase {
             _ if room.is_paused => 3,
@@ -53,18 +53,18 @@ impl RoomTotals {
             RoomPhase::Open => 2,
         };
         self.rooms[state] += 1;
-        self.visitors[0] += census.waiting;
-        self.visitors[1] += census.at_the_desk;
-        self.capacity += pace.capacity;
+        self.visitors[0] += visitors.waiting;
+        self.visitors[1] += visitors.at_the_desk;
+        self.capacity += rates.capacity;
         // `None` compares as less than any `Some`.
-        self.wait_ms = self.wait_ms.max(pace.wait_ms);
-        let is_admitting = room.is_admitting() && !room.is_paused && census.waiting > 0;
+        self.wait_ms = self.wait_ms.max(rates.wait_ms);
+        let is_admitting = room.is_admitting() && !room.is_paused && visitors.waiting > 0;
         // Without available seats, the controller keeps its last target but admits nobody.
         if is_admitting && room.free > 0 {
-            self.target += pace.target;
+            self.target += rates.target;
         }
         let Some(before) = before else { return };
-        let changes = counts(census).into_iter().zip(counts(before));
+        let changes = counts(visitors).into_iter().zip(counts(before));
         for (sum, (now, before)) in self.visitor_events.iter_mut().zip(changes) {
             *sum += now.saturating_sub(before);
         }
@@ -72,14 +72,14 @@ impl RoomTotals {
 }
 
 /// Returns the cumulative counts in the order of `VISITOR_EVENTS`.
-fn counts(census: &VisitorCounts) -> [u64; 6] {
+fn counts(visitors: &VisitorCounts) -> [u64; 6] {
     [
-        census.joined,
-        census.released,
-        census.served,
-        census.expired,
-        census.left,
-        census.removed,
+        visitors.joined,
+        visitors.released,
+        visitors.served,
+        visitors.expired,
+        visitors.left,
+        visitors.removed,
     ]
 }
 
@@ -105,10 +105,10 @@ pub struct RoomMetrics {
 
 impl RoomGauges {
     pub fn new(registry: &Registry) -> prometheus::Result<RoomGauges> {
-        let rates = |name: &str, help: &str| {
-            let rates = GaugeVec::new(Opts::new(name, help), &["size"])?;
-            registry.register(Box::new(rates.clone()))?;
-            prometheus::Result::Ok(rates)
+        let size_gauge = |name: &str, help: &str| {
+            let gauge = GaugeVec::new(Opts::new(name, help), &["size"])?;
+            registry.register(Box::new(gauge.clone()))?;
+            prometheus::Result::Ok(gauge)
         };
         let visitor_events = IntCounterVec::new(
             Opts::new(
@@ -133,16 +133,16 @@ impl RoomGauges {
                 &["size", "state"],
             )?,
             visitor_events,
-            target: rates(
+            target: size_gauge(
                 "onsale_queue_outflow_target_per_second",
                 "Target admission rate, in visitors per second, of the open waiting rooms \
                  this node leads that have waiting visitors and available seats.",
             )?,
-            capacity: rates(
+            capacity: size_gauge(
                 "onsale_queue_capacity_per_second",
                 "Measured capacity of the sales this node leads, in passes per second.",
             )?,
-            wait: rates(
+            wait: size_gauge(
                 "onsale_queue_expected_wait_seconds",
                 "Longest wait quoted to new visitors, in seconds, over the waiting rooms this node leads. NaN while none admits visitors.",
             )?,

@@ -20,18 +20,45 @@ fn gossip(nodes: &[Budget], now: Instant) {
     }
 }
 
-/// Simulates three nodes that call a provider whose token bucket allows `provider_limit` requests per second.
-///
-/// Each source is (node, priority, number of callers, milliseconds between a caller's requests). Returns each source's
-/// successes per second and the total number of 429s, measured for a minute after a warm-up.
-fn simulate<const N: usize>(
-    provider_limit: f64,
-    sources: [(usize, Priority, u32, u64); N],
-) -> ([f64; N], u32) {
+/// A group of callers that send requests through one node.
+#[derive(Clone, Copy)]
+struct Source {
+    node: usize,
+    priority: Priority,
+    callers: u32,
+    /// The time between one caller's requests.
+    gap_ms: u64,
+}
+
+impl Source {
+    /// Returns more refunds than the provider allows.
+    fn refunds_on(node: usize) -> Source {
+        Source {
+            node,
+            priority: Bulk,
+            callers: 32,
+            gap_ms: 150,
+        }
+    }
+
+    /// Returns one buyer that makes ten requests per second.
+    fn buyer_on(node: usize) -> Source {
+        Source {
+            node,
+            priority: Buyer,
+            callers: 1,
+            gap_ms: 100,
+        }
+    }
+}
+
+/// Simulates three nodes that call a provider whose token bucket allows `provider_limit` requests per second. Returns
+/// each source's successes per second and the total number of 429s, measured for a minute after a warm-up.
+fn simulate<const N: usize>(provider_limit: f64, sources: [Source; N]) -> ([f64; N], u32) {
     let (nodes, start) = ([stripe(), stripe(), stripe()], Instant::now());
     // Each caller is (its source, when it next acts, whether it has reserved a slot).
     let callers =
-        (0..N).flat_map(|source| (0..sources[source].2).map(move |_| (source, start, false)));
+        (0..N).flat_map(|source| (0..sources[source].callers).map(move |_| (source, start, false)));
     let mut callers: Vec<_> = callers.collect();
     let (mut tokens, mut rates, mut refused) = (provider_limit, [0.0; N], 0);
     for ms in (0..90_000).step_by(5) {
@@ -46,7 +73,8 @@ fn simulate<const N: usize>(
             (rates, refused) = ([0.0; N], 0);
         }
         for (source, at, has_slot) in &mut callers {
-            let (node, priority, _, gap_ms) = sources[*source];
+            let Source { node, priority, .. } = sources[*source];
+            let gap_ms = sources[*source].gap_ms;
             if *at <= now && !*has_slot {
                 let slot = nodes[node].reserve("e", priority, now, now + SECOND * 20);
                 (*has_slot, *at) = (slot.is_ok(), slot.unwrap_or(now + SECOND));
@@ -69,24 +97,39 @@ fn simulate<const N: usize>(
 
 #[test]
 fn refunds_use_most_of_the_limit_on_one_node_or_three() {
-    let ([alone], refused) = simulate(25.0, [(0, Bulk, 32, 150)]);
+    let ([alone], refused) = simulate(25.0, [Source::refunds_on(0)]);
     assert!(alone > 23.0 && refused == 0, "{alone} {refused}");
-    let (rates, refused) = simulate(25.0, [0, 1, 2].map(|node| (node, Bulk, 32, 150)));
+    let (rates, refused) = simulate(25.0, [0, 1, 2].map(Source::refunds_on));
     assert!(rates.iter().all(|rate| *rate > 7.0), "{rates:?}");
     assert_eq!(refused, 0);
 }
 
 #[test]
 fn a_node_with_little_to_do_leaves_its_share_to_the_others() {
-    let ([busy, quiet], refused) = simulate(25.0, [(0, Bulk, 32, 150), (1, Bulk, 1, 1_000)]);
+    let trickle = Source {
+        callers: 1,
+        gap_ms: 1_000,
+        ..Source::refunds_on(1)
+    };
+    let ([busy, quiet], refused) = simulate(25.0, [Source::refunds_on(0), trickle]);
     assert!(busy > 21.0 && quiet > 0.9, "{busy} {quiet}");
     assert_eq!(refused, 0);
 }
 
 #[test]
 fn buyers_come_before_refunds_and_refunds_before_polls_on_any_node() {
-    for [a, b, c] in [[0, 0, 0], [0, 1, 2]] {
-        let sources = [(a, Buyer, 1, 100), (b, Bulk, 32, 150), (c, Poll, 8, 150)];
+    for [buyer_node, refund_node, poll_node] in [[0, 0, 0], [0, 1, 2]] {
+        let polling = Source {
+            node: poll_node,
+            priority: Poll,
+            callers: 8,
+            gap_ms: 150,
+        };
+        let sources = [
+            Source::buyer_on(buyer_node),
+            Source::refunds_on(refund_node),
+            polling,
+        ];
         let (rates, refused) = simulate(25.0, sources);
         let [buyers, refunds, polls] = rates;
         assert!(
@@ -99,20 +142,25 @@ fn buyers_come_before_refunds_and_refunds_before_polls_on_any_node() {
 
 #[test]
 fn a_lower_limit_than_expected_is_found_from_429s() {
-    let ([rate], refused) = simulate(10.0, [(0, Bulk, 32, 150)]);
+    let ([rate], refused) = simulate(10.0, [Source::refunds_on(0)]);
     assert!(rate > 8.0 && refused < 60, "{rate} {refused}");
 }
 
 #[test]
 fn buyers_get_a_higher_limit_than_expected() {
-    let ([rate], _) = simulate(200.0, [(0, Buyer, 10, 100)]);
+    let buyers = Source {
+        callers: 10,
+        ..Source::buyer_on(0)
+    };
+    let ([rate], _) = simulate(200.0, [buyers]);
     assert!(rate > 99.0, "{rate}");
 }
 
 #[test]
 fn retry_after_pauses_one_endpoint_for_a_minute_at_most() {
     let (budget, now) = (stripe(), Instant::now());
-    budget.observe("e", Poll, 429, "3600", now);
+    let retry_after_s = "3600";
+    budget.observe("e", Poll, 429, retry_after_s, now);
     assert!(!budget.spend("e", Poll, now));
     let reserve = |wait: Duration| budget.reserve("e", Buyer, now, now + wait);
     assert_eq!(reserve(SECOND), Err(Exhausted));
@@ -122,6 +170,7 @@ fn retry_after_pauses_one_endpoint_for_a_minute_at_most() {
 
 #[test]
 fn a_429_slows_other_endpoints_only_if_its_own_is_quiet() {
+    // After 30 requests, the endpoint's own limit explains the 429. After only 3, it must be the account's limit.
     for (requests, factor) in [(30, 1.0), (3, SLOWDOWN)] {
         let (budget, now) = (stripe(), Instant::now());
         assert!((0..requests).all(|_| budget.spend("e", Buyer, now)));
@@ -136,7 +185,8 @@ fn waiting_rooms_share_an_account_across_nodes() {
     let rate =
         |node: usize, event, now| nodes[node].payments_per_s(event, true, now).round() as u32;
     // Event 9 admits nobody, so it takes no share. Before gossip, each node divides 20 per second among its own events.
-    nodes[0].payments_per_s(9, false, now);
+    let (idle_event, is_admitting) = (9, false);
+    nodes[0].payments_per_s(idle_event, is_admitting, now);
     assert_eq!([rate(0, 1, now), rate(0, 2, now)], [20, 10]);
     assert_eq!([rate(1, 3, now), rate(1, 4, now)], [20, 10]);
     gossip(&nodes, now);
@@ -166,6 +216,7 @@ fn refunds_regain_their_pace_after_a_burst_of_buyers() {
     let (mut now, deadline) = (start, start + SECOND * 4);
     for _ in 0..32 {
         now = budget.backlog("refunds", Bulk, now).unwrap_or(now);
-        budget.reserve("refunds", Bulk, now, deadline).unwrap();
+        let slot = budget.reserve("refunds", Bulk, now, deadline);
+        assert!(slot.is_ok(), "a refund got no slot before the deadline");
     }
 }

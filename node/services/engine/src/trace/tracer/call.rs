@@ -18,7 +18,7 @@ use crate::trace::{AttemptSpan, context};
 const SPANS_MAX: usize = 64;
 /// The maximum number of gateway attempts traced for one call. A session message may address a thousand sales, and this
 /// is the only limit on the spans that other nodes export for it.
-const LEGS_MAX: u32 = 16;
+const ATTEMPTS_MAX: u32 = 16;
 
 pub struct CallSpan {
     pub(super) tracer: Tracer,
@@ -26,16 +26,15 @@ pub struct CallSpan {
     context: Context,
     pub(super) id: u64,
     pub(super) anchor: Anchor,
-    /// The number of gateway attempts (*legs*) so far.
-    legs: AtomicU32,
+    gateway_attempts: AtomicU32,
     state: Mutex<State>,
 }
 
 struct State {
     name: Cow<'static, str>,
     /// When the last answer from a sale arrived.
-    answered: Option<Instant>,
-    ended: Option<Instant>,
+    answered_at: Option<Instant>,
+    ended_at: Option<Instant>,
     is_failed: bool,
     attributes: Vec<(&'static str, Value)>,
     spans: Vec<Span>,
@@ -50,11 +49,11 @@ impl CallSpan {
             anchor: tracer.anchor(),
             tracer,
             context,
-            legs: AtomicU32::new(0),
+            gateway_attempts: AtomicU32::new(0),
             state: Mutex::new(State {
                 name: name.into(),
-                answered: None,
-                ended: None,
+                answered_at: None,
+                ended_at: None,
                 is_failed: false,
                 attributes: Vec::new(),
                 spans: Vec::new(),
@@ -93,7 +92,7 @@ impl CallSpan {
     /// Records that a response was sent. If there are several, the last one ends the span.
     pub fn end(&self, is_failed: bool) {
         let mut state = self.state();
-        state.ended = state.ended.max(Some(Instant::now()));
+        state.ended_at = state.ended_at.max(Some(Instant::now()));
         state.is_failed |= is_failed;
     }
 
@@ -110,7 +109,7 @@ impl CallSpan {
         calls: usize,
         attempt: u32,
     ) -> Option<Box<AttemptSpan>> {
-        if self.legs.fetch_add(1, Ordering::Relaxed) >= LEGS_MAX {
+        if self.gateway_attempts.fetch_add(1, Ordering::Relaxed) >= ATTEMPTS_MAX {
             self.tracer.count_dropped(1);
             return None;
         }
@@ -121,7 +120,7 @@ impl CallSpan {
     /// Adds the spans of a finished gateway attempt, or drops them all if they would exceed `SPANS_MAX`.
     pub(super) fn add(&self, spans: Vec<Span>, answered: Instant) {
         let mut state = self.state();
-        state.answered = state.answered.max(Some(answered));
+        state.answered_at = state.answered_at.max(Some(answered));
         if state.spans.len() + spans.len() > SPANS_MAX {
             state.dropped += spans.len() as u64;
         } else {
@@ -155,7 +154,7 @@ impl Drop for CallSpan {
         if state.is_discarded {
             return;
         }
-        let ended = state.ended.unwrap_or_else(Instant::now);
+        let ended = state.ended_at.unwrap_or_else(Instant::now);
         let anchor = self.anchor;
         let span = |name, id, parent_id, kind, from| Span {
             name,
@@ -174,7 +173,7 @@ impl Drop for CallSpan {
             ..span(name, self.id, self.context.span_id, Kind::Server, anchor.at)
         }];
         spans.append(&mut state.spans);
-        if let Some(answered) = state.answered.filter(|answered| *answered <= ended) {
+        if let Some(answered) = state.answered_at.filter(|answered| *answered <= ended) {
             let id = self.tracer.new_id();
             spans.push(span("reply".into(), id, self.id, Kind::Internal, answered));
         }

@@ -13,7 +13,7 @@ struct Simulation {
     orders: Vec<u128>,
     now_ms: u64,
     position: OutboxCursor,
-    /// The `(sequence, previous)` of each accepted message, in order of arrival.
+    /// The accepted messages in order of arrival: each one's sequence number, and that of its predecessor.
     received: Vec<(u32, u32)>,
     attempts: u32,
     parallel_max: usize,
@@ -21,12 +21,12 @@ struct Simulation {
 
 impl Simulation {
     fn new(
-        overtaking: Reordering,
+        reordering: Reordering,
         connections: usize,
         orders: impl IntoIterator<Item = u128>,
     ) -> Simulation {
         Simulation {
-            queue: Queue::new(&OutboxCursor::default(), overtaking, connections),
+            queue: Queue::new(&OutboxCursor::default(), reordering, connections),
             orders: orders.into_iter().collect(),
             now_ms: 0,
             position: OutboxCursor::default(),
@@ -78,6 +78,7 @@ impl Simulation {
         let Some(progress) = self.queue.take_progress() else {
             return;
         };
+        // The progress has to fit into one command record.
         assert!(progress.to_bytes().len() < 60_000);
         let position = &mut self.position;
         assert_eq!(progress.from, position.next);
@@ -143,6 +144,7 @@ fn bad_message_blocks_only_its_order_and_a_new_leader_retries_it() {
 #[test]
 fn a_slow_attempt_is_listed_so_that_the_position_can_pass_it() {
     let mut sim = Simulation::new(Reordering::Free, 2, 0..300);
+    // Begin an attempt at the first message, and never finish it.
     sim.queue.extend(&[(1, None)], 1, 0);
     sim.queue.begin(sim.queue.next(0).unwrap());
     sim.advance(2_000, |_| None);
@@ -188,6 +190,7 @@ fn webhooks_stay_in_order_through_an_outage() {
 fn a_rejected_payload_is_overtaken_and_keeps_its_previous() {
     for error in [deferred, unavailable] {
         let mut sim = Simulation::new(Reordering::LastResort, 1, 0..2);
+        // Message 2 keeps failing, so message 3 overtakes it. Each still names its original predecessor.
         sim.advance(10 * MINUTE_MS, |sequence| (sequence == 2).then(error));
         sim.orders.push(2);
         sim.advance(500, |sequence| (sequence == 2).then(error));

@@ -1,4 +1,4 @@
-//! Traces a *leg*: one attempt by the gateway to deliver calls to a local or remote sale. Spans are built on drop.
+//! Traces one attempt by the gateway to deliver calls to a local or remote sale. Spans are built on drop.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -56,8 +56,8 @@ impl AttemptSpan {
 
 impl Drop for AttemptSpan {
     fn drop(&mut self) {
-        let answered = self.traced.reached_at(Stage::Answered);
-        let ended = answered.unwrap_or_else(Instant::now);
+        let answered_at = self.traced.reached_at(Stage::Answered);
+        let ended = answered_at.unwrap_or_else(Instant::now);
         let (call, traced) = (&self.call, &self.traced);
         let (anchor, began) = (call.anchor, traced.began());
         let mut attributes = vec![
@@ -66,19 +66,19 @@ impl Drop for AttemptSpan {
             ("onsale.attempt", Value::Number(self.attempt.into())),
         ];
         let node = self.to_node.load(Ordering::Relaxed);
-        let (kind, to) = match node {
+        let (kind, target) = match node {
             0 => (Kind::Internal, Value::Word("here")),
             node => (Kind::Client, Value::Number(node)),
         };
-        attributes.push(("onsale.to_node", to));
-        let span = |name: &'static str, id, parent_id, kind, to| Span {
+        attributes.push(("onsale.to_node", target));
+        let span = |name: &'static str, id, parent_id, kind, end| Span {
             name: name.into(),
             id,
             parent_id,
             kind,
             from_ns: anchor.ns(began),
-            to_ns: anchor.ns(to),
-            is_failed: answered.is_none(),
+            to_ns: anchor.ns(end),
+            is_failed: answered_at.is_none(),
             attributes: Vec::new(),
         };
         let mut spans = vec![Span {
