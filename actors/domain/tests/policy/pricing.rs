@@ -279,3 +279,16 @@ returns = { refund_tiers = { before = 0, fee = 1 }, booking_fees_too = true, exc
         assert_eq!(shop.sale.payment(new).unwrap().money.amount, 200, "{terms}");
     }
 }
+
+#[test]
+fn checkout_shows_the_actual_refund_when_a_fee_is_off_the_step() {
+    let prices = format!("{BASE}step = 1\nfee = {{ name = 'a', amount = 0.75 }}");
+    let policy = "returns = { refund_tiers = { before = 0, fee = 1 }, booking_fees_too = true }";
+    let mut shop = Shop::at_level(NEWEST_LEVEL, &prices, policy);
+    let order = shop.check_out(1, "");
+    let hold = shop.sale.payment(order).unwrap().hold;
+    let terms = shop.sale.terms_of_hold(hold, PARTNER, shop.now_ms).unwrap();
+    assert_eq!(terms.tickets[0].refunds[0].refund, Some(9_975));
+    shop.pay(order);
+    assert_eq!(shop.refund(order, &[0]), Ok(9_975));
+}

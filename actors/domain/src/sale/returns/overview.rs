@@ -244,7 +244,7 @@ impl RefundTier {
             if part < whole && !list.has_off_step_amount() {
                 list.round_down_to_step(part)
             } else {
-                whole
+                part.min(whole)
             }
         };
         let tickets = list.gross(&list.prices_with_tax_rates(price));
