@@ -201,6 +201,11 @@ impl Map {
             };
             map.groups.insert(placed.group_id, placement);
         }
+        // Load unmatched payments before the sales. They are refused for a known sale, but a sale with the same ID may
+        // have been restored or created after the payment was stored.
+        for put in &strays {
+            map.put_unmatched_payment(put).map_err(invalid)?;
+        }
         for placed in &sales {
             let state = SaleState::from_proto(placed.state()).map_err(invalid)?;
             let sale = placed.sale.as_ref();
@@ -226,9 +231,6 @@ impl Map {
         }
         for put in &trusts {
             map.put_trust(put).map_err(invalid)?;
-        }
-        for put in &strays {
-            map.put_unmatched_payment(put).map_err(invalid)?;
         }
         for put in &invitations {
             map.put_invitation(put).map_err(invalid)?;

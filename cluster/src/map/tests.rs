@@ -349,6 +349,11 @@ fn unmatched_payment_is_listed_until_it_is_refunded() {
     assert_eq!(left, ["ch_2"]);
     let nameless = map.apply(&Change::PutStray(payment(404, "")));
     assert_eq!(nameless, Err(MapRejection::BadValue));
+
+    // The snapshot stays readable if the event appears while its payment is still listed.
+    let group = *map.groups.keys().next_back().expect("a group");
+    assert_eq!(map.apply(&reserve(404, group)), Ok(()));
+    assert_eq!(Map::decode(map.encode()).expect("decoded"), map);
 }
 
 const GOLDEN: &str = "\
