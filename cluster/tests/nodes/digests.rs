@@ -187,11 +187,16 @@ fn snapshots_and_restarts_cause_no_mismatch() {
     let leader = test.leader(GROUP);
     let offline = others(&test, leader)[0];
     let (log, snapshots) = test.kill(offline);
-    keep_committing(&test, 30);
+    let first_missed = keep_committing(&test, 1);
+    let last = keep_committing(&test, 30);
+    // Either survivor may lead when the node returns, so both must have purged the entries that it needs.
     for node in others(&test, offline) {
+        test.wait_until("it has applied all entries", |test| {
+            test.status(node, GROUP).unwrap().applied >= last
+        });
         test.snapshot(node, GROUP);
+        test.until_purged(&[node], GROUP, first_missed);
     }
-    test.until_purged(&[leader], GROUP, 20);
     test.start_on(offline, log, snapshots);
     let last = keep_committing(&test, 10);
     test.wait_until("all agree after a snapshot", |test| {
