@@ -1,13 +1,14 @@
-"""Fails on retired words in the documentation and in text that users read. Arguments limit it to some paths.
+"""Fails on retired words in documentation, messages, comments and identifiers. Arguments limit it to some paths.
 
-Released names are excepted: anything in backticks, and any word that is part of a flag, path, key or identifier.
-Help texts and API descriptions come from doc comments, and are checked in the pages that are generated from them.
+Prose may mention a released name in backticks, or as part of a flag, path or key. Code may use the identifiers in
+`released-names.txt`, but may not give them to a variable or a private item.
 """
 
 import re
 import subprocess
 import sys
 from collections.abc import Iterator
+from functools import cache
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
@@ -32,9 +33,17 @@ RETIRED = {
     r"whereabouts": "location",
     r"whoever": "anyone who, the caller",
 }
-WORD = re.compile(
-    r"(?<![\w/.:${-])(?:" + "|".join(f"({word})" for word in RETIRED) + r")(?![\w/}(=]|[.:-]\w|:\?| =)", re.IGNORECASE
-)
+# The added words can suit a message to a person, but do not describe code.
+RETIRED_IN_CODE = RETIRED | {
+    r"deeds?": "action",
+    r"frost": "freeze",
+    r"in sequence": "in order",
+    r"seizures?": "forced takeover",
+    r"that there (?:is|are) not": "unknown",
+    r"(?:un)?told": "response, reported",
+    r"wishes": "options",
+}
+RELEASED_NAMES = set(re.sub(r"#.*", "", (ROOT / ".ci/released-names.txt").read_text()).split())
 # Beside code spans: the header of a stored file, a stored message's name, and a key of Grafana's provisioning.
 CODE = re.compile(r"`[^`\n]+`|^onsale folder 1$|message Byline|  folder: ")
 EVERYTHING = re.compile(r"(?P<text>.+)", re.DOTALL)
@@ -45,10 +54,23 @@ RUST_STRINGS = re.compile(
 SCRIPT_STRINGS = re.compile(r"""//[^\n]*|/\*.*?\*/|(["'`])(?P<text>(?:(?!\1)[^\\\n]|\\.)*)\1""", re.DOTALL)
 INLINE_TESTS = re.compile(r"^#\[cfg\(test\)\]\n(?:pub\S* )?mod \w+ \{.*?^\}", re.DOTALL | re.MULTILINE)
 
+SOURCE_TOKENS = {
+    "rs": r'''(?P<comment>//[^\n]*|/\*.*?\*/)|'(?:[^'\\]|\\.)'|\bb?r(\#*)".*?"\2|"(?:[^"\\]|\\.)*"''',
+    "js": r"""(?P<comment>//[^\n]*|/\*.*?\*/)|`(?:[^`\\]|\\.)*`|(["']|(?<=[( ])/(?! ))(?:(?!\2)[^\\\n]|\\.)*\2""",
+    "py": r"""(?P<comment>\#[^\n]*|"{3}.*?"{3})|(["'])(?:(?!\2)[^\\\n]|\\.)*\2""",
+}
+# The start of a line, up to the name of a new variable or private item.
+DECLARATION = re.compile(
+    r"(?:(?:\blet|^ *for) \(?(?:\w+, )*(?:mut )?|[( ]\||\bfn \w+\((?:[^()]*, )?"
+    r"|^ *(?:pub\(\w+\) )?(?:async )?(?:struct|enum|trait|type|const|static|mod|def|function) |^(?:async )?fn )$"
+)
+# These scripts are older than the checks of their language.
+OLD_SCRIPTS = re.compile(r"grafana/(?!checks/(secured|shop_drills))")
+
 
 def reader(path: str) -> re.Pattern[str] | None:
     """Returns the pattern that finds the text for users in this file, if it has any."""
-    if path.endswith(".md"):
+    if path.endswith((".md", "/messages.txt")):
         return EVERYTHING
     if re.search(r"tests|benches|examples/|^\.ci/|^config/deploy/(trial/|check)", path):
         return None
@@ -61,27 +83,63 @@ def reader(path: str) -> re.Pattern[str] | None:
     return None
 
 
-def problems(path: str, content: str) -> Iterator[str]:
-    pattern = reader(path)
-    if pattern is None:
-        return
+def language(path: str) -> str | None:
+    """Returns the file's key in `SOURCE_TOKENS`, if its comments and identifiers are checked."""
+    suffix = re.sub(r"^([cm]js|ts)$", "js", path.rpartition(".")[2])
+    return suffix if suffix in SOURCE_TOKENS and not OLD_SCRIPTS.match(path) else None
+
+
+def retired_words(text: str, retired: dict[str, str]) -> Iterator[tuple[int, str]]:
+    """Yields the line of each retired word in prose, counted from 0, and what to write instead."""
+    text = CODE.sub("``", text).replace("\\n", " ")
+    pattern = r"(?<![\w/.:${-])(?:(" + ")|(".join(retired) + r"))(?![\w/}(=]|[.:-]\w|:\?| =)"
+    for word in re.finditer(pattern, text, re.IGNORECASE):
+        better = next(better for better, found in zip(retired.values(), word.groups(), strict=True) if found)
+        yield text.count("\n", 0, word.start()), f'write "{better}", not "{word[0]}"'
+
+
+@cache
+def advice_on_name(name: str) -> str | None:
+    words = " ".join(re.findall(r"[A-Z]?[a-z]+|[A-Z]+(?![a-z])", name))
+    return next((f"{advice}, in `{name}`" for _, advice in retired_words(words, RETIRED_IN_CODE)), None)
+
+
+def text_problems(content: str, pattern: re.Pattern[str]) -> Iterator[tuple[int, str]]:
     content = INLINE_TESTS.sub(lambda tests: "\n" * tests[0].count("\n"), content)
     for passage in pattern.finditer(content):
         text = passage["text"] or passage.groupdict().get("raw") or ""
         # A single word in lower case is a key or a value.
-        if re.fullmatch(r"[a-z]+", text):
-            continue
-        text = CODE.sub("``", text).replace("\\n", " ")
-        for word in WORD.finditer(text):
-            line = 1 + content.count("\n", 0, passage.start()) + text.count("\n", 0, word.start())
-            better = next(better for better, found in zip(RETIRED.values(), word.groups(), strict=True) if found)
-            yield f'{path}:{line}: write "{better}", not "{word[0]}"'
+        if not re.fullmatch(r"[a-z]+", text):
+            for line, advice in retired_words(text, RETIRED):
+                yield content.count("\n", 0, passage.start()) + line, advice
+
+
+def source_problems(content: str, tokens: str) -> Iterator[tuple[int, str]]:
+    for token in re.finditer(tokens + r"|(?P<name>\w+)", content, re.DOTALL):
+        start, name = token.start(), token["name"]
+        if token["comment"]:
+            for line, problem in retired_words(token["comment"], RETIRED_IN_CODE):
+                yield content.count("\n", 0, start) + line, problem
+        elif name and (advice := advice_on_name(name)):
+            line_start = content.rfind("\n", 0, start) + 1
+            is_path = content.startswith("::", token.end())
+            if name not in RELEASED_NAMES or (DECLARATION.search(content[line_start:start]) and not is_path):
+                yield content.count("\n", 0, start), advice
+
+
+def problems(path: str, content: str) -> list[str]:
+    found: list[tuple[int, str]] = []
+    if pattern := reader(path):
+        found += text_problems(content, pattern)
+    if key := language(path):
+        found += source_problems(content, SOURCE_TOKENS[key])
+    return [f"{path}:{line + 1}: {advice}" for line, advice in found]
 
 
 def main() -> int:
     listing = ["git", "ls-files", "--cached", "--others", "--exclude-standard", *sys.argv[1:]]
     paths = subprocess.check_output(listing, cwd=ROOT, text=True).splitlines()
-    paths = [path for path in paths if reader(path) and (ROOT / path).is_file()]
+    paths = [path for path in paths if (reader(path) or language(path)) and (ROOT / path).is_file()]
     found = [problem for path in paths for problem in problems(path, (ROOT / path).read_text(encoding="utf-8"))]
     print(*found, f"{len(found)} retired words in {len(paths)} files", sep="\n")
     return 1 if found else 0

@@ -182,8 +182,8 @@ fn watch_ends_when_its_event_passes_to_another_organiser() {
     let watch = node.runtime.block_on(client.watch_seats(request));
     let mut watch = watch.unwrap().into_inner();
     let next = || node.runtime.block_on(watch.message()).transpose();
-    let handover = json!({ "organiser": CIRCUS }).to_string();
-    node.call_ok("PATCH", &format!("/v1/events/{event_id}"), &handover);
+    let new_owner = json!({ "organiser": CIRCUS }).to_string();
+    node.call_ok("PATCH", &format!("/v1/events/{event_id}"), &new_owner);
     let end = std::iter::from_fn(next).find_map(Result::err).unwrap();
     assert_eq!(end.code(), tonic::Code::NotFound);
 }
