@@ -3,9 +3,6 @@
 //! Four times a second it samples the sale, asks `domain::waiting_room::pace` how many visitors to admit, applies the
 //! operator's rate limit and proposes `ReleaseVisitors`. It has no durable state: after a failover, its successor
 //! resumes at the rate recorded in the room, without a burst. It proposes nothing while the node's [`HaltSwitch`] is set.
-//!
-//! To *release* a visitor is to admit them, with a *pass* to hold seats. In the room's counters (`census`),
-//! `at_the_desk` counts admitted visitors who have not held seats yet.
 
 mod payments;
 
@@ -180,6 +177,8 @@ impl Rates {
         let elapsed_us = u64::try_from(elapsed.as_micros())
             .unwrap_or(u64::MAX)
             .max(1);
+        // After a 250 ms tick, the new rate weighs 250 / 3,000, or 83 thousandths. The factor 10⁹ below converts a
+        // count per microsecond to a count per 1,000 seconds.
         let weight = thousandths(elapsed, SMOOTHING);
         for ((average, count), last) in self.averages.iter_mut().zip(counts).zip(last) {
             let rate = count.saturating_sub(last).saturating_mul(1_000_000_000) / elapsed_us;
@@ -313,6 +312,8 @@ impl State {
             .get_or_insert_with(|| AdmissionPacer::new(ceilings).resume(recent_rate));
         pace.set_ceilings(ceilings);
         self.throttle.set(plan.ceilings.per_minute, &self.clock);
+        // In these counters, `released` is the total admitted, and `at_the_desk` is how many admitted visitors have yet
+        // to use their pass to hold seats.
         let census = room.census;
         let elapsed = self.last_tick.elapsed();
         self.last_tick = Instant::now();
@@ -412,6 +413,7 @@ const TICKS_PER_MINUTE: u32 = 240;
 impl Throttle {
     fn new(per_minute: Option<u32>, clock: &Arc<dyn Clock>) -> Throttle {
         let limiter = per_minute.and_then(NonZeroU32::new).map(|rate| {
+            // Add one for the fraction: 600 per minute is 2.5 per tick, which needs a burst of 3.
             let burst = NonZeroU32::MIN.saturating_add(rate.get() / TICKS_PER_MINUTE);
             let quota = Quota::per_minute(rate).allow_burst(burst);
             let limiter = RateLimiter::direct_with_clock(quota, LimiterClock(Arc::clone(clock)));

@@ -3,8 +3,7 @@
 //! It advances by the node's monotonic clock, and is slewed towards the nodes' wall clocks by at most 1 %. A wall clock
 //! that jumps therefore neither expires a hold nor revives one. The node steps it only to a time that is confirmed.
 //!
-//! After an unconfirmed jump, the node keeps counting from its old time, which is then *provisional*. A [`Gap`] is the
-//! step that ends that period. `planted(..)` switches on a deliberate bug for mutation tests.
+//! After an unconfirmed jump, the node keeps counting from its old time, which is then *provisional*.
 
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -56,7 +55,7 @@ pub struct Gap {
     pub to_ms: u64,
 }
 
-/// Returns whether a test has planted the bug of believing the node's own wall clock.
+/// Returns whether a mutation test has switched on (*planted*) the deliberate bug of trusting this node's wall clock.
 #[doc(hidden)]
 pub fn believes_own_clock() -> bool {
     planted(Bug::WallClockStamps)
@@ -149,7 +148,7 @@ pub struct Discipline {
     /// The last reading and the monotonic time it was made at.
     read_ms: u64,
     read_at_ms: u64,
-    /// The offset that remains to be corrected.
+    /// The offset that remains to be corrected. It is negative if this clock is ahead.
     behind_ms: i64,
     /// Whether a median has been received. The first one may step the clock, because nothing was timestamped before it.
     is_synced: bool,
@@ -180,6 +179,7 @@ impl Discipline {
             // accumulates.
             return self.read_ms.saturating_add(passed_ms);
         }
+        // One real second advances the clock by 990 to 1,010 ms, so it never runs backwards.
         let slew_ms = self.behind_ms.clamp(-slew_max_ms, slew_max_ms);
         self.behind_ms -= slew_ms;
         self.read_ms = self

@@ -190,10 +190,10 @@ impl<M, N> Mailbox<M, N> {
     }
 
     /// Queues a note, or drops it if the actor has stopped.
-    pub fn note(&self, send_note: N) {
+    pub fn note(&self, note: N) {
         let mut queues = self.lock();
         if !queues.is_closed {
-            queues.notes.push_back(send_note);
+            queues.notes.push_back(note);
             drop(queues);
             self.wake();
         }

@@ -39,6 +39,8 @@ impl NameNormaliser {
         records: &[u8],
         scratch: &mut Scratch,
     ) -> Option<Vec<u8>> {
+        // `at` is the current record's offset, and `out` covers the input up to `copied`. Unchanged records are copied
+        // only once another has changed, so the usual batch is never copied.
         let (mut out, mut copied, mut at) = (Vec::new(), 0, 0);
         for record in Records::new(records) {
             if may_have_names(record)
@@ -134,6 +136,7 @@ impl NameNormaliser {
     }
 
     fn index(&mut self, prices: &Arc<PriceList>) -> &Index {
+        // Discard an index that was built for an earlier price list.
         self.0.take_if(|index| !Arc::ptr_eq(&index.prices, prices));
         self.0.get_or_insert_with(|| Box::new(Index::new(prices)))
     }
@@ -231,6 +234,8 @@ pub fn group_name(sale: &Sale, partner: PartnerId, typed: &str) -> Option<String
     if typed.is_ascii() {
         return None;
     }
+    // The same name can have several Unicode encodings, such as `é` or `e` with a combining accent. Prefer a form under
+    // which the group exists, and otherwise use the first lookup key.
     let (encodings, keys) = (text::normal_forms(typed), text::keys(typed));
     let mut names = encodings.iter().chain(&keys);
     let existing = names.find(|name| sale.group(partner, name, 0).is_some());

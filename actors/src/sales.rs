@@ -1,7 +1,4 @@
 //! All sales on a node: their registry, their groups' state machines, their supervisor and the timer that ticks them.
-//!
-//! A copy of a sale is *fenced* while a move to another group has stopped its writes, and *frozen* after a panic. The
-//! *log level* is the version of the replicated log's format.
 
 mod arrival;
 mod deleted;
@@ -63,7 +60,8 @@ pub struct Sales {
     /// The callers that wait for a creation that this node has proposed. The number of API calls bounds it.
     creating: std::sync::Mutex<BTreeMap<u64, oneshot::Sender<Result<(), CreateFailure>>>>,
     next_creation: std::sync::atomic::AtomicU64,
-    /// The cluster's log level. This node raises the groups that it leads to that level.
+    /// The version of the log format that the cluster uses (its *log level*). This node raises the groups that it leads
+    /// to that level.
     cluster_level: level::GroupLevel,
     groups: std::sync::Mutex<Vec<Weak<GroupSales>>>,
 }
@@ -84,7 +82,7 @@ pub enum CreateFailure {
     Unknown,
 }
 
-/// Selects the sales whose audit logs are read.
+/// Selects the sales whose audit logs are read. A *frozen* sale is one that has stopped after a panic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AuditScope {
     /// Deleted sales too. A frozen sale fails the read.
@@ -158,7 +156,8 @@ impl Sales {
             .unwrap_or_default()
     }
 
-    /// Returns the replicas that have calls or entries waiting, a deadline, or a leader task. Fenced ones count too.
+    /// Returns the replicas that have calls or entries waiting, a deadline, or a leader task. This includes *fenced*
+    /// ones, whose writes are stopped for a move to another group.
     pub fn active(&self) -> Vec<SaleHandle> {
         let mut active = Vec::new();
         self.context
@@ -519,7 +518,8 @@ async fn tick(sales: std::sync::Weak<Sales>, peak_load: PeakLoad) {
     let mut interval = tokio::time::interval(TICK);
     interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     let mut last_ms = 0;
-    // Under heavy load, flush only at the start of each cycle. Otherwise flush every `FLUSH_TICKS`.
+    // A cycle is 20 ticks of 25 ms. Flush on every fourth tick (100 ms), or under heavy load only on the first (500
+    // ms).
     for number in (0..PEAK_FLUSH_TICKS).cycle() {
         let is_due = number % FLUSH_TICKS == 0;
         interval.tick().await;

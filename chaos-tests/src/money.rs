@@ -152,6 +152,7 @@ impl Simulation {
 
     /// Picks a started payment whose index is at least `from`.
     fn pick_started(&mut self, from: usize) -> Option<(u128, Money)> {
+        // An empty range would panic. If there is no such payment, draw `from` and let `get` return `None`.
         let end = self.started.len().max(from + 1);
         let at = self.rng.random_range(from..end);
         self.started.get(at).copied()
@@ -336,6 +337,7 @@ impl Simulation {
         if is_over {
             self.ended_payments.insert(order);
         }
+        // After the insertion above, the two differ only if the payment ended earlier and has since reopened.
         let is_stable = is_over == self.ended_payments.contains(&order);
         self.require(is_stable, order, "a final state has changed")?;
         Ok(is_over)

@@ -127,6 +127,7 @@ impl SaleModel {
         for entry in entries {
             answer = match apply(&mut sale, entry.at, key(entry.op), action(entry.op)) {
                 Outcome::Done(done) => {
+                    // One tick is one millisecond. A success that leaves no hold has deadline 0, which stays 0.
                     Answer::Done(done.deadline_ms.saturating_sub(START_MS) as u8)
                 }
                 Outcome::Rejected(Rejection::HoldExpired) => Answer::TooLate,
@@ -355,6 +356,8 @@ impl Model for SaleModel {
                     state.log.iter().all(same)
                 })
             }),
+            // Each remaining property must hold in at least one state. They show that the bounds are wide enough to
+            // reach the cases that matter.
             Property::sometimes(
                 "a retry after a failover is answered as the first",
                 |_, state: &State| {

@@ -34,6 +34,7 @@ pub struct ClusterMetrics {
     entries: IntCounterVec,
     /// Covers all groups, because per-group buckets would make up most of a node's series.
     proposals_per_entry: Histogram,
+    /// Replicas compare hashes of their state (digests) at the same log index to detect divergence.
     digest_agreed: IntGaugeVec,
     digest_mismatches: IntCounterVec,
     silent_peers: IntGauge,
@@ -312,6 +313,7 @@ impl GroupMetrics {
     }
 }
 
+/// Converts a value for Prometheus, whose integer gauges are signed.
 fn saturating_i64(value: u64) -> i64 {
     i64::try_from(value).unwrap_or(i64::MAX)
 }

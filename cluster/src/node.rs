@@ -170,6 +170,7 @@ impl Cluster {
             let placement = map.groups.get(&id)?;
             let mut others = placement.replicas.iter().copied();
             let is_local = placement.replicas.contains(&self.node_id());
+            // If the group is placed here, this node is itself such a replica, and simply knows no leader.
             if is_local { None } else { others.next() }
         })
     }
@@ -238,6 +239,8 @@ impl Cluster {
             let status = root.status();
             let listed = root.member_incarnation(inner.config.node_id);
             let is_itself = listed.is_some_and(|incarnation| inner.dir.matches(incarnation));
+            // `members_index` is the log index of the membership. Raft adopts a membership before applying the entries
+            // up to it, so being listed does not yet mean that the map has caught up.
             is_itself && status.applied >= status.members_index
         })
     }

@@ -25,6 +25,7 @@ use tools::local::process::Process;
 
 use crate::support::program::ONSALE;
 
+/// A W3C `traceparent` header: version, trace ID, parent span ID, and the flag that requests tracing.
 const PARENT: &str = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
 
 struct Receiver(mpsc::UnboundedSender<ExportTraceServiceRequest>);
@@ -143,6 +144,7 @@ async fn collector_receives_spans_unchanged() {
     assert_eq!(gateway.parent_span_id, call.span_id);
     assert_eq!(gateway.kind(), SpanKind::Client);
     assert_eq!(named("sale").parent_span_id, gateway.span_id);
+    // The collector may see the spans before the exporter has counted them as exported (`told`).
     let all_counted = async {
         while span_count(&registry, "told") < exported.len() as u64 {
             tokio::time::sleep(Duration::from_millis(5)).await;

@@ -188,6 +188,7 @@ impl SeatMap {
 
     /// Records the gaps between sold seats when 95% of the venue is first sold.
     fn record_gaps(&self, report: &mut Report) {
+        // `sold * 20 >= seats * 19` is 95% in integers. A count of 0 means that nothing has been recorded yet.
         if report.free_runs_at_95 == 0 && report.sold * 20 >= self.taken.len() as u32 * 19 {
             let runs = self.free_runs();
             report.orphans_at_95 = runs.iter().filter(|run| **run == 1).count() as u32;
@@ -271,6 +272,8 @@ fn spread(venue: &Venue, runs: &[SeatRun]) -> u64 {
                 move |(at, seat): (usize, &SeatPlan)| (*seat, seat.aisle_after || at == last);
             row.seats.iter().enumerate().map(ends)
         });
+        // `ends` marks the last seat before an aisle or a row's end. `continues` is set if the previous seat was not
+        // one.
         let mut continues = false;
         for (seat, ends) in seats.skip(run.first as usize).take(run.count.into()) {
             let place = (i64::from(seat.x), i64::from(seat.y));

@@ -1,7 +1,7 @@
 //! The audit log of a sale: one record for each command that a person asked for, written atomically with its change.
 //!
-//! Money needs no records here, because the ledger's postings already record it. `apply` builds no Merkle tree: nodes
-//! do that outside the sale, from a copy.
+//! Money needs no records here, because the ledger's postings already record it. The sale only appends records. The
+//! Merkle tree that makes tampering detectable is built outside the sale, from a copy (`AuditLog`).
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ pub const DELETION: u8 = u8::MAX;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Record {
-    /// Log time, which never decreases.
+    /// The time according to the replicated log, which never decreases.
     pub at_ms: u64,
     /// The number of the command's kind, or `DELETION`.
     pub kind: u8,

@@ -223,6 +223,7 @@ impl CheckInPolicy {
         let last = before.iter().rfind(|scan| scan.used_valid_code());
         let last_entry = entries().next_back();
         let next_ms = last_entry.map_or(0, |entry| entry.at_ms.saturating_add(rule.pause_ms));
+        // The checks run from the hardest violation to the easiest, so the first match is the worst.
         Some(if until_ms > 0 && scan.at_ms >= until_ms {
             EntryViolation::Late { until_ms }
         } else if rule.entries_max > 0 && entries().count() >= rule.entries_max as usize {
@@ -273,6 +274,7 @@ impl CheckInPolicy {
                 let before = scans.get(..at)?;
                 let refusal = self.evaluate(class, before, scan).err();
                 Some(Conflict {
+                    // A scan with neither a fault nor a refusal is no conflict, and `?` skips it.
                     reason: scan.fault.or(refusal.map(EntryViolation::reason))?,
                     scan: scan.clone(),
                     earlier: before.iter().rfind(|scan| scan.is_entry()).cloned(),

@@ -5,11 +5,7 @@
 //! `KeyFromFuture`, `KeyMissing`) are not stored, since they say nothing about the request.
 //!
 //! Keys are UUIDv7s, so each has a timestamp. Evicting a success raises its partner's *watermark* to that timestamp. An
-//! unknown key at or below the watermark is `KeyExpired`, because it may have been executed. An evicted rejection
-//! changed nothing, so its request may run again; it raises the watermark only before log level 2.
-//!
-//! From log level 4 on, only the leader refuses keys from the future, because log time lags while a clock jump is
-//! unconfirmed. Such a key is kept for 24 h from its own timestamp, and does not expire current keys.
+//! unknown key at or below the watermark is `KeyExpired`, because it may have been executed.
 //!
 //! The table is two FIFO queues with one index over both. The queues are replicated state, and the index is derived.
 //!
@@ -66,8 +62,11 @@ pub(crate) struct Idempotency {
     index: Generations,
     /// The newest timestamp of an evicted key for each partner, sorted by partner.
     watermarks: Vec<Watermark>,
-    /// Whether evicted rejections raise the watermark, as they do before log level 2.
+    /// Set only under the oldest rules. A rejection changed nothing, so its request can safely run again.
     rejections_raise_watermark: bool,
+    /// Set under newer rules, where only the leader refuses keys from the future, because the replicated log's time
+    /// lags while a clock jump is unconfirmed. Such a key is kept for 24 h from its own timestamp, and does not expire
+    /// current keys.
     accepts_future_keys: bool,
 }
 
@@ -131,7 +130,7 @@ impl Idempotency {
         }
     }
 
-    /// See `Sale::raise_level`.
+    /// Switches to version `level` of the replicated log's rules.
     pub(crate) fn raise_level(&mut self, level: u32) {
         self.rejections_raise_watermark = !Feature::OldKeysStayUsable.is_active_at(level);
         self.accepts_future_keys = Feature::ProvisionalTime.is_active_at(level);

@@ -140,6 +140,7 @@ impl Line {
         let legs = self.stops.len().saturating_sub(1);
         let mut names: Vec<String> = self.stops.iter().map(|stop| normalize_name(stop)).collect();
         names.sort_unstable();
+        // Strict ordering of the sorted names rules out duplicate stops.
         (2..=STOPS_MAX).contains(&self.stops.len())
             && names.is_sorted_by(|a, b| a < b)
             && (self.stops.iter()).all(|stop| stop.len() <= ID_MAX && !normalize_name(stop).is_empty())
@@ -167,6 +168,7 @@ impl Line {
     /// Returns the multiple of the list price that a trip costs.
     pub fn fare(&self, Trip { from, to }: Trip) -> u16 {
         let fares = self.fares.get(usize::from(from));
+        // A trip from stop 1 to stop 3 has two legs, so its fare is `fares[1][1]`.
         let more_legs = to.saturating_sub(from).saturating_sub(1);
         let fare = fares.and_then(|fares| fares.get(usize::from(more_legs)));
         fare.copied().unwrap_or(1)

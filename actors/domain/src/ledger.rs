@@ -3,9 +3,7 @@
 //! A command drafts legs from two sides, payments and tickets, and posts them together. Nothing forces the two to
 //! balance, so a posting that does not sum to zero reveals a bug.
 //!
-//! A charge's `lot` says how it is used: it pays for the order, is owed back, was refunded, or is unmatched. An
-//! *advance* is money that was refunded outside the sale and has not yet been offset against a refund that is owed. A
-//! *leg* is one account's amount in a posting.
+//! A *leg* is one account's amount in a posting.
 
 mod net_price;
 mod posted;
@@ -296,8 +294,8 @@ impl Ledger {
             if charge.lot == ChargeDisposition::Unmatched && !charge.is_lost() {
                 leg(Account::Unmatched { provider }, 0, charge.unmatched());
             } else if charge.advance() != 0 {
-                // The part of an advance that no future refund can offset was refunded twice, and is the organiser's
-                // loss.
+                // An advance was refunded outside the sale, and offsets later refunds. The part that none can offset is
+                // the organiser's loss: 20, for an advance of 50 with only 30 refundable or owed.
                 let refundable = if charge.lot == ChargeDisposition::Pays {
                     payment.refundable()
                 } else {

@@ -253,6 +253,7 @@ impl Orders {
         match &mut self.prices {
             None => self.prices = Some(Box::new(Prices::new(Arc::clone(list), hash_seed))),
             Some(prices) => {
+                // `true` means that the list adds a per-buyer limit to a rule that has already been used.
                 if prices.push_version(Arc::clone(list)) {
                     self.recount_prices(seating);
                 }
@@ -409,6 +410,8 @@ impl Orders {
         };
         let is_consistent = |payment: &Payment| match payment.stage {
             Stage::Awaiting => {
+                // A deal, such as an exchange, may be partly paid by credit, so its amount need not be the hold's
+                // price.
                 payments.awaited_by(payment.hold) == Some(payment.order)
                     && (payment.deal.is_some()
                         || self.owed_for(payment.hold) == Some(payment.money))

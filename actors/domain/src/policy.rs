@@ -112,7 +112,8 @@ pub struct RefundTier {
 }
 
 impl RefundTier {
-    /// The terms of an event without a policy: a full refund until the event ends. Before level 3 it never applies.
+    /// The terms of an event without a policy: a full refund until the event ends. It applies only from version 3 of
+    /// the replicated log's rules on.
     pub const UNTIL_END: RefundTier = RefundTier {
         before_ms: u64::MAX,
         share_ppm: WHOLE_PPM,
@@ -207,6 +208,7 @@ impl Policy {
         let tiers = returns.map_or(&[][..], |returns| &returns.ladder);
         let exchange = returns.and_then(|returns| returns.exchange.as_ref());
         let all_tiers = tiers.iter().chain(exchange);
+        // Refunds and commissions have the same bounds, so check them all as pairs of a share and a fixed amount.
         let mut terms = (all_tiers.map(|tier| (tier.share_ppm, tier.fee)))
             .chain(self.sellers.iter().map(|it| (it.share_ppm, it.per_ticket)))
             .chain(self.referrals.iter().map(|it| (it.share_ppm, 0)))

@@ -4,7 +4,7 @@
 //! Rules apply in order, each to the prices that the earlier ones have left. Amounts are minor units of one currency.
 //! The caller decides which rules are *open* to a buyer, by channel, membership or promo code.
 //!
-//! A list keeps the arithmetic with which it was set: `discount` for *corrected* lists (log level 3 and later), and
+//! A list keeps the arithmetic with which it was set: `discount` for lists set since `Feature::CorrectedPrices`, and
 //! `legacy::discounts` for older ones.
 
 mod carry;
@@ -299,8 +299,8 @@ impl Terms {
         self
     }
 
-    /// Returns whether the list uses the arithmetic of log level 3. The list decides, not the sale's level, so an order
-    /// that was priced before an upgrade keeps its meaning.
+    /// Returns whether the list uses the current arithmetic. This is stored per list, so an order that was priced
+    /// before an upgrade keeps its meaning.
     pub fn is_corrected(&self) -> bool {
         self.is_corrected
     }
@@ -350,6 +350,7 @@ impl Terms {
 
     /// Returns a percentage discount, such that the remaining price is rounded half up to a step.
     pub(crate) fn percent_off(&self, price: i64, off_ppm: u32) -> i64 {
+        // Example: 15% off 999 leaves 849.15. With a step of 5 that rounds to 850, so the discount is 149.
         let left_ppm = i64::from(WHOLE_PPM.saturating_sub(off_ppm));
         let step = self.step.max(1);
         let whole = i64::from(WHOLE_PPM).saturating_mul(step);

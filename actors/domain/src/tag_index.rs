@@ -52,7 +52,8 @@ impl Bucket {
     /// Returns the occupied slots whose control byte matches the tag, with rare false positives.
     #[inline]
     fn candidates(&self, tag: u32) -> impl Iterator<Item = usize> + use<> {
-        // Matching bytes become zero, and the subtraction then sets their high bit.
+        // The multiplication copies the control byte to every slot. XOR makes matching bytes zero, and the subtraction
+        // then sets their high bit. Its borrow can also flag the next byte, so callers compare the full tag.
         let diff = self.head ^ control_byte(tag).wrapping_mul(LOW_BITS);
         slots(diff.wrapping_sub(LOW_BITS) & !diff & HIGH_BITS)
     }
@@ -109,6 +110,7 @@ impl TagIndex {
                     return Some(found);
                 }
             }
+            // No entry was pushed past this bucket, so the search can end without needing tombstones.
             if bucket.overflows() == 0 {
                 break;
             }
@@ -153,7 +155,8 @@ impl TagIndex {
                 }
                 bucket.set_control(slot, 0);
                 self.len = self.len.saturating_sub(1);
-                // The buckets that this entry overflowed past no longer need to count it.
+                // The buckets that this entry overflowed past no longer need to count it. A count of 255 stays, because
+                // its true value is unknown.
                 for at in self.probe(tag).take(distance) {
                     if let Some(bucket) = self.buckets.get_mut(at)
                         && bucket.overflows() < u8::MAX
@@ -237,6 +240,7 @@ mod tests {
     #[test]
     fn colliding_entries_are_distinguished() {
         let mut index = TagIndex::default();
+        // 600 equal hashes are enough to saturate the first buckets' overflow counts.
         for n in 0..600 {
             index.insert(u64::MAX, n);
         }

@@ -178,7 +178,8 @@ impl Origin {
 }
 
 impl VaultEntry {
-    /// Returns the time before which no further document number may be tried.
+    /// Returns the time before which no further identity document number may be tried at a gate. The third miss locks
+    /// for 1 minute, the fourth for 2 and the fifth for 4.
     pub fn locked_until_ms(&self) -> u64 {
         self.misses
             .checked_sub(MISSES_UNTIL_LOCKOUT)
@@ -284,6 +285,7 @@ impl Vault {
         &self,
         envelopes: impl Iterator<Item = &'a Arc<Envelope>>,
     ) -> Result<(), Rejection> {
+        // An empty vault accepts any master key, so the batch must also agree with itself.
         let mut master = None;
         for (number, envelope) in (self.total_stored()..).zip(envelopes) {
             self.check_new(envelope)?;
@@ -417,7 +419,8 @@ impl Vault {
         }
     }
 
-    /// Replaces an envelope's wrapped key, unless the envelope was removed or does not match `fingerprint`.
+    /// Replaces an envelope's *wrapped* key (its own key, encrypted with a master key), unless the envelope was removed
+    /// or does not match `fingerprint`.
     pub(crate) fn rewrap(&mut self, number: u32, fingerprint: u128, key: &[u8]) {
         let Some(Some(entry)) = self.entries.get_mut(number as usize) else {
             return;

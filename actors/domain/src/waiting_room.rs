@@ -389,6 +389,7 @@ impl WaitingRoom {
         if let Some((number, existing)) = previous {
             match existing.phase() {
                 VisitorPhase::Removed => return Err(self.removal_of(number)),
+                // In the next two cases the visitor has left, and joins again under a new number.
                 VisitorPhase::Left => {}
                 _ if self.departed.contains(&number) => {}
                 _ if existing.partner != arrival.partner => {
@@ -423,6 +424,7 @@ impl WaitingRoom {
         let visitor = Visitor::new(arrival, lane);
         self.visitors
             .push(visitor, joined_s.unwrap_or(u32::MAX), previous);
+        // Record lobby visitors in the Merkle tree, so that each can later verify having been in the shuffle.
         if self.phase == RoomPhase::Gathering {
             let listed = self.published_id(number, arrival.visitor);
             let leaf = shuffle::leaf(number, listed, lane, arrival.party.max(1));
@@ -472,6 +474,7 @@ impl WaitingRoom {
 
     /// Dequeues the next visitor, using smooth weighted round robin over the lanes that have an eligible one. Turns are
     /// spread evenly, and an idle lane saves none up.
+    /// For example, lanes A and B with the weights 2 and 1 are served A, B, A.
     fn next(&mut self, left: u32, skips: &mut u32) -> Option<u32> {
         let mut total = 0_i64;
         let mut chosen: Option<(&mut Lane, Next)> = None;

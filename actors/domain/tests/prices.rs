@@ -1,11 +1,6 @@
 //! Checks the price calculation against the 25 orders in `prices/cases.json`, and with property tests.
 //!
 //! The expected results in that file were labelled by a model; see `prices/README.md`.
-//!
-//! `Terms` are the discount rules, with a rounding increment (`step`) and a minimum price (`floor`). Pricing reports
-//! each discount or skipped rule as a `Step`. A rule's `RuleStock` is its remaining availability (`is_had`: the buyer has
-//! used it up), and `open` is the bit mask of the rules that the buyer may use. *Corrected* terms use the current
-//! arithmetic, and others that of log level 2.
 
 // The purity lints are meant for the library. This test panics on a case that it cannot read.
 #![allow(clippy::disallowed_macros)]
@@ -36,7 +31,9 @@ fn timestamp(text: &str) -> u64 {
 struct Case<'a> {
     case: &'a Value,
     types: BTreeMap<String, u16>,
+    /// The discount rules, with a rounding increment (`step`) and a minimum price (`floor`).
     terms: Terms,
+    /// What is left of each rule. `is_had` means that this buyer has used it up.
     stock: Vec<RuleStock>,
 }
 
@@ -116,10 +113,13 @@ impl Case<'_> {
         tickets.collect()
     }
 
+    /// Discounts `tickets` in place, and returns a `Step` for each discount or skipped rule. `is_remainder` means that
+    /// these are the tickets kept after a return.
     fn price(&self, tickets: &mut [Ticket], is_remainder: bool) -> Vec<Step> {
         let now_ms = self.case["now"].as_str().map_or(1, timestamp);
         let context = RuleInputs {
             now_ms,
+            // A bit mask of the rules that the buyer may use.
             open: u64::MAX,
             stock: &self.stock,
             are_rest: is_remainder,
@@ -256,6 +256,8 @@ impl Case<'_> {
 #[test]
 fn orders_cost_what_the_cases_expect() {
     let cases: Vec<Value> = serde_json::from_str(include_str!("prices/cases.json")).unwrap();
+    // Run each case with the current (corrected) arithmetic and with the older one, which replays old logs. A case has
+    // a `level_2` field if the older result differs.
     for (case, is_corrected) in cases.iter().flat_map(|case| [(case, false), (case, true)]) {
         let legacy_expected = case.get("level_2").filter(|_| !is_corrected);
         let mut expected = legacy_expected.unwrap_or(&case["expect"]).clone();
@@ -423,6 +425,7 @@ proptest! {
         prop_assert_eq!(shared.iter().sum::<i128>(), (sum - off).max(0));
         for (price, list) in shared.iter().zip(&prices) {
             let discount = i128::from(*list) - price;
+            // The exact share is `off * list / sum`. Both sides are multiplied by `sum` to avoid dividing.
             prop_assert!((discount * sum - off.min(sum) * i128::from(*list)).abs() < sum.max(1));
         }
     }

@@ -65,7 +65,8 @@ impl Hall {
             .collect();
         self.rows
             .push(rows.iter().map(|row| row.seats.len() as u32).collect());
-        // The focal point is in front of the middle of the first row.
+        // Seats are ranked by distance from the focal point, which is in front of the middle of the first row. Seats
+        // are 10 units apart, so the middle of 4 seats is at 15.
         let middle = rows
             .first()
             .map_or(0, |row| (row.seats.len() as i32 - 1) * 5);
@@ -263,6 +264,7 @@ impl Runner {
         let key: u128 = take(&mut words, "key").map_or(0, |key| key.parse().expect("a key"));
         let key_ms =
             take(&mut words, "made").map_or(at_ms, |time| MIDNIGHT_MS + minutes(time) * 60_000);
+        // Key 0 means that the request has no key, so it gets no timestamp.
         let key = if key == 0 {
             0
         } else {
@@ -568,6 +570,7 @@ fn run(name: &str, script: &str) -> Vec<String> {
         sale_rules = parse_rules(line.trim_start_matches("rules:"));
     }
     let mut sale = Sale::new(&hall.venue, sale_rules, 1).expect("a valid hall");
+    // The log level selects the version of the sale's logic that the script tests.
     if let Some((_, line)) = lines.next_if(|(_, line)| line.starts_with("log level ")) {
         let level = line.trim_start_matches("log level ");
         sale.raise_level(level.parse().expect("a level"));

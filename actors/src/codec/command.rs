@@ -1,8 +1,6 @@
 //! Encodes and decodes the bodies of command records. Each kind of command has its own layout.
 //!
-//! IDs are 16 big-endian bytes, and other numbers are little-endian. A *log level* is a version of this format.
-//! `Service` commands bring their own encoding. The `*Room` commands control the waiting room, whose `at_the_desk`
-//! ceiling limits how many admitted visitors may shop at once.
+//! IDs are 16 big-endian bytes, and other numbers are little-endian.
 
 pub mod options;
 mod payments;
@@ -47,7 +45,8 @@ pub struct Scratch {
     options: PurchaseOptions,
 }
 
-/// The first log level that allows purchase options on holds, and long payment references.
+/// The first version of the log format (*log level*) that allows purchase options on holds, and long payment
+/// references.
 pub const OPTIONS_LEVEL: u8 = Feature::PurchaseOptions.level() as u8;
 
 /// Seconds that fit in 32 bits as milliseconds.
@@ -189,6 +188,7 @@ fn encode_purpose(purpose: &str, out: &mut Vec<u8>) -> Result<(), Malformed> {
     Ok(())
 }
 
+/// Encodes a waiting room's limits. `at_the_desk` limits how many admitted visitors may shop at once.
 fn encode_ceilings(ceilings: &AdmissionLimits, out: &mut Vec<u8>) {
     let AdmissionLimits {
         per_minute,
@@ -226,7 +226,8 @@ fn put_run(run: SeatRun, out: &mut Vec<u8>) {
     out.extend_from_slice(&count.to_le_bytes());
 }
 
-/// Returns whether a partner may send this kind of call packed in a session, and the body has a plausible length.
+/// Returns whether a partner may send this kind of call already in this binary layout (*packed*), and the body has a
+/// plausible length.
 pub fn may_be_packed(kind: CommandKind, body: &[u8]) -> bool {
     match kind {
         CommandKind::PlaceHold => place_hold::BODY_LENS.contains(&body.len()),
@@ -413,6 +414,7 @@ fn decode_fields<'a>(
         | CommandKind::ClosePayment
         | CommandKind::RefundCharge => payments::decode(kind, fields)?,
         domain::service_kinds!() => {
+            // A `Service` command has its own encoding, whose kind must agree with the record's header.
             Command::from(Service::take(&mut fields.0).filter(|service| service.kind() == kind)?)
         }
         CommandKind::OpenRoom => {

@@ -1,7 +1,4 @@
 //! Builds the payment status of an order as partners see it (`onsale.channel.v1.Payment`).
-//!
-//! A payment is `Over` once it can no longer yield tickets, and `is_open` while the provider may still collect money. A
-//! *deal* is an exchange, resale or voucher purchase, which may have its own deadline.
 
 use bytes::Bytes;
 use domain::hold::Hold;
@@ -42,6 +39,8 @@ pub fn status(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<Payment, R
             .map(part)
             .fold(0, i64::saturating_add)
     };
+    // An exchange, resale or voucher purchase (a *deal*) may have its own deadline. Like the hold below, it matters
+    // only while the payment is still awaited.
     let deal_ends_ms = payment
         .deal_ends_ms()
         .filter(|_| payment.stage == Stage::Awaiting);
@@ -59,6 +58,7 @@ pub fn status(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<Payment, R
             Stage::Paid if payment.is_for_season() => season_state(sale.season(id)),
             Stage::Paid if is_cancelled() => PaymentState::Over,
             Stage::Paid => PaymentState::Paid,
+            // The payment can no longer yield tickets, but the provider may still collect money.
             Stage::Over if payment.is_open => PaymentState::Closing,
             Stage::Over | Stage::Unknown => PaymentState::Over,
         }
@@ -135,6 +135,7 @@ fn free_status(order: &Order, priced: &PriceWithList) -> Result<Payment, Rejecti
     })
 }
 
+/// Returns when the payment page closes: 30 seconds before a 10-minute hold expires, or 15 before a 1-minute one.
 fn pay_until_ms(hold: &Hold) -> u64 {
     let lifetime_ms = hold.deadline_ms.saturating_sub(hold.placed_at_ms);
     hold.deadline_ms

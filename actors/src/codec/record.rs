@@ -32,7 +32,7 @@ pub use self::{
 /// Bytes before the body.
 pub const HEADER_LEN: usize = 26;
 
-/// Header flag: the record ends with an audit principal and its length.
+/// Header flag: the record ends with a *principal*, which names the person who issued the command, and its length.
 const HAS_PRINCIPAL: u8 = 128;
 
 /// Header flag: the hold specified no TTL, and the node has filled one in.
@@ -111,6 +111,7 @@ pub fn encode(request: &Request<'_>, out: &mut Vec<u8>) -> Result<(), Malformed>
         channel: *channel,
         key: *key,
     };
+    // The body's length is not known yet, so the header's first two bytes are patched below.
     put_header(out, header, 0).ok_or(Malformed)?;
     encode_body(command, out)?;
     let body = out.get(start + HEADER_LEN..).unwrap_or_default();
@@ -138,7 +139,8 @@ pub fn split(record: &[u8]) -> Option<(Header, &[u8])> {
     let partner = PartnerId(fields.u32()?);
     let channel = ChannelId(fields.u16()?);
     let key = IdempotencyKey(fields.id()?);
-    // Strip the trailers, the last one first. Each flag implies a minimum log level.
+    // The top three bits of `level` are flags. The body may be followed by a normalization trailer and then a
+    // principal, so strip them from the end. Older formats have no flags, so each implies a minimum level.
     if level & FLAGS != 0 {
         if level & HAS_PRINCIPAL != 0 {
             fields.0 = split_principal(fields.0)?.0;

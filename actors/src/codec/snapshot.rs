@@ -1,9 +1,7 @@
 //! Converts a sale's state to and from a snapshot. `chapters` is the current format and `legacy` the original one. This
 //! file encodes the rows that they share.
 //!
-//! Each `put_x` appends a row, and the function named after the row reads it. *Remembered* successes and rejections are
-//! the outcomes stored under idempotency keys. A partner's `Watermark` is the time up to which its keys may have been
-//! evicted. A section's *planes* are its bitmaps of held, sold and blocked seats.
+//! Each `put_x` appends a row, and the function named after the row reads it.
 
 pub mod chapters;
 mod legacy;
@@ -50,7 +48,7 @@ pub enum SnapshotDecodeError {
     Later { kind: u32, version: u32 },
 }
 
-/// Encodes a sale's state in the snapshot format of the given log level.
+/// Encodes a sale's state in the snapshot format that belongs to `level`, the version of the replicated log.
 pub fn write(state: &SaleState, level: Level) -> log::SaleSnapshot {
     let mut snapshot = log::SaleSnapshot::default();
     if Feature::SnapshotChapters.is_active_at(level) {
@@ -237,6 +235,7 @@ fn ended_hold(fields: &mut FieldReader<'_>) -> Option<EndedHold> {
     Some(EndedHold { hold, ending })
 }
 
+/// Appends a success that is stored under its idempotency key, so that a retry gets the same answer.
 fn put_success(item: &RememberedSuccess, out: &mut Vec<u8>) {
     let RememberedSuccess {
         partner,
@@ -280,6 +279,7 @@ fn put_rejection(item: &RememberedRejection, out: &mut Vec<u8>) {
         request_hash,
         rejection,
     } = item;
+    // Every rejection packs into the same fields. The meaning of `a` and `b` depends on `reason`.
     let Packed {
         reason,
         section,
@@ -316,6 +316,7 @@ fn remembered_rejection(fields: &mut FieldReader<'_>) -> Option<RememberedReject
     })
 }
 
+/// Appends the creation time up to which a partner's idempotency keys may have been evicted.
 fn put_watermark(item: &Watermark, out: &mut Vec<u8>) {
     let Watermark {
         partner,
@@ -332,6 +333,7 @@ fn watermark(fields: &mut FieldReader<'_>) -> Option<Watermark> {
     })
 }
 
+/// Converts a section's *planes*: its bitmaps of held, sold and blocked seats, or its counts if it has no seats.
 fn planes_to_proto(planes: &SectionPlanes) -> log::SectionPlanes {
     match planes {
         SectionPlanes::Seated {

@@ -1,10 +1,6 @@
 //! Drives the move of a sale on the source group's leader: copies an image, streams the commands applied since (the
 //! *tail*), stops writes (the *fence*), sends the rest and commits. Only the driver proposes the commit, so a move
 //! whose driver has gone can only be rolled back.
-//!
-//! A sale's moves are numbered from 1. In its `Assignment`, `moves` is the latest number, and `came_by` the move that
-//! brought it to its current group (0 if none). The *head* is the encoded image. The target reports `is_whole` once its
-//! copy is complete, and `Open` activates that copy.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -94,6 +90,8 @@ impl Mover {
                 "its sale is frozen: run `onsale ctl events release` first",
             ));
         }
+        // A sale's moves are numbered from 1. The new number must exceed both the latest in the map and `came_by`, the
+        // move that brought this copy here (0 if none).
         let moves = assignment.moves.max(came_by) + 1;
         if moves > MOVES_MAX {
             return Err(refuse(&format!(
@@ -219,6 +217,8 @@ impl MoveDriver {
                 .remote_step(self.to, self.assignment.moves, Step::Open(OpenArrival {}));
         let is_open = timeout(STEP_TIMEOUT, open)
             .await
+            // `is_whole` means that the target has the complete sale. The move is committed even without this reply;
+            // only the length of the pause is then unknown.
             .is_ok_and(|response| response.is_whole);
         Ok(MoveStats {
             from: self.guard.group,
@@ -237,6 +237,7 @@ impl MoveDriver {
             keep_alive,
         } = self.handle.begin_tail().await?;
         self.has_vault = part.body.has_vault();
+        // The *head* is the encoded image, which precedes the tail.
         let work = move || encode_head(&part, level);
         let sales = &self.guard.mover.sales;
         let head = sales.background().run_blocking("move", work).await;
@@ -294,6 +295,7 @@ impl MoveDriver {
                 return Err("its group's leader has changed".into());
             }
             let bytes = rest.split_to(rest.len().min(self.piece_bytes));
+            // The digest goes with the last piece, which is empty if no bytes are left.
             let (offset, digest) = (self.sent, last_digest.take_if(|_| rest.is_empty()));
             self.sent += bytes.len() as u64;
             let has_vault = self.has_vault;

@@ -3,10 +3,6 @@
 //! Panics in the domain logic are caught here. If one occurs during validation, nothing has changed, and the command is
 //! rejected as `Bug`. If one occurs during a state change, the sale is *frozen*: it fails all commands until an
 //! operator has it rebuilt from its last checkpoint and the journal of commands since.
-//!
-//! An entry has either a batch of *records* (encoded commands) or a *document* (one oversized command). A command's
-//! *principal* (`byline`) is the person who issued it. The *vault* holds personal data. `planted(..)` switches on a
-//! deliberate bug for mutation tests.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::Ordering;
@@ -107,8 +103,8 @@ impl Owner {
         }
     }
 
-    /// Raises the sale to the entry's log level. The journal restarts, because its commands were decided under the old
-    /// rules. A frozen sale is raised when it is unfrozen.
+    /// Raises the sale to the entry's log level, the version of the rules that decide its commands. The journal
+    /// restarts, because its commands were decided under the old rules. A frozen sale is raised when it is unfrozen.
     fn adopt_log_level(&mut self, level: Level) {
         if let State::Live { sale, journal } = &mut self.state
             && sale.level() != level
@@ -148,6 +144,7 @@ impl Owner {
         records: Bytes,
         callers: Vec<Caller>,
     ) {
+        // `planted` is true only when a mutation test switches on this deliberate bug.
         let at_ms = if planted(Bug::ExpiryByOwnClock) {
             self.context.clock.now_ms().max(at_ms)
         } else {
@@ -162,6 +159,7 @@ impl Owner {
             let tracks_passes = self.term.is_some() && sale.room().is_some();
             // Only the node that answers counts a rejection, so that it is counted once per cluster.
             let has_callers = responder.has_callers();
+            // The vault holds personal data. A change in this counter shows that the batch erased some.
             let erasures = sale.vault().header().erasures;
             let mut lookahead = Records::new(&records);
             for (number, bytes) in (0..).zip(Records::new(&records)) {
@@ -176,6 +174,7 @@ impl Owner {
                 };
                 let detail = request.as_ref().ok().and_then(DetailRequest::for_request);
                 let (changes, faults) = (&mut self.changes, &self.context.faults);
+                // The person who issued the command, if any, for the audit log.
                 let principal = record::principal(bytes);
                 match apply_decoded(sale, at_ms, &request, principal, changes, faults) {
                     Applied::Decided(outcome) => {
@@ -437,6 +436,8 @@ fn apply_request(
         Ok(outcome) => Applied::Decided(outcome),
         Err(panic) => {
             let why = panic_message(panic.as_ref());
+            // A panic before the first mutation leaves the sale intact. After it, the state cannot be trusted, and the
+            // command's partial changes must not be published.
             if sale.is_changing() || faults.panics_in_change(request.key) {
                 changes.truncate(changes_before);
                 Applied::Panicked(why)

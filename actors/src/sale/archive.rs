@@ -149,6 +149,7 @@ impl ArchivedSale {
         loaded.ok()
     }
 
+    /// Reads the cached summary. Returns `None` if it has expired, is not an `N`, or does not give `read` its answer.
     fn read_cached<N: 'static, T>(
         &self,
         now_ms: u64,
@@ -253,6 +254,7 @@ impl SaleHandle {
 
 impl Owner {
     fn archive_candidate(&mut self, starts_at_ms: u64) -> Option<ArchiveCandidate> {
+        // Each scan clears `was_used`, so a sale qualifies only after a whole interval between scans without use.
         if std::mem::take(&mut self.was_used) || !self.is_idle() {
             return None;
         }

@@ -1,9 +1,5 @@
 //! Collects waiting calls into batches and proposes them to the sale's Raft group. A batch is limited in commands and
 //! bytes, a few may be in flight at once, and there is no linger timer.
-//!
-//! `term` is set while this replica leads. A proposal is `stalled` if the group's queue was full, and must be retried
-//! before any other. After a clock jump, the node keeps a *provisional* time until the jump is confirmed, and then
-//! steps over a [`Gap`]. `planted(..)` switches on a deliberate bug for mutation tests.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -58,7 +54,8 @@ impl Owner {
     pub(super) fn propose_batches(&mut self) {
         self.retry_stalled();
         self.skip_gap();
-        // Calls wait until the clock is set, because a wrong timestamp would irreversibly expire holds.
+        // Only the leader has a `term`. A `stalled` proposal found the group's queue full, and must go first. Calls
+        // also wait until the clock is set, because a wrong timestamp would irreversibly expire holds.
         while self.term.is_some()
             && self.context.clock.is_set()
             && self.stalled.is_none()
@@ -94,6 +91,7 @@ impl Owner {
     /// round trip. Half of the pipeline stays free for full batches.
     fn may_overlap(&self) -> bool {
         let (config, slots) = (&self.context.config, 2 * self.in_flight.len());
+        // `None`, which means that a commit was fast, compares below every `Some`.
         self.slow_commits >= Some(SLOW_COMMITS_MIN)
             && slots < config.in_flight
             && slots * config.batch_commands < config.queue_commands
@@ -416,8 +414,9 @@ impl Owner {
         self.propose_internal(Command::ExpireHolds);
     }
 
-    /// Returns the next entry's timestamp. If the clock has stepped over a [`Gap`], the timestamp stays before it until
-    /// `SkipGap` has been proposed.
+    /// Returns the next entry's timestamp. After a wall-clock jump, the node keeps its old, *provisional* time until
+    /// the jump is confirmed, and then steps over a [`Gap`]. The timestamp stays before the gap until `SkipGap` has
+    /// been proposed.
     fn stamp(&mut self) -> u64 {
         // The clock publishes a gap before it steps, so the time has to be read first.
         let clock_ms = self.context.clock.now_ms();

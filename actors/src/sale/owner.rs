@@ -86,14 +86,14 @@ pub(crate) struct Owner {
     pub(super) tail: Option<Box<Tail>>,
     /// Whether the sale's full state was used since it was last considered for archiving.
     pub(super) was_used: bool,
-    /// The highest log level of commands that may be proposed.
+    /// The newest version of the log format (*log level*) whose commands may be proposed.
     pub(super) level: GroupLevel,
     pub(super) time: SaleTime,
     pub(super) next_proposal: u64,
     /// Calls that are not yet proposed.
     pub(super) waiting: VecDeque<Waiting>,
     pub(super) in_flight: InFlights,
-    /// The number of commits in this term, or `None` once one was fast. See `may_overlap`.
+    /// Counts this term's slow commits, to detect distant replicas. One fast commit sets it to `None`.
     pub(super) slow_commits: Option<u8>,
     /// A batch and its encoded entry that must be proposed again, because the group's queue was full.
     pub(super) stalled: Option<(InFlight, Bytes)>,
@@ -168,8 +168,8 @@ impl Owner {
         }
     }
 
-    pub fn note(&mut self, handle_note: Note) {
-        match handle_note {
+    pub fn note(&mut self, note: Note) {
+        match note {
             Note::Lost { proposal, failure } => self.on_lost(proposal, failure),
             Note::Tick => self.on_tick(),
         }
@@ -230,6 +230,7 @@ impl Owner {
     /// Records a change of leadership. `group_term` is `None` if this node does not lead the group.
     pub(super) fn set_leader_term(&mut self, group_term: Option<Term>) {
         self.group_term = group_term;
+        // A sale that is stopped for a move must propose nothing, so it acts as a follower even on the leader.
         let term = group_term.filter(|_| !self.is_fenced);
         if self.term == term {
             return;
@@ -326,6 +327,7 @@ impl Owner {
         if self.waiting.iter().all(|it| it.calls.deadline > now) {
             return;
         }
+        // Rotate the queue once, which keeps the remaining calls in order.
         for _ in 0..self.waiting.len() {
             let Some(waiting) = self.waiting.pop_front() else {
                 return;
@@ -357,7 +359,8 @@ impl Owner {
             return self.shared.wake_at_ms.store(u64::MAX, Ordering::Release);
         }
         let clock_ms = self.context.clock.now_ms();
-        // Convert the deadline from the sale's time to the node's clock.
+        // Convert the deadline from the sale's time to the node's clock. If the sale is at 1,200 and the clock at
+        // 1,000, a deadline of 1,500 becomes 1,300.
         let hold_ms = deadline_ms.map_or(u64::MAX, |at| {
             clock_ms + at.saturating_sub(self.time.now_ms(clock_ms))
         });

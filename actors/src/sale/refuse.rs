@@ -188,6 +188,7 @@ impl Owner {
         if self.refusals.is_barrier_running {
             return;
         }
+        // Stop at the first calls that still wait for a proposal, so that later ones cannot overtake them.
         while let Some(parked) = self.refusals.arrived.front()
             && !parked.after_proposal.is_some_and(|it| self.is_pending(it))
         {
@@ -240,7 +241,8 @@ impl Owner {
                     calls.answers.answer(packed.into(), count as u32);
                     continue;
                 }
-                // The calls might succeed, but wait if earlier ones already request every free seat.
+                // The calls might succeed, but wait if earlier ones already request every free seat. With one free seat
+                // and 20 parked calls, the first is proposed and 19 wait for its outcome.
                 (may_wait && seat_requests >= free).then_some(self.next_proposal)
             };
             if after_proposal.is_none() {

@@ -1,9 +1,5 @@
 //! The Raft state machine of a group of sales. It splits each committed entry into per-sale *parts*, and delivers them
 //! to the sales' actors. It also creates and deletes sales, and builds the group's snapshots and digests.
-//!
-//! In snapshot code, a *part* is instead one sale's captured state. `Copies` tracks moves between groups: `came_by` is
-//! the number of the move that brought a sale here, and `fenced_by` that of the move that has stopped its writes, or 0.
-//! The *log level* is the version of the log's format.
 
 pub(super) mod copies;
 mod forecast;
@@ -50,7 +46,7 @@ pub struct GroupSales {
     group: GroupId,
     handle: Arc<dyn Group>,
     sales: Arc<Sales>,
-    /// The log level as of the last delivered entry.
+    /// The version of the log's format (*log level*) as of the last delivered entry.
     level: GroupLevel,
     is_leader: AtomicBool,
     /// Whether a proposal to raise the level is in flight.
@@ -69,6 +65,7 @@ struct Registry {
     /// sales.
     digests: BTreeMap<SaleId, SaleDigest>,
     deleted: DeletedSales,
+    /// The state of the sales that move between this group and others.
     copies: Copies,
     term: Option<Term>,
 }
@@ -150,7 +147,8 @@ impl GroupSales {
         let deleted = deleted.filter(|(id, _)| scope != AuditScope::Undeleted && wanted(*id));
         let mut audit_logs: Vec<_> = deleted.cloned().collect();
         let live = registry.sales.values().filter(|sale| wanted(sale.id()));
-        // Skip fenced copies, because the sale may have advanced in another group.
+        // Skip copies that a move has stopped (`fenced_by` is its number), because the sale may have advanced in
+        // another group.
         let live = live.filter(|sale| registry.copies.get(sale.id()).fenced_by == 0);
         let live: Vec<SaleHandle> = live.cloned().collect();
         drop(registry);
@@ -284,6 +282,8 @@ impl GroupSales {
             return Ok(());
         };
         let context = &self.sales.context;
+        // Each group numbers its own log. Including `came_by`, the number of the move that brought the sale here, keeps
+        // the sale's index rising across moves.
         delivery.index = sale_index(registry.copies.get(sale).came_by, delivery.index);
         // Callers also wait for what this node proposed before it lost the leadership.
         let is_awaited = registry.term.is_some() || delivery.proposer == context.proposer;
@@ -451,7 +451,7 @@ impl Machine for GroupSales {
         let deleted = registry.deleted.clone();
         let (moved, arrivals) = registry.copies.to_proto();
         let sales = Arc::clone(&self.sales);
-        // Queue a barrier in every actor while the registry is locked, so that all capture the same log position.
+        // Ask every actor for its state while the registry is locked, so that all capture the same log position.
         let mut parts = Vec::with_capacity(registry.sales.len());
         for sale in registry.sales.values() {
             let part = sale.request_snapshot_part().await;

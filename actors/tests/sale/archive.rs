@@ -1,7 +1,4 @@
 //! Tests that archiving a finished sale is invisible outside its node.
-//!
-//! The metric `onsale_sale_resting` counts archived sales. A *note* is a cached value that answers periodic scans
-//! without loading the sale; the mock's note is its own creation time.
 
 use std::io;
 use std::sync::Arc;
@@ -36,6 +33,7 @@ impl Archive for MockArchive {
         Ok(Box::new(MockBytes(bytes, Arc::clone(&self.0))))
     }
 
+    /// Returns the cached value that answers scans without loading the sale. Here it is just its creation time.
     fn note(&self, _: &Sale, now_ms: u64) -> CachedSummary {
         CachedSummary {
             content: Box::new(now_ms),
@@ -70,8 +68,8 @@ async fn sale_with_order(node: &TestNode, id: u64, is_closed: bool) -> SaleHandl
     sale
 }
 
-/// Runs the two passes that archiving needs, with this start time for every event (0 for none). Returns the number of
-/// archived sales.
+/// Runs the archiver twice: the first pass clears each sale's "used" flag, and the second archives. Every event has
+/// this start time (0 for none). Returns the number of archived sales.
 async fn run_archiver(node: &TestNode, starts_at_ms: u64) -> f64 {
     for _ in 0..2 {
         node.sales.archive_all_finished(|_| starts_at_ms).await;
@@ -196,6 +194,7 @@ async fn late_command_loads_the_sale_and_removes_it_from_the_archive() {
     );
     assert_eq!(sale.bookings().await.unwrap().orders.len(), 1);
     assert_eq!(node.metric("onsale_sale_resting"), 1.0);
+    // One reference belongs to the archive, and one to the stored sale.
     assert_eq!(Arc::strong_count(&archive.0), 2);
     let cancel = Command::CancelOrder { order: OrderId(1) };
     assert!(matches!(

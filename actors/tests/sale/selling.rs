@@ -216,6 +216,7 @@ async fn sold_out_is_refused_without_an_entry_after_leadership_is_proved() {
     };
     assert_eq!(at.revision, sale.summary().await.unwrap().revision);
     assert_eq!(node.group.entries.load(Ordering::SeqCst), entries);
+    // One read barrier confirmed that this node still leads, so its sold-out state was not stale.
     assert_eq!(node.group.barriers.load(Ordering::SeqCst), barriers + 1);
 }
 
@@ -274,6 +275,8 @@ async fn retry_is_not_rejected_while_its_first_attempt_is_in_flight() {
         hold_lines(2, &[best_available(10)]),
         &mut attempt,
     );
+    // The first attempt follows a release, so it will succeed. Until both commit, the event looks sold out to the
+    // retry.
     let mut both = Vec::new();
     let release = Command::ReleaseHold { hold: HoldId(1) };
     put_record(node.key(), release, &mut both);
@@ -397,6 +400,7 @@ async fn full_queue_refuses_calls_and_expired_calls_are_not_proposed() {
     };
     let node = TestNode::start(config, Faults::default()).await;
     let sale = node.open_sale(1, 10, &SaleRules::default()).await;
+    // The first call occupies the only proposal slot. The next ten, already past their deadline, fill the queue.
     node.set_committing(false);
     let mut records = Vec::new();
     put_record(node.key(), hold_one(1), &mut records);

@@ -1,8 +1,6 @@
 //! Random actions of buyers, gates, box offices and organisers. Each one checks its outcome against the model.
 //!
-//! A parameter named `at` or `old_ticket` is an index into the model's list of tickets. A ticket's `place` is its
-//! position in its order, and its `generation` counts how often its code was reissued. A `Service` is an after-sale
-//! command, and an order's `case` is its after-sale record.
+//! A parameter named `at` or `old_ticket` is an index into the model's list of tickets.
 
 use std::sync::Arc;
 
@@ -48,6 +46,7 @@ impl Simulation {
             88..95 => self.advance_lease(),
             95..97 => self.change_policy(),
             97..100 => self.cancel_with_refund(at),
+            // The remaining actions do not exist under older versions of the sale's rules.
             _ if !self.sale.has(Feature::Reversals) => {}
             100..103 => self.refund_goodwill(at),
             103..105 => self.void(at),
@@ -186,6 +185,7 @@ impl Simulation {
                 let refund_percent = self.tickets[at].refund_percent;
                 let tickets = self.tickets.iter_mut();
                 let new = tickets.filter(|it| it.ticket.order == order);
+                // An order's `case` is its after-sale record.
                 let money = self.sale.case(order).and_then(|case| case.money.as_ref());
                 for model in new {
                     model.refund_percent = refund_percent;
@@ -211,6 +211,7 @@ impl Simulation {
             && !self.is_disputed(model.ticket.order)
     }
 
+    /// Returns a ticket's order, and its index within that order.
     pub(super) fn order_and_place(&self, at: usize) -> (OrderId, u16) {
         let ticket = self.tickets[at].ticket;
         (ticket.order, ticket.number.place)
@@ -225,6 +226,7 @@ impl Simulation {
             offer,
             ..
         } = self.tickets[at];
+        // The generation counts how often the code was reissued, so one less is the previous code.
         let generation = self
             .rng
             .random_range(ticket.generation.saturating_sub(1)..=ticket.generation);
@@ -270,6 +272,7 @@ impl Simulation {
             self.expect_eq("the number of conflicts", conflicts, before);
         }
         self.tickets[at].has_entered |= is_used;
+        // Using a ticket withdraws its resale offer.
         self.tickets[at].offer.take_if(|_| is_used);
     }
 

@@ -219,6 +219,7 @@ fn run_child(args: &Args, seed: u64) -> std::io::Result<ChildOutput> {
     command.args(plan_arguments(args));
     command.stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = command.spawn()?;
+    // Drain both pipes while waiting, or the child would block once one is full.
     let stdout = spawn_reader(child.stdout.take());
     let stderr = spawn_reader(child.stderr.take());
     let started = Instant::now();
@@ -231,6 +232,7 @@ fn run_child(args: &Args, seed: u64) -> std::io::Result<ChildOutput> {
         std::thread::sleep(POLL_INTERVAL);
     };
     let stdout = stdout.join().unwrap_or_default();
+    // The child prints its report, its trace hash and its statistics in that order. Split them off from the end.
     let (stdout, stats) = stdout.rsplit_once(STATS_PREFIX).unwrap_or((&stdout, ""));
     let (text, trace) = match stdout.rsplit_once(TRACE_PREFIX) {
         Some((text, trace)) => (text, Some(trace.trim().to_owned())),
@@ -337,6 +339,7 @@ fn build_plan(args: &Args, seed: u64) -> Plan {
         plan.faults.push(Kind::MoveSale);
     }
     if plan.faults.contains(&Kind::MoveSale) {
+        // A move needs a second group as its target.
         plan.sale_groups = plan.sale_groups.max(2);
     }
     if args.takeovers {

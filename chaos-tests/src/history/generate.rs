@@ -163,6 +163,7 @@ impl Generator {
     fn op(&mut self, invoke: u64, call: Call, chosen: Option<Vec<Run>>) -> Op {
         let key = match call {
             Call::Read { .. } => Id(0),
+            // As in a UUIDv7, the top 48 bits of an idempotency key are its creation time.
             _ => Id(u128::from(START_MS) << 80 | self.id().0),
         };
         Op {
@@ -189,6 +190,7 @@ impl Generator {
         };
         op.client = self.clients[client].number;
         let lost = self.rng.random_range(0..1_000) < self.options.lost;
+        // Half of the lost calls take effect and lose only their response.
         let arrives = !lost || self.rng.random_bool(0.5);
         let at = now + self.rng.random_range(1..30);
         let acked = !lost;
@@ -280,6 +282,8 @@ impl Generator {
         }
     }
 
+    /// Runs a call and schedules the client's next one. `arrives` says whether the request reaches the sale, and
+    /// `acked` whether the response reaches the client.
     fn execute(&mut self, now: u64, client: usize, mut op: Op, arrives: bool, acked: bool) {
         let at_ms = START_MS + now;
         self.index += 1;

@@ -188,6 +188,7 @@ impl Crowd {
     }
 
     fn place_hold(&mut self, partner: u32) -> Call {
+        // One request in 40 reuses a recent hold ID, to test how the sale handles a collision.
         let hold = if self.holds.is_empty() || self.rng.random_range(0..40) > 0 {
             self.fresh_id()
         } else {
@@ -412,6 +413,7 @@ impl Crowd {
         }
         let due_ms = self.now_ms + self.rng.random_range(500..20_000);
         if self.chance(self.rates.reordered) {
+            // The cancellation arrives 400 ms before the confirmation that creates its order.
             let cancel = self.call(partner, Action::Cancel { order });
             let fault = Some(Fault::ReorderedCallback);
             self.queue.add(due_ms.saturating_sub(400), cancel, fault);
@@ -441,7 +443,8 @@ fn remember<T>(recent: &mut Vec<T>, new: T, number: u64) {
     }
 }
 
-/// Returns an idempotency key in the form of a UUIDv7 with the given timestamp.
+/// Returns an idempotency key in the form of a UUIDv7: the timestamp in the top 48 bits, then the version 7, and
+/// `number` in the low bits to make it unique.
 fn key(at_ms: u64, number: u64) -> u128 {
     u128::from(at_ms) << 80 | 7 << 76 | u128::from(number)
 }

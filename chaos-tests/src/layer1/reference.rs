@@ -63,6 +63,8 @@ impl EndedHolds {
         self.last.insert(hold, (self.count, reason));
     }
 
+    /// Returns why a hold ended, unless `ENDED_MAX` others have been recorded since. The real sale's memory is bounded,
+    /// so the model must forget at the same point.
     fn explain(&self, hold: u128) -> Option<Rejection> {
         let (number, reason) = self.last.get(&hold)?;
         (self.count - number < ENDED_MAX).then_some(*reason)
@@ -125,6 +127,7 @@ impl Reference {
     /// Applies a command, and returns the outcome that the real sale must produce.
     pub fn apply(&mut self, entry: &LogEntry) -> Outcome {
         let call = &entry.call;
+        // Entries carry their leader's clock, which may be behind. The sale's time never goes back.
         self.now_ms = self.now_ms.max(entry.at_ms);
         self.expire_due();
         if call.action == Action::Expire {
@@ -237,6 +240,7 @@ impl Reference {
         let (before_ms, runs) = (hold.deadline_ms, hold.runs.clone());
         let requested_ms = self.now_ms + self.ttl_ms(hold.channel, ttl_ms);
         let latest_deadline_ms = hold.placed_at_ms + u64::from(self.rules.hold_life_max_ms);
+        // An extension never shortens a hold. A request for an earlier deadline succeeds and keeps the old one.
         let mut deadline_ms = before_ms;
         if requested_ms > before_ms {
             if requested_ms > latest_deadline_ms {
@@ -276,6 +280,7 @@ impl Reference {
         let mut freed = Vec::new();
         for run in &requested {
             let first = self.places(run).next().ok_or(Rejection::EmptyHold)?;
+            // The runs are sorted, so one that overlaps an earlier run does so with its first seat.
             if !self.is_general(run.section) && freed.contains(&first) {
                 return Err(Rejection::DuplicateSeat { seat: first });
             }

@@ -78,6 +78,8 @@ impl Arrivals {
         (0..12).map(|_| self.rng.random::<f64>()).sum::<f64>() - 6.0
     }
 
+    /// Moves `next_us` to the next arrival. Gaps in a Poisson process are exponential, and are drawn as `-ln(1 - u) /
+    /// rate` for a uniform `u`. At 1,000 visitors a second, `u = 0.5` gives 693 microseconds.
     fn advance(&mut self) {
         while let Some(step) = self.steps.get(self.at) {
             let gap_us = if step.per_s > 0.0 {
@@ -148,6 +150,7 @@ mod tests {
             sum += arrivals.due(now_us).take(3).count() as u64;
             sum += arrivals.skip(now_us);
         }
+        // This generator's half of 10 s at 200,000 a second and 10 s at 50,000 a second.
         let expected = 1_250_000.0;
         assert!((sum as f64 - expected).abs() < 0.01 * expected, "{sum}");
         assert_eq!(arrivals.skip(u64::MAX), 0);

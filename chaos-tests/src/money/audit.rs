@@ -150,6 +150,8 @@ impl Simulation {
         let was_refunded = record.refunds.values().any(|(_, is_done)| *is_done);
         self.count("refunded", was_refunded);
 
+        // The ledger is double-entry: assets and costs are positive, and money that is owed is negative. An unmatched
+        // charge of 700 is +700 at the provider and -700 in "unmatched".
         let (currency, fee) = (record.money.currency, record.dispute.map_or(0, |it| it.fee));
         expected.add(provider, currency, record.balance - fee);
         expected.add("fees", currency, fee);
@@ -170,6 +172,7 @@ impl Simulation {
                 Account::Bank => "bank",
                 Account::ProviderCost => "fees",
                 Account::Unmatched { .. } => "unmatched",
+                // These two accounts are never among the expected balances, so any money left in them fails the audit.
                 Account::RefundsDue { .. } => "refunds due",
                 Account::Disputed { .. } => "disputed",
                 _ => continue,

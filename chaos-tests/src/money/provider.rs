@@ -52,7 +52,8 @@ impl Charge {
         self.dispute.is_some_and(|it| it.stage == stage)
     }
 
-    /// Returns the commands that report the charge, and then its refunds and dispute.
+    /// Returns the commands that report the charge, and then its refunds and dispute. `is_open` tells the sale whether
+    /// the provider still accepts money for the order.
     fn facts(&self, key: &ChargeKey, is_open: bool) -> Vec<Command<'static>> {
         let (order, money) = (OrderId(key.order), self.money);
         let mut facts = vec![Command::RecordCharge {
@@ -149,6 +150,7 @@ impl Simulation {
         if self.rng.random_bool(0.75) {
             self.closed.insert((order, provider));
         }
+        // A charge after the payment was closed is unexpected, so its webhook must not be lost.
         self.send_webhook(order, &self.status(order, provider), was_closed);
     }
 
@@ -264,9 +266,11 @@ impl Simulation {
         amount: i64,
     ) -> Result<Vec<Command<'static>>, Violation> {
         if key.provider == Payment::BANK_TRANSFER {
+            // No provider can send a bank transfer back. The permanent refusal hands the refund to staff.
             return Ok(refusal(key, number, true));
         }
         let mut record = self.charges[key].clone();
+        // The refund's number is its idempotency key: a repeated request moves no money.
         if let Some(&(first, _)) = record.refunds.get(&number) {
             self.require(first == amount, key.order, "a refund's amount has changed")?;
             return Ok(record.facts(key, true));

@@ -278,6 +278,7 @@ impl Cluster {
 
     /// Shifts a node's wall clock by an offset in seconds, such as `+7200` or `-7200`.
     pub fn shift_clock(&self, at: usize, offset: &str) -> Result<(), BoxError> {
+        // libfaketime rereads the file on every clock call. Renaming ensures that it never sees a half-written one.
         let (wall, draft) = (self.file(at, "wall"), self.file(at, "draft"));
         std::fs::write(&draft, format!("{offset}\n"))?;
         std::fs::rename(draft, wall)?;
@@ -474,7 +475,8 @@ impl Cluster {
         let log = self.log_of(at);
         let lines: Vec<&str> = log.lines().collect();
         let tail_start = lines.len().saturating_sub(8);
-        // Also include panic messages, which may come long before the errors that they cause in other tasks.
+        // Also include panics, which may come long before the errors that they cause in other tasks. Rust prints the
+        // message on the line after "panicked at", so both lines are kept.
         let panics = |at: &usize| {
             lines[at.saturating_sub(1)..=*at]
                 .iter()

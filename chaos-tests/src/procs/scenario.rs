@@ -157,6 +157,7 @@ impl Scenario {
         report: &mut Report,
     ) -> Result<RunResult, BoxError> {
         let plan = self.plan(options);
+        // These three kinds of scenario schedule their own faults. A failover scenario lists just the one to repeat.
         if self.name.starts_with("failover") {
             return failover::run(self.faults[0].0, plan, options, facilities, report);
         }
@@ -204,6 +205,8 @@ impl Scenario {
         let kinds = || self.faults.iter().map(|(kind, _)| *kind);
         let needs = |need| kinds().any(|kind| kind.requirement() == need);
         let mixes_versions = self.name == "mix" && options.plan.second_binary.is_some();
+        // A cluster that the current version creates never accepts older nodes. To mix versions, the older ("second")
+        // binary must therefore create it.
         let bootstrap = if self.has(Kind::Patching) {
             Bootstrap::Alone
         } else if needs(Requirement::SecondBinary) || mixes_versions {

@@ -256,6 +256,8 @@ fn audit_replicas(
     verdict: &mut Verdict,
 ) {
     let event_orders = orders.iter().filter(|((sale, _), _)| *sale == event);
+    // A cancellation may have taken effect even without a response, so only orders that nobody tried to cancel must
+    // still own their seats. The others get a weaker check below.
     let uncancelled = event_orders
         .clone()
         .filter(|(_, acked)| !acked.cancel_tried);
@@ -341,6 +343,7 @@ async fn read_chunk(
     let context = harness.shop.context();
     let mut violations = Vec::new();
     for (number, ((sale, order), acked)) in orders.iter().enumerate() {
+        // Stays `None` if no node answers. `Some(None)` means that a node answered but does not know the order.
         let mut read = None;
         for attempt in 0..READ_ATTEMPTS {
             let node = nodes[(number + attempt) % nodes.len()];

@@ -119,6 +119,7 @@ impl Nemesis {
         let mut pending = plan.faults.clone();
         // The shop sends duplicate calls, and moves have their own schedule.
         pending.retain(|kind| !matches!(kind, Kind::DuplicateCall | Kind::MoveSale));
+        // Faults are popped from the end, so this starts them in the plan's order.
         pending.reverse();
         Nemesis {
             plan: plan.clone(),
@@ -344,6 +345,8 @@ impl Nemesis {
                 self.begin_maintenance(sim, kind)
             }
             PlannedTakeover | ForcedTakeover => self.begin_takeover(sim, kind),
+            // Torn and lost writes are side effects of power cuts. Clients send the duplicate calls, and `begin_move`
+            // moves sales between Raft groups.
             TornWrites | LostWrites | DuplicateCall | MoveSale => None,
         }
     }
@@ -374,6 +377,8 @@ impl Nemesis {
                 }
                 continue;
             }
+            // Refusing to start is correct for a node whose data we corrupted. Any other node that finds corruption has
+            // a bug, even if a disk fault would excuse its exit.
             let is_corrupt = reason.starts_with("it does not start") && reason.contains("corrupt");
             if self.corrupted.contains_key(&id) && reason.starts_with("it does not start") {
                 self.abandon_node(sim, id);

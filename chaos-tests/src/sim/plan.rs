@@ -554,6 +554,7 @@ impl Plan {
 
     /// Returns the IDs of the events with a price list.
     pub fn priced_ids(&self) -> impl Iterator<Item = u64> {
+        // The first `rooms` sales have waiting rooms. Either all of the remaining sales have prices, or none does.
         let priced = if self.has_prices { usize::MAX } else { 0 };
         self.sale_ids().skip(self.rooms as usize).take(priced)
     }
@@ -602,6 +603,7 @@ impl Plan {
         Settings {
             cluster: cluster::Config {
                 node_id: id,
+                // A founder gets the whole list. A node that joins later gets an empty one.
                 founders: founders.take_while(|_| is_founder).collect(),
                 listen_address: peer_address(id),
                 secret: SECRET.into(),

@@ -198,6 +198,7 @@ impl Runner {
     ) -> Result<(), String> {
         let settled = self.settle(sim, plan);
         self.read_final_state(sim, shop)?;
+        // A forced takeover by the standby site may lose acknowledged writes. Excuse those from the affected period.
         if let Some(lost_ms) = sim.monitor.lost_ms() {
             sim.trace
                 .event("fault", "may lose", format_args!("{lost_ms:?}"));
@@ -373,6 +374,8 @@ impl Runner {
                     let Some(room) = room.filter(|room| room.is_open) else {
                         continue;
                     };
+                    // `released` counts admitted visitors. A room has made progress once any replica exceeds the first
+                    // count that this function saw.
                     let admitted = room.census.released;
                     let before = *initially_admitted.entry(sale).or_insert(admitted);
                     if admitted > before || room.is_drained() {

@@ -85,6 +85,7 @@ pub async fn inspect(handle: NodeHandle) -> Vec<Replica> {
 pub fn unsettled_reason(plan: &Plan, replicas: &[Replica]) -> Option<String> {
     for sale in plan.all_ids() {
         let copies = replicas.iter().filter(|replica| replica.sale == sale);
+        // After a planned switch to a second site, the old site keeps its replicas as non-voting standbys.
         let has_standbys = plan.faults.contains(&Kind::PlannedTakeover);
         let sites = if has_standbys { 2 } else { 1 };
         let (count, expected) = (copies.count(), plan.replicas * sites);
@@ -229,6 +230,7 @@ fn order_error(
         (Outcome::Rejected(reason) | Outcome::Failed(reason), Some(_)) => {
             Some(format!("exists, but was refused with {reason}"))
         }
+        // A buyer who got no definite response cannot expect either result.
         (Outcome::Rejected(_) | Outcome::Failed(_), None) | (Outcome::Unknown, _) => None,
     }
 }
@@ -325,6 +327,7 @@ fn check_expiry(history: &History, errors: &mut Vec<String>) {
             matches!(&call.outcome, Outcome::Rejected(reason) if reason == "HOLD_EXPIRED");
         let deadline = deadlines.get(&(call.sale, call.hold));
         if let (true, Some(deadline_ms)) = (expired, deadline) {
+            // Calls are timed from the start of the run, but deadlines are Unix times.
             let done_ms = START_MS + call.done_ms;
             if done_ms + CLOCK_SKEW_MS < *deadline_ms {
                 let early_ms = deadline_ms - done_ms;

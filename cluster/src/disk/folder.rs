@@ -45,6 +45,7 @@ impl DirectoryDisk {
         })
     }
 
+    /// Resolves a file name, and rejects any that could leave the directory or touch the lock file.
     fn path(&self, name: &str) -> io::Result<PathBuf> {
         let is_plain = !name.is_empty() && !name.contains('/') && !name.starts_with('.');
         if !is_plain || name == LOCK {
@@ -179,6 +180,7 @@ impl File for OsFile {
         Appender::open(&self.0, offset)
     }
 
+    /// Asks the kernel to drop the bytes before `end` from its page cache. An `end` of 0 means the whole file.
     fn uncache(&self, end: u64) {
         // A refused hint costs only memory.
         let _refused = rustix::fs::fadvise(&self.0, 0, NonZeroU64::new(end), Advice::DontNeed);

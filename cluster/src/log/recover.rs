@@ -76,6 +76,7 @@ pub async fn recover(disk: &dyn Disk, segment_bytes: u64) -> Result<Recovered, O
     let opened = MarkFile::open(disk, has_secondary).await?;
     let (mut mark_file, mark) = opened.map_err(OpenError::Mark)?;
     if numbers.is_empty() {
+        // Having no segments is valid only if no batch was ever acknowledged, as after a crash in the first start.
         if mark != Mark::default() {
             return Err(corrupt(1, 0, "the segments are missing"));
         }
@@ -138,6 +139,7 @@ pub async fn recover(disk: &dyn Disk, segment_bytes: u64) -> Result<Recovered, O
         None => Position {
             // The first segment was prepared but never written.
             segment: prepared.take().ok_or(OpenError::Mark("no segment"))?,
+            // The first sector holds the segment's header.
             offset: super::format::SECTOR as u64,
             unused: true,
             last,
@@ -211,6 +213,7 @@ async fn read_segments(
         if at == 0 && number > 1 {
             log.last = scan.before_first()?;
         }
+        // Each Raft group's highest entry index in this segment, which decides when the segment can be deleted.
         let mut highest = BTreeMap::new();
         loop {
             let from = scan.offset();
@@ -228,6 +231,8 @@ async fn read_segments(
                     if planted(Bug::TruncatedAtDamage) && log.torn.is_some() {
                         break;
                     }
+                    // A write starts only after the previous one is synced, so a crash cannot leave a valid batch after
+                    // a gap.
                     if log.torn.is_some() || !log.unused.is_empty() {
                         return Err(corrupt(number, from, "a batch follows a torn batch"));
                     }

@@ -90,6 +90,7 @@ impl<'a> Scanner<'a> {
             Some(Sector::Damaged) => {
                 return Err(self.corrupt("a sector has unexpected contents"));
             }
+            // Sectors may reach the disk in any order, so later ones may exist even though the first does not.
             Some(Sector::Empty) => return self.tail(sequence, None),
             Some(Sector::Stamped) => {}
         }
@@ -162,7 +163,8 @@ impl<'a> Scanner<'a> {
     }
 
     /// Checks the end of the log. The remains of batch `sequence` are a torn write only if every sector is either empty
-    /// or has that write's stamp.
+    /// or has that write's stamp. `batch_sectors` is the batch's length, or `None` if the sector with its header is
+    /// missing, in which case the write may have been of any length.
     fn tail(&self, sequence: u64, batch_sectors: Option<usize>) -> Result<Scanned, OpenError> {
         let mut torn_end = None;
         let mut at = 0;

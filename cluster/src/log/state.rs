@@ -112,6 +112,7 @@ pub struct State {
     /// The cached entries of all groups in append order, for eviction.
     recent: VecDeque<CacheKey>,
     cached_bytes: usize,
+    /// Counts appended entries across all groups. Unlike a log index, a serial number is never reused.
     last_serial: u64,
 }
 
@@ -244,6 +245,8 @@ impl State {
             let highest = used.highest.entry(group).or_insert(index);
             *highest = index.max(*highest);
         }
+        // The entry may have been truncated and replaced during its write. The replacement has another serial number,
+        // and must not get the old entry's location.
         let state = self.groups.get_mut(&group);
         if let Some(slot) = state.and_then(|state| state.slot_mut(index))
             && slot.serial == serial
@@ -290,7 +293,8 @@ impl State {
         released
     }
 
-    /// Returns the groups with live entries in the oldest segment.
+    /// Returns the groups with live entries in the oldest segment. For example, a group whose highest index there is 90
+    /// pins the segment until it is durably purged up to 90.
     pub fn pinning_groups(&self) -> impl Iterator<Item = GroupId> + '_ {
         let oldest = self.segments.values().next();
         let groups = oldest.into_iter().flat_map(|used| &used.highest);

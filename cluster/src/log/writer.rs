@@ -52,7 +52,9 @@ enum Effect {
     Stored {
         group: GroupId,
         index: u64,
+        /// Distinguishes the entry from a later one that replaces it at the same index.
         serial: u64,
+        /// The frame's byte offset from the start of this write.
         at: usize,
         len: u32,
     },
@@ -220,6 +222,8 @@ impl Writer {
 
     /// Returns whether `len` more bytes fit into this write, leaving space for a `Committed` frame for each group.
     fn fits(&self, write: &Write, len: usize) -> bool {
+        // The extra frame is for a group that this request may add. `BATCH_BYTES_MAX` does not apply to a batch's first
+        // entry, or a larger entry could never be written.
         let reserved = (self.meta.len() + 1) * FRAME_HEADER;
         let file_len = Batch::file_len_of(write.batch.len() + len + reserved) as u64;
         self.position.offset + file_len <= self.position.segment.len
@@ -454,7 +458,8 @@ impl Writer {
     }
 }
 
-/// Returns the offset and length of the range to zero-fill after a write.
+/// Returns the offset and length of the range to zero-fill after a small write that reaches a new chunk. With chunks of
+/// 256 KiB, a write from 255 to 257 KiB fills 257 to 512 KiB, and later writes within that range fill nothing.
 fn to_fill(offset: u64, len: usize, segment_len: u64) -> Option<(u64, usize)> {
     let end = offset + len as u64;
     let chunk = end / FILL_CHUNK;

@@ -116,7 +116,8 @@ impl RootAuditLog {
         xxh3_64_with_seed(&self.secret.unwrap_or_default(), map_digest ^ self.digest)
     }
 
-    /// Returns the root group's snapshot: the encoded map, followed by the audit log.
+    /// Returns the root group's snapshot: the encoded map, followed by the audit log. Concatenated protobuf messages
+    /// parse as one, so each decoder reads the whole snapshot and skips the other's fields.
     pub(crate) fn encode_after(&self, map: Bytes) -> Bytes {
         let snapshot = AuditSnapshot {
             records: self.iter().cloned().collect(),
@@ -137,8 +138,9 @@ impl RootAuditLog {
     }
 }
 
-/// Drafts the audit record for a change, if the current task acts for a person. It includes only the change's name and
-/// the ID of its subject, because the rest may be secret.
+/// Drafts the audit record for a change. It includes only the change's name and the ID of its subject, because the rest
+/// may be secret. Returns `None` if the current task has no author, or if `level`, the version of the replicated log's
+/// rules, predates audit records.
 pub(crate) fn draft(change: &Change, level: Level) -> Option<AuditRecord> {
     // A sale ID of 0 means none. `ExtendTrail` appends tree heads, which are records themselves.
     let (subject, sale_id) = match change {
@@ -246,6 +248,7 @@ mod tests {
     #[test]
     fn snapshot_keeps_the_records_and_the_first_key() {
         let mut log = RootAuditLog::default();
+        // Overflow one chunk, with a clock that runs backwards and varying keys. The first is `512 as u8 | 1`, or 1.
         for at_ms in (0..=CHUNK as u64).rev() {
             let record = Some(AuditRecord::default());
             let change = MapChange {

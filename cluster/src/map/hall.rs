@@ -1,7 +1,8 @@
-//! Saved halls (reusable seating plans). The proposing node validates and compresses a hall; the map enforces versions
-//! and quotas.
+//! Stores reusable seating plans (halls) in the cluster map, the metadata that every node replicates. The proposing
+//! node validates and compresses a hall; this module enforces versions and quotas.
 //!
-//! As with uploads, versions of the map share the halls, and the digest uses their checksums.
+//! Halls are large, so copies of the map share them. The digest by which replicas compare their maps uses a cached
+//! checksum of each.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -28,7 +29,7 @@ impl fmt::Debug for Halls {
     }
 }
 
-// Every replica must apply the same limits, so changing one needs a new log level.
+// Every replica must apply the same limits, so changing one needs a new version of the replicated log's rules.
 impl Halls {
     pub const HALL_BYTES_MAX: usize = 3 << 20;
     pub const ORGANISER_BYTES_MAX: usize = 16 << 20;
@@ -69,6 +70,7 @@ impl Halls {
 
     pub(super) fn put(&mut self, put: &PutHall) -> Result<(), MapRejection> {
         let current = self.get(&put.id);
+        // A retry differs at most in its timestamp. Accept it here, because it would fail the version check.
         let is_retry = |current: &Arc<PutHall>| {
             **current
                 == PutHall {
@@ -79,7 +81,8 @@ impl Halls {
         if current.is_some_and(is_retry) {
             return Ok(());
         }
-        // A save must be based on the current version, and cannot change the owner.
+        // A save must carry the next version, which is 1 for a new hall, and cannot change the owner. If two editors
+        // both start from version 4, only the first to save version 5 succeeds.
         let (version, organiser) = current.map_or((0, &put.organiser), |current| {
             (current.version, &current.organiser)
         });

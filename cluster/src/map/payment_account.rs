@@ -25,10 +25,12 @@ impl Map {
         put: &PutPaymentAccount,
     ) -> Result<(), MapRejection> {
         let stored = self.payment_accounts.get(&put.name);
-        // The proposing node may repeat a change whose outcome it does not know.
+        // The proposing node may repeat a change whose outcome it does not know. So it is not an error to delete a
+        // missing account, or to store an identical one.
         if stored.map_or(put.kind.is_empty(), |stored| **stored == *put) {
             return Ok(());
         }
+        // A change must carry the next revision, starting at 1, so that concurrent edits cannot overwrite each other.
         if put.revision != stored.map_or(1, |stored| stored.revision.saturating_add(1))
             || stored.is_some_and(|stored| stored.organiser != put.organiser)
         {
@@ -90,6 +92,7 @@ impl Map {
             if account.organiser == organiser && !account.former_sale_ids.contains(&sale_id) {
                 let account = Arc::make_mut(account);
                 account.former_sale_ids.push(sale_id);
+                // This rejects any edit that was prepared earlier and would drop the ID again.
                 account.revision = account.revision.saturating_add(1);
             }
         }
@@ -113,6 +116,7 @@ mod tests {
     #[test]
     fn payment_account_keeps_its_owner_and_survives_a_snapshot() {
         let mut map = Map::default();
+        // The second 2 is a retry.
         for revision in [1, 2, 2] {
             map.put_payment_account(&account("a", "Opera", "stripe", revision))
                 .unwrap();

@@ -3,9 +3,6 @@
 //! Access rights, credentials and records of money are kept, because a restore does not rewind the outside world. No
 //! pattern here has `..`, so a new field does not compile until it has a rule. `docs/reference/restores.md` lists the
 //! rules.
-//!
-//! Some fields have older names: `strays` are unmatched payments, `releases` are feature flags, `brakes` are manual
-//! overrides, `stays` are sales' group assignments, and `seizure` is the state of forced takeovers.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -59,6 +56,7 @@ impl Map {
     pub fn rewind(&mut self, later: &Map, adopted: &BTreeMap<u64, GroupId>) -> RewindReport {
         let mut report = RewindReport::default();
         self.adopt(later, adopted);
+        // The log level is the version of the replicated log's rules. A restore never lowers it.
         if self.log_level() < later.log_level() {
             // Older levels never close a sale by themselves, and raising the level must not change that.
             if self.log_level() < level::SCHEDULES && later.log_level() >= level::OPEN_ENDED_EVENTS
@@ -71,7 +69,8 @@ impl Map {
         self.raised_to = self.raised_to.max(later.raised_to);
         let has_user_roles = self.log_level() >= level::SCHEDULES;
         let Map {
-            // Replaced: the restored cluster has new members, and signs passes with a new key.
+            // Replaced: the restored cluster has new members, its own record of forced takeovers (`seizure`), and a new
+            // key to sign waiting-room passes.
             nodes: _,
             descriptions: _,
             seizure: _,
@@ -116,6 +115,7 @@ impl Map {
             identity_providers,
             &later.identity_providers,
         );
+        // `strays` are charges that match no order.
         let changed_charges = changed(&*strays, &later.strays).map(|id| &id.charge);
         report.note_kept("unmatched charge", changed_charges);
         strays.clone_from(&later.strays);
@@ -152,7 +152,7 @@ impl Map {
         report.rewind_series(series, later, sales);
         *version = later.version.max(*version);
 
-        // Undo changes to events, keys and flags, except for withdrawals.
+        // Undo changes to events, keys and feature flags (`releases`), except for withdrawals.
         let mut drafts = Vec::new();
         for (event, entry) in sales.iter_mut() {
             report.rewind_sale(entry, later.sales.get(event));
@@ -161,13 +161,14 @@ impl Map {
             }
         }
         report.rewind_keys(keys, later, has_user_roles);
-        report.flags(releases, later);
+        report.rewind_flags(releases, later);
         let media = listings.values().flat_map(|listing| &listing.0.media);
         let logos = profiles.values().map(|profile| &profile.0.logo_id);
         let used = media.map(|medium| &medium.upload_id).chain(logos);
         report.rewind_uploads(uploads, later, &used.collect());
 
-        // `traces` lists the groups that must still erase an old copy of a sale. A new data directory has no such copy.
+        // `stays` assigns sales to Raft groups, and `traces` lists the groups that must still erase an old copy of a
+        // sale. A new data directory has no such copy.
         stays.values_mut().for_each(|it| it.traces.clear());
         let [old, last] =
             [&*halls, &later.halls].map(|halls| halls.of(None).map(|hall| (&hall.id, hall)));
@@ -366,9 +367,9 @@ impl RewindReport {
     }
 
     /// A feature flag that was removed, rolled back or reduced stays so. None is switched on or widened.
-    fn flags(&mut self, rewind_flags: &mut BTreeMap<String, pb::PutRelease>, later: &Map) {
-        let before = rewind_flags.clone();
-        rewind_flags.retain(|name, flag| {
+    fn rewind_flags(&mut self, flags: &mut BTreeMap<String, pb::PutRelease>, later: &Map) {
+        let before = flags.clone();
+        flags.retain(|name, flag| {
             let Some(last) = later.releases.get(name) else {
                 return false;
             };
@@ -397,7 +398,7 @@ impl RewindReport {
             true
         });
         for name in changed(&before, &later.releases) {
-            if rewind_flags.get(name) == later.releases.get(name) {
+            if flags.get(name) == later.releases.get(name) {
                 self.note_kept("feature flag", [name]);
             } else {
                 self.note_undone("feature flag", [name]);
@@ -434,7 +435,8 @@ fn changed<K: Ord, V: PartialEq>(
     keys.into_iter()
 }
 
-/// Limits a scope to a later one, where an empty list means everything. Returns false if they have nothing in common.
+/// Limits a scope to a later one, where an empty list means everything: `[1, 2]` and `[2, 3]` give `[2]`. If they have
+/// nothing in common, returns false and leaves `scope` alone, because emptying it would widen it to everything.
 fn narrow<T: PartialEq + Copy>(scope: &mut Vec<T>, later: &[T]) -> bool {
     let mut common = later.to_vec();
     common.retain(|it| scope.is_empty() || scope.contains(it));

@@ -2,8 +2,6 @@
 //!
 //! A forced takeover switches sites without the old site's agreement. It *expels* the old nodes' data directories, so
 //! that they can never rejoin with their outdated state.
-//!
-//! In stored names, `seizure` means a forced takeover, and `life` is a data directory's random incarnation ID.
 
 use std::collections::BTreeSet;
 
@@ -40,13 +38,14 @@ pub struct Fencing {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExpelledDir {
     pub node: NodeId,
-    /// The incarnation ID. If the memberships had none, it is 0 and matches every directory of the node.
+    /// The directory's random incarnation ID. If the Raft memberships had none, it is 0 and matches every directory of
+    /// the node.
     pub life: u64,
     pub peer_address: String,
 }
 
 impl NodeDescription {
-    /// The first log level that supports node descriptions and standbys.
+    /// The first version of the replicated log's rules that supports node descriptions and standbys.
     pub const LEVEL: Level = level::SITES;
 
     pub fn to_proto(&self, node_id: NodeId) -> pb::DescribeNode {
@@ -234,6 +233,7 @@ impl Map {
         }
         // Work on a copy, so that a rejection changes nothing.
         let mut next = self.clone();
+        // `seizure` is present only in a forced takeover, and lists the directories to expel.
         if let Some(fencing) = &switch.seizure {
             if fencing.term == 0 {
                 return Err(MapRejection::BadValue);
@@ -252,6 +252,7 @@ impl Map {
         for put in &switch.groups {
             next.put_group(put)?;
         }
+        // The switch must have moved every group, or one would be left with voters at the old site.
         let mut replicas = next.groups.values().flat_map(|placed| &placed.replicas);
         if !replicas.all(|node| active.contains(node)) {
             return Err(MapRejection::BadPlacement);

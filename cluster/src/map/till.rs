@@ -26,7 +26,7 @@ struct Stored {
     checksum: u64,
 }
 
-// Every replica must apply the same limits, so changing one needs a new log level.
+// Every replica must apply the same limits, so changing one needs a new version of the replicated log's rules.
 const OPEN_MAX: usize = 200;
 const STEPS_MAX: usize = 100;
 const CHANGE_BYTES_MAX: usize = 4 << 10;
@@ -81,13 +81,14 @@ impl CashSessions {
                 }
                 change.clone()
             }
+            // A session must begin with `Open`, and cannot be opened twice.
             (None, _) | (_, TillAction::Open | TillAction::Unspecified) => {
                 return Err(MapRejection::BadValue);
             }
             (Some(stored), _) if CashSessions::closing(stored).is_some() => {
                 return Err(MapRejection::TillClosed);
             }
-            // A full session can still be closed.
+            // The opening step does not count towards the limit, hence `>`. A full session can still be closed.
             (Some(stored), action)
                 if action != TillAction::Close && stored.steps.len() > STEPS_MAX =>
             {
@@ -99,6 +100,7 @@ impl CashSessions {
                 till
             }
         };
+        // Prune before inserting, so that the session being closed still counts as open and is not removed.
         if step.action() == TillAction::Close {
             self.prune(Some(change.organiser.as_str()), ORGANISER_BYTES_MAX);
             self.prune(None, CLUSTER_BYTES_MAX);

@@ -58,6 +58,7 @@ impl Misaddressed {
 pub(crate) struct Callers(Mutex<BTreeMap<Identity, Vec<Caller>>>);
 
 struct Caller {
+    /// Identifies one process, unlike `Identity`, which is stored in the data directory and is copied with it.
     run_id: u64,
     first_call: Instant,
     last_call: Instant,
@@ -179,6 +180,8 @@ impl GuardLayer {
         if to.node == self.dir.id.node && is_addressed {
             return Ok(());
         }
+        // The node ID is right but the directory is not, so this node may have lost its data or started without its
+        // volume. Remember the call, so that the node can report this.
         if to.node == self.dir.id.node {
             let at = Instant::now();
             self.misaddressed.record(MisaddressedCall {

@@ -87,6 +87,8 @@ impl Step {
         let before = self.committed;
         self.committed = traffic.committed.load(Ordering::Relaxed);
         self.extensions += 1;
+        // The commit index must have advanced, or the quorum may be waiting for the spare. If the step began at index
+        // 100, the first extension needs 101 to 163; at 164 the backlog is worth sending.
         self.extensions <= EXTENSIONS_MAX
             && (before + 1..self.committed_max).contains(&self.committed)
             && traffic.bytes.load(Ordering::Relaxed) < self.bytes_max
@@ -195,6 +197,7 @@ impl<S: Stream<Item = Append> + Unpin> Paced<S> {
 
     /// Tries to take or keep the role of the spare, and begins a step. Returns whether this follower is the spare.
     fn begin_step(&mut self, role: Option<OwnedSemaphorePermit>) -> bool {
+        // `role` is the permit from the previous step, if any. At `STEPS_MAX` it is dropped instead of renewed.
         self.steps = if role.is_some() { self.steps + 1 } else { 0 };
         if self.steps < STEPS_MAX {
             self.role = role.or_else(|| Arc::clone(&self.spare.role).try_acquire_owned().ok());
@@ -329,6 +332,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn uncommitted_entries_repeat_the_commit_index_briefly() {
         let mut follower = Follower::new(&SpareFollower::new(false));
+        // Row 2 repeats the old index. Row 3 comes too late for that, and row 4 has no uncommitted entry.
         for (pause, last, committed, reported) in [
             (Duration::ZERO, 2, 1, 1),
             (Duration::ZERO, 3, 2, 1),
@@ -367,6 +371,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_step_is_extended_while_the_others_commit_small_entries() {
+        // The step is ended by the limit on extensions, by the end of commits, and by a large backlog, respectively.
         for (commits, bytes, steps) in [
             (9, 100, 1 + EXTENSIONS_MAX),
             (2, 100, 3),
@@ -420,6 +425,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn full_batches_make_a_group_busy_but_single_calls_do_not() {
+        // The work is 500 * 1, 3 * 32 and 40 * 32. Only the last reaches `BUSY_WORK`.
         for (entries, bytes, wait) in [
             (500, 150, Duration::ZERO),
             (3, 1 << 20, Duration::ZERO),

@@ -96,6 +96,7 @@ impl Node {
         let Some(root) = self.replicas.get(ROOT_GROUP) else {
             return;
         };
+        // The log level is the version of the replicated log's rules. Older ones have no node descriptions.
         if map.log_level() < NodeDescription::LEVEL {
             return;
         }
@@ -117,6 +118,7 @@ impl Node {
                 (next.site, next.zone) = (outlook.site.clone(), outlook.zone.clone());
             }
             next.is_absent = if current.is_absent {
+                // It stays absent until it has responded without a break, so a flapping node gets no replicas back.
                 let uptime = tracker.duration(node, alive.contains(&node), now);
                 uptime.is_none_or(|uptime| uptime < self.gossip_period() * RETURN_PERIODS)
             } else {
@@ -127,6 +129,7 @@ impl Node {
                 silence.is_some_and(|silence| self.may_mark_absent(&map, node, silence, tracker))
             };
             if next.is_absent != current.is_absent {
+                // The timer measures the opposite condition from now on, so it must restart.
                 tracker.since.remove(&node);
                 self.record_absence(node, &next).await;
             } else if next != current {

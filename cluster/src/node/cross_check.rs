@@ -99,6 +99,7 @@ impl CrossCheck {
         let running = replicas.all().into_iter().map(|(group, replica)| {
             let digests = replica.digests();
             let incarnation = digests.incarnation();
+            // The peer's position counts only if it refers to this run (`incarnation`) of the replica.
             let known = known
                 .iter()
                 .find(|known| known.group_id == group && known.incarnation == incarnation);
@@ -262,7 +263,7 @@ impl CrossCheck {
 
 impl Node {
     /// Takes a digest of each group that has applied nothing since the last round. All its replicas are then at the
-    /// same index, and can be compared.
+    /// same index, and can be compared. `before` carries each group's applied index from one round to the next.
     pub(super) async fn digest_idle_groups(&self, before: &mut BTreeMap<GroupId, u64>) {
         let mut now = BTreeMap::new();
         for (group, replica) in self.replicas.all() {
@@ -342,6 +343,7 @@ impl Node {
         let node = self.config.node_id;
         for (group, rebuild_requested_at) in self.digest_check.stopped_here() {
             let placement = map.groups.get(&group);
+            // A group without a placement counts as local. So does every group on a standby, which replicates all.
             let placed_here = placement.is_none_or(|it| it.replicas.contains(&node));
             let should_delete =
                 rebuild_requested_at.is_some() || !(placed_here || map.is_standby(node));

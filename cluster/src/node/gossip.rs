@@ -58,7 +58,7 @@ struct LastReport {
     leads: Vec<LeaderReport>,
     disk_full: bool,
     electable: Electable,
-    /// The highest log level that the peer supports.
+    /// The highest version of the replicated log's rules (log level) that the peer supports.
     max_level: Level,
     /// The peer's location and view of the cluster. Older versions do not send it.
     outlook: Option<pb::Outlook>,
@@ -333,6 +333,7 @@ impl Node {
         let is_voter =
             |node: &NodeId| matches!(state(node), Some(NodeState::Active | NodeState::Draining));
         let silent = self.gossip.silent_peers();
+        // This node is never its own successor, so only its broken links matter.
         let local = View {
             silent: silent.into_iter().filter(is_voter).collect(),
             is_eligible: false,
@@ -404,6 +405,7 @@ impl Node {
                     Some(electable) => Electable::Groups(electable.groups.into_iter().collect()),
                     None => Electable::AllOrNone(!reply.catching_up),
                 },
+                // A peer that omits this field reads as 0, and supports only the first level.
                 max_level: reply.highest_log_level.max(level::FIRST),
             };
             Ok::<_, tonic::Status>((report, reply.digests))

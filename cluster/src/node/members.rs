@@ -103,6 +103,7 @@ impl Node {
             let Some(root) = self.replicas.get(ROOT_GROUP) else {
                 return BTreeSet::new();
             };
+            // Other groups follow the root group. If it does not know the incarnation (0), there is nothing to compare.
             let is_replaced = |node: &NodeId| {
                 let current = root.committed_incarnation(*node).unwrap_or(0);
                 current != 0 && replica.member_incarnation(*node) != Some(current)
@@ -275,7 +276,9 @@ fn next_step(
         pending_voters: status.pending_voters,
     };
     member_step(&members, &wanted).or_else(|| {
-        // A draining node may keep its vote, but should not lead. The controller moves the other groups' leaders.
+        // There is no membership step to take. If this node leads the root group and is being drained for maintenance,
+        // hand over to an active voter that has caught up, once the membership is committed (`settled`). The controller
+        // moves the other groups' leaders.
         let has = |node: &NodeId, state| map.nodes.get(node).is_some_and(|it| it.state == state);
         let is_ready = |it: &&NodeId| has(it, NodeState::Active) && members.has_caught_up(it);
         let successor = members.voters.intersection(alive).find(is_ready)?;

@@ -69,7 +69,8 @@ impl Reachability {
     }
 }
 
-/// Returns whether a node that cannot reach the `silent` peers lacks a majority of these voters.
+/// Returns whether a node that cannot reach the `silent` peers lacks a majority of these voters. Losing half is enough:
+/// 2 of 4 or 2 of 3, but not 2 of 5. An empty set of voters gives false.
 pub(super) fn lacks_majority(silent: &[NodeId], voters: &BTreeSet<NodeId>) -> bool {
     let missing = silent.iter().filter(|node| voters.contains(node)).count();
     missing > 0 && missing * 2 >= voters.len()
@@ -78,7 +79,9 @@ pub(super) fn lacks_majority(silent: &[NodeId], voters: &BTreeSet<NodeId>) -> bo
 /// Tracks whether this node yields leadership. The state changes only after consistent evidence.
 #[derive(Default)]
 pub(super) struct StepDown {
+    /// Whether the node is currently yielding.
     is_active: bool,
+    /// The number of consecutive rounds whose evidence contradicted `is_active`.
     contrary_rounds: u32,
 }
 
@@ -150,6 +153,7 @@ mod tests {
     #[test]
     fn step_down_ignores_intermittent_evidence() {
         let mut state = StepDown::default();
+        // A streak that breaks one round short never changes the state, but a full one does. Check both directions.
         assert!((1..=5 * YIELD_ROUNDS).all(|n| !state.update(!n.is_multiple_of(YIELD_ROUNDS))));
         assert!((0..YIELD_ROUNDS).any(|_| state.update(true)));
         assert!((1..=5 * RETURN_ROUNDS).all(|n| state.update(n.is_multiple_of(RETURN_ROUNDS))));

@@ -144,6 +144,7 @@ impl Node {
             let Some(replica) = self.replicas.get(*group) else {
                 continue;
             };
+            // A replica that has voters is already initialised.
             if !replica.status().voters.is_empty() {
                 continue;
             }
@@ -232,6 +233,8 @@ impl Node {
             tracing::warn!(group, %error, "keeping a moved group's data: cannot record that it left this node");
             return false;
         }
+        // Keep a vote for the leader that removed this replica, so that it cannot go back to an earlier term if the
+        // group returns.
         let vote = Vote::new_committed(removal.term, removal.leader);
         if let Err(error) = self.log.remove_group(group, Some(vote)).await {
             tracing::warn!(group, %error, "cannot delete the log of a moved group");

@@ -149,6 +149,7 @@ impl Cluster {
 }
 
 fn check_can_stand_by(map: &Map, node: NodeId) -> Result<(), String> {
+    // The log level is the version of the replicated log's commands and rules that the cluster has agreed to use.
     if map.log_level() < NodeDescription::LEVEL {
         return Err(
             "standbys need log level 2: run `onsale ctl upgrade finish` to raise it".into(),
@@ -267,6 +268,8 @@ mod tests {
             progress.advance(applied, latest);
             progress.until_ms
         };
+        // The arguments are the applied index and the leader's (time, commit index). Index 10 stays the goal until the
+        // third call passes it, which proves completeness up to time 1,000.
         assert_eq!(until_ms(5, Some((1_000, 10))), 0);
         assert_eq!(until_ms(9, Some((2_000, 20))), 0);
         assert_eq!(until_ms(15, Some((3_000, 30))), 1_000);

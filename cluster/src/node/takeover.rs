@@ -378,7 +378,8 @@ fn is_active_set(map: &Map, nodes: &[NodeId]) -> bool {
 /// Returns a term well above `highest`. It depends on this node's `rank` in the site, so no other node chooses it.
 fn next_term(highest: Term, rank: usize, nodes: usize) -> Term {
     let (rank, nodes) = (rank as Term, nodes as Term);
-    // Terms are divided into blocks of `nodes` steps. Take this node's step in the next block.
+    // Terms are divided into blocks of `nodes` steps. Take this node's step in the next block. With three nodes and a
+    // highest term of 7, ranks 0, 1 and 2 get 4,000, 5,000 and 6,000.
     ((highest / TERM_STEP / nodes + 1) * nodes + rank + 1) * TERM_STEP
 }
 

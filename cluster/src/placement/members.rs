@@ -101,7 +101,8 @@ pub(crate) fn root_members(
     // Dead voters only raise the quorum. Drop dead draining ones if the group then tolerates more failures.
     let mut fewer = wanted.clone();
     fewer.retain(|node| alive.contains(node) || !draining.contains(node));
-    // The number of further failures that a set of voters survives, or `None` if it has no live majority.
+    // The number of further failures that a set of voters survives, or `None` if it has no live majority. With three
+    // live nodes, five voters survive none, but three voters survive one.
     let margin = |set: &BTreeSet<NodeId>| {
         let live = set.intersection(alive).count();
         live.checked_sub(set.len() / 2 + 1)
@@ -153,6 +154,7 @@ impl Members {
     /// Returns whether a node's log is nearly as long as the leader's, and includes the newest membership. A returning
     /// node does not vote until it has the membership that readmitted it, so promoting it sooner could cost a majority.
     pub(crate) fn has_caught_up(&self, node: &NodeId) -> bool {
+        // If 5 entries follow the newest membership, a node that lags by 6 does not have that membership yet.
         let lag_max = CAUGHT_UP_LAG_MAX.min(self.since_members);
         let lag = self.lag.get(node);
         *node == self.leader || lag.is_some_and(|lag| *lag <= lag_max)

@@ -195,6 +195,8 @@ fn spread(map: &Map, observed: &ObservedCluster, load: &BTreeMap<NodeId, usize>)
         let replicas = placement.replicas.iter().copied();
         let from = replicas.max_by_key(|node| (crowding(node), load.get(node), *node))?;
         let to = candidate(map, placement, Some(from), observed, load)?;
+        // A difference of one would only swap the zones' counts (2 and 1 become 1 and 2), and the replica would move
+        // back and forth.
         let is_better = crowding(&to) + 2 <= crowding(&from) && !observed.full.contains(&to);
         is_better.then(|| replace(*group, placement, from, to))
     })
@@ -209,6 +211,8 @@ fn rebalance(
     let mut by_load: Vec<(usize, NodeId)> =
         load.iter().map(|(node, count)| (*count, *node)).collect();
     by_load.sort_unstable();
+    // Try sources from the fullest node down, and targets from the emptiest up. Take the first pair between which some
+    // group may move.
     by_load.iter().rev().find_map(|(most, from)| {
         let emptier = by_load.iter().take_while(|(least, _)| least + 2 <= *most);
         let mut live = emptier.filter(|(_, to)| observed.alive.contains(to));

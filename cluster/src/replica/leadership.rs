@@ -230,7 +230,8 @@ impl Recovery {
     fn is_over(&mut self, committed: u64, last_log: Option<u64>, applied: u64) -> bool {
         let last_log = last_log.unwrap_or(0);
         let tail = *self.tail.get_or_insert(last_log);
-        // The leader may have replaced the tail by a shorter one.
+        // The leader may have truncated uncommitted entries. If the log ended at 10 and now ends at 8, a commit index
+        // of 8 is enough.
         committed >= tail.min(last_log) && applied >= committed
     }
 }

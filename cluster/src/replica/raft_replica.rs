@@ -401,12 +401,14 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
 
     async fn initialize(&self, members: BTreeMap<NodeId, Peer>) -> Result<(), MembersFailure> {
         match self.raft.initialize(members).await {
+            // `NotAllowed` means that the replica already has a vote or a log, so there is nothing to initialise.
             Ok(()) | Err(RaftError::APIError(InitializeError::NotAllowed(_))) => Ok(()),
             Err(error) => Err(MembersFailure::Refused(error.to_string())),
         }
     }
 
     async fn add_learner(&self, node: NodeId, peer: Peer) -> Result<(), MembersFailure> {
+        // `false`: do not wait for the learner to catch up.
         let added = self.raft.add_learner(node, peer, false).await;
         added.map(drop).map_err(members_failure)
     }

@@ -408,7 +408,8 @@ impl SnapshotStore {
 pub(super) const TEMP_SUFFIX: &str = ".tmp";
 const SUFFIX: &str = ".snap";
 
-/// From log level 2 on, the name includes the required release, because the first release's error shows only the name.
+/// Names a snapshot file. If the first release cannot read it, the name includes the release that can. After a
+/// downgrade, the first release's error shows only the file name, which must therefore explain the problem.
 fn file_name(group: GroupId, meta: &SnapshotMeta, level: Level) -> String {
     let stem = file_stem(group, meta);
     match level {
@@ -493,6 +494,7 @@ async fn publish(disk: &Arc<dyn Disk>, from: &str, to: &str) -> io::Result<()> {
 async fn has_newer(disk: &Arc<dyn Disk>, group: GroupId, meta: &SnapshotMeta) -> io::Result<bool> {
     let stem = file_stem(group, meta);
     for name in list_snapshots(disk, group).await? {
+        // A file of the same state also sorts after the bare stem, because of its suffix, so exclude it.
         if name > stem && !name.starts_with(&stem) {
             let bytes = read_all(disk.open(&name).await?.as_ref()).await?;
             if format::check(group, &bytes).is_ok() {

@@ -150,6 +150,8 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     while let Some(line) = files::read_line(&mut std::io::stdin().lock())? {
         let parts = line.trim_start_matches('\u{feff}').split('\r');
         for text in parts.map(str::trim).filter(|text| !text.is_empty()) {
+            // A document number repeats the waiting scan with that number. Any other line drops the waiting scan and
+            // starts a new one.
             let request = match awaiting_document.take().zip(args.document(text)) {
                 Some((request, number)) => Redeem {
                     document: Some(number.into()),
@@ -276,6 +278,7 @@ impl Gate {
     /// Returns the verdict, and whether it was decided offline.
     fn scan(&self, request: &Redeem) -> anyhow::Result<(Verdict, bool)> {
         let mut state = self.state();
+        // `state.node` is the index of the node in use, or `None` while the gate is offline.
         if let Some(node) = state.node {
             let path = format!("{}/redeem", self.path);
             match self.nodes[node].with_timeout(TIMEOUT).post(&path, request) {
@@ -344,6 +347,8 @@ impl Gate {
                 let table = crate::reports::report(response, "", &[columns]).table;
                 eprintln!("conflicts:\n{table}");
             }
+            // Scans may have been added during the upload. Check and go online under one lock, so that none is left
+            // behind.
             let mut state = self.state();
             state.sent += upload.scans.len();
             if state.unsent().is_empty() {

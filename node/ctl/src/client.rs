@@ -179,6 +179,8 @@ impl Client {
         self.read_body(response).map(|_| ())
     }
 
+    /// Sends a request. With `waits_for_leader`, it retries "no leader" and "unknown outcome" errors for up to
+    /// `ELECTION_TIMEOUT`.
     fn send(&self, method: &str, path: &str, body: Vec<u8>) -> anyhow::Result<Response<Body>> {
         let deadline = Instant::now() + ELECTION_TIMEOUT;
         let mut key = self.idempotency_key.clone();
@@ -200,6 +202,7 @@ impl Client {
             }
             // Without the original idempotency key, a retry could apply a change twice.
             if interrupted.is_none() || (key.is_none() && method != "GET") {
+                // The body was consumed above, so put it back for the caller.
                 return Ok(response.map(|_| Body::builder().data(text)));
             }
             std::thread::sleep(RETRY_INTERVAL);

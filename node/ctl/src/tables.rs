@@ -245,6 +245,7 @@ pub fn nodes(list: &NodeList) -> String {
             node.site.clone(),
             node.zone.clone(),
         ];
+        // Drop the site and zone cells if the header has no such columns.
         table.add_row(row.into_iter().take(header.len()));
     }
     align_right(&mut table, &[0, 2, 3]);

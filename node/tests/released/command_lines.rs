@@ -62,6 +62,7 @@ pub fn describe(mut root: Command) -> Vec<Subcommand> {
     root.build();
     let (mut described, mut stack) = (Vec::new(), vec![(Vec::new(), &root, None)]);
     while let Some((words, command, parent)) = stack.pop() {
+        // `build` has copied each global flag into every subcommand. List it only where it is defined.
         let is_inherited = |arg: &Arg| {
             let mut parent_args = parent.into_iter().flat_map(Command::get_arguments);
             parent_args.any(|other| other.is_global_set() && other.get_id() == arg.get_id())
@@ -175,6 +176,7 @@ fn losses(old: &Argument, arg: &Arg) -> Vec<String> {
     // tests that.
     let is_env_renamed = old.env.as_deref() == Some("ONSALE_AUTHORITY")
         && new.env.as_deref() == Some("ONSALE_CA_CERT");
+    // Each row has a condition for compatibility, and the message to report if it is false.
     #[rustfmt::skip] // A table.
     let checks = [
         (old.short.is_none_or(is_short), "has lost its short name"),

@@ -328,6 +328,7 @@ async fn run_sales_workload(args: &Args) -> anyhow::Result<Report> {
     let mut settings = args.settings()?;
     settings.data.clone_from(&args.data);
     if args.overload.is_some() {
+        // Size the sale's queue so that the normal load fits with room to spare, but the multiplied load fills it.
         let sale = &mut settings.base.sale;
         sale.queue_commands = QUEUE_COMMANDS_MIN.max(2 * args.concurrency() as usize);
         sale.batch_commands = sale.batch_commands.min(sale.queue_commands);
@@ -357,6 +358,7 @@ async fn run_sales_workload(args: &Args) -> anyhow::Result<Report> {
             let mut probes = shedding::Probes::default();
             let stats = tokio::select! {
                 stats = loadgen::run(&local, &overloaded, &fixture) => stats?,
+                // With --shed, probes run alongside the load. They end the run early only if they fail.
                 Err(failure) = probes.run(&fixture), if args.shed => return Err(failure),
             };
             if args.shed {

@@ -385,6 +385,7 @@ impl LocalCluster {
     }
 
     fn add_node(&mut self, id: u64) -> anyhow::Result<()> {
+        // Nodes that are not running have not bound their ports, so those ports look free and must be excluded.
         let uses_port = |node: &Node, port: u16| {
             let suffix = format!(":{port}");
             [
@@ -514,6 +515,7 @@ impl Drop for LocalCluster {
     }
 }
 
+/// The lowest value that local nodes get for `log.sync_max_ms`, the longest disk sync that a node tolerates.
 const SYNC_MAX_MS: u64 = 20_000;
 const LOG_TAIL_LINES: usize = 12;
 const POLL_INTERVAL: Duration = Duration::from_millis(20);

@@ -3,10 +3,6 @@
 //! Complimentary tickets and carts of only house seats (seats blocked for the venue's own use) are *exempt*: they
 //! ignore the sale's opening, release batches, the waiting room, and the limits per hold and per buyer. Other carts
 //! follow the rules of `PlaceHold`.
-//!
-//! With inventory rules (`has_inventory`), a ticket can span several places, of which the first is its *head*. A *weight*
-//! counts both tickets and places, for limits and quotas. A *reservation* is a cart that is kept under a customer's
-//! name, to be paid later. Counter buyers are anonymous (`BuyerId(0)`).
 
 use super::service::SeatsResult;
 use super::{CategoryChoice, HoldLine, PlaceHold, Request};
@@ -68,6 +64,8 @@ impl Sale {
         cart: &CounterCart,
         changes: &mut Vec<Change>,
     ) -> SeatsResult {
+        // A cart that replaces a live hold keeps that hold's ID and channel. Counter buyers are anonymous
+        // (`BuyerId(0)`).
         let old = match cart.replaces.filter(|id| self.seating.hold(*id).is_some()) {
             Some(id) => Some(self.check_cart(id, request.partner)?.hold().clone()),
             None => None,
@@ -140,7 +138,8 @@ impl Sale {
         })
     }
 
-    /// Returns whether a cart only drops tickets of a reservation or changes their types, which is part of collecting it.
+    /// Returns whether a cart only drops tickets of a reservation (a cart kept under a customer's name, to be paid
+    /// later) or changes their types, which is part of collecting it.
     fn is_within_reservation(&self, old: &Hold, cart: &CounterCart, named: &[SeatRun]) -> bool {
         let mut places = named.to_vec();
         for line in &cart.lines {
@@ -192,6 +191,7 @@ impl Sale {
         {
             return Err(Rejection::QueueRequired);
         }
+        // A ticket can span several places, and `heads` has the first of each. `weight` counts both tickets and places.
         let PickedTickets {
             picked,
             heads,
@@ -247,7 +247,7 @@ impl Sale {
         };
         loop {
             match self.seating.compose(cmd, &closed, context) {
-                // An exempt cart may take places from the next release batch.
+                // An exempt cart may take places that go on sale later, so retry as of that time.
                 Err(Rejection::SectionNotOnSale { from_ms, .. })
                     if is_exempt && from_ms > context.now_ms =>
                 {

@@ -3,9 +3,6 @@
 //!
 //! In each *round*, `SweepOrders` notifies as many parties as there are tickets for, oldest first. The next round waits
 //! for `HEAD_START_MS`, to give them time to buy.
-//!
-//! An *envelope* is an encrypted record of personal data in the sale's vault. Its `tags` are keyed hashes of single
-//! fields (0 if absent). The flag that accompanies the partner ID says whether staff entered the data.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -53,6 +50,7 @@ impl Sale {
         match existing {
             Some(number) => self.vault.change_waitlisted(number, origin),
             None => {
+                // Store the encrypted contact in the vault. `false` means that staff did not enter it.
                 _ = self.store_envelope((request.partner, false), origin, contact, None, Vec::new())
             }
         }
@@ -61,7 +59,7 @@ impl Sale {
 
     fn waitlist_entry(&self, partner: PartnerId, contact: &Envelope) -> Option<u32> {
         let addresses = (contact.tags.mail, contact.tags.phone);
-        // Search by either address. `max` picks one that is present.
+        // Tags are keyed hashes of the addresses, or 0 if absent, so `max` picks one that is present.
         let similar = self.vault.tagged(addresses.0.max(addresses.1), 0);
         similar.rev().take(SEARCH_MAX).find(|number| {
             self.vault.get(*number).is_some_and(|entry| {
@@ -90,6 +88,8 @@ impl Sale {
             return Vec::new();
         }
         let mut available = BTreeMap::<ChannelId, u32>::new();
+        // `covered` counts the tickets wanted by the parties chosen so far. With 5 tickets and parties of 4, 2 and 1,
+        // the first and third are notified.
         let (mut round, mut covered) = (Vec::new(), 0_u32);
         for number in self.vault.waitlist().iter().take(ROUND_MAX) {
             let Some(Origin::Waitlist { channel, party }) =

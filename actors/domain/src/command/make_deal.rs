@@ -3,11 +3,6 @@
 //! If nothing is left to pay, or the partner collects it, the deal is executed at once. Otherwise it is stored with its
 //! payment, and `RecordCharge` validates it again and executes it, or refunds the money if it has become invalid. Old
 //! tickets are returned and new ones issued in one command, so a buyer never has both or neither.
-//!
-//! An order's *case* is its after-sale record. An order's *funds* are the amounts that pay for its tickets, by source.
-//! A *premium* is the amount paid above face value for a resold ticket. Ledger entries are first *drafted*, and `post`
-//! then writes them as one posting. A *lineage* links the new order to the purchase whose discounts and refund terms it
-//! inherits. `planted(..)` enables a deliberate bug for mutation tests, and is always false in production.
 
 mod check;
 mod counter;
@@ -56,7 +51,8 @@ pub enum Payer {
     Provider {
         provider: ShortString,
     },
-    /// A provider, if the deal is no worse than the quote that the buyer accepted. Needs log level 3.
+    /// A provider, if the deal is no worse than the accepted quote: the buyer pays at most `most`, and gets back at
+    /// least `refund_least`. Needs version 3 of the replicated log's rules.
     Quoted {
         provider: ShortString,
         most: i64,
@@ -137,6 +133,8 @@ impl Sale {
         let checked = self
             .check_deal(deal, payment.order, owner, payment.asked_at_ms)
             .ok();
+        // The deal must still cost exactly what was paid. `planted` is a deliberate bug for tests, and false in
+        // production.
         checked
             .filter(|checked| checked.due == payment.money.amount || planted(Bug::StaleDealClosed))
     }
@@ -159,16 +157,18 @@ impl Sale {
             price,
             mut lineage,
         } = checked;
-        // 1. Record what the new order inherits, while the old tickets still exist.
+        // 1. While the old tickets still exist, record what the new order inherits. `lineage` links it to the purchase
+        // whose discounts and refund terms it keeps.
         if let Redemption::Tickets { old, .. } | Redemption::Resold { old, .. } = &trade {
             if let Some(price) = &price {
                 self.share_discounts(old, order, price);
             }
             self.record_retained(old);
         }
-        // 2. Consume the voucher or the old tickets, and collect the funds and details that move to the new order.
+        // 2. Consume the voucher or the old tickets, and collect the details and funds (amounts by source) that move to
+        // the new order's after-sale record, its `case`.
         let partner = owner.partner;
-        // The new money that pays for the tickets themselves, without any resale premium.
+        // The new money for the tickets themselves, without a resale's premium (the amount above face value).
         let mut amount = due;
         let (mut inherited, mut holders, mut chosen_at_ms) = (None, Vec::new(), None);
         // Set by a resale: the seller's order and profit.
@@ -263,7 +263,7 @@ impl Sale {
             (case.chosen_at_ms, case.lineage) = (chosen_at_ms, lineage.map(Box::new));
             (case.funds, case.at_partner, case.referral) = (funds, at_partner, referral)
         });
-        // 5. Draft the earnings, attach the contact details, and post to the ledger.
+        // 5. Add the earnings to the ledger's draft, attach the contact details, and write the draft as one posting.
         if let Some((_, goodwill)) = exchanged.filter(|_| self.has(Feature::ExchangesKeepTerms)) {
             self.draft_exchange(order, goodwill, moved_premium);
         } else {

@@ -1,9 +1,5 @@
 //! `OfferTicket`: offers a ticket for resale, or withdraws the offer if there is no price. Both give the ticket a new
 //! code, and it cannot be checked in while it is offered. `MakeDeal` buys it.
-//!
-//! `priced.by` is the price list that priced an order, and amounts are multiples of its *step*. An order's *funds* are
-//! the amounts that pay for its tickets. *High-demand mode* forbids transfers and resales. An offer's `taker` is the
-//! order that is paying for it.
 
 use super::service::{SeatsResult, no_seats};
 use crate::after_sale::{CodeChange, Fund, Offer};
@@ -43,7 +39,7 @@ impl Sale {
         price: Option<i64>,
         now_ms: u64,
     ) -> Result<(Ticket, i64), Rejection> {
-        // An offer from before high demand was switched on can still be withdrawn.
+        // High-demand mode forbids transfers and resales, but an earlier offer can still be withdrawn.
         let required = if price.is_none() && self.is_high_demand() {
             TransferPolicy::None
         } else {
@@ -58,7 +54,8 @@ impl Sale {
         };
         let record = self.ticket_record(ticket.number);
         match price {
-            // The price must be within the cap, and a multiple of the step unless it is exactly the face value.
+            // The price must be within the cap. Unless it is exactly the face value, it must also be a multiple of the
+            // rounding step of the order's price list (`priced.by`).
             Some(price)
                 if !(0..=max).contains(&price)
                     || price != face.price && priced.by.list.round_down_to_step(price) != price =>
@@ -157,6 +154,7 @@ impl Sale {
         // A ticket that was bought below face value has a *markdown*. Money paid beyond its price raises the cap by up
         // to that amount.
         let markdown = self.lineage(order.id).map_or(0, |lineage| lineage.markdown);
+        // Example: with a price of 70 and a markdown of 30, having paid 80 raises the cap by 10.
         let excess = paid.saturating_sub(price.total).min(markdown).max(0);
         Some(self.round_down_to_step(order.id, face.saturating_add(excess)))
     }
@@ -182,7 +180,7 @@ impl Sale {
         Ok((priced, paid))
     }
 
-    /// Returns whether a buyer is paying for a ticket on offer.
+    /// Returns whether a buyer's order (the offer's `taker`) is paying for a ticket on offer.
     pub fn has_pending_resale(&self, ticket: TicketNumber, now_ms: u64) -> bool {
         let taker = self
             .ticket_record(ticket)

@@ -3,9 +3,7 @@
 //! The new tickets are sold first, so the buyer is never without a seat. Each step is idempotent, and the new event's
 //! leader completes an interrupted exchange. The credit passes through the counter's account in both ledgers.
 //!
-//! The *till* records the money that clerks take or pay out, and a *tender* names the clerk and the payment method. An
-//! order's *case* is its after-sale record. A *reversal* records tickets or money that left an order, as in a return or
-//! refund. The *credit* is the value of the old tickets that goes towards the new ones.
+//! The *credit* is the value of the old tickets that goes towards the new ones.
 
 use super::PaymentReference;
 use super::service::{SeatsResult, check_len, no_seats};
@@ -38,7 +36,7 @@ pub enum RebookStep {
 
 stored!(RebookStep: 1 Begin { hold price payment rebooking }, 2 Decide { trade_in }, 3 Finish { order is_agreed });
 
-/// Returns the tender for the credit, which is a book entry and involves neither cash nor a card.
+/// Returns the tender (clerk and payment method) for the credit, which involves neither cash nor a card.
 fn on_account(tender: &Tender) -> Tender {
     Tender {
         method: Method::Other,
@@ -148,6 +146,8 @@ impl Sale {
 
         let seats = self.sell(held, (order, new), payment, changes).seats;
         self.take_reservation_contact(hold);
+        // The till records what clerks take. New tickets of 100 with a credit of 60 give a book entry of 60 and a
+        // payment of 40.
         for (tender, amount) in [
             (&on_account(tender), credit),
             (tender, total.saturating_sub(credit)),
@@ -164,6 +164,7 @@ impl Sale {
         // Decide only once. A repeated command returns the stored decision.
         if self.orders.get(cmd.order).is_some() && self.rebooked(cmd.order, cmd.new_order).is_none()
         {
+            // A successful trade-in appends a reversal, the record of the returned tickets, at this index.
             let index = self.reversals(cmd.order).len() as u32;
             let result = self.with_reversal_note(cmd.order, cmd.note.as_ref(), |sale| {
                 sale.trade_in(cmd, changes)

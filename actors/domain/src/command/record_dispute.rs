@@ -4,10 +4,6 @@
 //! pays for is cancelled, and the buyer is refunded what they cost beyond the disputed amount.
 //!
 //! A dispute's stage only advances, so webhooks may arrive twice and in any order.
-//!
-//! A charge's `lot` says how it is used: it pays for the order, is owed back, was refunded, or is unmatched. An order's
-//! *funds* are the amounts that pay for its tickets, by source. A *premium* is the amount paid above face value for a
-//! resold ticket. Ledger entries are first drafted, and then written by `post`.
 
 use super::service::{SeatsResult, no_seats};
 use crate::after_sale::{Fund, FundSource, OutboxTopic, ReversalReason};
@@ -44,6 +40,7 @@ impl Sale {
             }
             return no_seats();
         }
+        // A charge may also pay for nothing, for example if it is unmatched or owed back.
         let pays = charge.lot == ChargeDisposition::Pays;
         let owed_before = charge.owed();
         let record = self.orders.get(order);
@@ -59,10 +56,11 @@ impl Sale {
         };
 
         self.changing = true;
+        // A premium is the amount paid above face value for a resold ticket.
         let (mut premium, mut premium_order) = (0, None);
         if settles_loss && pays {
-            // Orders from log level 2 do not store their retained money. It is derived from the charge, so store it
-            // before the charge is marked as lost.
+            // Older orders do not store the money retained from returns, such as cancellation fees. It is derived from
+            // the charge, so store it before the charge is marked as lost.
             self.put_money(order, self.money_of(order));
             let mut ids = funded.iter().map(|(id, _)| *id);
             premium_order = ids.find(|id| self.has_premium_from(*id, order));
@@ -104,6 +102,7 @@ impl Sale {
         }
         if settles_loss && pays {
             let disputed = self.charge_at(order, index).map_or(0, Charge::disputed);
+            // Example: of 100 disputed, 30 was owed back anyway and 60 paid for tickets, which leaves an excess of 10.
             let excess = disputed.saturating_sub(owed_before).saturating_sub(claimed);
             self.reverse_excess(order, &related, excess);
         }

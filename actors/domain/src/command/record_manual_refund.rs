@@ -1,8 +1,5 @@
 //! `RecordManualRefund`: records that staff have refunded a buyer themselves, either in the dashboard of a provider
 //! that does not report it (`at_provider`), or from other funds, such as cash.
-//!
-//! *Unmatched* money was received, but pays for no order. A *stopped* refund is one that the provider has refused and
-//! that is no longer retried. A charge is *lost* if its dispute was lost.
 
 use super::record_outside_refund::ENTRIES_MAX;
 use super::service::{SeatsResult, check_len, check_texts, no_seats};
@@ -15,8 +12,9 @@ use crate::rejection::Rejection;
 use crate::sale::Sale;
 
 impl Sale {
-    /// An `amount` of 0 means all that is due. Without `force`, other funds cover only unmatched money and stopped
-    /// refunds, because the provider is still being asked for the rest.
+    /// An `amount` of 0 means all that is due. Without `force`, other funds cover only unmatched money (which pays for
+    /// no order) and stopped refunds (which the provider has refused), because the provider is still being asked for
+    /// the rest.
     pub(super) fn record_manual_refund(
         &mut self,
         (order, name): (OrderId, &ChargeName),
@@ -35,7 +33,8 @@ impl Sale {
         } else {
             &outside.manual
         };
-        // A known reference is either a harmless repeat or a conflict.
+        // A known reference is a harmless repeat if that refund did not fail and `amount` is the same or 0. Otherwise
+        // it is a conflict.
         let same = recorded.iter().find(|(_, it)| it.reference == *reference);
         if let Some((_, earlier)) = same.filter(|_| !reference.is_empty()) {
             let is_repeat = [0, earlier.amount].contains(&amount) && !earlier.has_failed;
@@ -61,6 +60,7 @@ impl Sale {
             stopped
         });
         // A provider can refund all that is left of the charge. Other funds may only cover what is due.
+        // Example: a charge of 100, with 20 refunded and 30 lost in a dispute, has 50 left.
         let max = if at_provider {
             let lost = if charge.is_lost() {
                 charge.disputed()

@@ -4,8 +4,6 @@
 //! counts as goodwill, unless the charge is now fully refunded, in which case its tickets are cancelled. Webhooks may
 //! arrive twice and in any order.
 //!
-//! A charge's `lot` says how it is used: it pays for the order, is owed back, was refunded, or is unmatched. A charge
-//! is *lost* if its dispute was lost. An order's *funds* are the amounts that pay for its tickets, by source.
 //! *Goodwill* is a refund that leaves the tickets valid.
 
 use super::service::{SeatsResult, check_len, check_texts, no_seats};
@@ -99,6 +97,7 @@ impl Sale {
         // First offset the owed refunds that the advance clearly replaces.
         self.change_charge(order, index, |charge| charge.offset_owed(false, now_ms));
         let charge = self.charge_at(order, index);
+        // Only a charge that pays for the order, unlike an unmatched one, can affect its tickets.
         let pays = charge.is_some_and(|it| it.lot == ChargeDisposition::Pays);
         let payment = self.payment(order).filter(|_| pays);
         let refundable = payment.map_or(0, Payment::refundable);
@@ -129,7 +128,8 @@ impl Sale {
         Ok(seats)
     }
 
-    /// Charges the organiser for refunding money that was retained at log level 2, of which no order has a record.
+    /// Charges the organiser for refunding money, such as a cancellation fee, that older rules retained without
+    /// recording it on an order.
     fn refund_unrecorded(&mut self, order: OrderId, advance: i64) {
         let payment = self.payment(order).filter(|it| !it.is_for_season());
         let amount = advance.min(payment.map_or(0, Payment::refundable));
@@ -175,6 +175,8 @@ impl Sale {
             return;
         }
         let mut reversal = self.begin_reversal(order, ReversalReason::Goodwill);
+        // Each step returns what is left to refund: first money retained from returns, then ticket money, then the
+        // amount paid above face value in a resale.
         let left = reversal.repay_retained(max, |it| it == source);
         let left = reversal.repay_source_as_goodwill(left, source);
         if matches!(source, FundSource::Payment { order: payment } if self.has_premium_from(order, payment))

@@ -4,9 +4,7 @@
 //! Reports are cumulative, so repeating one is harmless. A ticket that was reclaimed before it was reported is listed
 //! as lost, and the box office owes its buyer a refund.
 //!
-//! A ticket's *place* is its index in its order. An order's *case* is its after-sale record. A *reversal* records
-//! tickets or money that left an order, as in a return or refund. A *lease* is an order that assigns tickets to such a
-//! box office. `planted(..)` enables a deliberate bug for mutation tests, and is always false in production.
+//! A *lease* is an order that assigns tickets to such a box office. A ticket's *place* is its index in that order.
 
 use super::service::{SeatsResult, no_seats};
 use crate::after_sale::{Lease, LeaseStage, Reversal, ReversalReason, TicketRecord};
@@ -37,6 +35,7 @@ impl Sale {
         self.changing = true;
         let mut newly_lost = Vec::new();
         self.change_lease(order, |lease| {
+            // A deliberate bug for mutation tests, which is never active in production.
             if planted(Bug::EarlierReportForgotten) {
                 lease.sold.clear();
             }
@@ -132,6 +131,7 @@ impl Sale {
         self.change_lease(order, |lease| lease.stage = stage);
         let unsold = self.unreported(order);
         match self.check_removal(order, &unsold, Repricing::Keep) {
+            // The guard is needed because an empty list asks `check_removal` for all tickets.
             Ok(plan) if !unsold.is_empty() => {
                 if self.has(Feature::UnsoldLeaseTickets) {
                     // Remember each ticket's gross price, in case it is reported as sold later.

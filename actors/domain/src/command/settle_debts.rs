@@ -2,10 +2,6 @@
 //!
 //! Only vouchers and resale profits need a ledger posting. A buyer's refund was credited to the partner's account when
 //! it became due.
-//!
-//! An order's *case* is its after-sale record. `fate` is the event's status: as planned, postponed or cancelled. Ledger
-//! entries are first *drafted*, and `post` then writes them as one posting. A resale profit is *unmarked* until it is
-//! recorded as paid on its seller's order.
 
 use std::collections::BTreeMap;
 
@@ -61,7 +57,8 @@ impl Sale {
                 .voucher(key)
                 .filter(|_| self.after_sale_header().fate == EventStatus::Cancelled),
             Creditor::Reseller { order } => self.case(order).map(|case| {
-                // `Transfer::ResaleProfitPaid` pays profits out without naming their orders.
+                // A bulk transfer pays profits out without marking their orders as paid, so cap the order's unmarked
+                // profit at the total that is still owed.
                 case.unmarked_profit().min(self.profit_owed()).max(0)
             }),
         };
@@ -97,6 +94,7 @@ impl Sale {
         let balance = balances.find(|leg| leg.account == Account::ResaleProfit);
         let balance = balance.map_or(0, |leg| leg.amount);
         // A debt is a credit, so `balance` is negative. It is net of overpayments, which are added back.
+        // Example: one seller is owed 30 and another was overpaid 10. The balance is -20, and 10 - (-20) = 30.
         self.after_sale.overpaid_profit.saturating_sub(balance)
     }
 
@@ -131,7 +129,8 @@ impl Sale {
                 Creditor::Reseller { order } => {
                     let unmarked = self.case(order).map_or(0, Case::unmarked_profit);
                     let paid = unmarked.saturating_sub(unpaid);
-                    // Money that a transfer has posted already is not posted again.
+                    // Money that a transfer has posted already is not posted again: if it covered 20 of the 30 paid,
+                    // post 10.
                     let unassigned = unassigned.get_or_insert_with(|| self.unassigned_profit());
                     let unposted = paid.saturating_sub(*unassigned).max(0);
                     *unassigned = unassigned.saturating_sub(paid).max(0);

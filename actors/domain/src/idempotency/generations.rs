@@ -25,6 +25,7 @@ pub(super) struct Generations {
 struct Generation {
     /// The newest key timestamp in this generation.
     until_ms: u64,
+    /// The number of keys that are not evicted. `index` may also hold stale entries.
     live: usize,
     index: TagIndex,
 }
@@ -44,6 +45,7 @@ impl Generations {
 
     #[inline]
     pub(super) fn insert(&mut self, made_at_ms: u64, hash: u64, reference: u32) {
+        // Only a newer timestamp can start a generation, so that keys with equal timestamps stay together.
         if made_at_ms > self.young.until_ms {
             if self.young.live >= KEYS {
                 self.older.push(core::mem::take(&mut self.young));
@@ -66,6 +68,7 @@ impl Generations {
         entry: impl FnOnce() -> (u64, u32),
         is_live: impl Fn(u32) -> bool,
     ) {
+        // Keys are evicted roughly in timestamp order, so try the oldest generation before searching.
         let oldest = self.older.first();
         let is_oldest = oldest.is_some_and(|oldest| made_at_ms <= oldest.until_ms);
         let position = if is_oldest {

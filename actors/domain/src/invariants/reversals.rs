@@ -1,9 +1,4 @@
-//! Checks that reversals (returns and refunds) keep orders, invoices and the ledger consistent, from log level 3 on.
-//!
-//! An order's *funds* are the amounts that pay for its tickets, by source. *Kept* (retained) money was not refunded
-//! when its tickets were returned, such as a cancellation fee. A *premium* is the amount paid above face value for a
-//! resold ticket. An order's *shares* are the parts of its price that go to the organiser, partners, tax and the
-//! platform. `claim` takes an invariant's name, whether it holds, and details for the report.
+//! Checks that reversals (returns and refunds) keep orders, invoices and the ledger consistent.
 
 use crate::after_sale::{Fund, Invoice};
 use crate::features::Feature;
@@ -14,6 +9,7 @@ use crate::sale::Sale;
 use crate::violation::InvariantReporter;
 
 impl Sale {
+    /// Calls `claim` with an invariant's name, whether it holds, and details for the report.
     pub(super) fn check_reversals(&self, claim: &mut InvariantReporter<'_>) {
         if !self.has(Feature::Reversals) || self.orders.prices().is_none() {
             return;
@@ -25,7 +21,8 @@ impl Sale {
                 claim(invariant, false, detail);
             }
         }
-        // Returns at log level 2 did not record their shares, so the ledger cannot be reconciled if there are any.
+        // Shares are the parts of a price that go to the organiser, partners, tax and the platform. Returns under
+        // version 2 of the rules did not record theirs, so the ledger cannot be reconciled if there are any.
         if !orders().any(|order| self.lost_tickets_at_level_2(order)) {
             let difference = self.share_mismatch();
             claim(
@@ -37,6 +34,8 @@ impl Sale {
     }
 
     fn violated_invariant(&self, order: OrderId) -> Option<&'static str> {
+        // `funds` pays for the current tickets. `kept` was retained from returns, such as a cancellation fee. `premium`
+        // was paid above face value in a resale.
         let funds = Fund::total(&self.case(order)?.funds);
         if self.is_paid(order) && self.price_of_order(order)?.price.total > funds {
             return Some("no price is above what was paid");

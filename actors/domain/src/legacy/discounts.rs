@@ -1,7 +1,6 @@
 //! The discounts of a price list that was set before `Feature::CorrectedPrices`.
 //!
-//! A rule's *stock* is what remains of its budget, its uses and its early-bird tier. A *log level* is a version of the
-//! replicated log's rules. `off` is a discount amount, and a ticket's `kind` is its type.
+//! `level_2` in a name means version 2 of the replicated log's rules, whose results this code preserves.
 
 use crate::price::{Kind, RULES_MAX, Rule, RuleInputs, Scratch, Skip, Step, Terms, Ticket, share};
 
@@ -78,6 +77,7 @@ impl Terms {
             let amount = (*off).min(max);
             if amount > 0 {
                 ticket.price = ticket.price.saturating_sub(amount);
+                // Bit `n` records that rule `n` has discounted this ticket.
                 ticket.rules |= 1_u64.wrapping_shl(rule.into());
                 has_changed = true;
                 on_step(Step::Off {
@@ -114,6 +114,7 @@ impl Terms {
         off.resize(tickets.len(), 0);
         // First check the rule's conditions, then compute the discount for its kind, and finally check its budget.
         rule.check_open(number, inputs)?;
+        // The stock is what remains of the rule's budget, uses and early-bird tier.
         let stock = inputs.stock_of(number);
         let is_of_type =
             |ticket: &Ticket| rule.types.is_empty() || rule.types.contains(&ticket.kind);

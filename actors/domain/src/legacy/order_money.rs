@@ -1,7 +1,4 @@
 //! Reconstructs the money of an order that was resold or refunded before `Feature::Reversals` recorded it.
-//!
-//! A *log level* is a version of the replicated log's rules. *Kept* (retained) money was not refunded when its tickets
-//! were returned, such as a cancellation fee. An order's *case* is its after-sale record.
 
 use crate::after_sale::{Deal, Fund, FundSource, OrderMoney, Premium};
 use crate::ids::OrderId;
@@ -10,12 +7,14 @@ use crate::price::sum;
 use crate::sale::Sale;
 
 impl Sale {
-    /// Corrects `money` from the ledger, because returns at log level 2 did not record what they posted and retained.
+    /// Corrects `money` from the ledger, because returns under version 2 of the rules did not record what they posted
+    /// and retained.
     pub(crate) fn recover_level_2_money(&self, order: OrderId, money: &mut OrderMoney) {
         if self.has_money_history(order)
             && let Some(posted) = self.posted_in_ledger(order)
         {
             // Any amount that the ledger has beyond the current tickets must have been retained from a return.
+            // Example: 55 posted for remaining tickets of 50 means that 5 was `kept`, perhaps as a cancellation fee.
             let amount = posted.total().saturating_sub(money.posted.total());
             if amount == 0 {
                 money.posted = posted;

@@ -184,6 +184,7 @@ impl Payment {
 
     /// Bank transfers are evicted last, because only their reference identifies late money.
     fn eviction_key(&self) -> (u64, OrderId) {
+        // The smallest key is evicted first, and the top bit puts a key after all plain timestamps.
         let evict_last_bit = u64::from(self.transfer().is_some()) << 63;
         (self.asked_at_ms | evict_last_bit, self.order)
     }
@@ -406,6 +407,7 @@ impl Payments {
         };
         self.update(order, |payment| {
             payment.stage = Stage::Over;
+            // Only a plain purchase can be completed late, not a deal such as an exchange.
             payment.lapsed = price.filter(|_| payment.deal.is_none()).map(|price| {
                 Box::new(ExpiredHold {
                     seats: hold.seats.clone(),

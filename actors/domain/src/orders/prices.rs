@@ -3,7 +3,6 @@
 //! A hold reserves its part of a rule's *stock* (budget, uses and tier), and releases it if it ends unpaid. Price lists
 //! are immutable: a change adds a version, and a rule's usage carries over by its ID.
 //!
-//! `Price::off` lists a price's discounts, and a rule *reopens* if a cancellation makes them available again.
 //! `planted(..)` enables a deliberate bug for mutation tests, and is always false in production.
 
 mod cache;
@@ -93,7 +92,7 @@ impl NewPrice {
         Arc::make_mut(&mut self.0).reorder(places);
     }
 
-    /// Drops the promo codes, which log level 2 cannot store.
+    /// Drops the promo codes, which version 2 of the replicated log's format cannot store.
     pub(crate) fn clear_codes(&mut self) {
         if !self.0.codes.is_empty() {
             Arc::make_mut(&mut self.0).codes = EnteredCodes::default();
@@ -271,6 +270,7 @@ impl Prices {
         let Ok(kinds) = list.kinds(options, tickets.fold(0, usize::saturating_add)) else {
             return Vec::new();
         };
+        // `kinds` has the ticket types of all lines in a row, so each line takes its own off the front.
         let mut rest = kinds.as_slice();
         let of_line = |count: &u16| {
             let (line, after) = rest.split_at_checked(usize::from(*count))?;
@@ -425,6 +425,7 @@ impl Prices {
             return Ok(None);
         };
         let mut stock = core::mem::take(&mut self.stock);
+        // The hold's own discounts (`off`) count as available to it.
         self.count_stock(price.version, Some(buyer), &price.off, &mut stock);
         let list = self.list(price.version).map(|it| &it.list);
         let rest =
@@ -444,7 +445,7 @@ impl Prices {
         self.reserve(rest, hold, buyer);
     }
 
-    /// Releases a cancelled order's discounts, for the rules that reopen.
+    /// Releases a cancelled order's discounts, for the rules that offer them to other buyers again.
     pub(crate) fn cancel(&mut self, sold: SoldNumber, buyer: Option<Buyer>) {
         if let Some(price) = self.order_price(sold).cloned() {
             let reopened = self.released_on_cancel(&price);

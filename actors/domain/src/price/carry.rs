@@ -1,7 +1,4 @@
 //! Carries discounts over to the new tickets of an exchange, and reclaims those for which tickets no longer qualify.
-//!
-//! `Price::off` lists the discounts, by rule and ticket. Sets of rules are bit masks, and `Price::open` has those for
-//! which the buyer was eligible. A ticket's `kind` is its type, and its `marks` are flags such as waived fees.
 
 use core::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -28,6 +25,7 @@ impl PriceWithSections {
             ticket: off.ticket.saturating_add(first),
             ..*off
         };
+        // `open` is the bit mask of the rules for which the buyer was eligible, and `off` lists the discounts.
         (self.price.at_ms, self.price.open) = (price.at_ms, price.open);
         self.price.off.extend(price.off.iter().map(shift));
         self.price.tickets.extend(&price.tickets);
@@ -65,7 +63,7 @@ fn pair_tickets(old: &Price, new: &[PricedTicket]) -> Vec<Option<usize>> {
 }
 
 impl List {
-    /// Gives new tickets the marks of those that they replace, and adds their price up.
+    /// Gives new tickets the marks (flags such as waived fees) of those that they replace, and adds their price up.
     pub(crate) fn inherit_marks(&self, old: &Price, new: &mut Price, channel: ChannelId) {
         let waives_order_fee = old
             .tickets
@@ -255,7 +253,8 @@ impl List {
                 self.terms.percent_off(new.price, off_ppm)
             }
             Kind::Amount { .. } => prior.amount,
-            // The price that the rule set does not fall with a cheaper seat.
+            // The price that the rule set does not fall with a cheaper seat: if 100 became 60, a seat of 80 gets 20
+            // off.
             Kind::First { .. } | Kind::Bundle { .. } | Kind::Set { .. } => new
                 .price
                 .saturating_sub(source.price.saturating_sub(prior.amount)),
@@ -327,6 +326,7 @@ impl UnearnedDiscounts {
     /// Reclaims as much as possible from the discounts of one price, and recomputes its totals.
     pub(crate) fn take_from(&mut self, price: &mut Price, list: &List, channel: ChannelId) {
         for off in &mut price.off {
+            // Take back no more than this discount, its rule's unearned part or the total left, and reduce all three.
             let excess = self.by_rule.entry(off.rule).or_default();
             let limit = list.round_down_to_step(self.net).min(*excess);
             let amount = off.amount.min(limit).max(0);

@@ -1,11 +1,5 @@
-//! Applies a price list's discount rules to an order, from log level 3 on. `offer` evaluates a single rule, and
-//! `groups` decides which tickets get which *group offer* (a bundle, "three for two", or a minimum count).
-//!
-//! Sets of rules are bit masks. *Rivals* are rules with the same `best_of`, of which only the best applies. A rule and
-//! its rivals form one *stage*.
-//!
-//! *Planned* rules are evaluated for each group of tickets separately, and all others for the whole order. An *add-on*,
-//! such as parking, is a ticket that admits no person.
+//! Applies a price list's discount rules to an order. `offer` evaluates a single rule, and `groups` decides which
+//! tickets get which *group offer* (a bundle, "three for two", or a minimum count). Sets of rules are bit masks.
 
 use std::collections::BTreeMap;
 
@@ -20,6 +14,7 @@ use super::{
 pub(super) struct Context<'a> {
     /// The rules that have promo codes or limits, as bits.
     restricted: u64,
+    /// The sections whose tickets admit no person, such as parking.
     add_ons: &'a [PriceLocation],
     /// The ticket types that are sold only as add-ons.
     add_on_types: Vec<u16>,
@@ -32,7 +27,7 @@ pub(super) struct Item {
     pub index: u16,
     /// The number of its group; 0 if it is in none.
     pub group: u16,
-    /// The planned rules that its group does not get.
+    /// The per-group rules (`Pricing::planned`) that its group does not get.
     pub waived: u64,
     pub kind: u16,
     pub price: i64,
@@ -155,13 +150,14 @@ impl Terms {
         mut rules: u64,
     ) -> impl Iterator<Item = (u8, &Rule)> + Clone {
         core::iter::from_fn(move || {
+            // Take the lowest set bit and clear it. An empty mask gives 64, which is no rule and ends the iteration.
             let number = rules.trailing_zeros() as u8;
             rules &= rules.wrapping_sub(1);
             Some((number, self.rules.get(usize::from(number))?))
         })
     }
 
-    /// Returns a rule and its rivals: those with the same `best_of`.
+    /// Returns a *stage*: a rule and its *rivals*, which have the same `best_of`. Only the best of them applies.
     pub(super) fn competing_rules(&self, number: u8) -> u64 {
         let rule = self.rules.get(usize::from(number));
         match rule.and_then(|rule| rule.best_of) {

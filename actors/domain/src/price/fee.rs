@@ -66,6 +66,7 @@ impl List {
     ) -> impl Iterator<Item = FeeLine<'a>> {
         self.all_fees_in(channel).flat_map(move |fee| {
             let is_per_ticket = fee.per == FeePer::Ticket;
+            // Each chunk is charged once: a single ticket, or the whole order.
             let charged = tickets.chunks(if is_per_ticket { 1 } else { usize::MAX });
             charged.enumerate().filter_map(move |(at, tickets)| {
                 Some(FeeLine {
@@ -96,6 +97,7 @@ impl List {
             return fixed;
         }
         // Compute the share as the price that remains after the opposite discount, so that it is rounded like a price.
+        // Example: for a fee of 3% on 1000, 97% off is 970, which leaves 30.
         let rest = self
             .terms
             .percent_off(base, WHOLE_PPM.saturating_sub(fee.share_ppm));

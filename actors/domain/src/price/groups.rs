@@ -39,7 +39,7 @@ pub(super) struct Estimate {
 }
 
 impl Order<'_> {
-    /// Returns copies of some tickets. The `at` of each is its index among the items.
+    /// Returns copies of some tickets. The `index` of each is its position among the items.
     fn copies(&self, members: &[usize]) -> Vec<Item> {
         let copy = |at: &usize| {
             Some(Item {
@@ -94,6 +94,7 @@ impl Pricing<'_> {
         // Greedy grouping is optimal only if an offer has no rival or later rule, and is not capped by the floor price.
         let mut offers = self.terms.rules_in_mask(self.grouping);
         offers.any(|(number, rule)| {
+            // Remove the earlier rules from the mask, and see whether anything but this rule remains.
             let has_rival_or_later_rule = rules & !self.rules_before(number) != bit(number);
             has_rival_or_later_rule || undercuts_floor(rule)
         })
@@ -140,6 +141,7 @@ impl Pricing<'_> {
 
     /// Returns the rules that apply before a rule and its rivals.
     pub(super) fn rules_before(&self, number: u8) -> u64 {
+        // Subtracting 1 sets all lower bits: for rule 3, 0b1000 becomes 0b0111.
         bit(number).wrapping_sub(1) & !self.terms.competing_rules(number)
     }
 

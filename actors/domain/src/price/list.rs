@@ -1,6 +1,6 @@
 //! A price list: the price of each ticket type in each category, eligibility, discount rules, fees and taxes.
 //!
-//! A numeric `kind` is the index of a ticket type. The *log level* is the version of the replicated log's format.
+//! A numeric `kind` is the index of a ticket type.
 
 use super::options::{PurchaseOptions, ShortString};
 use super::{AMOUNT_MAX, Fee, Kind, Price, TaxRounding, TaxRoundingLevel, Taxes, Terms, WHOLE_PPM};
@@ -202,7 +202,7 @@ impl List {
         }
     }
 
-    /// Returns the lowest log level that can hold the list.
+    /// Returns the lowest log level (version of the replicated log's format) that can hold the list.
     pub fn level(&self) -> u32 {
         if self.terms.is_corrected() || self.has_level_3_keys() {
             Feature::CorrectedPrices.level()
@@ -265,6 +265,7 @@ impl List {
         if options.tickets.is_empty() {
             return Ok(vec![0; tickets]);
         }
+        // Expand the counts: two adults and one child become the indexes of adult, adult, child.
         let mut kinds = Vec::with_capacity(tickets);
         let counts = options.tickets.iter().map(|choice| u32::from(choice.count));
         let named = counts.fold(0, u32::saturating_add);

@@ -1,9 +1,5 @@
 //! Computes a single rule's *offer*: the discount that it would give each ticket. Offers are multiples of the list's
 //! price step, and never take a ticket below the minimum price (the floor).
-//!
-//! An `Item` is a ticket, whose `kind` is its ticket type. Its `matches` is a bit mask of the rules that cover it, and
-//! `counted_by` of those towards whose group size it counts. Its *room* is the discount that it can still take. A `Skip` is
-//! the reason why a rule does not apply.
 
 use core::cmp::Reverse;
 
@@ -28,6 +24,8 @@ impl Item {
 impl Rule {
     /// Checks that the order has enough tickets for the rule.
     pub(super) fn check_size(&self, rule_index: u8, items: &[Item]) -> Result<(), Skip> {
+        // An item is a ticket. `matches` is the bit mask of the rules that may discount it, and `counted_by` of those
+        // towards whose group size it counts.
         let matching = items
             .iter()
             .filter(|item| item.matches & bit(rule_index) != 0);
@@ -130,6 +128,7 @@ impl Pricing<'_> {
             }
             Kind::Amount { off } => {
                 // As a group offer, the amount repeats for every `min_count` tickets. Otherwise it applies once.
+                // Example: 10 off per 3 tickets gives 20 for 7, capped by `room`, their total price above the floor.
                 let groups = count.checked_div(rule.min_count.into());
                 let times = groups.filter(|_| self.grouping & bit(rule_index) != 0);
                 let room = matching.map(|item| terms.cap_discount(item, i64::MAX));
@@ -188,6 +187,7 @@ impl Pricing<'_> {
                 self.spread(saving, &group, items);
             }
         }
+        // An untouched budget means that no group got a discount.
         if left == budget { Err(skip) } else { Ok(()) }
     }
 

@@ -3,10 +3,8 @@
 //! The program is over *classes* of interchangeable tickets, so its size depends on the number of different prices, not
 //! of tickets. Methods return `None` when the work budget runs out, and the caller then keeps its greedy grouping.
 //!
-//! Each variable counts how often a choice of tickets is used, and its *gain* is the saving, in price steps. A `Sum` is
-//! a linear expression, and each of the program's `limits` is a constraint `sum <= bound`. A group consists of a *core*
-//! (a whole bundle, or the discounted tickets of a "three for two") and the *members* that complete it. `waived` is the
-//! bit mask of the rules that a group does not get.
+//! Each variable counts how often a choice of tickets is used, and its *gain* is the saving. Each of the program's
+//! `limits` is a linear constraint `sum <= bound`.
 
 use core::ops::Range;
 use std::collections::BTreeMap;
@@ -28,10 +26,12 @@ type Pattern = BTreeMap<usize, usize>;
 struct Choice {
     variable: usize,
     tickets: Pattern,
+    /// The bit mask of the rules that these tickets do not get.
     waived: u64,
 }
 
-/// The variables of one offer.
+/// The variables of one offer. In "three for two", the free ticket is a group's *core*, and the paid ones its
+/// *members*.
 #[derive(Default)]
 struct Offer {
     /// Bundles, or the discounted tickets of `cheapest` groups, from the highest price down.
@@ -248,6 +248,7 @@ impl Packing<'_, '_> {
                 self.extend(vec![Pattern::new()], &ranking, take.min(size).into())?;
             // A core's members must cost at least as much as it does. So at each price, the members at or above that
             // price must suffice for the cores at or above it.
+            // For "three for two", the constraint is `2 * cores - members <= 0`.
             let mut shortage = Sum::new();
             for class in ranking.iter().rev() {
                 let (member, saving) = self.add_member(number, *class, waived);
@@ -286,6 +287,7 @@ impl Packing<'_, '_> {
         let times = self.program.add_variable(off);
         let lost = self.program.add_variable(-1);
         // Each repetition needs `size` members, and any discount beyond what their prices allow is lost.
+        // That is, `size * times <= members`, and `off * times - lost <=` the members' prices above the minimum.
         let mut shortage = Sum::from([(times, size.into())]);
         let mut excess = Sum::from([(times, off), (lost, -1)]);
         let mut offer = Offer::default();

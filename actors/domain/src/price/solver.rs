@@ -161,6 +161,7 @@ impl Tableau {
 
     /// Returns how far the objective can fall and still beat `best_gain`.
     fn margin(&self, best_gain: i128) -> Option<i128> {
+        // Gains are integers, so beating 10 takes 11. An objective of 25/2 has a margin of 25 - 11 * 2 = 3 halves.
         cell(&self.values, 0).checked_sub(best_gain.checked_add(1)?.checked_mul(self.denominator)?)
     }
 
@@ -292,6 +293,7 @@ fn weighted_sum(weights: &[(usize, i64)], cells: &[i128]) -> Option<i128> {
 fn most_negative(entries: impl Iterator<Item = (usize, i128)>, pivots: usize) -> Option<usize> {
     let negative = entries.enumerate().filter(|(_, (_, entry))| *entry < 0);
     let chosen = negative.min_by_key(|(_, (variable, entry))| {
+        // Past the pivot limit, every key starts with `None`, so the lowest variable wins. That is Bland's rule.
         ((pivots < STEEPEST_PIVOTS_MAX).then_some(*entry), *variable)
     });
     chosen.map(|(at, _)| at)

@@ -91,6 +91,7 @@ impl CodeBook {
                     serial: 0,
                 });
             }
+            // No entry was added, so the code belongs to no target.
             if entered.len() == before {
                 return Err(PricingError::UnknownCode { at });
             }
@@ -162,6 +163,7 @@ impl CodeBook {
             let key = (entry.target.clone(), entry.code.clone());
             let serials = self.uses.entry(key.clone()).or_default();
             let prices = serials.entry(entry.serial).or_default();
+            // A use is freed only when the last price with its serial is gone.
             *prices = prices.saturating_add_signed(if add { 1 } else { -1 });
             if *prices == 0 {
                 serials.remove(&entry.serial);

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::{Target, TargetKind};
 use crate::price::{List, Price, PricingError, Skip, Step};
 
-/// One pointer wide, because every price has it and most have no code.
+/// The entered codes of one price. It is one pointer wide, because every price has it and most have no code.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct EnteredCodes(Option<Arc<Vec<EnteredCode>>>);
 
@@ -48,6 +48,7 @@ stored_as! {
 }
 
 impl EnteredCode {
+    /// Returns whether this entry consumes one of the code's uses.
     pub fn is_counted(&self) -> bool {
         matches!(self.state, CodeState::Used | CodeState::Spent)
     }
@@ -112,7 +113,8 @@ impl EnteredCodes {
         }))
     }
 
-    /// Records why an unlocked rule was skipped. Returns the step as the buyer should see it.
+    /// If this step of the price calculation skipped a discount rule, records the reason on the codes entered for it.
+    /// Returns the step as the buyer should see it.
     pub(crate) fn explain(&mut self, mut step: Step, list: &List) -> Step {
         if let Step::Skipped { rule, why: reason } = &mut step
             && !self.is_empty()
@@ -149,6 +151,7 @@ impl EnteredCodes {
     /// Works like `inherit` for tickets that keep their old discounts, so that new codes for rules stay unused.
     pub(crate) fn supersede(&mut self, old: &EnteredCodes) {
         self.inherit(old);
+        // `inherit` puts the old order's entries first, so this visits only the new ones.
         for entry in self.all_mut().skip(old.counted().count()) {
             if entry.is_counted() && entry.target.kind == TargetKind::Rule {
                 entry.state = CodeState::Superseded;

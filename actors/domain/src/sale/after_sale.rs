@@ -1,8 +1,5 @@
 //! Read access to the after-sale state: the policy, the ledger, per-order records, the outbox of notifications, and the
 //! background work that the leader has left to do.
-//!
-//! That work is done in batches by the command `SweepOrders`. An `OutboxCursor` is a notification destination's
-//! position in the outbox. The event's `fate` says whether it is postponed or cancelled.
 
 use std::sync::Arc;
 
@@ -134,7 +131,8 @@ impl Sale {
         cursors.filter(|cursor| cursor.oldest_waiting() < self.outbox_len())
     }
 
-    /// Returns the number of orders that `SweepOrders` has yet to process after a postponement or cancellation.
+    /// Returns the number of orders that the batch command `SweepOrders` has yet to process after the event's status
+    /// (`fate`) became postponed or cancelled.
     pub fn orders_to_sweep(&self) -> u32 {
         let affected = match self.after_sale_header().fate {
             EventStatus::AsPlanned => 0,
@@ -146,6 +144,7 @@ impl Sale {
 
     /// Returns whether unsent reminders are due at `now_ms`.
     pub(crate) fn has_reminders_at(&self, now_ms: u64) -> bool {
+        // `reminded` counts the reminders that have been processed.
         (self.after_sale_header().reminded as usize) < self.after_sale.reminders.len()
             && self
                 .reminder_times()
@@ -155,6 +154,7 @@ impl Sale {
 
     /// Returns whether `SweepOrders` should be proposed now.
     pub fn is_sweep_due(&self, now_ms: u64) -> bool {
+        // Only the last two jobs make bulk refunds, so only they wait for the providers' backlog to shrink.
         self.has_reminders_at(now_ms)
             || self.slow_payment_due(now_ms).is_some()
             || !self.waitlist_round(now_ms).is_empty()
@@ -165,6 +165,7 @@ impl Sale {
     /// Returns whether a notification or a `SweepOrders` is pending, now or later.
     #[inline]
     pub fn has_background_work(&self) -> bool {
+        // Asking what is due at `u64::MAX` finds work that is scheduled for any time.
         self.has_after_sale
             && (self.orders_to_sweep() > 0
                 || self.has_reminders_at(u64::MAX)

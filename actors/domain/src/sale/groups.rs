@@ -2,9 +2,6 @@
 //!
 //! Such an order is paid like any other, so its seats are safe. Its tickets are not valid for entry until the group is
 //! complete.
-//!
-//! A `GroupMembership` is one order's wait for its group. It is stored as `gathering` in the order's after-sale record
-//! (*case*). `group_deadlines` queues the deadlines of those waits, and `gathered` counts the processed ones.
 
 use super::Repricing;
 use crate::after_sale::{Group, GroupMembership, GroupStage, hash_key};
@@ -53,7 +50,7 @@ impl Sale {
         })
     }
 
-    /// Returns an order's group-buying state, if it has a group ticket.
+    /// Returns an order's wait for its group, if it has a group ticket. It is stored in the after-sale record (`case`).
     pub fn group_membership(&self, order: OrderId) -> Option<&GroupMembership> {
         self.case(order)?.gathering.as_deref()
     }
@@ -105,6 +102,7 @@ impl Sale {
 
     /// Returns the order with the next group deadline, if that deadline has been reached.
     pub(crate) fn due_group_order(&self, now_ms: u64) -> Option<OrderId> {
+        // Deadlines stay in the queue, and `gathered` counts those that have been processed.
         let processed = self.after_sale_header().gathered as usize;
         let (until_ms, order) = self.after_sale.group_deadlines.get(processed)?;
         (*until_ms <= now_ms).then_some(*order)
@@ -137,6 +135,7 @@ impl Sale {
                     }
                 });
             }
+            // A deadline that refunds nobody still counts as 1, so that the loop stays bounded.
             work = work.saturating_add(to_refund.len().max(1) as u32);
             // An empty list of tickets means the whole order.
             for order in to_refund {

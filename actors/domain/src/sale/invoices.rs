@@ -1,11 +1,7 @@
-//! Issues invoices and credit notes, from log level 3 on.
+//! Issues invoices and credit notes.
 //!
 //! A command marks an order before it changes the order's money or contact. When the command ends, the difference between
 //! what is invoiced and what is paid becomes a credit note. No way of refunding therefore needs code of its own here.
-//!
-//! A *log level* is a version of the replicated log's rules. An order's *case* is its after-sale record. A *reversal*
-//! records one refund, exchange or chargeback. Contacts are encrypted (`Envelope`), so they are compared by their
-//! `tags`, which are keyed hashes.
 
 mod amounts;
 
@@ -29,7 +25,8 @@ const CORRECTIONS_MAX: usize = 20;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IssuedInvoice {
     pub order: OrderId,
-    /// Zero-based. `None` for a credit note or address change that was made at log level 2.
+    /// Zero-based. `None` for a credit note or address change from version 2 of the replicated log's rules (*log level*
+    /// 2), which did not store documents.
     pub number: Option<usize>,
     /// The number of the invoice that it credits or replaces.
     pub refers_to: Option<usize>,
@@ -81,6 +78,7 @@ impl Sale {
     /// Returns whether `contact` differs from the last invoice's customer. A contact without an invoice address (a tag
     /// of 0) leaves that invoice in force.
     fn is_new_customer(&self, order: OrderId, contact: &Envelope) -> bool {
+        // Contacts are encrypted, so compare their `tags`, which are keyed hashes.
         let customer = |it: &Envelope| (it.tags.name, it.tags.invoice_to);
         let previous = self
             .vault
@@ -96,6 +94,8 @@ impl Sale {
         }
         self.changing = true;
         self.carry_invoice_over(order);
+        // Remember the contact in the after-sale record (`case`) and the number of reversals (refunds, exchanges and
+        // chargebacks), so that `issue_invoices` can tell what the command changed.
         let before = (
             self.case(order).and_then(|case| case.contact),
             self.reversals(order).len(),

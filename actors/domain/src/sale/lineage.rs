@@ -1,14 +1,10 @@
-//! Tracks an order's *lineage*: the orders that descend from one purchase through exchanges and resales. From log level
-//! 3 on, they keep the purchase's refund terms and share its discounts.
+//! Tracks an order's *lineage*: the orders that descend from one purchase through exchanges and resales. They keep the
+//! purchase's refund terms and share its discounts.
 //!
 //! After a return, the remaining tickets may no longer qualify for a discount, such as a group rate. This *unearned*
 //! discount is first removed from the returning order's remaining tickets. The rest is *withheld* from its refund, and
 //! is repaid when the other orders' tickets are returned too. A discount that tickets kept for another reason, such as
 //! a refund by staff, is never charged.
-//!
-//! If the refund is too small to withhold it all, the shortfall is *uncovered*, and is charged to later returns. A
-//! `Removal` is a planned return. *Retained* money (`kept`) was not refunded when tickets left an order. An order's
-//! *case* is its after-sale record, and `priced.by.list` is the price list under which it was sold.
 
 use crate::after_sale::{EventStatus, Fund, Lineage, ReversalReason};
 use crate::features::Feature;
@@ -90,7 +86,7 @@ impl Sale {
         all
     }
 
-    /// Collects the purchase's tickets that remain after a return.
+    /// Collects the purchase's tickets that would remain after the planned return `removal`.
     pub(crate) fn remaining_tickets(&self, removal: &Removal) -> PriceWithSections {
         let mut all = self.shared_tickets(removal.order.id, false);
         if let Some(rest) = &removal.remaining_price {
@@ -106,6 +102,7 @@ impl Sale {
         order: OrderId,
         tickets: PriceWithSections,
     ) -> UnearnedDiscounts {
+        // Use the price list under which the order was sold. Without discounts (`off`), nothing can be unearned.
         let priced = self
             .listed_price_of_order(order)
             .filter(|_| !tickets.price.off.is_empty());
@@ -142,6 +139,7 @@ impl Sale {
 
     /// Returns the part of the unearned discount that a return is not charged, because it was already paid or waived.
     pub(super) fn covered_discount(&self, order: OrderId) -> i64 {
+        // If 30 are unearned and earlier returns failed to collect 10 of them, 20 are settled.
         let settled = self
             .unearned_now(order)
             .saturating_sub(self.uncovered_discount(order));
@@ -178,7 +176,8 @@ impl Sale {
         }
     }
 
-    /// Withholds as much of a `lost` discount as possible. The rest and `deferred` are left to later returns.
+    /// Withholds as much of a `lost` discount as possible. The rest and `deferred` are left to later returns as
+    /// *uncovered*. If 30 are lost and the refund is 20, all 20 are withheld and 10 are uncovered.
     pub(crate) fn withhold(&self, removal: &mut Removal, lost: i64, deferred: i64) {
         let order = removal.order.id;
         if !self.is_second_hand(order) {
@@ -203,7 +202,7 @@ impl Sale {
         self.release(order, removal.released);
     }
 
-    /// Records the part of the old tickets' price that an exchange or resale retains.
+    /// Records the part of the old tickets' price that an exchange or resale *retains*, that is, does not refund.
     pub(crate) fn record_retained(&mut self, old: &Removal) {
         let amount = old.retained().saturating_sub(old.withheld);
         if self.has(Feature::Reversals) && amount > 0 {

@@ -3,9 +3,6 @@
 //!
 //! Batches, limits and passes depend on counts, so `seating` and `waiting_room` check them.
 //! `docs/reference/sale-conditions.md` has the whole table.
-//!
-//! A `TicketClass` is a ticket's type and section, which entry rules match on. The event's `fate` says whether it is
-//! postponed or cancelled.
 
 mod entry;
 mod hold;
@@ -35,7 +32,8 @@ pub(crate) enum SaleAction {
 }
 
 impl Sale {
-    /// Checks that `action` is allowed for these tickets at `now_ms`. Without tickets, checks only the sale itself.
+    /// Checks that `action` is allowed at `now_ms` for these tickets, each given by type and section. Without tickets,
+    /// checks only the sale itself.
     #[inline]
     pub(crate) fn check_on_sale<'a>(
         &self,
@@ -61,7 +59,8 @@ impl Sale {
         match action {
             SaleAction::House if phase == Phase::Announced => Ok(()),
             SaleAction::Purchase | SaleAction::House => Err(Rejection::NotOnSale { phase }),
-            // Older versions of the log allowed the remaining actions in any phase.
+            // Commands logged before this guard existed allowed the remaining actions in any phase, and must replay
+            // alike.
             _ if !self.has(Feature::SalesGuard) => Ok(()),
             SaleAction::Checkout | SaleAction::Resale if is_cancelled => {
                 Err(Rejection::EventCancelled)
@@ -81,6 +80,7 @@ impl Sale {
         if !self.has(Feature::SalesGuard) {
             return Ok(());
         }
+        // A time slot's sales deadline spares existing holds. A `from_ms` of 0 says that sales will not resume.
         if let Some(section) = ticket.section
             && let Some(slot) = self.after_sale.timetable.slot(section)
             && slot.sold_until_ms <= now_ms

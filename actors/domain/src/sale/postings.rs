@@ -2,9 +2,6 @@
 //!
 //! A command first *drafts* the legs of a ledger entry, and then *posts* them as one balanced entry. *Shares* are the
 //! parts of a price that go to the organiser, the platform, the tax authority and others.
-//!
-//! An order's *case* is its after-sale record. Many orders have none, and their funding is derived from their price and
-//! payment.
 
 use std::sync::Arc;
 
@@ -27,6 +24,8 @@ impl Sale {
         if let Some(case) = self.case(order) {
             return case.funds.clone();
         }
+        // Many orders have no after-sale record (`case`). One source then paid the whole price: the provider's charge
+        // if there is one, and otherwise the partner.
         let price = self.orders.price_of(order);
         let source = self
             .payment(order)
@@ -215,6 +214,7 @@ impl Sale {
         order: OrderId,
         change: impl FnOnce(&mut Orders) -> T,
     ) -> T {
+        // Take out the old balances and add the new ones, so that only the difference remains.
         self.draft_cash(order, -1);
         let result = change(&mut self.orders);
         self.draft_cash(order, 1);
@@ -255,6 +255,8 @@ impl Sale {
     /// Posts the drafted legs as one ledger entry, and announces it in the outbox.
     pub(crate) fn post(&mut self, cause: Cause, order: OrderId) {
         if let Some(number) = self.after_sale.ledger.post(self.now_ms, cause, order) {
+            // Version 2 of the replicated log's rules keeps no refund records, so index the order's ledger entries
+            // instead.
             if !self.has(Feature::Reversals) && cause.amends_a_sale() {
                 self.after_sale.level_2_postings.insert((order, number));
             }

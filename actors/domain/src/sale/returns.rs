@@ -2,10 +2,6 @@
 //!
 //! `check_removal` validates the tickets and calculates their value without changing anything. The caller may reduce
 //! the refund according to the policy, and then passes the `Removal` to `apply_removal`.
-//!
-//! An order's *funds* are the amounts that pay for its current tickets, each with its source. `Shares` divide an amount
-//! among the organiser, the platform and taxes. An order's *case* is its after-sale record. `planted` switches on a
-//! deliberate bug for mutation tests.
 
 mod counter;
 mod occupied;
@@ -43,8 +39,10 @@ pub(crate) struct Removal {
     pub(crate) prices: BTreeMap<u16, i64>,
     pub(crate) remaining: Vec<Ticket>,
     pub(crate) remaining_price: Option<Price>,
+    /// How the removed value is divided among the organiser, the platform and taxes.
     pub(crate) shares: Shares,
-    /// The value of the removed tickets: the order's funds minus the price of the remaining ones.
+    /// The value of the removed tickets: the order's *funds* (the money that pays for its current tickets) minus the
+    /// price of the remaining ones.
     pub(crate) worth: i64,
     /// This and `fee_refund` are the parts of `worth` that the buyer gets back.
     pub(crate) ticket_refund: i64,
@@ -102,6 +100,8 @@ impl Removal {
         Removal { reason, ..self }
     }
 
+    /// Attributes the unrefunded money to fees first. If 15 are retained and a fee of 5 is not refunded, 10 come from
+    /// the tickets.
     fn retained_shares(&self) -> Shares {
         let retained = self.retained().max(0);
         let fees = self.shares.fees.whole.saturating_sub(self.fee_refund);
@@ -202,6 +202,7 @@ impl Sale {
         let mut records = tickets
             .iter()
             .filter_map(|ticket| self.ticket_record(ticket.number));
+        // `planted` is true only when a mutation test switches on that deliberate bug.
         if records.any(TicketRecord::has_entered) && !planted(Bug::UsedTicketReturned) {
             return Err(Rejection::TicketUsed);
         }
@@ -230,6 +231,7 @@ impl Sale {
         let result = if self.has(Feature::Reversals) {
             self.reverse_tickets(removal, credit, changes)
         } else {
+            // Commands logged under older rules must replay with the old accounting.
             self.take_back_at_level_2(removal, credit, changes)
         };
         if !self.is_paid(id) {

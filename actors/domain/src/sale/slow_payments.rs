@@ -1,8 +1,5 @@
 //! Holds seats during *slow payments* (bank debits and bank transfers), which take days to arrive. Notifies the buyer
 //! when the wait starts, nears its deadline and ends.
-//!
-//! The *vault* stores personal data in encrypted *envelopes*. The event's `fate` says whether it is postponed or
-//! cancelled.
 
 use std::sync::Arc;
 
@@ -27,6 +24,7 @@ impl Sale {
     /// Returns the terms of a bank transfer, if one can start now for some of the event's tickets.
     pub fn bank_transfer_offer(&self, now_ms: u64) -> Option<&BankTransferPolicy> {
         let terms = self.policy().bank_transfer.as_ref()?;
+        // The offer stands as long as the money could arrive in time for the last time slot.
         let slots = self.inventory().slots.iter().map(|slot| slot.starts_ms);
         let starts_ms = slots.max().unwrap_or_else(|| self.section_starts_ms(0));
         let until_ms = now_ms.saturating_add(terms.keep_ms());
@@ -55,7 +53,8 @@ impl Sale {
         self.payment(OrderId(u128::from_be_bytes(order)))
     }
 
-    /// Returns the vault number and contact for a `SlowPayment` entry, unless the message is outdated.
+    /// Returns the contact for a `SlowPayment` entry and its number in the vault of encrypted personal data, unless the
+    /// message is outdated.
     pub(super) fn slow_payer(&self, entry: OutboxEntry) -> Option<(u32, &VaultEntry)> {
         let payment = self.slow_payment_of(entry)?;
         let OutboxTopic::SlowPayment { stage, .. } = entry.what else {
@@ -196,6 +195,7 @@ impl Sale {
         if !payment.is_open && payment.lapsed.is_some() {
             return self.change_payment(order, |payment| payment.lapsed = None);
         }
+        // The rest applies only if this report ended the processing without paying the order.
         if !was_processing || payment.is_processing() {
             return;
         }

@@ -2,9 +2,6 @@
 //!
 //! Tickets are not stored. A paid order has one for each of its priced places, called *heads* (see
 //! `seating/tickets.rs`). A ticket's *generation* increases when its code is reissued.
-//!
-//! `TicketNumber::place` is a ticket's index in its order, whereas `Ticket::place` is its seat. An order's *case* is
-//! its after-sale record. `planted` switches on a deliberate bug for mutation tests.
 
 use crate::after_sale::{EventStatus, FundSource, TicketIndexKey, TicketRecord};
 use crate::bugs::{Bug, planted};
@@ -67,12 +64,15 @@ impl Sale {
         let sold = self.seating.sold(record.sold);
         let sold = sold.ok_or(Rejection::UnknownOrder)?;
         let price = self.orders.price_of(id);
+        // The after-sale record (`case`) lists the returned tickets. Only mutation tests plant the bug of ignoring it.
         let case = self.case(id).filter(|_| !planted(Bug::TicketsRenumbered));
         let removed = case.map_or(&[][..], |case| &case.gone);
         // Skip the indexes of returned tickets, so that the others keep their numbers.
         let numbers = (0..=u16::MAX).filter(|place| removed.binary_search(place).is_err());
         let heads = self.seating.primary_places(&sold.seats);
         let trip = self.seating.trip_of(&sold.seats);
+        // `number` is a ticket's original index, `at` its index among the remaining tickets, and `place` its seat.
+        // After the first of three is returned, the numbers 1 and 2 are at 0 and 1.
         let all = numbers.zip(self.places_of(&heads).enumerate());
         let tickets = all
             .filter(|(number, _)| is_wanted(*number))

@@ -2,8 +2,6 @@
 //!
 //! A season ticket has one order (*part*) in each of its events. The first event coordinates its purchase or
 //! cancellation as a *round* of two-phase commit, in which each part is *pinned* (prepared) until the decision.
-//! `SeasonStatus` says whether the season ticket is unsold, sold or cancelled. `Season::kept` lists each event's unrefunded
-//! share of the payment, and is set only in the first event.
 
 use std::collections::BTreeSet;
 
@@ -36,6 +34,7 @@ impl Sale {
             awaiting_coordinator.extend(season.awaits_coordinator().then_some(order));
         }
         for payment in self.all_payments().filter(|it| it.is_for_season()) {
+            // `kept` lists each event's unrefunded share of the payment, and is set only in the first event.
             let has_shares = self
                 .season(payment.order)
                 .is_some_and(|it| !it.kept.is_empty());

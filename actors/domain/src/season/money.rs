@@ -6,11 +6,6 @@
 //!
 //! If the whole payment is lost, through a dispute or a test-mode reset, the first event cancels the season ticket
 //! without a vote.
-//!
-//! A season ticket has one order (*part*) in each of its events. The first event coordinates its purchase or
-//! cancellation as a *round* of two-phase commit, in which each part is *pinned* (prepared) until the decision.
-//! `SeasonStatus` says whether the season ticket is unsold, sold or cancelled. `Season::kept` lists each event's unrefunded
-//! share of the payment, and is set only in the first event.
 
 use super::{Season, SeasonStatus, Stage, Terms};
 use crate::after_sale::{Fund, FundSource};
@@ -54,12 +49,14 @@ impl Season {
         self.share.filter(|share| share.left < share.reported)
     }
 
-    /// Returns whether the first event may cancel the season ticket without first pinning the other parts.
+    /// Returns whether the first event may cancel the season ticket without first *pinning* (preparing) the other
+    /// events' orders, as a round of two-phase commit normally does.
     pub(crate) fn is_revocable(&self) -> bool {
         self.share.is_some() && self.standing != SeasonStatus::Unsold && self.is_idle()
     }
 
-    /// Lowers an event's share to `left`, and returns the reduction.
+    /// Lowers an event's unrefunded share in `kept` to `left`, and returns the reduction. A share never rises, so a
+    /// repeated or late report refunds nothing.
     pub(crate) fn lower_share(&mut self, event: SaleId, left: i64) -> i64 {
         let found = self.kept.iter_mut().find(|(id, _)| *id == event);
         found.map_or(0, |(_, share)| {
@@ -180,6 +177,7 @@ impl Sale {
         let Some(season) = self.season(order).filter(is_due).cloned() else {
             return Ok(SeatRuns::default());
         };
+        // Start a cancellation round and commit it at once (`true`). The money is gone, so no event may refuse.
         let round = season.round.saturating_add(1);
         let mut season = season.pinned_for(round, self.now_ms);
         let seats = self.settle_part((order, &mut season), true, changes)?;

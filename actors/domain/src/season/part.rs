@@ -99,6 +99,7 @@ impl Sale {
         }
         if season.standing == SeasonStatus::Sold && self.is_paid(order) {
             let removal = self.check_return(order, &[], season.terms.partner, now_ms)?;
+            // A season ticket is cancelled only if every part is refunded in full.
             if removal.retained() > 0 {
                 return Err(Rejection::RefundTooSmall {
                     refund: removal.refund().unsigned_abs(),
@@ -152,6 +153,7 @@ impl Sale {
         let terms = &season.terms;
         let held = self.seating.check_hold(terms.hold, terms.partner)?;
         if !commits {
+            // The original deadline may have passed during the pin, and a live hold's deadline must be in the future.
             let soonest_ms = self.now_ms.saturating_add(1);
             self.move_deadline(held, deadline_ms.max(soonest_ms), changes);
             return Ok(SeatRuns::default());

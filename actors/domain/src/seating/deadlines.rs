@@ -33,7 +33,7 @@ pub(crate) struct Deadlines {
 }
 
 impl Deadlines {
-    /// See `Sale::prefetch`.
+    /// Reads both ends of the queue to load them into the CPU cache.
     #[inline]
     pub(crate) fn prefetch(&self) {
         black_box(self.queue.front().copied());
@@ -78,6 +78,7 @@ impl Deadlines {
             self.set.remove(&(deadline_ms, hold));
             return;
         };
+        // Sequence numbers survive pops from the front: if `first` is 10, number 12 is at index 2.
         let at = number.wrapping_sub(self.first) as usize;
         if let Some((_, entry)) = self.queue.get_mut(at)
             && entry.take().is_some()

@@ -1,8 +1,5 @@
 //! The life cycle of holds, which reserve seats until a deadline: placing, extending, shrinking, releasing and
 //! expiring.
-//!
-//! `usage` counts the tickets and places of each buyer and channel against their limits. `planted` switches on a
-//! deliberate bug for mutation tests.
 
 use crate::bugs::{Bug, planted};
 use crate::change::SeatState;
@@ -116,6 +113,7 @@ impl Seating {
     ) -> Result<CheckedHold, Rejection> {
         match self.hold(id) {
             None => Err(self.missing_hold_error(id)),
+            // `planted` is true only when a mutation test switches on that deliberate bug.
             Some(hold) if hold.partner != partner && !planted(Bug::HoldOfAnybody) => {
                 Err(Rejection::HoldOfAnotherPartner)
             }
@@ -137,6 +135,7 @@ impl Seating {
             .saturating_add(u64::from(ttl_ms))
             .max(hold.deadline_ms);
         let latest_deadline_ms = hold.placed_at_ms.saturating_add(life_max_ms.into());
+        // A hold that is already beyond the maximum may keep its deadline, but not extend it.
         if deadline_ms > latest_deadline_ms.max(hold.deadline_ms) && !planted(Bug::ExtensionPastCap)
         {
             return Err(Rejection::ExtensionTooLong { latest_deadline_ms });
@@ -173,6 +172,7 @@ impl Seating {
     #[inline]
     pub(crate) fn place(&mut self, picked: Picked, mut hold: Hold) -> SeatRuns {
         let seats = self.take_picked(picked);
+        // Count the hold towards its buyer's limit and its channel's quota.
         let weight = self.limit_usage(&seats);
         self.usage
             .add(hold.partner, hold.buyer, hold.channel, weight);
@@ -200,6 +200,8 @@ impl Seating {
     ) -> SeatRuns {
         if let Some(entry) = self.holds.get_mut(hold.id.0) {
             self.deadlines.remove(hold.deadline_ms, hold.id, entry.slot);
+            // `false`: an extended hold lacks the default lifetime, so it stays out of the FIFO queue of usual
+            // deadlines.
             entry.slot = self.deadlines.insert(deadline_ms, hold.id, false);
             entry.hold.deadline_ms = deadline_ms;
         }

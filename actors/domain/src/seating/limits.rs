@@ -6,9 +6,6 @@
 //!
 //! The counts are derived from holds and orders, and are not stored. Buyers are counted only while the rules limit
 //! them, because that costs a table access on every hold. `buyer.rs` defines which keys are the same person.
-//!
-//! A *corporate* channel has its own hold lifetime and no buyer limit. `planted` switches on a deliberate bug for
-//! mutation tests.
 
 use crate::bugs::{Bug, planted};
 use crate::features::Feature;
@@ -35,6 +32,7 @@ pub(crate) struct Usage {
 type SortedUsage = (Vec<(u128, u32)>, Vec<(ChannelId, u32)>);
 
 impl Usage {
+    /// `level` is the version of the replicated log's rules, which decides whether buyer keys are scoped to a partner.
     pub(crate) fn new(seed: u64, rules: &SaleRules, level: u32) -> Usage {
         Usage {
             counts_buyers: rules.buyer_limit > 0,
@@ -201,6 +199,7 @@ impl Seating {
         let limit = self.rules.buyer_limit;
         if limit > 0 {
             let already = self.usage.of_buyer(partner, buyer);
+            // Corporate channels are exempt from the buyer limit.
             if already.saturating_add(tickets) > limit && self.corporate(channel).is_none() {
                 return Err(Rejection::LimitPerBuyer { limit, already });
             }
@@ -217,6 +216,9 @@ impl Seating {
     }
 
     /// Returns the channel's remaining quota, regardless of whether that many seats are available.
+    ///
+    /// With 100 seats and floors of 30 and 20, 50 are shared. If the first channel uses 40, it has taken 10 of those,
+    /// so the second can have its own 20 plus 40, up to its cap.
     pub(crate) fn quota_left(&self, channel: ChannelId) -> u32 {
         // The sections of passes and add-ons (`uncounted`) are outside all quotas.
         let uncounted = self.roles.as_ref().map_or(0, |roles| roles.uncounted);
@@ -225,6 +227,7 @@ impl Seating {
         let mut shared = unblocked.saturating_sub(u64::from(uncounted));
         let mut shared_used = 0_u64;
         for ChannelRules { floor, .. } in &self.rules.channels {
+            // `planted` is true only when a mutation test switches on that deliberate bug.
             if !planted(Bug::FloorIgnored) {
                 shared = shared.saturating_sub(u64::from(*floor));
             }

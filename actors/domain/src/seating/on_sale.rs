@@ -2,9 +2,6 @@
 //!
 //! A section is restricted by its time slot and its *batches*, which release a number of places to some channels for a
 //! period. No timer starts or ends a batch: each request is checked against the log time.
-//!
-//! `SectionRoles` says which sections are multi-day passes, add-ons, tables or legs of a trip. A ticket's *head* is the seat
-//! or standing place that carries its price.
 
 use crate::ids::ChannelId;
 use crate::inventory::Trip;
@@ -35,6 +32,7 @@ pub struct Availability {
 
 /// The remaining stock of every batch, computed for one command.
 pub(super) struct BatchAvailability<'a> {
+    /// Says which sections are multi-day passes, add-ons, tables or legs of a trip.
     roles: &'a SectionRoles,
     context: SaleContext,
     /// One for each batch.
@@ -49,6 +47,7 @@ struct BatchStock {
     held: u32,
 }
 
+/// Half the maximum, so that `count` can add places back without saturating.
 const UNLIMITED: BatchStock = BatchStock {
     places: i64::MAX >> 1,
     held: 0,
@@ -78,8 +77,8 @@ impl BatchAvailability<'_> {
         (running.map(|(_, stock)| *stock).max(), next_ms.unwrap_or(0))
     }
 
-    /// Returns the sections whose batches apply to a ticket: its own, or every leg of its trip. A pass's days are
-    /// exempt.
+    /// Returns the sections whose batches apply to a ticket: `head`, the section that carries its price, or every leg
+    /// of its trip. A pass's days are exempt.
     fn required_sections(&self, head: u16, trip: Option<Trip>) -> Vec<u16> {
         match self.roles.role(head) {
             Role::Leg { .. } => self.roles.sections_of(head, trip),
@@ -120,6 +119,7 @@ impl BatchAvailability<'_> {
     /// Checks that sorted places, which `count` has already deducted, are within their batches.
     pub(super) fn check_counted(&self, runs: &[SeatRun]) -> Result<(), Rejection> {
         let (mut heads, trip) = (self.roles.primary_places(runs), self.roles.trip_of(runs));
+        // Asking for 0 more tickets checks that the section is on sale and its stock is not negative.
         heads.dedup_by_key(|head| head.section);
         heads
             .iter()
@@ -262,6 +262,7 @@ impl Seating {
     #[inline]
     pub(crate) fn available_admissions(&self) -> u32 {
         let [free, ..] = self.seats.totals;
+        // `uncounted` is those sections' capacity. If it is 50 and 20 are taken, 30 of the free places are theirs.
         match &self.roles {
             None => free,
             Some(roles) => free.saturating_sub(

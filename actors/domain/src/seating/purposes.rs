@@ -25,6 +25,7 @@ impl Purpose {
     }
 
     pub(super) fn contains(&self, SeatRef { section, seat }: SeatRef) -> bool {
+        // The runs are sorted, so only the first one that does not end before the seat can contain it.
         let is_before = |run: &SeatRun| {
             (run.section, run.first.saturating_add(run.count.into())) <= (section, seat)
         };
@@ -49,6 +50,7 @@ impl Purposes {
             }
             seats.extend(own);
         }
+        // The comparison is strict, so a seat that appears under two purposes fails it.
         seats.sort_unstable();
         (sorted && seats.is_sorted_by(|a, b| a < b)).then(|| Purposes(Arc::new(purposes)))
     }

@@ -49,6 +49,7 @@ impl Seating {
     /// Loads the recently ended holds. Confirmed and unpaid ones are each limited to `ENDED_MAX`, and older snapshots
     /// must list the confirmed ones first.
     pub(crate) fn restore_ended(&mut self, ended: &[EndedHold]) -> bool {
+        // Index 0 counts the confirmed holds, and index 1 those that were released or expired.
         let mut counts = [0_usize; 2];
         for hold in ended {
             if let Some(count) = counts.get_mut(usize::from(hold.ending != Ending::Confirmed)) {
@@ -101,7 +102,8 @@ impl Seating {
                     },
                 ) => {
                     let words = seats.div_ceil(64) as usize;
-                    // No bit may be set beyond the section's last seat.
+                    // No bit may be set beyond the section's last seat. With 70 seats, the second word may use its low
+                    // 6 bits.
                     let last_word_mask = match seats & 63 {
                         0 => u64::MAX,
                         bits => low_bits(bits),

@@ -61,6 +61,7 @@ impl Seats {
 
     /// Merges `next` into `run` if they are contiguous. Returns whether it did.
     pub(super) fn join(&self, run: &mut SeatRun, next: SeatRun) -> bool {
+        // General-admission places have no numbers, so any two runs of such a section are contiguous.
         let is_contiguous = run.section == next.section
             && (self.general(run.section).is_some()
                 || run.first.saturating_add(u32::from(run.count)) == next.first);
@@ -108,6 +109,7 @@ impl Seats {
     }
 
     /// Subtracts `freed` from `held`, both sorted. Rejects any freed seat that is not held.
+    /// For example, seats 1-6 minus seats 3-4 leave the runs 1-2 and 5-6.
     pub(super) fn subtract(
         &self,
         held: &[SeatRun],
@@ -125,6 +127,7 @@ impl Seats {
                 let before = match free.first.checked_sub(run.first) {
                     _ if is_general => 0,
                     Some(before) => u16::try_from(before).unwrap_or(u16::MAX),
+                    // The freed run starts at a seat that is not held. It stays in `next`, and is rejected below.
                     None => break,
                 };
                 let overlap = free.count.min(run.count.saturating_sub(before));

@@ -46,9 +46,10 @@ impl General {
 pub(crate) struct Seats {
     pub(crate) layout: Layout,
     pub(crate) words: Vec<Word>,
-    /// The counts of each pool.
+    /// The counts of each *pool*: a section's seats of one price category and accessibility.
     pub(crate) tallies: Vec<Tally>,
-    /// The counts of each group, so that a request for any section need not sum the pools.
+    /// The counts of each *group* of like pools across sections, so that a request for any section need not sum the
+    /// pools.
     pub(crate) group_tallies: Vec<Tally>,
     /// Indexed by the `number` of `Section::General`.
     pub(crate) generals: Vec<General>,
@@ -180,6 +181,7 @@ impl Seats {
             if moved == 0 {
                 break;
             }
+            // Update one 64-seat word at a time: 6 seats from offset 60 are bits 60-63, then bits 0-1 of the next word.
             let mut bit = offset;
             let end = offset.saturating_add(moved);
             while bit < end {
@@ -198,6 +200,7 @@ impl Seats {
             if let Some(tally) = self.group_tallies.get_mut(stretch.group as usize) {
                 shift_tally(tally, from, to, moved);
             }
+            // The best-available index tracks only free seats, so selling a held seat does not affect it.
             if from == SeatState::Free || to == SeatState::Free {
                 self.finder.mark_dirty(id);
             }

@@ -58,7 +58,8 @@ impl SectionRoles {
             Role::Leg { leg, .. } => Some(*leg) == from,
             _ => true,
         });
-        // The places that a pass includes are not tickets of their own, so deduct them.
+        // The places that a pass includes are not tickets of their own, so deduct them. With 2 weekend passes and 3
+        // Saturday places, 1 Saturday ticket remains.
         for pass in runs {
             let Role::Pass { includes } = self.role(pass.section) else {
                 continue;
@@ -225,6 +226,7 @@ impl Seating {
         // Expanding the heads must reproduce the places exactly.
         let expected = roles.expand(&roles.primary_places(runs), roles.trip_of(runs));
         let expected = self.seats.normalize(&expected)?;
+        // Find a run that is in only one of the two lists, so that the rejection can name its section.
         let mut all = expected.iter().chain(runs);
         let mismatch = all.find(|run| {
             let is_in = |runs: &[SeatRun]| {

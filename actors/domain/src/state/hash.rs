@@ -4,9 +4,6 @@
 //! the fields that were added later, when they are set.
 //!
 //! Every struct is destructured exhaustively, so that a new field does not compile until it is hashed.
-//!
-//! Some fields keep their released names: `trail` is the audit log, `gate` the ticket codes, `office` the after-sale
-//! state, `planes` the seat bitmaps, and `trials` the number of test-mode resets.
 
 mod payments;
 mod prices;
@@ -55,6 +52,7 @@ impl SaleState {
     /// Hashes the complete state.
     pub fn hash(&self) -> u64 {
         let mut base = self.legacy_hash();
+        // `trail` is the audit log. Seeding with the previous hash chains the parts together.
         if !self.trail.is_empty() {
             base = xxh3_64_with_seed(&self.trail.to_bytes(), base);
         }
@@ -104,6 +102,7 @@ impl SaleState {
             hash_all(&self.payments, &mut words, payments::hash_payment);
         }
         if has_feed {
+            // `trials` counts the test-mode resets.
             let FeedState { trials, later } = &self.feed;
             words.add(u64::from(*trials));
             hash_all(later, &mut words, |number, words| {
@@ -150,6 +149,7 @@ impl SaleState {
             rejections,
             watermarks,
             room,
+            // The first release lacked the remaining fields, so `hash` covers them.
             purposes: _,
             note: _,
             trail: _,
@@ -297,6 +297,7 @@ fn hash_rules(rules: &SaleRules, words: &mut WordHasher) {
     });
 }
 
+/// Hashes a section's seat bitmaps, or its counts if it is general admission.
 fn hash_planes(planes: &SectionPlanes, words: &mut WordHasher) {
     match planes {
         SectionPlanes::Seated {

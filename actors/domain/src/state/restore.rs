@@ -1,9 +1,6 @@
 //! Rebuilds a sale from its exported state, including its caches and counters.
 //!
 //! All input is validated: an inconsistent state returns an error and never panics.
-//!
-//! `planted` is true only when a mutation test switches on that deliberate bug. In the after-sale state, `desk` holds
-//! the event-wide settings, and `cases` each order's record of refunds and exchanges.
 
 use crate::after_sale::AfterSale;
 use crate::bounds::TIME_MAX_MS;
@@ -131,7 +128,8 @@ impl Sale {
         if now_ms > TIME_MAX_MS {
             return Err(StateError::Time);
         }
-        // The inventory defines which places form a ticket, so it must be set before anything is counted.
+        // The inventory defines which places form a ticket, so it must be set before anything is counted. It comes from
+        // the newest policy in the event-wide settings (`desk`).
         if let Some((_, policy)) = after_sale.as_ref().and_then(|it| it.desk.policies.last()) {
             let section_roles = policy
                 .is_sound()
@@ -155,7 +153,8 @@ impl Sale {
         for (at, order) in orders.into_iter().enumerate() {
             sale.restore_order(order).ok_or(StateError::Order { at })?;
         }
-        // The standing places of cancelled tickets stay taken while their visitors are inside.
+        // The standing places of cancelled tickets stay taken while their visitors are inside. Each order's after-sale
+        // record (*case*) lists them.
         let cases = after_sale.iter().flat_map(|it| &it.cases);
         for run in cases.flat_map(|(_, case)| case.occupied()) {
             if !sale.seating.occupy_standing(*run) {
@@ -172,6 +171,7 @@ impl Sale {
         if !sale.seating.restore_ended(&ended) {
             return Err(StateError::Ended);
         }
+        // `planted` is true only when a mutation test switches on that deliberate bug.
         if !planted(Bug::KeysNotInSnapshot)
             && !sale
                 .idempotency
@@ -192,6 +192,7 @@ impl Sale {
         }
         sale.note = note;
         let audit_times = audit_log.iter().map(|record| record.at_ms);
+        // Appending the current time also rejects records from the future.
         if !audit_times.chain([now_ms]).is_sorted() {
             return Err(StateError::Trail);
         }

@@ -32,6 +32,7 @@ fn rows_with_and_without_added_fields_share_a_list() {
 
 #[test]
 fn a_needless_marker_is_refused() {
+    // The marker announces `count`, but its value is the default 0. Accepting that would give one row two encodings.
     let bytes = [&marker(1)[..], &row(0).to_bytes(), &[0, 0]].concat();
     assert_eq!(Row::from_bytes(&bytes), None);
 }
@@ -106,6 +107,7 @@ fn unset_extensions_leave_the_released_bytes() {
 
 #[test]
 fn block_holds_only_the_fields_that_are_set() {
+    // The bytes 0xe9, 0xfd are `NotedRow`'s ID, 65001, in little-endian order.
     let marker = [0xff, 0xfe, 0xfe, 0xfe, 0xe9, 0xfd, 0, 0x80];
     // Tag 1, the value 5 and the end tag come before the released bytes.
     let expected = [&marker[..], &[1, 0, 5, 0, 0], &row(0).to_bytes()].concat();
@@ -157,6 +159,7 @@ fn damaged_record_is_refused_or_canonical() {
             for byte in [0, 1, 2, 0xfe, 0xff] {
                 let mut damaged = bytes.clone();
                 damaged.splice(at..=at, [byte]);
+                // Damage may produce another valid page, but only as that page's one true encoding.
                 assert!(Page::from_bytes(&damaged).is_none_or(|page| page.to_bytes() == damaged));
             }
         }

@@ -3,9 +3,6 @@
 //!
 //! A party is skipped while too few tickets are left for all of it. It stays ahead of everyone who was behind it, and
 //! is admitted as soon as there are enough.
-//!
-//! A visitor's *number* is their arrival order across all lanes. `planted` switches on a deliberate bug for mutation
-//! tests.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -21,6 +18,7 @@ use crate::waiting_room::visitors::Visitors;
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Next {
     place: u32,
+    /// The visitor's arrival order across all lanes.
     pub(super) number: u32,
 }
 
@@ -170,6 +168,7 @@ impl Lane {
             .values()
             .map(|places| places.partition_point(|skipped| *skipped < place))
             .sum();
+        // With the cursor at 10, place 15 has 5 ahead. If 2 of them left and 1 skipped party still waits, it has 4.
         place
             .saturating_sub(self.cursor)
             .saturating_sub(self.dropped.count_in(self.cursor, place))
@@ -180,6 +179,7 @@ impl Lane {
     pub(super) fn admitted_before(&self, other: &Lane, ahead: u32) -> u32 {
         // The visitor is admitted after `ahead + 1/2` turns of `other`, because turns are spread evenly. Meanwhile,
         // this lane gets turns in the ratio of the two weights.
+        // With 10 ahead and twice the weight of `other`, this lane admits 10.5 * 2 = 21.
         let half_turns = u64::from(ahead).saturating_mul(2).saturating_add(1);
         let turns = half_turns
             .saturating_mul(self.weight.unsigned_abs())
@@ -225,6 +225,7 @@ impl Lane {
         }
         let len = self.members.len();
         self.waiting = self.ahead_of(len);
+        // `planted` is true only when a mutation test switches on that deliberate bug.
         if planted(Bug::PlacesRepeated) {
             let waits = |place| place >= self.cursor && !self.dropped.contains(place);
             let behind = (self.lobby_len()..len).rev().take_while(|at| !waits(*at));
@@ -268,6 +269,7 @@ impl Lane {
                 {
                     return Some(Next { place, number });
                 }
+                // Stop when the budget is spent, to bound the command's run time. The next call resumes at the cursor.
                 *skips = skips.checked_sub(1)?;
                 if !planted(Bug::PassedOverUntold) {
                     visitors.set_skipped_with(number, tickets_left as u8);

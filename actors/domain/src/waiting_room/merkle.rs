@@ -79,6 +79,7 @@ impl Tree {
         let Some(first) = peaks.next() else {
             return Sha256::digest([]).into();
         };
+        // Smaller subtrees hold later leaves, so they go on the right: 7 leaves combine as (4, (2, 1)).
         peaks.fold(*first, |right, left| node_hash(left, &right))
     }
 
@@ -131,6 +132,7 @@ pub fn is_included(leaf: Hash, index: u64, len: u64, path: &[Hash], root: &Hash)
     if index >= len {
         return false;
     }
+    // Climb to the root. `at` is the node's index in its level, and `last` is that level's last index.
     let (mut at, mut last) = (index, len.saturating_sub(1));
     let mut hash = leaf;
     for sibling in path {
@@ -139,6 +141,7 @@ pub fn is_included(leaf: Hash, index: u64, len: u64, path: &[Hash], root: &Hash)
         }
         if at & 1 == 1 || at == last {
             hash = node_hash(sibling, &hash);
+            // A last node with an even index has no sibling in its level. Skip the levels that it rose unchanged.
             while at & 1 == 0 && at != 0 {
                 at >>= 1;
                 last >>= 1;

@@ -13,9 +13,6 @@
 //! The controller uses no clock, floats or randomness. The leader's admission task samples about four times per second,
 //! and stops the controller's time while visitors cannot use their passes (`AdmissionPacer::sample_while_paused`).
 //! After a failover, the new leader resumes at the room's recent rate without a burst, and relearns its estimates.
-//!
-//! To *release* a visitor is to admit them, which gives them a *pass* to hold tickets. `at_the_desk` counts unused
-//! passes. `ShowUpEstimator` estimates how many of them will still be used.
 
 mod presence;
 
@@ -81,6 +78,7 @@ impl Default for AdmissionLimits {
 pub struct LoadSample<'a> {
     pub at_ms: u64,
     pub waiting: u64,
+    /// The number of visitors admitted. Each gets a *pass*, which lets them hold tickets.
     pub released: u64,
     /// The number of visitors with an unused pass.
     pub at_the_desk: u64,
@@ -121,6 +119,7 @@ pub struct AdmissionPacer {
     effective_rate: u64,
     /// Admissions that have accrued but not been used, in thousandths of a visitor.
     credit: u64,
+    /// Estimates how many unused passes will still be used.
     show_ups: ShowUpEstimator,
     /// The time and `released` count of the last sample.
     last: Option<(u64, u64)>,
@@ -232,6 +231,7 @@ impl AdmissionPacer {
         }
         self.show_ups.skip_time(sample.at_ms);
         self.show_ups.drop_interrupted(sample.pass_life_ms);
+        // Move the reference times forward, as if the pause had not happened.
         let halted_ms = sample.at_ms.saturating_sub(last_ms);
         self.began_ms = self.began_ms.saturating_add(halted_ms);
         self.first_release_ms = self.first_release_ms.map(|ms| ms.saturating_add(halted_ms));
@@ -244,6 +244,7 @@ impl AdmissionPacer {
         if sample.busy < BUSY_MIN || used == 0 {
             return;
         }
+        // For example, 100 passes per second at 25% utilisation suggest a capacity of 400.
         let rate = ratio(used.saturating_mul(WHOLE), 1000, elapsed_ms);
         let capacity = ratio(rate, WHOLE, sample.busy);
         self.capacity = match self.capacity {
@@ -261,6 +262,7 @@ impl AdmissionPacer {
     fn adjust_rate(&mut self, sample: &LoadSample<'_>, elapsed_ms: u64) {
         let grown = scaled(self.rate, GROWTH, elapsed_ms);
         let fallen = scaled(self.rate, FALL, elapsed_ms);
+        // A capacity of 400 per second targets 386. If half of the visitors use their pass, admit 772.
         let target = match self.capacity {
             0 => grown,
             capacity => ratio(ratio(capacity, BUSY_TARGET, WHOLE), ONE, self.turnout()),
@@ -292,6 +294,8 @@ impl AdmissionPacer {
             let passes = ticket_budget.div_ceil(self.tickets_per_chooser(sample));
             return by_operator.min(passes.saturating_sub(self.still_choosing(sample)));
         }
+        // A budget of 200 tickets at 2 per purchase allows 100 purchases. Ignoring the excess, if admitted visitors are
+        // expected to make 40 and the turnout is 50%, the other 60 need 120 admissions.
         let passes = match sample.uses {
             0 => ticket_budget,
             uses => ratio(ticket_budget, uses, sample.tickets.max(1)),

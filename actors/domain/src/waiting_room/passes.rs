@@ -1,7 +1,5 @@
 //! A *pass* lets an admitted visitor hold a limited number of tickets until it expires. This file charges holds to
 //! passes, credits unpaid tickets back, and expires passes.
-//!
-//! `visitor_counts.at_the_desk` counts the active passes with no tickets charged to them.
 
 use crate::ids::{PartnerId, VisitorId};
 use crate::rejection::PassFault;
@@ -30,6 +28,8 @@ impl WaitingRoom {
     /// Returns the recent admission rate, in thousandths of a visitor per second, at which a new leader can resume.
     pub fn recent_rate(&self, now_ms: u64) -> u64 {
         let life_ms = u64::from(self.plan.pass_life_ms);
+        // Only expiry times are stored. A pass issued after `now - RECENT_MS` expires after that time plus its
+        // lifetime.
         let since = now_ms.saturating_add(life_ms).saturating_sub(RECENT_MS);
         let admitted = self.count_expiring_after(since);
         // Convert from visitors per millisecond to thousandths of a visitor per second.
@@ -126,6 +126,7 @@ impl WaitingRoom {
         let Some(pass) = self.passes.get_mut(&number) else {
             return;
         };
+        // `at_the_desk` counts the active passes with no tickets charged, so the first charge removes this one.
         if pass.spent == 0 && tickets > 0 {
             self.visitor_counts.at_the_desk = self.visitor_counts.at_the_desk.saturating_sub(1);
         }
@@ -144,6 +145,7 @@ impl WaitingRoom {
         let Some(pass) = self.passes.get_mut(&number) else {
             return;
         };
+        // If all its tickets come back, the pass counts as unused again.
         if pass.spent > 0 && pass.spent <= tickets {
             self.visitor_counts.at_the_desk = self.visitor_counts.at_the_desk.saturating_add(1);
         }

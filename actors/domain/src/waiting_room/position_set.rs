@@ -22,6 +22,7 @@ impl PositionSet {
             self.blocks.resize(blocks, 0);
             self.words.resize(blocks.saturating_mul(WORDS_PER_BLOCK), 0);
         }
+        // `index >> 6` selects the 64-bit word, and `wrapping_shl` shifts by `index % 64` to select the bit.
         let bit = 1_u64.wrapping_shl(index);
         if let Some(word) = self.words.get_mut((index >> 6) as usize)
             && *word & bit == 0
@@ -50,6 +51,8 @@ impl PositionSet {
             .saturating_sub(self.count_below(first))
     }
 
+    /// Counts the positions below `index` by adding whole blocks, whole words and single bits. For 4,200, these cover
+    /// `0..4096`, `4096..4160` and `4160..4200`.
     fn count_below(&self, index: u32) -> u32 {
         let block = (index >> BLOCK_BITS) as usize;
         let word = (index >> 6) as usize;

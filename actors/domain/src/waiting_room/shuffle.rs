@@ -198,6 +198,7 @@ fn verify_places(
     evidence: &Evidence,
     entries: &[EvidenceEntry],
 ) -> Result<Vec<Vec<u32>>, Mismatch> {
+    // Group the visitors by lane in arrival order, and count how many in each lane were in the lobby.
     let mut members: Vec<Vec<u32>> = vec![Vec::new(); evidence.lane_lens.len()];
     let mut lobby_lens = vec![0_u32; evidence.lane_lens.len()];
     for (number, line) in (0_u32..).zip(entries) {
@@ -211,6 +212,7 @@ fn verify_places(
             *lobby_len = lobby_len.saturating_add(1);
         }
     }
+    // Repeat each lane's shuffle, which maps a visitor's arrival `rank` within the lane to their queue position.
     let mut lanes = Vec::with_capacity(members.len());
     for ((lane, members), (counted, claimed)) in (0_u8..)
         .zip(&members)
@@ -262,6 +264,8 @@ fn verify_admissions(
     let mut has_waiting = false;
     for number in queue {
         let line = entries.get(*number as usize);
+        // A party of 4 that was skipped with 3 tickets left is exempt from the order check. With 4 left, the skip was
+        // unfair.
         match line.and_then(|line| Some((line.passed_with?, line.party))) {
             Some((left, party)) if left < party => continue,
             Some(_) => return Err(Mismatch::PassedOver { number: *number }),

@@ -1,9 +1,5 @@
 //! Exports a waiting room as plain values for snapshots, and restores it. A restore validates its input and rebuilds
 //! the lanes, queue positions, Merkle tree and counters.
-//!
-//! The *lobby* is everyone who joined before the opening. It is shuffled with a seed and an optional public random
-//! value, the *beacon*. *Released* means admitted, and `at_the_desk` counts admitted visitors who have not used their
-//! pass. `planted` switches on a deliberate bug for mutation tests.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -32,8 +28,9 @@ pub struct RoomState {
     pub is_closed: bool,
     /// See `WaitingRoom::with_own_keys`.
     pub own_keys: bool,
+    /// A public random value that is mixed into the seed of the shuffle.
     pub beacon: Option<Hash>,
-    /// The number of visitors who joined before the lobby closed.
+    /// The number of visitors in the *lobby*: those who joined before the opening, and whose order is shuffled.
     pub lobby_len: u32,
     /// In arrival order.
     pub visitors: VisitorList,
@@ -142,6 +139,7 @@ impl WaitingRoom {
             lanes: plan.lanes.iter().map(|rules| Lane::new(*rules)).collect(),
             visitors: Visitors::new(hash_seed),
             phase: RoomPhase::Gathering,
+            // `planted` is true only when a mutation test switches on this deliberate bug.
             is_paused: is_paused && !planted(Bug::PauseNotInSnapshot),
             is_closed,
             tree: merkle::Tree::default(),
@@ -171,6 +169,7 @@ impl WaitingRoom {
             }
             room.restore_visitor(number, &visitor, number < lobby_len)?;
         }
+        // If nobody joined after the lobby closed, the loop did not get far enough to close it.
         if !is_lobby_open && lobby_len as usize == visitors.len() {
             room.lanes.iter_mut().for_each(Lane::close_lobby);
         }
@@ -283,6 +282,7 @@ impl WaitingRoom {
                     }
                     self.passes.insert(*number, Pass { ends_ms, spent });
                     self.expiries.push_back((ends_ms, *number));
+                    // `at_the_desk` counts the admitted visitors with an unused pass.
                     if spent == 0 {
                         self.visitor_counts.at_the_desk =
                             self.visitor_counts.at_the_desk.saturating_add(1);
@@ -324,6 +324,7 @@ impl WaitingRoom {
             let state = self.visitors.get(number).map(Visitor::phase);
             let has_left = match state {
                 Some(VisitorPhase::Left | VisitorPhase::Removed) => true,
+                // A visitor whose pass has ended keeps their phase on leaving. `departed` rejects a second departure.
                 Some(VisitorPhase::Served | VisitorPhase::Expired) => {
                     removal.reason == Reason::Left && self.departed.insert(number)
                 }

@@ -111,6 +111,7 @@ impl Visitors {
             Some(previous) => self.index.replace(hash, previous, number),
             None => {
                 let list = &self.list;
+                // The callback lets the index recompute the hash of an existing entry from its visitor number.
                 self.index.insert(hash, number, |number| {
                     let entry = list.get(number);
                     entry.map_or(0, |entry| hash_id(seed, entry.id().0))
@@ -174,6 +175,7 @@ impl Visitors {
     }
 }
 
+/// Splits a visitor number into a chunk index and an offset: 4,100 is offset 4 in chunk 1.
 fn split(number: u32) -> (usize, usize) {
     let at = number & ((1 << CHUNK_BITS) - 1);
     ((number >> CHUNK_BITS) as usize, at as usize)
@@ -237,6 +239,7 @@ impl VisitorList {
 
     /// Returns each visitor's `joined_s`, in arrival order.
     fn seconds(&self) -> impl Iterator<Item = u32> {
+        // Each run ends where the next starts. With 5 visitors, runs starting at 0 and 3 cover `0..3` and `3..5`.
         let ends = self.seconds.iter().skip(1).map(|next| next.first);
         let runs = self.seconds.iter().zip(ends.chain([self.len]));
         runs.flat_map(|(run, end)| {

@@ -1,8 +1,4 @@
 //! Checks by brute force that best-available seating is optimal, both for adjacent seats and for split parties.
-//!
-//! `seating` is the brute-force model, in which a seat is `joined` if a party can continue into the next one.
-//! `best_line` takes the party size, category, number of sections, and whether the party needs accessible seats and may
-//! split. `level` is the log level, the version of the sale's rules.
 
 use domain::command::CategoryChoice;
 use domain::ids::SeatRef;
@@ -126,8 +122,9 @@ fn assert_optimal(seed: u64) {
     }
 }
 
-/// Returns the fewest pieces that any `n` available seats form, by trying every subset.
+/// Returns the fewest pieces (runs of adjacent seats) that any `n` available seats form, by trying every subset.
 fn fewest_pieces(sections: &[Section], n: u32) -> Option<usize> {
+    // One entry per available ordinary seat: whether a party can continue from it into the next seat.
     let mut joined_to_next = Vec::new();
     for section in sections {
         let Section::Seats(seats) = section else {
@@ -143,6 +140,7 @@ fn fewest_pieces(sections: &[Section], n: u32) -> Option<usize> {
         }
     }
     let count = joined_to_next.len();
+    // Bit `i` of `set` says whether the `i`th of those seats is chosen.
     (0_u32..1 << count)
         .filter(|set| set.count_ones() == n)
         .map(|set| {
@@ -156,7 +154,8 @@ fn fewest_pieces(sections: &[Section], n: u32) -> Option<usize> {
         .min()
 }
 
-/// Checks that a party that may split gets as few *pieces* (runs of adjacent seats) as possible.
+/// Checks that a party that may split gets as few pieces as possible. `level` is the version of the sale's rules;
+/// version 2 adds `NearbySplits`, which keeps the pieces close together.
 fn assert_minimal_split(seed: u64, level: u32) {
     let mut rng = Rng(seed);
     let (venue, blocked) = small_venue(&mut rng, 5);
@@ -173,6 +172,7 @@ fn assert_minimal_split(seed: u64, level: u32) {
         return;
     }
     let n = 1 + rng.below(9) as u16;
+    // Ask for `n` seats in any section (0), not accessible (`false`), with splitting allowed (`true`).
     let line = best_line(n, CategoryChoice::Any, 0, false, true);
     match client.place(&[line], &[], &[]) {
         Outcome::Done(_) => {
@@ -210,7 +210,7 @@ fn assert_minimal_split(seed: u64, level: u32) {
             let (section, sizes) = seating::split(&runs, usize::from(n)).unwrap();
             assert_eq!(pieces.len(), sizes.len(), "seed {seed}");
             if let Some(section) = section {
-                // From log level 2, any section with room for the same pieces is acceptable.
+                // With `NearbySplits`, any section with room for the same pieces is acceptable.
                 let expected = if Feature::NearbySplits.is_active_at(level) {
                     pieces[0].0
                 } else {

@@ -106,6 +106,7 @@ impl Reference {
         if created_at_ms > self.now_ms + 300_000 {
             return Outcome::Rejected(Rejection::KeyFromFuture);
         }
+        // A key this old may have been applied and then forgotten, so applying it could repeat its effect.
         let watermark = self.watermarks.get(&step.partner);
         if watermark.is_some_and(|watermark| created_at_ms <= *watermark) {
             return Outcome::Rejected(Rejection::KeyExpired);
@@ -256,6 +257,7 @@ impl Reference {
                 }
             }
         }
+        // The reset is one change, and returning to the open phase is another.
         self.revision += 1 + u64::from(self.phase != Phase::Open);
         self.phase = Phase::Open;
         Ok(self.done(0, &[]))
@@ -493,7 +495,8 @@ impl Reference {
             .sum();
         let pool_left = ((sellable - floors).max(0) - pool_used).max(0);
         let rules = self.channel(channel);
-        // Find the remaining quota by adding one seat at a time.
+        // Find the remaining quota by adding one seat at a time. A channel that has used 3 seats of a floor of 5, with
+        // 4 left in the pool, can take 2 + 4 more unless its cap is lower.
         let mut left = 0_u32;
         while left < 100_000 {
             let total = used_by(channel) + i64::from(left) + 1;

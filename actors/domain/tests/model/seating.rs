@@ -128,7 +128,8 @@ fn orphans(seats: &[Seat]) -> BTreeSet<usize> {
         .collect()
 }
 
-/// Ranks a window of seats by new orphans, weight, added runs, category, section and first seat. The lowest wins.
+/// Ranks a window of seats by, in order: the single seats that it strands, its total weight, the change in the number
+/// of available runs, its category, its section and its first seat. The lowest wins.
 pub type Score = (usize, i128, i64, u16, usize, usize);
 
 pub fn score(seats: &[Seat], section: usize, first: usize, n: usize) -> Score {
@@ -245,6 +246,8 @@ pub fn split(runs: &[(usize, usize)], n: usize) -> Option<(Option<usize>, Vec<us
     for sizes in partitions(n, n) {
         for section in &numbers {
             if fits(&sizes, *section) {
+                // Prefer the split whose smallest piece is largest: 3 + 3 gives `[-3, -3]`, which beats `[-2, -4]` for
+                // 4 + 2.
                 let evenness = sizes.iter().rev().map(|size| -(*size as i64)).collect();
                 let key = (sizes.len(), section.is_none(), evenness, *section);
                 if best.as_ref().is_none_or(|(least, _)| key < *least) {

@@ -23,6 +23,7 @@ fn seat_ref(rng: &mut Rng, venue: &Venue) -> SeatRef {
         Some(SectionPlan::Seated { rows, .. }) => rows.iter().map(|row| row.seats.len()).sum(),
         _ => 3,
     };
+    // Occasionally allow a seat just past the end, or shift the section number, to provoke rejections.
     let overshoot = u64::from(rng.one_in(40));
     let section = if rng.one_in(60) { section + 9 } else { section };
     SeatRef {
@@ -248,7 +249,8 @@ fn walk(seed: u64, steps: usize) {
     let mut snapshot = None;
     let mut at_ms = 1_000_000_u64;
     for number in 0..steps as u64 {
-        // Time mostly advances a little, but sometimes jumps ahead or goes back.
+        // Time mostly advances a little, but sometimes jumps ahead or goes back. The 30-hour jump outlasts the 24 hours
+        // for which idempotency keys are remembered.
         at_ms = match rng.below(60) {
             0 => at_ms + 3_000,
             1 => at_ms - at_ms.min(5_000),
@@ -302,7 +304,8 @@ fn walk(seed: u64, steps: usize) {
         assert_same_state(&sale, &reference, &context);
         assert_eq!(invariants::check(&sale), [], "{context}");
 
-        // An `image` is a snapshot that shares memory with the sale. Later commands must not alter it.
+        // An `image` is a snapshot that shares memory with the sale, so later commands must not alter it. Store a new
+        // one with a full export, and check that the previous one still equals its export.
         if rng.one_in(20)
             && let Some((image, state)) = snapshot.replace((sale.image(), sale.export()))
         {

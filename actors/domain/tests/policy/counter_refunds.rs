@@ -3,9 +3,6 @@
 //! The sections cost 100.00, 200.00 and 40.00, plus a fee of 3.00 per ticket. Amounts are in cents. A ticket's `place`
 //! is its index within its order, and an empty list of places means all tickets. `owed` is the refund that is due to an
 //! order's card.
-//!
-//! A *rebooking* exchanges a ticket for one of another event in three steps: the new event creates the order (`Begin`),
-//! the old event accepts or refuses the `TradeIn` (`Decide`), and the new event keeps or undoes the order (`Finish`).
 
 use std::sync::Arc;
 
@@ -137,6 +134,9 @@ fn apply_twice(shop: &mut Shop, step: RebookStep) {
 }
 
 /// Starts exchanging the first ticket of `order` for a ticket that costs `total` in the event `new`.
+///
+/// This takes three steps: the new event creates the order (`Begin`), the old event accepts or refuses the `TradeIn`
+/// (`Decide`), and the new event keeps or undoes the order (`Finish`).
 fn begin_rebooking(
     old: &Shop,
     order: OrderId,
@@ -246,6 +246,8 @@ fn refund_pays_the_quoted_amount_by_the_original_method() {
 
 #[test]
 fn exchange_follows_the_policy_unless_it_is_overridden() {
+    // Under the policy, an upgrade costs 100.00 plus the 2.00 exchange fee, and a downgrade refunds half of 60.00 less
+    // that fee: 58.00 / 2. An override settles the plain price difference.
     for (section, is_overridden, difference) in [
         (1, false, 10_200),
         (2, false, -2_900),
@@ -366,5 +368,6 @@ fn counter_owes_the_cash_of_a_twice_exchanged_online_order() {
     let second = exchange(&mut shop, first, 1, true, 0).unwrap();
     shop.refund(second, &[]).unwrap();
     let cash = shop.sale.debt(Creditor::Buyer { order: second });
+    // The upgrade was paid in cash and the original ticket by card. Each is refunded the way it was paid.
     assert_eq!((cash, shop.owed(online)), (10_000, 10_300));
 }

@@ -1,11 +1,6 @@
 //! Tests that exchanges and resales preserve a purchase's discounts and refund terms, and never duplicate them.
 //!
-//! A `Deal` creates a new order from existing tickets. A `place` is the index of a ticket within its order. Some tests
-//! run at log levels (command versions) 3 and 2, because the older results must stay the same for replay.
-//!
-//! `Shop` is the fixture: `buy` takes a quantity and a promo code, `hold` takes a section before those, and `run`
-//! applies a command that must succeed. Amounts are in cents. `owed` is the refund that is due to an order's card. A
-//! *tier* sets the share that is refunded up to some time before the event.
+//! Amounts are in cents.
 
 mod money;
 mod quotes;
@@ -28,7 +23,8 @@ const HALF_OFF: &str = "kind = 'percent', off = 50, codes = 'X'";
 const BUNDLE: &str = "kind = 'bundle', of = { adult = 4 }, price = 320";
 const EXCHANGE: &str = "transfer = 'free'\nreturns.exchange.before = 0\n";
 
-/// Opens a sale with one discount rule. Its sections cost 100.00, 200.00 and 40.00.
+/// Opens a sale with one discount rule. Its sections cost 100.00, 200.00 and 40.00. `level` is the version of the
+/// sale's logic. Some tests also pin the flawed results of level 2, because old logs must replay unchanged.
 fn open(level: u32, rule: &str, policy: &str) -> Shop {
     let prices = format!(
         "currency = 'EUR'\nstep = '0.05'\ntype.id = 'adult'\nprices = {{ A = 100, B = 200, C = 40 }}\nrule = {{ id = 'coupon', {rule} }}"
@@ -49,7 +45,7 @@ fn spent(shop: &Shop) -> i64 {
     payments.map(|leg| leg.amount).sum()
 }
 
-/// Makes a deal for which the partner collects the payment.
+/// Makes a deal (an exchange or resale, which creates a new order) for which the partner collects the payment.
 fn make_deal(shop: &mut Shop, deal: Deal, hold: Option<HoldId>) -> Result<OrderId, Rejection> {
     let order = OrderId(shop.next_id());
     let payer = Payer::Partner {
@@ -66,7 +62,7 @@ fn make_deal(shop: &mut Shop, deal: Deal, hold: Option<HoldId>) -> Result<OrderI
     shop.apply(Service::MakeDeal { ask }).map(|()| order)
 }
 
-/// Exchanges a ticket by naming the new seat.
+/// Exchanges the ticket at index `place` of the order `old` by naming the new seat.
 fn exchange_by_seats(
     shop: &mut Shop,
     old: OrderId,
@@ -172,6 +168,8 @@ fn price_with_code(shop: &Shop) -> i64 {
 
 #[test]
 fn an_equal_seat_costs_nothing_more() {
+    // A fresh purchase of one ticket would get none of these discounts: each is used up, needs more tickets, or has
+    // expired. The exchange must preserve it anyway.
     for (rule, tickets, code, surcharge_at_level_2) in [
         (&*format!("{HALF_OFF}, uses = 1"), 1, "X", 5_000),
         (
@@ -205,6 +203,7 @@ fn an_equal_seat_costs_nothing_more() {
 
 #[test]
 fn discount_is_recomputed_for_the_new_seat() {
+    // The totals paid after moving to a 200.00 or a 40.00 seat. Half off with a budget of 50.00 makes the first 150.00.
     for (rule, upgrade, downgrade) in [
         (HALF_OFF, 10_000, 2_000),
         (&format!("{HALF_OFF}, budget = 50"), 15_000, 2_000),
@@ -270,6 +269,8 @@ fn the_last_ticket_of_a_split_bundle_costs_its_list_price() {
 
 #[test]
 fn a_cheaper_ticket_refunds_the_difference_by_the_tiers() {
+    // A tier sets the share that is refunded until some time before the event. The new seat is 60.00 cheaper, so 50%
+    // less a fee of 1.00 is 29.00. Level 2 ignores the tiers.
     for (tier, refund) in [
         ("before = 0", 6_000),
         ("before = 0, percent = 50, fee = 1", 2_900),

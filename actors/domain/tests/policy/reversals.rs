@@ -1,15 +1,8 @@
 //! Tests reversals (refunds, voids and lost disputes), and the debts that they create.
 //!
-//! *Goodwill* is a refund that leaves the tickets valid. A ticket costs 107.00 plus a fee of 3.00, and three cost
-//! 110.00 in total with the code `TRIO`. Some tests also run at log level 2, whose older results must stay the same for
-//! replay.
-//!
-//! `Shop` is the fixture: `buy` takes a quantity and a promo code, `hold` takes a section before those, and `run`
-//! applies a command that must succeed. Amounts are in cents. `owed` is the refund that is due to an order's card. A
-//! ticket's `place` is its index within its order, and an empty list of places means all tickets. `TakeBack` is a
-//! refund by staff, regardless of the policy. An order's `case` is its after-sale record. A `Deal` creates an order by
-//! exchange, resale or voucher. A *lease* is an order that assigns seats to a box office, which sells them offline and
-//! reports its sales later.
+//! A ticket costs 107.00 plus a fee of 3.00, and three cost 110.00 in total with the code `TRIO`. Amounts in the code
+//! are in cents. A `level` is a version of the sale's logic. Some tests also pin the flawed results of level 2, because
+//! old logs must replay unchanged.
 
 mod debts;
 mod invoices;
@@ -54,6 +47,7 @@ fn total(shop: &Shop, order: OrderId) -> i64 {
     shop.sale.price_of_order(order).unwrap().price.total
 }
 
+/// Returns the refunded amount from the order's `case`, its after-sale record.
 fn total_refunded(shop: &Shop, order: OrderId) -> i64 {
     shop.sale.case(order).map_or(0, |case| case.returned)
 }
@@ -107,6 +101,7 @@ fn refer(shop: &mut Shop, order: OrderId) -> Result<(), Rejection> {
     })
 }
 
+/// Refunds an amount while leaving the tickets valid.
 fn goodwill(shop: &mut Shop, order: OrderId, amount: i64) -> Result<(), Rejection> {
     shop.apply(Service::RefundAmount { order, amount })
 }
@@ -183,6 +178,7 @@ fn goodwill_keeps_the_tickets_and_is_not_refunded_twice() {
     goodwill(&mut shop, order, 10_000).unwrap();
     assert!(shop.sale.valid_ticket(FIRST, 0).is_ok());
     assert_eq!(shares(&shop), []);
+    // An empty list of ticket indexes refunds all remaining tickets.
     assert_eq!(shop.refund(order, &[]), Ok(0));
 }
 
@@ -194,6 +190,7 @@ fn retained_fee_can_be_refunded_later() {
             let order = buy(&mut shop, 1, "TEN");
             shop.refund(order, &[]).unwrap();
             shop.sale.raise_level(NEWEST_LEVEL);
+            // The buyer paid 96.30 plus the 3.00 fee, and got 80% of 96.30 back: 99.30 - 77.04 = 22.26.
             assert_eq!(shop.sale.refundable(order), Ok(2_226));
             goodwill(&mut shop, order, 1_001).unwrap();
             goodwill(&mut shop, order, 1_225).unwrap();
@@ -249,6 +246,7 @@ fn an_occupied_place_is_not_sold_again() {
         }
         let mut disputed = shop.clone();
         lose_dispute(&mut disputed, order, 22_000);
+        // Staff refund the whole order, regardless of the policy.
         shop.run(Service::TakeBack {
             order,
             places: vec![],
@@ -278,6 +276,7 @@ fn disputed_money_does_not_count_as_refunded() {
 
 #[test]
 fn a_lost_dispute_takes_back_the_resale_profit() {
+    // Reselling a 107.00 ticket for 200.00 makes a profit of 93.00.
     for (resale_level, dispute_level, profit) in [(2, 2, 9_300), (2, 3, 0), (3, 3, 0)] {
         let mut shop = Shop::at_level(resale_level, PRICES, PARTIES);
         let seller = shop.buy(1, "");
@@ -306,6 +305,7 @@ fn a_cancellation_undoes_a_chain_of_resales() {
 
 #[test]
 fn unsold_leased_tickets_are_not_refunded() {
+    // A box office leases 10 seats to sell offline, and reports 3 as sold. Level 2 refunds all 10.
     for (level, tickets) in [(2, 10), (3, 3)] {
         for is_last in [false, true] {
             let (mut shop, order) = (Shop::at_level(level, PRICES, PARTIES), OrderId(99));

@@ -2,12 +2,6 @@
 //!
 //! Visitors who join before the opening form the *lobby*, which is shuffled. Each *lane* is a separate queue with a
 //! weighted share of admissions. An admitted visitor gets a *pass* for a limited number of tickets.
-//!
-//! A waiting visitor has a `place` in their lane, with `ahead` visitors in front of them there and an estimated
-//! `before` across all lanes. `at_the_desk` counts admitted visitors who have not held seats yet.
-//!
-//! `released` lists the admitted visitors, and `released_as` is a visitor's admission number. A *beacon* is a public
-//! random value that is mixed into the shuffle. `outside` tracks the tokens from a partner's own waiting room.
 
 use domain::ids::{ChannelId, PartnerId, VisitorId};
 use domain::rejection::PassFault;
@@ -104,6 +98,8 @@ fn lobby_opens_and_is_shuffled_by_log_time_alone() {
     room.run_timers(OPEN_MS);
     let late = room.join(&arrival(5_000, 0), OPEN_MS).unwrap();
     assert_eq!((late.number, late.is_new), (1_000, true));
+    // The latecomer is behind the whole lobby. `ahead` counts the visitors in front in this lane, and `before`
+    // estimates them across all lanes.
     let (place, ahead, before) = (1_000, 1_000, 1_000);
     let passed_with = None;
     assert_eq!(
@@ -180,6 +176,7 @@ fn pass_is_limited_in_tickets_and_time() {
     let refused = spend(&mut room, 0, 2);
     assert_eq!(refused, Err(Refusal::PassSpent { left: 1 }));
     room.credit_tickets(VisitorId(0), PartnerId(1), 3);
+    // `at_the_desk` counts the passes with no tickets charged, which is all three again.
     assert_eq!(room.visitor_counts().at_the_desk, 3);
     spend(&mut room, 0, 4).unwrap();
     spend(&mut room, 1, 1).unwrap();
@@ -297,9 +294,11 @@ fn restored_room_matches_the_original_after_rescheduling() {
     }
     assert_eq!(restored.export(), room.export());
     let joined_s: Vec<u32> = room.export().visitors.iter().map(|v| v.joined_s).collect();
+    // Join times count from the new lobby opening, 7 seconds later. Visitor 3 had already joined.
     assert_eq!(joined_s[10..], [1, 1, 23]);
 }
 
+/// A beacon is a public random value that is mixed into the shuffle after the lobby has closed.
 #[test]
 fn shuffle_waits_for_and_depends_on_the_beacon() {
     let with_beacon = |beacon: u8| {
@@ -411,7 +410,8 @@ fn evidence_verifies_unless_it_is_altered() {
         let mut forged = evidence.clone();
         forged.removals.remove(at);
         let number = evidence.removals[at].number as usize;
-        // An omitted removal may go unnoticed only if that visitor was admitted, or no one behind them was.
+        // An omitted removal may go unnoticed only if that visitor was admitted (`released_as` is their admission
+        // number), or no one behind them was.
         if entries[number].released_as.is_none() && verify(&forged, &entries).is_ok() {
             let lane = entries[number].lane;
             let behind = entries

@@ -1,12 +1,7 @@
 //! Tests the admission controller, `AdmissionPacer`, which periodically samples a sale and decides how many visitors to admit.
 //!
 //! In the seeded simulation, admitted visitors either never come, or buy one to four tickets after a delay. The sale
-//! serves a fixed number per second, and the rest queue. `at_the_desk` counts admitted visitors who have not bought
-//! yet, and rates are in thousandths of a visitor per second.
-//!
-//! In a `LoadSample`, `released` is the total admitted, `let_in_lately` those who may still be choosing seats, `uses`
-//! the total who have bought, and `used` the admission times of the latest buyers. `busy` is the utilisation in
-//! thousandths. `AdmissionPacer::sample` returns the new total to admit.
+//! serves a fixed number per second, and the rest queue. The pacer's rates are in thousandths of a visitor per second.
 //!
 //! `cargo test -p domain waiting_room::pace -- --nocapture` prints a table of the results.
 
@@ -111,7 +106,8 @@ fn simulate(case: &Scenario) -> Stats {
     while sample.free > 0 {
         now_ms += TICK_MS;
         assert!(now_ms < 40 * stats.ideal_ms, "never sold out: {case:?}");
-        // Admitted visitors reach the sale, and unused passes expire.
+        // Admitted visitors reach the sale, and unused passes expire. `at_the_desk` counts the admitted visitors who
+        // may still buy.
         while let Some(Reverse((at_ms, admitted_ms))) = arrivals.peek().copied()
             && at_ms <= now_ms
         {
@@ -156,7 +152,8 @@ fn simulate(case: &Scenario) -> Stats {
         if !now_ms.is_multiple_of(SAMPLE_MS) {
             continue;
         }
-        // Measure the sale for the controller.
+        // Measure the sale for the controller. `released` is the total admitted, and `let_in_lately` is how many of
+        // them may still be choosing seats.
         waits.sort_unstable();
         let mut current = sample;
         current.at_ms = now_ms;
@@ -166,7 +163,7 @@ fn simulate(case: &Scenario) -> Stats {
             .get(waits.len() * 99 / 100)
             .map_or(0, |wait| *wait as u32);
         let full = case.capacity * SAMPLE_MS as f64 / 1000.0;
-        // The measured utilisation has up to 5% of noise.
+        // The utilisation is in thousandths, and has up to 5% of noise.
         let noise = 0.95 + 0.1 * rng.fraction();
         current.busy = ((served_in_sample as f64 / full * noise * 1000.0) as u64).min(1000);
         if current.hold_p99_ms > 2 * HOLD_TARGET_MS {
@@ -177,7 +174,7 @@ fn simulate(case: &Scenario) -> Stats {
         }
         waits.clear();
         served_in_sample = 0;
-        // Admit as many as the controller decides. Each either arrives later or lets the pass expire.
+        // The controller returns the new total to admit. Each new visitor either arrives later or lets the pass expire.
         let up_to = pacer.sample(&current);
         buyers_admitted_at.clear();
         let admitted = up_to - sample.released;
@@ -314,6 +311,7 @@ fn new_leader_reserves_seats_for_admitted_visitors() {
         pass_tickets: 4,
         ..LoadSample::default()
     };
+    // 300 unused passes for 4 tickets each could take all 1,000 seats, so nobody else is admitted.
     for _ in 0..=400 {
         assert_eq!(pacer.sample(&sample), 9_000);
         sample.at_ms += SAMPLE_MS;
@@ -541,6 +539,7 @@ fn admitted_after_halt(halt_ms: u64, is_reported: bool) -> u64 {
         sample.tickets = sample.uses;
         let up_to = pacer.sample(&LoadSample {
             used: &used,
+            // The sale serves 25 buyers per sample, so each uses 40 thousandths of its capacity.
             busy: used.len() as u64 * 40,
             ..sample
         });

@@ -1,7 +1,4 @@
 //! Compares the waiting room with a naive reference model.
-//!
-//! `Release` admits up to `count` parties while `left` tickets remain. `Spend` and `GiveBack` charge and credit an
-//! admitted visitor's pass. `evidence_entries` lists each visitor's lane and `place` (position) in it.
 
 use std::collections::BTreeMap;
 
@@ -119,9 +116,11 @@ proptest! {
                     }
                 }
                 Step::Release { count, left } => {
+                    // Admit up to `count` more parties while `left` tickets remain. `released` is the total so far.
                     let up_to = room.visitor_counts().released + u64::from(count);
                     let mut numbers = Vec::new();
                     room.admit_up_to(up_to, left.into(), now_ms, |number| numbers.push(number));
+                    // Each entry has a visitor's lane and position (`place`), indexed by join number.
                     let lines = room.evidence_entries();
                     for number in numbers {
                         prop_assert!(model.parties[number as usize] <= left);
@@ -148,6 +147,7 @@ proptest! {
                     }
                 }
                 Step::GiveBack { visitor, tickets } => {
+                    // Return tickets to a pass, but never more than were charged to it.
                     let held = model.tickets.get_mut(&u128::from(visitor));
                     if let Some(held) = held.filter(|held| **held >= u16::from(tickets)) {
                         room.credit_tickets(VisitorId(visitor.into()), PartnerId(1), tickets.into());
@@ -168,7 +168,8 @@ proptest! {
         if room.is_open() {
             let lines = room.evidence_entries();
             prop_assert_eq!(verify(&room.evidence(), &lines), Ok(()));
-            // Each waiting visitor's reported position must match a naive count.
+            // Each waiting visitor's reported position must match a naive count. `status` describes a visitor's latest
+            // join, so `is_waiting` skips the old entry of one who rejoined.
             for number in 0..room.visitor_counts().joined as u32 {
                 let (visitor, is_waiting) = model.visitors[number as usize];
                 if let QueueState::Waiting { place, ahead, before: ahead_overall, .. } = status(&room, visitor) && is_waiting {

@@ -190,6 +190,7 @@ pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, SnapshotDecodeError>
             (AFTER_SALE, VERSION) => fill::<log::OfficeChapter>(&mut after_sale, chapter)?,
             (SEASONS, VERSION) => fill::<log::SeasonsChapter>(&mut seasons, chapter)?,
             (VAULT, VERSION) => fill::<log::VaultChapter>(&mut vault, chapter)?,
+            // Skipping an unknown chapter would silently lose state that a later version wrote.
             (kind, version) => return Err(SnapshotDecodeError::Later { kind, version }),
         }
     }
@@ -379,6 +380,7 @@ fn chapter(kind: u32, body: &impl Message) -> log::Chapter {
     }
 }
 
+/// Seeds the hash with the kind and version, so that damage to either is detected too.
 fn hash(kind: u32, version: u32, body: &[u8]) -> u64 {
     xxh3_64_with_seed(body, u64::from(kind) << 16 | u64::from(version))
 }

@@ -5,8 +5,7 @@
 //! that has stopped its writes in order to take it away.
 //!
 //! The target receives the sale in `Piece`s, and `Open` activates its copy. On the source, `Fence` stops writes and
-//! `Lift` resumes them. `Discard` removes the copy that is no longer needed. If that held personal data (a *vault*),
-//! `erased_index` is set so that the node removes it from disk too.
+//! `Lift` resumes them. `Discard` removes the copy that is no longer needed.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
@@ -159,6 +158,7 @@ impl GroupSales {
         let arrival = arrivals.get_mut(&id).filter(|it| it.number == number);
         self.has_moves.store(true, Ordering::Release);
         let step = step.ok_or_else(|| unreadable(NEWER_VERSION_ERROR.into()))?;
+        // `handle` is the sale's actor here, if any, and `arrival` the copy that this particular move is sending.
         match (step, handle, arrival) {
             // Move numbers start at 1, and 0 would match the `fenced_by` of an unfenced sale.
             _ if number == 0 => {}
@@ -176,6 +176,7 @@ impl GroupSales {
                 self.open(registry, index, id).await?;
             }
             (Step::Discard(_), None, Some(arrival)) => {
+                // The vault holds personal data. Setting `erased_index` makes the node remove it from disk too.
                 if arrival.has_vault {
                     self.erased_index.store(index, Ordering::Release);
                 }
@@ -351,6 +352,7 @@ impl GroupSales {
             if arrival.number == number {
                 response.received = arrival.received;
             }
+            // Release the lock before waiting for the received pieces to be applied, since log delivery needs it.
             drop(registry);
             response.fault = applied.await.err().unwrap_or_default();
             response.is_whole = is_complete && response.fault.is_empty();

@@ -1,9 +1,8 @@
 //! The checker's model of a sale: its seats, holds and orders as far as the history reveals them, and a lower bound on
 //! log time.
 //!
-//! The *width* of a change is the number of revisions that it consumes. A *phantom* is a hold whose response was lost
-//! and whose seats no later call reveals. A `Run` is a range of adjacent seats. A change takes one revision for each
-//! run that it moves, and one for its hold or order. `Call::Govern` changes the sale's phase or rules.
+//! The *width* of a change is the number of revisions that it consumes: one for each run of adjacent seats, and one for
+//! its hold or order. Holding seats 1-3 and 7 has a width of 3.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -52,7 +51,8 @@ pub(super) struct State {
     hold_ends: HashMap<Id, HoldEnd>,
     /// The indexes of the calls with an unknown outcome that may still take effect.
     pub open_calls: Vec<usize>,
-    /// The number of seat runs in each active phantom.
+    /// The number of seat runs in each active *phantom*: a hold whose response was lost, and whose seats no later call
+    /// reveals.
     phantoms: Vec<u64>,
     phantoms_placed: usize,
 }
@@ -163,6 +163,7 @@ impl State {
             }
             Call::Cancel { order } => !matches!(orders.get(&order), Some((_, false))),
             Call::Block | Call::Unblock | Call::Read { .. } => false,
+            // A change of phase or rules depends on no hold or order.
             Call::Govern => true,
         });
     }
@@ -278,6 +279,8 @@ impl State {
                     return Err(format!("hold {hold} was shortened"));
                 }
                 current.deadline_ms = done.deadline_ms;
+                // An extension never shortens a hold, so the old deadline is a lower bound even if the new one is
+                // unknown.
                 if before_ms < State::DEADLINE_UNKNOWN {
                     current.not_before_ms = before_ms;
                 }
@@ -323,6 +326,7 @@ impl State {
 
     /// Checks that `item` is legal in the current state, and applies it. All earlier revisions must have been applied.
     pub fn replay(&mut self, item: &Item<'_>) -> Result<(), String> {
+        // An item reports the revision after it. One of width 3 that reports 10 must find the model at 7.
         if self.revision + item.revision_count() != item.revision {
             let before = item.revision - item.revision_count().min(item.revision);
             return Err(format!(

@@ -67,6 +67,7 @@ impl Section {
             }
             Section::General { held, sold, .. } => {
                 let moved = u32::from(run.count);
+                // Free places are not stored: they are whatever these two counters leave of the capacity.
                 for (state, count) in [(State::Held, held), (State::Sold, sold)] {
                     *count -= if from == state { moved } else { 0 };
                     *count += if to == state { moved } else { 0 };
@@ -210,6 +211,8 @@ pub(super) fn best(
                 if filter.accessible && !window.iter().any(|seat| seat.wheelchair) {
                     continue;
                 }
+                // Count the free seats on either side. Taking seats 2 and 3 of a run of 5 leaves 1 and 2: one isolated
+                // seat, and two runs.
                 let (left, right) = (at, run.len() - count - at);
                 let singles = u32::from(left == 1) + u32::from(right == 1);
                 let runs_left = u32::from(left > 0) + u32::from(right > 0);
@@ -292,7 +295,8 @@ pub(super) fn split(runs: &[(usize, usize)], count: usize) -> Option<(Option<usi
     for sizes in partitions(count, count) {
         for (scope, lens) in &scopes {
             if fits(&sizes, lens) {
-                // The lowest key wins, so negated ascending sizes prefer the split whose smallest group is largest.
+                // The lowest key wins, so negated ascending sizes prefer the split whose smallest group is largest. For
+                // a party of 6, 3 + 3 gives [-3, -3], which beats [-2, -4] for 4 + 2.
                 let evenness: Vec<i64> = sizes.iter().rev().map(|size| -(*size as i64)).collect();
                 let key = (sizes.len(), scope.is_none(), evenness, *scope);
                 if best.as_ref().is_none_or(|(least, _)| key < *least) {

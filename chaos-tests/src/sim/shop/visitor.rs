@@ -78,6 +78,7 @@ async fn join(shop: &Shop, rng: &mut StdRng, sale: u64, partner: Partner) -> Opt
             shop.join_many(rng, partner, sale, &not_joined).await
         };
         for (visitor, outcome) in not_joined.iter().zip(&outcomes) {
+            // An operator may have closed the room around the time of the call, which makes this rejection legitimate.
             if *outcome == QueueOutcome::Rejected("ROOM_CLOSED".into())
                 && shop.history().queue.may_be_closed(sale, sent_ms)
             {
@@ -85,6 +86,7 @@ async fn join(shop: &Shop, rng: &mut StdRng, sale: u64, partner: Partner) -> Opt
             }
             check_rejection(shop, sale, *visitor, outcome, &["LOBBY_NOT_OPEN"]);
         }
+        // The outcomes are in the order of `not_joined`. Keep for the next attempt those who did not get in.
         let mut outcomes = outcomes.into_iter();
         not_joined.retain(|_| outcomes.next() != Some(QueueOutcome::Done));
         if not_joined.is_empty() || shop.is_closing() {
@@ -279,6 +281,7 @@ pub(super) async fn buy(shop: &Shop, rng: &mut StdRng, sale: u64, admitted: &Adm
         basket: None,
     };
     match shop.send(rng, sale, hold, place_hold).await {
+        // With an unknown outcome the hold may exist, so carry on as if it did.
         Outcome::Done(_) | Outcome::Unknown => {}
         Outcome::Rejected(reason) => return check_hold_rejection(shop, sale, admitted, &reason),
         Outcome::Failed(_) => return,

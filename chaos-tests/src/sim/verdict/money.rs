@@ -125,6 +125,7 @@ impl MoneyView {
             let currency = Money { currency, amount }.currency().to_owned();
             match leg.account {
                 Account::Provider { .. } => *excess.entry(currency).or_default() -= amount,
+                // Everything has settled by now, so these accounts must have no balance.
                 Account::RefundsDue { .. } | Account::Disputed { .. } => {
                     errors.push(format!("money is still in flight: {leg:?}"))
                 }
@@ -218,6 +219,8 @@ fn charge_error(
     }
     let is_effective = |refund: &Refund| refund.state != RefundState::Failed;
     let refunds = actual.refunds.iter().filter(|refund| is_effective(refund));
+    // Compare what the sale did with the charge against the provider's number of refunds that did not fail: one for a
+    // refunded charge, and none for a charge that pays for an order or waits for staff.
     match (charge.lot, refunds.count()) {
         (ChargeDisposition::Refunded, 1) | (ChargeDisposition::Unmatched, 0) => None,
         (ChargeDisposition::Pays, 0) => match order {

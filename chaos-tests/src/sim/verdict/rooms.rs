@@ -1,9 +1,8 @@
 //! Checks the final state of waiting rooms. Each acknowledged visitor is present once, at the reported position.
 //! Admissions are never undone, no pass exceeds its allowance, and the evidence reproduces the queue order.
 //!
-//! The *lobby* is everyone who joined before the opening. It is shuffled with a secret seed and, optionally, a public
-//! random value (the *beacon*). The *evidence* lets anyone recompute that shuffle. An `EvidenceEntry` is one visitor's
-//! queue entry, whose `released_as` is set on admission. An admitted visitor gets a *pass* for a number of tickets.
+//! Everyone who joins before the opening (the lobby) is shuffled with a secret seed and, optionally, a public random
+//! value (the beacon). The room publishes evidence from which anyone can recompute that shuffle.
 
 use std::collections::BTreeMap;
 
@@ -28,6 +27,7 @@ pub struct RoomView {
     pub census: VisitorCounts,
     /// The number of available places.
     pub free: u32,
+    /// The number of tickets that a visitor may buy with the pass that each admission grants.
     pub pass_tickets: u16,
     /// The lane for suspected bots, if there is one.
     pub slow_lane: Option<u8>,
@@ -65,6 +65,8 @@ impl RoomView {
 
     /// Returns the total number of tickets that a visitor's passes allow.
     pub fn allowance(&self, visitor: VisitorId) -> u32 {
+        // `released_as` is set on admission. A visitor who rejoined has several entries, and so may have several
+        // passes.
         let entries = self.entries.iter();
         let passes =
             entries.filter(|entry| entry.visitor == visitor && entry.released_as.is_some());
@@ -203,6 +205,8 @@ fn visitor_error(
         // A visitor who left may have rejoined, so the remaining checks do not apply.
         return None;
     }
+    // `removal` means that an operator asked to remove the visitor, which permits it. `removed_ms` means that the
+    // request was acknowledged, which requires it.
     let phase = |it: &usize| room.visitors[*it].phase;
     let is_present = |it| matches!(phase(it), VisitorPhase::Waiting | VisitorPhase::Admitted);
     if removed_ms.is_some() && queue_numbers.iter().any(is_present) {

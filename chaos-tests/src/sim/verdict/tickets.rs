@@ -154,6 +154,7 @@ impl TicketRecord {
         } else if is_valid && !has_entered && !self.refused.is_empty() {
             Some("is valid but was refused at every gate")
         } else if view.missed_conflicts.contains(&ticket) {
+            // An offline gate cannot prevent a second entry, but the sale must report it after the upload.
             Some("has entered twice without a conflict")
         } else {
             None
@@ -163,6 +164,7 @@ impl TicketRecord {
 
 impl TicketsView {
     pub fn new(sale: &Sale) -> TicketsView {
+        // Money that matches no order has a negative balance in `Unmatched`, so adding that account deducts it.
         let revenue = sale.ledger().balances().filter(|leg| {
             let (currency, amount) = (leg.currency, leg.amount);
             let is_cash = matches!(

@@ -42,9 +42,8 @@ fn is_complete(copy: &WholeSale, listed: &ListedSale, since_ms: u64) -> bool {
     if pausing_move == 0 || copy.stopped_at_ms >= since_ms {
         true
     } else if copy.is_arrival {
-        // This is the target's copy. The source resumes selling if the move is undone, so the move must be
-        // committed
-        // or still undecided.
+        // This is the target's copy. The source resumes selling if the move is undone, so the move must be committed or
+        // still undecided.
         last_committed_move == pausing_move || last_decided_move < pausing_move
     } else {
         // This is the source's copy. The target starts selling if the move is committed, so it must not be.

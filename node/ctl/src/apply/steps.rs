@@ -326,6 +326,7 @@ fn price_step(desired: &Prices, current: Option<&responses::Prices>) -> Option<S
         let changes = Vec::new();
         return Some(Step::Prices { text, changes });
     };
+    // An outdated list was stored under an earlier way of calculating prices. Sending the same text again updates it.
     if current.outdated && current.file == text {
         let changes = vec!["fees and discounts switch to the current calculation".to_owned()];
         return Some(Step::Prices { text, changes });

@@ -109,6 +109,7 @@ impl Health {
         let due = self.nodes.iter().filter(|it| remaining.contains(&it.id));
         let node = due.min_by_key(|node| (Some(node.id) == root_leader, node.id));
         let node = node.context("the remaining nodes are no longer in the cluster")?;
+        // A majority of one or two voters is all of them, so such a group stops while any voter restarts.
         let loses_majority =
             |group: &&GroupView| group.voters.len() < 3 && group.voters.contains(&node.id);
         match self.groups.iter().find(loses_majority) {
@@ -273,6 +274,8 @@ mod tests {
             members: vec![member(2, Some(100)), member(3, Some(101)), member(4, None)],
             ..GroupView::default()
         };
+        // Node 2 is exactly at `LAG_MAX`, and node 3 beyond it. The lag of node 4 is unknown, and node 5 did not
+        // report.
         let expected = [3, 4, 5].map(|id| format!("group 0: node {id} has not caught up"));
         assert_eq!(stragglers(&group), expected);
     }

@@ -131,6 +131,7 @@ fn node_row(node: &NodeView, before: Option<&Sample>, now: &Sample) -> NodeRow {
         undecided_per_s: per_s(ANSWERED, "outcome=\"undecided\""),
         answer_p99_s: (interval.as_ref()).and_then(|it| it.p99("onsale_gateway_answer_seconds")),
         sync_p99_s: (interval.as_ref()).and_then(|it| it.p99("onsale_log_fsync_seconds")),
+        // A node that does not export CPU time must show as unknown, not as idle.
         cpus: cpu_seconds.and(per_s("process_cpu_seconds_total", "")),
         resident_bytes: latest.and_then(|latest| latest.sum("process_resident_memory_bytes")),
         disk_free_bytes: latest.and_then(|latest| latest.sum("onsale_node_disk_free_bytes")),
@@ -254,7 +255,8 @@ fn node_problems(node: &NodeView, sample: &Sample) -> Vec<String> {
     lines.collect()
 }
 
-/// Describes a node's failing connections, unless another node has more. Both ends report each failure.
+/// Describes a node's failing connections, unless another node has more. Both ends report each failure: if nodes 1 and
+/// 2 cannot reach node 3, they count one each and node 3 counts two, so only node 3 is blamed.
 fn connection_problem<'a>(
     node: &Scrape,
     mut all: impl Iterator<Item = &'a Scrape>,

@@ -132,6 +132,8 @@ fn bar(seats: SeatCounts) -> String {
         let for_sale = seats.sold + seats.held + seats.free;
         (part * BAR_CELLS).checked_div(for_sale).unwrap_or(0) as usize
     };
+    // Round the running totals down, so that the parts always add up to `BAR_CELLS`. 50 sold, 25 held and 25 free seats
+    // give 6 sold and 9 taken cells: `######+++...`.
     let (sold, taken) = (cells(seats.sold), cells(seats.sold + seats.held));
     let free = BAR_CELLS as usize - taken;
     "#".repeat(sold) + &"+".repeat(taken - sold) + &".".repeat(free)
@@ -146,6 +148,7 @@ fn rate(per_s: f64) -> String {
     format!("{per_s:.decimals$}")
 }
 
+/// Formats a histogram bucket's upper bound in milliseconds, with at most two decimals: 0.0025 s is `<2.5`.
 fn bound_ms(seconds: f64) -> String {
     if seconds.is_infinite() {
         return "off scale".to_owned();

@@ -151,6 +151,8 @@ fn axis_order(seats: &[Point]) -> Vec<usize> {
         yy += point.1 * point.1;
         xy += point.0 * point.1;
     }
+    // The axis satisfies tan(2 × angle) = 2 cov(x, y) / (var(x) − var(y)). Both terms are scaled by n², which cancels
+    // out and avoids a division.
     let double_covariance = 2 * (n * xy - x * y);
     let variance_gap = (n * xx - x * x) - (n * yy - y * y);
     let angle = 0.5 * (double_covariance as f64).atan2(variance_gap as f64);

@@ -86,6 +86,7 @@ pub fn seat_names(map: &SeatMap, seats: SeatRange) -> Vec<Named<'_>> {
     }
     let end = seats.first.saturating_add(seats.count);
     let rows = rows(section).filter_map(|(offset, row)| {
+        // Clip the range to this row. Indices 1..6 become 0..3 in a row of four seats that starts at index 3.
         let from = seats.first.max(offset) - offset;
         let to = end
             .min(offset + row.seats.len() as u32)
@@ -159,6 +160,7 @@ pub fn rest_of_range(map: &SeatMap, seats: SeatRange) -> Vec<u32> {
 /// Splits seats into runs whose numbers only rise or only fall.
 fn monotonic_runs(seats: &[Seat]) -> Vec<&[Seat]> {
     let number = |at: usize| number_of(seats.get(at)?);
+    // `Equal` means that the current run has no direction yet. `5 3 1 2 4` splits into `5 3 1` and `2 4`.
     let (mut parts, mut first, mut direction) = (Vec::new(), 0, Ordering::Equal);
     for at in 1..seats.len() {
         let next = match (number(at - 1), number(at)) {

@@ -83,6 +83,7 @@ pub fn to_plan_json(file: Vec<u8>) -> Result<Vec<u8>, PlanError> {
     if !is_sketch(&text) {
         return match check_format(&file) {
             Ok(()) => Ok(file),
+            // `seat_list::read` returns `None` if the file is not a seat list either. The format error then stands.
             Err(error) => Ok(seat_list::read(&file).unwrap_or(Err(error))?.to_json()),
         };
     }
@@ -294,6 +295,8 @@ fn read_day(value: &toml::Value) -> Result<String, String> {
 fn read_time(value: &toml::Value) -> Result<String, String> {
     let (text, numbers) = numbers(value, &[':', '.']);
     match numbers[..] {
+        // Zero seconds are allowed. A float is refused, because an unquoted `10.30` arrives as 10.3 and would read as
+        // 10:03.
         [hour @ 0..24, minute @ 0..60] | [hour @ 0..24, minute @ 0..60, 0] if !value.is_float() => {
             Ok(format!("{hour:02}:{minute:02}"))
         }

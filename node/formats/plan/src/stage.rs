@@ -202,6 +202,8 @@ fn find_by_name(plan: &Plan, name: &str) -> Result<Stage, PlanError> {
 ///
 /// A copied event passes its focal point as coordinates rounded to tenths, so this looks for a stage at that point.
 pub(super) fn visible(plan: &Plan, focus: &Stage) -> Option<Stage> {
+    // A labelled stage is shown as it is, and the fallback to the plan's middle never is. Only chosen coordinates need
+    // the search below.
     if focus.label.is_some() || !focus.is_chosen {
         return focus.label.is_some().then(|| focus.clone());
     }
@@ -215,6 +217,7 @@ pub(super) fn visible(plan: &Plan, focus: &Stage) -> Option<Stage> {
         .filter(|(text, _)| !text.trim().is_empty() && convention::parse_standing(text).is_none())
         .map(|(text, centre)| stage_at(text, centre))
         .find(is_at_focus);
+    // Prefer a labelled area at the point, then a stage drawn elsewhere, and finally the bare point.
     labelled
         .or(detected.label.is_some().then_some(detected))
         .or_else(|| Some(focus.clone()))

@@ -117,6 +117,8 @@ fn row(zone: &str, index: usize, radius: f64, half: u32, price: usize) -> Row {
         } else {
             (2 * (n - half + 1), 1.0)
         };
+        // Seats 1 and 2 are next to the stair, 3 and 4 one place further out, and so on. `offset` is the distance along
+        // the arc from the stair's middle, so dividing it by the radius gives an angle.
         let from_stair = f64::from((number - 1) / 2);
         let offset = side * (STAIR / 2.0 + SEAT_PITCH / 2.0 + from_stair * SEAT_PITCH);
         let angle = PI / 2.0 - offset / radius;

@@ -45,6 +45,7 @@ pub fn percent(text: &str) -> Result<u32, String> {
         } else if fraction.len() > PERCENT_DECIMALS as usize {
             "has too many decimal places: the limit is 4"
         } else {
+            // One percent is 10,000 millionths, so padding to four decimals does the scaling: `12.5` becomes 125000.
             match format!("{whole}{fraction:0<4}").parse() {
                 Ok(share @ 0..=WHOLE_PPM) if number.ends_with(|c: char| c.is_ascii_digit()) => {
                     return Ok(share);
@@ -118,6 +119,7 @@ fn minor_units(text: &str, currency: &Currency) -> Result<i64, String> {
     let decimals = if after_dash.is_some() { 0 } else { exponent };
     let has_unit = !before.is_empty() || !after.is_empty();
     let (whole, fraction) = split(number, decimals, code, has_unit)?;
+    // Pad the fraction to the currency's decimals: `1.234,5` in euros becomes 123450 cents.
     let digits = format!("{}{fraction:0<exponent$}", whole.replace(SEPARATORS, ""));
     match digits.parse() {
         Ok(amount @ 0..=AMOUNT_MAX) => Ok(amount),

@@ -37,7 +37,9 @@ pub struct Reader<'t> {
     /// Messages with their byte offsets.
     errors: Vec<(usize, String)>,
     warnings: Vec<(usize, String)>,
+    /// Whether a sale already uses this file. Its amounts and names then need only meet the older, lenient rules.
     is_stored: bool,
+    /// Whether warnings count as errors.
     is_strict: bool,
 }
 
@@ -176,6 +178,7 @@ impl<'t> Reader<'t> {
 
     /// Rejects characters that could disguise one name as another.
     fn check_name(&mut self, span: Range<usize>, name: &str) {
+        // Control characters are left to `text`, which has its own error for them.
         if name.contains(|letter: char| units::text::is_forbidden(letter) && !letter.is_control())
             && !self.is_stored
         {
@@ -232,6 +235,7 @@ impl<'t> Reader<'t> {
     /// Reads a timestamp as Unix milliseconds. It needs a UTC offset, because a local time would be ambiguous.
     pub fn timestamp(&mut self, value: &Value<'_>) -> Option<u64> {
         let text = self.scalar(value)?;
+        // Look for the offset only after the date, whose hyphens would pass for a minus sign.
         let time = text
             .split_once(['T', 't', ' '])
             .map_or("", |(_, time)| time);

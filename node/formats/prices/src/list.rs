@@ -1,8 +1,4 @@
 //! A parsed price list, which refers to categories and sections by name, and its resolution against an event's plan.
-//!
-//! A rule's *slot* is the weekdays and hours in which a performance must start. A *timed* section has its own start at
-//! the end of its name, as in `Tour 2027-03-02 10:00`, and its *stem* is the name without that time. The *corrected*
-//! calculation is the price arithmetic that replaced that of release 0.2.
 
 use domain::price::{AddOnSlots, List};
 use jiff::civil::DateTime;
@@ -22,7 +18,7 @@ pub struct PriceList {
     /// Every section that a rule names.
     pub sections: Vec<Section>,
     pub(super) zone: Option<Zone>,
-    /// For each rule, the weekdays and hours in which a performance must start.
+    /// Each rule's slot: the weekdays and hours in which a performance must start for the rule to apply.
     pub(super) slots: Vec<Option<Slot>>,
     /// Likely mistakes in the file, each with its line.
     pub(super) warnings: Vec<String>,
@@ -49,7 +45,8 @@ pub struct Unmatched {
 }
 
 impl PriceList {
-    /// Selects the calculation of 0.2, unless the corrected one is allowed and suits the list.
+    /// Chooses between the current ("corrected") price arithmetic and that of release 0.2. The current one is used only
+    /// if it is allowed and the parser found the list suitable for it.
     #[doc(hidden)]
     pub fn allow_corrected(&mut self, is_allowed: bool) {
         let terms = &mut self.list.terms;
@@ -114,7 +111,8 @@ impl PriceList {
         prices
     }
 
-    /// Returns the plan's section indices for each of `self.sections`. A name matches a section's full name or stem.
+    /// Returns the plan's section indices for each of `self.sections`. A timed section's name ends in its own start, as
+    /// in `Tour 2027-03-02 10:00`. It matches both that full name and its stem, `Tour`.
     fn resolve_sections(&self, event: &Event<'_>, unmatched: &mut Unmatched) -> Vec<Vec<u16>> {
         if self.sections.is_empty() {
             return Vec::new();
@@ -208,7 +206,8 @@ fn timed_coverage(
     }
     let is_unused = slots.is_empty() && covered.is_empty();
     let add_ons = (!untimed.is_empty() && !is_unused).then_some(AddOnSlots { untimed, slots });
-    // Narrow the rule's sections only if the slot matches some but not all of the plan.
+    // Narrow the rule's sections only if the slot matches some but not all of the plan. With tours at 10:00 and 15:00,
+    // a morning rule is narrowed to the first, and an evening rule misses its slot altogether.
     match covered.len() {
         0 => Coverage::new(named, true, add_ons),
         count if count == starts.len() => Coverage::new(named, false, add_ons),

@@ -1,8 +1,5 @@
 //! Parses the top level of a price list: its currency, taxes, ticket types and prices. Also checks that the parts
 //! agree.
-//!
-//! The *step* is the smallest amount that can be charged, such as 0.05. The *floor* is the lowest price after
-//! discounts. Rates are in parts per million (`ppm`).
 
 use std::collections::BTreeSet;
 
@@ -56,8 +53,10 @@ pub fn read(text: &str, mut reader: Reader<'_>) -> Result<PriceList, ParseErrors
 /// Returns `None` only after recording an error.
 fn price_list(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<PriceList> {
     let currency = currency(&mut fields, reader);
+    // `tax_ppm` is the default tax rate in parts per million: 19 % is 190,000.
     let (taxes, tax_ppm) = taxes(fields.get("tax"), reader);
     let types = ticket_types(&mut fields, tax_ppm, reader);
+    // The floor is the lowest price after discounts.
     let floor = fields.get("floor");
     let prices = fields.require("prices", reader);
     let fees = tables(fields.get("fee"), FEES_MAX, reader);
@@ -70,6 +69,7 @@ fn price_list(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<Pri
         best_of: Vec::new(),
         sections: Sections::default(),
         has_zone: zone.is_some(),
+        // Cleared when a discount amount is not a multiple of the step, the smallest amount that can be charged.
         is_in_steps: true.into(),
     };
     let floor = floor.and_then(|floor| scope.discount_amount(floor, reader));
@@ -161,6 +161,7 @@ fn currency(fields: &mut Fields<'_, '_>, reader: &mut Reader<'_>) -> Currency {
         exponent: 2,
         step: 1,
     });
+    // The step is kept in minor units: 0.05 in francs is 5. After an error, 1 lets the checks continue.
     if let Some(value) = fields.get("step") {
         let step = reader.amount(value, &currency).unwrap_or(1);
         if step == 0 {

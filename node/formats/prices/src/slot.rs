@@ -125,6 +125,7 @@ impl Slot {
                 reader.error(value.span(), message);
             }
             let days = days.into_iter().filter_map(|day| reader.count(day, 1..8));
+            // Day 1 is bit 0, so the weekend `[6, 7]` becomes `0b110_0000`.
             weekdays = days.fold(0, |days, day| days | 1 << (day - 1));
         }
         let mut time = |name, fallback| {
@@ -133,6 +134,7 @@ impl Slot {
             };
             let text = reader.text(value).unwrap_or_default();
             minute_of_day(&text).unwrap_or_else(|| {
+                // The text is empty only if `reader.text` has already reported an error.
                 if !text.is_empty() {
                     reader.error(
                         value.span(),
@@ -227,6 +229,8 @@ mod tests {
         // Friday, the second of January 2026.
         let friday = 1_767_312_000_000;
         let starts = |hours: i64| friday_night.contains(friday + hours * 3_600_000, &utc);
+        // Hours count from Friday 00:00. Hour 1 belongs to Thursday night, 25 is Saturday 01:00, 26 is the exclusive
+        // end, and 46 is Saturday 22:00.
         assert_eq!(
             [1, 21, 22, 25, 26, 46].map(starts),
             [false, false, true, true, false, false]

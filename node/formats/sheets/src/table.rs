@@ -162,6 +162,7 @@ impl<'a> Row<'a> {
         // Exports protect text from spreadsheets as `="007"` or `'007`.
         let formula = text.strip_prefix("=\"").and_then(|it| it.strip_suffix('"'));
         let quoted = text.strip_prefix('\'');
+        // An apostrophe before a letter is kept, as in the name `'t Hart`.
         let quoted = quoted.filter(|rest| !rest.starts_with(char::is_alphabetic));
         formula.or(quoted).unwrap_or(text)
     }
@@ -179,6 +180,7 @@ impl<'a> Row<'a> {
         if header > 0 && (last.column > header || last.row_width > header.max(typical)) {
             return Some(message!("import.wide").into());
         }
+        // A cell is inexact if its text may differ from what a spreadsheet shows. Only columns that are in use matter.
         let mut inexact = self.cells.iter().filter(|cell| !cell.is_exact);
         inexact.find_map(|cell| {
             let mut columns = self.table.columns.iter();
@@ -293,6 +295,8 @@ fn split_rows(sheet: &Sheet, header_row: u32, header: &[Cell]) -> (Vec<Range<usi
     let all = Vec::from_iter(rows(sheet));
     let from_bottom = all.iter().rev();
     let remarks = from_bottom.take_while(|row| header.len() > 1 && is_remark(row));
+    // The footer starts at the first trailing remark that follows a blank row. Index 0 is excluded, because
+    // `follows_blank_row` needs a previous row.
     let first_remark = (all.len() - remarks.count()).max(1);
     let footer = (first_remark..all.len()).find(|at| follows_blank_row(&all, *at));
     let (mut data, mut skipped, mut start) = (Vec::new(), Vec::new(), 0);

@@ -18,8 +18,11 @@ const PADDING_MAX: usize = 40;
 
 struct Workbook<'a> {
     archive: ZipArchive<Cursor<&'a [u8]>>,
+    /// How many more bytes may be unpacked, across all files in the archive.
     bytes_left: u64,
+    /// The number of cells in the sheets read so far.
     cells: usize,
+    /// Dates are stored as days since 1900, or since 1904 if this is set.
     counts_from_1904: bool,
     /// Times are rounded to a multiple of this many seconds.
     step_s: i64,
@@ -133,6 +136,8 @@ impl Workbook<'_> {
                         formats.insert(id, Format::Date);
                     }
                 }
+                // Each `<xf>` is a style. Cells refer by position to those inside `<cellXfs>`, so others must not be
+                // counted.
                 ("cellXfs", tag) => is_cell_style = matches!(tag, Tag::Open(_)),
                 ("xf", Tag::Open(tag)) if is_cell_style => {
                     let format = formats.get(&attribute(tag, "numFmtId"));

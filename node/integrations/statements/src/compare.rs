@@ -76,6 +76,7 @@ pub fn compare<'a>(
 
     // Explain the movements that have no row, and then the rows that have no movement.
     for (movement, scope) in unmatched {
+        // Refunds are negative, so the row that reverses our refund of -50 has +50.
         let has_failed = |row: &Row| {
             movement.kind == Kind::Refund
                 && -row.amount == movement.amount
@@ -116,9 +117,9 @@ pub fn compare<'a>(
     verdicts
 }
 
-/// For a dispute that is won in part, the provider lists the whole claim and the part that it gives back, while we
-/// record only the net amount. If the two agree, this removes the movement and its rows, and returns the rows'
-/// verdicts.
+/// For a dispute that is won in part, the provider lists the whole claim and the part that it gives back (-100 and
+/// +40), while we record only the net amount (-60). If the two agree, this removes the movement and its rows, and
+/// returns the rows' verdicts.
 fn match_partly_won_dispute<'a>(
     unmatched: &mut Vec<(&Movement, Scope)>,
     rows: &mut Vec<&Entry>,
@@ -203,7 +204,8 @@ fn disagreement(ours: &Movement, row: &Row) -> Option<Finding> {
         let detail = format!("the {row} is complete at the provider, but not in our records");
         return Some((DifferenceKind::State, detail));
     }
-    // A fee with fractions of a minor unit may be rounded either way.
+    // Compare fees only if we recorded one and the row is of the same kind. `fee_milli` is in thousandths of a minor
+    // unit, and may be rounded either way: 29,400 agrees with a fee of 29 or 30, but not 31.
     let expected = ours
         .fee
         .filter(|_| row.matches_kind(ours.kind))

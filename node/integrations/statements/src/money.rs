@@ -39,6 +39,7 @@ impl Unit<'_> {
             let mut parts = text.split(is_number);
             let symbol =
                 parts.find(|part| units::currency::signs::matches_currency(currency, part.trim()));
+            // The symbol must not stand between digits: `-€50` and `(50€)` pass, but `12€50` does not.
             let (before, after) = symbol
                 .and_then(|symbol| text.split_once(symbol))
                 .filter(|(before, after)| {
@@ -71,6 +72,7 @@ pub fn parse(text: &str, decimals: usize) -> Result<i64, String> {
         .unwrap_or((digits, ""));
     // The decimal mark, which cannot also be a thousands separator.
     let mark = digits[whole.len()..].chars().next();
+    // In a currency with two decimals, `1,000` could mean one or a thousand.
     if fraction.len() == 3 && decimals < 3 && fraction.bytes().all(|byte| byte.is_ascii_digit()) {
         return Err(format!(
             "{text:?} is ambiguous: write at most {decimals} decimals and no thousands separator"
@@ -86,6 +88,7 @@ pub fn parse(text: &str, decimals: usize) -> Result<i64, String> {
     {
         return Err(invalid());
     }
+    // Read the digits as one integer, padded to `decimals` places: `1.234,5` with two decimals is 123450.
     let zeros = std::iter::repeat_n('0', decimals - fraction.len());
     let mut value = 0;
     for digit in groups

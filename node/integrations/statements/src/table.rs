@@ -15,6 +15,7 @@ pub struct Table<'a> {
     text: &'a mut dyn BufRead,
     splitter: Splitter,
     column_count: usize,
+    /// Lines that were read ahead in search of a closing quote, and have not been returned yet.
     ahead: VecDeque<String>,
     line: u64,
 }
@@ -76,6 +77,8 @@ impl<'a> Table<'a> {
     fn look_ahead(&mut self, lines: usize) -> io::Result<()> {
         while self.ahead.len() < lines && !self.text.fill_buf()?.is_empty() {
             let mut line = Vec::new();
+            // A line may span several buffers. Bytes beyond the limit are consumed but not kept. `end` is the line
+            // break, if this buffer has one. With no break and no bytes, the file has ended.
             loop {
                 let bytes = self.text.fill_buf()?;
                 let line_end = bytes.iter().position(|byte| matches!(byte, b'\r' | b'\n'));
@@ -123,6 +126,7 @@ impl Splitter {
             return Some(backtick_values(text.split(delimiter)));
         }
         self.parser.reset();
+        // The added line break ends the record, unless a quote is still open. The parser then asks for more input.
         let input = [text.as_bytes(), b"\n"].concat();
         let (mut rest, mut cell, mut cells) = (&input[..], vec![0; input.len()], Vec::new());
         loop {

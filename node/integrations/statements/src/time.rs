@@ -103,6 +103,8 @@ fn parse_iso(text: &str, zone: &TimeZone) -> Option<(u64, i32)> {
 /// Rewrites `2026/9/1 8:00 +0200`, `2026年09月01日`, `1.9.26` and `Sep 1, 2026 8:00 PM` in the form of ISO 8601.
 fn to_iso(text: &str, order: DateOrder) -> Option<String> {
     let text = units::text::simplify(text);
+    // Split around the hour, which precedes the first colon: `2026/9/1 8:00 +0200` gives `2026/9/1`, 8 and `00 +0200`.
+    // A date alone means midnight.
     let (date, hour, rest) = match text.split_once(':') {
         Some((before, rest)) => {
             let (date, hour) = before.rsplit_once([' ', 't', '日'])?;
@@ -135,6 +137,7 @@ fn to_iso(text: &str, order: DateOrder) -> Option<String> {
     let century = if year.len() == 2 { "20" } else { "" };
     let hour = match (rest.contains("am"), rest.contains("pm")) {
         (false, false) => hour,
+        // 12 am is hour 0, and 12 pm is hour 12.
         (_, is_afternoon) => hour % 12 + 12 * u8::from(is_afternoon),
     };
     let rest = rest.replace("am", "").replace("pm", "");

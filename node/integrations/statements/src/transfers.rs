@@ -131,6 +131,7 @@ fn read(file: &[u8], options: &Options) -> io::Result<Vec<Finding>> {
             Item::WrongTotal { line, cause } => unreadable(line, cause, String::new()),
             Item::Row(_) | Item::Period { .. } => return,
         };
+        // Keep one line beyond the limit, so that the check below can tell that it was exceeded.
         if findings.len() <= LINES_MAX {
             // Limit memory: shorten the free text (`hints`), and drop the bank's own ID (`theirs`).
             (row.hints, row.theirs) = (format!("{:.1000}", row.hints), String::new());
@@ -222,6 +223,7 @@ fn name_bookings(findings: &mut [&mut Finding], order: &Expected) {
         .filter(|it| matches!(it.verdict, Verdict::New(_)))
     {
         let row = &finding.row;
+        // Two credits of 50 euros on one day are `2026-09-01/5000EUR/1` and `2026-09-01/5000EUR/2`.
         let stem = format!("{}/{}{}", day_of(row), row.amount, row.currency);
         let rank = ranks.entry(stem.clone()).or_default();
         *rank += 1;
@@ -276,6 +278,7 @@ fn find_manual_bookings(findings: &mut [&mut Finding], order: &Expected) {
 
 /// Keeps money from being recorded if the same statement shows that the bank took it back.
 fn drop_returned_bookings(findings: &mut [&mut Finding]) {
+    // The new credits so far, by amount. A later line of -50 cancels the most recent credit of 50.
     let mut unrecorded = HashMap::<i64, Vec<_>>::new();
     for finding in findings {
         let amount = finding.row.amount;

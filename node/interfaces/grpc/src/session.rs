@@ -212,6 +212,7 @@ impl Session {
 
     fn handle_packed(&mut self, packed: &[u8]) -> Result<(), Status> {
         let busy_ms = self.partners.config.busy_retry_ms;
+        // Calls held back from earlier messages are not yet registered in `replies`, but will need room there too.
         let held_back = self.splitter.collected();
         let mut capacity = self.replies.capacity().saturating_sub(held_back);
         let mut wait_ms = busy_ms;
@@ -223,6 +224,7 @@ impl Session {
             }
         }
         if let Err(error) = self.splitter.collect_packed(packed, capacity, wait_ms) {
+            // Discard the calls of this malformed message, and keep those of earlier ones.
             self.splitter.truncate(held_back);
             let violation = FieldViolation::new("packed", error.to_string());
             return Err(status::bad_request(vec![violation]));
@@ -364,7 +366,8 @@ impl Session {
         });
     }
 
-    /// Returns whether the record in `scratch` needs a higher log level than the cluster has.
+    /// Returns whether the record in `scratch` needs a newer version of the replicated log's rules (its log level) than
+    /// the cluster has enabled.
     fn needs_upgrade(&self) -> bool {
         let header = record::split(&self.scratch).map(|(header, _)| header);
         header.is_some_and(|header| header.level() > self.partners.router.log_level())
@@ -560,6 +563,7 @@ impl Stream for Session {
 
     fn poll_next(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Self::Item>> {
         let polled = self.poll_response(cx);
+        // The next poll may be a long time away, so no call may stay held back.
         self.flush();
         polled
     }

@@ -145,7 +145,8 @@ impl Call {
             }
             Some(ClientIdentity::Node(node)) => match header(&self.request, CALLER_HEADER) {
                 None | Some(JOINING) if lets_nodes_join => return Ok(joining_node()),
-                // That node has verified the caller's certificate.
+                // A cluster member forwarded this request. It has verified the caller's client certificate, which
+                // cannot be passed on, so it names the caller's key in a header instead.
                 Some(key_id) if admin.is_member(*node) => return admin.authorize_certified(key_id),
                 _ => {}
             },
@@ -244,6 +245,7 @@ impl Call {
 
     /// Reads the body, within the route's size limit.
     async fn read_body(&self, payload: Payload) -> Result<Bytes, Problem> {
+        // Routes that accept a large upload, such as a seating plan, have a configurable limit.
         let max = if self.policy()?.takes_plan {
             self.app.plan_bytes_max
         } else {
@@ -520,8 +522,9 @@ impl Call {
                 if upstream.status != 404 {
                     return Ok(response.streaming(upstream.into_stream()));
                 }
-                // Inspect a 404. This node has the route, so if the other node does not, it runs an older version.
-                // Report the unfinished upgrade instead.
+                // This node has the route, so if the other node reports an unknown path, it runs an older version.
+                // `require_level` then fails with a clearer error: the cluster has not finished upgrading to the newest
+                // version of the replicated log's rules.
                 let stream = upstream.into_stream();
                 let parts: Vec<Bytes> = stream.try_collect().await.map_err(unreachable)?;
                 let body = parts.concat();

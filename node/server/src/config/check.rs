@@ -49,6 +49,7 @@ impl Config {
         self.check_sale()?;
         self.check_shedding()?;
         self.check_payment()?;
+        // `post` holds the notification settings. Its error is one line of the form "key: reason".
         self.post.check().map_err(|line| {
             let (key, reason) = line
                 .split_once(": ")
@@ -265,6 +266,7 @@ impl Config {
         Ok(())
     }
 
+    /// Checks the list of the nodes that form a new cluster. It must include this node, with the addresses in `[node]`.
     fn check_founders(&self) -> Result<(), SettingError> {
         let founders = &self.cluster.founders;
         if founders.is_empty() {
@@ -360,6 +362,7 @@ impl Config {
         range!(raft.entry_bytes_max, (64 << 10)..=(16 << 20))?;
         range!(raft.digest_entries, 1..=1_000_000)?;
         range!(log.segment_mib, 1..=1024)?;
+        // The shift converts MiB to bytes. For example, entries of up to 4 MiB need log files of at least 8 MiB.
         if self.log.segment_mib << 20 < 2 * raft.entry_bytes_max as u64 {
             return Err(invalid_setting(
                 "log.segment_mib",

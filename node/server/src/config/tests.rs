@@ -25,6 +25,8 @@ fn default_toml_lists_every_key_and_equals_the_default() {
     let file = config_dir().join("default.toml");
     assert_eq!(Config::read(&file).unwrap(), Config::default());
 
+    // A missing key takes its default and would pass the check above, so look for each key in the text too. The file
+    // may spell a key by an alias, which is first translated to the serialized name.
     let text = std::fs::read_to_string(file).unwrap();
     let mut documented = toml::de::DeTable::parse(&text).unwrap().into_inner();
     super::aliases::resolve(&mut documented).unwrap();
@@ -61,6 +63,7 @@ fn config_may_have_a_bom_or_be_utf16() {
     let file = dir.path().join("node.toml");
     let text = "[node]\r\nid = 7\r\n";
     let little = text.encode_utf16().flat_map(u16::to_le_bytes);
+    // The same text as UTF-8 and as little-endian UTF-16, each after its byte order mark.
     let saved = [
         [b"\xEF\xBB\xBF", text.as_bytes()].concat(),
         [0xFF, 0xFE].into_iter().chain(little).collect(),
@@ -221,6 +224,7 @@ fn syntax_error_without_a_key_names_only_the_line() {
 
 #[test]
 fn founders_must_agree_with_the_node() {
+    // A founder is one of the nodes that form a new cluster. This writes its entry, with three ports from `base` on.
     let founder = |id: u64, base: u16| {
         format!(
             "[[cluster.founders]]\nid = {id}\npeer_address = \"10.0.0.1:{}\"\n\
@@ -242,6 +246,7 @@ fn founders_must_agree_with_the_node() {
         read_error(&(founder(2, 1000) + &founder(2, 2000))),
         "cluster.founders: node 2 is listed twice"
     );
+    // Now the addresses agree. But other machines can reach them and TLS is off, so a secret is required.
     let node = "[node]\npeer_address = \"10.0.0.1:1000\"\npartner_address = \"10.0.0.1:1001\"\n\
                 http_address = \"10.0.0.1:1002\"\n";
     let both = node.to_owned() + &founder(1, 1000) + &founder(2, 2000);

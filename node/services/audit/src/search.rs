@@ -118,6 +118,8 @@ impl Search {
         };
         let until_ms = time("until", &query.until)?.unwrap_or(u64::MAX);
         let from_ms = time("from", &query.from)?.unwrap_or(0);
+        // The empty name sorts first, so this excludes every record at `until_ms`. A page token moves the bound back to
+        // the last record of the previous page.
         let mut end = (until_ms, String::new(), 0);
         if let Some(page) = &query.page {
             let invalid = "page: must be the next_page value of an earlier response";
@@ -168,7 +170,8 @@ impl Search {
                 if key.0 < self.from_ms || oldest.is_some_and(|oldest| key < *oldest) {
                     break;
                 }
-                // A record at or before an event's last removal belongs to an earlier event with that ID.
+                // A record at or before an event's last removal belongs to an earlier event with that ID. An event that
+                // was never removed gives `None`, which is less than any `Some`.
                 let is_of_deleted_event = |summary: &Summary| match summary {
                     Summary::Change(change) => removals.get(&change.event_id) >= Some(&index),
                     Summary::Money | Summary::Seal => false,
@@ -244,6 +247,7 @@ impl Search {
         if !log.is_money() {
             return query.kind != Some(Kind::Money);
         }
+        // Ledger postings have no actor or route, so either filter excludes them all.
         let filters_changes = query.actor.is_some() || query.route.is_some();
         query.kind != Some(Kind::Changes) && !filters_changes && self.role.may(Right::ReadMoney)
     }

@@ -52,6 +52,7 @@ pub struct Authenticator {
 pub struct Verified {
     authorization: Box<[u8]>,
     caller: Caller,
+    /// The value of [`Keys::version`] just before the credential was checked.
     version: u64,
     during_ms: Range<u64>,
 }
@@ -193,6 +194,7 @@ impl Authenticator {
                     return Err(Refused::Invalid);
                 }
                 let mut identity = self.check_validity(&claims.key_id, record)?;
+                // Access ends when the token or its key expires, whichever comes first.
                 identity.ends_ms = match identity.ends_ms {
                     0 => claims.ends_ms,
                     ends_ms => ends_ms.min(claims.ends_ms),
@@ -427,6 +429,7 @@ mod tests {
         let (bearer, mut last) = (format!("Bearer {}", issued.text), None);
         let mut accepts = |text: &str| auth.partner_cached(text.as_bytes(), &mut last).is_ok();
         assert!(accepts(&bearer));
+        // Remove the key without raising the version, so that only the remembered result can accept it.
         table.0.lock().unwrap().clear();
         assert!(accepts(&bearer), "the key is not looked up again");
         let short = &bearer[..bearer.len() - 1];

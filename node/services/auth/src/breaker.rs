@@ -2,8 +2,6 @@
 //!
 //! Payments and notifications remain due in their sale, so a blocked call is deferred, never lost. Each node has its
 //! own breakers. The engine's `shedding` module applies operators' cluster-wide overrides to them.
-//!
-//! A `PutBrake` is an operator's manual override.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -138,11 +136,13 @@ impl Breaker {
         shared.map_or(0, |shared| shared.deferred.load(Ordering::Relaxed))
     }
 
-    /// Applies the operator's latest manual override. A new one resets the failure count.
+    /// Applies the operator's latest manual override, which holds the breaker open until its `until_ms`.
     pub fn apply_override(&self, manual: Option<&PutBrake>, now_ms: u64) {
         let Some(shared) = &self.0 else { return };
         let (set_at_ms, until_ms) = manual.map_or((0, 0), |it| (it.set_at_ms, it.until_ms));
         let mut state = shared.lock();
+        // The same override is applied repeatedly. Only a new one, recognised by its time (0 if there is none), resets
+        // the failure count.
         if std::mem::replace(&mut state.overridden_at_ms, set_at_ms) != set_at_ms && set_at_ms != 0
         {
             state.failures = 0;
@@ -207,6 +207,7 @@ impl Permit {
 
 impl Drop for Permit {
     fn drop(&mut self) {
+        // However a probe ends, even by cancellation, the next one must be able to start.
         if let Some(shared) = self.breaker.0.as_ref().filter(|_| self.is_probe) {
             shared.lock().is_probing = false;
         }

@@ -5,11 +5,7 @@
 //! *envelopes* (encrypted personal data) that were erased later. Revisions and feed positions that clients have already
 //! seen must not be reused with another meaning, so both jump ahead.
 //!
-//! In this file, `last` and `later` are states at the end of the backup. A sale's *home* is the Raft group that owns
-//! it. The *gap* lists what was acknowledged after the restore point, and a *recording* lets `orders reinstate` reapply
-//! it. A *hole* is a missing part of a log: the entries after it cannot be replayed, so only `cut.facts` are read from
-//! them.
-//! *Adopted* events are restored with their last settings instead of those at the restore point.
+//! `last` and `later` are states at the end of the backup. A sale's *home* is the Raft group that owns it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -54,6 +50,7 @@ pub struct CarriedOver {
     pub revoked: usize,
     /// The changes that were acknowledged to partners after the restore point.
     pub gap: Vec<Line>,
+    /// The data from which `orders reinstate` reapplies those changes, for each event.
     pub recordings: Vec<Recorded>,
     /// Messages for the operator.
     pub notes: Vec<String>,
@@ -75,6 +72,8 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
     } else {
         later_orders::awaited_seasons(&cut.later_groups)?
     };
+    // Collects the events whose creation must have finished. That includes the `adopted` ones, which are restored with
+    // their last settings.
     let mut opened = cut.adopted.clone();
     for (group, state) in &mut cut.groups {
         let log::GroupSnapshot {
@@ -101,6 +100,7 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
             let last = changed.as_ref().or(later.get(&event).map(|_| &sale));
             // Repeat the later erasures of personal data.
             let mut erased = erased_envelopes(&sale, last);
+            // Entries after a hole (a missing part of the log) cannot be replayed, so `last` lacks their erasures.
             let after_hole = cut.facts.erased.get(&event).into_iter().flatten();
             erased.extend(after_hole.filter(|number| sale.vault().get(**number).is_some()));
             let paid_later = changed.as_ref().map(|last| paid_later(&sale, last));
@@ -380,6 +380,7 @@ fn carry_forward(
     let until_ms = now_ms() + PAID_HOLD_MS;
     let holds = state.holds.iter_mut();
     for hold in holds.filter(|hold| paid_later.contains(&hold.id)) {
+        // A hold's lifetime must fit in a `u32` of milliseconds, which is about 49 days.
         let latest_ms = hold.placed_at_ms + u64::from(u32::MAX);
         hold.deadline_ms = hold.deadline_ms.max(until_ms.min(latest_ms));
     }

@@ -203,7 +203,8 @@ impl LogFacts {
         let mut gaps = self.skipped.iter();
         let (since_ms, gap) =
             gaps.find(|(_, gap)| gap.contains(&at_ms) && gap.end <= horizon_ms())?;
-        // The clock was behind by the length of the jump.
+        // The clock was behind by the length of the jump. If it jumped from 100 to 130, it showed 90 at the real time
+        // 120. The result is never earlier than the start of the provisional period.
         Some(gap.start.saturating_sub(gap.end - at_ms).max(*since_ms))
     }
 
@@ -260,6 +261,7 @@ impl LogFacts {
             if record::kind_number(bytes) == CommandKind::ChangeHold as u8
                 && let Ok(request) = record::decode(bytes, &mut scratch)
                 && let Command::ChangeHold(change) = request.command
+                // A change without lines leaves the recorded options as they are.
                 && let Some(options) = change.wishes.filter(|_| !change.lines.is_empty())
             {
                 self.options.insert((event, change.hold), options.clone());

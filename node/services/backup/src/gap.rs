@@ -33,6 +33,8 @@ pub(crate) fn between(
     for (number, order) in (1..).zip(last.orders()) {
         let before = base.and_then(|sale| sale.order(order.id));
         let is_paid = order.state == OrderState::Paid;
+        // An order that existed at the restore point is unchanged, cancelled or partly returned. A newer one is either
+        // still paid or already cancelled. `manual_reason` says why the change cannot be repeated automatically.
         let (kind, manual_reason) = match (base, &before) {
             (_, Some(before)) if *before == order => continue,
             (Some(base), Some(_)) if !is_paid => {
@@ -175,6 +177,7 @@ fn order_change(kind: Acknowledged, sale: &Sale, order: &Order) -> Reinstate {
         }
     });
     let tickets = sale.tickets(order.id).unwrap_or_default();
+    // A ticket's generation counts how often its code was replaced. The list stays empty if none was.
     let mut reissues: Vec<u16> = tickets.iter().map(|ticket| ticket.generation).collect();
     if reissues.iter().all(|count| *count == 0) {
         reissues.clear();

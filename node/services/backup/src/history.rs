@@ -121,13 +121,15 @@ impl History {
         let newest = self.bases.last();
         let mut damaged = self.damaged.iter();
         self.first_missing().is_some()
+            // A damaged snapshot matters only if no intact one is newer.
             || damaged
                 .any(|(object, _)| matches!(object, Object::Base(base) if Some(base) > newest))
     }
 
     /// Returns the positions at which a replay can start, oldest first.
     pub fn starts(&self) -> Vec<ReplayStart> {
-        // Runs of entries without a hole: the first index, and the first that is missing.
+        // Join the chunks into runs without a hole, each with its first index and the first that is missing. Chunks
+        // 0-4, 3-7 and 10-12 give the runs 0..8 and 10..13.
         let mut runs = BTreeMap::<u64, u64>::new();
         for (chunk, _) in &self.chunks {
             match runs.last_entry() {

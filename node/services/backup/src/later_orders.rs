@@ -58,6 +58,7 @@ pub fn add_later_events(restore: &mut RestoreState, notes: &mut Vec<String>) -> 
             let group = entry.map_or(*group, |entry| entry.group);
             let last = unpack(stored)?.export();
             let state = restore.groups.get_mut(&group);
+            // An event without orders has nothing to reinstate, and is left out.
             let Some(state) = state.filter(|_| !last.orders.is_empty()) else {
                 continue;
             };
@@ -249,6 +250,7 @@ pub fn record(
             .payments
             .retain(|it| !it.is_open || !it.charges.is_empty());
     }
+    // `state` may have changed above, so record the difference again.
     Recording::new(state.clone(), last)
 }
 

@@ -167,6 +167,7 @@ async fn collect_evidence(
         let Some(start) = starts.iter().rfind(covers) else {
             continue;
         };
+        // The suspects are in log order, so a replay from the same start can continue where it stopped.
         let mut playback = match current.take() {
             Some((previous, playback)) if previous == *start => playback,
             _ => Playback::begin(backup, group, start).await?,
@@ -396,6 +397,7 @@ fn set_back(state: &mut SaleState, now_ms: u64) {
     for hold in &mut state.holds {
         // A hold keeps its duration. `PINNED_MS` marks one that does not expire, because a season ticket has locked it.
         if hold.deadline_ms != PINNED_MS {
+            // A 10-minute hold that was placed an hour in the future now ends 10 minutes from now.
             hold.deadline_ms -= hold.placed_at_ms.saturating_sub(now_ms);
         }
         clamp(&mut hold.placed_at_ms);

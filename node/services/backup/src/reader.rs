@@ -106,6 +106,7 @@ impl Backup {
     /// Returns the sorted time ranges to which all groups can be restored.
     pub fn spans(&self) -> Vec<Span> {
         let groups = self.groups.values().map(History::spans);
+        // Intersect the groups' ranges. If one covers 0-5 and 8-12, and another 3-10, the result is 3-5 and 8-10.
         let common = groups.reduce(|all, spans| {
             let overlaps = |it: Span| spans.iter().filter_map(move |other| it.intersect(*other));
             all.into_iter().flat_map(overlaps).collect()
@@ -272,6 +273,7 @@ pub(crate) fn read_history(
     }
     // A listing that races with a writer may show a chunk without its predecessor. The next listing has both.
     let (mut second, end) = (list()?, first.end());
+    // Ignore chunks beyond the first listing, because they could show the same race again.
     second.chunks.retain(|(chunk, _)| chunk.first < end);
     Ok(second)
 }

@@ -114,6 +114,7 @@ pub fn compare_event(state: &mut SaleState, last: &SaleState, undone: &mut Undon
         (Some(base), Some(later)) => compare_waiting_room(base, later, undone),
         (base, later) => undone.list_and_pause("waiting room", base.is_some() != later.is_some()),
     }
+    // Orders are otherwise only appended, so a shorter list or a changed ID means that they were reset.
     let mut pairs = orders.iter().zip(&last.orders);
     let is_reset = last.orders.len() < orders.len() || pairs.any(|(old, new)| old.id != new.id);
     undone.record_if_changed("reset of test orders", rules.test_mode && is_reset);
@@ -156,6 +157,7 @@ fn may_offer_more(base: &List, later: &List) -> bool {
         fees: _,
         terms: _,
     } = base;
+    // Compare only which entries have a price at all, and ignore the amounts.
     let [sold, sold_later] =
         [prices, &later.prices].map(|it| it.iter().flatten().map(Option::is_some));
     *types != later.types
@@ -425,6 +427,7 @@ pub fn stop_sales(event: u64, state: &mut SaleState, map: &mut Map) -> Option<St
     let is_draft = map.listings.get(&event).is_some_and(|it| it.0.is_draft);
     let entry = map.sales.get_mut(&event);
     let opens_ms = entry.map(|it| &mut it.details.sale_opens_at_ms);
+    // A scheduled opening counts only if it is set (not 0) and the sale has not opened yet.
     let opens_ms = opens_ms.filter(|at_ms| **at_ms > 0 && state.phase == Phase::Announced);
     if state.phase != Phase::Open && !opens_by_itself(state) && opens_ms.is_none() {
         return None;

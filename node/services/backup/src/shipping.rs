@@ -176,6 +176,7 @@ impl Shared {
         if self.is_diverged.load(Ordering::Acquire) {
             return Err(diverged(&self.store));
         }
+        // A forced takeover raises the term. Both the store and this cluster must still be at the claim's term.
         let terms = [
             self.reload_claim(claim)?.term(),
             self.cluster.takeover_term(),
@@ -271,6 +272,7 @@ impl Shared {
             let proved_at = published.get(group).and_then(|(_, proved_at)| *proved_at);
             proved_at.map_or(*since, |proved_at| proved_at.max(*since))
         });
+        // The lag is that of the group furthest behind, including those that the monitor saw lagging in the store.
         let oldest = covered.chain(*lock(&self.behind_since)).min();
         self.metrics
             .lag

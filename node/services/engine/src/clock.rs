@@ -191,6 +191,7 @@ impl NodeClock {
     pub(crate) fn checkpoint(&self) -> Option<ClockCheckpoint> {
         let inner = self.lock();
         (self.is_set() && inner.log_ahead_ms.is_none()).then(|| ClockCheckpoint {
+            // Leave out the advance that only a caller vouched for, so that a restart does not take it as confirmed.
             confirmed_ms: self.confirmed_ms().saturating_sub(inner.skipped_ms),
             provisional_since_ms: inner.provisional_since_ms,
         })
@@ -220,6 +221,7 @@ impl NodeClock {
         };
         let voters_ms = readings.voters_ms.iter().copied();
         let is_restart = |ms: u64| !inner.was_confirmed && is_short_gap(ms, expected_ms);
+        // Prefer a clock that an ordinary restart explains (`false` sorts first), and then the nearest one.
         let closest_ms = voters_ms
             .clone()
             .min_by_key(|ms| (!is_restart(*ms), ms.abs_diff(expected_ms)));
@@ -365,6 +367,8 @@ impl Readings {
             clocks.iter().filter(agrees).count()
         };
         let voters = agreeing(&self.voters_ms);
+        // A majority of the voters must agree, and at least two clocks in all, so that a single node cannot confirm
+        // itself.
         if voters * 2 > self.voters && voters + agreeing(&self.others_ms) > 1 {
             Some((median_ms, "a majority of the nodes"))
         } else {
@@ -432,7 +436,8 @@ impl Inner {
     }
 }
 
-/// Returns whether a node that stopped at `last_ms` can start at `now_ms` without confirmation.
+/// Returns whether a node that stopped at `last_ms` can start at `now_ms` without confirmation. After a stop at 12:00,
+/// that is from 11:59 to 12:30.
 fn is_short_gap(now_ms: u64, last_ms: u64) -> bool {
     (last_ms.saturating_sub(NEAR_MS)..=last_ms.saturating_add(SHORT_GAP_MS)).contains(&now_ms)
 }

@@ -155,6 +155,7 @@ impl Offer {
             let (first, priciest) = (
                 self.all_in_price(places, first)?,
                 self.all_in_price(places, priciest)?,
+                // `total` is the price in the category's cheapest place, and `total_most` in its most expensive one.
             );
             Some((first.total, first.total_most.max(priciest.total_most)))
         });
@@ -168,6 +169,7 @@ impl Offer {
             let add_on = places.iter().all(|place| place.is_add_on);
             let limit = if add_on { u32::MAX } else { self.tickets };
             let accessible = places.iter().filter(|place| place.is_accessible);
+            // Pad the list for categories without places, so that each position equals its category's index.
             categories.resize_with(places[0].category.into(), pb::CategoryOffer::default);
             categories.push(pb::CategoryOffer {
                 tickets: limit.min(places.iter().map(|place| place.available).sum()),
@@ -233,6 +235,7 @@ impl Offer {
         }
         let (cheapest, total) = *totals.iter().min_by_key(|(_, total)| *total)?;
         let (mut priciest, mut total_most) = *totals.iter().max_by_key(|(_, total)| *total)?;
+        // The totals above use a train line's lowest fare, but the upper bound needs its highest.
         if priciest.place.is_seated && priciest.fare != fare_max {
             priciest.fare = fare_max;
             total_most = self.total(priciest, self.at_ms, &self.stock)?;
@@ -292,6 +295,7 @@ impl Offer {
                 line.fee.tax_ppm
             };
             let whole = i128::from(WHOLE_PPM);
+            // Add the tax, in parts per million, rounding half up: 150 at 190,000 ppm (19%) becomes 150 + 29.
             let gross =
                 |net: i64| net + ((i128::from(net) * i128::from(rate) + whole / 2) / whole) as i64;
             let fixed = if line.fee.per == FeePer::Order {

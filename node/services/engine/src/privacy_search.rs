@@ -257,6 +257,8 @@ impl Search {
     ) -> Result<(), SearchFailure> {
         let master = self.router.master_file().read().ok();
         let limit = self.deadline.saturating_duration_since(Instant::now()) / 2;
+        // Mark every event with data as incomplete until it has been checked, so that the set is right even after a
+        // timeout.
         let with_data = findings.events.iter().filter(|(_, has_data)| **has_data);
         findings.incomplete = with_data.map(|(event_id, _)| *event_id).collect();
         let add = async {
@@ -508,6 +510,8 @@ fn rounds<'a>(
     matched: &BTreeSet<(u64, u32)>,
 ) -> Vec<Vec<Chunk>> {
     let reached = entries.filter(|entry| !matched.contains(*entry));
+    // Stage 0 has the indirect matches and stage 1 the direct ones. Within a stage, round N takes the Nth chunk of
+    // every event, so different events can be erased concurrently.
     let mut rounds = BTreeMap::<_, Vec<Chunk>>::new();
     for (stage, chunks) in [chunks(reached), chunks(matched)].iter().enumerate() {
         for same_event in chunks.chunk_by(|chunk, next| chunk.0 == next.0) {

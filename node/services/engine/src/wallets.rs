@@ -79,6 +79,7 @@ impl WalletConfig {
             return Err(("google_issuer_id", "must be the numeric issuer ID"));
         }
         if !self.google_api_url.is_empty() {
+            // Plain HTTP is accepted only on loopback, where the credentials do not leave the machine.
             if !["https://", "http://127.0.0.1:"]
                 .iter()
                 .any(|start| self.google_api_url.starts_with(start))
@@ -203,6 +204,7 @@ fn now_s() -> i64 {
 fn read(file: &Path) -> anyhow::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     std::fs::File::open(file)?
+        // The extra byte distinguishes an oversized file from one that is exactly at the limit.
         .take(FILE_BYTES_MAX + 1)
         .read_to_end(&mut bytes)?;
     ensure!(bytes.len() as u64 <= FILE_BYTES_MAX, "is larger than 1 MiB");

@@ -56,6 +56,8 @@ pub(crate) fn code<'a>(row: &Row<'a>, field: &'static str) -> Result<&'a str, Ro
     let is_scientific = text.contains(['E', 'e'])
         && text.contains(['+', '.', ','])
         && text.replace(',', ".").parse::<f64>().is_ok();
+    // `1.23E+12` has lost digits, and a numeric cell with a fraction or over 15 digits may have. A long code that is
+    // stored as text is safe.
     if is_scientific || is_number && (text.len() > 15 || !is_digits(text)) {
         return Err((field, message!("import.rounded", text)));
     }
@@ -152,6 +154,7 @@ pub(crate) fn has_declined(row: &Row<'_>) -> Result<bool, RowError> {
 
 pub(crate) fn person(row: &Row<'_>) -> Result<Person, RowError> {
     let (first, mut name) = (line(row, "first_name")?, line(row, "name")?);
+    // The `name` column may hold the surname or the full name. Both "Lee" and "Ann Lee" give "Ann Lee".
     if !first.is_empty() && !name.starts_with(&format!("{first} ")) {
         name = format!("{first} {name}").trim_end().into();
     }

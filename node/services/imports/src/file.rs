@@ -59,6 +59,7 @@ pub(crate) fn read_table(
             .parse()
             .ok()
             .or_else(|| sheets::column_number(column));
+        // Both halves must be valid: the column must parse, and the field must be a known one.
         let Some(column) = column.filter(|_| fields.iter().any(|(name, _)| *name == field)) else {
             let names = Vec::from_iter(fields.iter().map(|(name, _)| *name)).join(", ");
             return Err(Problem::bad_request(format!(
@@ -182,6 +183,7 @@ impl File {
 
     /// Checks each row's cells and date, and fills `self.accepted`.
     fn accept_rows(&mut self, zone: &Zone, today: Date) {
+        // A voucher's date is its expiry. In every other kind of file, the date identifies a performance.
         let is_expiry = self.query.kind == ImportKind::Vouchers;
         let field = if is_expiry { "expires" } else { "event_date" };
         let text = |row: &Row<'_>| {
@@ -250,6 +252,7 @@ impl File {
                 .map(|order| fits(Some(order)).then_some(order));
             day.xor(month)
         };
+        // For example, 25/03 implies that the day comes first, while 04/03 implies nothing.
         let is_implied = |order: Option<DateOrder>| dates.iter().any(|date| date.order() == order);
         let matches_events = |order: Option<DateOrder>| {
             let has_event = |date: &ParsedDate| !self.events_at(*date, order).is_empty();

@@ -91,6 +91,7 @@ pub fn promo_codes(mut file: File, sale: &Sale) -> (ImportReport, Option<Target>
         }
     }
     report.note_rows("import.repeated", &skipped);
+    // Count the codes that this target already has separately from the new ones.
     let existing = (target.as_ref()).and_then(|target| sale.added_codes().0.remove(target));
     let existing = existing.unwrap_or_default();
     let duplicates = codes.keys().filter(|key| existing.contains_key(*key));
@@ -167,6 +168,7 @@ pub(crate) fn house_seats(
             return report.add_file_error(too_many_error());
         }
     }
+    // A file row was pushed once for each of its events, but should be reported only once.
     whole_rows.dedup();
     report.note_rows("import.whole_row", &whole_rows);
     // Then skip the seats that are already blocked, report those that are taken, and block the rest.
@@ -283,6 +285,7 @@ pub(crate) fn vouchers(
             if sale.voucher(key).is_some() {
                 report.existing += 1;
             } else {
+                // A code of 6 to 11 characters is imported, but gets a warning because it is easier to guess.
                 short_code_rows.extend((length < VOUCHER_CODE_SAFE).then_some(row.number));
                 let item = Item::Voucher { key, amount };
                 changes.add(event_id, PlannedItem::new(row.number, item));

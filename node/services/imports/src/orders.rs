@@ -98,6 +98,7 @@ pub(crate) fn read(
     let mut reader = Reader {
         kind,
         events: with_seat_indexes(events),
+        // Guest tickets are free. Without a currency, no prices are read.
         currency: currency.filter(|_| kind != ImportKind::Guests),
         drafts: Vec::new(),
         draft_index: HashMap::new(),
@@ -167,7 +168,8 @@ impl<'a> Reader<'a> {
         let mut tickets_by_event = Vec::<Vec<Ticket>>::new();
         let mut price_left = price.flatten().unwrap_or(0);
         for (index, event_id) in event_ids.iter().enumerate() {
-            // A season ticket's price is divided evenly, and the last performances take the remainder.
+            // A season ticket's price is divided evenly, in multiples of the currency's smallest `step`. The last
+            // performances take the remainder: 100 over three, with a step of 5, gives 30, 35 and 35.
             let step = self.currency.as_ref().map_or(1, |currency| currency.step);
             let price = price_left / step / (event_ids.len() - index) as i64 * step;
             price_left -= price;
@@ -280,6 +282,7 @@ impl<'a> Reader<'a> {
     /// Adds a row's tickets to their order.
     fn add_draft(&mut self, new: Draft<'a>) -> Result<(), RowError> {
         let key = (new.event_ids[0], new.identity.clone());
+        // A new identity gets the index just past the end of `drafts`, where it is then pushed.
         let index = *self.draft_index.entry(key).or_insert(self.drafts.len());
         let Some(draft) = self.drafts.get_mut(index) else {
             self.drafts.push(new);

@@ -38,6 +38,7 @@ impl ChunkKind {
     }
 }
 
+/// The sum of the field sizes, in the order in which `StoredRow::encode` writes them.
 const ROW_BYTES: usize = 4 + 4 + 1 + 8 + 8 + 16 + 16 + 4 + 2 + 16 + 4 + 8 + 8;
 
 pub(super) fn encode(rows: &[StoredRow]) -> Vec<u8> {
@@ -124,6 +125,7 @@ enum Tag {
 }
 
 impl Tag {
+    /// Each variant has its own seed, so that a hold and an order with the same ID hash differently.
     fn hash(self) -> u64 {
         match self {
             Tag::Sale(sale) => xxh3_64_with_seed(&sale.to_le_bytes(), 1),
@@ -187,7 +189,7 @@ impl Meta {
             .all(|bit| self.filter[bit / 64] & (1 << (bit % 64)) != 0)
     }
 
-    /// Returns false if no row of the chunk can match.
+    /// Returns false if no row of the chunk at or after the sort key `from` can match. True may be a false positive.
     pub fn may_match(&self, query: &Query, from: SortKey) -> bool {
         let has = |tag| self.may_have(tag);
         let has_sale = |sale: &SaleId| has(Tag::Sale(sale.0));

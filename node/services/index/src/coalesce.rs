@@ -102,6 +102,7 @@ impl<'l> Drain<'l> {
             if change.revision.0 <= watermark.revision {
                 continue;
             }
+            // Revisions are consecutive, so a jump means that changes were lost.
             if change.revision.0 != watermark.revision + 1 {
                 return Outcome::Mismatch;
             }
@@ -206,6 +207,8 @@ impl<'l> Drain<'l> {
         }
     }
 
+    /// Replaces a hold's row with its order's. The order inherits `live_hold`, so that the stored hold is still
+    /// removed.
     fn confirm(&mut self, sale: SaleId, hold: HoldId, order: impl FnOnce(Row) -> Row) -> Outcome {
         let held = self.load(sale, hold).copied();
         let Some((pending, row)) = held.and_then(|held| Some((held, held.latest?))) else {

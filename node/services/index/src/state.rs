@@ -119,6 +119,8 @@ impl IndexState {
         }
     }
 
+    /// Starts a sweep. If one is running, another follows it, because the chunks already visited may now have stale
+    /// rows.
     fn schedule_sweep(&mut self) {
         self.sweep_again = self.sweep_from.is_some();
         self.sweep_from = self.sweep_from.or(Some(0));
@@ -132,6 +134,7 @@ impl IndexState {
     pub fn amend(&self, row: &mut Row) -> Result<(), StoreError> {
         let watermark = self.watermark(row.sale);
         let cancellations = watermark.map_or(0, |it| it.cancellations);
+        // Skip both store lookups unless this is an order, and some stored order of its sale has changed.
         let Some(order) = row.order.filter(|_| cancellations > 0) else {
             return Ok(());
         };

@@ -107,7 +107,8 @@ impl Backoff {
         }
     }
 
-    /// Records that the sale was invalidated at `tick`.
+    /// Records that the sale was invalidated at `tick`. The next backoff doubles if less than twice this one has passed
+    /// since the rebuild: for a rebuild that ended at tick 100 with a backoff of 20, before tick 140.
     pub fn on_invalidation(&mut self, tick: u64) {
         self.should_double = tick < self.until + self.ticks;
     }
@@ -172,6 +173,7 @@ impl Worker {
 
     async fn tick(&mut self, elapsed: u64) {
         self.tick += elapsed;
+        // Refill the write budget by one tick's share, saving up at most one second's worth.
         let share = (self.rows_per_s_max / TICKS_PER_S as i64).max(1);
         self.budget = (self.budget + share).min(self.rows_per_s_max);
         if self.index.is_none() && self.tick >= self.recreate_tick {
@@ -404,6 +406,7 @@ impl Worker {
         for sale in batch {
             let is_invalid = self.rebuild_at.contains_key(&sale.0)
                 || self.rebuilding.as_ref().is_some_and(|r| r.sale == sale);
+            // Skip sales whose rebuild is already scheduled or running.
             let Some(revision) = self.source.revision(sale).await.filter(|_| !is_invalid) else {
                 continue;
             };

@@ -141,6 +141,7 @@ impl EventFacts {
         let Some(section) = self.map.sections.get(usize::from(place.section)) else {
             return (None, 0);
         };
+        // Seats are numbered through the whole section. With rows of 10, seat 23 is at index 3 of the row with index 2.
         let mut seat = place.seat as usize;
         for (index, row) in section.rows.iter().enumerate() {
             match row.seats.get(seat) {
@@ -189,6 +190,7 @@ impl OrderFacts {
             number: ticket.number,
             place: ticket.place,
             also: if is_multi_seat {
+                // The first place is already in `place`.
                 sale.places_of_ticket(&ticket).split_off(1)
             } else {
                 Vec::new()
@@ -259,6 +261,7 @@ impl OrderFacts {
 
     /// Returns the order's current total, including fees and taxes.
     pub fn total(&self) -> i64 {
+        // A cancelled order contributes only the amount withheld.
         let priced = self.priced.as_ref().filter(|_| self.is_paid());
         let total = priced.map_or(0, |priced| priced.price.total);
         total.saturating_add(self.withheld)

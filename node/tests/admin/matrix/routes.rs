@@ -63,6 +63,7 @@ impl Row for Route {
         format!("{} {}", self.method, self.requested)
     }
 
+    /// Returns the status and reason with which this route must refuse the credential, or `None` if it must allow it.
     fn refusal(&self, credential: &Credential) -> Option<&'static str> {
         let names_event = self.path.contains("{event_id}");
         // Every sample's resources belong to `OPERA`.
@@ -186,6 +187,7 @@ impl Route {
 
     /// Creates the resources that the path's parameters refer to, and returns the path with their IDs.
     fn filled_path(&self, node: &TestNode) -> String {
+        // The event is created only if one of the path's parameters needs it.
         let event = std::cell::LazyCell::new(|| self.prepare_event(node));
         let parts = self.requested.split('/').map(|part| match part {
             "{event_id}" => event.to_string(),

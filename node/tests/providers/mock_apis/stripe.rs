@@ -50,6 +50,7 @@ impl MockApi for Stripe {
             }
             ["GET", "v1", "checkout", "sessions"] => {
                 store.listings += 1;
+                // Sessions are listed newest first, so the page after a session holds the indexes below it.
                 let end = fields
                     .get("starting_after")
                     .map_or(store.trades.len(), |id| index(id));
@@ -311,6 +312,7 @@ pub fn event(store: &Store, object: Value) -> Message {
     let key = hmac::Key::new(hmac::HMAC_SHA256, secret.as_bytes());
     let tag = hmac::sign(&key, format!("{now}.{body}").as_bytes());
     let signature = format!("t={now},v1={}", hex::encode(tag));
+    // `Reply` only builds the headers and body here. A webhook is a request, so the status 0 is discarded.
     Reply::json(0, body)
         .header("Stripe-Signature", signature)
         .message

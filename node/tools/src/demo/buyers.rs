@@ -265,7 +265,7 @@ impl Buyer {
         }
     }
 
-    /// Places a hold. Returns `None` if there was no response.
+    /// Places a hold. Returns its ID and seats, the sale's rejection, or `None` if there was no response.
     async fn hold(
         &mut self,
         lines: Vec<Line>,
@@ -358,6 +358,7 @@ impl Buyer {
                 stats.record_order(confirmed, Instant::now());
                 return true;
             }
+            // The money arrived but bought no order, which is counted as an expired hold.
             if payment.refund_due + payment.refunded + payment.unmatched > 0 {
                 self.sale.record.stats().expired += 1;
                 return false;

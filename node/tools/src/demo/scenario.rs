@@ -104,7 +104,8 @@ impl Scenario {
         };
         let api = local.api();
         let visitors = super::visitors(args, venue);
-        // Choose the admission rate at which the venue sells out in about the target duration.
+        // Choose the admission rate at which the venue sells out in about the target duration. If it takes 4,800
+        // parties to fill it in 60 s, that is 4,800 × 1.25 / 60 = 100 per second.
         let parties = venue.places as f64 / (party::mean_size() * party::paying_share());
         let per_s = (parties * OVERBOOKING / target_duration(args).as_secs_f64()).max(PER_S_MIN);
         let (partners, event) = create_event(api.clone(), args, venue, per_s).await?;
@@ -172,6 +173,7 @@ impl Scenario {
         let sale = Arc::clone(&self.sale);
         let kill_rng = StdRng::seed_from_u64(rng.random());
         let mut kills = Kills::new(kill_plan(args), sale.for_sale, kill_rng);
+        // Buyers pause at this number of sold seats, so that the event cannot sell out before the next planned kill.
         sale.pause_at
             .store(kills.pause_threshold(), Ordering::Relaxed);
         let clients = self.clients()?;

@@ -49,6 +49,7 @@ pub fn play(log: &SaleLog) -> anyhow::Result<RealSale> {
     };
     let mut scratch = Scratch::default();
     for (number, line) in log.lines.iter().enumerate() {
+        // A level is a version of the rules for applying the log. It must change at the same line as in the real sale.
         if let Body::Level(level) = line.body {
             reader.sale.raise_level(level);
             reader.add_action(number, Action::Command { moved_seats: false });
@@ -260,6 +261,7 @@ impl Reader {
         purchase
     }
 
+    /// Records a later command for a purchase's hold. `is_done` is false if it was rejected because the hold was gone.
     fn note_step(&mut self, line: usize, purchase: usize, command: &Command<'_>, is_done: bool) {
         let time = self.time(line);
         let Some(grant) = &mut self.intent.purchases[purchase].grant else {
@@ -290,6 +292,7 @@ impl Reader {
             _ => Step::Other,
         };
         self.intent.extensions += u64::from(matches!(command, Command::ExtendHold { .. }));
+        // The buyer tried to pay after the hold had expired. Remember the time of the first such attempt.
         if step != Step::Other && self.tally.is_lost(grant.hold) {
             grant.late_ms.get_or_insert(time.at_ms);
             self.tally.on_payment(grant.hold);

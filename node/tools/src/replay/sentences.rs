@@ -152,6 +152,7 @@ impl Comparison<'_> {
     fn difference(&self, metric: impl Fn(&Metrics) -> u64) -> Option<Difference> {
         let (real, simulated) = (metric(self.real), metric(self.scenario));
         let model = self.model.map_or(real, &metric);
+        // If the real value is 100 and the baseline 104, a scenario's 110 is a net difference of 6, and 102 is none.
         let net = simulated.abs_diff(simulated.clamp(real.min(model), real.max(model)));
         // Simulated admission changes who gets which seats, so differences of up to 0.5% are noise.
         let min = self.model.map_or(0, |_| (real / 200).max(2));
@@ -201,6 +202,8 @@ impl Comparison<'_> {
             (Some(_), None) => Some("It would not have sold out.".to_owned()),
             (None, Some(ms)) => Some(format!("It would have sold out, after {}.", duration(ms))),
             _ => self.time_difference(after).map(|diff| {
+                // Buyers who are missing from the log could have made it sell out sooner, so this is only an upper
+                // bound.
                 let is_bound = self.study.lacks_demand && diff.simulated > diff.real;
                 let bound = if is_bound { " at the latest," } else { "" };
                 format!(

@@ -170,6 +170,8 @@ impl Ledger {
     /// Refunds all or part of a charge. A repeated refund number, or an amount above what is left, changes nothing.
     /// Returns `None` if the charge does not exist.
     pub fn refund(&mut self, request: &CreateRefund) -> Option<PaymentStatus> {
+        // An injected fault makes the refund fail at once, or stay pending until `fail_pending_refunds`. Neither moves
+        // money, so neither appears in the statement.
         let fails = self.happens(self.switches.refund_fails);
         let fails_later = self.happens(self.switches.refund_returns);
         let status = self.payments.get_mut(&request.payment)?;
@@ -247,7 +249,7 @@ impl Ledger {
         let existing = charge.dispute.unwrap_or(opened);
         if existing.state == DisputeState::Open {
             // Opening the dispute withheld its amount. The merchant gets back all of it after a win, and the part above
-            // `max` after a loss.
+            // `max` after a loss: losing a dispute of 500 with a `max` of 200 releases 300.
             let (amount, released) = match state {
                 DisputeState::Open => (existing.amount, 0),
                 DisputeState::Won => (existing.amount, existing.amount),
@@ -311,6 +313,7 @@ mod tests {
             number,
             amount: None,
         };
+        // The second request repeats a refund number, and the third finds nothing left to refund.
         for number in [0, 0, 1] {
             let status = ledger.refund(&refund(number)).expect("a charge");
             assert_eq!(status.charges[0].refunds.len(), 1);

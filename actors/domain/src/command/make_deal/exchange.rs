@@ -1,11 +1,5 @@
-//! Prices an exchange. From log level 3 on, the new tickets keep the old ones' discounts, so an equivalent seat costs
-//! only the exchange fee.
-//!
-//! - A `Removal` is a validated plan to take tickets out of an order. Its `worth` is the money that still pays for
-//!   them.
-//! - `Price::off` lists the discounts. `Price::origin` links orders that share one purchase's discounts, or is 0.
-//! - *Goodwill* is money that was refunded while the tickets stayed valid.
-//! - A *premium* is the amount paid above face value for a resold ticket.
+//! Prices an exchange of tickets. Once `Feature::ExchangesKeepTerms` is active, the new tickets keep the old ones'
+//! discounts, so an equivalent seat costs only the exchange fee.
 
 use super::check::{CheckedDeal, Redemption, Target};
 use crate::after_sale::{Fund, OutboxTopic, Premium};
@@ -20,11 +14,12 @@ use crate::sale::{Removal, Repricing, Sale};
 
 /// One way to price an exchange.
 pub(super) struct Exchange {
+    /// The validated plan to take back the old tickets. Its `worth` is the money that still pays for them.
     old: Removal,
     price: Option<Price>,
     /// The amount that funds the new order. It is below the price if the old tickets were funded below their price.
     payable: i64,
-    /// The part of that difference which was refunded as goodwill.
+    /// The part of that difference which was refunded as goodwill, that is, while the tickets stayed valid.
     goodwill: i64,
 }
 
@@ -152,7 +147,8 @@ impl Sale {
                 .inherit_marks(&prior.price, &mut fresh.price, channel);
         }
         let fresh = self.with_goodwill(old, &prior.price, fresh.price);
-        // Choose between the options. With no discounts to share, option 1 must be strictly cheaper.
+        // Choose between the options. `off` lists a price's discounts. An `origin` of 0 means that the old order has
+        // none to share, and option 1 must then be strictly cheaper.
         let discount = |price: &Price| sum(price.off.iter().map(|it| it.amount));
         let is_better = |carried: &Exchange| {
             if prior.price.origin == 0 {
@@ -182,6 +178,7 @@ impl Sale {
         let order = old.order.id;
         let (total, funds) = (self.goodwill(order), Fund::total(&self.funds(order)));
         // The share is proportional to the old tickets' part of the funds, and at most what they lack of their price.
+        // Example: two tickets of 50 with 20 refunded leave funds of 80. One is worth 40, so its share is 10.
         let share = total.saturating_sub(prorate(total, funds.saturating_sub(old.worth), funds));
         let share = share.min(prior.total.saturating_sub(old.worth)).max(0);
         let goodwill = self.round_down_to_step(order, share).min(price.total);
@@ -224,6 +221,7 @@ impl Sale {
         let worth = old.worth;
         let mut exchange = self.with_goodwill(old, &prior.price, price);
         // A resale below face value or a lost discount lowers what is left to pay, but is never paid out.
+        // Example: a ticket of 100 was bought for 70. A new one of 100 then needs 70, and one of 60 still needs 60.
         let shortfall = prior.price.total.saturating_sub(worth);
         let unpaid = shortfall.saturating_sub(exchange.goodwill);
         let waived = unpaid.min(exchange.payable.saturating_sub(worth)).max(0);
@@ -252,6 +250,7 @@ impl Sale {
         let fees_max = new_fees.max(beyond_tickets).min(payable);
         let credited_fees = old.fee_refund.min(fees_max).max(0);
         // The old ticket prices pay for the rest. Only what is then left over is subject to the tiers (`ladder`).
+        // Example without fees: exchanging 100 for 60 at a 50% tier credits 60, and refunds 20 of the other 40.
         let credit = old.ticket_refund.min(payable.saturating_sub(credited_fees));
         let unused = old.ticket_refund.saturating_sub(credit);
         let refund = self.refund_by_tiers(old, unused, &returns.ladder, at_ms);

@@ -1,12 +1,7 @@
-//! Passes discounts and refund terms on to the new order of an exchange or a resale, from log level 3 on.
+//! Passes discounts and refund terms on to the new order of an exchange or a resale.
 //!
 //! A ticket's *notice* is the time that was left before its old time slot when it moved to a later one. It caps the
 //! refund tier, so that moving a ticket cannot revive a tier that has expired.
-//!
-//! A `Removal` is a validated plan to take tickets out of an order, with their refund. `Price::off` lists the
-//! discounts, by rule and ticket. `Price::origin` links the orders that share one purchase's discounts, and is 0 in all
-//! others. A `Lineage` links an order to the purchase from which it descends, and orders that share its discounts are
-//! *relatives*. A *markdown* is the amount by which a ticket was resold below face value.
 
 use core::cmp::Reverse;
 
@@ -23,8 +18,8 @@ use crate::sale::{PriceWithList, Removal, Sale};
 const RELATIVES_MAX: usize = 1_000;
 
 impl Sale {
-    /// Prices the returned tickets as a separate order, before any resale below face value. `Price::origin` is set if
-    /// the order has discounts to share.
+    /// Prices the tickets that `old` takes back as a separate order, before any resale below face value. If there are
+    /// discounts (`off`), `origin` identifies the purchase that earned them, so that later orders can share them.
     pub(super) fn price_of_returned(&self, old: &Removal) -> Option<PriceWithSections> {
         let priced = self.listed_price_of_order(old.order.id)?;
         let (list, channel) = (&priced.by.list, old.order.channel);
@@ -54,7 +49,8 @@ impl Sale {
         Some(PriceWithSections { price, sections })
     }
 
-    /// Returns `Lineage::markdown`. A resale at log level 2 recorded neither that nor its discounts.
+    /// Returns how far below face value a ticket was resold. Resales under older rules recorded neither that nor their
+    /// discounts.
     fn markdown(&self, old: &Removal, priced: &PriceWithList) -> Option<i64> {
         if let Some(lineage) = self.lineage(old.order.id).filter(|it| it.first.is_some()) {
             return Some(lineage.markdown);
@@ -86,8 +82,8 @@ impl Sale {
         check_len(first.map_or(0, |it| it.relatives.len()), RELATIVES_MAX)
     }
 
-    /// Returns the lineage of the order that takes over from `old` in these sections. `resolve_notice_places` completes
-    /// it.
+    /// Returns the link from the new order, with tickets in `sections`, to the original purchase.
+    /// `resolve_notice_places` completes it.
     pub(super) fn lineage_after(
         &self,
         old: &Removal,
@@ -129,6 +125,7 @@ impl Sale {
         new_tickets.sort_by_key(|(price, starts_ms, _)| (Reverse(*price), *starts_ms));
         old_tickets.resize(new_tickets.len(), (0, u64::MAX, None));
         let pairs = old_tickets.into_iter().zip(new_tickets);
+        // Money freed by tickets that became cheaper pays for the dearer ones, and brings its strictest limits along.
         let cheaper = pairs.clone().filter(|((old, ..), (new, ..))| new < old);
         let earliest_ms = cheaper.clone().map(|((_, start, _), _)| start).min();
         let shortest_ms = cheaper.filter_map(|((.., notice_ms), _)| notice_ms).min();
@@ -136,6 +133,7 @@ impl Sale {
         for ((old_price, from_ms, notice_ms), (new_price, to_ms, index)) in pairs {
             // A ticket gets the shortest notice among those that it inherits and those of the earlier slots that it
             // left.
+            // Example: moving from a slot in 2 hours to one next week leaves a notice of 2 hours.
             let costs_more = new_price > old_price;
             let starts = [Some(from_ms), earliest_ms.filter(|_| costs_more)];
             let delayed = starts.into_iter().flatten().filter(|start| *start < to_ms);

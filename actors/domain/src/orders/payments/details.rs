@@ -12,7 +12,7 @@ use crate::payment_reference::PaymentReference;
 use crate::policy::BankAccount;
 use crate::price::sum;
 
-/// Exists from log level 3 on. Times are log time, in Unix milliseconds.
+/// Times are Unix milliseconds, by the replicated log's clock.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PaymentDetails {
     /// The provider's latest reason for not taking the money, with its request ID.
@@ -57,6 +57,8 @@ stored!(BankTransfer: account reference due_ms bookings);
 
 /// Returns the ISO 7064 remainder of an IBAN or a creditor reference, which is 1 if its check digits are right.
 pub fn mod_97(text: &str) -> Option<u32> {
+    // Move the first four characters to the end, and read the result as one decimal number. Letters stand for 10 to 35,
+    // so they take two digits.
     let (front, rest) = text.split_at_checked(4)?;
     let mut characters = rest.chars().chain(front.chars());
     characters.try_fold(0_u32, |remainder, character| {
@@ -77,6 +79,7 @@ impl BankTransfer {
             .finalize();
         let character = |byte: &u8| Some(char::from(*ALPHABET.get(usize::from(*byte % 23))?));
         let body: String = hash.iter().take(12).filter_map(character).collect();
+        // Check digits of 98 less the remainder with "00" make the final remainder 1.
         let check = 98_u32.wrapping_sub(mod_97(&format!("RF00{body}")).unwrap_or(0));
         format!("RF{check:02}{body}")
     }

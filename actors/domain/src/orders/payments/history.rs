@@ -3,9 +3,7 @@
 //! Three fields of `Charge` keep their released names: `later` is this history, `lot` is the disposition, and `failed`
 //! is the next refund number.
 //!
-//! A charge is *lost* if its dispute was lost. An *advance* is money that was refunded outside the sale and has not yet
-//! been offset against a refund that is owed. A *stopped* refund is no longer retried, and a *withdrawn* one is no
-//! longer requested. `planted(..)` enables a deliberate bug for mutation tests, and is always false in production.
+//! `planted(..)` enables a deliberate bug for mutation tests, and is always false in production.
 
 mod outside;
 mod stops;
@@ -29,7 +27,7 @@ pub struct ChargeHistory {
     pub replaced: u16,
     pub outside: Option<Box<OutsideRefunds>>,
     pub stops: Vec<RefundStop>,
-    /// The refunds that the provider has reported as failed since log level 3.
+    /// The number of refunds that the provider has reported as failed. Retries stop at the third.
     pub failures: u16,
 }
 
@@ -84,7 +82,8 @@ impl Charge {
         all.filter(|refund| !self.is_replaced(refund))
     }
 
-    /// Returns whether `parts` lists even a full refund. It does once a dispute is lost or a refund is withdrawn.
+    /// Returns whether `parts` lists even a full refund. It does once a dispute is lost or a refund is withdrawn (no
+    /// longer requested from the provider).
     fn is_itemised(&self) -> bool {
         self.is_lost() || !self.outside_refunds().withdrawn.is_empty()
     }
@@ -104,6 +103,7 @@ impl Charge {
 
     /// Returns the amount that the buyer has received back in any way except a dispute.
     pub fn refunded(&self) -> i64 {
+        // An advance was refunded outside the sale, and has not yet been offset against an owed refund.
         self.settled().saturating_add(self.advance())
     }
 
@@ -362,6 +362,7 @@ impl Payments {
                 charge.later.get_or_insert_default().parts = parts;
                 // Skip the number that a full refund would have used, so that it is replaced too.
                 charge.failed = charge.failed.saturating_add(1);
+                // Example: with 30 owed, tickets of 70 and a dispute over 80, the buyer is still owed 20.
                 let claim = if charge.lot == ChargeDisposition::Unmatched {
                     charge.money.amount
                 } else {

@@ -1,8 +1,6 @@
 //! Reprices an order after some of its tickets are returned or exchanged, and updates the usage of its discounts.
 //!
-//! `Price::off` lists the discounts, by rule and ticket. `Price::origin` links the orders that share one purchase's
-//! discounts, and is 0 in all others. A rule *reopens* if the discounts of returned tickets become available to other
-//! buyers. `Prices::count` subtracts (`false`) or adds (`true`) a price's discounts in the usage totals.
+//! A rule *reopens* if the discounts of returned tickets become available to other buyers.
 
 use std::sync::Arc;
 
@@ -44,11 +42,13 @@ impl Prices {
         let Some(slot) = self.order_prices.get_mut(sold) else {
             return;
         };
+        // Keep `origin`, which links the orders that share one purchase's discounts.
         let rest = Arc::new(Price {
             origin: slot.origin,
             ..rest
         });
         let before = core::mem::replace(slot, Arc::clone(&rest));
+        // Subtract the old price's discounts (`off`) from the usage totals, and add those of the new one.
         self.count(&before, Some(buyer), false);
         self.count(&rest, Some(buyer), true);
         let Some(stored) = self.list(rest.version).cloned() else {

@@ -1,10 +1,5 @@
 //! Counts the usage of each discount rule, in total and per buyer, to enforce its budget and limits. The counts are
 //! derived from holds and orders, so snapshots omit them.
-//!
-//! A rule's *stock* is what remains of its budget, its uses and its early-bird tier. `Price::origin` links the orders
-//! that share one purchase's discounts, and is 0 in all others. An `AppliedDiscount` is one rule's discount on one ticket. A
-//! *forfeit* is usage that stays counted after its tickets were returned. `planted(..)` enables a deliberate bug for
-//! mutation tests, and is always false in production.
 
 use std::collections::BTreeMap;
 
@@ -99,7 +94,7 @@ impl RuleUsage {
         })
     }
 
-    /// Counts a forfeit, if it belongs to this rule.
+    /// Counts a forfeit (usage that stays counted after its tickets were returned), if it belongs to this rule.
     pub(super) fn add_forfeit(&mut self, forfeit: &Forfeit) {
         if self.is_for(&forfeit.rule) {
             self.tickets = self.tickets.saturating_add(forfeit.tickets);
@@ -108,7 +103,7 @@ impl RuleUsage {
         }
     }
 
-    /// Returns whether an order of this origin counts as a use.
+    /// Returns whether an order that shares the discounts of the purchase `origin` counts as a use.
     pub(super) fn is_shared_by(&self, origin: u32) -> bool {
         self.shared.has(origin)
     }
@@ -207,6 +202,7 @@ impl Prices {
         let limits = version.stored.list.limits.get(rule)?;
         let usage = self.usage.get(usize::from(*version.usage.get(rule)?))?;
         // Leave out the caller's own usage, and never offer less budget than it already holds.
+        // Example: a budget of 100 with 90 used, 20 of it by the caller, leaves the caller 30.
         let held_amount = amount(held);
         let orders = usage.orders.saturating_sub(u32::from(!held.is_empty()));
         let is_used_up = limits.uses.is_some_and(|uses| orders >= uses);
@@ -217,6 +213,7 @@ impl Prices {
         let at_limit = |max| held.is_empty() && usage.is_used_up_by(buyer, max);
         Some(RuleStock {
             sold: usage.tickets.saturating_sub(held.len() as u32),
+            // `planted` is a deliberate bug for mutation tests, and is always false in production.
             budget: budget.filter(|_| !planted(Bug::BudgetOverspent)),
             // Whether the buyer has reached the per-buyer limit.
             is_had: limits.uses_per_buyer.is_some_and(at_limit),
@@ -250,6 +247,7 @@ impl Prices {
             else {
                 continue;
             };
+            // After an exchange or resale, orders that share one purchase's discounts have the same non-zero origin.
             if price.origin > 0 {
                 usage.count_shared(discounts, price.origin, buyer, is_added);
             } else if is_added {

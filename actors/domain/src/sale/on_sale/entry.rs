@@ -1,7 +1,4 @@
 //! Finds tickets that no entry rule would admit at a gate, so that they are not sold.
-//!
-//! `entry.ways` lists the policy's entry rules. If there are none, every ticket is admitted. In a rule, an `until_ms`
-//! or `weekdays` of 0 means no restriction. A `TicketClass` is a ticket's type and section, which entry rules match on.
 
 use std::collections::BTreeSet;
 
@@ -21,6 +18,7 @@ impl Sale {
     fn has_rule(&self, ticket: TicketClass<'_>, filter: impl Fn(&EntryRule) -> bool) -> bool {
         let (policy, timetable) = (self.policy(), &self.after_sale.timetable);
         let applies = |rule: &EntryRule| rule.is_for_type(ticket.kind) && filter(rule);
+        // `ways` lists the entry rules. An event without any admits every ticket.
         policy.entry.ways.is_empty()
             || match ticket.section {
                 // Let `seating` reject an unknown section, with a more specific error.
@@ -90,6 +88,7 @@ impl Sale {
         let ends_ms = ends_ms.unwrap_or(starts_ms.saturating_add(DEFAULT_DURATION_MS));
         let rule_ends = entry.ways.iter().map(|rule| rule.until_ms);
         let until_ms = rule_ends.fold(ends_ms, u64::max);
+        // An `until_ms` of 0 means that the rule has no end. Admitting from time 0 means admitting at any time.
         let is_in_time = |rule: &EntryRule| match rule.until_ms {
             0 => self.admits_between(rule, starts_ms, until_ms),
             _ => entry.admits_from(rule, 0),
@@ -110,6 +109,8 @@ impl Sale {
                 .collect(),
             None => vec![Default::default()],
         };
+        // Prices are indexed by seat category and then by ticket type. A combination without a price is never sold, so
+        // it needs no rule.
         let price = |category: u16, at: usize| *list?.prices.get(usize::from(category))?.get(at)?;
         for (section, plan) in (0..=u16::MAX).zip(&self.venue.sections) {
             let mut categories = None;
@@ -133,8 +134,8 @@ impl Sale {
 
     /// Caches whether holds must be checked ticket by ticket. Call this after the prices or the policy change.
     pub(crate) fn index_entry(&mut self) {
-        // A rule with both weekdays and an end may stop admitting before that end, once its last weekday has passed.
-        // Tickets that depend on such a rule must be checked each time.
+        // A rule with both weekdays and an end (0 means unset) may stop admitting before that end, once its last
+        // weekday has passed. Tickets that depend on such a rule must be checked each time.
         let admits_until_its_end = |rule: &EntryRule| rule.weekdays == 0 || rule.until_ms == 0;
         let is_usable = |rule: &EntryRule| {
             admits_until_its_end(rule) && self.policy().entry.admits_from(rule, 0)

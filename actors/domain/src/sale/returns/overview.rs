@@ -1,7 +1,4 @@
 //! Describes the refund, exchange and transfer terms of an event, a hold or an order, for display to buyers.
-//!
-//! A refund *tier* is the share that is refunded until a deadline, and the policy's `ladder` lists the tiers. Tickets
-//! of a *final* type (`never` in the policy) cannot be returned. A `place` is a ticket's index in its hold or order.
 
 use crate::after_sale::EventStatus;
 use crate::features::Feature;
@@ -20,6 +17,7 @@ pub struct BuyerTerms {
     /// One entry for each set of tickets with equal terms.
     pub tickets: Vec<TicketTerms>,
     pub refunds_fees: bool,
+    /// The ticket types that cannot be returned.
     pub final_types: Vec<String>,
     pub transfer: TransferPolicy,
     /// The end of the full refund after a postponement.
@@ -30,8 +28,9 @@ pub struct BuyerTerms {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TicketTerms {
+    /// The tickets' indexes in their hold or order.
     pub places: Vec<u16>,
-    /// The tiers that have not ended.
+    /// The tiers that have not ended. A *tier* is the share that is refunded until a deadline.
     pub refunds: Vec<DatedTier>,
     pub exchange: Option<DatedTier>,
 }
@@ -128,6 +127,7 @@ impl Sale {
             terms.tickets.iter_mut().for_each(|set| set.exchange = None);
         }
         terms.set_amounts(|dated| {
+            // Quote a return of all tickets in the tier's last millisecond, because the deadline is exclusive.
             let last_ms = dated
                 .until_ms
                 .map_or(from_ms, |at_ms| at_ms.saturating_sub(1));
@@ -240,6 +240,7 @@ impl BuyerTerms {
 impl RefundTier {
     /// Returns what this tier would refund for a whole new order at a price.
     pub fn refund_of(&self, list: &List, price: &Price, with_fees: bool) -> i64 {
+        // Only partial refunds are rounded to the list's price step, and only if its own amounts follow that step.
         let rounded = |part: i64, whole: i64| {
             if part < whole && !list.has_off_step_amount() {
                 list.round_down_to_step(part)
@@ -253,6 +254,7 @@ impl RefundTier {
         } else {
             0
         };
+        // Two tickets of 100 at an 80% share, with a refund fee of 5 each, refund 160 - 10 = 150.
         let refund_fees = self.fee.saturating_mul(price.tickets.len() as i64);
         let share = prorate(tickets, self.share_ppm.into(), WHOLE_PPM.into());
         let for_tickets = rounded(share.saturating_sub(refund_fees).max(0), tickets);

@@ -1,11 +1,7 @@
-//! Takes money back out of an order. From log level 3 on, every refund, exchange and chargeback is such a *reversal*.
+//! Takes money back out of an order. Every refund, exchange and chargeback is such a *reversal*.
 //!
 //! Each order records what has been posted to the ledger for it. A reversal debits all of that except the shares of the
 //! money that remains, so a fully refunded order leaves no balance on any account.
-//!
-//! An order holds three kinds of money: its *funds* pay for its current tickets, *retained* money (`kept`) was not
-//! refunded when tickets were returned, and a *premium* was paid above face value in a resale. An order's *case* is its
-//! after-sale record. Ledger legs are first *drafted*, and then *posted* as one entry.
 
 use crate::after_sale::{
     Fund, FundSource, OrderMoney, OutboxTopic, Premium, Reversal, ReversalReason,
@@ -22,7 +18,10 @@ use crate::sale::postings::withdraw_funds;
 #[must_use]
 pub(crate) struct PendingReversal {
     order: OrderId,
+    /// Includes the money *retained* from earlier returns (`kept`), and any *premium* paid above face value in a
+    /// resale.
     pub(super) money: OrderMoney,
+    /// The money that pays for the order's current tickets, by source.
     pub(super) funds: Vec<Fund>,
     pub(super) record: Reversal,
     posted_before: PostedShares,
@@ -104,7 +103,7 @@ fn merge(funds: &mut Vec<Fund>, more: Vec<Fund>) {
 }
 
 impl Sale {
-    /// Returns an order's reversals since log level 3, oldest first.
+    /// Returns an order's reversals, oldest first. Refunds from before `Feature::Reversals` have no record.
     pub fn reversals(&self, order: OrderId) -> &[Reversal] {
         self.recorded_money(order)
             .map_or(&[], |money| &money.reversals)
@@ -288,6 +287,8 @@ impl Sale {
         self.changing = true;
         self.change_case(order, |case| case.funds = funds);
         money.posted = self.earned_shares(order);
+        // If 100 were posted, the remaining tickets earn 50 and a fee of 5 is retained, 45 are debited. The debits are
+        // *drafted*: collected, to be posted later as one ledger entry.
         let reversed = posted_before
             .minus(&money.posted)
             .minus(&money.posted_for_kept);

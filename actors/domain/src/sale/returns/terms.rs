@@ -1,8 +1,4 @@
 //! Decides whether a buyer may return or exchange tickets, and for how much. Quotes and commands share these checks.
-//!
-//! A refund *tier* is the share that is refunded until a deadline. The policy's `ladder` lists the tiers, and `never`
-//! lists the ticket types that cannot be returned. `places` are tickets' indexes in their order. A *premium* is what
-//! the buyer of a resold ticket paid above face value. `planted` switches on a deliberate bug for mutation tests.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +14,7 @@ use crate::sale::Sale;
 use crate::ticket::Ticket;
 
 impl Sale {
-    /// Quotes a return at `now_ms`. An empty `places` means all tickets.
+    /// Quotes a return at `now_ms`. `places` are the tickets' indexes in the order, and an empty list means all.
     pub fn quote_return(
         &self,
         order: OrderId,
@@ -33,7 +29,7 @@ impl Sale {
     }
 
     /// Returns a ticket's refund tiers with their end times (`u64::MAX` for never), and whether booking fees are
-    /// refunded.
+    /// refunded. A *tier* is the share that is refunded until a deadline, and the policy's `ladder` lists them.
     pub fn refund_terms(&self, ticket: &Ticket) -> (Vec<(u64, RefundTier)>, bool) {
         let policy = self.after_sale.policy_at(self.terms_number(ticket.order));
         let kind = self.ticket_class(ticket).kind;
@@ -81,8 +77,9 @@ impl Sale {
             |returns| (&returns.ladder, returns.with_fees),
         )?;
         removal = self.with_premium(removal);
-        // Without a right to a full refund, only the premium up to the ticket's original price is refundable, and the
-        // tiers reduce it as they do the price.
+        // A *premium* is what a resale buyer paid above face value. Without a right to a full refund, only the premium
+        // up to the ticket's original price is refundable, and the tiers reduce it as they do the price. Taking the
+        // difference of two refunds avoids charging a tier's fixed fee twice.
         if removal.premium > 0 && !self.has_full_refund(order, now_ms) {
             removal.premium = self.premium_within_price(order);
             if let Some(returns) = &self.after_sale.policy_at(self.terms_number(order)).returns {
@@ -151,6 +148,7 @@ impl Sale {
         self.orders.check_paid(order, partner)?;
         let policy_number = self.terms_number(order);
         let has_full_refund = self.has_full_refund(order, now_ms);
+        // The organiser caused this return, so the remaining tickets keep their discounts.
         let repricing = if has_full_refund && self.has(Feature::ExcusedReturns) {
             Repricing::Keep
         } else {
@@ -167,6 +165,7 @@ impl Sale {
         if places.is_empty() && removal.tickets.iter().any(is_gift) {
             return Err(Rejection::TicketGivenAway);
         }
+        // Use the policy of the purchase. Only mutation tests plant the bug of using the newest one.
         let policy = self.after_sale.policy_at(if planted(Bug::PolicyNotLocked) {
             u32::MAX
         } else {

@@ -1,11 +1,8 @@
-//! Seats a wheelchair user's party when the marked companion seats are too few, from log level 3 on.
+//! Seats a wheelchair user's party when the marked companion seats are too few.
 //!
 //! The party gets adjacent seats around a wheelchair place, including ordinary ones. Candidates are ranked by the
 //! fewest wheelchair places, then the fewest companion seats taken from other available wheelchair places, then the
 //! fewest ordinary seats, and finally the lowest weight (distance to the stage).
-//!
-//! A *stretch* is a row segment, and a *pool* is a section's stretches with the same price category and accessibility.
-//! `prefixes` holds prefix sums of the seats' *weights*, which are their distances to the stage.
 
 use super::SeatFilter;
 use crate::ids::SeatRef;
@@ -37,6 +34,7 @@ impl Seats {
             return marked;
         }
         let mut best: Option<(Score, u16, u32)> = None;
+        // A *stretch* is a row segment, and a *pool* is a section's stretches of one price category and accessibility.
         filter.each_pool(&self.layout, |_, pool| {
             let ids = pool.stretches.start as usize..pool.stretches.end as usize;
             for stretch in self.layout.stretches.get(ids).unwrap_or_default() {
@@ -84,6 +82,7 @@ impl Seats {
                 seat,
             };
             let (stretch, offset) = layout.locate(seat)?;
+            // A seat at offset 0 starts a new stretch, which may lie across an aisle or in the next row.
             let is_adjacent = seat.seat == run.first || offset > 0 || stretch.adjoins_previous;
             let category = layout.pools.get(stretch.pool as usize)?.category;
             if !is_adjacent || !filter.allows(category) || !is_available(seat) {
@@ -112,6 +111,7 @@ impl Seats {
             } else {
                 ordinary = ordinary.saturating_add(1);
             }
+            // `prefixes` holds running totals of the weights, so neighbouring entries differ by this seat's weight.
             let index = stretch.prefix.saturating_add(offset) as usize;
             let [before, after] = layout.prefixes.get(index..)?.first_chunk()?;
             weight = weight.saturating_add(after.saturating_sub(*before));

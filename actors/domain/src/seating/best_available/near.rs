@@ -1,4 +1,4 @@
-//! Seats the pieces of a split party near each other, from log level 2 on.
+//! Seats a party that does not fit side by side as several *pieces* near each other.
 //!
 //! It minimises the sum, over all party members, of:
 //! - the seat's distance to the stage, as elsewhere in `best_available`;
@@ -14,9 +14,6 @@
 //!
 //! The original plan always succeeds: whichever run a piece takes, the remaining pieces still have runs at least as
 //! long as those they were planned for.
-//!
-//! A *stretch* is a row segment, and a *pool* is a section's stretches with the same price category and accessibility.
-//! `prefixes` holds prefix sums of the seats' *weights*, which are their distances to the stage.
 
 use super::{LONGEST_RUN_TREE, SeatFilter, SplitPlan, long, run_at};
 use crate::outcome::SeatRun;
@@ -128,6 +125,7 @@ impl Seats {
         let mut best: Option<(u64, Vec<Placement>)> = None;
         for anchor in anchors {
             let best_cost = best.as_ref().map_or(u64::MAX, |(best_cost, _)| *best_cost);
+            // Anchors are sorted by cost and the other pieces only add to it, so no later anchor can win.
             if anchor.cost >= best_cost {
                 break;
             }
@@ -223,6 +221,8 @@ impl Seats {
             if !long::has_wheelchair(&self.layout, stretch, start, end) {
                 continue;
             }
+            // `prefixes` holds running totals of the seats' distances to the stage, so `high - low` is this piece's
+            // sum.
             let low = prefixes.get(usize::from(start))?;
             let high = prefixes.get(usize::from(end))?;
             let after = slack.saturating_sub(before);
@@ -296,7 +296,7 @@ impl Layout {
         let Some([x, y, last_x, last_y]) = self.ends.get(id as usize).copied() else {
             return (0, 0);
         };
-        // Positions are doubled to keep the midpoint an integer.
+        // Positions are doubled to keep the midpoint an integer: seats 3 and 4 have the centre 3.5, so `at` is 7.
         let at = i64::from(start)
             .saturating_mul(2)
             .saturating_add(i64::from(size))

@@ -74,7 +74,8 @@ pub(super) fn best(
 }
 
 fn windows_of_word(free: u64, wheelchairs: u64, size: u16) -> Windows {
-    // Shifting right by n moves each window's nth seat onto the window's bit.
+    // Shifting right by n moves each window's nth seat onto the window's bit. For a pair in `free = 0b0111`, `fits` is
+    // `0b0011`: it can start at seat 0 or 1. Ordinary rows have all wheelchair bits set, so they pass that test.
     let mut fits = free;
     let mut wheelchair = wheelchairs;
     for shift in 1..u32::from(size) {
@@ -88,6 +89,7 @@ fn windows_of_word(free: u64, wheelchairs: u64, size: u16) -> Windows {
         fits: fits & wheelchair,
         before,
         after,
+        // A neighbour is orphaned if it is free and the seat beyond it is not.
         orphan_before: before & !(free << 2),
         orphan_after: after & !free.wrapping_shr(size.wrapping_add(1)),
     }

@@ -1,9 +1,6 @@
 //! Picks places for events whose tickets can be *composed* of several: multi-day passes, trips over several legs, and
 //! whole tables. A request names only each ticket's first place, its *head* (see `seating/tickets.rs`). This module
 //! adds the others, and checks time slots and sales batches.
-//!
-//! `SectionRoles` says which sections are multi-day passes, add-ons, tables or legs of a trip. A coach has one section for
-//! each leg.
 
 use std::sync::Arc;
 
@@ -34,6 +31,7 @@ pub(crate) struct PickedTickets {
 
 /// The state that all lines of one request share.
 struct PickContext<'a> {
+    /// Says which sections are multi-day passes, add-ons, tables or legs of a trip. A coach has one section per leg.
     roles: &'a SectionRoles,
     trip: Option<Trip>,
     on_sale: BatchAvailability<'a>,
@@ -121,6 +119,7 @@ impl Seating {
     ) -> Result<PickedTickets, Rejection> {
         self.scratch.picked.clear();
         self.scratch.reserved = 0;
+        // The request stores all lines' seats and sections in two flat lists, and each line consumes its part.
         let (mut seats, mut sections) = (params.seats, params.sections);
         let mut heads = Vec::new();
         for (number, line) in params.lines.iter().enumerate() {
@@ -155,6 +154,8 @@ impl Seating {
                     heads.extend(seats_of(&runs));
                 }
             }
+            // Reserve this line's places and deduct them from their batches, so that the next line cannot take them
+            // too.
             self.reserve_picked();
             let (_, line_places) = self.scratch.picked.split_at(before);
             context.on_sale.count(line_places, 1);
@@ -204,6 +205,7 @@ impl Seating {
             .map(|head| self.ticket_places(*head, context.trip))
             .collect();
         for leg in 0..places.iter().map(Vec::len).max().unwrap_or(0) {
+            // A ticket with fewer places repeats its head, which keeps the positions aligned.
             let in_leg = places.iter().filter_map(|all| all.get(leg).or(all.first()));
             self.check_chosen(&in_leg.copied().collect::<Vec<_>>())?;
         }

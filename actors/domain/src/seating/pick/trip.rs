@@ -3,9 +3,6 @@
 //! Booking a seat may leave a *fragment* of available legs before and after the trip. Best fit chooses the seats that
 //! leave the fewest fragments, and then the shortest. Short trips therefore fill partly booked seats, and empty seats
 //! remain for long trips.
-//!
-//! A coach has one section for each leg, and `head` is that of the trip's first leg. A *plane* is a bitmap of a
-//! section's available seats.
 
 use crate::bits::set_bits;
 use crate::change::SeatState;
@@ -102,7 +99,8 @@ impl Seating {
         Ok(heads)
     }
 
-    /// Returns one coach's matching seats that are available for the whole trip, in seat order.
+    /// Returns one coach's matching seats that are available for the whole trip, in seat order. A coach has one section
+    /// for each leg, and `head` is that of the trip's first leg.
     fn candidates(
         &self,
         roles: &SectionRoles,
@@ -117,6 +115,7 @@ impl Seating {
         if free_throughout.iter().all(|word| *word == 0) {
             return Vec::new();
         }
+        // A *plane* is a bitmap of one leg's available seats. Both lists run outwards from the trip.
         let planes = |legs: &[u16]| -> Vec<Vec<u64>> {
             (legs.iter().map(|leg| self.seats.free_in_all(&[*leg]))).collect()
         };
@@ -191,6 +190,7 @@ impl Seating {
 }
 
 /// Returns the cost of the fragment on one side of a trip. `planes` has those legs' availability, nearest first.
+/// If the seat is free, free, taken and free on them, the fragment has 2 legs.
 fn fragment_cost(planes: &[Vec<u64>], seat: u32) -> u32 {
     let is_free = |plane: &&Vec<u64>| {
         let word = plane.get((seat >> 6) as usize);

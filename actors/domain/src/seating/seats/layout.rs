@@ -80,7 +80,8 @@ pub(crate) struct Layout {
     pub(crate) ends: Vec<[i32; 4]>,
     pub(crate) pools: Vec<Pool>,
     pub(crate) groups: Vec<Group>,
-    /// Sums of the weights of a stretch's first 0, 1, 2, … seats.
+    /// Sums of the weights of a stretch's first 0, 1, 2, … seats. The weights 5, 3, 4 give 0, 5, 8, 12, so any adjacent
+    /// seats are summed by one subtraction.
     pub(crate) prefixes: Vec<u64>,
     /// A bitmap of the wheelchair places, starting at word `accessible_word`.
     wheelchairs: Vec<u64>,
@@ -172,6 +173,7 @@ impl Layout {
         for draft in &drafts {
             layout.push_stretch(draft);
         }
+        // Index the stretches by the venue-wide number of their first seat, for `stretch_of`.
         let firsts = (0..).zip(&layout.stretches).filter_map(|(id, stretch)| {
             match layout.sections.get(usize::from(stretch.section))? {
                 Section::Seated { base, .. } => Some((base.saturating_add(stretch.first_seat), id)),
@@ -188,6 +190,7 @@ impl Layout {
         if draft.accessible {
             self.accessible_word = self.accessible_word.min(word);
             for seats in draft.seats.chunks(64) {
+                // Fold in reverse, so that the first seat ends up in bit 0.
                 let bits = seats.iter().rev().fold(0_u64, |bits, seat| {
                     bits << 1 | u64::from(seat.attributes.contains(Attributes::ACCESSIBLE))
                 });

@@ -180,6 +180,7 @@ impl ShowUpEstimator {
                 break;
             }
             let used = self.used.get(second).copied().unwrap_or(0);
+            // For example, if 80% were unused so far and 10 of 100 passes are used in this second, 72% remain.
             remaining = ratio(remaining, at_risk.saturating_sub(used), *at_risk);
             self.survival.push(remaining);
         }
@@ -205,7 +206,8 @@ impl ShowUpEstimator {
         }
         let third = seconds.saturating_sub(seconds.checked_div(3).unwrap_or(0));
         let before = self.survival.get(third).copied().unwrap_or(ONE).max(1);
-        // The curve fell by a factor of `last / before` over its last third. Assume that this decline repeats.
+        // Assume that the decline over the last third repeats. A fall from 50% to 45% is a factor of 0.9, so the
+        // estimate is 45% × 0.9⁵ ≈ 27%.
         (0..EXTRAPOLATIONS).fold(*last, |no_shows, _| ratio(no_shows, *last, before))
     }
 
@@ -238,7 +240,8 @@ impl ShowUpEstimator {
             let observed = self.survival.get(waited).copied();
             let remaining = observed.unwrap_or(no_shows).max(1);
             if self.uses >= USES_MIN {
-                // A pass that is still unused at this age is a no-show with probability `no_shows / remaining`.
+                // If 60% of passes are never used and 80% are unused at this age, 60/80 of this cohort's unused passes
+                // are no-shows, and the other quarter will still be used.
                 unused.saturating_mul(ONE.saturating_sub(ratio(no_shows, ONE, remaining)))
             } else {
                 unused.saturating_mul(ONE)

@@ -1,9 +1,8 @@
 //! Tests *outside* refunds, which the sale did not request, and refunds that the provider refuses. Two tickets cost
 //! 220.00.
 //!
-//! An outside refund is made at the provider, for example in its dashboard. The sale numbers its own refund attempts,
-//! and *stops* a refund that cannot succeed until staff act. *Goodwill* is a refund that leaves the tickets valid.
-//! `shares` lists the nonzero ledger balances, except those of providers, the bank and vouchers. Amounts are in cents.
+//! An outside refund is made at the payment provider, for example in its dashboard, and must be counted exactly once.
+//! Amounts are in cents.
 
 use domain::OutsideKind::{self, *};
 use domain::OutsideRefund;
@@ -64,7 +63,8 @@ fn record_result(shop: &mut Shop, order: OrderId, number: u16, is_done: bool) {
     });
 }
 
-/// Records that the provider has permanently refused the first refund that is due.
+/// Records that the provider has permanently refused the first refund that is due. The sale then *stops* that refund:
+/// it makes no more attempts until staff act.
 fn refuse(shop: &mut Shop, order: OrderId) {
     let (number, reason, request_id) = (refunds_due(shop)[0].0, "too old".into(), "req_1".into());
     shop.run(Service::StopRefund {
@@ -167,6 +167,8 @@ fn cancellation_refunds_only_the_remainder_whenever_the_webhook_arrives() {
 fn refund_in_flight_is_counted_once_beside_an_outside_refund() {
     for amount in [1_000, 3_000] {
         let (mut shop, order) = paid_order();
+        // Staff grant 30.00 and leave the tickets valid. An outside refund of the same amount appears to settle that,
+        // but the sale's own attempt then succeeds too, so the buyer has received both.
         goodwill(&mut shop, order, 3_000).unwrap();
         refund_outside(&mut shop, order, amount);
         assert_eq!(refunds_due(&shop).is_empty(), amount == 3_000);
@@ -180,6 +182,7 @@ fn refund_in_flight_is_counted_once_beside_an_outside_refund() {
 #[test]
 fn failed_outside_refund_waits_for_staff_despite_a_stale_webhook() {
     let (mut shop, order) = paid_order();
+    // The refund succeeds and later fails. The third webhook is a late copy of the first.
     for has_failed in [false, true, false] {
         report_outside_refund(&mut shop, order, "re_1", TOTAL, Refund, has_failed);
     }
@@ -207,6 +210,8 @@ fn claim_reported_as_dispute_and_refund_counts_once_in_any_order() {
                     _ => lose_dispute(&mut shop, order, amount),
                 }
             }
+            // The tickets are void and the undisputed rest is owed to the buyer. Empty `shares` means that no revenue,
+            // fee or tax is left in the ledger.
             assert_eq!(
                 (tickets_balance_owed(&shop, order), shares(&shop)),
                 ((0, TOTAL - amount, TOTAL - amount), vec![]),
@@ -278,6 +283,7 @@ fn third_failure_stops_a_refund_until_staff_retry_it() {
         assert_eq!(refunds_due(&shop), []);
         assert_eq!(shop.sale.stopped_payments().count(), 1);
         retry(&mut shop, order).unwrap();
+        // The third failure rescheduled the refund as number 3 and stopped it. The retry replaces that with number 4.
         assert_eq!(refunds_due(&shop), [(4, amount)]);
     }
 }

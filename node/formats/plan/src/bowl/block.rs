@@ -91,6 +91,7 @@ impl Block {
     pub fn positions(&self, row: &RowSeats) -> impl Iterator<Item = Point> {
         let steps: Vec<f64> = (0..row.count).map(|seat| row.step_before(seat)).collect();
         let (depth, sector) = (row.depth, self.sector);
+        // Start half the row's length to the left, which centres the row in its sector.
         let mut offset = -steps.iter().sum::<f64>() / 2.0;
         steps.into_iter().map(move |step| {
             offset += step;
@@ -121,6 +122,8 @@ impl Block {
 impl RowSeats {
     /// Returns the longest row that fits into `sector` at `depth`.
     fn fit(sector: &Sector, depth: f64, wheelchairs: bool) -> RowSeats {
+        // Leave room for the stair between blocks. A length of 172 leaves 160, or 32 seats. That is more than 28, so
+        // the row needs its own stair, and the remaining 148 hold 29 seats.
         let room = sector.length(depth) - STAIR;
         let extra = if wheelchairs {
             2.0 * (WHEELCHAIR_PITCH - SEAT_PITCH)

@@ -57,6 +57,8 @@ pub(super) fn shapes(
     (stage, shapes)
 }
 
+/// Converts an area to a shape in the plan's coordinates. An unusable outline is dropped, but its label stays. Returns
+/// `None` for a standing area, or if nothing can be drawn.
 fn shape(zone: &Zone, area: &Area) -> Option<Shape> {
     let text = stage::text_of(area);
     let mut corners = area.outline();

@@ -119,6 +119,8 @@ pub fn read(line: &Line, previous: &mut Previous) -> Result<Entry, CellError> {
 pub fn counts_as_ranges(lines: &[Line]) -> Option<Vec<Line>> {
     let (mut lines, mut rows) = (lines.to_vec(), 0);
     for Line { cells, .. } in lines.iter_mut().filter(|line| !line.cells[SEAT].is_empty()) {
+        // A line with a position, an ID or a last seat names real seats. One such line, or one cell that is not a
+        // number above 1, rules out counts for the whole list.
         let is_bare = cells[X].is_empty() && cells[ID].is_empty() && cells[LAST_SEAT].is_empty();
         let count = cells[SEAT].parse::<u32>().ok();
         let count = count.filter(|count| is_bare && *count > 1)?;

@@ -30,6 +30,7 @@ pub struct Glyph {
 
 pub struct Glyphs<'a> {
     subsets: Vec<Subset<'a>>,
+    /// The glyph already chosen for each (character, bold) pair.
     selected: BTreeMap<(char, bool), Glyph>,
 }
 
@@ -149,6 +150,8 @@ impl Subset<'_> {
     }
 
     fn embed(&self, pdf: &mut Pdf, next: &mut Ref) -> Result<Ref, subsetter::Error> {
+        // An embedded font takes five PDF objects: the font that pages refer to, its descendant with the glyph widths,
+        // a descriptor with the overall metrics, the font file, and a map from codes back to characters.
         let [id, descendant, descriptor, file, to_unicode] = [(); 5].map(|()| next.bump());
         let glyph_ids = self.remapper.remapped_gids().collect();
         let subset = self.font.subsets.get(glyph_ids, || {
@@ -178,6 +181,7 @@ impl Subset<'_> {
         } else {
             font.subtype(CidFontType::Type0);
         }
+        // Dropping a writer finishes its object, and frees `pdf` for the next one.
         drop(font);
 
         let scaled = |units: i16| 1000.0 * f32::from(units) / f32::from(self.face.units_per_em());

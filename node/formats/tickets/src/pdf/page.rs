@@ -139,7 +139,8 @@ impl Page<'_, '_> {
         let mut top = self.text(&ticket.seat, bold(17.0, INK), LEFT..right, top, 68.0) + GAP;
         let rows = Vec::from_iter(ticket.details.iter().filter(|(_, value)| !value.is_empty()));
         for (index, (label, value)) in rows.iter().enumerate() {
-            // A row may grow while it leaves two lines, or an equal share, for each of the following ones.
+            // A row may grow while it leaves two lines (35 points), or an equal share, for each of the following ones.
+            // With two more rows, it gets 130 of 200 free points, but 30 of 90. Its share includes the gap.
             let (free, following) = (end - top, (rows.len() - index - 1) as f32);
             let height = (free - 35.0 * following).max(free / (following + 1.0)) - GAP;
             top += GAP;
@@ -155,6 +156,7 @@ impl Page<'_, '_> {
         if let Some((width, modules)) = modules(&ticket.code).filter(|_| !ticket.code.is_empty()) {
             let scale = CODE_SIDE / (width + 2 * QUIET_ZONE) as f32;
             self.content.save_state().set_fill_gray(0.0);
+            // Make one unit one square of the code, and flip the y axis, which points up in PDF.
             self.content
                 .transform([scale, 0.0, 0.0, -scale, CODE_LEFT, HEIGHT - top]);
             for (y, row) in (QUIET_ZONE..).zip(modules.chunks(width)) {
@@ -202,6 +204,7 @@ impl Page<'_, '_> {
         path.fill_nonzero().restore_state();
     }
 
+    /// Fits text into the box that spans `x` and extends `height` down from `top`, and draws it.
     fn text(&mut self, text: &str, style: Style, x: Range<f32>, mut top: f32, height: f32) -> f32 {
         let (left, right) = (x.start, x.end);
         let area = (right - left, height);

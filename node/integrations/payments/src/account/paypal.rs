@@ -1,7 +1,5 @@
 //! PayPal's Orders API, version 2. The buyer only approves, and no money moves until we capture. PayPal cannot look up
 //! an order by our reference, so we find it by repeating its creation with the same request ID.
-//!
-//! An *outside refund* is one that Onsale did not request, such as one made in the dashboard of the provider.
 
 mod orders;
 mod refunds;
@@ -132,8 +130,8 @@ impl Account for Paypal {
             error_code(&response).as_str(),
             "REFUND_AMOUNT_EXCEEDED" | "CAPTURE_FULLY_REFUNDED"
         ) {
-            // The money is already refunded: either by an outside refund whose webhook was lost, or by an earlier
-            // attempt whose request ID PayPal has forgotten.
+            // The money is already refunded: either outside Onsale (such as in PayPal's dashboard) with the webhook
+            // lost, or by an earlier attempt whose request ID PayPal has forgotten.
             self.list_refunds(&mut capture)?;
             let is_preempted = refund.is_preempted_by_outside_refunds(&capture);
             capture.refunds.retain(|it| it.number == *number);
@@ -301,6 +299,8 @@ fn refund_state(refund: &Value) -> RefundState {
     }
 }
 
+/// Converts minor units to PayPal's money object. We count HUF and TWD in hundredths, but PayPal accepts no decimals
+/// for them: 150000 becomes "1500", and 150050 is refused.
 pub fn to_paypal(amount: i64, currency: &str) -> Result<Value, Failure> {
     let refused = |reason| Err(Failure::Refused(format!("{currency} {reason}")));
     let value = match currency {
@@ -316,6 +316,7 @@ pub fn to_paypal(amount: i64, currency: &str) -> Result<Value, Failure> {
 fn from_paypal(money: &Value) -> Result<(i64, &str), Failure> {
     let amount = parse_hundredths(string(&money["value"]))?;
     match string(&money["currency_code"]) {
+        // The yen has no minor unit, so undo the scaling to hundredths.
         "JPY" => Ok((amount / 100, "JPY")),
         currency => Ok((amount, currency)),
     }

@@ -18,6 +18,7 @@ impl Range {
         // ipnet's own parser would accept leading zeros, which other programs read as octal.
         let start: IpAddr = address.parse().ok()?;
         let width: u8 = if start.is_ipv4() { 32 } else { 128 };
+        // Mapping to IPv6 keeps the number of host bits: an IPv4 /24 has 8, and so becomes a /120.
         let host_bits = width.checked_sub(prefix.unwrap_or(width))?;
         Ipv6Net::new(mapped(start), 128 - host_bits).ok().map(Self)
     }
@@ -45,10 +46,12 @@ pub fn is_private(address: IpAddr) -> bool {
         IpAddr::V6(address) => match address.segments() {
             // A NAT64 address is classified by its target: an IPv6-only network reaches the internet this way.
             [0x64, 0xff9b, 0, 0, 0, 0, ..] => {
+                // The IPv4 target is in the low 32 bits.
                 is_private(IpAddr::V4((address.to_bits() as u32).into()))
             }
             // Protocol assignments such as Teredo, documentation, and 6to4.
             [0x2001, 0..=0x1ff | 0xdb8, ..] | [0x2002 | 0x3fff, ..] => true,
+            // The rest of the global unicast range. Everything outside it is private, even IPv4-mapped addresses.
             [0x2000..=0x3ffe, ..] => false,
             _ => true,
         },

@@ -79,7 +79,7 @@ impl Languages {
                 files.push((tag.to_owned(), entry.path()));
             }
         }
-        // Each language comes after the one from which it takes its missing phrases.
+        // Each language comes after the one from which it takes its missing phrases: `en`, then `de`, then `de-at`.
         files.sort_by_key(|(tag, _)| (tag != "en", tag.clone()));
         for (tag, path) in files {
             let source = if fs::metadata(&path).is_ok_and(|file| file.len() > FILE_BYTES_MAX) {
@@ -104,6 +104,7 @@ impl Languages {
             if let Some(language) = self.0.get(tag) {
                 return language;
             }
+            // English is always present, so the loop ends.
             tag = tag.rsplit_once('-').map_or("en", |(parent, _)| parent);
         }
     }
@@ -190,6 +191,7 @@ impl Language {
             at.month().to_string(),
             at.year().to_string(),
             format!("{:02}", at.hour()),
+            // The 12-hour clock: hours 0 and 12 become 12, and 13 becomes 1.
             ((at.hour() + 11) % 12 + 1).to_string(),
             format!("{:02}", at.minute()),
             name("names.am_pm", at.hour() / 12),

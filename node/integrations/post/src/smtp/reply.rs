@@ -52,6 +52,7 @@ const SENDER_PHRASES: &[&str] = &[
 const LIMIT_PHRASES: &[&str] = &[
     "quota", "limit", "throttl", "too many", "per hour", "per day", "credits",
 ];
+/// These show that a limit concerns this message or its recipient, and is not the sender's quota.
 const MESSAGE_LIMIT_PHRASES: &[&str] = &["mailbox", "size", "length", "too large", "too big"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -117,6 +118,7 @@ impl From<Failure> for DeliveryError {
         let words = text.split([' ', '\n', ':']).filter(is_prose);
         let prose = Vec::from_iter(words).join(" ").to_lowercase();
         let mentions = |phrases: &[&str]| phrases.iter().any(|phrase| prose.contains(phrase));
+        // The enhanced status comes first. Drop its class, so that `4.2.2` and `5.2.2` both become `2.2`.
         let first_word = text.split_whitespace().next();
         let status = first_word.and_then(|word| word.split_once('.'));
         let status = status.map_or("", |(_class, rest)| rest);

@@ -61,7 +61,7 @@ impl<'a> Tally<'a> {
                     entries.extract_if(.., |entry| self.debits.is_unpaid(&entry.row, Some(&order)));
                 self.summary.unrelated += unpaid.count() as u64;
                 for verdict in compare(&order, &entries, coverage) {
-                    self.verdict(&order, verdict, coverage);
+                    self.add_verdict(&order, verdict, coverage);
                 }
             }
         }
@@ -87,6 +87,7 @@ impl<'a> Tally<'a> {
         }
         let [fees, payouts] = [self.fees_milli, self.payouts_milli].map(|sums| {
             sums.into_iter()
+                // Round only the totals, so that fractional fees add up: three fees of 0.4 cents make 1 cent, not 0.
                 .filter(|(_, milli)| *milli != 0)
                 .map(|(currency, milli)| (currency, money::round(milli)))
                 .collect()
@@ -100,9 +101,9 @@ impl<'a> Tally<'a> {
         }
     }
 
-    fn verdict(&mut self, order: &Order, add_verdict: Verdict<'_>, coverage: &Coverage) {
+    fn add_verdict(&mut self, order: &Order, verdict: Verdict<'_>, coverage: &Coverage) {
         let reference = &order.reference;
-        match add_verdict {
+        match verdict {
             Verdict::Matched => self.summary.matched += 1,
             Verdict::Awaited => self.summary.awaited += 1,
             Verdict::Extra(entry, _) if self.is_outside_period(&entry.row) => self.skip(&entry.row),
@@ -137,6 +138,8 @@ impl<'a> Tally<'a> {
     fn add_unmatched(&mut self, entry: &Entry, coverage: &Coverage) {
         let (row, prefixes) = (&entry.row, &self.options.prefixes);
         self.add_fee_and_payout(row);
+        // Several shops may share an account. The configured prefixes identify this shop's order references; without
+        // any, no row is skipped for its reference.
         let is_ours = |name: &str| prefixes.iter().any(|prefix| name.starts_with(prefix));
         let has_prefix =
             is_ours(&row.reference) || (row.is_bank() && row.identifiers().any(is_ours));
@@ -187,13 +190,14 @@ impl<'a> Tally<'a> {
         let paid_milli = match row.kind {
             // A payout leaves the provider's balance, so its row has a negative amount.
             RowKind::Payout => -row.amount * 1000,
+            // This row was paid out by itself, less its fee: 1,000 cents with a fee of 29.5 give 970,500 thousandths.
             _ if row.is_paid_out => row.amount * 1000 - row.fee_milli,
             _ => return,
         };
         *self.payouts_milli.entry(row.currency.clone()).or_default() += i128::from(paid_milli);
     }
 
-    /// Counts a row as skipped and takes its fee out of the sum.
+    /// Counts a row as skipped. Every row's fee is added before the row is classified, so it is subtracted again here.
     fn skip(&mut self, row: &Row) {
         self.summary.skipped += 1;
         *self.fees_milli.entry(row.currency.clone()).or_default() -= i128::from(row.fee_milli);

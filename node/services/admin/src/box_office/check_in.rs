@@ -1,9 +1,5 @@
 //! Checks tickets in at the gates, builds the bundle ([`Kit`]) with which scanners work offline, and records their
 //! uploaded scans. A conflict is an offline scan that the sale would have refused.
-//!
-//! A [`Claim`] is what a visitor presents: a barcode, a ticket number, a name or a *medium* (a wristband or card). A
-//! [`Passage`] is one entry or exit at a gate, and a [`Way`] is an entry rule. Holders' details are stored encrypted,
-//! in [`Envelope`]s, and are found by their [`Tag`]s, which are keyed hashes.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -83,6 +79,8 @@ impl Admin {
     ) -> Answer<Verdict> {
         let mut replica = self.replica(event_id)?;
         let venue = self.venue(&replica, key).await?;
+        // The claim is what the visitor presents: a barcode, a ticket number, a name, or a wristband or card
+        // (`Medium`).
         let mut claim = request.claim_at(event_id, |code| {
             venue.codes.verify(code, self.now_ms(), 0).map(Claim::Code)
         });
@@ -100,8 +98,9 @@ impl Admin {
             Ok(claim) => claim,
             Err(error) => return Ok(error.into()),
         };
-        // Use an up-to-date replica where recording the scan would not reveal a stale read. The log checks a
-        // ticket's generation, but not which ticket a wristband, name or identity document belongs to.
+        // Recording a scan fails if the ticket has been reissued, so a stale read of a barcode is harmless. But it does
+        // not check which ticket a wristband, name or identity document belongs to, so those need an up-to-date
+        // replica.
         if matches!(claim, Claim::Medium(_) | Claim::Name(_)) || request.document.is_some() {
             replica = self.fresh_replica(event_id).await?;
         }
@@ -152,7 +151,8 @@ impl Admin {
         Ok(Verdict::refusal(Reason::Rules, message))
     }
 
-    /// Returns the search tags of the ticket holders who match a typed name. An exact match excludes all others.
+    /// Returns the search tags of the ticket holders who match a typed name. Names are stored encrypted, and a tag is a
+    /// keyed hash by which one can be found. An exact match excludes all others.
     async fn holder_tags(&self, replica: &SaleHandle, name: &str) -> Answer<Vec<Tag>> {
         let Some(master) = self.event_master_key(replica).await? else {
             return Ok(Vec::new());
@@ -211,7 +211,8 @@ impl Admin {
 
     /// Records the scans that a gate made offline, and returns the conflicts on those tickets.
     pub async fn upload_scans(&self, event_id: u64, upload: Upload) -> Answer<Value> {
-        // Correct the scans' times by the gate's clock skew, truncated to whole seconds to ignore network latency.
+        // Correct the scans' times by the gate's clock skew, truncated to whole seconds to ignore network latency. If
+        // the gate's clock appears 5,300 ms behind, each scan moves 5,000 ms later.
         let shift_ms = upload.clock_ms.map_or(0, |clock_ms| {
             (self.now_ms() as i64).saturating_sub_unsigned(clock_ms) / 1_000 * 1_000
         });
@@ -274,6 +275,7 @@ impl Admin {
                 .flat_map(|(_, prices)| &prices.list.types)
                 .map(|kind| kind.id.clone())
                 .collect(),
+            // These are the event's entry rules.
             ways: sale.policy().entry.ways.iter().cloned().map(Way).collect(),
             offsets: sale.policy().entry.offsets.clone(),
             orders: sale.orders_placed(),

@@ -104,6 +104,8 @@ pub async fn resend(
     let contact = stored.contact.unwrap_or_default();
     // The contact is encrypted, but its search tags show which addresses it has: a missing one has the tag 0.
     let gets_sms = contact.tags.phone != 0 && channels.has_sms();
+    // Only the last branch resends. The others refuse: no ticket is left, the buyer has given all of them away, or
+    // neither SMS nor email can reach the buyer.
     let reason = if stored.tickets.is_empty() {
         return Err(Problem::rejected(Rejection::OrderCancelled).into());
     } else if stored.tickets.iter().all(|ticket| !ticket.is_buyers) {
@@ -137,7 +139,8 @@ impl ContactDetails {
             ),
             ("vat_number", self.vat_number, &mut person.vat_number),
         ] {
-            // An unchanged address keeps its spelling, or it would cause a second invoice or delivery.
+            // Compare line by line, so that a change of line endings alone is ignored. Storing such an address would
+            // count as a change, and cause a second invoice or delivery.
             if let Some(input) = input.filter(|input| !input.lines().eq(current.lines())) {
                 *current = clean_field(field, &input)?;
             }

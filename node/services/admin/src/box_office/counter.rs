@@ -1,8 +1,6 @@
 //! Holds and sells tickets at the box office's counter.
 //!
-//! *House seats* are kept off public sale, and only the venue's own (*in-house*) staff may sell them or give
-//! complimentary tickets. A cluster whose log format (*log level*) is below 3 has no counter commands, so it gets the
-//! commands that a partner would send.
+//! A clerk first holds the seats of a cart (`hold`), and then takes payment and prints the tickets (`sell`).
 
 use actors::codec::command::Scratch;
 use actors::codec::record;
@@ -29,6 +27,8 @@ use crate::money::till::{self, PaymentMethod};
 use crate::refusals::internal;
 use crate::{Admin, Subject, retry_unless_gone, retry_with_same_key, seller, step, with_seat_name};
 
+/// Returns whether the cluster has upgraded to the version (`level`) of the replicated log's rules that added the
+/// counter commands. Until then, the counter sends the same commands as an online sales partner.
 fn has_counter_commands(admin: &Admin) -> bool {
     let level = CommandKind::SellAtCounter.about().level;
     admin.require_level(level).is_ok()
@@ -86,6 +86,7 @@ pub async fn hold(
         })
         .await??;
     let is_in_house = is_in_house(admin, caller, event_id).await?;
+    // House seats are kept off public sale. Only the venue's own staff may sell them or give free tickets.
     let needs_in_house = takes_house_seats || is_complimentary;
     if needs_in_house && !is_in_house {
         return Err(in_house_only_error());
@@ -203,6 +204,7 @@ pub async fn sell(
         sale.hold(hold).map_or(Ok(()), |_| {
             check_printable(sale, partner)?;
             let total = sale.price_of_hold(hold).map_or(0, |it| it.price.total);
+            // A voucher pays at most the total. With a total of 5,000 and a balance of 2,000, the clerk collects 3,000.
             let credit = voucher.map_or(0, |(key, _)| sale.spendable(key).min(total));
             check_amounts(total - credit, expected_total, tendered)
         })

@@ -195,6 +195,7 @@ impl Revisions {
         if let Some(age_ms) = self.reusable_age(now_ms, removals) {
             return Ok(age_ms);
         }
+        // New orders start with a placeholder digest, so `observe` below sees a change and gives each a revision.
         self.orders.resize(count as usize, (0, 0));
         for first in (0..count).step_by(ORDERS_PER_READ) {
             let digests = admin.read(replica, move |sale, _| {
@@ -214,6 +215,7 @@ impl Revisions {
     fn reusable_age(&self, now_ms: u64, removals: [u32; 3]) -> Option<u64> {
         let (at_ms, old_removals) = self.last_comparison?;
         let age_ms = now_ms.checked_sub(at_ms)?;
+        // With 10,000 orders, a comparison is reused for 10 * 200 ms = 2 s. Below 1,000 orders, it is never reused.
         let age_ms_max = self.orders.len() as u64 / 1_000 * REUSE_MS;
         (old_removals == removals && age_ms < age_ms_max).then_some(age_ms)
     }
@@ -238,6 +240,7 @@ impl Revisions {
         format!("{:x}-{revision}", self.epoch)
     }
 
+    /// Returns the last revision that the phone received. A cursor of another epoch gives 0, so everything is sent.
     fn parse_cursor(&self, cursor: &str) -> u64 {
         let revision = cursor.strip_prefix(&format!("{:x}-", self.epoch));
         revision.and_then(|text| text.parse().ok()).unwrap_or(0)

@@ -142,6 +142,7 @@ fn find_exact(sale: &Sale, event_id: u64, text: &str, now_ms: u64) -> Option<Tic
     let key = sale.ticket_secret().map(|it| EventKey::new(event_id, it));
     if let Some(code) = key.and_then(|key| key.verify(text, now_ms).ok()) {
         let ticket = sale.ticket(code.ticket.number).ok();
+        // A genuine code may predate a reissue of its ticket, so compare the whole ID and not only the number.
         return ticket.filter(|ticket| TicketId::from(ticket) == code.ticket);
     }
     match sale.imported_ticket(domain::import::barcode_key(text)) {
@@ -202,6 +203,7 @@ pub async fn redeem(
 ) -> Answer<Verdict> {
     let verdict = admin.redeem(event_id, key, request.clone()).await?;
     let is_unknown = verdict.reason == Reason::Invalid.name() && verdict.ticket.is_empty();
+    // Search the buyers only if a name was typed and it identified no ticket. Any other verdict stands.
     let Some(typed) = request.name.take().filter(|_| is_unknown) else {
         return Ok(verdict);
     };
@@ -221,8 +223,8 @@ pub async fn redeem(
         let advice = units::message!("gate.several", numbers.join(", "));
         return Ok(Verdict::refusal(Reason::Ambiguous, advice));
     }
-    // Prefer the ticket that already has this scan, so that a retry picks the same one. Then prefer one that is on the
-    // expected side of the gate, and then the least used.
+    // Prefer the ticket that already has this scan, so that a retry picks the same one. Then prefer one that is outside
+    // for an entry, or inside for an exit, and then the least used. In the key, `false` sorts first.
     let scan_id = request.scan_id_or(key);
     let next = tickets.into_iter().min_by_key(|ticket| {
         let is_new = ticket.scans.iter().all(|scan| scan.scan_id != scan_id);

@@ -70,6 +70,7 @@ pub struct Exchanged {
 impl CounterExchange {
     fn check(&self, admin: &Admin, caller: &Operator, event_id: u64) -> Result<(), Problem> {
         require_upgraded(admin)?;
+        // The two sides are equal if the request has neither field, or both.
         if self.seats.is_empty() == self.other_event.is_none() {
             return Err(Problem::bad_request("specify either seats or other_event"));
         }
@@ -111,6 +112,7 @@ impl CounterExchange {
         let payment = admin
             .query(event_id, move |sale, _| payment_reference(sale, order))
             .await?;
+        // Only the venue's own staff may hand out house seats, which are kept off public sale.
         let takes_house_seats = is_in_house(admin, caller, event_id).await?;
         let seats = self.seats.iter().map(|span| SeatRun {
             section: span.section,
@@ -295,6 +297,7 @@ async fn begin(
         let reason = message!("refund.many", REBOOKED_MAX);
         return Err(Problem::bad_request(reason).into());
     }
+    // The buyer's and holders' details are encrypted for the old event, so encrypt them again for the new one.
     for envelope in personal_data(&mut rebooking) {
         *envelope = admin.reseal(envelope, events, seller(caller).0)?;
     }

@@ -22,6 +22,7 @@ use crate::order_scope::OrderScope;
 const SCANNED_MAX: u32 = 2_000_000;
 /// The orders scanned in one read. Most orders do not match a search, and are cheap to skip.
 const SCANNED_PER_READ: u32 = 8 * PAGE_SIZE;
+/// Replaces `SCANNED_PER_READ` for a search that has to decrypt personal data, which is slower.
 const DECRYPTED_PER_READ: u32 = PAGE_SIZE / 4;
 
 /// A resumable scan of orders.
@@ -30,6 +31,7 @@ pub struct OrderScan {
     pub list: List,
     pub about: Provenance,
     filter: Filter,
+    /// Whether personal data is masked, because the caller lacks the permission to read it.
     is_masked: bool,
     scope: Option<OrderScope>,
     /// A stack of the remaining events' IDs, each with the order number below which its scan starts.
@@ -126,6 +128,8 @@ impl OrderScan {
                     && found.len() < limit.min(PAGE_SIZE as usize)
                 {
                     below -= 1;
+                    // A lease is an order that assigns seats to a partner for offline sale. Other partners must not see
+                    // it.
                     if search.matches(sale, below)
                         && let Some(facts) = OrderFacts::of(sale, below)
                         && !scope.is_some_and(|scope| scope.hides_lease(sale, facts.order.id))
@@ -154,6 +158,7 @@ impl OrderScan {
             for order in &found {
                 self.list.add_rows(&mut rows, &scan.event, order);
             }
+            // The page covered the orders `below..from`. Once `below` is 0, the next pass starts on the next event.
             (limit, scanned) = (limit - found.len(), scanned + (from - below));
             self.current = (below > 0).then_some(EventScan { below, ..scan });
         }

@@ -97,6 +97,7 @@ pub async fn create(
         role: Role::Scanner.to_stored().into(),
         organiser: organiser.into(),
         holder: request.name,
+        // The key expires with its code, after ten minutes at most. `pair` extends it to `limits.until_ms`.
         until_ms: limits.until_ms.min(admin.now_ms() + CODE_LIFETIME_MS),
         pairing: Some(Box::new(limits.clone())),
         ..Access::default()
@@ -159,7 +160,8 @@ async fn expiry_ms(
     Ok(until_ms)
 }
 
-/// Removes up to two expired pairings for each new one, and enforces the limit.
+/// Enforces the limit on an organiser's pairings, and removes up to two expired ones. Removing two for each new pairing
+/// shrinks a backlog, while bounding the work of one request.
 async fn make_room(admin: &Admin, organiser: &str) -> Result<(), Problem> {
     let (map, now_ms) = (admin.map(), admin.confirmed_ms());
     let (expired, current): (Vec<_>, Vec<_>) = (map.keys.values().filter_map(as_pairing))
@@ -200,6 +202,7 @@ pub async fn pair(admin: &Admin, request: PairPhone) -> Result<PairedKey, Proble
         let reason = "device: must have 16 to 128 random ASCII characters";
         return Err(Problem::bad_request(reason));
     }
+    // A node that is not ready may not know the code yet, so it must not call the code invalid.
     let refusal = || {
         if admin.health().is_ready {
             Problem::new(Reason::Unauthenticated, message!("pairing.code"))

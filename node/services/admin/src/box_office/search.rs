@@ -95,8 +95,8 @@ impl Admin {
         let scope = self.order_scope(caller);
         query.among = self.visible_event_ids(caller);
         let event_id = query.event.map(|sale| sale.0);
-        // A caller who is confined to one partner searches only its orders, and finds nothing when asking for
-        // another's.
+        // A caller who is confined to one partner searches only its orders. `get_or_insert` sets that filter if the
+        // query has none. If the query names another partner, nothing can match.
         if let Some(own) = self.confined_to(scope, event_id).await?
             && *query.partner.get_or_insert(own) != own
         {
@@ -345,6 +345,8 @@ mod tests {
             let RemoteSales { sales, nodes } = remote_sales(&map, node, None);
             (sales, Vec::from_iter(nodes))
         };
+        // Each pair is the number of remote sales and the nodes to ask. Node 1 lacks group 2, so it misses sales 11 and
+        // 12. Sale 13 is only reserved, and does not count. Node 2 is in both groups.
         assert_eq!(remote_for(1), (2, vec![4]));
         assert_eq!(remote_for(2), (0, vec![]));
         assert_eq!(remote_for(4), (1, vec![1]));

@@ -3,9 +3,6 @@
 //! The timeline is not stored, but merged from three sources. The order has its refunds, payments and scans, the outbox
 //! has its messages and the buyer's actions, and the audit log names the staff. Records of the same command are matched
 //! by their timestamp.
-//!
-//! A *reversal* takes tickets back, in a refund or an exchange. An order's `number` is its index in the event, and a
-//! ticket's `place` is its index in the order.
 
 use domain::after_sale::{CodeChange, OutboxEntry, OutboxTopic};
 use domain::audit_log::AuditLog;
@@ -98,6 +95,7 @@ struct RelatedOrder {
 
 pub async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<Timeline> {
     let read = admin.query(event_id, move |sale, _| {
+        // Printed order numbers start at 1. `number` is the order's zero-based index in the event.
         let number = sale.printed_number(order)? - 1;
         let steps = stored_steps(sale, event_id, order, number)?;
         Some((steps, number, sale.audit_log(), sale.outbox_of(number)))
@@ -152,6 +150,7 @@ impl RelatedOrder {
     }
 }
 
+/// Formats the number of the ticket at index `place` in an order. A step about no single ticket gets an empty string.
 fn ticket_number(order: u32, place: Option<u16>) -> String {
     place.map_or_else(String::new, |place| {
         TicketId::short(TicketNumber { order, place })
@@ -173,6 +172,8 @@ fn stored_steps(sale: &Sale, event_id: u64, order: OrderId, number: u32) -> Opti
         Kind::Sold
     };
     let mut steps = vec![step_with_clerk(sale.order(order)?.placed_at_ms, origin)];
+    // A reversal takes tickets back, in a refund or an exchange. For an exchange, the order's after-sale record names
+    // the new order: under `exchanges` if it is in this event, and under `rebooked` if it is in another.
     for (index, reversal) in (0_u32..).zip(sale.reversals(order)) {
         let after_sale = sale.case(order)?;
         let is_void = sale

@@ -3,10 +3,6 @@
 //! An organiser cannot change a funded price rule. If no budget caps its cost, they also cannot change the inputs of
 //! its discount. Callers must hold the event's `event_locks` lock from reading the `Funding` until their command is
 //! applied.
-//!
-//! In a price list, `floor` is the lowest discounted price and `step` is the rounding unit. A rule's *slot* is the days
-//! or hours in which the event must start for it to apply. A *corrected* list uses the newer price calculation, in
-//! which a bundle can apply repeatedly.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -180,6 +176,7 @@ fn changed_terms(old: RuleRef<'_>, new: RuleRef<'_>) -> Option<&'static str> {
     if !new.equals(old) {
         Some("change it")
     } else if old.rule.misses_slot && !new.rule.misses_slot {
+        // The slot is the days or hours in which the event must start for the rule to apply.
         Some("bring the event's start into its slot")
     } else if old.list.currency != new.list.currency {
         Some("change the currency")
@@ -194,9 +191,11 @@ fn changed_terms(old: RuleRef<'_>, new: RuleRef<'_>) -> Option<&'static str> {
 /// Describes a change outside a rule that makes its discount larger or more widely available.
 fn indirect_increase(old: RuleRef<'_>, new: RuleRef<'_>) -> Option<String> {
     let (before, after) = (&old.list.terms, &new.list.terms);
+    // `floor` is the lowest discounted price, and `step` is the rounding unit.
     if after.floor() < before.floor() || after.step() != before.step() {
         return Some("lower `floor` or change `step`".into());
     }
+    // A "corrected" list uses the newer price calculation, in which a bundle can apply repeatedly.
     if matches!(new.rule.kind, Kind::Bundle { .. }) && after.is_corrected() != before.is_corrected()
     {
         return Some(
@@ -218,7 +217,8 @@ fn indirect_increase(old: RuleRef<'_>, new: RuleRef<'_>) -> Option<String> {
         let is_raised = |category| {
             let old_price = |peer| old.list.list_price(category, peer);
             let agreed = peers.iter().filter_map(|(peer, _)| old_price(*peer)).max();
-            // A ticket that already gets the whole of a fixed amount cannot get more.
+            // A ticket that already gets the whole of a fixed discount cannot get more. With 500 off, a floor of 100
+            // and no minimum total, any price from 600 up costs the platform 500, so such a price may rise.
             let is_capped = matches!(new.rule.kind, Kind::Amount { off }
                 if agreed >= Some(new.rule.min_total.max(off + after.floor())));
             !is_capped && new.list.list_price(category, index) > agreed
@@ -284,6 +284,7 @@ impl<'a> RuleRef<'a> {
             .filter(move |(type_index, _)| self.covers(*type_index))
     }
 
+    /// Returns the highest tax rate of the rule's ticket types in parts per million, or 0 if prices include tax.
     fn added_tax_ppm(self) -> u32 {
         let highest = self.types().map(|(_, kind)| kind.tax_ppm).max();
         highest.filter(|_| !self.list.taxes.included).unwrap_or(0)

@@ -65,6 +65,7 @@ impl Admin {
                 }
             }
         }
+        // Buyers' details are stored encrypted. Check that every event in the file accepts this node's master key.
         let master = verified_master_keys(Arc::clone(self.router()) as _)
             .await
             .map_err(Problem::rejected)?;
@@ -83,6 +84,7 @@ impl Admin {
         };
         let check = move || onsale_imports::check(file, events, seller);
         let (report, changes) = self.parse(event_id, check).await??;
+        // A dry run only reports. A real import is refused if the report has errors.
         if key.is_some() {
             report.must_be_clean()?;
             if report.added > 0 {
@@ -112,6 +114,7 @@ impl Admin {
             let locked = self
                 .lock_target_codes(caller, event_id, (target.kind, &target.id))
                 .await?;
+            // If no code is new, drop the key. That makes `add_codes` a dry run, which writes nothing.
             let key = key.filter(|_| report.added > 0);
             self.add_codes(locked, key, move || {
                 Ok(CodeFile {

@@ -1,7 +1,6 @@
 //! Generates, imports, removes and reports the promo codes that an event stores separately from its price list.
 //!
-//! Codes unlock a [`Target`]: a price rule or a ticket type. `Target::audience_in` returns its conditions on buyers in a
-//! price list, or `None` if the list omits it or it needs no code. Codes are keyed by their normalised (*folded*) text.
+//! Each code unlocks a price rule or a ticket type, which is its [`Target`].
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -91,6 +90,8 @@ impl Admin {
         // `added` moves into the closure, so that it is dropped before the command runs. It shares the sale's codes,
         // which the sale would otherwise have to copy to add one.
         let prepare = move || {
+            // The audience is the target's conditions on buyers. It is `None` if the price list omits the target, or
+            // offers it without a code.
             let audience = target.audience_in(&prices.list).ok_or_else(|| {
                 conflict(format!(
                     "{} needs no promo code. Add `uses_per_code = 1` to it in the price list, and set the list first",
@@ -136,6 +137,7 @@ impl Admin {
         key: IdempotencyKey,
         request: RemoveCodes,
     ) -> Answer<CodesRemoved> {
+        // A valid request has `all` and no codes, or codes without `all`.
         if request.all != request.codes.is_empty() {
             return Err(Problem::bad_request("set either `codes` or `all`").into());
         }
@@ -149,6 +151,7 @@ impl Admin {
             ..
         } = locked;
         let prepare = move || {
+            // Codes are stored under their normalised text, which `fold` returns.
             let keys: BTreeSet<String> = request.codes.iter().map(|code| fold(code)).collect();
             let audience = target.audience_in(&prices.list);
             let mut listed = audience.into_iter().flat_map(|it| &it.codes);

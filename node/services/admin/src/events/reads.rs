@@ -1,6 +1,4 @@
 //! Reads events. Lists come from the cluster map, and everything else from this node's replica.
-//!
-//! A sale's *remarks* are its note for staff, its status flags, and its blocked seats by purpose (such as "press").
 
 use actors::SaleHandle;
 use actors::sale::{ChangeFeed, FreezeState, SeatsView, Summary, WatchFailure, WatchedChange};
@@ -91,7 +89,7 @@ impl Admin {
         // `stays` holds each event's group assignment, including any move in progress.
         let moving = self.map().stays.get(&sale.sale_id).and_then(|it| it.moving);
         let (zone, details) = (self.zone_of(sale), &sale.details);
-        // An unset zone is reported as the default one only if the cluster's log level supports time zones.
+        // An unset zone is reported as the default one, but only once the cluster has upgraded to support time zones.
         let has_zone = zone.is_some() || self.has_feature(Feature::Schedules);
         let zone = zone.unwrap_or_default();
         let local = |at_ms: i64| (at_ms != 0).then(|| zone.local(at_ms).to_string());
@@ -133,6 +131,7 @@ impl Admin {
         let entry = self.event_entry(event_id)?;
         let summary = handle.summary().await;
         let summary = summary.map_err(|failure| self.read_failed(failure))?;
+        // The remarks are the sale's note for staff, its status flags and its blocked seats.
         let remarks = handle.remarks().await;
         let remarks = remarks.map_err(|failure| self.read_failed(failure))?;
         let counts = summary.counts;
@@ -167,7 +166,8 @@ impl Admin {
         let remarks = self.replica(event_id)?.remarks().await;
         let remarks = remarks.map_err(|failure| self.read_failed(failure))?;
         let map = self.read_layout(event_id).await?.map;
-        // The second list also counts seats that were since sold. It is left empty if it would repeat the first.
+        // `purposes` groups the blocked seats by why they are blocked, such as "press". `including_sold` also counts
+        // those that have since been sold. The response leaves it empty if it would only repeat `purposes`.
         let any_sold = remarks.including_sold != remarks.purposes;
         let including_sold = remarks.including_sold.into_iter().filter(|_| any_sold);
         let purposes = remarks.purposes.into_iter();

@@ -78,7 +78,7 @@ impl Admin {
         self.change_locked(caller, event_id, key, change).await
     }
 
-    /// Does the work of `change`. The caller has checked the log level, and holds the event's lock.
+    /// Does the work of `change`. The caller has checked that the cluster supports it, and holds the event's lock.
     pub(crate) async fn change_locked(
         &self,
         caller: &Operator,
@@ -95,6 +95,7 @@ impl Admin {
             && change.refund_until.is_none()
         {
             let entry = self.view(&new);
+            // `false` says that this request does not set the time zone.
             self.store_description(new, false).await?;
             return Ok(ChangedEvent {
                 entry,
@@ -284,6 +285,8 @@ impl Admin {
 }
 
 /// Returns the change to announce to buyers, if any. A first or merely respelled venue or address does not count.
+///
+/// With `is_same_place`, the caller knows that the event has not changed location, so only a new date counts.
 fn rescheduling(old: &SaleEntry, new: &SaleEntry, is_same_place: bool) -> Option<Rescheduling> {
     let has_new_date = old.starts_at_ms != new.starts_at_ms;
     let places = [
@@ -302,6 +305,8 @@ fn rescheduling(old: &SaleEntry, new: &SaleEntry, is_same_place: bool) -> Option
 
 /// Refuses a date on which a gate would reject tickets that it accepts on the old one.
 fn check_entry(old: (&Policy, &SaleEntry), new: (&Policy, &SaleEntry)) -> Result<(), Problem> {
+    // Count the entry rules that miss the event's date. Only an increase is refused, so that a rule that was already
+    // wrong does not block the change.
     let [before, after] =
         [old, new].map(|(policy, entry)| missed_rules(policy, entry.details.ends_at_ms as u64));
     if after <= before {

@@ -1,10 +1,10 @@
 //! Keeps each sale in step with the cluster map: its times, the prices and entry rules that depend on them, and the
 //! notices of a new date or venue. In the other direction, the map learns the time zone of the sale's files.
 //!
-//! Creating or changing an event does this before it answers. A background task covers events from before log level 3,
-//! restored events, and changes that were interrupted.
+//! Creating or changing an event does this before it answers. A background task covers events that were created before
+//! sales stored a schedule, restored events, and changes that were interrupted.
 //!
-//! A sale's *files* are its price list and policy. `Schedule::moves` counts the announced changes of date or venue.
+//! A sale's *files* are its price list and policy.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -219,7 +219,8 @@ impl Admin {
         let _guard = self.event_locks.lock(event_id).await;
         let stored = self.stored_schedule(event_id).await?.unwrap_or_default();
         let wanted = schedule_of(&self.event_entry(event_id)?);
-        // A new leader's map may be behind the sale.
+        // `moves` counts the announced changes of date or venue. If the sale has more than the map, this node is a new
+        // leader whose map is behind, and copying it would undo a change.
         if wanted.moves < stored.moves {
             return Ok(());
         }

@@ -119,6 +119,7 @@ impl Admin {
             old.is_some_and(|(_, old)| old.source == *text && old.list.terms.is_corrected())
         };
         if let Some(text) = prices.filter(|text| !has_prices(text)) {
+            // `step` derives a separate idempotency key for each command. The numbers only tell the commands apart.
             let applied = self.set_prices(caller, event_id, step(key, 0x10), text.as_bytes());
             notes = applied.await?.warnings;
             is_changed = true;
@@ -174,6 +175,7 @@ impl Admin {
         };
         let suits = move || {
             let text = policy.trim_start_matches('\u{feff}');
+            // Try 12 hours before the start too, so that a rule for early entry does not count as another date.
             [start_ms, start_ms - EARLY_ENTRY_MS]
                 .into_iter()
                 .any(|at_ms| prices::policy::suits_start(text, timestamp::parse, at_ms))
@@ -240,6 +242,7 @@ impl Admin {
     fn require_set_up(&self, event_id: u64) -> Result<(), Problem> {
         let map = self.map();
         let member = map.series.get(&event_id);
+        // The idempotency key of a performance's creation is stored until its last step, which clears it.
         if member.is_some_and(|member| !member.creation_key.is_empty()) {
             let reason = "the creation of this performance was interrupted. Repeat `onsale ctl series create` to finish it";
             return Err(Problem::new(Reason::Conflict, reason).with("event_id", event_id));

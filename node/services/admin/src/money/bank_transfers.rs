@@ -71,6 +71,7 @@ pub async fn list(
 ) -> Answer<BankTransfers> {
     let input = request.search.unwrap_or_default();
     let search = fold(&input).to_uppercase();
+    // Buyers' details are encrypted, so searching them needs the master key, and the caller's permission.
     let master_key = if reads_personal && !search.is_empty() {
         let replica = admin.fresh_replica(event_id).await?;
         admin.event_master_key(&replica).await?
@@ -135,6 +136,7 @@ pub async fn record_by_hand(
     if bookings(&payment).iter().any(|(it, _)| *it == name) {
         return Ok(view(&payment));
     }
+    // This money will have to be refunded, so do not fall back on a default amount or date.
     if !payment.is_processing() && (receipt.amount.is_none() || receipt.booked_on.is_none()) {
         let reason = "the order no longer awaits a transfer. To record money that must be refunded, give its \
              amount and booking date";
@@ -185,6 +187,8 @@ pub(crate) fn reference(payment: &Payment) -> &str {
 
 /// Returns the name and amount of each booking, including those in other currencies.
 pub(crate) fn bookings(payment: &Payment) -> Vec<(String, i64)> {
+    // A booking is one receipt on the bank account. The transfer lists those in the order's currency. One in another
+    // currency is stored as a separate charge.
     let same_currency = payment.transfer().into_iter().flat_map(|it| &it.bookings);
     let charges = payment.charges.iter();
     let foreign = charges.filter(|it| it.money.currency != payment.money.currency);

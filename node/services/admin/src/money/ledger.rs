@@ -171,7 +171,8 @@ impl Admin {
         {
             let currency = self.event_currency(event_id).await?;
             let shown = currency.format_amount(max);
-            // An amount within the maximum was refused for not being a multiple of the price step.
+            // An amount within the maximum was refused for not being a multiple of the price step, which is the
+            // rounding unit. For example, a step of 0.05 rules out 1.02.
             problem.detail = if max == 0 {
                 format!("amount: nothing is {limit}. Check the ID, and whether it was already paid")
             } else if amount.saturating_abs() > max {
@@ -286,6 +287,8 @@ impl Admin {
             let page = self.read(&replica, move |sale, _| {
                 let orders = (first..first + PAGE_SIZE)
                     .filter_map(|index| collector.order_at((event_id, sale), index, &times));
+                // `None` ends the loop. An empty page does not, because all of its orders may belong to other
+                // collectors.
                 (first < collector.count(sale)).then(|| orders.collect::<Vec<_>>())
             });
             let Some(orders) = page.await? else { break };

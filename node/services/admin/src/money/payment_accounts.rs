@@ -171,6 +171,7 @@ pub async fn remove(caller: &Caller, name: &str, query: RemovalQuery) -> Answer<
     let admin = &*caller.admin;
     let mut account = find(admin, name, &caller.by)?;
     check_can_manage(admin, &account.kind, &caller.by)?;
+    // Deactivate the account before counting its payments, so that it takes no new ones in the meantime.
     if account.is_active && account.kind != stored::PLATFORM {
         (account.is_active, account.revision) = (false, account.revision + 1);
         store(admin, &account).await?;
@@ -231,6 +232,7 @@ fn check_can_manage(admin: &Admin, kind: &str, caller: &Operator) -> Result<(), 
 
 fn show(admin: &Admin, account: &PutPaymentAccount) -> PaymentAccount {
     let map = admin.map();
+    // The webhooks of a Stripe Connect account arrive at its platform's address.
     let platform = map.payment_accounts.get(&account.platform);
     let receiver = platform.map_or(account, |it| &**it);
     let webhooks = admin.providers().get(&account.name).map(|it| it.webhooks());

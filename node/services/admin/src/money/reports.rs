@@ -93,6 +93,7 @@ impl Admin {
         let mut header = self.report_header("returning-buyers", None);
         for event in self.events_visible_to(caller) {
             match self.local_event_facts(event.sale_id).await? {
+                // `buyers` accumulates over all events, so the rows of a single event are not needed.
                 Some((replica, event)) => drop(self.tally(&replica, &event, &mut buyers).await?),
                 None => header.events_elsewhere += 1,
             }
@@ -256,6 +257,7 @@ impl Admin {
             let currency =
                 prices::Currency::from_code(party["currency"].as_str().unwrap_or_default());
             let decimals = currency.map_or(0, |currency| currency.exponent as u8);
+            // Each column is named after a field of the account's JSON. Every integer there is money in minor units.
             let cells = SETTLEMENT
                 .iter()
                 .map(|column| match party[&*column.name].as_i64() {

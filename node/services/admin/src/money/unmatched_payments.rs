@@ -102,6 +102,7 @@ impl Admin {
             order: OrderId(order),
             provider: ShortString::new(&id.provider).unwrap_or_default(),
             reference,
+            // Refund attempts are numbered from 0, so the count of failures is the number of the next attempt.
             number: u16::try_from(entry.failed_refunds).unwrap_or(u16::MAX),
             money: terms.money,
             is_part: false,
@@ -163,6 +164,7 @@ impl Admin {
         });
         let money = Money::new(&entry.currency, entry.amount);
         let number = u16::try_from(entry.failed_refunds).unwrap_or(u16::MAX);
+        // Imitate a provider's report of a completed refund. `map_entries` needs the charge before its refund.
         let updates = [
             Command::RecordCharge {
                 order: OrderId(order),
@@ -224,6 +226,7 @@ impl Admin {
 /// Derives the state of each charge from the commands that a sale would have applied.
 fn map_entries(payment: PaymentId, commands: &[Command<'_>]) -> Vec<PutStray> {
     let mut entries: Vec<PutStray> = Vec::new();
+    // The sum of the current charge's refunds that were made outside Onsale. Several may add up to the full amount.
     let mut refunded = 0_i64;
     for command in commands {
         match command {

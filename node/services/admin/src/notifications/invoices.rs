@@ -90,8 +90,8 @@ impl InvoiceDraft {
         let mut data = self.order_json(event.map);
         match &document.kind {
             InvoiceKind::Credit { reversal } if self.issued.number.is_none() => {
-                // A credit note without a number dates from log level 2, which did not record a refund's route or
-                // reason.
+                // A credit note without a number was stored by an earlier release, which did not record where a refund
+                // went or why.
                 data["credit"] = reversal.credit.into();
             }
             InvoiceKind::Credit { reversal } => reversals::describe(&mut data, reversal),
@@ -141,6 +141,7 @@ impl InvoiceDraft {
             }))
         });
         json!({
+            // A document without a number uses its outbox position to make its ID unique.
             "id": number.map_or_else(|| format!("{}.{}", id(0), self.sequence), id),
             "kind": if document.is_credit_note() { "credit_note" } else { "invoice" },
             "refers_to": refers_to.map(id),
@@ -205,6 +206,8 @@ impl InvoiceDraft {
         else {
             return None;
         };
+        // `place` is the ticket's index in the order. The ticket may have been returned since the document was issued,
+        // and then has no current holder or scans.
         let tickets = &self.stored.tickets;
         let found = tickets.binary_search_by_key(&place, |it| it.ticket.number.place);
         let current = found.ok().map(|index| &tickets[index].listed);

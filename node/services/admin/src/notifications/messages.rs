@@ -1,8 +1,4 @@
 //! Decides which outbox entries each kind of destination receives, and renders their messages.
-//!
-//! [`PayloadKind`] is the kind of a destination. An entry's `what` is its topic, and its `subject` is the index of the
-//! order, posting or other record concerned. A *guest* is a recipient other than the buyer, such as a waiting visitor
-//! or the recipient of a gift. Contacts are encrypted, but a field's search tag is 0 if the field is empty.
 
 use std::sync::Arc;
 
@@ -61,6 +57,7 @@ impl Draft {
     ) -> Option<Draft> {
         let entry = sale.outbox_entry(number)?;
         let topic = entry.what;
+        // `entry.subject` is the index of the record concerned, which is an order except for these topics.
         let has_order = !matches!(topic, OutboxTopic::Posting | OutboxTopic::Reminder)
             && !topic.is_for_visitor();
         let order = sale.nth_order(entry.subject).filter(|_| has_order);
@@ -91,6 +88,8 @@ impl Draft {
             (PayloadKind::Paper, OutboxTopic::Addressed { paper: true, .. }) => {
                 Subject::Paper(read_order().filter(|stored| {
                     let contact = stored.contact.as_ref();
+                    // The contact is encrypted, but a field's search tag is 0 if the field is empty. Paper tickets need
+                    // a postal address.
                     contact.is_some_and(|contact| contact.tags.paper_to != 0)
                         && stored.tickets.iter().any(|ticket| ticket.is_printable())
                 })?)
@@ -101,6 +100,7 @@ impl Draft {
             {
                 return None;
             }
+            // A guest is a recipient other than the buyer, such as a waiting visitor or the recipient of a gift.
             (PayloadKind::Orders, _) if topic.is_for_guest() => return None,
             (PayloadKind::Orders, _) => Subject::Order(read_order()?),
             (PayloadKind::Mail | PayloadKind::Sms, _) => {
@@ -119,6 +119,7 @@ impl Draft {
                 } else {
                     contact.tags.mail
                 };
+                // A tag of 0 means that the contact has no such address.
                 if address_tag == 0 || !is_allowed(partner) {
                     return None;
                 }

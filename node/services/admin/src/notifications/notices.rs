@@ -160,6 +160,7 @@ impl Writer<'_> {
     /// Classifies the event's last rescheduling. Tickets for fixed time slots are not affected by a new date.
     fn change(&self) -> EventChange {
         let last = self.context.performance.last_move.as_ref();
+        // A rescheduling records the previous value of whatever it changed. Without a record, assume a new date.
         let has_new_date =
             last.is_none_or(|last| last.previous_starts_at_ms.is_some()) && !self.facts.has_slots;
         let has_new_venue = last.is_some_and(|last| last.previous_venue.is_some());
@@ -195,6 +196,7 @@ impl Writer<'_> {
         let (facts, language, mut remarks) = (self.facts, self.language, Vec::new());
         let is_moved = matches!(about, NoticeKind::Moved { .. });
         if is_moved && let Some(last) = &self.context.performance.last_move {
+            // Mention the previous date only if there was one, and the tickets have no start time of their own.
             if let Some(at_ms @ 1..) = last.previous_starts_at_ms
                 && facts.own_starts_ms.is_empty()
             {
@@ -298,6 +300,7 @@ impl Writer<'_> {
         let seat = self.context.seat_label(&item.ticket, self.tag);
         let sections = &self.context.map.sections;
         match sections.get(usize::from(item.ticket.place.section)) {
+            // A section without rows is a standing area, whose tickets all have the same label.
             Some(section) if !section.rows.is_empty() => seat,
             _ => self.language.list(&[seat, printed]),
         }

@@ -23,7 +23,8 @@ use serde_json::{Value, json};
 use super::dispatcher::NO_SERVER;
 use crate::Admin;
 
-/// A new cluster takes requests for up to this long before it has raised its log level.
+/// How long a new cluster may serve requests before it raises its log level, the version of the replicated log's rules
+/// that decides which features are enabled.
 const FOUNDING_MAX: Duration = Duration::from_secs(2);
 
 impl Admin {
@@ -95,6 +96,7 @@ impl Admin {
     pub async fn delivery_report(&self, event_id: u64) -> Answer<Value> {
         let new_default = self.new_default_email(event_id).await?;
         let read = self.query(event_id, |sale, _| {
+            // The outbox is the event's list of messages to send. Each destination has its own position in that list.
             let positions = sale.after_sale_header().positions.iter().map(|position| {
                 let oldest = sale.outbox_entry(position.oldest_waiting());
                 (position.clone(), sale.failed_messages(position), oldest)
@@ -111,6 +113,7 @@ impl Admin {
                 "destination": name,
                 "is_default": is_default,
                 "through": position.next,
+                // With 10 entries, `next` at 7 and 2 earlier messages to retry, 3 + 2 are waiting.
                 "waiting": entries.saturating_sub(position.next) as usize + position.retrying.len(),
                 "waiting_since": oldest.map(|entry| timestamp::format(entry.at_ms as i64)),
                 "failed": position.failed_count(),
@@ -188,6 +191,8 @@ impl Admin {
                     .await?,
             );
         }
+        // Without a sequence number, the request covers every undelivered message, which may be more than can be
+        // retried at once.
         let is_partial = sequence.is_none() && !resolution.is_dismissal && count > RETRYING_MAX;
         let mut applied = self
             .run_service(event_id, key, Service::ResolveMessages { resolution })
@@ -223,6 +228,7 @@ impl Admin {
         }
         let replica = self.fresh_replica(event_id).await?;
         let read = self.read(&replica, move |sale, _| {
+            // Sequence numbers start at 1, and outbox indices at 0.
             let entry = sale.outbox_entry(message.sequence - 1)?;
             if entry.what.is_for_guest() {
                 return sale.guest(entry).cloned();

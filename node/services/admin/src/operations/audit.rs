@@ -164,6 +164,8 @@ impl Admin {
         self.require_feature(Feature::AuditLog)?;
         let signer = self.audit_signer().await?;
         let map = self.map();
+        // Find the length at which the cluster's log contains every group's tree heads. This node's copy may lag, and
+        // must reach that length before it is signed.
         let mut size = 0;
         for group in map.groups.keys().copied().chain([ROOT_GROUP]) {
             let remote = ("POST", format!("/v1/audit/groups/{group}/seals"));
@@ -215,6 +217,7 @@ impl Admin {
                     .map_err(|refusal| name_frozen(refusal, event_id))?;
                 let log = logs.into_iter().find(|log| log.name == name);
                 let assignment = self.map().assignment(event_id);
+                // If the event has moved to another group, an empty page would wrongly look like the end of its log.
                 if log.is_none()
                     && assignment.is_some_and(|it| it.moves > 0 && it.group != request.group)
                 {

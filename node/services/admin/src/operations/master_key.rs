@@ -45,6 +45,7 @@ fn conflict(reason: impl ToString) -> Refusal {
 fn describe(node_id: u64, status: Option<GetKeyStatusResponse>, key_ids: &[u64]) -> NodeKey {
     let state = match &status {
         None => "unreachable",
+        // Key ID 0 means that the node uses no key. `file_key_ids` lists the keys in its master key file.
         Some(it) if !it.is_ready => "not_ready",
         Some(it) if it.key_id == 0 && it.file_key_ids.is_empty() => "no_key",
         Some(it) if it.is_mismatched || key_ids.last() != Some(&it.key_id) => "wrong_key",
@@ -53,6 +54,7 @@ fn describe(node_id: u64, status: Option<GetKeyStatusResponse>, key_ids: &[u64])
     };
     let status = status.unwrap_or_default();
     let mut file_keys = status.file_key_ids.into_iter();
+    // The candidate for the next rotation is the last key in the file that the cluster has never used.
     let new_key = file_keys.rfind(|id| !key_ids.contains(id));
     NodeKey {
         node_id,
@@ -116,6 +118,8 @@ impl Admin {
                 "the key {name} is retired and cannot be used again. Generate a new one"
             )));
         }
+        // Every node needs both keys: the current one to read existing data, and the new one to read it after the
+        // rotation.
         for node in &before.nodes {
             let error = match node.state.as_str() {
                 "unreachable" | "not_ready" => "is not ready. Start it or remove it, and try again",

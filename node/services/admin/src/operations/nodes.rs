@@ -190,6 +190,8 @@ impl Admin {
             let check = digests.get(&group);
             match local_status(group) {
                 Some(status) => with_replica(view, cluster.node_id(), status, check),
+                // No replica runs here. This node is still listed if its replica was stopped because its state differed
+                // from the others'.
                 None => GroupView {
                     leader: cluster.leader(group),
                     members: check

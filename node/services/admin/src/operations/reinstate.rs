@@ -74,6 +74,8 @@ impl Admin {
                 let place = ticket.number.place;
                 let wanted = lost.reissues.get(usize::from(place)).copied().unwrap_or(0);
                 for generation in ticket.generation..wanted {
+                    // Mix in the ticket's index and generation, so that each reissue has its own idempotency key and is
+                    // not mistaken for a retry.
                     let key = step(key, 8).0 ^ (u128::from(place) << 16 | u128::from(generation));
                     let reissue = Command::ReissueTicket { order, place };
                     self.command_as(lost.seller, event_id, IdempotencyKey(key), reissue)
@@ -215,6 +217,7 @@ impl Admin {
             }
             let priced = sale.price_of_hold(lost.hold);
             let new = priced.map(|priced| (priced.price.total, priced.by.list.currency.clone()));
+            // There is no mismatch if the original price is unknown, or equals the current one.
             let (total, currency) = lost.price.filter(|old| Some(old) != new.as_ref())?;
             let new = new.map_or("nothing".into(), |(total, code)| format!("{total} {code}"));
             Some(format!(
@@ -233,6 +236,8 @@ impl Admin {
     ) -> Answer<()> {
         let runs = lost.seats.clone();
         let read = self.query(event_id, move |sale, now_ms| {
+            // Each run of standing places becomes one line of the hold. Consecutive runs of seats share a line, which
+            // only counts its entries in `seats`.
             let (mut lines, mut seats) = (Vec::new(), Vec::new());
             for run in runs {
                 let (section, quantity) = (run.section, run.count);

@@ -233,7 +233,8 @@ impl Admin {
         let until_ms = until
             .map(|it| requests::parse_unix_ms("until", it))
             .transpose()?;
-        // A new end must be in the future, but an unchanged one may have passed. 0 would be stored as "never".
+        // A new end must be in the future, but an unchanged one may have passed, so that an expired member can still be
+        // edited. 0 would be stored as "never".
         if until_ms.is_some_and(|until_ms| {
             until_ms == 0 || (until_ms != access.until_ms && until_ms <= self.now_ms())
         }) {
@@ -368,6 +369,7 @@ impl Admin {
     pub(crate) fn member_view(&self, key: &ApiKey, caller: Option<&Operator>) -> TeamMember {
         // `past` excludes 0, which means that there is no deadline.
         let (access, past) = (key.access.clone().unwrap_or_default(), 1..=self.now_ms());
+        // A key ID may end with its organiser's name. That suffix is hidden from viewers in the same team.
         let viewer = caller.map_or(Some(organiser_of(key)), |caller| {
             caller.organiser.as_deref()
         });

@@ -76,6 +76,7 @@ impl Admin {
         let last = map.partners.values().rfind(|it| !reserved.contains(it));
         let mut last = last.map_or(0, |partner| partner.id);
         for partner in &reserved {
+            // If the next ID would be this reserved one, count it as taken.
             last += u32::from(last == partner.id - 1);
         }
         let id = match partner_id {
@@ -278,6 +279,7 @@ impl Admin {
         let own_key = map.keys.get(&caller.key_id);
         let own = own_key.and_then(|key| key.access.as_ref());
         let ends_ms = own.map_or(0, |access| access.until_ms);
+        // A caller whose access never ends may choose any end. For other callers, the range excludes 0 (never).
         if ends_ms == 0 || (1..=ends_ms).contains(&until_ms) {
             return Ok(());
         }
@@ -383,6 +385,8 @@ fn partner_added_with(audit_log: &RootAuditLog, key: IdempotencyKey) -> Option<u
 
 /// Removes what differs between two attempts at one request.
 fn without_secret(mut put: PutKey) -> PutKey {
+    // An API key's ID, salt and hash are all generated with its secret. A user keeps the ID, and only the password hash
+    // differs.
     if !put.hash.is_empty() {
         (put.key_id, put.salt, put.hash) = Default::default();
     } else if let Some(access) = &mut put.access {

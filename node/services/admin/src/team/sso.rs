@@ -201,6 +201,7 @@ impl Admin {
         let key = key.ok_or_else(|| refuse(message!("team.stranger", name)))?;
         match self.member_view(key, None).status {
             "active" => {}
+            // Signing in through the provider accepts the invitation, without setting a usable password.
             "invited" => {
                 self.activate(key, password::placeholder_hash(salt()?), "/v1/sso-session")
                     .await?
@@ -289,6 +290,7 @@ impl Admin {
             .map_err(|_| busy())?;
         let permit = self.sign_ons.take(provider, provider).map_err(|_| busy())?;
         let outcome = blocking(move || {
+            // The thread owns the permit, so the call counts until it ends, even if the request is cancelled.
             let _permit = permit;
             call()
         });

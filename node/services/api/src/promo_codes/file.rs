@@ -78,6 +78,7 @@ fn is_total(cell: &Cell) -> bool {
 
 fn is_placeholder(cell: &Cell) -> bool {
     folded(cell).is_some_and(|text| {
+        // Fillers such as "???" and "xxx" count too.
         text.trim_matches(['?', 'x']).is_empty() || PLACEHOLDERS.split(' ').any(|word| word == text)
     })
 }
@@ -285,6 +286,7 @@ fn parse_code(cell: &Cell) -> Result<(String, String), String> {
 
 /// Refuses a cell that differs so much from the other codes that it is probably a remark or an unknown heading.
 fn check_outliers(cells: &[&Cell], has_header: bool) -> Result<(), String> {
+    // A property is rare if at most half of the cells have it.
     let is_rare = |test: &dyn Fn(&str) -> bool| {
         cells.iter().filter(|it| test(&it.text)).count() * 2 <= cells.len()
     };
@@ -326,6 +328,7 @@ fn warning(sheet: &Sheet, cells: &[&Cell]) -> Option<String> {
             cell.text, cell.row
         ));
     }
+    // If all codes are numeric, a shorter one is suspect: `123` beside `4567` may have been `0123`.
     let longest = cells.iter().map(|it| it.text.len()).max()?;
     let short = cells.iter().find(|it| it.text.len() < longest)?;
     cells.iter().all(|it| it.text.bytes().all(|byte| byte.is_ascii_digit())).then(|| {

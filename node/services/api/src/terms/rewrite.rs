@@ -109,6 +109,8 @@ impl Notation<'_> {
         let Some(table) = item.as_table_like_mut() else {
             return;
         };
+        // Maps each canonical key to its spelling in the file. Keys are taken out as they are matched, so those left
+        // after the loop are the ones to delete.
         let keys = table.iter().map(|(key, _)| key);
         let mut old_keys =
             BTreeMap::from_iter(keys.map(|key| (self.key(path, key), key.to_owned())));
@@ -143,6 +145,7 @@ impl Notation<'_> {
     }
 
     fn update_list(&self, item: &mut Item, path: &[&str], old: &[Value], new: &[Value]) {
+        // Edit a copy of the matching old row, which keeps its formatting. A row without a match is written afresh.
         let rows = match_rows(old, new)
             .into_iter()
             .zip(new)
@@ -244,6 +247,8 @@ fn ordered(table: &Map<String, Value>) -> Vec<(&String, &Value)> {
 fn match_rows(old: &[Value], new: &[Value]) -> Vec<Option<usize>> {
     let is_same =
         |a: &Value, b: &Value| a == b || identity(a).is_some() && identity(a) == identity(b);
+    // The search only moves forward, from `next`. Old rows `[A, B, C]` and new rows `[A, C, B]` give `[Some(0),
+    // Some(2), None]`.
     let mut next = 0;
     let pairs = new.iter().map(|row| {
         let same = (next..old.len()).find(|at| is_same(&old[*at], row));

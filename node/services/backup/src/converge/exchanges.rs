@@ -155,11 +155,13 @@ fn finish(
         // once it runs.
         return Ok(None);
     }
+    // Unless the exchange is known to be refused, ask the old event to take its tickets back.
     if outcome != Some(false) {
         let trade_in = Box::new(terms.trade_in.clone());
         events.apply_command(old.0, at_ms, command(RebookStep::Decide { trade_in }))?;
     }
     let final_decision = decision(events, terms)?;
+    // A known outcome wins over the decision just made, so a buyer who was given new tickets keeps them.
     let (order, is_agreed) = (new.1, outcome.or(final_decision) == Some(true));
     let step = RebookStep::Finish { order, is_agreed };
     events.apply_command(new.0, at_ms, command(step))?;

@@ -121,6 +121,7 @@ impl Ticket<'_> {
     fn repair(&mut self) -> Option<String> {
         let first = self.terms.first;
         let mut note = None;
+        // A cancellation always follows the sale, so it wins. Otherwise complete the sale, and cancel it if that fails.
         if self.any_is(SeasonStatus::Cancelled) {
             if !self.cancel() {
                 note =

@@ -4,8 +4,7 @@
 //! `current`. Orders refer to price lists and personal data by number. A number with the `FOREIGN` bit exists only in
 //! the recorded state, so its item is copied and renumbered.
 //!
-//! Some stored fields have older names: `office` is the after-sale state, `desk` its header, `news` its outbox, `cases`
-//! its records of orders, and `stubs` its records of tickets. `vault.kept` lists the encrypted personal data.
+//! In a stored state, `office` is the after-sale data, and its `desk` has the settings and counters.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -87,6 +86,7 @@ fn import_envelopes(state: &mut SaleState, versions: &Versions<'_>, plan: &mut P
     let vault = state.vault.get_or_insert_default();
     plan.report.has_missed_erasures =
         vault.ledger.erasures > base.map_or(0, |it| it.ledger.erasures);
+    // `kept` lists the envelopes by number. Those below `base_len` have the same number in all three states.
     let base_len = base.map_or(0, |it| it.kept.len() as u32);
     let newest = vault.kept.iter().flatten().next_back();
     let newest_ms = newest.map_or(0, |entry| entry.at_ms);
@@ -221,6 +221,8 @@ fn put_policies(
         record.number().zip(recorded.number())
     });
     let numbers: BTreeMap<u32, u32> = numbers.collect();
+    // Each policy is stored with the first order that it applies to: orders under A, A and B give (0, A) and (2, B).
+    // The range includes the next order's number, which gets the current policy.
     let (mut policies, mut last) = (Vec::new(), Arc::clone(&default));
     for number in 0..=orders {
         let policy = match numbers.get(&number) {
@@ -284,6 +286,8 @@ fn put_unsent_notifications(
     let base = versions.base.state.office.as_ref();
     let base_len = base.map_or(0, |it| it.news.len());
     let positions = &recorded.desk.positions;
+    // `news` is the outbox, with sequence numbers from 1. An entry is unsent if the slowest destination has not reached
+    // it, or any destination has it as failed or retrying.
     let sent = positions.iter().map(|it| it.next as usize).min();
     let sent = sent.unwrap_or(usize::MAX);
     let undelivered: BTreeSet<usize> = positions

@@ -2,9 +2,7 @@
 //! `family`) are accepted or refused together.
 //!
 //! `Versions::get` returns an order's versions as `[base, recorded, current]`: at the restore point, at the end of the
-//! backup, and now. One version is *ahead of* another if it has a sale, return, exchange or ledger posting that the
-//! other lacks. An *early report* is a provider's report of a payment that the restored cluster did not know. `merge_value`
-//! takes the recorded value unless the current one has changed since the restore.
+//! backup, and now.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -188,7 +186,9 @@ fn merge_family(
     choices: &Choices,
 ) -> Result<Vec<(OrderId, Record)>, Conflict> {
     let members = || family.iter().map(|id| (*id, versions.get(*id)));
-    // The family is in conflict if the backup and the current state each have a change that the other lacks.
+    // One version is ahead of another if it has a sale, return, exchange or ledger posting that the other lacks. The
+    // family is in conflict if each side is ahead. An early report, in which a provider reported a payment that the
+    // restore had lost, does not put the current side ahead.
     let is_backup_ahead = members().any(|(_, [_, recorded, current])| {
         recorded.is_ahead_of(current) || current.is_early_report_of(recorded)
     });
@@ -271,6 +271,7 @@ fn merge_record(sides: [&Record; 3], uses_recorded_payment: bool, is_backup_ahea
         merged.price.clone_from(&recorded.price);
         merged.case = recorded.case.clone().or(merged.case);
     } else if !current.is_ahead_of(recorded) {
+        // `merge_value` takes the recorded value, unless the current one has changed since the restore.
         merged
             .case
             .clone_from(merge_value(sides.map(|it| &it.case)));

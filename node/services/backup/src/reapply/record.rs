@@ -278,6 +278,8 @@ impl Record {
             let legs = legs.map(|leg| (leg.account, leg.currency, leg.amount));
             (posting.cause, legs.collect::<Vec<_>>())
         };
+        // Equal postings are paired one to one. If this record has three equal refunds and the other has two, the third
+        // is missing.
         let mut unpaired = BTreeMap::<_, i64>::new();
         for (_, posting) in &other.postings {
             *unpaired.entry(key(posting)).or_default() += 1;
@@ -316,6 +318,7 @@ impl Record {
 
     /// Returns the places that it has bought or holds.
     pub fn seats(&self) -> impl Iterator<Item = &SeatRun> {
+        // A cancelled order still lists its seats, but no longer occupies them.
         let sold = self.order.iter().filter(|_| !self.is_cancelled());
         let sold = sold.flat_map(|(_, order)| order.seats.as_slice());
         let sold = sold.chain(self.case.iter().flat_map(Case::occupied));

@@ -79,6 +79,7 @@ pub fn rebuild_planes(state: &mut SaleState) {
     let mut planes = cleared(&state.planes);
     let orders = state.orders.iter();
     let paid = orders.filter(|order| order.state == OrderState::Paid);
+    // The flag says whether the seats count as sold (true) or held (false).
     let held = state.holds.iter().map(|hold| (&hold.seats, false));
     for (seats, is_sold) in paid.map(|order| (&order.seats, true)).chain(held) {
         for run in seats.as_slice() {
@@ -151,6 +152,7 @@ pub fn block_occupied(state: &mut SaleState, base: &SaleState, recorded: &SaleSt
         return;
     }
     let all = Vec::from_iter(all);
+    // Join adjacent seats of a section into runs, and split any run whose count would not fit in a `u16`.
     let runs = all.chunk_by(|prev, next| (prev.0, prev.1 + 1) == *next);
     let runs = runs.flat_map(|seats| seats.chunks(u16::MAX.into()));
     let runs = runs.map(|seats| SeatRun {

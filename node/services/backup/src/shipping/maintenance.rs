@@ -82,6 +82,7 @@ fn run_pass(
 ) -> anyhow::Result<()> {
     let store = &shared.store;
     shared.claim()?;
+    // An object in this directory, named after a group, requests a new snapshot of that group.
     let repairs = store.list(layout::REPAIRS)?.into_iter();
     let repairs: BTreeSet<GroupId> = repairs.filter_map(|(name, _)| name.parse().ok()).collect();
     let (heads, _) = read_heads(store)?;
@@ -131,6 +132,7 @@ impl GroupState {
         let outer = BTreeSet::from_iter(history.outer_chunks().into_iter().map(|(it, _)| it));
         let contained = history.chunks.iter().map(|(chunk, _)| *chunk);
         let contained = contained.filter(|chunk| !outer.contains(chunk));
+        // Count this pass for each contained chunk. Rebuilding the map forgets those that are gone or needed again.
         let passes = |chunk| self.contained.get(&chunk).map_or(1, |passes| passes + 1);
         self.contained = contained.map(|chunk| (chunk, passes(chunk))).collect();
         let contained = self.contained.iter();

@@ -230,6 +230,8 @@ impl Shipper {
                     let chunk = Chunk {
                         first: cursor.next,
                         last: last_index,
+                        // The proof dates this chunk only if the chunk reaches the proof's index. Otherwise the
+                        // previous time still applies.
                         as_of_ms: proof
                             .filter(|it| it.index <= last_index)
                             .map_or(cursor.as_of_ms, |it| it.as_of_ms),
@@ -321,6 +323,8 @@ impl Shipper {
         {
             cursor.requested.get_or_insert(status.applied);
         }
+        // A requested snapshot is taken if necessary. One that is due only to the log's size waits until the node takes
+        // it anyway.
         let min_index = if let Some(requested) = cursor.requested {
             requested
         } else if cursor.bytes_since_base >= BASE_AFTER_BYTES {

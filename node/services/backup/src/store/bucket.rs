@@ -85,6 +85,7 @@ impl Bucket {
             "{region:?} is not a valid region"
         );
 
+        // `run` sets a timeout for each request instead, because large objects need longer.
         let options = ClientOptions::new().with_timeout_disabled();
         let retry = RetryConfig {
             max_retries: 2,
@@ -108,6 +109,8 @@ impl Bucket {
                  https://store.example:9000"
             );
             let is_plain_text = endpoint.starts_with("http://");
+            // Virtual-hosted requests name the bucket in the host: `https://s3.example` becomes
+            // `https://BUCKET.s3.example`.
             let in_host = format!("://{bucket}.");
             let endpoint = if config.virtual_hosted && !endpoint.contains(&in_host) {
                 endpoint.trim_end_matches('/').replacen("://", &in_host, 1)

@@ -154,6 +154,7 @@ async fn buyer_has_one_ticket_or_is_listed_wherever_the_logs_end() {
     let logs = exchange_chain();
     let ends = [2, 3].map(|a| [1, 2, 3, 4].map(|b| [1, 2, 3].map(|c| [a, b, c])));
     for ends @ [first, second, third] in ends.into_iter().flatten().flatten() {
+        // The backup is complete up to the earliest step that any log has lost.
         let lost = logs.iter().zip(ends).filter_map(|(log, end)| log.get(end));
         let complete_ms = lost.map(|step| step.0).min().unwrap_or(hour(9));
         let (restored, notes) = restore_truncated(&logs, ends, complete_ms).await;
@@ -210,7 +211,8 @@ async fn skipped_or_conflicting_half_of_an_exchange_blocks_the_other() {
     logs[0][2] = command(hour(9), 5, Command::CancelOrder { order: OrderId(1) });
     let refunded = old_event(logs, [3, 0, 0]).await;
     let recording = Recording::new(base.clone(), recorded.clone()).unwrap();
-    // Order 9 does not exist, so skipping it skips nothing.
+    // Each row has the old event's current state, the order to skip, and the orders that must be refused. Order 9 does
+    // not exist, so skipping it skips nothing.
     for (current, skipped, refused) in [
         (&base, 1, vec![2]),
         (&base, 2, vec![1]),

@@ -77,6 +77,7 @@ fn season_histories(without_hold: Sale, with_hold: Sale) -> [Vec<Sale>; 3] {
             for (event, request) in step.asks.clone() {
                 send(&mut histories, event, PartnerId(0), request);
             }
+            // Both other events have succeeded, so the coordinator can conclude the step.
             let conclusion = step.conclude(&[StepReply::Done; 2], 0).unwrap();
             send(&mut histories, step.home, PartnerId(0), conclusion);
         }
@@ -168,6 +169,8 @@ async fn season_ticket_is_in_all_events_or_none_wherever_the_logs_end() {
         } else if any_was(SeasonStatus::Sold) && !is_cancelling {
             let has_seats =
                 |sale: &&Sale| sale.season(ORDER).is_some() || sale.hold(HoldId(9)).is_some();
+            // The coordinator's log must also know of the purchase. Otherwise it is undone, with a note for the
+            // operator.
             let can_be_sold =
                 backed_up[0].season(ORDER).is_some() && backed_up.iter().all(has_seats);
             assert_eq!(paid == 3, can_be_sold, "{case}");

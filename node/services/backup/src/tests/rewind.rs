@@ -159,6 +159,8 @@ async fn undone_restriction_pauses_the_event() {
         buyer_limit: 1,
         ..Default::default()
     });
+    // Each row has a later change, words that the notes must contain, and the restored phase. Requiring a code
+    // restricts sales, but changing an amount does not.
     for (command, expected, phase) in [
         (Command::PauseSale, "is paused", Phase::Paused),
         (Command::CloseSale, "end of the sale", Phase::Paused),
@@ -184,6 +186,7 @@ async fn undone_restriction_pauses_the_event() {
 
 #[tokio::test]
 async fn scheduled_opening_that_was_removed_later_does_not_happen() {
+    // Pausing a draft would reveal it in the shop, so a draft loses its opening time instead.
     for (is_draft, phase) in [(false, Phase::Paused), (true, Phase::Announced)] {
         let (mut case, opens_ms) = (Scenario::new().await, START_MS + 60_000);
         case.edit(BEFORE, |sale| {
@@ -305,6 +308,7 @@ async fn longer_retention_is_kept_and_a_shorter_one_is_undone() {
     let (sale, notes) = case.restore();
     let terms = sale.vault().terms();
     assert_eq!(terms.contact.keep_days, 900);
+    // The later cut to 1 day is undone, which leaves the default.
     assert_eq!(terms.admission.keep_days, 90);
     assert!(notes.contains("privacy terms"), "{notes}");
 }

@@ -215,6 +215,7 @@ impl Search {
         let is_affordable = self.price.as_ref().is_none_or(|(currency, range)| {
             let prices = summary.and_then(|summary| summary.prices.as_ref());
             prices.is_some_and(|prices| {
+                // The event's price range need only overlap the requested one: 40 to 90 matches "at most 40".
                 prices.currency == *currency
                     && prices.all_in_least <= *range.end()
                     && prices.all_in_most >= *range.start()
@@ -251,6 +252,7 @@ impl Search {
                 .then(|| (String::new(), summary.sale_opens_at_ms as i64)),
         });
         let mut ranking = self.ranking.iter().flatten();
+        // `false` sorts before `true`, so each flag puts the events that lack the next value last.
         (
             ranking.position(|sale| *sale == entry.sale),
             primary.is_none(),

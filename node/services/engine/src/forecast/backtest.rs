@@ -44,6 +44,7 @@ impl Random {
             let normal: f64 = (0..12).map(|_| self.uniform()).sum::<f64>() - 6.0;
             return (mean + normal * mean.sqrt()).round().max(0.0) as u64;
         }
+        // Knuth's method: count how many uniform samples can be multiplied before the product falls to e^-mean.
         let (limit, mut product, mut count) = ((-mean).exp(), self.uniform(), 0);
         while product > limit {
             product *= self.uniform();
@@ -239,6 +240,7 @@ fn predict(forecaster: &dyn Forecaster, sale: &Replay, percent: u32) -> Option<P
         .iter()
         .position(|sample| sample.taken * 100 >= sample.capacity * percent)?;
     for (at_s, sample) in sale.iter().enumerate().take(checkpoint + 1) {
+        // Sample every two seconds, as a real node does.
         if at_s % 2 == 0 || at_s == checkpoint {
             curve.add_sample(*sample);
         }
@@ -320,6 +322,9 @@ fn forecasts_of_simulated_sales_are_accurate() {
             }
         }
     }
+    // Only smoothing is held to a standard. Its error may be at most 10 percentage points above that of simply
+    // extrapolating the last rate. For slow sales, where the daily cycle makes that rate misleading, it must be 30%
+    // lower.
     for ((kind, name, percent), score) in &scores {
         if *name != "smoothing" {
             continue;

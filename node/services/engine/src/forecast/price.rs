@@ -130,6 +130,8 @@ impl Pricer for OneStepPricer {
 
 impl PricingInputs {
     fn assess(&self) -> Result<Reason, NoProposal> {
+        // Raise prices only if even the latest plausible sell-out is early. With 24 hours left, a sell-out in 2 to 5
+        // hours qualifies, but one in 2 to 10 hours is too uncertain.
         let PredictionInterval { low, high, .. } = self.sell_out_s;
         if let (Some(low), Some(high)) = (low, high)
             && high <= EARLY * self.closes_in_s
@@ -166,6 +168,7 @@ fn suggest(category: &Category, reason: Reason) -> Suggestion {
     Suggestion {
         category: category.clone(),
         proposed,
+        // Revenue is unchanged if the price rises from 80 to 100 and sales fall by 20 / 100.
         break_even: proposed.abs_diff(category.price) as f64 / proposed as f64,
     }
 }

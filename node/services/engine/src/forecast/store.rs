@@ -124,6 +124,7 @@ impl ForecastStore {
             .iter()
             .filter(|(_, entry)| entry.phase == Phase::Open && !entry.curve.is_empty())
             .map(|(sale, entry)| {
+                // A sale that was never forecast gets the time 0, so it is due at once and sorts first.
                 let at_ms = entry.latest.as_ref().map_or(0, |(at_ms, _)| *at_ms);
                 (at_ms, *sale, entry)
             })

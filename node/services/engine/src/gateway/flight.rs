@@ -171,6 +171,8 @@ impl InFlightBatch {
             CallOutcome::Failed(NO_LEADER) if time_left => Verdict::Retry {
                 uncertain: self.uncertain,
             },
+            // Returning BUSY would claim that the call had no effect, although an earlier attempt may have been
+            // applied. Keep retrying to learn its outcome.
             CallOutcome::Failed(BUSY) if self.uncertain && time_left => {
                 Verdict::Retry { uncertain: true }
             }
@@ -192,6 +194,7 @@ impl InFlightBatch {
             *id_counts.entry(call_id).or_default() += 1;
         }
         let (mut passed, mut passed_count) = (Vec::new(), 0);
+        // The IDs of the calls to retry, each with whether it may already have been applied.
         let mut retries: HashMap<u32, bool> = HashMap::new();
         for PackedAnswer {
             call_id,

@@ -45,6 +45,7 @@ pub const FRAME_BYTES_MAX: usize = 64 << 20;
 pub struct Links {
     directory: Arc<dyn Directory>,
     links: ArcSwap<BTreeMap<NodeId, Arc<Link>>>,
+    /// Serialises additions to `links`, so that concurrent callers cannot open two links to one peer.
     opening: Mutex<()>,
     calls_max: usize,
     batches_max: usize,
@@ -92,6 +93,7 @@ impl Links {
 
 struct Link {
     queue: mpsc::Sender<(SaleId, Calls)>,
+    /// The number of calls that are queued or sent, but not yet answered. It is limited to `calls_max`.
     outstanding: Arc<AtomicUsize>,
     calls_max: usize,
 }
@@ -337,6 +339,8 @@ impl Stream<'_> {
         let Some(pending) = self.pending.get_mut(&batch_id) else {
             return;
         };
+        // A batch may be answered in parts. Track which calls remain, so that only those get "unknown" if the stream
+        // fails.
         let is_complete = count as usize == pending.call_ids.len();
         if !is_complete {
             pending.remove_answered(&packed);

@@ -86,6 +86,7 @@ impl RoomStatus {
         now: Instant,
     ) -> RoomStatus {
         let released = room.census.released;
+        // The idle timer carries over from the previous poll only if nobody has been admitted since.
         let since = before
             .filter(|before| before.released == released)
             .and_then(|before| before.idle_since);
@@ -118,6 +119,7 @@ fn should_admit(room: &RoomView, control: Controller) -> bool {
     room.is_admitting() && !room.is_paused && room.census.waiting > 0 && finds_seats && is_expected
 }
 
+/// Returns how long a room may admit nobody. A target of 20 means one visitor every 50 s, so it gives 3 × 50 s.
 fn grace(target_per_1000_s: u64) -> Duration {
     let interval_ms = 1_000_000_u64.checked_div(target_per_1000_s).unwrap_or(0);
     let missed = Duration::from_millis(interval_ms).saturating_mul(VISITORS_MISSED);

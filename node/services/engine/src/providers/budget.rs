@@ -197,6 +197,8 @@ impl Budget {
             let mut slot = limit
                 .paused_until
                 .map_or(earliest, |until| until.max(earliest));
+            // Buyers are paced only after a recent 429. Pacing spaces the slots by 1 / allowance: 50 ms at 20 requests
+            // a second.
             if priority != Priority::Buyer || limit.slowdown.is_within(CAUTION, now) {
                 slot = limit.next[rank].map_or(slot, |next| next.max(slot));
                 let allowance = self.allowance(name, &limit, rank, &state.peers, now);
@@ -325,7 +327,8 @@ impl Budget {
             left *= limit.slowdown.factor(now);
         }
         // Subtract what higher priorities use. Peers that are saturated at this priority share the rest equally, and
-        // the others keep what they use.
+        // the others keep what they use. With a limit of 100, buyers using 35 and one saturated peer, bulk requests get
+        // (95 - 35) / 2 = 30 a second.
         let higher_rates = limit.rates[..rank].iter().map(|rate| rate.at(now));
         left -= higher_rates.sum::<f64>();
         let mut shares = 1.0;

@@ -29,6 +29,7 @@ pub fn delay_commands(task: &PaymentTask, reason: &str) -> Vec<Command<'static>>
     refusal_for(task, reason, false)
 }
 
+/// Stops the task's refund if `is_final`, and otherwise only records why it is delayed.
 fn refusal_for(task: &PaymentTask, reason: &str, is_final: bool) -> Vec<Command<'static>> {
     let PaymentTask::Refund {
         order,
@@ -211,6 +212,7 @@ impl ProviderClient {
         else {
             return None;
         };
+        // A matching refund number counts only on the charge that the task refers to.
         let paid =
             paid_under(charge, *number).filter(|_| reference.as_bytes() == charge.id.as_bytes())?;
         let owed = if *is_part {
@@ -268,6 +270,7 @@ impl ProviderClient {
                 return None;
             };
             let amount = provider.units.from_provider(money.currency(), rest)?;
+            // Turn the task into a partial refund of the remainder, under the next number.
             (*number, *money, *is_part) =
                 (number.checked_add(1)?, Money { amount, ..*money }, true);
             let (reference, number) = (reference.clone(), *number);

@@ -127,6 +127,7 @@ impl Providers {
         let organiser = map.sales.get(&sale.0).map_or("", |sale| &sale.organiser);
         let names: Vec<&str> = match map.payment_bindings.get(&sale.0) {
             Some(bound) => {
+                // An explicit binding may also name shared accounts, which `true` includes.
                 let allowed = self.allowed(&map, organiser, true);
                 let bound = bound.iter().map(String::as_str);
                 bound.filter(|name| allowed.contains(name)).collect()
@@ -224,6 +225,7 @@ impl Providers {
         let is_configured = self.configured.iter().any(|(other, _)| {
             other.live_account().map(|real| real.kind()) == kind && self.may_collect(other, sale)
         });
+        // Accounts of the same kind, such as Stripe, may be one merchant. All configured ones together count as one.
         stored + usize::from(is_configured) > 1
     }
 
@@ -275,6 +277,7 @@ impl Providers {
 
     fn get_in(&self, map: &Map, name: &str) -> Option<Arc<Provider>> {
         let Some(account) = map.payment_accounts.get(&name.trim().to_ascii_lowercase()) else {
+            // Fall back to the configured accounts. `find` would take an empty name to mean the first one.
             return self.find(name).filter(|_| !name.is_empty()).cloned();
         };
         let platform = map.payment_accounts.get(&account.platform).cloned();

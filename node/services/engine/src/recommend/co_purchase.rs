@@ -49,9 +49,11 @@ impl Recommender for CoPurchases {
         let mut ranked: Vec<(f64, Recommendation)> = counts
             .into_iter()
             .filter(|(_, (_, both))| *both >= SUPPORT_MIN)
-            // Keep pairs that occur more often than if the events were independent.
+            // Keep pairs that occur more often than by chance. If 100 and 200 of 1,000 buyers bought the two events,
+            // chance alone gives 20 shared buyers.
             .filter(|(_, (all, both))| both * total > all * event_buyers)
             .map(|(other, (all, both))| {
+                // This cosine similarity, from 0 to 1, is only reported. It does not affect the ranking.
                 let likeness = both as f64 / ((all * event_buyers) as f64).sqrt();
                 let recommendation = Recommendation {
                     event: other,

@@ -78,6 +78,7 @@ impl Pressure {
         if !self.config.automatic {
             return;
         }
+        // Count the sample as calm. `evaluate` resets the streak if it was not.
         self.calm_streak = self.calm_streak.saturating_add(1);
         if self.is_loaded(load) {
             self.evaluate(load);
@@ -100,6 +101,7 @@ impl Pressure {
     /// Shed calls count as load too, because they would all return if shedding stopped.
     fn is_loaded(&self, load: &Sample) -> bool {
         let offered = load.reads + load.shed.iter().sum::<u64>();
+        // Compare the calls per second with the configured threshold, cross-multiplied to avoid a division.
         let min = u128::from(self.config.reads_per_s_least) * load.elapsed.as_millis();
         load.checkouts.refused > 0
             || load.in_flight >= self.config.calls_least
@@ -131,6 +133,7 @@ impl Pressure {
 
     /// Returns whether commands, not reads, cause the load, so that rationing them would help.
     fn is_loaded_by_commands(&self, load: &Sample) -> bool {
+        // Rationing itself keeps the number of calls in flight low, so compare with the current limit while it applies.
         let min = if self.is_rationing() {
             self.limit / 2
         } else {
@@ -245,6 +248,7 @@ mod tests {
             let depth = depth_after(&mut pressure, BAD_EVALUATIONS, bad);
             (depth, pressure.blocked(), pressure.limit())
         });
+        // Each step is (classes shed, classes refused entirely, in-flight limit of the rationed class).
         let reads = [(1, 1, 0), (2, 2, 0), (3, 3, 0)];
         let rations = [
             (4, 3, 1_024),

@@ -226,6 +226,7 @@ impl Tracer {
         parent.context(None)
     }
 
+    /// Returns a random ID other than 0, which W3C Trace Context defines as invalid.
     pub(super) fn new_id(&self) -> u64 {
         loop {
             let number = self.random();
@@ -244,6 +245,7 @@ impl Tracer {
         mixed ^ (mixed >> 31)
     }
 
+    /// Reads the monotonic and wall clocks together, so that a span's `Instant`s can be converted to timestamps.
     pub(super) fn anchor(&self) -> Anchor {
         Anchor {
             at: Instant::now(),

@@ -90,6 +90,8 @@ impl Samples {
     fn rate(&self) -> Option<AdmissionRate> {
         let (first, last) = (self.0.front()?, self.0.back()?);
         let mean = per_s(first, last)?;
+        // Split the history into consecutive intervals of at least `INTERVAL`, and take the lowest rate. A shorter
+        // remainder at the end counts only towards the mean.
         let mut slow = mean;
         let mut begin = first;
         for sample in &self.0 {
@@ -125,6 +127,7 @@ mod tests {
             rate = forecasts.look(sale, at(second), admitted);
         }
         let rate = rate.unwrap();
+        // The mean over the last minute is (50 × 20 + 10 × 5) / 60 = 17.5.
         assert!((rate.mean - 17.5).abs() < 0.5, "{rate:?}");
         assert!((rate.slow - 5.0).abs() < 3.0, "{rate:?}");
         let (mean, p90) = rate.wait_ms(1750).unwrap();

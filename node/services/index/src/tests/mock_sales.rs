@@ -91,6 +91,8 @@ impl ModelSale {
             command,
         };
         let mut changes = Vec::new();
+        // Actions need not be valid, so rejections are ignored. The model follows only the changes that the sale
+        // reports.
         let _ = self.sale.apply(at_ms, &request, &mut changes);
         changes
             .iter()
@@ -113,6 +115,7 @@ impl ModelSale {
                 let place = PlaceHold {
                     token: None,
                     wishes: None,
+                    // The shift leaves gaps between hold IDs, so that `Confirm` can use the ID plus 1 for the order.
                     hold: HoldId(self.last_key << 8),
                     buyer: BuyerId(buyer.into()),
                     ttl_ms: 0,

@@ -67,6 +67,7 @@ fn other_calls_match_their_layouts() {
     let order = [2; 16];
     let payment = "psp-7".to_owned();
 
+    // The 38 bytes are two 16-byte IDs, a length byte and the five bytes of the payment reference.
     let mut confirm = header(32 + 38, 4);
     confirm.extend([1; 16]);
     confirm.extend([2; 16]);
@@ -181,6 +182,8 @@ fn malformed_answers_are_errors() {
             "{length}"
         );
     }
+    // An answer starts with its two-byte length and its status. 3 is shorter than the 24-byte header, and 9 is no
+    // status.
     let mut wrong_length = whole.clone();
     wrong_length[0] = 3;
     assert!(Answers::new(&wrong_length).next().unwrap().is_err());

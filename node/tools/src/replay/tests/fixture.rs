@@ -211,6 +211,7 @@ impl Fixture {
             // Round to tenths of a second, so that many commands have the same timestamp.
             let arrival_ms = rng.random_range(0..6_000) * 100;
             self.queue.push(Reverse(match self.params.per_minute {
+                // The ten minutes of arrivals shrink to 75 s, so most fans join in the minute before the sale opens.
                 Some(_) => (LOBBY_AT_MS + arrival_ms / 8, Action::Join(number)),
                 None => (OPEN_AT_MS + arrival_ms, Action::Hold(number)),
             }));
@@ -407,6 +408,7 @@ impl Fixture {
             self.unlogged += 1;
             return false;
         }
+        // A shop's call is duplicated in every ninth entry. Both copies are applied, and the last outcome counts.
         let count = 1 + u32::from(shop > 0 && number.is_multiple_of(9));
         let outcomes = (0..count).map(|_| self.sale.apply(self.now_ms, &request, &mut Vec::new()));
         let is_done = outcomes.fold(false, |_, outcome| matches!(outcome, Outcome::Done(_)));

@@ -86,6 +86,8 @@ impl Simulation<'_> {
         let Some(stand_in) = stand_in.map(|stand_in| &intent.people[stand_in]) else {
             return;
         };
+        // A visitor whose behaviour is unknown copies the stand-in. One who was admitted but left no trace may have
+        // made a request that was not logged. Everyone else was scheduled above.
         match logged_ms {
             None => self.imitate(person_index, stand_in),
             Some(admitted_ms) if has_no_trace => {
@@ -284,6 +286,7 @@ impl Simulation<'_> {
             return;
         }
         let since_ms = *self.tasks[task].refused_since_ms.get_or_insert(self.now_ms);
+        // After 20 s of rejections, the pause is 5 s. The last attempt is made when the buyer's patience runs out.
         let pause_ms = ((self.now_ms - since_ms) / 4).max(PAUSE_MIN_MS);
         let at_ms = (self.now_ms + pause_ms).min(since_ms + self.settings.patience_ms());
         if at_ms > self.now_ms {

@@ -1,11 +1,8 @@
-//! Refunds that were made outside the sale, such as in the provider's dashboard, from log level 3 on.
+//! Accounts for refunds made outside the sale, such as in the payment provider's dashboard, so that a buyer is not
+//! refunded twice.
 //!
 //! Such money is an *advance* to the buyer until it is *offset* against a refund that the sale owes. That refund is
 //! then not requested from the provider.
-//!
-//! A charge's `lot` says how it is used: it pays for the order, is owed back, was refunded, or is unmatched.
-//! `Charge::later` is the history of refunds and disputes, and `Charge::failed` is the next refund number. A charge is
-//! *lost* if its dispute was lost. A *stopped* refund is no longer retried, and waits for staff.
 
 use super::{Charge, ChargeDisposition, Dispute, DisputeStage, Refund};
 use crate::price::sum;
@@ -41,7 +38,8 @@ pub enum OutsideKind {
     Refund,
     /// The provider took the money back. If the charge has a dispute, this is that dispute's money.
     Reversal,
-    /// It is the money of a lost dispute if the amounts are equal, and otherwise a refund.
+    /// The provider gave no kind. It is a lost dispute's money if it matches the disputed amount, and otherwise a
+    /// refund.
     Unspecified,
     /// Staff recorded it, and the provider has not reported it.
     Recorded,
@@ -77,6 +75,7 @@ impl OutsideRefunds {
 
 impl Charge {
     pub fn outside_refunds(&self) -> &OutsideRefunds {
+        // `later` is the charge's history of refunds and disputes.
         let outside = self.later.as_ref().and_then(|it| it.outside.as_deref());
         outside.unwrap_or(&NONE)
     }
@@ -95,8 +94,7 @@ impl Charge {
         let unspecified = refunds.filter(|it| it.kind == OutsideKind::Unspecified);
         let total = sum(unspecified.map(|it| it.amount));
         // A reversal is always the dispute's money. An unspecified refund is too if the dispute was lost, and either
-        // its
-        // own amount or the sum of all unspecified refunds equals the disputed amount.
+        // its own amount or the sum of all unspecified refunds equals the disputed amount.
         let refunds = self.outside_refunds().effective();
         let same = refunds.filter(|it| match it.kind {
             OutsideKind::Reversal => true,
@@ -131,6 +129,8 @@ impl Charge {
         }
         let overlap = self.overlap();
         let outside = self.outside_refunds_mut();
+        // Money stays counted as whatever was reported first. If 100 overlap and the dispute already counted 30, the
+        // other 70 remain a refund.
         outside.of_dispute = overlap.saturating_sub(counted.max(0)).max(0);
         if dispute.stage == DisputeStage::Won {
             for (_, refund) in &mut outside.refunds {
@@ -166,7 +166,7 @@ impl Charge {
             .saturating_sub(self.outside_refunds().offset)
     }
 
-    /// Returns the unrefunded amount of an unmatched charge.
+    /// Returns the unrefunded amount of a charge whose disposition (`lot`) is unmatched, unless a dispute took it.
     pub fn unmatched(&self) -> i64 {
         if self.lot != ChargeDisposition::Unmatched || self.is_lost() {
             return 0;
@@ -187,6 +187,7 @@ impl Charge {
 
     /// Stops asking for a refund. Its number is never used again, so the amount under a number never changes.
     pub(super) fn withdraw(&mut self, refund: Refund) {
+        // Despite its name, `failed` is the next refund number.
         self.failed = self.failed.max(refund.number.saturating_add(1));
         self.take_stop(refund.number);
         self.remove_part(refund.number);
@@ -241,9 +242,10 @@ impl Charge {
 
     /// Offsets the advance against the refunds that are owed.
     ///
-    /// The provider may have accepted a refund without saying so yet. Unless `is_last_resort`, a refund is therefore only
-    /// replaced if it has stopped, exceeds what is left of the charge, or matches the advance exactly (alone, or
-    /// together with all other owed refunds).
+    /// The provider may have accepted a refund without saying so yet, and offsetting that one would pay the buyer
+    /// twice. A refund is therefore only replaced if it has *stopped* (is no longer retried, and waits for staff),
+    /// exceeds what is left of the charge, or matches the advance exactly (alone, or with all other owed refunds).
+    /// `is_last_resort` accepts the risk and allows any owed refund to be replaced.
     pub(crate) fn offset_owed(&mut self, is_last_resort: bool, at_ms: u64) {
         let advance = self.advance();
         if advance < 0 {

@@ -1,8 +1,5 @@
-//! Tracks refunds that a provider has refused, from log level 3 on. A *stopped* refund is no longer retried: it stays
-//! owed and waits for staff.
-//!
-//! `Charge::later` is the history of refunds and disputes, and `Charge::failed` is the next refund number. A charge's
-//! `lot` says how it is used: it pays for the order, is owed back, was refunded, or is unmatched.
+//! Tracks refunds that a provider has refused. A *stopped* refund is no longer retried: it stays owed and waits for
+//! staff.
 
 use super::{Charge, ChargeDisposition, OutsideRefund, Refund};
 
@@ -30,6 +27,7 @@ stored!(RefundStop: number reason request_id at_ms is_temporary has_timed_out);
 
 impl Charge {
     fn stop_of(&self, refund: &Refund) -> Option<&RefundStop> {
+        // `later` is the charge's history of refunds and disputes.
         let mut stops = self.later.as_ref()?.stops.iter();
         stops.find(|it| it.number == refund.number && !refund.is_done)
     }
@@ -63,6 +61,7 @@ impl Charge {
         }) {
             return;
         }
+        // Keep the time of the first refusal, so that repeated temporary ones stop the refund after seven days.
         if let Some(earlier) = self.take_stop(stop.number) {
             stop.has_timed_out =
                 stop.is_temporary && stop.at_ms.saturating_sub(earlier.at_ms) >= DELAY_MS_MAX;
@@ -98,6 +97,7 @@ impl Charge {
     }
 
     pub(super) fn add_stopped_refund(&mut self, amount: i64, reason: &str, at_ms: u64) {
+        // Despite its name, `failed` is the number that the next refund gets.
         let number = self.failed;
         self.schedule_partial_refund(amount, at_ms);
         self.stop(RefundStop {
@@ -138,6 +138,7 @@ impl Charge {
     /// Deducts a manual payment from the owed refunds, stopped ones first. The rest of a partly paid refund is stopped
     /// too.
     pub(crate) fn pay_manually(&mut self, paid: OutsideRefund, at_ms: u64) {
+        // Money that pays for no order first becomes an owed refund, from which the payment can be deducted.
         if self.unmatched() > 0 {
             self.lot = ChargeDisposition::Owed;
             self.offset_owed(true, at_ms);
@@ -156,6 +157,7 @@ impl Charge {
                         at_ms,
                         ..RefundStop::default()
                     });
+                // Paying 30 of 50 leaves a stopped refund of 20. A rest of 0 or less schedules nothing.
                 let rest = refund.amount.saturating_sub(left);
                 self.replace(refund, rest, Some(stop), at_ms);
                 left = left.saturating_sub(refund.amount);

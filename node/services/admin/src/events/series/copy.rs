@@ -78,6 +78,7 @@ impl Admin {
             warnings.push(units::message!("setup.zone", event.zone.name()));
         }
         let seats = replica
+            // `false` skips the check for an up-to-date replica, which `fresh_replica` made above.
             .seats(false)
             .await
             .map_err(|failure| self.read_failed(failure))?;
@@ -243,6 +244,7 @@ fn blocked_by_purpose(
 ) -> Vec<(Option<String>, Vec<SeatRef>)> {
     let mut unnamed = BTreeSet::new();
     for (section, view) in (0..=u16::MAX).zip(&seats.sections) {
+        // `blocked` has one bit per seat, lowest bit first. For example, seat 10 is bit 2 of byte 1.
         let is_blocked = |seat: &u32| {
             view.blocked
                 .get(*seat as usize / 8)

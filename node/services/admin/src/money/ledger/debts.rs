@@ -29,6 +29,8 @@ impl DebtTotals {
             let (count, sum) = kinds.entry(kind).or_default();
             (*count, *sum) = (*count + 1, sum.saturating_add(debt.amount));
         }
+        // A payout that names no seller reduces the profit owed, but settles no listed debt. If the debts add up to 900
+        // and only 600 is still owed, 300 is unassigned and the reported sum is 600.
         let mut unassigned = 0;
         if let Some((_, sum)) = kinds.get_mut(&DebtKind::ResaleProfit) {
             unassigned = sum.saturating_sub(sale.profit_owed()).max(0);
@@ -66,6 +68,7 @@ impl Admin {
             let (mut rows, mut count, mut total) = (Vec::new(), 0, 0_i64);
             for debt in sale.debts().filter(is_wanted) {
                 (count, total) = (count + 1, total.saturating_add(debt.amount));
+                // `count` and `total` cover all matching debts. Only `rows` is limited to the requested page.
                 if count > query.offset && rows.len() < ROWS_MAX {
                     rows.push(row(sale, debt));
                 }

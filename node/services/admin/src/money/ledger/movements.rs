@@ -1,8 +1,5 @@
 //! Builds Onsale's side of a reconciliation: for each order, the movements of money that a statement should show, and
 //! the number of tickets that they pay for.
-//!
-//! In a [`Movement`], `theirs` is the collector's own ID for it, and a negative amount is money paid back. A charge's
-//! `provider_of` is the provider that collected it, and an order's `case` is its record of refunds and exchanges.
 
 use std::collections::HashMap;
 
@@ -77,7 +74,8 @@ impl Collector {
                 (order.id, FundSource::Partner, reference, movements)
             }
         };
-        // After an exchange, the money pays for the tickets of the new orders.
+        // After an exchange, the money pays for the tickets of the new orders. The order's `case`, its record of
+        // refunds and exchanges, lists them as `heirs`.
         let successors = sale.case(id).into_iter().flat_map(|it| &it.heirs).copied();
         let is_funded =
             |order: &OrderId| sale.funds(*order).iter().any(|fund| fund.source == source);
@@ -143,7 +141,8 @@ fn provider_movements(
     let charges = payment.charges.iter();
     for charge in charges.filter(|charge| payment.provider_of(charge).is(provider)) {
         let id = String::from_utf8_lossy(charge.reference.as_bytes());
-        // Dates a completed movement by the last unused ledger entry with the same net amount.
+        // Adds a movement. `their_id` is the provider's ID for it, and a negative amount is money paid back. If it has
+        // completed (`is_done`), it takes the time of the last unused ledger entry with the same net amount.
         let mut add = |kind, their_id: String, amount: i64, fee: Option<i64>, is_done: bool| {
             let net = amount.wrapping_sub(fee.unwrap_or(0));
             let posted = times.iter().rposition(|(it, _)| *it == net && is_done);
@@ -159,8 +158,8 @@ fn provider_movements(
                 fee,
             });
         };
-        // The `overlap` is the part of a dispute that was also reported as a refund or reversal. It is listed below as
-        // that, so it is deducted here.
+        // The `overlap` is the part of a dispute that was also reported as a refund or reversal, and is listed below as
+        // that. So a dispute of 100 with an overlap of 30 is listed here as -70.
         if let Some(dispute) = charge.dispute()
             && (dispute.amount > charge.overlap() || dispute.fee != 0)
         {

@@ -62,6 +62,7 @@ impl PaymentAccountForm {
         let organiser = crate::organiser(self.organiser, caller)?;
         let kind = self.kind.map(|kind| kind.trim().to_ascii_lowercase());
         let mut account = match map.payment_accounts.get(&name) {
+            // All organisers share one namespace, and this name belongs to another organiser's account.
             Some(old) if organiser.as_ref().is_some_and(|it| *it != old.organiser) => {
                 return Err(name_in_use());
             }
@@ -112,6 +113,7 @@ impl PaymentAccountForm {
             };
             return Err(Problem::bad_request(format!("{name}: {reason}")));
         }
+        // Only a Stripe Connect account has these settings. It may be connected to its platform only once.
         if let (Some(platform), Some(id)) = (settings.get("platform"), settings.get("account_id")) {
             account.platform = platform.to_ascii_lowercase();
             if let Some(other) =
@@ -192,6 +194,7 @@ fn merge(
         };
         let invalid = |reason: &str| Err(Problem::bad_request(format!("{name}: {reason}")));
         match field {
+            // An empty value removes a plain setting. Secrets are not in `settings`, so it leaves a secret unchanged.
             _ if text.is_empty() => settings.remove(&name),
             Field::Secret if text.len() > SECRET_BYTES_MAX => {
                 return invalid("must be at most 8 KiB");

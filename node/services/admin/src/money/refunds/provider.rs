@@ -82,6 +82,7 @@ pub async fn record(
     if request.amount.is_some_and(|amount| amount <= 0) {
         return Err(Problem::bad_request(format!("amount: {}", message!("money.positive"))).into());
     }
+    // A payment for an unknown event is stored in the cluster map instead of a sale, so record its refund there.
     let order_id = onsale_api::text::id_text(order.0);
     let unmatched = admin.unmatched_payments(Some(event_id)).payments;
     if unmatched.iter().any(|it| it.order_id == order_id) {
@@ -158,6 +159,7 @@ fn explain<T>(mut answer: Answer<T>, describe: impl FnOnce(i64) -> String) -> An
     if let Err(Refusal::Problem(problem)) = &mut answer
         && problem.reason == "AMOUNT_NOT_ALLOWED"
     {
+        // `in_the_way` holds the rejection's details, in which `most` is the highest amount allowed.
         let details = &mut problem.in_the_way;
         let max = details.remove("most");
         let max = max.and_then(|text| text.parse().ok()).unwrap_or(0);

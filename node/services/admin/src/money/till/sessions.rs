@@ -126,6 +126,7 @@ pub fn list(admin: &Admin, caller: &Operator, query: &TillQuery) -> Answer<TillL
     let visible = newest_first.filter(|till| is_visible(till, caller));
     let (open, mut closed): (Vec<&Till>, Vec<&Till>) =
         visible.partition(|till| CashSessions::closing(till).is_none());
+    // The page token is the ID of the page's first session. Skip the higher IDs, which earlier pages listed.
     closed.retain(|till| first.as_ref().is_none_or(|first| till.id <= *first));
     Ok(TillList {
         current: current(&map, caller).map(|till| till.id.clone()),
@@ -236,6 +237,7 @@ pub async fn report(caller: &Caller, id: u128) -> Answer<TillReport> {
         (taken + total.taken, paid + total.paid_out)
     });
     let moved: i64 = session.movements.iter().map(|it| it.amount).sum();
+    // The float is the cash at opening. With a float of 100, 50 removed, 300 taken and 20 refunded, expect 330.
     let expected = session.opening.amount + moved + cash_taken - cash_paid_out;
     Ok(TillReport {
         session,

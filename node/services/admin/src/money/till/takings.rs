@@ -143,6 +143,7 @@ pub async fn of_event(
     query: &TakingsQuery,
 ) -> Answer<EventTakings> {
     let (session, period) = (query.session()?, query.period().at(&admin.zone(event_id))?);
+    // These bounds only decide whether to load an archived event. `is_wanted` selects the entries.
     let (mut from_ms, mut until_ms) = (period.start, period.end);
     if let Some(id) = session {
         let till = find(admin, caller, id)?;
@@ -266,6 +267,8 @@ fn reconcile(sale: &Sale, entries: &[&TillEntry]) -> TillReconciliation {
         these_takings,
         other_takings: all - these_takings,
         refunds_owed,
+        // This is the remainder that nothing else explains. If the tills took 1,000 and owe 100 in refunds, the ledger
+        // should show 900. If it shows 850, this is -50.
         outside_tills: ledger - all + refunds_owed,
         ledger,
     }

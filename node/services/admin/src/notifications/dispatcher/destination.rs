@@ -120,6 +120,7 @@ impl Destination {
         };
         // Reading only now lets a correction or an erasure apply to a message that has waited.
         let draft = event.sale.read(move |sale| {
+            // Sequence numbers start at 1, and outbox indexes at 0. Resetting a test sale makes its messages obsolete.
             Draft::read(sale, job.sequence - 1, kind, partner)
                 .filter(|_| sale.reset_count() == resets)
         });
@@ -214,6 +215,8 @@ impl Destination {
         result
     }
 
+    /// Reserves the next start time under the rate limit, and waits for it. At 10 messages per second, three
+    /// simultaneous callers start after 0, 100 and 200 ms.
     async fn throttle(&self) {
         let now = Instant::now();
         let start = {
@@ -267,6 +270,7 @@ fn cause_of(error: &mut DeliveryError) -> &mut String {
 
 /// Masks addresses that a server quotes in a different form from the one that the buyer typed.
 fn without_addresses(cause: &str) -> String {
+    // `xn--` begins the ASCII form of an international domain name.
     let is_address = |word: &str| word.len() > 1 && word.contains('@') || word.contains("xn--");
     let mask = |word| if is_address(word) { "***" } else { word };
     Vec::from_iter(cause.split(' ').map(mask)).join(" ")

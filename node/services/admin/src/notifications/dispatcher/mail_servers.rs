@@ -73,7 +73,8 @@ impl Dispatcher {
                 .values()
                 .any(|sale| !sale.test_mode && sale.organiser != organiser)
         };
-        // The empty name selects the shared server.
+        // If the organiser set up its own server and other organisers have real events here, use the shared server,
+        // which the empty name selects.
         let owner = if is_untrusted && has_others() {
             ""
         } else {
@@ -91,6 +92,7 @@ impl Dispatcher {
         let cache = lock(&self.stored_servers);
         let stored = cache
             .values()
+            // Ignore cached destinations whose settings have since changed or been removed.
             .filter(|(server, _)| self.stored_server(&server.organiser).as_ref() == Some(server))
             .map(|(server, destination)| match server.organiser.as_str() {
                 "" => (server.host.clone(), destination),

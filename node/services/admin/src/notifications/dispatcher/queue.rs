@@ -28,7 +28,7 @@ const AMBIGUOUS_FAILURES_MAX: u32 = 3;
 /// How readily a message may overtake an earlier one of another order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reordering {
-    /// The receiver needs strict order, or the log level cannot store a retry list.
+    /// The receiver needs strict order, or the cluster has not yet upgraded to a version that stores retry lists.
     Never,
     /// Only after repeated failures, because the receiver may rely on `previous`.
     LastResort,
@@ -138,6 +138,8 @@ impl Queue {
 
     /// Returns how many more messages `extend` accepts.
     pub fn capacity(&self) -> usize {
+        // Two limits apply: one on the messages beyond the recorded position, and one on all messages, because each of
+        // them could end up in the sale's retry list.
         let new = self.items.range(self.recorded + 1..).count();
         (BATCH_MAX.saturating_sub(new)).min(RETRYING_MAX.saturating_sub(self.items.len()))
     }
@@ -219,6 +221,7 @@ impl Queue {
         // During a pause, send only probes: the untried message with the fewest failures, while probes are left.
         let item = match pause {
             None => self.ready(now_ms).next()?,
+            // `tried` also has the message that began the pause, so `>` allows exactly `probes` further attempts.
             Some(pause) if pause.tried.len() > pause.probes as usize => return None,
             Some(pause) => (self.ready(now_ms))
                 .filter(|item| !pause.tried.contains(&item.message.sequence))
@@ -337,6 +340,7 @@ impl Queue {
             Reordering::LastResort if is_out_of_order || blames_message && failures >= 3 => {
                 PROBES_MAX
             }
+            // Without evidence against the message, allow a single probe per pause, from the sixth failure on.
             Reordering::LastResort => u32::from(failures >= 6),
         };
         outage.until_ms = now_ms + backoff_ms(PAUSE_MS_MIN, outage.pauses);
@@ -441,6 +445,7 @@ impl Item {
     }
 }
 
+/// Doubles a delay, up to five minutes: 500, 1,000, 2,000 ms and so on. Limiting the shift to 16 prevents overflow.
 fn backoff_ms(first_ms: u64, doublings: u32) -> u64 {
     BACKOFF_MS_MAX.min(first_ms << doublings.min(16))
 }

@@ -30,7 +30,8 @@ pub struct Session<'a> {
     dispatcher: &'a Dispatcher,
     destination: &'a Arc<Destination>,
     sale: &'a SaleHandle,
-    /// The sale's count of test resets, and its log level. The session ends if either changes.
+    /// How often the test sale has been reset, and the version of the replicated log's rules that it follows
+    /// (`log_level`). The session ends if either changes.
     reset_count: u32,
     log_level: u32,
     queue: Queue,
@@ -177,6 +178,7 @@ impl<'a> Session<'a> {
             if !is_ending && self.is_behind && self.queue.is_starved(self.now_ms()) {
                 return Ok(());
             }
+            // If no attempt is running, `join_next` returns at once. Sleep then too, or the caller's loop would spin.
             let Ok(Some(joined)) = timeout_at(until, self.attempts.join_next()).await else {
                 sleep_until(until).await;
                 return Ok(());
@@ -216,6 +218,8 @@ impl<'a> Session<'a> {
             return Ok(());
         };
         let (destination, resets) = (self.destination.config.name.clone(), self.reset_count);
+        // Until the cluster's upgrade enables retry lists, use the older command, which records only the position and
+        // the messages that failed for good.
         let service = if !Feature::RetryLists.is_active_at(self.log_level) {
             let delivery = Delivery {
                 destination,

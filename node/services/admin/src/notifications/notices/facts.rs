@@ -1,7 +1,4 @@
 //! Reads the facts for one email or SMS from a sale. Times are Unix milliseconds, and amounts are in minor units.
-//!
-//! In a sale, an order's `case` is its record of refunds and exchanges, `fate` is the event's status, and `ways` are
-//! the entry rules. A *slow payment* is a bank transfer or direct debit that has no order yet.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -48,12 +45,12 @@ pub struct Facts {
 pub enum Occasion {
     #[default]
     Confirmation,
-    /// A new code before log level 3, which did not record the ticket or the cause.
+    /// A new code from an earlier release, which did not record the ticket or the cause.
     Reissued,
     Issued(IssueReason),
     Given(TicketNumber),
     Offered(TicketNumber, i64),
-    /// A refund before log level 3, which did not record where the money went.
+    /// A refund from an earlier release, which did not record where the money went.
     Refund(i64),
     Reversal(Reversal, EventStatus),
     SlowPayment(Box<SlowPayment>),
@@ -157,6 +154,7 @@ impl Facts {
     pub fn read(sale: &Sale, entry: OutboxEntry, reversal: Option<Reversal>) -> Option<Facts> {
         let order = || sale.order(sale.nth_order(entry.subject)?);
         let status = sale.after_sale_header().fate;
+        // A slow payment is a bank transfer or direct debit. Until it arrives, the buyer has a hold but no order.
         let slow = sale.slow_payment_of(entry);
         let hold = match slow.map(|payment| sale.look_up_hold(payment.hold)) {
             Some(HoldLookup::Held(hold)) => Some(hold),
@@ -298,7 +296,8 @@ impl Facts {
 }
 
 fn purchase_occasion(sale: &Sale, order: &Order) -> Occasion {
-    // Only exchanges and resales set `chosen_at_ms`. An exchange inherits it from the old order, so it is earlier.
+    // An order's `case` is its record of refunds and exchanges. Only exchanges and resales set `chosen_at_ms` in it. An
+    // exchange inherits that time from the old order, so it precedes the new order.
     match sale.case(order.id).and_then(|case| case.chosen_at_ms) {
         Some(at_ms) if at_ms < order.placed_at_ms => Occasion::Issued(IssueReason::Exchange),
         Some(_) => Occasion::Issued(IssueReason::Resale),
@@ -420,6 +419,8 @@ fn bill(sale: &Sale, order: &Order, tickets: &[TicketFacts]) -> Option<Bill> {
     };
     let credit = rebooking_credit(sale, order.id).unwrap_or(0);
     Some(Bill {
+        // In an exchange from another event, the amount collected includes the credit for the old tickets. With 80
+        // collected and a credit of 50, the buyer paid 30.
         for_exchange: charged.filter(|_| is_exchange).map_or(0, |it| it - credit),
         currency: price.currency,
         tickets: lines,

@@ -52,6 +52,7 @@ impl Writer<'_> {
             lines.push(line(label, *amount));
         }
         lines.extend(optional("price.premium", bill.premium));
+        // Tax appears once: above the total if it is added to the prices, or below it if they include it.
         lines.extend(optional("price.tax", bill.tax).filter(|_| bill.is_tax_added));
         lines.push(PriceLine {
             is_total: true,
@@ -99,8 +100,9 @@ impl Writer<'_> {
         lines
     }
 
-    /// Describes the refund tiers that have not ended. A rescheduled event grants a full refund until
-    /// `refund_until_ms`, so tiers that end before then are omitted too.
+    /// Describes the refund tiers that have not ended. A tier refunds a share of the price, less a fee, until a
+    /// deadline. A rescheduled event grants a full refund until `refund_until_ms`, so tiers that end before then are
+    /// omitted too.
     fn tiers(&self, terms: &Terms, bill: &Bill) -> Vec<String> {
         let (language, mut lines) = (self.language, Vec::new());
         let purchase = self.facts.purchase.as_ref();
@@ -136,6 +138,7 @@ impl Writer<'_> {
             } else {
                 "terms.share"
             };
+            // The share is in parts per million, so 750,000 is 75%.
             let percent = (f64::from(tier.share_ppm) / 10_000.0).to_string();
             let time = self.date("date.short", *end_ms);
             let mut sentences = vec![language.fill(key, &[("time", &time), ("percent", &percent)])];

@@ -151,6 +151,8 @@ fn samples() -> Vec<(&'static str, Facts, &'static str)> {
         purchase: None,
         ..facts(occasion, count)
     };
+    // A reversal undoes part of an order. `remaining` tickets are left afterwards, and `change` says where the money
+    // goes.
     let reversal = |remaining, change: fn(&mut Reversal)| {
         let mut reversal = Reversal {
             reason: ReversalReason::Requested,
@@ -278,6 +280,8 @@ fn email_samples_say_what_happened_and_when() {
             assert!(email.subject.contains(date), "{name}: {}", email.subject);
             assert!(sms.contains(date), "{name}: {sms}");
             for text in [&email.text, &email.html, &sms] {
+                // Only a refund through the payment provider is "on its way". A chargeback is never called a refund,
+                // and a recipient who bought nothing sees no price.
                 assert!(tag != "en" || text.contains(words), "{name}: {text}");
                 let is_under_way = name == "refund-provider";
                 assert_eq!(text.contains(under_way), is_under_way, "{text}");
@@ -330,6 +334,8 @@ fn slow_payment_notices_have_bank_details_only_while_money_is_expected() {
             let (email, sms) = render(name, &facts, &context, tag);
             for text in [&email.text, &email.html, &sms] {
                 assert!(tag != "en" || text.contains(words), "{name}: {text}");
+                // The IBAN appears only while the buyer should pay. The payment reference is in every notice about a
+                // transfer.
                 let has = ["DE89 3704 0044 0532 0130 00", "RF18 5390 0754 7034"]
                     .map(|it| text.contains(it));
                 assert_eq!(has, [is_expected, is_transfer], "{name}: {text}");
@@ -384,6 +390,8 @@ fn calendar_entry_keeps_its_id_through_a_move_and_a_cancellation() {
 #[test]
 fn full_refund_after_a_move_hides_the_tiers_that_end_before_it() {
     let mut facts = facts(Occasion::Confirmation, 1);
+    // The full refund lasts until 2 days before the start. The 80% tier ends earlier (7 days before), and the 50% tier
+    // later (1 day before).
     facts.purchase.as_mut().unwrap().refund_until_ms = Some(START_MS - 2 * DAY_MS);
     let text = email_as(Format::Text, &facts).text;
     assert!(text.contains("50%") && !text.contains("80%"), "{text}");

@@ -12,10 +12,12 @@ impl Writer<'_> {
         let has_several_dates = self.starts().len() > 1;
         Vec::from_iter(self.facts.tickets.iter().enumerate().map(|(index, item)| {
             let mut ticket = self.ticket(item);
+            // A ticket shows its own date only if the notice covers several dates.
             if let Some(at_ms) = item.terms.own_start_ms.filter(|_| has_several_dates) {
                 let date = self.detail("label.date", self.date("date.short", at_ms));
                 ticket.details.insert(0, date);
             }
+            // The body shows only the first few tickets, so only those need an image of their code.
             if self.format == Format::Email
                 && index < NoticeTicket::SHOWN_MAX
                 && !ticket.code.is_empty()
@@ -125,6 +127,7 @@ impl Writer<'_> {
         if self.facts.group == Some(GroupStage::Waiting) {
             notes.push(language.text("remark.group_waiting").to_owned());
         }
+        // Leave out the organiser's message if the fonts lack any of its characters.
         if message.lines().all(|line| printer.can_print(line)) {
             notes.push(message.to_owned());
         }

@@ -13,10 +13,11 @@ use crate::Admin;
 /// The thresholds of the alerts `BackupBehind` and `BackupUndrilled`.
 const BACKUP_LAG_S_MAX: f64 = 20.0;
 const DRILL_AGE_S_MAX: f64 = 2.0 * 86_400.0;
-/// A disk is nearly full below both limits.
+/// A disk is nearly full only below both limits: under 4 GB free on a 40 GB disk, but under 20 GB on a 2 TB disk.
 const FREE_SHARE_MIN: f64 = 0.1;
 const FREE_BYTES_MIN: f64 = 20e9;
-/// Bounds the gossip when a provider fails for every organiser.
+/// The most affected things (nodes, events or accounts) to report for one kind of problem. This keeps the report to
+/// peers small when a provider fails for every organiser.
 const SUBJECTS_MAX: usize = 20;
 
 impl Admin {

@@ -74,6 +74,7 @@ impl Admin {
         for schedule in &mut schedules {
             schedule.adopt(&saved.emails, saved_at);
         }
+        // Each kind of problem counts its emails in `sequence`, so the sum grows whenever any email is sent.
         let emails_sent =
             |report: &ProblemReport| report.emails.iter().map(|it| it.sequence).sum::<u64>();
         while !*self.parts.leaving.borrow() && !cluster.is_removed() {

@@ -42,10 +42,13 @@ pub(super) struct Round {
 
 pub(super) struct Schedule {
     pub kind: Kind,
+    /// The latest email that any node is known to have sent. Its `sequence` counts the emails, and is 0 before the
+    /// first.
     last: ProblemEmail,
     sent_at: Instant,
     /// The time for which the problem has been present, apart from short interruptions.
     duration: Duration,
+    /// When the problem was last present, or could not be ruled out.
     seen_at: Instant,
     polled_at: Instant,
     /// When this node may next try to send the email that is due.
@@ -86,6 +89,8 @@ impl Schedule {
             self.turn_at = None;
             return None;
         };
+        // The first poll that finds the email due fixes this node's turn: at once for rank 0, and two minutes later for
+        // rank 2.
         if now < *self.turn_at.get_or_insert(now + TURN * round.rank) {
             return None;
         }
@@ -102,6 +107,7 @@ impl Schedule {
             } else {
                 OVER_AFTER
             };
+            // Both the last email and the last sighting of the problem must be at least `limit` ago.
             let is_over = self.is_announced() && age.min(now - self.seen_at) >= limit;
             is_over.then_some(Occasion::Resolved)
         } else if !self.is_announced() {
@@ -220,6 +226,8 @@ mod tests {
             first_node_restarts_at: 500,
             ..OUTAGE
         });
+        // The problem is announced after 2 minutes, repeated a day (1,440 minutes) later, and resolved 5 minutes after
+        // its end.
         assert_eq!(sent, [(2, Began), (1_442, Reminder), (2_005, Resolved)]);
     }
 

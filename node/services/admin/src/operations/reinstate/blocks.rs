@@ -307,6 +307,7 @@ impl SeatState {
         if seat >= *seats {
             return SeatState::Unknown;
         }
+        // Each bitmap has one bit for each seat: seat 70 is bit 6 of word 1.
         let has = |plane: &[u64]| plane[seat as usize / 64] >> (seat % 64) & 1 == 1;
         let states = [
             (held, SeatState::Held),
@@ -325,6 +326,7 @@ fn seats(sale: &Sale, lost: &LostOperation) -> BTreeSet<SeatRef> {
     let legs = |section: u16| {
         let (trip, line) = trip.zip(sale.inventory().line.as_ref())?;
         let coach = line.coaches.iter().find(|legs| legs.contains(&section))?;
+        // A trip from stop 1 to stop 3 occupies legs 1 and 2.
         coach.get(usize::from(trip.from)..usize::from(trip.to))
     };
     let mut seats = BTreeSet::new();

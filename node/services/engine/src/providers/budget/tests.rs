@@ -132,6 +132,7 @@ fn buyers_come_before_refunds_and_refunds_before_polls_on_any_node() {
         ];
         let (rates, refused) = simulate(25.0, sources);
         let [buyers, refunds, polls] = rates;
+        // Of 25 requests a second, buyers take 10 and refunds fill up to 95%. Polls get only their guaranteed 4%, or 1.
         assert!(
             buyers > 9.7 && refunds > 11.0 && (0.5..2.0).contains(&polls),
             "{rates:?}"
@@ -197,6 +198,7 @@ fn waiting_rooms_share_an_account_across_nodes() {
     gossip(&nodes, later);
     assert_eq!(rate(0, 1, later), 20);
     nodes[0].observe("e", Buyer, 429, "", later);
+    // The 429 cuts the rate to 80%. It regains two percentage points a second, so it recovers in ten seconds.
     assert_eq!(rate(0, 1, later), 16);
     assert_eq!(rate(0, 1, later + SECOND * 10), 20);
 }
