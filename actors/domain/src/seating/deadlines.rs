@@ -178,7 +178,7 @@ mod tests {
         let mut last = (HoldId(0), DeadlineSlot::Set);
         for id in 1..10_000_u128 {
             let slot = deadlines.insert(1, HoldId(id), true);
-            if id % 2 == 0 {
+            if id % 10 == 0 {
                 last = (HoldId(id), slot);
                 continue;
             }
@@ -191,9 +191,9 @@ mod tests {
                 });
             }
         }
-        assert!(deadlines.queue.len() < 12_000, "{}", deadlines.queue.len());
-        assert_eq!(deadlines.sorted().len(), 5_000);
+        assert!(deadlines.queue.len() < 3_100, "{}", deadlines.queue.len());
+        assert_eq!(deadlines.sorted().len(), 1_000);
         deadlines.remove(1, last.0, last.1);
-        assert_eq!(deadlines.sorted().len(), 4_999);
+        assert_eq!(deadlines.sorted().len(), 999);
     }
 }
