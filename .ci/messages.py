@@ -55,6 +55,13 @@ def violations() -> Iterator[str]:
     for call in re.finditer(r'message!\(\s*"([^"]+)"', rust):
         if not english.get(call[1]) or len(placeholders(english[call[1]])) != count_arguments(rust, call.end()):
             yield f"a use of {call[1]} does not fit messages.txt"
+    # Only the HTTP API sends IDs.
+    behind_http = read(*(f"node/{crates}/src/**/*.rs" for crates in ("services/*", "formats/*", "interfaces/http")))
+    product = re.sub(r"(?ms)^#\[cfg\(test\)\]\nmod tests \{.*?^\}", "", behind_http)
+    formats = {re.sub(r"\{.*?\}", "{}", text) for text in re.findall(r'format!\(\s*"([^"]+)"', product)}
+    for id, template in english.items():
+        if len(template.split()) > 4 and re.sub(r"\{.*?\}", "{}", template) in formats:
+            yield f"a `format!` repeats {id} without its ID: use `message!`"
     door = read("node/interfaces/http/console/door/*.js")
     for id, template in re.findall(r'\bsentence\(\s*"([^"]+)",\s*"([^"]+)"', door):
         if english.get(id) != template:

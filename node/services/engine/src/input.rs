@@ -109,7 +109,7 @@ impl Violations {
         let mut padded = [0; 16];
         match padded.get_mut(..bytes.len()) {
             Some(front) => front.copy_from_slice(bytes),
-            None => self.add(field, "must be at most 16 bytes"),
+            None => self.add(field, units::message!("order.bytes", 16)),
         }
         u128::from_be_bytes(padded)
     }

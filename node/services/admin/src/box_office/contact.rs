@@ -173,7 +173,8 @@ pub(crate) fn clean_field(field: &str, input: &str) -> Result<String, Problem> {
     }
     let (text, max) = (lines.join("\n"), domain::after_sale::TEXT_MAX);
     if text.len() > max {
-        return Err(Problem::bad_request(message!("order.bytes", field, max)));
+        let reason = message!("order.bytes", max);
+        return Err(Problem::bad_request(format!("{field}: {reason}")));
     }
     Ok(text)
 }

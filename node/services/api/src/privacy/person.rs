@@ -91,7 +91,7 @@ impl Person {
                 "must be an https:// or http:// URL of at most {URL_BYTES_MAX} bytes, without spaces"
             )),
             "vat_number" if text.len() > VAT_BYTES_MAX => {
-                Some(format!("must be at most {VAT_BYTES_MAX} bytes"))
+                Some(units::message!("order.bytes", VAT_BYTES_MAX))
             }
             _ => None,
         };

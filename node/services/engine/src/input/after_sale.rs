@@ -264,7 +264,7 @@ impl ToRecord for MakeDealRequest {
         );
         let reference =
             PaymentReference::new(self.payment_reference.as_bytes()).unwrap_or_else(|| {
-                violations.add("payment_reference", "must be at most 255 bytes");
+                violations.add("payment_reference", units::message!("order.bytes", 255));
                 PaymentReference::default()
             });
         let provider = ShortString::new(&new_order.provider).unwrap_or_default();

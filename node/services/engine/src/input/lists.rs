@@ -235,7 +235,7 @@ fn read_name(field: &str, text: &str, violations: &mut Violations) -> ShortStrin
 
 fn short_string(field: &str, text: &str, violations: &mut Violations) -> ShortString {
     ShortString::new(text).unwrap_or_else(|| {
-        let problem = format!("must be at most {} bytes", ShortString::LEN_MAX);
+        let problem = units::message!("order.bytes", ShortString::LEN_MAX);
         violations.add(field, problem);
         ShortString::default()
     })

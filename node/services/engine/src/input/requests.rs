@@ -290,11 +290,11 @@ impl ToRecord for JoinRequest {
         violations.padded_key("address_hash", &self.address_hash);
         violations.padded_key("device_hash", &self.device_hash);
         if self.proof_of_work.len() > PROOF_MAX {
-            let message = format!("must be at most {PROOF_MAX} bytes");
+            let message = units::message!("order.bytes", PROOF_MAX);
             violations.add("proof_of_work", message);
         }
         if self.captcha_token.len() > TOKEN_BYTES_MAX {
-            let message = format!("must be at most {TOKEN_BYTES_MAX} bytes");
+            let message = units::message!("order.bytes", TOKEN_BYTES_MAX);
             violations.add("captcha_token", message);
         }
         Command::JoinRoom {
