@@ -53,6 +53,7 @@ class Wording(unittest.TestCase):
             ("node/a.rs", "pub struct SpareFolder;"),
             ("node/a.rs", "let (count, mut told) = call();"),
             ("node/a.rs", "fn open(id: u64, folder: &Path) {}"),
+            ("node/a.rs", "struct A { id: u8, told: u8 }"),
             ("node/a.rs", "call().map(|told| 1)"),
             ("node/a.js", "/* Starts anew. */"),
             ("node/a.mjs", "const userWishes = 1;"),

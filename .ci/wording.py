@@ -64,6 +64,8 @@ DECLARATION = re.compile(
     r"(?:(?:\blet|^ *for) \(?(?:\w+, )*(?:mut )?|[( ]\||\bfn \w+\((?:[^()]*, )?"
     r"|^ *(?:pub\(\w+\) )?(?:async )?(?:struct|enum|trait|type|const|static|mod|def|function) |^(?:async )?fn )$"
 )
+# A struct's definition, up to the name of a field that is not `pub`.
+PRIVATE_FIELD = re.compile(r"\bstruct [^{};]*\{(?:[^{}]*[,\n])? *(?:pub\(\w+\) )?\Z")
 # These scripts are older than the checks of their language.
 OLD_SCRIPTS = re.compile(r"grafana/(?!checks/(secured|shop_drills))")
 
@@ -123,7 +125,8 @@ def source_problems(content: str, tokens: str) -> Iterator[tuple[int, str]]:
         elif name and (advice := advice_on_name(name)):
             line_start = content.rfind("\n", 0, start) + 1
             is_path = content.startswith("::", token.end())
-            if name not in RELEASED_NAMES or (DECLARATION.search(content[line_start:start]) and not is_path):
+            is_new = DECLARATION.search(content[line_start:start]) or PRIVATE_FIELD.search(content, 0, start)
+            if name not in RELEASED_NAMES or (is_new and not is_path):
                 yield content.count("\n", 0, start), advice
 
 

@@ -47,7 +47,7 @@ pub struct Args {
     exit: bool,
     /// Directory for the offline bundle and the scans. Defaults to `gate-ID-NAME`, from the event ID and the gate name.
     #[arg(long = "data-dir", alias = "folder", value_name = "DIR")]
-    folder: Option<PathBuf>,
+    data_dir: Option<PathBuf>,
     /// URLs of the nodes' HTTP APIs, separated by commas.
     #[arg(
         long,
@@ -115,7 +115,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     let event = args.event_id(&nodes)?;
     let encoded_name = crate::operations::percent_encode(&args.name);
     let default_dir = || format!("gate-{event}-{encoded_name}").into();
-    let dir = args.folder.clone().unwrap_or_else(default_dir);
+    let dir = args.data_dir.clone().unwrap_or_else(default_dir);
     let gate = Arc::new(Gate {
         path: format!("/v1/events/{event}/gate"),
         nodes,
@@ -195,7 +195,7 @@ impl Args {
         if let Some(id) = event_names::id(&self.event)? {
             return Ok(id);
         }
-        let directory = self.folder.clone().unwrap_or_else(|| ".".into());
+        let directory = self.data_dir.clone().unwrap_or_else(|| ".".into());
         let gate = crate::operations::percent_encode(&self.name);
         let file = directory.join(format!("gate-{gate}.events.json"));
         let mut saved: BTreeMap<String, u64> = files::read_json(&file).unwrap_or_default();
