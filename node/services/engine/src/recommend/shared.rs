@@ -25,6 +25,7 @@ impl AlsoBought {
         AlsoBought {
             index,
             recommendations: Recommendations {
+                // Retrain often while there are few orders.
                 is_eager: true,
                 ..Recommendations::default()
             },
@@ -33,13 +34,14 @@ impl AlsoBought {
     }
 
     /// Returns the related events, closest first. Returns `None` if that takes too long, but training continues for the
-    /// next caller. `scope` is as in [`Recommendations::within`].
+    /// next caller. `scope` is the organiser and the events to learn from.
     pub async fn related_events(
         self: Arc<Self>,
         event: SaleId,
         scope: (String, Option<BTreeSet<SaleId>>),
     ) -> Option<Vec<SaleId>> {
         let permit = Arc::clone(&self.permits).try_acquire_owned().ok()?;
+        // Training pseudonymises buyers with this key. It is used once and never stored, so nobody can undo that.
         let key: [u8; 32] = onsale_auth::secret::random().ok()?;
         let task = tokio::spawn(async move {
             let (_permit, (organiser, events)) = (permit, scope);
@@ -50,6 +52,7 @@ impl AlsoBought {
                 .ok()
         });
         let answer = tokio::time::timeout(WAIT_MAX, task).await;
+        // A timeout, a panic and a failed query all mean that there are no recommendations.
         let answer = answer.ok()?.ok()??;
         Some(answer.recommendations.iter().map(|it| it.event).collect())
     }

@@ -117,6 +117,8 @@ impl Stripe {
             } else {
                 (since_s, since_s)
             };
+            // The scan pages backwards in time to `stop_s`. When it ends, the cache is complete from `from_s` to
+            // `until_s`, which is at least the time at which the scan began, less the possible clock skew.
             let until_s = stop_s.max(self.context.wire.now_s().saturating_sub(SKEW_S));
             Scan {
                 number: *begun,
@@ -139,6 +141,7 @@ impl Stripe {
         for session in sessions {
             self.sessions.remember(session);
             let created_s = session["created"].as_u64().unwrap_or(0);
+            // A listed session proves that the list is complete up to shortly before its creation.
             scan.until_s = scan.until_s.max(created_s.saturating_sub(OVERLAP_S));
         }
         match sessions.last().filter(|_| page["has_more"] == true) {
