@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use actors::moves::MoveFailure;
 use cluster::map::Map;
 use cluster::types::GroupId;
 use domain::ids::SaleId;
@@ -18,7 +19,7 @@ use onsale_backup::reapply::Report;
 use tokio::sync::oneshot;
 
 use crate::Admin;
-use crate::refusals::internal;
+use crate::refusals::{internal, no_leader};
 
 impl Admin {
     pub async fn reapply(&self, event_id: u64, request: Reapply) -> Answer<Reapplied> {
@@ -51,7 +52,11 @@ impl Admin {
         };
         let (mover, sale_id) = (&self.parts.mover, SaleId(event_id));
         let result = mover.rewrite_sale(sale_id, to, Box::new(rewrite)).await;
-        result.map_err(|failure| self.move_failed(event_id, failure))?;
+        result.map_err(|failure| match failure {
+            // Leaders are rebalanced just after a restore. Nothing has changed, so the caller can retry.
+            MoveFailure::Undone(cause) if cause.contains("no longer leads") => no_leader(),
+            failure => self.move_failed(event_id, failure),
+        })?;
         Ok(view(report.await.map_err(|_| interrupted())?))
     }
 }
