@@ -111,7 +111,7 @@ async fn a_peer_that_falls_silent_leaves_the_outcome_unknown() {
     let local = Script::new([Step::Remote(2)]);
     let (channel, _wire) = peer(&owner);
     *local.peer.lock().unwrap() = Some(channel);
-    let wait = Duration::from_millis(50);
+    let wait = Duration::from_millis(500);
     let answers = send(&gateway(&local), &[1], wait).await;
     assert_eq!(answers, [(1, Answer::Unknown)]);
 }
