@@ -2,6 +2,7 @@
 //!
 //! The fixtures are `shop`, with three standing sections, and `test_event`, which loads an example from `config/`.
 
+// Unlike the domain, its tests may print, panic and measure time.
 #![allow(clippy::disallowed_macros, clippy::disallowed_types)]
 
 mod baskets;
