@@ -8,7 +8,7 @@ use domain::Sale;
 use ractor::{ActorCell, SpawnErr};
 
 use crate::sale::{SaleContext, SaleHandle};
-use crate::{admission, import_worker, outbox_worker, payment_worker, season_coordinator};
+use crate::{admission, courier, outbox_worker, payment_worker};
 
 const LOG_TARGET: &str = "actors::duty";
 
@@ -21,19 +21,16 @@ pub(crate) enum LeaderTask {
     Payments = 2,
     /// The outbox worker, which runs bulk operations on orders and delivers notifications.
     Errands = 4,
-    /// Commits season tickets across their events.
-    Seasons = 8,
-    /// Applies or aborts an import.
-    Imports = 16,
+    /// Delivers messages to other actors.
+    Courier = 8,
 }
 
 impl LeaderTask {
-    const ALL: [LeaderTask; 5] = [
+    const ALL: [LeaderTask; 4] = [
         LeaderTask::Admission,
         LeaderTask::Payments,
         LeaderTask::Errands,
-        LeaderTask::Seasons,
-        LeaderTask::Imports,
+        LeaderTask::Courier,
     ];
 
     fn is_needed(self, sale: &Sale) -> bool {
@@ -41,8 +38,7 @@ impl LeaderTask {
             LeaderTask::Admission => sale.room().is_some(),
             LeaderTask::Payments => sale.has_payments_due(),
             LeaderTask::Errands => sale.has_background_work(),
-            LeaderTask::Seasons => sale.has_seasons_due(),
-            LeaderTask::Imports => sale.after_sale_header().imports.current.is_some(),
+            LeaderTask::Courier => courier::is_needed(sale),
         }
     }
 
@@ -65,11 +61,8 @@ impl LeaderTask {
             LeaderTask::Payments => {
                 tokio::spawn(payment_worker::run(sale, Arc::clone(&context.providers)));
             }
-            LeaderTask::Imports => {
-                tokio::spawn(import_worker::run(sale, Arc::clone(&context.events)));
-            }
-            LeaderTask::Seasons => {
-                tokio::spawn(season_coordinator::run(sale, Arc::clone(&context.events)));
+            LeaderTask::Courier => {
+                tokio::spawn(courier::run(sale, Arc::clone(&context.events)));
             }
         }
         Ok(())

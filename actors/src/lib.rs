@@ -11,7 +11,7 @@
 //!   leader_task                │                                          │
 //!     ├── admission ───────────┤ admits visitors from the waiting room    │
 //!     ├── outbox_worker ───────┤ delivers notifications, sweeps orders    │
-//!     ├── season_coordinator ──┤ commits season tickets across events     │
+//!     ├── courier ─────────────┤ delivers messages to other actors        │
 //!     └── payment_worker ──────┘ calls payment providers                  │
 //!                                                                         │
 //!   cluster ◄──(Group: propose, read barrier)─────────────────────────────┘
@@ -33,6 +33,7 @@ pub mod clock;
 pub mod codec;
 mod compat;
 pub mod config;
+pub mod courier;
 pub mod faults;
 pub mod feed;
 pub mod import_worker;

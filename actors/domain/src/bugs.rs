@@ -20,6 +20,10 @@ macro_rules! bugs {
     };
 }
 
+// A module of its own, because the released `Bug` cannot take new variants.
+#[doc(hidden)]
+pub mod protocol;
+
 bugs! {
     OF_SALES {
         /// The idempotency key of a successful command is not recorded, so a retry runs again.

@@ -134,6 +134,8 @@ features! {
     4 StableMessageIds "A message keeps its ID in a restore or a recovery, and the ID of a lost one is not reused.";
     4 OpenEndedEvents "An event from before schedules does not end a day after its start.";
     4 OffStepAmounts "Refunds, exchanges and face values are not rounded to the step if a fee or discount is off it.";
+    4 Protocol "Work that spans events uses one protocol of messages and transactions.";
+    4 Organisers "Each organiser has an actor, which owns its series, shared codes, halls and cash sessions.";
 }
 
 impl Feature {

@@ -11,6 +11,7 @@ use std::sync::Arc;
 use crate::after_sale::AfterSaleImage;
 use crate::audit_log::Record;
 use crate::chunked_vec::ChunkedVec;
+use crate::extensions::Extensions;
 use crate::hold::Hold;
 use crate::id_table::Slab;
 use crate::idempotency::IdempotencyImage;
@@ -22,7 +23,7 @@ use crate::rules::SaleRules;
 use crate::sale::Sale;
 use crate::season::Season;
 use crate::seating::SeatingImage;
-use crate::state::SaleState;
+use crate::state::{ActorState, SaleState};
 use crate::ticket::TicketCodes;
 use crate::vault::VaultImage;
 use crate::venue::Venue;
@@ -51,6 +52,7 @@ pub struct SaleImage {
     note: String,
     seasons: Option<Slab<Season>>,
     vault: Option<Box<VaultImage>>,
+    extensions: Box<Extensions>,
 }
 
 /// Visitors are small, so 2^6 of them count as one row.
@@ -82,6 +84,7 @@ impl Sale {
             note: self.note.clone(),
             seasons: self.seasons.as_ref().map(|seasons| seasons.slab()),
             vault: self.vault.image(),
+            extensions: self.extensions.clone(),
         }
     }
 }
@@ -146,7 +149,21 @@ impl SaleImage {
         payments
     }
 
-    /// Exports the full state. Equal sales have equal states, whether they were replayed or restored.
+    #[doc(hidden)]
+    pub fn extensions(&self) -> &Extensions {
+        &self.extensions
+    }
+
+    /// Exports the complete state.
+    #[doc(hidden)]
+    pub fn actor_state(&self) -> ActorState {
+        ActorState {
+            sale: self.state(),
+            extensions: self.extensions().clone(),
+        }
+    }
+
+    /// Exports what [`Sale::export`] does. Equal sales have equal states, whether they were replayed or restored.
     pub fn state(&self) -> SaleState {
         SaleState {
             venue: Venue::clone(&self.venue),

@@ -13,6 +13,8 @@
 //!                            ├─ vault:        encrypted personal data
 //!                            ├─ season:       this event's parts of season tickets
 //!                            └─ waiting_room: the queue, passes and admission rate, if the sale has one
+//!   organiser:  the second state machine, which owns what spans an organiser's events
+//!   protocol:   messages and transactions between actors
 //!   import:     rows of a file that are staged, and then committed in all their events or in none
 //!   till:       which clerk took or paid out an order's money, and by which method
 //!   audit_log:  which person asked for which command
@@ -59,6 +61,8 @@ pub mod command;
 mod compat;
 mod digest;
 mod digest_words;
+#[doc(hidden)]
+pub mod extensions;
 mod features;
 pub mod hold;
 mod hold_request;
@@ -73,12 +77,16 @@ pub mod ledger;
 mod legacy;
 pub mod order;
 mod orders;
+#[doc(hidden)]
+pub mod organiser;
 pub mod outcome;
 mod payment_reference;
 pub mod policy;
 mod prefetch;
 pub mod price;
 pub mod promo_codes;
+#[doc(hidden)]
+pub mod protocol;
 mod recent;
 pub mod rejection;
 pub mod rules;

@@ -46,13 +46,7 @@ pub struct AddedCodes(pub BTreeMap<Target, Arc<Codes>>);
 stored!(TargetKind: 0 Rule, 1 TicketType);
 stored!(Target: kind id);
 stored_as! {
-    Codes: |codes| Vec::from_iter(codes.clone()), sorted_map(codes);
-    AddedCodes: |added| Vec::from_iter(added.0.clone()), sorted_map(added).map(AddedCodes);
-}
-
-fn sorted_map<K: Ord, V>(rows: Vec<(K, V)>) -> Option<BTreeMap<K, V>> {
-    rows.is_sorted_by(|a, b| a.0 < b.0)
-        .then(|| rows.into_iter().collect())
+    AddedCodes: |added| added.0, Some(AddedCodes(added));
 }
 
 impl Target {

@@ -61,6 +61,7 @@ use crate::after_sale::{AfterSale, AfterSaleState};
 use crate::audit_log::Record;
 use crate::change::{Change, Fact, SeatState};
 use crate::chunked_vec::ChunkedVec;
+use crate::extensions::Extensions;
 use crate::features::Feature;
 use crate::idempotency::Idempotency;
 use crate::ids::{Revision, SeatRef};
@@ -105,6 +106,7 @@ pub struct Sale {
     /// `None` until the sale has a part in a season ticket.
     pub(crate) seasons: Option<Box<Seasons>>,
     pub(crate) vault: Box<Vault>,
+    pub(crate) extensions: Box<Extensions>,
     pub(crate) idempotency: Idempotency,
     /// A note for the box office, which may be empty.
     pub(crate) note: String,
@@ -138,6 +140,7 @@ impl Sale {
             room: None,
             seasons: None,
             vault: Box::default(),
+            extensions: Box::default(),
             note: String::new(),
             audit_log: ChunkedVec::default(),
             changing: false,

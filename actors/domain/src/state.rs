@@ -2,12 +2,15 @@
 //!
 //! Caches, indexes and counters are omitted, and are rebuilt on restore. Other crates define the byte format.
 
+mod actor;
 mod export;
 mod hash;
 mod restore;
 
 pub use crate::idempotency::{RememberedRejection, RememberedSuccess, Watermark};
 pub use crate::seating::{EndedHold, Ending};
+#[doc(hidden)]
+pub use actor::ActorState;
 pub use restore::StateError;
 
 use crate::after_sale::AfterSaleState;

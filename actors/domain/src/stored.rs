@@ -6,6 +6,7 @@
 
 #[macro_use]
 pub(crate) mod extension;
+mod collections;
 
 use std::sync::Arc;
 

@@ -18,7 +18,8 @@ use domain::order::{Order, OrderState};
 use domain::outcome::{Done, SeatRun, SeatRuns};
 use domain::rejection::{Packed, Rejection};
 use domain::state::{
-    EndedHold, Ending, RememberedRejection, RememberedSuccess, SaleState, StateError, Watermark,
+    ActorState, EndedHold, Ending, RememberedRejection, RememberedSuccess, SaleState, StateError,
+    Watermark,
 };
 use domain::{Feature, Sale, SectionPlanes};
 use proto::log::v1 as log;
@@ -59,6 +60,14 @@ pub fn write(state: &SaleState, level: Level) -> log::SaleSnapshot {
     snapshot
 }
 
+/// Works like [`write()`], but includes the state that log level 4 has added.
+#[doc(hidden)]
+pub fn encode(state: &ActorState, level: Level) -> log::SaleSnapshot {
+    let mut snapshot = write(&state.sale, level);
+    snapshot.chapters.extend(chapters::encode_extensions(state));
+    snapshot
+}
+
 /// Restores a sale from either format.
 pub fn read(
     contents: Option<&log::SaleContents>,
@@ -66,7 +75,7 @@ pub fn read(
 ) -> Result<Sale, SnapshotDecodeError> {
     match contents {
         Some(contents) => restore(contents),
-        None => Sale::restore(chapters::read(chapters)?).map_err(inconsistent),
+        None => Sale::from_state(chapters::decode(chapters)?).map_err(inconsistent),
     }
 }
 

@@ -19,7 +19,7 @@ use super::responder::fail_calls;
 use super::view::{Remarks, SaleStats, Summary};
 use crate::archive::{ArchivedBytes, CachedSummary};
 use crate::codec::answer::FailureReason;
-use crate::codec::snapshot::{read, write};
+use crate::codec::snapshot::{encode, read};
 
 const LOG_TARGET: &str = "actors::sale::rest";
 
@@ -80,7 +80,9 @@ impl Resident {
             && sale.after_sale_header().rebookings.is_empty()
             && sale.check_no_import().is_ok()
             && !sale.vault().has_checkouts()
-            && !(sale.has_payments_due() || sale.has_background_work() || sale.has_seasons_due())
+            && !(sale.has_payments_due()
+                || sale.has_background_work()
+                || crate::courier::is_needed(sale))
             && sale.after_sale_counts(now_ms) == sale.after_sale_counts(u64::MAX);
         is_finished.then(|| Resident {
             has_vault: sale.image().has_vault(),
@@ -120,7 +122,7 @@ impl ArchiveCandidate {
     pub fn store(self) -> Option<Arc<ArchivedSale>> {
         let snapshot = log::SaleSnapshot {
             layout: self.layout,
-            ..write(&self.image.state(), self.level)
+            ..encode(&self.image.actor_state(), self.level)
         };
         self.resident.store(&snapshot, &self.context)
     }

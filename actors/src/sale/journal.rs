@@ -43,7 +43,7 @@ impl StateImage {
         let StateImage::Live(image) = self else {
             return false;
         };
-        let state = image.state();
+        let state = image.actor_state();
         let is_on_sale = matches!(state.phase, Phase::Open | Phase::Paused);
         let mut payments = state.payments.iter();
         // `office` is the after-sale state.

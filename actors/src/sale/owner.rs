@@ -57,7 +57,7 @@ pub(crate) struct SaleContext {
     pub providers: payment_worker::ProvidersSlot,
     /// The services that deliver notifications.
     pub destinations: crate::outbox_worker::DestinationsSlot,
-    pub events: crate::season_coordinator::SaleClientSlot,
+    pub events: crate::courier::SaleClientSlot,
     pub archive: crate::archive::ArchiveSlot,
     pub background: Arc<crate::background::Background>,
     /// Identifies this node and incarnation in the entries that it proposes.
@@ -504,7 +504,7 @@ impl State {
             StateImage::Archived(archived) => State::Archived(archived),
             StateImage::Live(image) => {
                 // The image comes from a sale that was just restored and validated.
-                match Sale::restore(image.state()) {
+                match Sale::from_state(image.actor_state()) {
                     Ok(sale) => State::live(sale, journal_bytes),
                     Err(error) => unreachable!("a checked state was refused: {error:?}"),
                 }

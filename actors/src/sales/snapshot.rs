@@ -13,7 +13,7 @@ use prost::Message as _;
 use proto::log::v1 as log;
 
 use crate::codec::snapshot::chapters::encode_prices;
-use crate::codec::snapshot::{SnapshotDecodeError, read, to_proto, write};
+use crate::codec::snapshot::{SnapshotDecodeError, encode, read, to_proto};
 use crate::sale::{
     ArchivedSale, Creation, FreezeState, Frozen, JournalEntry, SaleContext, SalePart, StateImage,
 };
@@ -70,7 +70,7 @@ pub(super) fn part_to_proto(part: &SalePart, level: Level) -> io::Result<log::Sa
         body,
     } = part;
     let (state, frozen) = match body {
-        StateImage::Live(image) => (image.state(), None),
+        StateImage::Live(image) => (image.actor_state(), None),
         StateImage::Archived(archived) => {
             return Ok(log::SaleSnapshot {
                 sale_id: sale.0,
@@ -101,7 +101,7 @@ pub(super) fn part_to_proto(part: &SalePart, level: Level) -> io::Result<log::Sa
                 why: why.clone(),
                 journal,
             };
-            (checkpoint.state(), Some(frozen))
+            (checkpoint.actor_state(), Some(frozen))
         }
     };
     Ok(log::SaleSnapshot {
@@ -109,7 +109,7 @@ pub(super) fn part_to_proto(part: &SalePart, level: Level) -> io::Result<log::Sa
         applied_index: *applied_index,
         layout: creation.layout.clone(),
         frozen,
-        ..write(&state, level)
+        ..encode(&state, level)
     })
 }
 

@@ -30,6 +30,7 @@ use crate::outcome::SeatRun;
 use crate::policy::Policy;
 use crate::price::ShortString;
 use crate::promo_codes::{Codes, Target};
+use crate::protocol::{Batch, Serial};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::schedule::Schedule;
@@ -362,4 +363,24 @@ commands! {
             keys: Vec<((u32, u128), Vec<u8>)>,
         }
         seasons: Ok(()), apply: sale.rewrap_envelopes(keys);
+    181 DeliverMessages "deliver_messages" Leader Frees Repeated Other 4 =>
+        { batch: Batch }
+        seasons: Ok(()), apply: sale.deliver_messages(batch, changes);
+    182 AcknowledgeMessages "acknowledge_messages" Leader Frees Repeated Other 4 =>
+        { peer: SaleId, up_to: Serial, is_gone: bool }
+        seasons: Ok(()), apply: sale.acknowledge_messages(*peer, *up_to, *is_gone, changes);
+    183 ExpireTransactions "expire_transactions" Leader Frees Repeated Other 4 =>
+        seasons: Ok(()), apply: sale.expire_transactions(changes);
+    184 Resolve "resolve" Leader Frees Repeated Other 4 =>
+        {
+            /// The actor that gets the command.
+            actor: SaleId,
+            epoch: u64,
+            /// No log has lost an entry from before this time.
+            since_ms: u64,
+        }
+        seasons: Ok(()), apply: sale.start_resolver(*actor, *epoch, *since_ms, changes);
+    185 DismissDiscrepancy "dismiss_discrepancy" Operator Neither Repeated Other 4 =>
+        { serial: Serial }
+        seasons: Ok(()), apply: sale.dismiss_discrepancy(*serial);
 }

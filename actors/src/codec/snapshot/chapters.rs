@@ -6,10 +6,11 @@
 
 use std::sync::Arc;
 
+use domain::extensions::Extensions;
 use domain::ids::{HoldId, OrderId, Revision};
 use domain::promo_codes::AddedCodes;
 use domain::rejection::Phase;
-use domain::state::SaleState;
+use domain::state::{ActorState, SaleState};
 use domain::stored::Stored;
 use domain::{FeedState, PricesState, Purpose, Reissued, TicketCodes, TicketNumber};
 use prost::Message;
@@ -47,6 +48,7 @@ const SEASONS: u32 = 11;
 /// Encrypted personal data.
 const VAULT: u32 = 12;
 const AUDIT_LOG: u32 = 13;
+const EXTENSIONS: u32 = 14;
 
 /// Every chapter is still at its first version.
 const VERSION: u32 = 1;
@@ -161,6 +163,41 @@ pub fn write(state: &SaleState) -> Vec<log::Chapter> {
     chapters
 }
 
+/// Works like [`write()`], but includes the state that log level 4 has added.
+#[doc(hidden)]
+pub fn encode(state: &ActorState) -> Vec<log::Chapter> {
+    let mut chapters = write(&state.sale);
+    chapters.extend(encode_extensions(state));
+    chapters
+}
+
+pub(super) fn encode_extensions(state: &ActorState) -> Option<log::Chapter> {
+    let is_used = state.extensions != Extensions::default();
+    is_used.then(|| chapter(EXTENSIONS, &state.extensions.to_bytes()))
+}
+
+/// Reads the extensions alone, which is much cheaper than reading a large sale.
+#[doc(hidden)]
+pub fn decode_extensions(chapters: &[log::Chapter]) -> Result<Extensions, SnapshotDecodeError> {
+    let mut stored = None;
+    for chapter in chapters.iter().filter(|it| it.kind == EXTENSIONS) {
+        fill::<Vec<u8>>(&mut stored, chapter)?;
+    }
+    match stored {
+        Some(bytes) => Stored::from_bytes(&bytes).ok_or(SnapshotDecodeError::Field("extensions")),
+        None => Ok(Extensions::default()),
+    }
+}
+
+/// Works like [`read`], but includes the state that log level 4 has added.
+#[doc(hidden)]
+pub fn decode(chapters: &[log::Chapter]) -> Result<ActorState, SnapshotDecodeError> {
+    Ok(ActorState {
+        sale: read(chapters)?,
+        extensions: decode_extensions(chapters)?,
+    })
+}
+
 pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, SnapshotDecodeError> {
     let mut sale = None;
     let mut seats = None;
@@ -190,6 +227,7 @@ pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, SnapshotDecodeError>
             (AFTER_SALE, VERSION) => fill::<log::OfficeChapter>(&mut after_sale, chapter)?,
             (SEASONS, VERSION) => fill::<log::SeasonsChapter>(&mut seasons, chapter)?,
             (VAULT, VERSION) => fill::<log::VaultChapter>(&mut vault, chapter)?,
+            (EXTENSIONS, VERSION) => {}
             // Skipping an unknown chapter would silently lose state that a later version wrote.
             (kind, version) => return Err(SnapshotDecodeError::Later { kind, version }),
         }

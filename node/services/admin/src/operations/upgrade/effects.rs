@@ -41,7 +41,7 @@ fn effects(feature: Feature) -> Option<Vec<Effect>> {
         StableMessageIds => vec![],
         // Formats and operations, which no buyer or partner notices.
         SnapshotChapters | Documents | RecordMarks | AuditLog | Moves | Sites | Invitations | Roles | FeatureFlags
-        | LoadShedding | Team | AbridgedPriceLists | LedgerDigest => vec![],
+        | LoadShedding | Team | AbridgedPriceLists | LedgerDigest | Protocol | Organisers => vec![],
         // It makes a difference only after a jump of the clock.
         ProvisionalTime => vec![],
         // Additions, which do nothing until somebody uses them.

@@ -1,0 +1,33 @@
+//! `AcknowledgeMessages`: drops the packets that a peer has applied, or that nobody is left to receive.
+
+use super::service::{SeatsResult, no_seats};
+use crate::bugs::protocol::{Bug, planted};
+use crate::change::Change;
+use crate::ids::SaleId;
+use crate::protocol::Serial;
+use crate::sale::Sale;
+
+impl Sale {
+    pub(super) fn acknowledge_messages(
+        &mut self,
+        peer: SaleId,
+        up_to: Serial,
+        is_gone: bool,
+        changes: &mut Vec<Change>,
+    ) -> SeatsResult {
+        let outgoing = &mut self.protocol_mut().outgoing;
+        // A repeated acknowledgement does not find its packet.
+        if let Some(queue) = outgoing.get_mut(&peer)
+            && let Some(last) = queue.iter().position(|it| it.serial == up_to)
+        {
+            queue.drain(..=last);
+            if queue.is_empty() || planted(Bug::AcknowledgesTooMuch) {
+                outgoing.remove(&peer);
+            }
+            if is_gone {
+                self.forget_peer(peer, changes);
+            }
+        }
+        no_seats()
+    }
+}

@@ -1,0 +1,27 @@
+//! The state that an actor has gained since release 0.3. The released `SaleState` cannot take new fields.
+
+use std::sync::Arc;
+
+use crate::organiser::Organiser;
+use crate::protocol::Protocol;
+use crate::sale::Sale;
+
+/// Every field is cheap to clone, because an image of the actor copies them all.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Extensions {
+    pub protocol: Arc<Protocol>,
+    /// Set if this actor is an organiser, not an event.
+    pub organiser: Option<Arc<Organiser>>,
+}
+
+stored!(Extensions:
+    protocol
+    organiser
+);
+
+impl Sale {
+    #[doc(hidden)]
+    pub fn extensions(&self) -> &Extensions {
+        &self.extensions
+    }
+}

@@ -1,0 +1,112 @@
+//! The protocol between actors, in two layers.
+//!
+//! A `message` is queued in a `channel` by the command that causes it. The leader's courier delivers it, and it takes
+//! effect in order and exactly once. A `transaction` uses messages to change several actors together: each prepares its
+//! part of the `work`, the coordinator decides, and each settles.
+//!
+//! Both layers assume that a log never loses a committed entry. After a restore or a takeover one may have, and the
+//! `resolver` then completes, compensates or reports the partial work.
+
+mod channel;
+mod message;
+mod resolver;
+mod transaction;
+mod work;
+
+pub use channel::{Batch, Channel, Packet};
+pub use message::Message;
+pub use resolver::{Discrepancy, Finding};
+pub use transaction::{DECIDE_WITHIN_MS, Plan, Status, Transaction, TransactionId, Update};
+pub use work::Work;
+pub(crate) use work::{Context, Part};
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+
+use crate::ids::SaleId;
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+
+/// The address of the root group's directory of events. It receives messages, but sends none.
+pub const DIRECTORY: SaleId = SaleId(0);
+
+/// An actor takes no new work while it has this many undelivered packets, or open transactions.
+const BACKLOG_MAX: usize = 100_000;
+
+/// Identifies a packet or a transaction among those of one actor. A restore cannot reuse it: the number follows log
+/// time, and the resolver starts a new epoch in case that time has gone back.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Serial {
+    pub epoch: u64,
+    /// Log time in the upper 48 bits, and a counter below.
+    pub number: u64,
+}
+
+/// One actor's side of the protocol.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Protocol {
+    /// The serial that was issued last.
+    pub serial: Serial,
+    /// The unacknowledged packets for each peer, oldest first. No queue is empty.
+    pub outgoing: BTreeMap<SaleId, VecDeque<Packet>>,
+    pub incoming: BTreeMap<SaleId, Channel>,
+    /// The transactions in which this actor waits for a peer.
+    pub open: BTreeMap<TransactionId, Transaction>,
+    /// The latest of the others, which the resolver needs until every group's backup has them.
+    pub closed: BTreeMap<TransactionId, Transaction>,
+    /// What the resolver has found and no operator has dismissed, oldest first.
+    pub discrepancies: Vec<Discrepancy>,
+}
+
+stored!(Serial: epoch number);
+stored!(Protocol: serial outgoing incoming open closed discrepancies);
+
+impl Serial {
+    /// Returns the log time at which it was issued.
+    pub fn issued_at_ms(self) -> u64 {
+        self.number >> 16
+    }
+}
+
+impl Protocol {
+    /// Returns whether no message and no transaction is under way.
+    #[inline]
+    pub fn is_idle(&self) -> bool {
+        self.outgoing.is_empty() && self.open.is_empty()
+    }
+
+    pub fn transaction(&self, id: TransactionId) -> Option<&Transaction> {
+        self.open.get(&id).or_else(|| self.closed.get(&id))
+    }
+}
+
+impl Sale {
+    #[doc(hidden)]
+    #[inline]
+    pub fn protocol(&self) -> &Protocol {
+        &self.extensions.protocol
+    }
+
+    pub(crate) fn protocol_mut(&mut self) -> &mut Protocol {
+        self.changing = true;
+        Arc::make_mut(&mut self.extensions.protocol)
+    }
+
+    /// Refuses new work while too much is under way. Replies are never refused, because the peers' work bounds them.
+    pub(crate) fn check_protocol_capacity(&self) -> Result<(), Rejection> {
+        let protocol = self.protocol();
+        let packets: usize = protocol.outgoing.values().map(VecDeque::len).sum();
+        if packets.max(protocol.open.len()) >= BACKLOG_MAX {
+            let max = BACKLOG_MAX as u32;
+            return Err(Rejection::TooMuchToKeep { max });
+        }
+        Ok(())
+    }
+
+    pub(crate) fn next_serial(&mut self) -> Serial {
+        let earliest = self.now_ms << 16;
+        let serial = &mut self.protocol_mut().serial;
+        serial.number = serial.number.saturating_add(1).max(earliest);
+        *serial
+    }
+}

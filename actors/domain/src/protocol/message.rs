@@ -1,0 +1,43 @@
+//! The messages that actors send each other. They contain no personal data, so an erasure need not reach them.
+
+use super::{TransactionId, Update};
+use crate::change::Change;
+use crate::ids::SaleId;
+use crate::sale::Sale;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Message {
+    Transaction { id: TransactionId, update: Update },
+}
+
+stored!(Message:
+    1 Transaction { id update },
+);
+
+impl Sale {
+    /// Applies a message from the actor `from` to this one, `to`. A receiver cannot refuse, but it can reply.
+    pub(crate) fn receive(
+        &mut self,
+        from: SaleId,
+        to: SaleId,
+        message: Message,
+        changes: &mut Vec<Change>,
+    ) {
+        match message {
+            Message::Transaction { id, update } => {
+                self.receive_update(from, to, id, update, changes);
+            }
+        }
+    }
+
+    /// Sends again what peers know only from the messages of this actor, because either side may have lost some since
+    /// `since_ms`. Every kind of message needs a line here.
+    pub(crate) fn restate(&mut self, actor: SaleId, since_ms: u64, changes: &mut Vec<Change>) {
+        self.restate_transactions(actor, since_ms, changes);
+    }
+
+    /// Ends everything that waits for a peer which does not exist.
+    pub(crate) fn forget_peer(&mut self, peer: SaleId, changes: &mut Vec<Change>) {
+        self.abandon_transactions(peer, changes);
+    }
+}

@@ -1,0 +1,218 @@
+//! Completes, compensates or reports the transactions of which a loss of data has left only a part.
+//!
+//! Each actor recaps its recent transactions to its peers. If any actor has committed, the others redo their parts. If
+//! one cannot, the transaction is reversed, and the others compensate. What changes is recorded as a [`Discrepancy`].
+
+use std::sync::Arc;
+
+use super::{Plan, Serial, Status, Transaction, TransactionId, Update};
+use crate::bugs::protocol::{Bug, planted};
+use crate::change::Change;
+use crate::ids::{OrderId, SaleId};
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+use crate::season::Refusal;
+
+/// Something that an operator should know after a loss of data. It is kept until they dismiss it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Discrepancy {
+    pub serial: Serial,
+    /// The kind of work, such as "exchange".
+    pub subject: String,
+    pub orders: Vec<(SaleId, OrderId)>,
+    pub finding: Finding,
+}
+
+/// What has become of the part of the actor that reports it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Finding {
+    /// It was lost, and has been carried out again.
+    Redone,
+    /// It was lost, and cannot be carried out again.
+    Lost { why: Rejection },
+    /// It has been undone, because the peer's part is lost.
+    Compensated { peer: SaleId },
+    /// It stays in effect, although the peer's part is lost.
+    Kept { peer: SaleId },
+}
+
+stored!(Discrepancy: serial subject orders finding);
+stored!(Finding:
+    1 Redone,
+    2 Lost { why },
+    3 Compensated { peer },
+    4 Kept { peer },
+);
+
+impl Sale {
+    /// Records a discrepancy, unless the same one is listed.
+    pub(crate) fn report_discrepancy(
+        &mut self,
+        subject: &str,
+        orders: Vec<(SaleId, OrderId)>,
+        finding: Finding,
+    ) {
+        let is_same = |it: &Discrepancy| {
+            it.orders == orders && it.finding == finding && it.subject == subject
+        };
+        if !self.protocol().discrepancies.iter().any(is_same) {
+            let discrepancy = Discrepancy {
+                serial: self.next_serial(),
+                subject: subject.to_owned(),
+                orders,
+                finding,
+            };
+            self.protocol_mut().discrepancies.push(discrepancy);
+        }
+    }
+
+    /// Recaps the open transactions and those that changed since `since_ms`, in the order in which they happened here.
+    pub(super) fn restate_transactions(
+        &mut self,
+        actor: SaleId,
+        since_ms: u64,
+        changes: &mut Vec<Change>,
+    ) {
+        let protocol = self.protocol();
+        let recent = protocol
+            .closed
+            .iter()
+            .filter(|(_, it)| it.changed.issued_at_ms() >= since_ms);
+        let recent =
+            recent.filter(|(_, it)| it.is_coordinator() || !planted(Bug::OnlyCoordinatorRecaps));
+        let mut records = Vec::from_iter(
+            recent
+                .chain(&protocol.open)
+                .map(|(id, it)| (*id, it.clone())),
+        );
+        records.sort_by_key(|(_, it)| it.changed.number);
+        for (id, mut record) in records {
+            if record.status == Status::Prepared {
+                // The participants get their full time to vote again.
+                record.changed = self.next_serial();
+            }
+            // A reinstatement can bring back the record without the order. In test mode, a reset deletes orders.
+            let is_missing = record.status == Status::Committed
+                && !self.seating.rules().test_mode
+                && !record
+                    .plan
+                    .work
+                    .part()
+                    .is_applied(self, &record.context(id, changes));
+            if is_missing {
+                self.recover_transaction(actor, id, record.plan, Status::Committed, changes);
+            } else {
+                self.recap(id, record, changes);
+            }
+        }
+    }
+
+    /// Handles the recap of a transaction that this actor has lost, or has forgotten because it is old.
+    pub(super) fn recover_transaction(
+        &mut self,
+        actor: SaleId,
+        id: TransactionId,
+        plan: Arc<Plan>,
+        theirs: Status,
+        changes: &mut Vec<Change>,
+    ) {
+        // A coordinator without a record cannot have decided to commit, unless a participant says so.
+        let presumed = Status::aborted(actor, Rejection::SeasonTimedOut);
+        let mut record = self.new_record(actor, plan, presumed);
+        // After an abort, a part that is in effect belongs to a later attempt.
+        if !matches!(theirs, Status::Aborted { .. })
+            && record
+                .plan
+                .work
+                .part()
+                .is_applied(self, &record.context(id, changes))
+        {
+            record.status = Status::Committed;
+        } else if theirs == Status::Prepared && !record.is_coordinator() {
+            return self.vote(actor, id, record.plan, changes);
+        }
+        if theirs.rank() > record.status.rank() {
+            self.repair_part(id, record, theirs, changes);
+        } else {
+            self.recap(id, record, changes);
+        }
+    }
+
+    /// Makes a change of status that only a loss of data can cause.
+    pub(super) fn repair_part(
+        &mut self,
+        id: TransactionId,
+        mut record: Transaction,
+        mut status: Status,
+        changes: &mut Vec<Change>,
+    ) {
+        let (part, mut cx) = (record.plan.work.part(), record.context(id, changes));
+        let finding = match (record.status, status) {
+            (Status::Prepared, Status::Reversed { refusal }) => {
+                part.abort(self, &mut cx, refusal);
+                None
+            }
+            (Status::Committed, Status::Reversed { refusal }) => {
+                let peer = refusal.event;
+                Some(if part.undo(self, &mut cx) {
+                    Finding::Compensated { peer }
+                } else {
+                    Finding::Kept { peer }
+                })
+            }
+            (_, Status::Committed)
+                if !part.is_applied(self, &cx) && !planted(Bug::LostPartIgnored) =>
+            {
+                Some(match part.redo(self, &mut cx) {
+                    Ok(()) => Finding::Redone,
+                    Err(why) => {
+                        let refusal = Refusal {
+                            event: record.actor,
+                            why,
+                        };
+                        status = Status::Reversed { refusal };
+                        Finding::Lost { why }
+                    }
+                })
+            }
+            _ => None,
+        };
+        if let Some(finding) = finding {
+            self.report_discrepancy(part.name(), record.plan.orders(), finding);
+        }
+        record.status = status;
+        self.recap(id, record, changes);
+    }
+
+    fn recap(&mut self, id: TransactionId, record: Transaction, changes: &mut Vec<Change>) {
+        let (plan, status) = (Arc::clone(&record.plan), record.status);
+        self.announce_status(id, record, Update::Recap { plan, status }, changes);
+    }
+
+    /// Stops waiting for a peer that does not exist, and reports the transactions that were committed with it.
+    pub(super) fn abandon_transactions(&mut self, peer: SaleId, changes: &mut Vec<Change>) {
+        let protocol = self.protocol();
+        let shared = protocol.open.iter().chain(&protocol.closed);
+        let shared = shared.filter(|(id, it)| id.coordinator == peer || it.waiting.contains(&peer));
+        for (id, mut record) in Vec::from_iter(shared.map(|(id, it)| (*id, it.clone()))) {
+            if record.status == Status::Prepared {
+                self.raise_status(
+                    id,
+                    record,
+                    Status::aborted(peer, Rejection::EventCancelled),
+                    changes,
+                );
+                continue;
+            }
+            if record.status == Status::Committed && !self.seating.rules().test_mode {
+                self.report_discrepancy(
+                    record.plan.work.name(),
+                    record.plan.orders(),
+                    Finding::Kept { peer },
+                );
+            }
+            record.waiting.remove(&peer);
+            self.store_and_continue(id, record, changes);
+        }
+    }
+}

@@ -1,0 +1,315 @@
+//! Transactions: two-phase commit over messages.
+//!
+//! ```text
+//!   coordinator                        each participant
+//!   prepares its part   ── Prepare ──► prepares its part, or refuses
+//!   decides and settles ◄── Status ──
+//!                       ── Status ───► settles
+//!   finishes            ◄── Status ──
+//! ```
+//!
+//! One rule covers every step, also after a loss of data: an actor that hears of a higher [`Status`] than its own rises
+//! to it. A participant answers each update with its status, and the coordinator announces each change of its own.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use super::{Context, Message, Protocol, Serial, Work};
+use crate::bugs::protocol::{Bug, planted};
+use crate::change::Change;
+use crate::ids::SaleId;
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+use crate::season::Refusal;
+
+/// The coordinator aborts if a participant has not voted within this time. A prepared participant never times out.
+pub const DECIDE_WITHIN_MS: u64 = 30_000;
+/// An actor keeps at least this many closed transactions, and at most twice as many.
+const CLOSED_KEPT: usize = 4_096;
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct TransactionId {
+    pub serial: Serial,
+    pub coordinator: SaleId,
+}
+
+/// All of a transaction. Each of its actors keeps a copy, so one survivor is enough to complete it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Plan {
+    pub coordinator: SaleId,
+    /// The other actors.
+    pub participants: Vec<SaleId>,
+    pub work: Work,
+}
+
+/// How far a transaction has come in one actor, in rising order. A commit outranks an abort, because a buyer may have
+/// been told of it. The two meet only after a loss of data.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Status {
+    Prepared,
+    Aborted {
+        refusal: Refusal,
+    },
+    Committed,
+    /// It was committed, but a lost part cannot be redone.
+    Reversed {
+        refusal: Refusal,
+    },
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Update {
+    Prepare {
+        plan: Arc<Plan>,
+    },
+    /// A vote, a decision, or the confirmation of one.
+    Status {
+        status: Status,
+    },
+    /// A status for a peer that may not know the transaction.
+    Recap {
+        plan: Arc<Plan>,
+        status: Status,
+    },
+}
+
+/// One actor's record of a transaction.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Transaction {
+    pub actor: SaleId,
+    pub plan: Arc<Plan>,
+    pub status: Status,
+    /// When this actor reached the status.
+    pub changed: Serial,
+    /// In the coordinator, the participants that have not reported this status.
+    pub waiting: BTreeSet<SaleId>,
+}
+
+stored!(TransactionId: serial coordinator);
+stored!(Plan: coordinator participants work);
+stored!(Status: 1 Prepared, 2 Aborted { refusal }, 3 Committed, 4 Reversed { refusal });
+stored!(Update: 1 Prepare { plan }, 2 Status { status }, 3 Recap { plan status });
+stored!(Transaction: actor plan status changed waiting);
+
+impl Status {
+    pub fn rank(self) -> u8 {
+        match self {
+            Status::Prepared => 0,
+            Status::Aborted { .. } => 1,
+            Status::Committed => 2,
+            Status::Reversed { .. } => 3,
+        }
+    }
+
+    pub(crate) fn aborted(event: SaleId, why: Rejection) -> Status {
+        let refusal = Refusal { event, why };
+        Status::Aborted { refusal }
+    }
+}
+
+impl Transaction {
+    pub fn is_coordinator(&self) -> bool {
+        self.actor == self.plan.coordinator
+    }
+
+    /// Returns the log time at which this actor aborts the transaction, if it may.
+    fn deadline_ms(&self) -> Option<u64> {
+        let may_abort = self.is_coordinator() || planted(Bug::ParticipantTimesOut);
+        let deadline_ms = self.changed.issued_at_ms().saturating_add(DECIDE_WITHIN_MS);
+        (may_abort && self.status == Status::Prepared).then_some(deadline_ms)
+    }
+
+    pub(super) fn context<'a>(
+        &'a self,
+        id: TransactionId,
+        changes: &'a mut Vec<Change>,
+    ) -> Context<'a> {
+        Context {
+            actor: self.actor,
+            id,
+            plan: &self.plan,
+            changes,
+        }
+    }
+}
+
+impl Protocol {
+    /// Returns the transactions that `ExpireTransactions` would abort.
+    pub fn overdue(&self, now_ms: u64) -> impl Iterator<Item = (&TransactionId, &Transaction)> {
+        (self.open.iter())
+            .filter(move |(_, it)| it.deadline_ms().is_some_and(|at_ms| at_ms <= now_ms))
+    }
+
+    /// Stores a record as open or closed, and forgets the oldest closed ones if there are too many.
+    pub fn store(&mut self, id: TransactionId, record: Transaction) {
+        if record.status == Status::Prepared || !record.waiting.is_empty() {
+            self.closed.remove(&id);
+            self.open.insert(id, record);
+            return;
+        }
+        self.open.remove(&id);
+        self.closed.insert(id, record);
+        if self.closed.len() > CLOSED_KEPT.saturating_mul(2) {
+            let mut ages = Vec::from_iter(self.closed.values().map(|it| it.changed.number));
+            let oldest_kept = *ages.select_nth_unstable(CLOSED_KEPT).1;
+            self.closed.retain(|_, it| it.changed.number >= oldest_kept);
+        }
+    }
+}
+
+impl Sale {
+    /// Begins a transaction whose part in this actor, the coordinator, is prepared.
+    pub(crate) fn begin_transaction(
+        &mut self,
+        plan: Plan,
+        changes: &mut Vec<Change>,
+    ) -> TransactionId {
+        let (serial, coordinator, plan) = (self.next_serial(), plan.coordinator, Arc::new(plan));
+        let id = TransactionId {
+            serial,
+            coordinator,
+        };
+        let record = self.new_record(coordinator, Arc::clone(&plan), Status::Prepared);
+        self.announce_status(id, record, Update::Prepare { plan }, changes);
+        id
+    }
+
+    pub(super) fn new_record(
+        &mut self,
+        actor: SaleId,
+        plan: Arc<Plan>,
+        status: Status,
+    ) -> Transaction {
+        Transaction {
+            actor,
+            plan,
+            status,
+            changed: self.next_serial(),
+            waiting: BTreeSet::new(),
+        }
+    }
+
+    pub(super) fn receive_update(
+        &mut self,
+        from: SaleId,
+        actor: SaleId,
+        id: TransactionId,
+        update: Update,
+        changes: &mut Vec<Change>,
+    ) {
+        let Some(mut record) = self.protocol().transaction(id).cloned() else {
+            match update {
+                Update::Prepare { plan } => self.vote(actor, id, plan, changes),
+                Update::Recap { plan, status } => {
+                    self.recover_transaction(actor, id, plan, status, changes)
+                }
+                // This actor has lost the transaction, and the sender's resolver follows with a recap.
+                Update::Status { .. } => {}
+            }
+            return;
+        };
+        let theirs = match update {
+            Update::Prepare { .. } => Status::Prepared,
+            Update::Status { status } | Update::Recap { status, .. } => status,
+        };
+        let status = record.status;
+        let is_vote = theirs.rank() == status.rank()
+            || planted(Bug::RefusalCountsAsVote)
+                && record.is_coordinator()
+                && status == Status::Prepared;
+        if record.is_coordinator() && is_vote {
+            if record.waiting.remove(&from) {
+                self.store_and_continue(id, record, changes);
+            }
+        } else if theirs.rank() > status.rank() {
+            self.raise_status(id, record, theirs, changes);
+        } else if !record.is_coordinator() || matches!(update, Update::Recap { .. }) {
+            // A vote that an abort has overtaken needs no answer, but a participant that has lost the decision does.
+            let update = Update::Status { status };
+            self.send(from, Message::Transaction { id, update });
+        }
+    }
+
+    pub(super) fn vote(
+        &mut self,
+        actor: SaleId,
+        id: TransactionId,
+        plan: Arc<Plan>,
+        changes: &mut Vec<Change>,
+    ) {
+        let mut record = self.new_record(actor, plan, Status::Prepared);
+        let prepared = record
+            .plan
+            .work
+            .part()
+            .prepare(self, &mut record.context(id, changes));
+        let status = prepared.map_or_else(|why| Status::aborted(actor, why), |()| Status::Prepared);
+        record.status = status;
+        self.announce_status(id, record, Update::Status { status }, changes);
+    }
+
+    /// Brings this actor's part to a higher status, and announces the result.
+    pub(crate) fn raise_status(
+        &mut self,
+        id: TransactionId,
+        mut record: Transaction,
+        status: Status,
+        changes: &mut Vec<Change>,
+    ) {
+        record.changed = self.next_serial();
+        let (part, mut cx) = (record.plan.work.part(), record.context(id, changes));
+        match (record.status, status) {
+            (Status::Prepared, Status::Committed) => part.commit(self, &mut cx),
+            (Status::Prepared, Status::Aborted { refusal }) => part.abort(self, &mut cx, refusal),
+            _ => return self.repair_part(id, record, status, changes),
+        }
+        record.status = status;
+        self.announce_status(id, record, Update::Status { status }, changes);
+    }
+
+    /// Sends an update from the coordinator to all participants, or from a participant to the coordinator.
+    pub(super) fn announce_status(
+        &mut self,
+        id: TransactionId,
+        mut record: Transaction,
+        update: Update,
+        changes: &mut Vec<Change>,
+    ) {
+        let message = Message::Transaction { id, update };
+        if record.is_coordinator() {
+            record.waiting = record.plan.participants.iter().copied().collect();
+            for participant in &record.waiting {
+                self.send(*participant, message.clone());
+            }
+        } else {
+            self.send(record.plan.coordinator, message);
+        }
+        self.store_and_continue(id, record, changes);
+    }
+
+    /// Stores a record. A coordinator that has heard from all participants then decides, or finishes.
+    pub(super) fn store_and_continue(
+        &mut self,
+        id: TransactionId,
+        record: Transaction,
+        changes: &mut Vec<Change>,
+    ) {
+        let has_all = record.waiting.is_empty()
+            || planted(Bug::FirstVoteDecides)
+                && record.waiting.len() < record.plan.participants.len();
+        let complete = (record.is_coordinator() && has_all).then(|| record.clone());
+        self.protocol_mut().store(id, record);
+        let Some(record) = complete else {
+            return;
+        };
+        let (part, mut cx) = (record.plan.work.part(), record.context(id, changes));
+        if record.status != Status::Prepared {
+            return part.finish(self, &mut cx);
+        }
+        let decision = match part.check_commit(self, &cx) {
+            Ok(()) => Status::Committed,
+            Err(why) => Status::aborted(record.actor, why),
+        };
+        self.raise_status(id, record, decision, changes);
+    }
+}

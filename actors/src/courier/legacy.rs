@@ -1,0 +1,88 @@
+//! The courier's jobs for work that began before log level 4, when each feature had a protocol of its own.
+
+use domain::Sale;
+use domain::command::Service;
+use domain::ids::OrderId;
+use domain::import::{Import, Step};
+use domain::rejection::Rejection;
+use domain::season::{SeasonStep, StepReply};
+use futures::future::join_all;
+
+use super::SaleClient;
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Key {
+    Import,
+    Season(OrderId),
+}
+
+pub(super) enum Job {
+    Import(Import, Step),
+    Season { step: Box<SeasonStep>, now_ms: u64 },
+}
+
+#[inline]
+pub(super) fn is_needed(sale: &Sale) -> bool {
+    sale.has_seasons_due() || sale.after_sale_header().imports.current.is_some()
+}
+
+pub(super) fn keys(sale: &Sale) -> impl Iterator<Item = Key> {
+    sale.seasons_due(OrderId(0))
+        .map(Key::Season)
+        .chain([Key::Import])
+}
+
+pub(super) fn job(sale: &Sale, key: Key, now_ms: u64) -> Option<Job> {
+    Some(match key {
+        Key::Import => {
+            let import = sale.after_sale_header().imports.current.as_ref()?;
+            // Copy the import without its large batches, which the step does not need.
+            let batches = Vec::new();
+            Job::Import(Import { batches, ..*import }, import.step_due(now_ms)?)
+        }
+        Key::Season(order) => {
+            let step = Box::new(sale.next_season_step(order)?);
+            Job::Season { step, now_ms }
+        }
+    })
+}
+
+impl Job {
+    /// Returns whether the work has advanced.
+    pub(super) async fn perform(self, events: &dyn SaleClient) -> bool {
+        match self {
+            Job::Import(import, step) => take_import_step(events, &import, step).await,
+            Job::Season { step, now_ms } => take_season_step(events, &step, now_ms).await,
+        }
+    }
+}
+
+/// Sends a step's commands to all its events concurrently, and records the conclusion in the coordinating event.
+/// Returns whether that succeeded.
+pub async fn take_season_step(events: &dyn SaleClient, step: &SeasonStep, now_ms: u64) -> bool {
+    let requests = step.asks.iter();
+    let replies = join_all(requests.map(|(event, command)| events.ask(*event, command))).await;
+    match step.conclude(&replies, now_ms) {
+        Some(conclusion) => events.ask(step.home, &conclusion).await == StepReply::Done,
+        None => false,
+    }
+}
+
+/// Takes a step that is due, and returns whether the import has advanced.
+pub async fn take_import_step(events: &dyn SaleClient, import: &Import, mut step: Step) -> bool {
+    let id = import.id;
+    // `Check` asks the coordinating event (`home`) for the decision. If that event is `Gone`, the import is aborted.
+    // Without a definite reply, the step is retried.
+    if step == Step::Check {
+        let is_committed = match events.ask(import.home, &Service::Import { id, step }).await {
+            StepReply::Done => true,
+            StepReply::Refused(Rejection::ImportAborted) | StepReply::Gone => false,
+            StepReply::Refused(_) | StepReply::Nothing => return false,
+        };
+        step = Step::Decide { is_committed };
+    }
+    events
+        .ask(import.event, &Service::Import { id, step })
+        .await
+        == StepReply::Done
+}
