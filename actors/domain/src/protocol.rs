@@ -9,12 +9,14 @@
 
 mod channel;
 mod message;
+mod pending;
 mod resolver;
 mod transaction;
 mod work;
 
 pub use channel::{Batch, Channel, Packet};
 pub use message::Message;
+pub use pending::{Pending, PendingKind};
 pub use resolver::{Discrepancy, Finding};
 pub use transaction::{DECIDE_WITHIN_MS, Plan, Status, Transaction, TransactionId, Update};
 pub use work::Work;
@@ -56,10 +58,14 @@ pub struct Protocol {
     pub closed: BTreeMap<TransactionId, Transaction>,
     /// What the resolver has found and no operator has dismissed, oldest first.
     pub discrepancies: Vec<Discrepancy>,
+    /// The Raft term of the last forced takeover that the resolver has dealt with.
+    pub takeover_term: u64,
+    /// Set from a reinstatement until the resolver has started.
+    pub reinstated_at_ms: Option<u64>,
 }
 
 stored!(Serial: epoch number);
-stored!(Protocol: serial outgoing incoming open closed discrepancies);
+stored!(Protocol: serial outgoing incoming open closed discrepancies takeover_term reinstated_at_ms);
 
 impl Serial {
     /// Returns the log time at which it was issued.

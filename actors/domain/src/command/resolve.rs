@@ -1,4 +1,5 @@
-//! `Resolve`: starts the resolver in one actor. After a loss of data, every actor gets it with the same new epoch.
+//! `Resolve` and `ResolveTakeover`: start the resolver in one actor, in a new epoch. If no data was lost, it changes
+//! nothing.
 
 use super::service::{SeatsResult, no_seats};
 use crate::change::Change;
@@ -6,6 +7,18 @@ use crate::ids::SaleId;
 use crate::sale::Sale;
 
 impl Sale {
+    pub(super) fn resolve_takeover(
+        &mut self,
+        actor: SaleId,
+        epoch: u64,
+        term: u64,
+        changes: &mut Vec<Change>,
+    ) -> SeatsResult {
+        self.protocol_mut().takeover_term = term;
+        // Nobody knows how far the lost logs reached.
+        self.start_resolver(actor, epoch, 0, changes)
+    }
+
     pub(super) fn start_resolver(
         &mut self,
         actor: SaleId,
@@ -14,7 +27,14 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> SeatsResult {
         if self.protocol().serial.epoch != epoch {
-            self.protocol_mut().serial.epoch = epoch;
+            let latest = self.now_ms.saturating_add(1) << 16;
+            let protocol = self.protocol_mut();
+            // A restore may have set the clock back, and deadlines follow the serial.
+            if epoch > protocol.serial.epoch {
+                protocol.serial.number = protocol.serial.number.min(latest);
+            }
+            protocol.serial.epoch = epoch;
+            protocol.reinstated_at_ms = None;
             self.restate(actor, since_ms, changes);
         }
         no_seats()

@@ -383,4 +383,7 @@ commands! {
     185 DismissDiscrepancy "dismiss_discrepancy" Operator Neither Repeated Other 4 =>
         { serial: Serial }
         seasons: Ok(()), apply: sale.dismiss_discrepancy(*serial);
+    186 ResolveTakeover "resolve_takeover" Leader Frees Repeated Other 4 =>
+        { actor: SaleId, epoch: u64, term: u64 }
+        seasons: Ok(()), apply: sale.resolve_takeover(*actor, *epoch, *term, changes);
 }

@@ -32,8 +32,8 @@ impl Sale {
 
     /// Sends again what peers know only from the messages of this actor, because either side may have lost some since
     /// `since_ms`. Every kind of message needs a line here.
-    pub(crate) fn restate(&mut self, actor: SaleId, since_ms: u64, changes: &mut Vec<Change>) {
-        self.restate_transactions(actor, since_ms, changes);
+    pub(crate) fn restate(&mut self, _actor: SaleId, since_ms: u64, changes: &mut Vec<Change>) {
+        self.restate_transactions(since_ms, changes);
     }
 
     /// Ends everything that waits for a peer which does not exist.

@@ -5,13 +5,19 @@
 
 use std::sync::Arc;
 
-use super::{Plan, Serial, Status, Transaction, TransactionId, Update};
+use super::{Plan, Protocol, Serial, Status, Transaction, TransactionId, Update};
 use crate::bugs::protocol::{Bug, planted};
 use crate::change::Change;
+use crate::command::Service;
 use crate::ids::{OrderId, SaleId};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::season::Refusal;
+use crate::stored::is_default;
+
+/// Events are reinstated one by one, and `orders reinstate` starts the resolver after the last. If that command is
+/// interrupted, the resolver starts after this time.
+const REINSTATE_WITHIN_MS: u64 = 600_000;
 
 /// Something that an operator should know after a loss of data. It is kept until they dismiss it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -44,7 +50,89 @@ stored!(Finding:
     4 Kept { peer },
 );
 
+impl Protocol {
+    /// Returns whether anything waits for a peer, the resolver or an operator.
+    pub fn needs_attention(&self) -> bool {
+        !self.is_idle() || self.reinstated_at_ms.is_some() || !self.discrepancies.is_empty()
+    }
+
+    /// Returns the open and the closed transactions.
+    pub fn transactions(&self) -> impl Iterator<Item = (&TransactionId, &Transaction)> {
+        self.open.iter().chain(&self.closed)
+    }
+}
+
 impl Sale {
+    /// Returns the command that starts the resolver, if that is due. `term` is that of the last forced takeover.
+    #[doc(hidden)]
+    pub fn due_resolution(&self, actor: SaleId, term: u64, now_ms: u64) -> Option<Service> {
+        let protocol = self.protocol();
+        let is_due = match protocol.reinstated_at_ms {
+            Some(at_ms) => at_ms.saturating_add(REINSTATE_WITHIN_MS) <= now_ms,
+            None => protocol.takeover_term < term && !is_default(&self.extensions),
+        };
+        let epoch = now_ms.max(protocol.serial.epoch.saturating_add(1));
+        is_due.then_some(Service::ResolveTakeover { actor, epoch, term })
+    }
+
+    /// Brings back the transactions whose parts a reinstatement has brought back, and what was reported about its
+    /// orders. If only a peer's part has come back, that peer's recap leads to a redo here.
+    #[doc(hidden)]
+    pub fn reinstate_transactions(
+        &mut self,
+        recorded: &Protocol,
+        is_reinstated: impl Fn(OrderId) -> bool,
+        now_ms: u64,
+    ) {
+        let mut records = Vec::from_iter(recorded.transactions());
+        records.sort_by_key(|(_, it)| it.changed.number);
+        for (&id, record) in records {
+            let known = self.protocol().transaction(id);
+            if record.status.rank() >= Status::Committed.rank()
+                && known.is_none_or(|it| it.status.rank() < record.status.rank())
+                && record
+                    .plan
+                    .work
+                    .part()
+                    .is_applied(self, &record.context(id, &mut Vec::new()))
+            {
+                let record = self.new_record(record.actor, Arc::clone(&record.plan), record.status);
+                self.protocol_mut().store(id, record);
+            }
+        }
+        for found in &recorded.discrepancies {
+            if found.orders.iter().any(|(_, order)| is_reinstated(*order)) {
+                self.report_discrepancy(
+                    &found.subject,
+                    found.orders.clone(),
+                    found.finding.clone(),
+                );
+            }
+        }
+        self.protocol_mut().reinstated_at_ms = Some(now_ms);
+    }
+
+    /// Ends a transaction that was open at a restore point as this actor's `later` record shows. Running it again could
+    /// give another result, and the orders that followed could then not be reinstated.
+    #[doc(hidden)]
+    pub fn repeat_outcome(&mut self, id: TransactionId, later: &Transaction) {
+        let changes = &mut Vec::new();
+        if later.status == Status::Committed && self.protocol().transaction(id).is_none() {
+            self.recover_transaction(
+                later.actor,
+                id,
+                Arc::clone(&later.plan),
+                Status::Prepared,
+                changes,
+            );
+        }
+        let record = self.protocol().transaction(id).cloned();
+        if let Some(record) = record.filter(|it| it.status.rank() < later.status.rank()) {
+            let plan = Arc::clone(&later.plan);
+            self.raise_status(id, Transaction { plan, ..record }, later.status, changes);
+        }
+    }
+
     /// Records a discrepancy, unless the same one is listed.
     pub(crate) fn report_discrepancy(
         &mut self,
@@ -67,12 +155,7 @@ impl Sale {
     }
 
     /// Recaps the open transactions and those that changed since `since_ms`, in the order in which they happened here.
-    pub(super) fn restate_transactions(
-        &mut self,
-        actor: SaleId,
-        since_ms: u64,
-        changes: &mut Vec<Change>,
-    ) {
+    pub(super) fn restate_transactions(&mut self, since_ms: u64, changes: &mut Vec<Change>) {
         let protocol = self.protocol();
         let recent = protocol
             .closed
@@ -91,19 +174,7 @@ impl Sale {
                 // The participants get their full time to vote again.
                 record.changed = self.next_serial();
             }
-            // A reinstatement can bring back the record without the order. In test mode, a reset deletes orders.
-            let is_missing = record.status == Status::Committed
-                && !self.seating.rules().test_mode
-                && !record
-                    .plan
-                    .work
-                    .part()
-                    .is_applied(self, &record.context(id, changes));
-            if is_missing {
-                self.recover_transaction(actor, id, record.plan, Status::Committed, changes);
-            } else {
-                self.recap(id, record, changes);
-            }
+            self.recap(id, record, changes);
         }
     }
 
@@ -191,8 +262,7 @@ impl Sale {
 
     /// Stops waiting for a peer that does not exist, and reports the transactions that were committed with it.
     pub(super) fn abandon_transactions(&mut self, peer: SaleId, changes: &mut Vec<Change>) {
-        let protocol = self.protocol();
-        let shared = protocol.open.iter().chain(&protocol.closed);
+        let shared = self.protocol().transactions();
         let shared = shared.filter(|(id, it)| id.coordinator == peer || it.waiting.contains(&peer));
         for (id, mut record) in Vec::from_iter(shared.map(|(id, it)| (*id, it.clone()))) {
             if record.status == Status::Prepared {
@@ -204,7 +274,8 @@ impl Sale {
                 );
                 continue;
             }
-            if record.status == Status::Committed && !self.seating.rules().test_mode {
+            let is_reported = record.status == Status::Committed && !self.seating.rules().test_mode;
+            if is_reported {
                 self.report_discrepancy(
                     record.plan.work.name(),
                     record.plan.orders(),
@@ -213,6 +284,10 @@ impl Sale {
             }
             record.waiting.remove(&peer);
             self.store_and_continue(id, record, changes);
+            // The next run of the resolver would report it again.
+            if is_reported {
+                self.protocol_mut().closed.remove(&id);
+            }
         }
     }
 }

@@ -110,6 +110,7 @@ pub(super) fn all() -> Vec<Service> {
         ExpireTransactions,
         Resolve { actor: domain::ids::SaleId(1), epoch: 1, since_ms: 0 },
         DismissDiscrepancy { serial: Default::default() },
+        ResolveTakeover { actor: domain::ids::SaleId(1), epoch: 2, term: 3 },
         RewrapEnvelopes { keys: vec![((0, 5), vec![7])] },
         RecordAttempts { attempts: domain::command::Attempts { destination: text("shop"), from: 2, next: 3, retrying: vec![message], ..Default::default() } },
         ResendOrder { order: OrderId(31) },

@@ -1,0 +1,136 @@
+//! Lists what an actor waits for, so that operators can see work that is stuck.
+
+use super::Status;
+use crate::ids::{OrderId, SaleId};
+use crate::sale::Sale;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PendingKind {
+    /// The undelivered messages for one peer.
+    Message,
+    Transaction,
+    /// Work that began before log level 4.
+    Legacy,
+    /// The resolver has yet to run after a reinstatement.
+    Reinstatement,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Pending {
+    pub kind: PendingKind,
+    /// The kind of work, such as "exchange".
+    pub subject: &'static str,
+    pub state: &'static str,
+    /// The actors that it waits for.
+    pub peers: Vec<SaleId>,
+    pub orders: Vec<(SaleId, OrderId)>,
+    /// The log time of its latest step, if that is recorded.
+    pub since_ms: Option<u64>,
+    /// The number of messages, or 1.
+    pub count: usize,
+}
+
+impl PendingKind {
+    pub const ALL: [PendingKind; 4] = [
+        Self::Message,
+        Self::Transaction,
+        Self::Legacy,
+        Self::Reinstatement,
+    ];
+
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Message => "message",
+            Self::Transaction => "transaction",
+            Self::Legacy => "legacy",
+            Self::Reinstatement => "reinstatement",
+        }
+    }
+}
+
+impl Status {
+    pub fn name(self) -> &'static str {
+        match self {
+            Status::Prepared => "prepared",
+            Status::Aborted { .. } => "aborted",
+            Status::Committed => "committed",
+            Status::Reversed { .. } => "reversed",
+        }
+    }
+}
+
+impl Pending {
+    fn new(kind: PendingKind, subject: &'static str, since_ms: Option<u64>) -> Pending {
+        Pending {
+            kind,
+            subject,
+            state: "waiting",
+            peers: Vec::new(),
+            orders: Vec::new(),
+            since_ms,
+            count: 1,
+        }
+    }
+}
+
+impl Sale {
+    /// Returns everything that this actor, whose ID is `actor`, waits for.
+    #[doc(hidden)]
+    pub fn pending_work(&self, actor: SaleId) -> impl Iterator<Item = Pending> {
+        let protocol = self.protocol();
+        let messages = protocol.outgoing.iter().map(|(peer, queue)| {
+            let since_ms = queue.front().map(|it| it.serial.issued_at_ms());
+            Pending {
+                peers: vec![*peer],
+                count: queue.iter().filter(|it| it.is_last).count(),
+                ..Pending::new(PendingKind::Message, "message", since_ms)
+            }
+        });
+        let transactions = protocol.open.values().map(|it| {
+            let since_ms = Some(it.changed.issued_at_ms());
+            Pending {
+                state: it.status.name(),
+                peers: if it.is_coordinator() {
+                    it.waiting.iter().copied().collect()
+                } else {
+                    vec![it.plan.coordinator]
+                },
+                orders: it.plan.orders(),
+                ..Pending::new(PendingKind::Transaction, it.plan.work.name(), since_ms)
+            }
+        });
+        let reinstatement = protocol
+            .reinstated_at_ms
+            .map(|at_ms| Pending::new(PendingKind::Reinstatement, "reinstatement", Some(at_ms)));
+        messages
+            .chain(reinstatement)
+            .chain(transactions)
+            .chain(self.pending_legacy_work(actor))
+    }
+
+    fn pending_legacy_work(&self, actor: SaleId) -> impl Iterator<Item = Pending> {
+        let header = self.after_sale_header();
+        let exchanges = header.rebookings.iter().map(move |it| {
+            let (old, new) = (it.trade_in.order, it.trade_in.new_order);
+            let since_ms = self.order(new).map(|order| order.placed_at_ms);
+            Pending {
+                peers: vec![it.old_event],
+                orders: vec![(it.old_event, old), (actor, new)],
+                ..Pending::new(PendingKind::Legacy, "exchange", since_ms)
+            }
+        });
+        let import = header.imports.current.iter().map(|it| Pending {
+            peers: vec![it.home],
+            ..Pending::new(PendingKind::Legacy, "import", Some(it.heard_at_ms))
+        });
+        let steps = self
+            .seasons_due(OrderId(0))
+            .filter_map(|order| self.next_season_step(order));
+        let seasons = steps.map(move |step| Pending {
+            peers: step.asks.iter().map(|(event, _)| *event).collect(),
+            orders: vec![(actor, step.order)],
+            ..Pending::new(PendingKind::Legacy, "season ticket", None)
+        });
+        exchanges.chain(import).chain(seasons)
+    }
+}
