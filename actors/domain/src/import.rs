@@ -1,14 +1,19 @@
 //! Imports: orders, vouchers and house seats from a file, which arrive in all of their events or in none.
 //!
-//! An import is a two-phase commit, and one of its events, the *home*, records the decision.
+//! The importing node streams the rows to each event, which *stages* them: it checks them and pins their seats. One
+//! `transaction` then decides for all events, and each applies or undoes its rows a few batches at a time.
 //!
 //! ```text
-//!   the importing node    Begin ─► Stage … ─► Begin, as a vote ─► Decide, at home first
-//!   each event's leader                       Check, at home ─► Decide ─► Apply …
+//!   the importing node    Begin ─► Stage … ─► CommitImport, in one event
+//!   each event's courier                      the transaction ─► Apply …
 //! ```
 //!
-//! Staged orders pin their seats, so an event that has voted can no longer refuse. If the importing node falls silent,
-//! the home aborts, and the other events ask it for the decision. Every step can be repeated.
+//! If the importing node falls silent, each event that has not voted undoes its rows. Every step can be repeated.
+
+mod transaction;
+
+#[doc(hidden)]
+pub use transaction::{Manifest, StagedPart};
 
 use std::sync::Arc;
 
@@ -18,9 +23,12 @@ use crate::outcome::SeatRun;
 use crate::payment_reference::PaymentReference;
 use crate::vault::Envelope;
 
-/// The home aborts an import that has been silent for this long.
+/// The `home` of an import that a transaction decides. Before log level 4, the *home* event recorded the decision.
+#[doc(hidden)]
+pub const NO_HOME: SaleId = SaleId(0);
+/// An import is aborted if it has been silent for this long before the vote.
 pub const ABORT_AFTER_MS: u64 = 20_000;
-/// Another event asks the home about an import that has been silent for this long.
+/// Before log level 4, another event asks the home about an import that has been silent for this long.
 pub const CHECK_AFTER_MS: u64 = 5_000;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -29,9 +37,9 @@ pub enum Step {
     Begin { event: SaleId, home: SaleId },
     /// Batches are numbered from 0. An item that cannot be staged aborts the import, which the next step reports.
     Stage { batch: u32, items: Arc<Vec<Item>> },
-    /// Records the decision, unless there is one. A commit is refused if the import was aborted.
+    /// Before log level 4: records the decision, unless there is one. A commit is refused if the import was aborted.
     Decide { is_committed: bool },
-    /// Succeeds if the import is committed.
+    /// Before log level 4: succeeds if the import is committed.
     Check,
     /// Carries the decision out for the next few batches.
     Apply,
@@ -140,6 +148,18 @@ impl Imports {
             .find_map(|(ended, is_committed)| (*ended == id).then_some(*is_committed))
     }
 
+    /// Returns whether an import is committed, once it is decided.
+    pub(crate) fn decision(&self, id: u128) -> Option<bool> {
+        let current = self.current.as_ref().filter(|import| import.id == id);
+        current.map_or_else(|| self.outcome(id), |import| import.is_committed)
+    }
+
+    pub(crate) fn undecided(&self, id: u128) -> Option<&Import> {
+        self.current
+            .as_ref()
+            .filter(|import| import.id == id && import.is_committed.is_none())
+    }
+
     pub(crate) fn pinned_holds(&self) -> impl Iterator<Item = (HoldId, PartnerId)> {
         let batches = self.current.iter().flat_map(|import| &import.batches);
         batches
@@ -148,21 +168,5 @@ impl Imports {
                 Item::Order { order } => Some((order.hold(), order.partner)),
                 _ => None,
             })
-    }
-}
-
-impl Import {
-    /// Returns what the event's leader has to do. `Check` goes to the home, and any other step to the event itself.
-    pub fn step_due(&self, now_ms: u64) -> Option<Step> {
-        let silent_ms = now_ms.saturating_sub(self.heard_at_ms);
-        if self.is_committed.is_some() {
-            Some(Step::Apply)
-        } else if self.event == self.home {
-            (silent_ms >= ABORT_AFTER_MS).then_some(Step::Decide {
-                is_committed: false,
-            })
-        } else {
-            (silent_ms >= CHECK_AFTER_MS).then_some(Step::Check)
-        }
     }
 }

@@ -3,6 +3,8 @@
 //! Each module names the `Feature` that replaced it.
 
 mod discounts;
+mod imports;
 mod invoices;
 mod order_money;
+mod rebooking;
 mod returns;

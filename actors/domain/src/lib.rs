@@ -62,6 +62,8 @@ mod compat;
 mod digest;
 mod digest_words;
 #[doc(hidden)]
+pub mod exchange;
+#[doc(hidden)]
 pub mod extensions;
 mod features;
 pub mod hold;

@@ -1,4 +1,4 @@
-//! The records of an exchange for another event. `command/rebook.rs` describes its steps.
+//! The records of an exchange for another event. `crate::exchange` describes its steps.
 //!
 //! An *envelope* is an encrypted record of personal data in the sale's vault. A ticket's *place* is its index in its
 //! order. The *till* records the money that clerks take or pay out, and a *tender* names the clerk and the payment
@@ -10,7 +10,7 @@ use crate::ids::{OrderId, SaleId};
 use crate::till::Tender;
 use crate::vault::Envelope;
 
-/// An exchange under way. The new event keeps it until the old one has decided.
+/// An exchange with its personal data. Before log level 4, the new event keeps it until the old one has decided.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rebooking {
     pub old_event: SaleId,
@@ -38,7 +38,7 @@ pub struct TradeIn {
     pub tender: Tender,
 }
 
-/// The old event's decision, which never changes.
+/// The old event's decision, which only a loss of data can change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RebookDecision {
     pub event: SaleId,

@@ -101,7 +101,7 @@ impl Sale {
     }
 
     /// Removes the selected entries of an unpaid order from the vault, and returns them.
-    pub(super) fn take_checkout(
+    pub(crate) fn take_checkout(
         &mut self,
         order: OrderId,
         predicate: impl Fn(&Sale, &VaultEntry) -> bool,

@@ -15,7 +15,7 @@ use crate::sale::Sale;
 use crate::vault::{Envelope, Origin, Tags};
 
 impl Sale {
-    pub(super) fn describe_order(
+    pub(crate) fn describe_order(
         &mut self,
         partner: PartnerId,
         order: OrderId,

@@ -43,7 +43,7 @@ impl Sale {
         Ok(done)
     }
 
-    pub(super) fn describe_ticket(
+    pub(crate) fn describe_ticket(
         &mut self,
         (partner, by_staff): (PartnerId, bool),
         (order, place): (OrderId, u16),

@@ -1,13 +1,9 @@
 //! `Import`: one step of an import. `crate::import` describes the protocol, and `items` what happens to each row.
-//!
-//! An import is a two-phase commit: batches of rows are *staged*, one event (the *home*) records the decision, and each
-//! event then applies or undoes its rows.
 
 mod items;
 
 use std::sync::Arc;
 
-use super::Request;
 use super::service::{SeatsResult, check_len, no_seats};
 use crate::after_sale::EventStatus;
 use crate::change::Change;
@@ -25,38 +21,32 @@ const ENDED_MAX: usize = 1_000;
 impl Sale {
     pub(super) fn import(
         &mut self,
-        request: &Request<'_>,
         id: u128,
         step: &Step,
         changes: &mut Vec<Change>,
     ) -> SeatsResult {
         let imports = &self.after_sale_header().imports;
         let current = imports.current.as_ref().filter(|import| import.id == id);
-        let decision = current.map_or_else(|| imports.outcome(id), |import| import.is_committed);
+        let decision = imports.decision(id);
         let staged = current.map(|import| import.batches.len());
         // `decision` is whether the import was committed, once that is decided. `staged` is its number of batches while
         // it is in progress.
         match (step, decision, staged) {
-            (Step::Apply, Some(is_committed), Some(_)) => {
-                self.apply_import(request, is_committed, changes)
-            }
+            (Step::Apply, Some(is_committed), Some(_)) => self.apply_import(is_committed, changes),
             (Step::Begin { event, home }, None, None) => self.begin_import(id, *event, *home)?,
             // A repeated `Begin` is a heartbeat.
             (Step::Begin { .. }, None, Some(_)) => self.change_import(|_| {}),
             (Step::Stage { batch, items }, None, Some(staged)) => {
                 // Reject a gap in the batch numbers, and ignore a batch that is already staged.
                 check_len(*batch as usize, staged.min(BATCHES_MAX))?;
-                if *batch as usize == staged {
+                if *batch as usize == staged && self.is_staging(id) {
                     self.stage_batch(items, changes);
                 }
             }
-            (Step::Decide { is_committed }, None, Some(_)) => {
-                self.change_import(|import| import.is_committed = Some(*is_committed));
-            }
-            (Step::Check, None, Some(_)) => return Err(Rejection::ImportUnderWay),
-            // Repeated steps of a committed import, an `Apply` with nothing to do, and repeated aborts all succeed.
+            (Step::Decide { is_committed }, ..) => self.decide_import(id, *is_committed)?,
+            (Step::Check, ..) => self.check_import_committed(id)?,
+            // Repeated steps of a committed import succeed, as does an `Apply` with nothing to do.
             (_, Some(true), _) | (Step::Apply, ..) => {}
-            (Step::Decide { is_committed }, ..) if !*is_committed => {}
             _ => return Err(Rejection::ImportAborted),
         }
         no_seats()
@@ -98,7 +88,7 @@ impl Sale {
     }
 
     /// Updates the current import, and restarts its timeout.
-    fn change_import(&mut self, change: impl FnOnce(&mut Import)) {
+    pub(crate) fn change_import(&mut self, change: impl FnOnce(&mut Import)) {
         self.changing = true;
         if let Some(import) = &mut self.after_sale.header.imports.current {
             import.heard_at_ms = self.now_ms;
@@ -122,12 +112,20 @@ impl Sale {
         });
     }
 
-    fn apply_import(
+    /// Records the decision about an undecided import, and carries it out for the first batches.
+    pub(crate) fn settle_import(
         &mut self,
-        request: &Request<'_>,
+        id: u128,
         is_committed: bool,
         changes: &mut Vec<Change>,
     ) {
+        if self.after_sale_header().imports.undecided(id).is_some() {
+            self.change_import(|import| import.is_committed = Some(is_committed));
+            self.apply_import(is_committed, changes);
+        }
+    }
+
+    fn apply_import(&mut self, is_committed: bool, changes: &mut Vec<Change>) {
         let (mut batches, mut event) = (Vec::new(), SaleId(0));
         self.change_import(|import| {
             let count = import.batches.len().min(APPLY_MAX);
@@ -136,7 +134,7 @@ impl Sale {
         });
         for item in batches.iter().flat_map(|batch| batch.iter()) {
             if !is_committed || self.commit_item(item, event, changes).is_err() {
-                self.undo_item(request, item, changes);
+                self.undo_item(item, changes);
             }
         }
         let imports = &mut self.after_sale.header.imports;
@@ -146,6 +144,7 @@ impl Sale {
             }
             imports.ended.push((ended.id, is_committed));
             self.guard_import();
+            self.retry_lost_trade_ins(changes);
         }
     }
 

@@ -38,7 +38,7 @@ impl Sale {
     }
 
     /// Runs `work`, and puts a note on the first reversal that it adds to an order.
-    pub(super) fn with_reversal_note(
+    pub(crate) fn with_reversal_note(
         &mut self,
         order: OrderId,
         note: Option<&Arc<Envelope>>,
@@ -87,6 +87,7 @@ impl Sale {
             if let Some(case) = self.case(order).filter(|_| visited.insert(order)) {
                 orders.extend(case.exchanges.iter().map(|(_, new)| new).chain(&case.heirs));
                 notes.extend(self.reversals(order).iter().filter_map(|it| it.note));
+                notes.extend(self.exchange_notes(order));
             }
         }
         for note in notes {

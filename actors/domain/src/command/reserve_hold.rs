@@ -69,7 +69,7 @@ impl Sale {
         entries.find_map(|(_, _, entry)| entry.by_staff.then_some(&entry.envelope))
     }
 
-    pub(super) fn take_reservation_contact(&mut self, hold: HoldId) -> Option<Arc<Envelope>> {
+    pub(crate) fn take_reservation_contact(&mut self, hold: HoldId) -> Option<Arc<Envelope>> {
         let mut taken = self.take_checkout(OrderId(hold.0), |_, entry| entry.by_staff);
         taken.pop().map(|entry| entry.envelope)
     }
@@ -100,7 +100,7 @@ impl Sale {
     }
 
     /// Works like `check_counter_hold`, but refuses the holds of shops' buyers, imports and season tickets.
-    pub(super) fn check_cart(
+    pub(crate) fn check_cart(
         &self,
         id: HoldId,
         partner: PartnerId,

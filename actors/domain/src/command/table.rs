@@ -23,8 +23,9 @@ use super::{
 use crate::after_sale::Creditor;
 use crate::change::Change;
 use crate::check_in::Scan;
+use crate::exchange::Exchange;
 use crate::ids::{HoldId, OrderId, PartnerId, SaleId, VisitorId};
-use crate::import::Step;
+use crate::import::{Manifest, Step};
 use crate::orders::{ChargeName, Dispute, Money, OutsideRefund};
 use crate::outcome::SeatRun;
 use crate::policy::Policy;
@@ -313,7 +314,7 @@ commands! {
         seasons: Ok(()), apply: sale.skip_gap(*since_ms, *to_ms, changes);
     130 Import "import" Operator Frees Repeated Other 3 =>
         { id: u128, step: Step }
-        seasons: Ok(()), apply: sale.import(request, *id, step, changes);
+        seasons: Ok(()), apply: sale.import(*id, step, changes);
     145 PayOut "pay_out" Operator Neither Remembered Other 3 =>
         { order: OrderId, amount: i64, tender: Tender }
         seasons: Ok(()), apply: sale.pay_out(*order, *amount, tender);
@@ -386,4 +387,16 @@ commands! {
     186 ResolveTakeover "resolve_takeover" Leader Frees Repeated Other 4 =>
         { actor: SaleId, epoch: u64, term: u64 }
         seasons: Ok(()), apply: sale.resolve_takeover(*actor, *epoch, *term, changes);
+    220 StageExchange "stage_exchange" Operator Neither Repeated Other 4 =>
+        { exchange: Box<Exchange>, contact: Option<Arc<Envelope>>, holders: Vec<Option<Arc<Envelope>>> }
+        seasons: Ok(()), apply: sale.stage_exchange(exchange, contact.as_ref(), holders);
+    221 BeginExchange "begin_exchange" Operator Neither Repeated Other 4 =>
+        { exchange: Box<Exchange>, note: Option<Arc<Envelope>> }
+        seasons: Ok(()), apply: sale.begin_exchange(exchange, note.as_ref(), changes);
+    222 CommitImport "commit_import" Leader Frees Repeated Other 4 =>
+        { manifest: Box<Manifest> }
+        seasons: Ok(()), apply: sale.commit_import(manifest, changes);
+    223 AbortImport "abort_import" Leader Frees Repeated Other 4 =>
+        { id: u128 }
+        seasons: Ok(()), apply: sale.abort_import(*id, changes);
 }

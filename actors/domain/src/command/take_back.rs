@@ -38,7 +38,7 @@ impl Sale {
         Ok(self.quote_of(&self.check_staff_refund(order, places)?))
     }
 
-    pub(super) fn check_take_back(
+    pub(crate) fn check_take_back(
         &self,
         order: OrderId,
         places: &[u16],

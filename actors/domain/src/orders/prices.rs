@@ -503,7 +503,7 @@ impl Prices {
     }
 
     /// Returns whether a price's indexes are in range and its discounts are sorted.
-    fn is_valid(&self, price: &Price) -> bool {
+    pub(crate) fn is_valid(&self, price: &Price) -> bool {
         let Some(stored) = self.list(price.version) else {
             return false;
         };

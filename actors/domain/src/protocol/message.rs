@@ -33,6 +33,7 @@ impl Sale {
     /// Sends again what peers know only from the messages of this actor, because either side may have lost some since
     /// `since_ms`. Every kind of message needs a line here.
     pub(crate) fn restate(&mut self, _actor: SaleId, since_ms: u64, changes: &mut Vec<Change>) {
+        self.retry_lost_trade_ins(changes);
         self.restate_transactions(since_ms, changes);
     }
 

@@ -236,6 +236,7 @@ impl Sale {
             {
                 Some(match part.redo(self, &mut cx) {
                     Ok(()) => Finding::Redone,
+                    Err(why) if !part.is_reversed_by(why) => Finding::Lost { why },
                     Err(why) => {
                         let refusal = Refusal {
                             event: record.actor,

@@ -112,6 +112,16 @@ impl Transaction {
         self.actor == self.plan.coordinator
     }
 
+    /// Returns the update that reports its status. A sole participant votes with the plan, to which it may have added.
+    fn report(&self) -> Update {
+        let (plan, status) = (Arc::clone(&self.plan), self.status);
+        if status == Status::Prepared && plan.participants == [self.actor] {
+            Update::Recap { plan, status }
+        } else {
+            Update::Status { status }
+        }
+    }
+
     /// Returns the log time at which this actor aborts the transaction, if it may.
     fn deadline_ms(&self) -> Option<u64> {
         let may_abort = self.is_coordinator() || planted(Bug::ParticipantTimesOut);
@@ -208,6 +218,13 @@ impl Sale {
             }
             return;
         };
+        if let Update::Recap { plan, .. } = &update
+            && (record.plan.participants == [from] || record.status != Status::Prepared)
+            && record.status.rank() < Status::Committed.rank()
+        {
+            // The sender's plan may have details that this one lacks.
+            record.plan = Arc::clone(plan);
+        }
         let theirs = match update {
             Update::Prepare { .. } => Status::Prepared,
             Update::Status { status } | Update::Recap { status, .. } => status,
@@ -225,7 +242,7 @@ impl Sale {
             self.raise_status(id, record, theirs, changes);
         } else if !record.is_coordinator() || matches!(update, Update::Recap { .. }) {
             // A vote that an abort has overtaken needs no answer, but a participant that has lost the decision does.
-            let update = Update::Status { status };
+            let update = record.report();
             self.send(from, Message::Transaction { id, update });
         }
     }
@@ -238,6 +255,9 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) {
         let mut record = self.new_record(actor, plan, Status::Prepared);
+        if let Some(work) = record.plan.work.part().with_details(self) {
+            Arc::make_mut(&mut record.plan).work = work;
+        }
         let prepared = record
             .plan
             .work
@@ -245,7 +265,8 @@ impl Sale {
             .prepare(self, &mut record.context(id, changes));
         let status = prepared.map_or_else(|why| Status::aborted(actor, why), |()| Status::Prepared);
         record.status = status;
-        self.announce_status(id, record, Update::Status { status }, changes);
+        let update = record.report();
+        self.announce_status(id, record, update, changes);
     }
 
     /// Brings this actor's part to a higher status, and announces the result.

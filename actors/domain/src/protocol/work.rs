@@ -44,7 +44,10 @@ macro_rules! work {
     };
 }
 
-work! {}
+work! {
+    1 Exchange(crate::exchange::ExchangeWork);
+    2 Import(crate::import::Manifest);
+}
 
 impl Work {
     /// Returns what operators call it, such as "exchange".
@@ -80,6 +83,11 @@ pub(crate) trait Part {
 
     fn orders(&self, plan: &Plan) -> Vec<(SaleId, OrderId)>;
 
+    /// Lets a sole participant add what only it knows to the plan, just before it prepares.
+    fn with_details(&self, _sale: &Sale) -> Option<Work> {
+        None
+    }
+
     /// Reserves what `commit` needs, so that nothing can make it fail. The coordinator's own command does this before it
     /// calls `begin_transaction`.
     fn prepare(&self, sale: &mut Sale, cx: &mut Context<'_>) -> Result<(), Rejection>;
@@ -107,6 +115,11 @@ pub(crate) trait Part {
         self.prepare(sale, cx)?;
         self.commit(sale, cx);
         Ok(())
+    }
+
+    /// Returns whether this failure of `redo` reverses the transaction. If not, the lost part is only reported.
+    fn is_reversed_by(&self, _reason: Rejection) -> bool {
+        true
     }
 
     /// Compensates for a committed part, because another cannot be redone. Returns `false` if the part stays in effect.

@@ -89,9 +89,10 @@ impl Sale {
     fn decide_once(&mut self, request: &Request<'_>, changes: &mut Vec<Change>) -> Outcome {
         // Commands that are safe to repeat bypass the idempotency cache.
         if request.command.kind().about().retry == Retry::Repeated {
-            let result = match self.seasons {
-                Some(_) => self.decide_guarded(request, changes),
-                None => self.decide(request, changes),
+            let result = if self.needs_guard() {
+                self.decide_guarded(request, changes)
+            } else {
+                self.decide(request, changes)
             };
             return result.map_or_else(Outcome::Rejected, Outcome::Done);
         }
@@ -108,7 +109,7 @@ impl Sale {
         // The hot commands bypass `decide`, whose stack frame is large enough for every other command.
         let result = match &request.command {
             Command::PlaceHold(params) => self.place_hold(request, params, changes),
-            _ if self.seasons.is_some() => self.decide_guarded(request, changes),
+            _ if self.needs_guard() => self.decide_guarded(request, changes),
             Command::ConfirmHold {
                 hold,
                 order,

@@ -1,5 +1,5 @@
 //! Rejects commands that would interfere with a season ticket's two-phase commit. The guard runs only in a sale that
-//! has had a part of a season ticket, or has an import in progress.
+//! has had a part of a season ticket, or has an import or a transaction in progress.
 //!
 //! A *pinned* (prepared) hold must not change, and its order ID must stay unused. A partner cannot return one event's
 //! part on its own, unless that event was postponed or cancelled; the organiser always can. Every command declares its
@@ -18,6 +18,11 @@ use crate::sale::Sale;
 use crate::ticket::TicketNumber;
 
 impl Sale {
+    #[inline]
+    pub(crate) fn needs_guard(&self) -> bool {
+        self.seasons.is_some() || !self.protocol().open.is_empty()
+    }
+
     /// Runs the guard, then `decide`.
     #[inline(never)]
     pub(crate) fn decide_guarded(
@@ -55,9 +60,9 @@ impl Sale {
         }
     }
 
-    /// Refuses while any season ticket is being bought or cancelled.
+    /// Refuses while any season ticket is being bought or cancelled, or an exchange has pinned a cart.
     pub(crate) fn check_seasons_idle(&self) -> Result<(), Rejection> {
-        if self.seasons.iter().any(|it| !it.is_idle()) {
+        if self.seasons.iter().any(|it| !it.is_idle()) || self.exchange_holds().next().is_some() {
             return Err(Rejection::SeasonUnderWay);
         }
         Ok(())
@@ -121,8 +126,9 @@ impl Sale {
         }
     }
 
-    /// Rejects an order ID that a season-ticket purchase in progress has claimed.
+    /// Rejects an order ID that an exchange or a season-ticket purchase in progress has claimed.
     pub(crate) fn check_unclaimed(&self, order: OrderId) -> Result<(), Rejection> {
+        self.check_no_exchange_into(order)?;
         self.check_unpinned_order(order)
             .map_err(|_| Rejection::OrderIdInUse)
     }

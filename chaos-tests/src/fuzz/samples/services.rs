@@ -233,15 +233,29 @@ pub(super) fn attendance() -> [Service; 2] {
 }
 
 #[rustfmt::skip] // A table.
-pub(super) fn counter_refunds() -> [Service; 3] {
+pub(super) fn counter_refunds() -> [Service; 7] {
     use domain::command::{CounterExchange, CounterRefund, RebookStep, RefundTerms};
+    use domain::ids::SaleId;
     let order = OrderId(31);
     let refund = CounterRefund { order, places: vec![2], terms: RefundTerms::Policy, difference: Some(3), note: None, tender: Default::default() };
     let exchange = CounterExchange {
         order, places: vec![2], new_order: OrderId(61), seats: vec![SeatRun { section: 0, count: 1, first: 4 }], takes_house_seats: true,
         is_overridden: false, difference: None, payment: PaymentReference::default(), note: None, tender: Default::default(),
     };
+    let trade_in = domain::after_sale::TradeIn {
+        order, places: vec![2], new_event: SaleId(2), new_order: OrderId(62), total: 3, credit: 2, refund: 1, is_overridden: true, note: None,
+        tender: Default::default(),
+    };
+    let other_date = Box::new(domain::exchange::Exchange {
+        old_event: SaleId(1), trade_in, ticket_types: vec!["a".into()], hold: domain::ids::HoldId(4), seller: domain::ids::PartnerId(1),
+        price: domain::Money::new("EUR", 3), payment: PaymentReference::default(),
+    });
+    let parts = vec![domain::import::StagedPart { event: SaleId(1), batches: 1, orders: vec![OrderId(77)] }];
     [
+        Service::StageExchange { exchange: other_date.clone(), contact: None, holders: vec![None] },
+        Service::BeginExchange { exchange: other_date, note: None },
+        Service::CommitImport { manifest: Box::new(domain::import::Manifest { id: 7, parts }) },
+        Service::AbortImport { id: 7 },
         Service::RefundAtCounter { ask: Box::new(refund) },
         Service::ExchangeAtCounter { ask: Box::new(exchange) },
         Service::Rebook { step: Box::new(RebookStep::Finish { order, is_agreed: true }) },

@@ -9,7 +9,7 @@ use crate::after_sale::{OutboxTopic, ROWS_MAX, TicketIndexKey};
 use crate::bounds::PINNED_MS;
 use crate::change::{Change, SeatState};
 use crate::command::service::{check_len, check_texts};
-use crate::command::{CategoryChoice, HoldLine, PlaceHold, Request};
+use crate::command::{CategoryChoice, HoldLine, PlaceHold};
 use crate::hold::Hold;
 use crate::ids::{BuyerId, OrderId, SaleId, SeatRef};
 use crate::import::{ImportedOrder, Item, Places};
@@ -85,6 +85,7 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> Result<(), Rejection> {
         let _unused = self.orders.check_new(order.id)?;
+        self.check_no_exchange_into(order.id)?;
         // A season ticket that is being bought or cancelled also claims its order ID.
         let season = self.season(order.id);
         if self.hold(order.hold()).is_some() || season.is_some_and(|it| !it.is_idle()) {
@@ -267,19 +268,12 @@ impl Sale {
     }
 
     /// Releases the seats of a staged item. A rejection only means that they are already released.
-    pub(super) fn undo_item(
-        &mut self,
-        request: &Request<'_>,
-        item: &Item,
-        changes: &mut Vec<Change>,
-    ) {
+    pub(super) fn undo_item(&mut self, item: &Item, changes: &mut Vec<Change>) {
         match item {
             Item::Order { order } => {
-                let request = Request {
-                    partner: order.partner,
-                    ..request.clone()
-                };
-                let _ = self.release_hold(&request, order.hold(), changes);
+                if let Ok(held) = self.seating.check_hold(order.hold(), order.partner) {
+                    self.release_held(held, changes);
+                }
             }
             Item::Block { seats, .. } => {
                 let mut seats = Vec::from_iter(self.places_of(&SeatRuns::from_slice(seats)));

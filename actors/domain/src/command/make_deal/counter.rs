@@ -76,7 +76,7 @@ impl Sale {
     }
 
     /// Validates tickets that are traded in for tickets of another event, which cost `total`.
-    pub(in crate::command) fn check_trade_in(
+    pub(crate) fn check_trade_in(
         &self,
         (order, places): (OrderId, &[u16]),
         total: i64,
