@@ -11,6 +11,8 @@ mod table;
 mod abort_import;
 mod acknowledge_messages;
 mod add_codes;
+mod adopt_records;
+mod append_to_till;
 mod ask_reminder;
 mod begin_exchange;
 mod block_seats;
@@ -71,6 +73,7 @@ mod pin_season;
 mod place_composed_hold;
 mod place_hold;
 mod postpone_event;
+mod put_hall;
 mod rebook;
 mod record_attempts;
 mod record_booking;
@@ -93,6 +96,7 @@ mod release_hold;
 mod release_seats;
 mod release_visitors;
 mod remove_codes;
+mod remove_hall;
 mod remove_visitor;
 mod reopen_sale;
 mod report_lease;
@@ -397,6 +401,9 @@ impl Sale {
         request: &Request<'_>,
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
+        if !request.command.kind().is_for_organisers() && self.organiser().is_some() {
+            return Err(Rejection::PhaseForbids { phase: self.phase });
+        }
         match &request.command {
             Command::OpenSale => self.open_sale(changes),
             Command::PauseSale => self.pause_sale(changes),

@@ -1,6 +1,6 @@
 //! The record of money that changed hands at a counter: who took or paid out how much, and by which method.
 //!
-//! Each order keeps its own entries. The cash sessions that they name span events, so the cluster map stores those.
+//! Each order keeps its own entries. The cash sessions that they name span events, so the organiser stores those.
 
 use crate::ids::{OrderId, PartnerId};
 

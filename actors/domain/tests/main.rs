@@ -3,6 +3,7 @@
 //! All modules share one binary, because Cargo links each test binary separately and runs them one at a time.
 
 mod model;
+mod organiser;
 mod policy;
 mod priced_sale;
 mod prices;

@@ -27,6 +27,8 @@ use crate::exchange::Exchange;
 use crate::ids::{HoldId, OrderId, PartnerId, SaleId, VisitorId};
 use crate::import::{Manifest, Step};
 use crate::orders::{ChargeName, Dispute, Money, OutsideRefund};
+use crate::organiser::halls::Hall;
+use crate::organiser::tills::Session;
 use crate::outcome::SeatRun;
 use crate::policy::Policy;
 use crate::price::ShortString;
@@ -387,6 +389,18 @@ commands! {
     186 ResolveTakeover "resolve_takeover" Leader Frees Repeated Other 4 =>
         { actor: SaleId, epoch: u64, term: u64 }
         seasons: Ok(()), apply: sale.resolve_takeover(*actor, *epoch, *term, changes);
+    190 AppendToTill "append_to_till" Operator Neither Repeated Other 4 =>
+        { change: Box<Session> }
+        seasons: Ok(()), apply: sale.append_to_till(change);
+    191 PutHall "put_hall" Operator Neither Repeated Other 4 =>
+        { hall: Box<Hall> }
+        seasons: Ok(()), apply: sale.put_hall(hall);
+    192 RemoveHall "remove_hall" Operator Neither Repeated Other 4 =>
+        { id: String }
+        seasons: Ok(()), apply: sale.remove_hall(id);
+    193 AdoptRecords "adopt_records" Leader Neither Repeated Other 4 =>
+        { sessions: Vec<Arc<Session>>, halls: Vec<Hall>, is_last: bool }
+        seasons: Ok(()), apply: sale.adopt_records(sessions, halls, *is_last);
     220 StageExchange "stage_exchange" Operator Neither Repeated Other 4 =>
         { exchange: Box<Exchange>, contact: Option<Arc<Envelope>>, holders: Vec<Option<Arc<Envelope>>> }
         seasons: Ok(()), apply: sale.stage_exchange(exchange, contact.as_ref(), holders);

@@ -1,0 +1,178 @@
+//! An organiser's actor: its cash sessions and halls, their migration, and the commands that it refuses.
+
+use std::sync::Arc;
+
+use domain::Sale;
+use domain::command::{Command, Request, Service};
+use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
+use domain::organiser::halls::{self, Hall, ListHalls};
+use domain::organiser::tills::{self, Action, ListSessions, Session, Step};
+use domain::organiser::{Organiser, Query as _};
+use domain::outcome::Outcome;
+use domain::rejection::{Phase, Rejection};
+use domain::stored::Stored as _;
+
+const NOW_MS: u64 = 1_800_000_000_000;
+
+struct Actor(Sale, u128);
+
+impl Actor {
+    fn new() -> Actor {
+        Actor(Sale::named_organiser("Opera", 1), 0)
+    }
+
+    fn state(&self) -> &Organiser {
+        self.0.organiser().unwrap()
+    }
+
+    fn run(&mut self, command: impl Into<Command<'static>>) -> Result<(), Rejection> {
+        self.1 += 1;
+        let request = Request {
+            partner: PartnerId(0),
+            channel: ChannelId(0),
+            key: IdempotencyKey(u128::from(NOW_MS) << 80 | self.1),
+            hash: 0,
+            command: command.into(),
+        };
+        match self.0.apply(NOW_MS, &request, &mut Vec::new()) {
+            Outcome::Done(_) => Ok(()),
+            Outcome::Rejected(rejection) => Err(rejection),
+        }
+    }
+
+    fn append(&mut self, id: u128, action: Action, call: u128) -> Result<(), Rejection> {
+        let change = Box::new(session(id, action, call));
+        self.run(Service::AppendToTill { change })
+    }
+
+    fn save(&mut self, id: &str, version: u32, bytes: usize) -> Result<(), Rejection> {
+        let hall = Box::new(hall(id, version, bytes));
+        self.run(Service::PutHall { hall })
+    }
+}
+
+/// Every session has the same name, and each clerk has a thousand consecutive IDs.
+fn session(id: u128, action: Action, call: u128) -> Session {
+    let step = Step {
+        action,
+        call,
+        clerk: (id / 1_000).to_string(),
+        note: "x".repeat(500),
+        ..Step::default()
+    };
+    Session {
+        id,
+        steps: vec![step],
+        ..Session::default()
+    }
+}
+
+fn hall(id: &str, version: u32, bytes: usize) -> Hall {
+    Hall {
+        id: id.into(),
+        version,
+        content: vec![1; bytes].into(),
+        ..Hall::default()
+    }
+}
+
+#[test]
+fn organiser_refuses_sale_commands() {
+    let (mut actor, phase) = (Actor::new(), Phase::Announced);
+    for command in [Command::OpenSale, Service::CancelEvent.into()] {
+        assert_eq!(actor.run(command), Err(Rejection::PhaseForbids { phase }));
+    }
+    let (since_ms, to_ms) = (NOW_MS, NOW_MS + 1);
+    assert_eq!(actor.run(Service::SkipGap { since_ms, to_ms }), Ok(()));
+}
+
+#[test]
+fn steps_count_once_and_a_full_session_can_only_be_closed() {
+    let mut actor = Actor::new();
+    assert_eq!(actor.append(1, Action::Join, 0), Err(tills::INVALID));
+    actor.append(1, Action::Open, 0).unwrap();
+    for call in (0..100).chain(0..100) {
+        actor.append(1, Action::MoveCash, call).unwrap();
+    }
+    let full = Err(Rejection::TooMuchToKeep { max: 100 });
+    assert_eq!(actor.append(1, Action::Join, 0), full);
+    assert_eq!(actor.append(2, Action::Open, 0), Err(tills::NAME_IN_USE));
+    for _attempt in 0..2 {
+        actor.append(1, Action::Close, 0).unwrap();
+    }
+    assert_eq!(actor.append(1, Action::Close, 1), Err(tills::CLOSED));
+    assert_eq!(actor.append(2, Action::Open, 0), Ok(()));
+}
+
+#[test]
+fn closed_sessions_are_all_kept_and_paged_in_order() {
+    let mut actor = Actor::new();
+    // Over 3 MiB of sessions, in a scattered order.
+    for id in (0..3_000).map(|at| at * 7 % 3_000) {
+        actor.append(id, Action::Open, 0).unwrap();
+        actor.append(id, Action::Close, 0).unwrap();
+    }
+    let state = Organiser::from_bytes(&actor.state().to_bytes()).unwrap();
+    assert!((0..3_000).all(|id| state.tills.get(id).is_some()));
+    let page = |clerk: Option<&str>, first, count| {
+        let clerk = clerk.map(str::to_owned);
+        let query = ListSessions {
+            clerk,
+            first,
+            count,
+        };
+        Vec::from_iter(query.run(&state).iter().map(|it| it.id))
+    };
+    assert_eq!(page(None, 2_900, 4_000), Vec::from_iter((0..=2_900).rev()));
+    assert_eq!(page(Some("1"), u128::MAX, 2), [1_999, 1_998]);
+    assert_eq!(page(Some("1"), 1_001, 9), [1_001, 1_000]);
+}
+
+#[test]
+fn hall_needs_the_next_version_and_room_in_the_quota() {
+    let mut actor = Actor::new();
+    for id in (0..512).chain([0]) {
+        actor.save(&id.to_string(), 1, 1).unwrap();
+    }
+    for (id, version) in [("0", 1), ("0", 3), ("deleted", 2)] {
+        assert_eq!(actor.save(id, version, 2), Err(halls::CHANGED));
+    }
+    assert_eq!(actor.save("new", 1, 1), Err(halls::QUOTA_EXCEEDED));
+    assert_eq!(actor.save("0", 2, 2), Ok(()));
+}
+
+#[test]
+fn repeated_migration_neither_reopens_a_till_nor_restores_a_hall() {
+    let adopt = |is_last| Service::AdoptRecords {
+        sessions: vec![Arc::new(session(1, Action::Open, 0))],
+        halls: vec![hall("studio", 4, 1)],
+        is_last,
+    };
+    let mut actor = Actor::new();
+    actor.run(adopt(false)).unwrap();
+    assert!(!actor.state().is_migrated);
+    actor.run(adopt(true)).unwrap();
+    actor.append(1, Action::Close, 0).unwrap();
+    actor.save("studio", 5, 1).unwrap();
+    let id = "studio".to_owned();
+    actor.run(Service::RemoveHall { id }).unwrap();
+    let before = actor.state().clone();
+    actor.run(adopt(false)).unwrap();
+    assert_eq!(*actor.state(), before);
+}
+
+#[test]
+fn rewind_keeps_cash_sessions_and_undoes_halls() {
+    let mut actor = Actor::new();
+    actor.append(1, Action::Open, 0).unwrap();
+    let mut restored = actor.state().clone();
+    actor.append(1, Action::Close, 0).unwrap();
+    actor.save("studio", 1, 1).unwrap();
+    let notes = [
+        r#"kept: till "" (00000000-0000-0000-0000-000000000001)"#,
+        r#"undone: hall "" (studio)"#,
+    ];
+    assert_eq!(restored.rewind_records(actor.state()), notes);
+    assert_eq!(restored.tills, actor.state().tills);
+    assert!(ListHalls.run(&restored).is_empty());
+}
