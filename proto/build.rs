@@ -18,6 +18,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         "onsale/channel/v1/seats.proto",
         "onsale/channel/v1/session.proto",
         "onsale/channel/v1/tickets.proto",
+        "onsale/cluster/v1/actor.proto",
         "onsale/cluster/v1/move.proto",
         "onsale/cluster/v1/peer.proto",
         "onsale/cluster/v1/vault.proto",

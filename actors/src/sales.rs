@@ -135,21 +135,34 @@ impl Sales {
         Ok(sales)
     }
 
-    /// The sale, when a replica of it is on this node.
+    /// The event's sale, when a replica of it is on this node.
     pub fn get(&self, sale: SaleId) -> Option<SaleHandle> {
-        self.registry.read().ok()?.get(sale).cloned()
+        self.actor(sale).filter(|_| !sale.is_organiser())
+    }
+
+    /// Like `get`, but also finds an organiser.
+    #[doc(hidden)]
+    pub fn actor(&self, id: SaleId) -> Option<SaleHandle> {
+        self.registry.read().ok()?.get(id).cloned()
     }
 
     /// Returns the IDs of this node's sales in order, without touching the sales.
     pub fn ids(&self) -> Vec<SaleId> {
-        self.registry
-            .read()
-            .map(|registry| registry.ids())
-            .unwrap_or_default()
+        let mut ids = self.registry.read().map(|it| it.ids()).unwrap_or_default();
+        ids.retain(|id| !id.is_organiser());
+        ids
     }
 
     /// All sales of this node.
     pub fn all(&self) -> Vec<SaleHandle> {
+        let mut actors = self.actors();
+        actors.retain(|actor| !actor.id().is_organiser());
+        actors
+    }
+
+    /// All sales and organisers of this node.
+    #[doc(hidden)]
+    pub fn actors(&self) -> Vec<SaleHandle> {
         self.registry
             .read()
             .map(|registry| registry.sales().cloned().collect())
@@ -290,18 +303,49 @@ impl Sales {
         sale_rules: &SaleRules,
         hash_seed: u64,
     ) -> Result<(), CreateFailure> {
-        if self.get(sale).is_some() {
-            return Ok(());
-        }
-        let proposal = self
-            .next_creation
-            .fetch_add(1, std::sync::atomic::Ordering::Relaxed);
         let create = log::CreateSale {
             layout,
             venue: Some(venue::to_proto(plan)),
             rules: Some(rules::to_proto(sale_rules)),
             hash_seed,
         };
+        self.propose_creation(group, sale, create).await
+    }
+
+    /// Like `create`, for an organiser.
+    #[doc(hidden)]
+    pub async fn create_organiser(
+        &self,
+        group: &dyn Group,
+        id: SaleId,
+        name: &str,
+    ) -> Result<(), CreateFailure> {
+        // A group reaches the cluster's log level shortly after an upgrade.
+        let level = self.machine(group.id()).map(|machine| machine.level());
+        if level < Some(cluster::level::ORGANISERS) {
+            return Err(CreateFailure::Busy);
+        }
+        // An organiser has no seats, so the layout's field carries its name.
+        let create = log::CreateSale {
+            layout: name.to_owned().into(),
+            hash_seed: id.0,
+            ..Default::default()
+        };
+        self.propose_creation(group, id, create).await
+    }
+
+    async fn propose_creation(
+        &self,
+        group: &dyn Group,
+        sale: SaleId,
+        create: log::CreateSale,
+    ) -> Result<(), CreateFailure> {
+        if self.actor(sale).is_some() {
+            return Ok(());
+        }
+        let proposal = self
+            .next_creation
+            .fetch_add(1, std::sync::atomic::Ordering::Relaxed);
         let entry = self.entry(sale, proposal, log::part::Body::CreateSale(create));
         let bytes = entry.len();
         let (done, created) = oneshot::channel();

@@ -35,6 +35,8 @@ pub const SITES: Level = 2;
 pub const SCHEDULES: Level = 3;
 #[doc(hidden)]
 pub const OPEN_ENDED_EVENTS: Level = 4;
+#[doc(hidden)]
+pub const ORGANISERS: Level = 4;
 
 /// Returns the first release that supports `level`, which must not exceed [`HIGHEST`].
 pub const fn first_release(level: Level) -> &'static str {

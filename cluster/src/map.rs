@@ -15,6 +15,7 @@ mod listing;
 pub(crate) mod machine;
 mod mail_server;
 mod node;
+mod organiser;
 mod overrides;
 mod partner;
 mod pass_key;
@@ -84,6 +85,9 @@ pub struct Map {
     pub seizure: Fencing,
     pub groups: BTreeMap<GroupId, Placement>,
     pub sales: BTreeMap<u64, SaleEntry>,
+    /// The organisers' actors, by ID.
+    #[doc(hidden)]
+    pub organisers: BTreeMap<u64, SaleEntry>,
     /// The group assignments of sales that have started a move between groups.
     pub stays: BTreeMap<u64, Assignment>,
     pub partners: BTreeMap<u32, Partner>,
@@ -153,6 +157,15 @@ impl Map {
             Change::TakeInvitation(take) => self.take_invitation(take),
             Change::PutBrake(put) => self.put_override(put),
             Change::PutRelease(put) => self.put_flag(put),
+            Change::DropMigrated(drop) => self.drop_migrated(&drop.organiser),
+            // An organiser's actor copies these records, so a later change would be lost.
+            Change::AppendToTill(proto::log::v1::Till { organiser, .. })
+            | Change::PutHall(proto::log::v1::PutHall { organiser, .. })
+            | Change::RemoveHall(proto::log::v1::RemoveHall { organiser, .. })
+                if self.has_actor_for(organiser) =>
+            {
+                Err(MapRejection::EpochMoved)
+            }
             Change::AppendToTill(change) => self.tills.append(change),
             Change::PutHall(put) => self.halls.put(put),
             Change::RemoveHall(remove) => self.halls.remove(remove),

@@ -67,7 +67,7 @@ impl Mover {
         let map = self.cluster.map();
         let assignment = map.assignment(sale.0).ok_or(MoveFailure::UnknownSale)?;
         let from = assignment.group;
-        let state = map.sales.get(&sale.0).map(|it| it.state);
+        let state = map.actor(sale.0).map(|it| it.state);
         if !Feature::Moves.is_active_at(map.log_level()) {
             return Err(refuse("the cluster's upgrade is not finished"));
         } else if state == Some(SaleState::Reserved) {

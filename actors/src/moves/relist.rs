@@ -8,7 +8,7 @@
 use std::cmp::Reverse;
 
 use cluster::machine::Machine as _;
-use cluster::map::{Assignment, SaleState};
+use cluster::map::{Assignment, SaleEntry, SaleState};
 use cluster::node::MapFailure;
 use domain::ids::SaleId;
 use domain::rejection::Phase;
@@ -29,7 +29,7 @@ pub enum RelistFailure {
 }
 
 impl Mover {
-    /// Adds the sales that exist in a group but not in the map, and returns their IDs.
+    /// Adds the sales that exist in a group but not in the map, and returns their IDs. Organisers are repaired too.
     pub async fn relist(&self) -> Result<Vec<SaleId>, RelistFailure> {
         let (machines, mut copies) = (self.sales.machines(), Vec::new());
         for machine in &machines {
@@ -40,14 +40,49 @@ impl Mover {
         copies.sort_by_key(|(_, copy)| (copy.sale_id, copy.is_arrival, Reverse(copy.came_by)));
         let mut relisted = Vec::new();
         for (machine, copy) in copies {
-            if !self.cluster.map().sales.contains_key(&copy.sale_id) {
+            if self.cluster.map().actor(copy.sale_id).is_none() {
                 self.reserve(machine, copy.sale_id).await?;
                 relisted.push(SaleId(copy.sale_id));
             }
             self.finish_creation(machine, &copy).await?;
             self.catch_up_with_moves(machine, &copy).await?;
         }
+        self.reset_lost_organisers().await?;
+        relisted.retain(|id| !id.is_organiser());
         Ok(relisted)
+    }
+
+    /// Reserves the organisers that no group has again, so that they restart empty instead of staying unreachable.
+    async fn reset_lost_organisers(&self) -> Result<(), MapFailure> {
+        let map = self.cluster.map();
+        for (&sale_id, entry) in &map.organisers {
+            let Some(assignment) = map.assignment(sale_id) else {
+                continue;
+            };
+            if entry.state == SaleState::Reserved
+                || self.sales.has_whole_copy(SaleId(sale_id)).await
+            {
+                continue;
+            }
+            tracing::warn!(
+                organiser = entry.organiser,
+                "an organiser's state was lost; it restarts empty"
+            );
+            if assignment.moving.is_some() {
+                let ended = Assignment {
+                    moving: None,
+                    ..assignment.clone()
+                };
+                let end = assignment.change_to(sale_id, &ended);
+                self.cluster.change_map(end).await?;
+            }
+            let moves = assignment.moves;
+            let remove = Change::RemoveSale(log::RemoveSale { sale_id, moves });
+            self.cluster.change_map(remove).await?;
+            let reserve = Change::ReserveSale(entry.to_reserve_change());
+            self.cluster.change_map(reserve).await?;
+        }
+        Ok(())
     }
 
     /// Returns the sales in the map that no group has. A sale that is fenced, or complete in another group than the map
@@ -55,14 +90,23 @@ impl Mover {
     pub async fn lost(&self) -> Vec<SaleId> {
         let mut lost = Vec::new();
         for listed in self.cluster.map().inventory().listed {
-            if !self.sales.has_whole_copy(SaleId(listed.sale_id)).await {
-                lost.push(SaleId(listed.sale_id));
+            let id = SaleId(listed.sale_id);
+            if !id.is_organiser() && !self.sales.has_whole_copy(id).await {
+                lost.push(id);
             }
         }
         lost
     }
 
     async fn reserve(&self, machine: &GroupSales, sale_id: u64) -> Result<(), RelistFailure> {
+        if SaleId(sale_id).is_organiser() {
+            let name = machine.organiser_name(SaleId(sale_id)).await;
+            let name = name.ok_or(RelistFailure::Unread(sale_id))?;
+            let entry = SaleEntry::of_organiser(sale_id, machine.group(), &name);
+            let reserve = Change::ReserveSale(entry.to_reserve_change());
+            self.cluster.change_map(reserve).await?;
+            return Ok(());
+        }
         let test_mode = machine.is_in_test_mode(SaleId(sale_id)).await;
         let reserve = Change::ReserveSale(ReserveSale {
             sale_id,
@@ -86,12 +130,12 @@ impl Mover {
         copy: &WholeSale,
     ) -> Result<(), RelistFailure> {
         let sale_id = copy.sale_id;
-        let listed = self.cluster.map().sales.get(&sale_id).map(|it| it.state);
+        let listed = self.cluster.map().actor(sale_id).map(|it| it.state);
         if listed != Some(SaleState::Reserved) {
             return Ok(());
         }
         let was_never_moved = copy.came_by == 0 && copy.stopped_by == 0;
-        if was_never_moved {
+        if was_never_moved && !SaleId(sale_id).is_organiser() {
             let summary = async { machine.sale(SaleId(sale_id)).await?.summary().await.ok() };
             let summary = summary.await.ok_or(RelistFailure::Unread(sale_id))?;
             if summary.phase == Phase::Announced && summary.frozen.is_none() {

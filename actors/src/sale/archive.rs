@@ -65,7 +65,9 @@ impl Resident {
     /// or leader tasks. `starts_at_ms` is the event's start in the cluster map, or 0 if unknown.
     fn if_finished(sale: &Sale, starts_at_ms: u64, context: &SaleContext) -> Option<Resident> {
         let (archive, now_ms) = (context.archive.get()?, context.clock.now_ms());
-        if now_ms.saturating_sub(sale.now_ms()) < context.config.rest_after_ms {
+        if sale.organiser().is_some()
+            || now_ms.saturating_sub(sale.now_ms()) < context.config.rest_after_ms
+        {
             return None;
         }
         // The event has a known end (not 0) that is long enough ago, and its sales window is not still open.
@@ -80,6 +82,7 @@ impl Resident {
             && sale.after_sale_header().rebookings.is_empty()
             && sale.check_no_import().is_ok()
             && !sale.vault().has_checkouts()
+            && !sale.protocol().needs_attention()
             && !(sale.has_payments_due()
                 || sale.has_background_work()
                 || crate::courier::is_needed(sale))

@@ -44,6 +44,9 @@ impl StateImage {
             return false;
         };
         let state = image.actor_state();
+        if state.extensions.organiser.is_some() || !state.extensions.protocol.is_idle() {
+            return false;
+        }
         let is_on_sale = matches!(state.phase, Phase::Open | Phase::Paused);
         let mut payments = state.payments.iter();
         // `office` is the after-sale state.

@@ -16,6 +16,9 @@ const _: () = {
     assert!(level::SITES == Feature::Sites.level());
     assert!(level::SCHEDULES == Feature::Schedules.level());
     assert!(level::OPEN_ENDED_EVENTS == Feature::OpenEndedEvents.level());
+    assert!(level::ORGANISERS == Feature::Organisers.level());
+    assert!(domain::ids::SaleId(cluster::map::Map::ORGANISER_IDS.start).is_organiser());
+    assert!(domain::ids::SaleId(cluster::map::Map::ORGANISER_IDS.end - 1).is_organiser());
 };
 
 /// The level never decreases. A sale may read it before applying earlier entries, which is safe: anything that it then

@@ -130,6 +130,10 @@ impl GroupSales {
         }
     }
 
+    pub(super) fn level(&self) -> Level {
+        self.level.get()
+    }
+
     pub(crate) fn group(&self) -> GroupId {
         self.group
     }
@@ -309,13 +313,19 @@ impl GroupSales {
             hash_seed,
         } = create;
         let invalid = |reason: &str| CreateFailure::Invalid(reason.to_owned());
-        let plan = plan.as_ref().and_then(venue::from_proto);
-        let plan = plan.ok_or_else(|| invalid("venue"))?;
-        let sale_rules = sale_rules.as_ref().and_then(rules::from_proto);
-        let sale_rules = sale_rules.ok_or_else(|| invalid("rules"))?;
-        let result = catch_unwind(AssertUnwindSafe(|| Sale::new(&plan, sale_rules, hash_seed)))
-            .map_err(|_| invalid("the sale's logic panicked"))?;
-        let mut sale = result.map_err(|error| CreateFailure::Invalid(format!("{error:?}")))?;
+        let (mut sale, layout) = if id.is_organiser() && plan.is_none() {
+            let name = str::from_utf8(&layout).map_err(|_| invalid("name"))?;
+            (Sale::named_organiser(name, hash_seed), Bytes::new())
+        } else {
+            let plan = plan.as_ref().and_then(venue::from_proto);
+            let plan = plan.ok_or_else(|| invalid("venue"))?;
+            let sale_rules = sale_rules.as_ref().and_then(rules::from_proto);
+            let sale_rules = sale_rules.ok_or_else(|| invalid("rules"))?;
+            let result = catch_unwind(AssertUnwindSafe(|| Sale::new(&plan, sale_rules, hash_seed)))
+                .map_err(|_| invalid("the sale's logic panicked"))?;
+            let sale = result.map_err(|error| CreateFailure::Invalid(format!("{error:?}")))?;
+            (sale, layout)
+        };
         sale.raise_level(self.level.get());
         let args = SpawnArgs {
             id,

@@ -152,7 +152,7 @@ impl Assignment {
 impl Map {
     /// Returns a sale's assignment, even if it was never moved.
     pub fn assignment(&self, sale_id: u64) -> Option<Assignment> {
-        let group = self.sales.get(&sale_id)?.group;
+        let group = self.actor(sale_id)?.group;
         let initial = || Assignment {
             group,
             ..Assignment::default()
@@ -162,7 +162,7 @@ impl Map {
 
     /// Returns the fully created sales, with the progress of their moves.
     pub fn inventory(&self) -> Inventory {
-        let sales = self.sales.values();
+        let sales = self.actors();
         let finished = sales.filter(|sale| sale.state != SaleState::Reserved);
         let listed = finished.filter_map(|sale| {
             let current = self.assignment(sale.sale_id)?;
@@ -206,7 +206,7 @@ impl Map {
         if !groups.all(|group| self.groups.contains_key(&group)) {
             return Err(MapRejection::UnknownGroup);
         }
-        let sale = self.sales.get_mut(&change.sale_id);
+        let sale = self.actor_mut(change.sale_id);
         let sale = sale.filter(|sale| sale.state != SaleState::Reserved);
         sale.ok_or(MapRejection::BadSaleState)?.group = next.group;
         self.stays.insert(change.sale_id, next);

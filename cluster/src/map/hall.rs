@@ -1,5 +1,6 @@
 //! Stores reusable seating plans (halls) in the cluster map, the metadata that every node replicates. The proposing
-//! node validates and compresses a hall; this module enforces versions and quotas.
+//! node validates and compresses a hall; this module enforces versions and quotas. It serves only logs and clusters
+//! below log level 4, from which on the organiser's actor owns the halls.
 //!
 //! Halls are large, so copies of the map share them. The digest by which replicas compare their maps uses a cached
 //! checksum of each.
@@ -117,6 +118,10 @@ impl Halls {
         }
         Arc::make_mut(&mut self.0).remove(remove.id.as_str());
         Ok(())
+    }
+
+    pub(super) fn remove_all_of(&mut self, organiser: &str) {
+        Arc::make_mut(&mut self.0).retain(|_, (hall, _)| hall.organiser != organiser);
     }
 
     /// Folds the halls' checksums into the digest `seed`.

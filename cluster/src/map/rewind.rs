@@ -76,6 +76,8 @@ impl Map {
             seizure: _,
             groups: _,
             pass_keys: _,
+            // Follows the actors that are restored.
+            organisers: _,
             // Kept.
             partners,
             trusts,
@@ -173,7 +175,10 @@ impl Map {
         let [old, last] =
             [&*halls, &later.halls].map(|halls| halls.of(None).map(|hall| (&hall.id, hall)));
         for id in changed(old, last) {
-            let hall = later.halls.get(id).or(halls.get(id));
+            // A hall that has moved to its organiser was not deleted.
+            let deleted = halls.get(id);
+            let deleted = deleted.filter(|hall| !later.has_actor_for(&hall.organiser));
+            let hall = later.halls.get(id).or(deleted);
             let note = hall.map(|hall| format!("undone: hall {:?} ({id})", hall.name));
             report.notes.extend(note);
         }

@@ -128,7 +128,7 @@ impl Map {
         if reserve.sale_id == 0 {
             return Err(MapRejection::BadValue);
         }
-        if let Some(stored) = self.sales.get(&reserve.sale_id) {
+        if let Some(stored) = self.actor(reserve.sale_id) {
             let is_retry = stored.to_reserve_change() == *reserve;
             return is_retry.then_some(()).ok_or(MapRejection::SaleExists);
         }
@@ -137,7 +137,7 @@ impl Map {
         }
         let sale = SaleEntry::from_proto(reserve, SaleState::Reserved);
         self.inherit_payment_accounts(sale.sale_id);
-        self.sales.insert(sale.sale_id, sale);
+        self.insert_actor(sale);
         Ok(())
     }
 
@@ -194,6 +194,7 @@ impl Map {
             return Err(MapRejection::EpochMoved);
         }
         self.sales.remove(&remove.sale_id);
+        self.organisers.remove(&remove.sale_id);
         self.stays.remove(&remove.sale_id);
         self.listings.remove(&remove.sale_id);
         self.payment_bindings.remove(&remove.sale_id);
@@ -205,7 +206,7 @@ impl Map {
 
     pub(super) fn set_sale_state(&mut self, set: &pb::SetSaleState) -> Result<(), MapRejection> {
         let state = SaleState::from_proto(set.state())?;
-        let sale = self.sales.get_mut(&set.sale_id);
+        let sale = self.actor_mut(set.sale_id);
         let sale = sale.ok_or(MapRejection::UnknownSale)?;
         if state < sale.state {
             return Err(MapRejection::BadSaleState);

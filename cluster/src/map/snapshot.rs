@@ -55,6 +55,7 @@ impl Map {
             raised_to,
             uploads: _,
             halls: _,
+            organisers,
             tills: _,
             profiles,
             identity_providers,
@@ -80,6 +81,7 @@ impl Map {
                 .collect(),
             sales: sales
                 .values()
+                .chain(organisers.values())
                 .map(|sale| pb::PlacedSale {
                     sale: Some(sale.to_reserve_change()),
                     state: sale.state.to_proto() as i32,
@@ -212,7 +214,7 @@ impl Map {
             let sale =
                 sale.ok_or_else(|| BadMapSnapshot("a state refers to an unknown sale".into()))?;
             let sale = SaleEntry::from_proto(sale, state);
-            map.sales.insert(sale.sale_id, sale);
+            map.insert_actor(sale);
         }
         for change in &stays {
             map.put_assignment(change).map_err(invalid)?;

@@ -1,5 +1,6 @@
 //! Cash sessions of box-office tills. Each is an append-only list of steps, from opening to closing. The takings
-//! themselves are recorded in the sales.
+//! themselves are recorded in the sales. These rules serve only logs and clusters below log level 4, from which on the
+//! organiser's actor owns the sessions.
 //!
 //! Successive versions of the cluster map share the sessions through `Arc`, and the map's digest uses their cached
 //! checksums.
@@ -134,6 +135,10 @@ impl CashSessions {
             checksum: xxh3_64(&encoded),
         };
         Arc::make_mut(&mut self.0).insert(id, Arc::new(stored));
+    }
+
+    pub(super) fn remove_all_of(&mut self, organiser: &str) {
+        Arc::make_mut(&mut self.0).retain(|_, stored| stored.till.organiser != organiser);
     }
 
     /// Folds the sessions' checksums into the digest `seed`.

@@ -21,6 +21,7 @@ use onsale_engine::clock_sync;
 use onsale_engine::forward::HttpForwarder;
 use onsale_engine::gateway::{self, Forwarding, Gateway, GatewayMetrics};
 use onsale_engine::moves::{MoveStepClient, MoveStepServer};
+use onsale_engine::organisers::ActorServer;
 use onsale_engine::providers::ProviderClient;
 use onsale_engine::routing::ClusterRouter;
 use onsale_engine::season::{OtherEvents, SaleAccess};
@@ -151,6 +152,7 @@ impl Engine {
         // Build the gRPC services that peers call, and start the cluster with the sales as its state machines.
         let routes = onsale_grpc::for_peers(Arc::clone(&router) as _, Arc::clone(&waits));
         let routes = routes.add_service(MoveServiceServer::new(MoveStepServer(Arc::clone(&sales))));
+        let routes = routes.add_service(ActorServer::service(Arc::clone(&router)));
         let peers = Forwarding::add_to(
             routes,
             Forwarding::service(Arc::clone(&router) as _, &gateway_config, tracer.clone()),

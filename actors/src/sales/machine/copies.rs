@@ -301,6 +301,22 @@ impl GroupSales {
         background.run_blocking("arrival", read).await?
     }
 
+    /// Returns an organiser's name, even if its actor is frozen, fenced or not yet active.
+    pub(crate) async fn organiser_name(&self, id: SaleId) -> Option<String> {
+        let state = match self.sale(id).await {
+            Some(handle) => match handle.loaded_part().await.ok()?.body {
+                crate::sale::StateImage::Live(image) => image.actor_state(),
+                crate::sale::StateImage::Frozen(frozen) => frozen.checkpoint.actor_state(),
+                crate::sale::StateImage::Archived(_) => return None,
+            },
+            None => {
+                let registry = self.registry.lock().await;
+                read_head(&registry.copies.arrivals.get(&id)?.pieces())?.actor_state()
+            }
+        };
+        Some(state.extensions.organiser?.name.clone())
+    }
+
     pub(crate) async fn copy_state(&self, id: SaleId) -> CopyState {
         let registry = self.registry.lock().await;
         if let Some(arrival) = registry.copies.arrivals.get(&id) {

@@ -14,6 +14,7 @@ use actors::moves::ClusterAccess as _;
 use cluster::map::{Map, SaleState};
 use cluster::node::endangered;
 use domain::command::Command;
+use domain::ids::SaleId;
 use domain::rules::SaleRules;
 
 use super::harness::{LogLengths, MoveFixture, POISON, SALE};
@@ -60,6 +61,33 @@ fn forget_the_sale(fixture: &MoveFixture) {
     // `stays` records the sale's moves.
     map.stays.clear();
     *fixture.maps.lock().unwrap() = vec![Arc::new(map)];
+}
+
+#[tokio::test(start_paused = true)]
+async fn organiser_is_relisted_by_name_and_restarts_if_it_is_lost() {
+    let fixture = MoveFixture::selling(ONE_NODE).await;
+    let (mut cut, node) = (fixture.log_lengths(), &fixture.groups[0]);
+    let id = SaleId::of_organiser("Opera", 0);
+    let created = node.sales.create_organiser(&*node.group, id, "Opera");
+    created.await.unwrap();
+    assert_eq!(node.sales.ids(), [SALE]);
+    node.sales.delete(&node.sales.actor(id).unwrap()).await;
+
+    let [mover, _] = fixture.movers();
+    assert_eq!(mover.relist().await.unwrap(), []);
+    let entry = fixture.map().organisers[&id.0].clone();
+    assert_eq!(
+        (&*entry.organiser, entry.state),
+        ("Opera", SaleState::Opened)
+    );
+    mover.move_sale(id, 2).await.expect("moves");
+
+    // The map knows of the move, but both groups have lost the organiser.
+    cut[MAP] = fixture.log_lengths()[MAP];
+    let restarted = fixture.restarted(ONE_NODE, cut).await;
+    let [mover, _] = restarted.movers();
+    mover.relist().await.unwrap();
+    assert_eq!(restarted.map().organisers[&id.0].state, SaleState::Reserved);
 }
 
 #[tokio::test(start_paused = true)]

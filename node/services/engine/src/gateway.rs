@@ -195,7 +195,13 @@ impl Gateway {
     fn dispatch(&self, batch: Arc<InFlightBatch>) {
         let inner = &self.inner;
         let (sale, counts) = (batch.sale(), batch.counts());
-        let (packed, count) = match inner.directory.route(sale, batch.calls()) {
+        // For partners, an organiser's actor does not exist.
+        let route = if sale.is_organiser() && self.entry != EntryPoint::Operator {
+            Route::UnknownSale(batch.calls())
+        } else {
+            inner.directory.route(sale, batch.calls())
+        };
+        let (packed, count) = match route {
             Route::Taken => return inner.metrics.observe_local(counts),
             Route::Node(node, calls) => {
                 batch.set_peer(node);

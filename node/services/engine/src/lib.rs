@@ -32,6 +32,8 @@ pub mod monitoring;
 pub mod moves;
 pub mod notifier;
 pub mod offer;
+#[doc(hidden)]
+pub mod organisers;
 pub mod performance;
 pub mod privacy;
 pub mod privacy_search;

@@ -92,8 +92,8 @@ pub async fn status(router: &dyn Router) -> GetKeyStatusResponse {
             status.remaining += u64::from(master.reencrypt_secret(context, secret).is_some());
         }
     }
-    for &event_id in map.sales.keys() {
-        let Some(replica) = router.replica(SaleId(event_id)) else {
+    for &event_id in map.sales.keys().chain(map.organisers.keys()) {
+        let Some(replica) = router.actor(SaleId(event_id)) else {
             continue;
         };
         let Some((original, remaining)) = envelope_keys(&replica, status.key_id).await else {

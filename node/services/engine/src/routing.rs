@@ -48,6 +48,11 @@ pub trait Router: Send + Sync + 'static {
     fn events_after(&self, after: SaleId, count: usize) -> Vec<EventEntry>;
     /// Returns the local replica.
     fn replica(&self, sale: SaleId) -> Option<SaleHandle>;
+    /// Returns the local replica of an event or an organiser.
+    #[doc(hidden)]
+    fn actor(&self, id: SaleId) -> Option<SaleHandle> {
+        self.replica(id)
+    }
     /// Returns whether a local replica has caught up with its group. Until then, its state is stale.
     fn has_caught_up(&self, replica: &SaleHandle) -> bool;
     /// Returns the location of the sale's leader.

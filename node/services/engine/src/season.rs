@@ -76,7 +76,7 @@ impl SaleClient for OtherEvents {
 impl SaleAccess {
     /// Asks the root group whether the event is gone, because this node's map may simply predate the event.
     async fn is_deleted(&self, event: SaleId) -> bool {
-        if self.cluster.map().sales.contains_key(&event.0) {
+        if event.is_organiser() || self.cluster.map().sales.contains_key(&event.0) {
             return false;
         }
         // A sale's state never moves backwards, so setting the initial state is a harmless probe.

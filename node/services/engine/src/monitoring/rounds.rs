@@ -98,7 +98,7 @@ async fn poll_once(
     let (mut unchanged, mut changed, now_ms) = (Vec::new(), Vec::new(), source.sales.latest_ms());
 
     // First, sum the queues of all local sales, and decide which of the led sales must be read again.
-    for sale in source.sales.all() {
+    for sale in source.sales.actors() {
         let queued = sale.queued_commands() as u64;
         totals.queued += queued;
         totals.queued_most = totals.queued_most.max(queued);
@@ -108,6 +108,10 @@ async fn poll_once(
         totals.messages_most = totals.messages_most.max(messages);
         // `looks_due` counts the overdue ticks of the sales' admission controllers.
         totals.looks_due += sale.admission_rates().pending_ticks();
+        // An organiser's queue counts as load, but it has none of an event's statistics.
+        if sale.id().is_organiser() {
+            continue;
+        }
         local.push(sale.id());
         if groups.contains(&sale.group()) {
             led_sales.push(sale.id());

@@ -88,9 +88,9 @@ impl ClusterRouter {
         let Some(cluster) = self.cluster.get() else {
             return Some(Leader::Nobody);
         };
-        let listed = cluster.map().sales.get(&sale.0).map(|entry| entry.group);
+        let listed = cluster.map().actor(sale.0).map(|entry| entry.group);
         // A replica may know of a sale before this node's map does.
-        let group = listed.or_else(|| Some(self.sales.get(sale)?.group()))?;
+        let group = listed.or_else(|| Some(self.sales.actor(sale)?.group()))?;
         Some(match cluster.leader(group) {
             Some(node) if node == cluster.node_id() => Leader::Here,
             Some(node) => Leader::There(node),
@@ -100,9 +100,15 @@ impl ClusterRouter {
 
     /// Returns the local replica, unless the map has the sale in another group because one of the two lags a move.
     pub fn assigned_replica(&self, sale: SaleId) -> Option<SaleHandle> {
+        self.assigned_actor(sale).filter(|_| !sale.is_organiser())
+    }
+
+    /// Like `assigned_replica`, but also finds an organiser.
+    #[doc(hidden)]
+    pub fn assigned_actor(&self, sale: SaleId) -> Option<SaleHandle> {
         let map = self.map();
-        let listed = map.and_then(|map| Some(map.sales.get(&sale.0)?.group));
-        let replica = self.sales.get(sale);
+        let listed = map.and_then(|map| Some(map.actor(sale.0)?.group));
+        let replica = self.sales.actor(sale);
         replica.filter(|replica| listed.is_none_or(|group| group == replica.group()))
     }
 
@@ -135,7 +141,7 @@ impl Directory for ClusterRouter {
             None => Route::UnknownSale(calls),
             Some(Leader::Nobody) => Route::NoLeader(calls),
             Some(Leader::There(node)) => Route::Node(node, calls),
-            Some(Leader::Here) => match self.assigned_replica(sale) {
+            Some(Leader::Here) => match self.assigned_actor(sale) {
                 Some(handle) => match handle.submit(calls) {
                     Ok(()) => Route::Taken,
                     Err(calls) => Route::Full(calls),
@@ -170,6 +176,10 @@ impl Router for ClusterRouter {
         self.assigned_replica(sale)
     }
 
+    fn actor(&self, id: SaleId) -> Option<SaleHandle> {
+        self.assigned_actor(id)
+    }
+
     fn has_caught_up(&self, replica: &SaleHandle) -> bool {
         let cluster = self.cluster.get();
         cluster.is_some_and(|cluster| cluster.has_caught_up(replica.group()))
@@ -177,7 +187,7 @@ impl Router for ClusterRouter {
 
     /// Locates the sale's leader.
     fn keeper(&self, sale: SaleId) -> LeaderLocation {
-        match self.leader(sale) {
+        match self.leader(sale).filter(|_| !sale.is_organiser()) {
             Some(Leader::Here) => LeaderLocation::Here,
             Some(Leader::There(node)) => match Directory::peer(self, node) {
                 Some(channel) => LeaderLocation::There(channel),

@@ -1,0 +1,303 @@
+//! Creates, commands and reads organiser actors from any node, whether or not it has a replica.
+//!
+//! An organiser is created on first use: it is reserved in the cluster map, and its group's leader then creates the
+//! actor and marks it as opened. Every step is idempotent, so the next use completes an interrupted creation.
+
+mod server;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use actors::calls::Calls;
+use actors::codec::answer::{self, Answer, FailureReason};
+use actors::codec::{document, record};
+use bytes::Bytes;
+use cluster::map::{Map, SaleEntry, SaleState};
+use cluster::types::{GroupId, NodeId, ROOT_GROUP};
+use cluster::{Cluster, author};
+use domain::Feature;
+use domain::command::{Request, Service};
+use domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
+use domain::organiser::{NumberedQuery, Organiser};
+use domain::stored::Stored as _;
+use futures::FutureExt as _;
+use futures::future::select_ok;
+use proto::cluster::v1::actor_service_client::ActorServiceClient;
+use proto::cluster::v1::call_actor_request::Call;
+use proto::cluster::v1::{CallActorRequest, OrganiserQuery};
+use proto::log::v1::Document;
+use proto::log::v1::map_change::Change;
+use tokio::time::{Instant, sleep, timeout};
+
+pub use self::server::ActorServer;
+use crate::gateway::{Gateway, boxed};
+use crate::routing::{ClusterRouter, Router as _};
+
+/// Long enough to outlast an election or a move.
+const TIMEOUT: Duration = Duration::from_secs(10);
+/// How much longer to wait for the answer to the last attempt.
+const ANSWER_GRACE: Duration = Duration::from_secs(2);
+/// How long a read that can do without the leader waits for it, and then for any replica.
+const LEADER_TIMEOUT: Duration = Duration::from_secs(1);
+const REPLICA_TIMEOUT: Duration = Duration::from_secs(2);
+const RETRY_DELAY: Duration = Duration::from_millis(25);
+const MESSAGE_BYTES_MAX: usize = 64 << 20;
+
+/// The other node did not answer, so the call may have taken effect.
+const UNANSWERED: FailureReason = FailureReason::Unspecified;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Freshness {
+    /// Includes every acknowledged change, and needs a quorum.
+    Latest,
+    /// Asks the leader, and any replica if the leader does not answer promptly.
+    PreferLatest,
+    /// Asks the nearest replica, which may lag.
+    Any,
+}
+
+/// A client of all organisers. Cheap to clone.
+#[derive(Clone)]
+pub struct Organisers {
+    router: Arc<ClusterRouter>,
+    gateway: Gateway,
+}
+
+impl Organisers {
+    pub fn new(router: Arc<ClusterRouter>, gateway: Gateway) -> Organisers {
+        Organisers { router, gateway }
+    }
+
+    /// Returns the ID of an organiser's actor, after creating it if necessary.
+    pub async fn ensure(&self, name: &str) -> Result<SaleId, FailureReason> {
+        let id = SaleId::of_organiser(name, 0);
+        // The audit log records the request that needs the actor, not its creation.
+        author::scope(None, retry(TIMEOUT, || self.create(id, name)))
+            .boxed()
+            .await?;
+        Ok(id)
+    }
+
+    async fn create(&self, id: SaleId, name: &str) -> Result<(), FailureReason> {
+        let cluster = self.cluster()?;
+        if exists(&cluster.map(), id, name)? {
+            return Ok(());
+        }
+        if !Feature::Organisers.is_active_at(cluster.map().log_level()) {
+            return Err(FailureReason::Forbidden);
+        }
+        if cluster.map().actor(id.0).is_none() {
+            let group = emptiest_group(cluster).ok_or(FailureReason::NoLeader)?;
+            let reserve = SaleEntry::of_organiser(id.0, group, name).to_reserve_change();
+            // If another node reserves it first, the next attempt finds that entry.
+            let reserved = cluster.change_map(Change::ReserveSale(reserve)).await;
+            reserved.map_err(|_| FailureReason::NoLeader)?;
+        }
+        self.call_leader(id, Call::Create(name.to_owned())).await?;
+        // Reads on this node rely on its own map.
+        while !exists(&cluster.map(), id, name)? {
+            sleep(RETRY_DELAY).await;
+        }
+        Ok(())
+    }
+
+    /// Runs a command of any length on an organiser or an event, on behalf of the current task's author.
+    pub async fn submit(&self, id: SaleId, key: IdempotencyKey, command: Service) -> Answer {
+        let request = Request {
+            partner: PartnerId(0),
+            channel: ChannelId(0),
+            key,
+            hash: 0,
+            command: command.into(),
+        };
+        let principal = author::audit_record(self.router.log_level());
+        let mut bytes = Vec::new();
+        let record = match (record::encode(&request, &mut bytes), &principal) {
+            (Ok(()), Some(principal)) => record::with_principal(&bytes, principal),
+            (Ok(()), None) => Some(bytes),
+            (Err(_), _) => None,
+        };
+        if let Some(record) = record {
+            let deadline = Instant::now() + TIMEOUT;
+            let (calls, reply) = Calls::one(record.into(), deadline);
+            self.gateway.submit(id, calls);
+            return reply.wait_until(deadline + ANSWER_GRACE).await;
+        }
+        let Ok(mut document) = document::to_proto(&request) else {
+            return failed(FailureReason::BadRequest);
+        };
+        document.byline = principal.unwrap_or_default();
+        self.submit_document(id, document).boxed().await
+    }
+
+    async fn submit_document(&self, id: SaleId, document: Document) -> Answer {
+        let deadline = Instant::now() + TIMEOUT;
+        loop {
+            let call = self.call_leader(id, Call::Submit(document.clone()));
+            match timeout(TIMEOUT + ANSWER_GRACE, call).await {
+                Ok(Ok(packed)) => {
+                    return answer::decode(&packed)
+                        .next()
+                        .map_or(Answer::Unknown, |it| it.1);
+                }
+                Ok(Err(UNANSWERED)) | Err(_) => return Answer::Unknown,
+                Ok(Err(FailureReason::NoLeader)) if Instant::now() < deadline => {
+                    sleep(RETRY_DELAY).await
+                }
+                Ok(Err(reason)) => return failed(reason),
+            }
+        }
+    }
+
+    /// Reads an organiser. One that does not exist yet answers as an empty one.
+    pub async fn query<Q: NumberedQuery>(
+        &self,
+        name: &str,
+        query: &Q,
+        freshness: Freshness,
+    ) -> Result<Q::Output, FailureReason> {
+        let encoded = OrganiserQuery {
+            number: Q::NUMBER,
+            arguments: query.to_bytes().into(),
+            needs_leader: true,
+        };
+        match self.read(name, encoded, freshness).boxed().await? {
+            Some(bytes) => Q::Output::from_bytes(&bytes).ok_or(FailureReason::BadRequest),
+            None => Ok(query.run(&Organiser::new(name))),
+        }
+    }
+
+    async fn read(
+        &self,
+        name: &str,
+        mut query: OrganiserQuery,
+        freshness: Freshness,
+    ) -> Result<Option<Bytes>, FailureReason> {
+        let id = SaleId::of_organiser(name, 0);
+        if freshness == Freshness::Latest {
+            return retry(TIMEOUT, || self.read_latest(id, name, &query)).await;
+        }
+        if !exists(&self.cluster()?.map(), id, name)? {
+            return Ok(None);
+        }
+        if freshness == Freshness::PreferLatest
+            && let Ok(Ok(result)) =
+                timeout(LEADER_TIMEOUT, self.read_latest(id, name, &query)).await
+        {
+            return Ok(result);
+        }
+        query.needs_leader = false;
+        retry(REPLICA_TIMEOUT, || self.read_any(id, &query))
+            .await
+            .map(Some)
+    }
+
+    async fn read_latest(
+        &self,
+        id: SaleId,
+        name: &str,
+        query: &OrganiserQuery,
+    ) -> Result<Option<Bytes>, FailureReason> {
+        let cluster = self.cluster()?;
+        if exists(&cluster.map(), id, name)? {
+            let call = Call::Query(query.clone());
+            return self.call_leader(id, call).await.map(Some);
+        }
+        // This node's map may lag. Before the upgrade there are no organisers, and a peer may not know the call.
+        if Feature::Organisers.is_active_at(cluster.map().log_level()) {
+            let leader = cluster.leader(ROOT_GROUP).ok_or(FailureReason::NoLeader)?;
+            self.call(leader, id, Call::ConfirmAbsent(true)).await?;
+        }
+        Ok(None)
+    }
+
+    async fn read_any(&self, id: SaleId, query: &OrganiserQuery) -> Result<Bytes, FailureReason> {
+        let (cluster, group) = (self.cluster()?, self.group(id)?);
+        let ask = |node| self.call(node, id, Call::Query(query.clone())).boxed();
+        let local = ask(cluster.node_id()).await;
+        let placement = cluster.map().groups.get(&group).cloned();
+        let nodes = placement.map(|it| it.replicas).unwrap_or_default();
+        if local.is_ok() || nodes.is_empty() {
+            return local;
+        }
+        Ok(select_ok(nodes.into_iter().map(ask)).await?.0)
+    }
+
+    async fn call_leader(&self, id: SaleId, call: Call) -> Result<Bytes, FailureReason> {
+        let leader = self.cluster()?.leader(self.group(id)?);
+        self.call(leader.ok_or(FailureReason::NoLeader)?, id, call)
+            .await
+    }
+
+    async fn call(&self, node: NodeId, id: SaleId, call: Call) -> Result<Bytes, FailureReason> {
+        let cluster = self.cluster()?;
+        if node == cluster.node_id() {
+            return server::serve(&self.router, id, call).boxed().await;
+        }
+        let channel = boxed(cluster.peer(node).ok_or(FailureReason::NoLeader)?);
+        let mut client =
+            ActorServiceClient::new(channel).max_decoding_message_size(MESSAGE_BYTES_MAX);
+        let request = CallActorRequest {
+            actor_id: id.0,
+            call: Some(call),
+        };
+        let response = client.call_actor(request).boxed().await;
+        let response = response.map_err(|_| UNANSWERED)?.into_inner();
+        match response.failure {
+            0 => Ok(response.result),
+            number => Err(FailureReason::try_from(number).unwrap_or(UNANSWERED)),
+        }
+    }
+
+    fn cluster(&self) -> Result<&Cluster, FailureReason> {
+        self.router.cluster().ok_or(FailureReason::NoLeader)
+    }
+
+    fn group(&self, id: SaleId) -> Result<GroupId, FailureReason> {
+        let map = self.cluster()?.map();
+        Ok(map.actor(id.0).ok_or(FailureReason::UnknownEvent)?.group)
+    }
+}
+
+/// Returns whether the organiser has been created. IDs are hashes, so it refuses the actor of another name.
+fn exists(map: &Map, id: SaleId, name: &str) -> Result<bool, FailureReason> {
+    match map.organisers.get(&id.0) {
+        Some(entry) if entry.organiser != name => Err(FailureReason::Forbidden),
+        entry => Ok(entry.is_some_and(|it| it.state != SaleState::Reserved)),
+    }
+}
+
+/// Returns the group with the fewest actors among those with a leader. Of equals it takes the last, and events the first.
+fn emptiest_group(cluster: &Cluster) -> Option<GroupId> {
+    let map = cluster.map();
+    let groups = map.groups.keys().rev().copied();
+    let led = groups.filter(|group| cluster.leader(*group).is_some());
+    led.min_by_key(|group| map.actors().filter(|it| it.group == *group).count())
+}
+
+/// Repeats an idempotent call while its node is unavailable.
+async fn retry<T, F>(limit: Duration, attempt: impl Fn() -> F) -> Result<T, FailureReason>
+where
+    F: Future<Output = Result<T, FailureReason>>,
+{
+    let attempts = async move {
+        loop {
+            // A node that was cut off must not use up all the time.
+            match timeout(limit / 2, attempt()).await {
+                Ok(Err(FailureReason::NoLeader | UNANSWERED)) | Err(_) => {}
+                Ok(result) => return result,
+            }
+            sleep(RETRY_DELAY).await;
+        }
+    };
+    timeout(limit, attempts)
+        .await
+        .unwrap_or(Err(FailureReason::NoLeader))
+}
+
+fn failed(reason: FailureReason) -> Answer {
+    Answer::Failed {
+        reason,
+        retry_after_ms: 0,
+    }
+}
