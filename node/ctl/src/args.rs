@@ -190,6 +190,9 @@ pub enum Noun {
         #[command(subcommand)]
         verb: Option<crate::clock::Clock>,
     },
+    /// Manage the actors that hold organisers' series, shared codes, cash sessions and halls.
+    #[command(subcommand)]
+    Organisers(crate::organisers::Verb),
     /// Manage Raft groups: the root group (0) and the sale groups.
     Groups {
         #[command(subcommand)]

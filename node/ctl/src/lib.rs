@@ -26,6 +26,7 @@ mod master_key;
 mod nodes;
 mod operations;
 mod order_details;
+mod organisers;
 mod payments;
 mod performance;
 mod plans;
@@ -160,6 +161,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         args::Noun::Clock { verb } => clock::run(&client, verb)?,
         args::Noun::Shed(options) => shedding::shed(&client, options)?,
         args::Noun::Breakers(verb) => shedding::breakers(&client, verb)?,
+        args::Noun::Organisers(verb) => organisers::run(&client, verb)?,
         args::Noun::Groups { verb } => operations::groups(&client, verb)?,
         args::Noun::Top(top) => match top::run(&client, top, json)? {
             Some(output) => output,

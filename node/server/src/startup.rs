@@ -235,6 +235,7 @@ impl Running {
             tracer: tracer.clone(),
         }));
         tokio::spawn(Arc::clone(&admin).run_retention());
+        tokio::spawn(Arc::clone(&admin).maintain_organisers());
         Arc::clone(&admin).watch_master_key(&registry)?;
         tokio::spawn(Arc::clone(&admin).run_schedule_sync());
         let http = Http::start(

@@ -3,6 +3,8 @@
 //! A till opens with a *float* of cash, here 100.00, and closes by comparing the counted cash with the expected amount.
 //! *Takings* are the money that clerks took, with or without a till.
 
+mod hosting;
+
 use serde_json::{Value, json};
 
 use crate::admin::client::{ApiCall, Reply, until};

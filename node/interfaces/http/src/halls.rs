@@ -67,7 +67,7 @@ fn hall_id(call: &Call) -> Result<String, Problem> {
 
 async fn list(call: Call) -> Response {
     let (query, caller) = (call.query::<OrganiserQuery>()?, call.caller()?);
-    call.reply(move |admin| async move { admin.list_halls(query.organiser, &caller) })
+    call.reply(move |admin| async move { admin.halls(query.organiser, &caller).await })
         .await
 }
 

@@ -75,7 +75,7 @@ fn till_id(call: &Call) -> Result<u128, Problem> {
 
 async fn list(call: Call) -> Response {
     let (caller, query) = (call.caller()?, call.query::<TillQuery>()?);
-    call.reply(move |admin| async move { sessions::list(&admin, &caller, &query) })
+    call.reply(move |admin| async move { sessions::page(&admin, &caller, &query).await })
         .await
 }
 

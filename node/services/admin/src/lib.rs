@@ -21,6 +21,8 @@ mod locks;
 pub mod logging;
 mod order_details;
 mod order_scope;
+mod organisers;
+mod records;
 mod refusals;
 mod replicas;
 mod seats;
@@ -115,6 +117,8 @@ pub struct Parts {
 
 pub struct Admin {
     parts: Parts,
+    /// The runtime on which it was created.
+    runtime: Option<tokio::runtime::Handle>,
     /// Seating plans are large, so they are parsed one at a time.
     plan_import_permits: Semaphore,
     /// Serialises the assignment of partner IDs.
@@ -199,6 +203,7 @@ impl Admin {
                 .map(|index| parts.place.recommend_from(index)),
             payment_updates: Batcher::new(parts.gateway.clone(), commands::RETRY_TIMEOUT),
             parts,
+            runtime: tokio::runtime::Handle::try_current().ok(),
             plan_import_permits: Semaphore::new(1),
             partner_id_lock: Mutex::new(()),
             event_locks: Default::default(),

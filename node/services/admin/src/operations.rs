@@ -7,6 +7,7 @@ mod feature_flags;
 mod invitations;
 mod master_key;
 mod nodes;
+mod organisers;
 mod privacy;
 pub mod problems;
 mod reapply;

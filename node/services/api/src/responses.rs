@@ -13,6 +13,7 @@ mod leases;
 mod ledger;
 mod moves;
 mod nodes;
+mod organisers;
 mod partners;
 mod payments;
 mod prices;
@@ -45,6 +46,8 @@ pub use self::leases::*;
 pub use self::ledger::*;
 pub use self::moves::{Moved, Moving};
 pub use self::nodes::{GroupList, GroupView, LogFilter, MemberView, NodeList, NodeView, Sampling};
+#[doc(hidden)]
+pub use self::organisers::{OrganiserActor, OrganiserActorList};
 pub use self::partners::{KeyList, KeyView, LoggedIn, NewKey, PartnerList, PartnerView};
 pub use self::payments::{Charge, OtherRefund, Payment, Payments, RefusedRefund};
 pub use self::prices::{Earned, Earnings, Prices};

@@ -190,7 +190,8 @@ fn ledger_name(event_id: u64, log: &SaleLog, began_ms: u64) -> String {
 /// Decodes a record's caller. A non-zero `event_id` overrides the one that was taken from the request's path.
 fn decode_caller(bytes: &[u8], event_id: u64) -> Byline {
     let mut caller = Byline::decode(bytes).unwrap_or_default();
-    if event_id != 0 {
+    // An organiser's actor is not an event. Its records name the organiser instead.
+    if event_id != 0 && !domain::ids::SaleId(event_id).is_organiser() {
         caller.event_id = event_id;
     }
     caller
@@ -260,7 +261,22 @@ fn command_line(event_id: u64, record: &Record) -> Line {
         kind => CommandKind::from_number(kind).map_or("", |kind| kind.about().name),
     };
     let caller = decode_caller(&record.byline, event_id);
-    change_line(caller, command, "", outcome)
+    let subject = subject_of(record.kind, &caller).unwrap_or_default();
+    change_line(caller, command, &subject, outcome)
+}
+
+/// Names the cash session or hall that a command changed. A new session's ID is the request's idempotency key.
+fn subject_of(kind: u8, caller: &Byline) -> Option<String> {
+    let noun = match CommandKind::from_number(kind)? {
+        CommandKind::AppendToTill => "till",
+        CommandKind::PutHall | CommandKind::RemoveHall => "hall",
+        _ => return None,
+    };
+    let id = match caller.object.split('/').nth(3) {
+        Some(id) => id.to_owned(),
+        None => id_text(u128::from_be_bytes(*caller.call.first_chunk()?)),
+    };
+    Some(format!("{noun} {id}"))
 }
 
 fn posting_line(event_id: u64, ledger: &Ledger, posting: &Posting) -> Line {

@@ -268,6 +268,10 @@ impl Route {
                 node.put("/v1/payment-accounts/opera", &form.to_string());
                 "opera".into()
             }
+            "{actor_id}" => {
+                crate::admin::halls::save(node);
+                node.get("/v1/organiser-actors")["organisers"][0]["actor_id"].to_string()
+            }
             "{till_id}" => crate::admin::till::open(node),
             "{hall_id}" => crate::admin::halls::save(node),
             "{upload_id}" => crate::admin::profile::upload(node),
@@ -445,7 +449,7 @@ impl Route {
             }
             ("POST", "/series") => json!({ "every": "day", "count": 2 }),
             (_, "/series") => json!({ "state": "open" }),
-            (_, "/move") => json!({ "group": 1 }),
+            (_, "/move" | "/v1/organiser-actors/{actor_id}/move") => json!({ "group": 1 }),
             (_, "/note") => json!({ "note": "Doors at seven" }),
             (_, "/rules") => json!({ "buyer_limit": 6 }),
             (_, "/queue") => json!({ "paused": true, "closed": false, "hold_ms": 0 }),

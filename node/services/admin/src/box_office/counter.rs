@@ -220,7 +220,7 @@ pub async fn sell(
     if voucher.is_some() || has_counter_commands(admin) {
         let tender = Tender {
             tendered: tendered.unwrap_or(0),
-            ..till::tender(admin, caller, event_id, method)
+            ..till::current_tender(admin, caller, event_id, method).await
         };
         let sell = Service::SellAtCounter {
             hold,

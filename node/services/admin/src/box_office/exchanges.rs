@@ -129,7 +129,7 @@ impl CounterExchange {
             difference: self.difference,
             payment,
             note: None,
-            tender: tender(admin, caller, event_id, self.method),
+            tender: tender(admin, caller, event_id, self.method).await,
         })
     }
 }

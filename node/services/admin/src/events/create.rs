@@ -138,7 +138,10 @@ impl Admin {
 
     /// Unfreezes a sale. Every replica replays its commands, except the one that made it freeze.
     pub async fn release_frozen(&self, event_id: u64) -> Answer<()> {
-        let handle = self.leading_replica(event_id)?;
+        self.unfreeze(self.leading_replica(event_id)?).await
+    }
+
+    pub(crate) async fn unfreeze(&self, handle: actors::SaleHandle) -> Answer<()> {
         let summary = handle.summary().await;
         let summary = summary.map_err(|failure| self.read_failed(failure))?;
         if summary.frozen.is_none() {

@@ -34,6 +34,7 @@ impl Admin {
     pub async fn delete(&self, event_id: u64) -> Answer<()> {
         self.require_feature(Feature::EventEditing)?;
         let (cluster, sales) = (&self.parts.cluster, &self.router().sales);
+        self.event_entry(event_id)?;
         let assignment = cluster.map().assignment(event_id);
         let assignment = assignment.ok_or_else(|| Problem::unknown_event(event_id))?;
         let group = assignment.group;
@@ -82,6 +83,7 @@ impl Admin {
             frozen,
             ..
         } = self.summary(event_id).await?;
+        let is_busy = |sale: &domain::Sale, _| !sale.protocol().is_idle();
         let reason = if frozen.is_some() {
             "cannot delete the event: its sale is frozen. Unfreeze it with `onsale ctl \
              events release`"
@@ -100,6 +102,8 @@ impl Admin {
             // The summary's phase accounts for the sales window, but the stored phase does not.
             "cannot delete the event: only its sales window keeps it off sale. Close it first with `onsale ctl events \
              close`"
+        } else if self.query(event_id, is_busy).await? {
+            "cannot delete the event yet: it has unfinished work with another event or its organiser. Try again shortly"
         } else if holds == 0 {
             "cannot delete the event: buyers still have money at a payment provider or on \
              vouchers. See `onsale ctl payments list` and `onsale ctl money balances`"

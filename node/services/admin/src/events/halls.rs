@@ -1,28 +1,54 @@
 //! Saved halls: seating plans that belong to an organiser, and that events copy when they are created.
 
-use std::sync::Arc;
-
 use bytes::Bytes;
-use cluster::map::Halls;
+use cluster::map::{Halls, MapRejection};
+use domain::Feature;
+use domain::command::Service;
+use domain::organiser::halls::{self, GetHall, ListHalls};
 use onsale_api::halls::{ConvertedPlan, HallList, HallSummary, SaveHall, SavedHall};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
+use onsale_engine::organisers::Freshness;
 use proto::log::v1::map_change::Change;
 use proto::log::v1::{PutHall, RemoveHall};
 
+use crate::records::legacy::{hall_from_proto, hall_to_proto};
 use crate::refusals::rejected;
 use crate::{Admin, organiser};
 
 impl Admin {
+    #[deprecated = "it blocks; use `halls`"]
     pub fn list_halls(&self, filter: Option<String>, caller: &Operator) -> Answer<HallList> {
-        let (owner, map) = (organiser(filter, caller)?, self.map());
-        let owner = owner.as_deref();
-        let mut halls = Vec::from_iter(map.halls.of(owner).map(HallSummary::from));
-        halls.sort_by_cached_key(|hall| hall.name.to_lowercase());
+        self.wait_for(self.halls(filter, caller))?
+    }
+
+    /// Lists the halls of one organiser, or all that the caller may see.
+    pub async fn halls(&self, filter: Option<String>, caller: &Operator) -> Answer<HallList> {
+        let only = organiser(filter, caller)?;
+        let owners = self.record_owners(only.as_deref());
+        let quota = halls::QUOTA_BYTES as usize;
+        let quota_bytes = match only {
+            Some(_) => quota,
+            None if self.has_feature(Feature::Organisers) => {
+                Halls::CLUSTER_BYTES_MAX.max(owners.len() * quota)
+            }
+            None => Halls::CLUSTER_BYTES_MAX,
+        };
+        let (mut halls, mut used_bytes) = (Vec::new(), 0);
+        for (_, listed) in self
+            .read_each(owners, &ListHalls, Freshness::PreferLatest)
+            .await
+        {
+            for (hall, bytes) in listed? {
+                halls.push(HallSummary::from(&hall_to_proto(&hall)?));
+                used_bytes += bytes as usize;
+            }
+        }
+        halls.sort_by_cached_key(|hall| (hall.name.to_lowercase(), hall.hall_id.clone()));
         Ok(HallList {
             halls,
-            used_bytes: map.halls.used_bytes(owner),
-            quota_bytes: owner.map_or(Halls::CLUSTER_BYTES_MAX, |_| Halls::ORGANISER_BYTES_MAX),
+            used_bytes,
+            quota_bytes,
         })
     }
 
@@ -32,20 +58,35 @@ impl Admin {
         mut hall: SaveHall,
         caller: &Operator,
     ) -> Answer<SavedHall> {
-        let map = self.map();
-        let owner = match map.halls.get(&id) {
-            Some(_) => self.hall(&id, caller)?.organiser.clone(),
-            None => organiser(hall.organiser.take(), caller)?.unwrap_or_default(),
+        // An existing hall keeps its owner, whichever organiser the request names.
+        let (query, named) = (GetHall { id: id.clone() }, hall.organiser.take());
+        let likely = caller.organiser.as_deref().or(named.as_deref());
+        let likely = likely.unwrap_or_default().to_owned();
+        let stored = self.read_records(&likely, &query, Freshness::PreferLatest);
+        let owner = if stored.await?.is_some() {
+            likely
+        } else {
+            match self.other_owner(&likely, &query).await {
+                Some(owner) if caller.can_access(&owner) => owner,
+                Some(_) => return Err(unknown_hall().into()),
+                None => organiser(named, caller)?.unwrap_or_default(),
+            }
         };
         let (organiser, now_ms) = (owner.clone(), self.now_ms());
         let (put, warnings) = self
             .parse_for(&owner, move || hall.into_stored(id, organiser, now_ms))
             .await??;
-        // The map enforces the quota, but checking it here keeps an oversized hall out of every node's log.
-        map.halls.check(&put).map_err(rejected)?;
-        let summary = HallSummary::from(&put);
-        self.change_for_organiser(&owner, Change::PutHall(put))
-            .await?;
+        if !self.has_feature(Feature::Organisers) {
+            // The map enforces the quota, but checking it here keeps an oversized hall out of every node's log.
+            self.map().halls.check(&put).map_err(rejected)?;
+        }
+        let (summary, hall) = (HallSummary::from(&put), hall_from_proto(&put).into());
+        let errors = [
+            (halls::CHANGED, MapRejection::HallChanged),
+            (halls::QUOTA_EXCEEDED, MapRejection::HallQuotaExceeded),
+        ];
+        let (command, change) = (Service::PutHall { hall }, Change::PutHall(put));
+        self.write_record(&owner, command, change, &errors).await?;
         Ok(SavedHall { summary, warnings })
     }
 
@@ -56,16 +97,17 @@ impl Admin {
         caller: &Operator,
         read: impl FnOnce(&PutHall) -> Result<T, Problem> + Send + 'static,
     ) -> Answer<T> {
-        let hall = self.hall(id, caller)?;
+        let hall = self.hall(id, caller).await?;
         let owner = hall.organiser.clone();
         Ok(self.parse_for(&owner, move || read(&hall)).await??)
     }
 
     pub async fn remove_hall(&self, id: String, caller: &Operator) -> Answer<()> {
-        let owner = &self.hall(&id, caller)?.organiser.clone();
+        let owner = self.hall(&id, caller).await?.organiser;
+        let command = Service::RemoveHall { id: id.clone() };
         let organiser = owner.clone();
         let remove = Change::RemoveHall(RemoveHall { id, organiser });
-        self.change_for_organiser(owner, remove).await
+        self.write_record(&owner, command, remove, &[]).await
     }
 
     pub async fn convert_plan(
@@ -80,11 +122,13 @@ impl Admin {
     }
 
     /// Looks up a hall. Another organiser's hall is reported as not found.
-    fn hall(&self, id: &str, caller: &Operator) -> Result<Arc<PutHall>, Problem> {
-        let map = self.map();
-        let hall = map.halls.get(id);
-        let hall = hall.filter(|hall| caller.can_access(&hall.organiser));
-        hall.cloned()
-            .ok_or_else(|| Problem::new(Reason::UnknownHall, units::message!("plan.unknown")))
+    async fn hall(&self, id: &str, caller: &Operator) -> Result<PutHall, Problem> {
+        let query = GetHall { id: id.to_owned() };
+        let found = self.find_record(caller.organiser.as_deref(), "", &query);
+        hall_to_proto(&found.await?.ok_or_else(unknown_hall)?.1)
     }
+}
+
+fn unknown_hall() -> Problem {
+    Problem::new(Reason::UnknownHall, units::message!("plan.unknown"))
 }

@@ -1,4 +1,4 @@
-//! Moves an event to another Raft group at an operator's request.
+//! Moves an event or an organiser to another Raft group at an operator's request.
 
 use actors::moves::{MoveFailure, MoveStats};
 use cluster::map::{Move, MoveStage};
@@ -16,14 +16,27 @@ impl Admin {
     /// Moves an event. This is idempotent: an event that is already in the group stays there.
     pub async fn move_event(&self, event_id: u64, to: GroupId) -> Answer<responses::Moved> {
         self.require_feature(Feature::Moves)?;
+        self.check_target(to)?;
+        self.require_created(event_id).await?;
+        self.move_actor(&self.leading_replica(event_id)?, to).await
+    }
+
+    pub(crate) fn check_target(&self, to: GroupId) -> Answer<()> {
         self.check_group(to)?;
         if to == ROOT_GROUP {
             let reason = "group: the root group cannot hold events. Choose another from `onsale ctl \
                  groups list`";
             return Err(Problem::bad_request(reason).into());
         }
-        self.require_created(event_id).await?;
-        let from = self.event_entry(event_id)?.group;
+        Ok(())
+    }
+
+    pub(crate) async fn move_actor(
+        &self,
+        replica: &actors::SaleHandle,
+        to: GroupId,
+    ) -> Answer<responses::Moved> {
+        let (event_id, from) = (replica.id().0, replica.group());
         let unmoved = responses::Moved {
             event_id,
             from_group: from,
@@ -33,7 +46,6 @@ impl Admin {
             paused_bytes: 0,
         };
         // A replica that proves its leadership owns the event, even if this node's map is stale.
-        let replica = self.leading_replica(event_id)?;
         if from == to {
             let proof = async { replica.read_barrier().await.and(replica.read(|_| ()).await) };
             proof.await.map_err(|failure| self.read_failed(failure))?;

@@ -1,25 +1,32 @@
 //! Tracks the money at the counter. A `Till` is one cash session: a drawer from its opening to its final count.
 //!
-//! A command that moves money carries a [`tender`], which names the clerk, session and payment method, and its sale
+//! A command that moves money carries a [`Tender`], which names the clerk, session and payment method, and its sale
 //! records the amount. Reports add those records up.
 
 pub mod events;
 pub mod sessions;
 pub mod takings;
 
-use cluster::map::{CashSessions, Map};
-use domain::ids::PartnerId;
+use std::sync::Arc;
+
+use domain::organiser::tills::{CurrentSession, GetSession, Session};
 use domain::till::{Method, Tender, counter_of};
 use onsale_api::operation::Operator;
 use onsale_api::problem::{Problem, Reason};
-use onsale_api::requests;
-use onsale_api::text::id_text;
 use onsale_auth::role::Right;
-use proto::log::v1::{Till, TillAction};
+use onsale_engine::organisers::Freshness;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{Admin, seller};
+
+const LOG_TARGET: &str = "onsale::serve::admin::till";
+
+struct Till {
+    /// Empty for the platform's own staff.
+    organiser: String,
+    session: Arc<Session>,
+}
 
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
@@ -68,24 +75,67 @@ impl From<Method> for PaymentMethod {
     }
 }
 
-/// Returns the tender for money that the caller handles now, in their current cash session if they have one.
+#[deprecated = "it blocks; use `current_tender`"]
 pub fn tender(admin: &Admin, caller: &Operator, event_id: u64, method: Method) -> Tender {
-    let map = admin.map();
-    let till = current(&map, caller).filter(|till| {
-        map.sales
-            .get(&event_id)
-            .is_some_and(|event| covers(till, &event.organiser))
-    });
+    let tender = admin.wait_for(current_tender(admin, caller, event_id, method));
+    tender.unwrap_or_else(|problem| {
+        warn_unread(&problem);
+        tender_in(None, caller, method)
+    })
+}
+
+/// Returns the tender for money that the caller handles now, in their current cash session if they have one.
+///
+/// It needs no quorum. If no replica of the organiser answers, the money is recorded under the clerk without a session.
+pub async fn current_tender(
+    admin: &Admin,
+    caller: &Operator,
+    event_id: u64,
+    method: Method,
+) -> Tender {
+    let organiser = admin.event_entry(event_id).map(|event| event.organiser);
+    let organiser = organiser.unwrap_or_default();
+    let owners = admin.record_owners(caller.organiser.as_deref());
+    let (covering, others) = owners.into_iter().partition(|it| covers(it, &organiser));
+    let mut tills = joined(admin, caller, covering, Freshness::PreferLatest).await;
+    // The platform's staff may since have moved to a drawer that does not cover this event.
+    if !tills.is_empty() {
+        tills.extend(joined(admin, caller, others, Freshness::Any).await);
+    }
+    let till = current(&tills, caller).filter(|till| covers(&till.organiser, &organiser));
+    tender_in(till.map(|till| &*till.session), caller, method)
+}
+
+fn tender_in(session: Option<&Session>, caller: &Operator, method: Method) -> Tender {
     Tender {
         clerk: caller.key_id.clone(),
-        seller: till.map_or(seller(caller).0, |till| PartnerId(till.partner_id)),
-        // Session 0 means that the money belongs to no cash session.
-        session: till
-            .and_then(|till| requests::id("till_id", &till.id).ok())
-            .unwrap_or(0),
+        seller: session.map_or(seller(caller).0, |session| session.partner),
+        session: session.map_or(0, |session| session.id),
         method,
         ..Tender::default()
     }
+}
+
+/// Returns the caller's latest open session with each of the owners.
+async fn joined(
+    admin: &Admin,
+    caller: &Operator,
+    owners: Vec<String>,
+    freshness: Freshness,
+) -> Vec<Till> {
+    let query = CurrentSession {
+        clerk: caller.key_id.clone(),
+    };
+    let results = admin.read_each(owners, &query, freshness).await;
+    let tills = results.into_iter().filter_map(|(organiser, result)| {
+        let session = result.inspect_err(warn_unread).ok()??;
+        Some(Till { organiser, session })
+    });
+    tills.collect()
+}
+
+fn warn_unread(problem: &Problem) {
+    tracing::warn!(target: LOG_TARGET, why = problem.detail, "cannot look up a clerk's cash session");
 }
 
 /// Returns the name of a key's holder, or else the key ID.
@@ -100,44 +150,45 @@ pub fn clerk_name(admin: &Admin, key_id: &str) -> String {
 }
 
 /// Returns the open session that the caller opened or joined last.
-fn current<'a>(map: &'a Map, caller: &Operator) -> Option<&'a Till> {
-    let open = map.tills.open_sessions();
-    let open = open.filter(|till| caller.can_access(&till.organiser));
-    let joined = open.filter_map(|till| Some((joined_ms(till, caller)?, till)));
-    joined.max_by_key(|(at_ms, _)| *at_ms).map(|(_, till)| till)
+fn current<'a>(open: &'a [Till], caller: &Operator) -> Option<&'a Till> {
+    let joined_ms = |till: &Till| till.session.joined_ms(&caller.key_id);
+    let joined = open.iter().filter(|till| joined_ms(till).is_some());
+    joined.max_by_key(|till| (joined_ms(till), till.session.id))
 }
 
-fn joined_ms(till: &Till, caller: &Operator) -> Option<u64> {
-    let own = till.steps.iter().filter(|step| step.clerk == caller.key_id);
-    own.filter(|step| matches!(step.action(), TillAction::Open | TillAction::Join))
-        .map(|step| step.at_ms)
-        .max()
-}
-
-/// A session without an organiser belongs to the platform's own staff, and covers every organiser's events.
-fn covers(till: &Till, organiser: &str) -> bool {
-    till.organiser.is_empty() || till.organiser == organiser
+/// A session without an owner belongs to the platform's own staff, and covers every organiser's events.
+fn covers(owner: &str, organiser: &str) -> bool {
+    owner.is_empty() || owner == organiser
 }
 
 /// A clerk sees the open sessions of their own counter, and those in which they took part.
-fn is_visible(till: &Till, caller: &Operator) -> bool {
-    let can_join = CashSessions::closing(till).is_none()
-        && counter_of(PartnerId(till.partner_id)) == counter_of(seller(caller).0);
-    caller.can_access(&till.organiser)
-        && (caller.role.may(Right::ReadMoney)
-            || can_join
-            || till.steps.iter().any(|step| step.clerk == caller.key_id))
+fn is_visible(session: &Session, caller: &Operator) -> bool {
+    let can_join =
+        session.closing().is_none() && counter_of(session.partner) == counter_of(seller(caller).0);
+    caller.role.may(Right::ReadMoney) || can_join || session.has_clerk(&caller.key_id)
 }
 
-fn find(admin: &Admin, caller: &Operator, id: u128) -> Result<Till, Problem> {
-    let map = admin.map();
-    let till = map
-        .tills
-        .get(&id_text(id))
-        .filter(|it| is_visible(it, caller));
-    let reason = units::message!("till.unknown");
-    till.cloned()
-        .ok_or_else(|| Problem::new(Reason::UnknownTill, reason))
+async fn find(admin: &Admin, caller: &Operator, id: u128) -> Result<Till, Problem> {
+    find_from(admin, caller, "", id).await
+}
+
+/// Looks a session up, first among those of the `likely` organiser.
+async fn find_from(
+    admin: &Admin,
+    caller: &Operator,
+    likely: &str,
+    id: u128,
+) -> Result<Till, Problem> {
+    let only = caller.organiser.as_deref();
+    match admin.find_record(only, likely, &GetSession { id }).await? {
+        Some((organiser, session)) if is_visible(&session, caller) => {
+            Ok(Till { organiser, session })
+        }
+        _ => Err(Problem::new(
+            Reason::UnknownTill,
+            units::message!("till.unknown"),
+        )),
+    }
 }
 
 #[cfg(test)]

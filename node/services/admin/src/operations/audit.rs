@@ -120,7 +120,7 @@ impl Admin {
             self.check_event_owner(event_id, organiser)?;
         }
         let visible_events = caller.organiser.as_ref().map(|_| {
-            let sales = map.sales.values();
+            let sales = map.actors();
             let visible = sales.filter(|sale| caller.can_access(&sale.organiser));
             visible.map(|sale| sale.sale_id).collect()
         });

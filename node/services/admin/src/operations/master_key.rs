@@ -83,7 +83,7 @@ impl Admin {
             keyring.key_ids.extend(matching.map(|it| it.key_id));
         }
         // If no node has the key, take its ID from the first sale that has encrypted data.
-        let mut sales = router.sales.all().into_iter();
+        let mut sales = router.sales.actors().into_iter();
         while keyring.key_ids.is_empty()
             && let Some(sale) = sales.next()
         {
@@ -229,7 +229,7 @@ impl Admin {
                 }
             }
         }
-        for sale in self.router().sales.all() {
+        for sale in self.router().sales.actors() {
             // Rewrap the sales that this node leads, whose data belongs to this keyring, and that have at least one
             // record under another key than the current one.
             if leads(sale.group())
@@ -267,7 +267,7 @@ impl Admin {
             }
             if !keys.is_empty() {
                 let rewrap = Service::RewrapEnvelopes { keys };
-                self.run_service(event_id, IdempotencyKey(0), rewrap)
+                self.run_for_actor(event_id, IdempotencyKey(0), rewrap)
                     .await?;
             }
         }

@@ -65,6 +65,7 @@ impl Admin {
 fn target(map: &Map, event_id: u64) -> Result<GroupId, Problem> {
     let assignment = map
         .assignment(event_id)
+        .filter(|_| map.sales.contains_key(&event_id))
         .ok_or_else(|| Problem::unknown_event(event_id))?;
     if assignment.moving.is_some() {
         let reason = "the event is still being moved. Try again in a few seconds";

@@ -113,7 +113,7 @@ pub(crate) fn check_override(
     requests::validate_text("reason", reason, is_overridden)
 }
 
-pub(crate) fn tender(
+pub(crate) async fn tender(
     admin: &Admin,
     caller: &Operator,
     event_id: u64,
@@ -121,7 +121,7 @@ pub(crate) fn tender(
 ) -> Tender {
     Tender {
         defers_refund: method.is_none(),
-        ..till::tender(admin, caller, event_id, method.unwrap_or_default().into())
+        ..till::current_tender(admin, caller, event_id, method.unwrap_or_default().into()).await
     }
 }
 
@@ -194,7 +194,7 @@ pub async fn refund(
         terms: request.terms.into(),
         difference: request.difference,
         note,
-        tender: tender(admin, caller, event_id, request.method),
+        tender: tender(admin, caller, event_id, request.method).await,
     });
     let command = Service::RefundAtCounter { ask: refund }.into();
     let result = admin

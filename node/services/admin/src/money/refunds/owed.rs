@@ -23,7 +23,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::money::currency;
 use crate::money::till::events::{Caller, TillEvent, read};
-use crate::money::till::{PaymentMethod, tender};
+use crate::money::till::{PaymentMethod, current_tender};
 use crate::{Admin, seller};
 
 #[doc(hidden)] // Former names, kept for compatibility.
@@ -177,7 +177,7 @@ pub async fn pay_out(
     body: PayOutRefund,
 ) -> Answer<Applied> {
     let (admin, user, amount) = (&caller.admin, &caller.by, body.amount);
-    let tender = tender(admin, user, event_id, body.method.into());
+    let tender = current_tender(admin, user, event_id, body.method.into()).await;
     admin.add_house_box_office(user).await?;
     let command = Service::PayOut {
         order,

@@ -1,21 +1,29 @@
 //! Opens, joins, reports on and closes cash sessions. A session (a *till*) covers one cash drawer from opening to
-//! counting. It is stored in the cluster map as a list of steps.
+//! counting. Its organiser stores it as a list of steps.
 
-use cluster::map::CashSessions;
+use std::cmp::Reverse;
+
+use cluster::map::MapRejection;
+use domain::command::Service;
 use domain::ids::IdempotencyKey;
+use domain::organiser::tills::{self, Action, GetSession, ListSessions, Session, Step};
+use domain::rejection::Rejection;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests;
 use onsale_api::text::{id_text, time_text};
+use onsale_auth::role::Right;
+use onsale_engine::organisers::Freshness;
 use proto::log::v1::map_change::Change;
-use proto::log::v1::{Till, TillAction, TillStep};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use units::message;
 
 use super::events::{Caller, TillEvent};
 use super::takings::{self, EventTakings, TakingsQuery};
-use super::{PaymentMethod, clerk_name, current, find, is_visible};
+use super::{PaymentMethod, Till, clerk_name, current, find, find_from, is_visible};
+use crate::records::legacy::session_to_proto;
+use crate::refusals::rejected;
 use crate::{Admin, seller};
 
 const AMOUNT_MAX: i64 = 1_000_000_000_000;
@@ -118,25 +126,41 @@ pub struct TillReport {
     unavailable: Vec<TillEvent>,
 }
 
+#[deprecated = "it blocks; use `page`"]
 pub fn list(admin: &Admin, caller: &Operator, query: &TillQuery) -> Answer<TillList> {
+    admin.wait_for(page(admin, caller, query))?
+}
+
+/// Lists the open sessions that the caller may see, and a page of the closed ones.
+pub async fn page(admin: &Admin, caller: &Operator, query: &TillQuery) -> Answer<TillList> {
+    // The page token is the ID of the page's first session.
     let first = query.page.as_deref().map(|id| requests::id("page", id));
-    let first = first.transpose()?.map(id_text);
-    let map = admin.map();
-    let newest_first = map.tills.iter().rev();
-    let visible = newest_first.filter(|till| is_visible(till, caller));
-    let (open, mut closed): (Vec<&Till>, Vec<&Till>) =
-        visible.partition(|till| CashSessions::closing(till).is_none());
-    // The page token is the ID of the page's first session. Skip the higher IDs, which earlier pages listed.
-    closed.retain(|till| first.as_ref().is_none_or(|first| till.id <= *first));
+    let query = ListSessions {
+        clerk: (!caller.role.may(Right::ReadMoney)).then(|| caller.key_id.clone()),
+        first: first.transpose()?.unwrap_or(u128::MAX),
+        count: PAGE_SIZE as u16 + 1,
+    };
+    let owners = admin.record_owners(caller.organiser.as_deref());
+    let mut tills = Vec::new();
+    for (owner, sessions) in admin
+        .read_each(owners, &query, Freshness::PreferLatest)
+        .await
+    {
+        let visible = sessions?.into_iter().filter(|it| is_visible(it, caller));
+        tills.extend(visible.map(|session| Till {
+            organiser: owner.clone(),
+            session,
+        }));
+    }
+    tills.sort_by_key(|till| Reverse(till.session.id));
+    let is_open = |till: &Till| till.session.closing().is_none();
+    let (open, closed): (Vec<Till>, Vec<Till>) = tills.into_iter().partition(is_open);
+    let view = |till| view(admin, till);
     Ok(TillList {
-        current: current(&map, caller).map(|till| till.id.clone()),
-        next_page: closed.get(PAGE_SIZE).map(|till| till.id.clone()),
-        open: open.into_iter().map(|till| view(admin, till)).collect(),
-        closed: closed
-            .into_iter()
-            .take(PAGE_SIZE)
-            .map(|till| view(admin, till))
-            .collect(),
+        current: current(&open, caller).map(|till| id_text(till.session.id)),
+        next_page: closed.get(PAGE_SIZE).map(|till| id_text(till.session.id)),
+        open: open.iter().map(view).collect(),
+        closed: closed.iter().take(PAGE_SIZE).map(view).collect(),
     })
 }
 
@@ -146,26 +170,30 @@ pub async fn open(caller: &Caller, key: IdempotencyKey, body: OpenTill) -> Answe
     if units::currency::exponent(&currency).is_none() {
         return Err(Problem::bad_request("currency: must be an ISO 4217 code, such as EUR").into());
     }
-    let till = Till {
-        id: id_text(key.0),
-        organiser: caller.by.tenant().to_owned(),
+    let session = Session {
+        id: key.0,
         name: match body.name.trim() {
             "" => clerk_name(&caller.admin, &caller.by.key_id),
             name => name.to_owned(),
         },
-        partner_id: seller(&caller.by).0.0,
+        partner: seller(&caller.by).0,
         currency,
         test_mode: body.test_mode,
         steps: Vec::new(),
     };
-    let mut step = step(caller, key, TillAction::Open);
+    let mut step = step(caller, key, Action::Open);
     step.amount = in_range("float", body.float, 0)?;
-    append(caller, key.0, till, step).await
+    let (organiser, query) = (caller.by.tenant().to_owned(), GetSession { id: key.0 });
+    if caller.admin.other_owner(&organiser, &query).await.is_some() {
+        return Err(rejected(MapRejection::BadValue).into());
+    }
+    let session = session.into();
+    append(caller, Till { organiser, session }, step).await
 }
 
 pub async fn join(caller: &Caller, key: IdempotencyKey, id: u128) -> Answer<TillSession> {
-    let till = find(&caller.admin, &caller.by, id)?;
-    append(caller, id, till, step(caller, key, TillAction::Join)).await
+    let till = find(&caller.admin, &caller.by, id).await?;
+    append(caller, till, step(caller, key, Action::Join)).await
 }
 
 pub async fn move_cash(
@@ -174,15 +202,15 @@ pub async fn move_cash(
     id: u128,
     body: MoveCash,
 ) -> Answer<TillSession> {
-    let till = find(&caller.admin, &caller.by, id)?;
+    let till = find(&caller.admin, &caller.by, id).await?;
     requests::validate_text("note", &body.note, true)?;
     let (amount, note) = (in_range("amount", body.amount, -AMOUNT_MAX)?, body.note);
     if amount == 0 {
         return Err(Problem::bad_request(message!("till.zero")).into());
     }
-    let mut step = step(caller, key, TillAction::MoveCash);
+    let mut step = step(caller, key, Action::MoveCash);
     (step.amount, step.note) = (amount, note);
-    append(caller, id, till, step).await
+    append(caller, till, step).await
 }
 
 pub async fn close(
@@ -191,11 +219,11 @@ pub async fn close(
     id: u128,
     body: CloseTill,
 ) -> Answer<TillSession> {
-    let till = find(&caller.admin, &caller.by, id)?;
+    let till = find(&caller.admin, &caller.by, id).await?;
     requests::validate_text("note", &body.note, false)?;
     let (amount, note) = (in_range("counted", body.counted, 0)?, body.note);
     let report = report(caller, id).await?;
-    let (expected, is_open) = (report.expected, CashSessions::closing(&till).is_none());
+    let (expected, is_open) = (report.expected, till.session.closing().is_none());
     // These checks are skipped for a closed session, so that retrying a successful close does not fail them.
     if is_open
         && !body.allow_incomplete
@@ -208,13 +236,13 @@ pub async fn close(
         let problem = Problem::new(Reason::TillChanged, message!("till.changed"));
         return Err(problem.with("expected", expected).into());
     }
-    let step = TillStep {
+    let step = Step {
         amount,
         expected,
         note,
-        ..step(caller, key, TillAction::Close)
+        ..step(caller, key, Action::Close)
     };
-    append(caller, id, till, step).await
+    append(caller, till, step).await
 }
 
 pub async fn report(caller: &Caller, id: u128) -> Answer<TillReport> {
@@ -223,7 +251,7 @@ pub async fn report(caller: &Caller, id: u128) -> Answer<TillReport> {
         ..TakingsQuery::default()
     };
     let all = takings::of_all(caller, &query).await?;
-    let session = view(&caller.admin, &find(&caller.admin, &caller.by, id)?);
+    let session = view(&caller.admin, &find(&caller.admin, &caller.by, id).await?);
     let (events, not_counted): (Vec<EventTakings>, Vec<EventTakings>) =
         all.events.into_iter().partition(|it| {
             (&it.currency, it.decimals, it.event.test_mode)
@@ -258,47 +286,62 @@ fn in_range(field: &str, amount: i64, min: i64) -> Result<i64, Problem> {
     Ok(amount)
 }
 
-fn step(caller: &Caller, key: IdempotencyKey, action: TillAction) -> TillStep {
-    TillStep {
-        action: action.into(),
-        call: id_text(key.0),
+fn step(caller: &Caller, key: IdempotencyKey, action: Action) -> Step {
+    Step {
+        action,
+        call: key.0,
         clerk: caller.by.key_id.clone(),
         at_ms: caller.admin.confirmed_ms(),
-        ..TillStep::default()
+        ..Step::default()
     }
 }
 
-async fn append(caller: &Caller, id: u128, till: Till, step: TillStep) -> Answer<TillSession> {
-    let (admin, organiser) = (&*caller.admin, till.organiser.clone());
-    let change = Change::AppendToTill(Till {
+async fn append(caller: &Caller, till: Till, step: Step) -> Answer<TillSession> {
+    let (admin, owner) = (&*caller.admin, till.organiser.as_str());
+    let change = Box::new(Session {
         steps: vec![step],
-        ..till
+        ..Session::clone(&till.session)
     });
+    let legacy = Change::AppendToTill(session_to_proto(owner, &change));
+    let errors = [
+        (tills::INVALID, MapRejection::BadValue),
+        (tills::NAME_IN_USE, MapRejection::TillAlreadyOpen),
+        (tills::CLOSED, MapRejection::TillClosed),
+        (
+            Rejection::TooMuchToKeep { max: 0 },
+            MapRejection::TillLimitReached,
+        ),
+    ];
     // Colleagues who join the session handle money as its partner.
     admin.add_house_box_office(&caller.by).await?;
-    admin.change_for_organiser(&organiser, change).await?;
-    Ok(view(admin, &find(admin, &caller.by, id)?))
+    let command = Service::AppendToTill { change };
+    admin.write_record(owner, command, legacy, &errors).await?;
+    let stored = find_from(admin, &caller.by, owner, till.session.id).await;
+    // The step has taken effect, so an error must not suggest otherwise.
+    let stored = stored.map_err(|_| Problem::unknown_outcome())?;
+    Ok(view(admin, &stored))
 }
 
 fn view(admin: &Admin, till: &Till) -> TillSession {
-    let record = |step: &TillStep| CashRecord {
+    let (organiser, till) = (till.organiser.clone(), &till.session);
+    let record = |step: &Step| CashRecord {
         at: time_text(step.at_ms),
         clerk: clerk_name(admin, &step.clerk),
         amount: step.amount,
         note: step.note.clone(),
     };
     let steps = till.steps.iter();
-    let movements = steps.filter(|step| step.action() == TillAction::MoveCash);
+    let movements = steps.filter(|step| step.action == Action::MoveCash);
     TillSession {
-        till_id: till.id.clone(),
+        till_id: id_text(till.id),
         name: till.name.clone(),
-        organiser: till.organiser.clone(),
+        organiser,
         currency: till.currency.clone(),
         decimals: units::currency::exponent(&till.currency).unwrap_or(0) as u8,
         test_mode: till.test_mode,
         opening: till.steps.first().map(record).unwrap_or_default(),
         movements: movements.map(record).collect(),
-        closing: CashSessions::closing(till).map(record),
-        difference: CashSessions::closing(till).map(|step| step.amount - step.expected),
+        closing: till.closing().map(record),
+        difference: till.closing().map(|step| step.amount - step.expected),
     }
 }

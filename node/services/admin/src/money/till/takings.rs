@@ -3,10 +3,10 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use cluster::map::CashSessions;
 use domain::Sale;
 use domain::ids::{OrderId, PartnerId};
 use domain::ledger::{Account, Cause};
+use domain::organiser::tills::Session;
 use domain::till::{Purpose, TillEntry, counter_of};
 use futures::FutureExt as _;
 use onsale_api::accounting::LocalPeriod;
@@ -21,7 +21,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::events::{Caller, TillEvent, read};
-use super::{PaymentMethod, clerk_name, covers, find};
+use super::{PaymentMethod, clerk_name, covers, find, find_from};
 use crate::Admin;
 use crate::money::currency;
 
@@ -117,15 +117,18 @@ pub async fn of_all(caller: &Caller, query: &TakingsQuery) -> Answer<Takings> {
     let (admin, user) = (&*caller.admin, &caller.by);
     query.period().at(&Zone::default())?;
     let mut events = admin.events_visible_to(user);
+    let mut session = None;
     if let Some(id) = query.session()? {
-        let till = find(admin, user, id)?;
-        events.retain(|event| covers(&till, &event.organiser));
+        let till = find(admin, user, id).await?;
+        events.retain(|event| covers(&till.organiser, &event.organiser));
+        session = Some(till.session);
     }
+    let session = session.as_deref();
     let params = serde_urlencoded::to_string(query).expect("the query has only strings");
     let route = format!("takings?{params}");
     let (mut events, unavailable) = caller
         .query_each_event(&events, &route, move |id| {
-            of_event(admin, user, id, query).boxed()
+            of_session(admin, user, id, query, session).boxed()
         })
         .await?;
     events.retain(|event| !event.totals.is_empty());
@@ -142,14 +145,29 @@ pub async fn of_event(
     event_id: u64,
     query: &TakingsQuery,
 ) -> Answer<EventTakings> {
+    let mut session = None;
+    if let Some(id) = query.session()? {
+        let organiser = admin.event_entry(event_id)?.organiser;
+        session = Some(find_from(admin, caller, &organiser, id).await?.session);
+    }
+    of_session(admin, caller, event_id, query, session.as_deref()).await
+}
+
+async fn of_session(
+    admin: &Admin,
+    caller: &Operator,
+    event_id: u64,
+    query: &TakingsQuery,
+    till: Option<&Session>,
+) -> Answer<EventTakings> {
     let (session, period) = (query.session()?, query.period().at(&admin.zone(event_id))?);
     // These bounds only decide whether to load an archived event. `is_wanted` selects the entries.
     let (mut from_ms, mut until_ms) = (period.start, period.end);
-    if let Some(id) = session {
-        let till = find(admin, caller, id)?;
+    if let Some(till) = till {
         let opened_ms = till.steps.first().map_or(0, |step| step.at_ms);
         from_ms = opened_ms.saturating_sub(SLACK_MS);
-        until_ms = CashSessions::closing(&till)
+        until_ms = till
+            .closing()
             .map_or(u64::MAX, |step| step.at_ms.saturating_add(SLACK_MS));
     }
     // Outside a session, a caller who may not read the finances sees only their own payments.

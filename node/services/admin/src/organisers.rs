@@ -1,0 +1,96 @@
+//! Commands and reads of organiser actors. They work on any node, and never redirect.
+
+use actors::codec::answer::FailureReason;
+use cluster::author;
+use domain::Feature;
+use domain::command::Service;
+use domain::ids::{IdempotencyKey, SaleId};
+use domain::organiser::NumberedQuery;
+use futures::future::BoxFuture;
+use onsale_api::operation::{Answer, Operator};
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::responses::Applied;
+use onsale_engine::organisers::{Freshness, Organisers};
+
+use crate::Admin;
+use crate::commands::to_result;
+
+#[doc(hidden)]
+impl Admin {
+    pub fn organiser_client(&self) -> Organisers {
+        Organisers::new(self.router().clone(), self.parts.gateway.clone())
+    }
+
+    /// Returns the ID of an organiser's actor, after creating it if necessary.
+    pub async fn ensure_organiser(&self, name: &str) -> Answer<SaleId> {
+        self.require_feature(Feature::Organisers)?;
+        let id = self.organiser_client().ensure(name).await;
+        Ok(id.map_err(unavailable)?)
+    }
+
+    pub async fn run_for_organiser(
+        &self,
+        name: &str,
+        key: IdempotencyKey,
+        command: Service,
+    ) -> Answer<Applied> {
+        let id = self.ensure_organiser(name).await?;
+        author::with_organiser(name, self.run_for_actor(id.0, key, command)).await
+    }
+
+    /// Runs a command on an event or an organiser.
+    pub fn run_for_actor(
+        &self,
+        id: u64,
+        key: IdempotencyKey,
+        command: Service,
+    ) -> BoxFuture<'_, Answer<Applied>> {
+        Box::pin(async move {
+            self.require_level(command.kind().about().level)?;
+            let client = self.organiser_client();
+            match client.submit(SaleId(id), key, command).await {
+                actors::codec::answer::Answer::Failed { reason, .. }
+                    if SaleId(id).is_organiser() =>
+                {
+                    Err(unavailable(reason).into())
+                }
+                answer => Ok(to_result(id, key, answer)?.applied),
+            }
+        })
+    }
+
+    /// Reads an organiser, including every acknowledged change.
+    pub async fn query_organiser<Q: NumberedQuery>(
+        &self,
+        name: &str,
+        query: &Q,
+    ) -> Answer<Q::Output> {
+        let client = self.organiser_client();
+        let result = client.query(name, query, Freshness::Latest).await;
+        Ok(result.map_err(unavailable)?)
+    }
+
+    /// Returns the organisers that have an actor, as far as the caller may see them.
+    pub fn organisers_visible_to(&self, caller: &Operator) -> Vec<String> {
+        let map = self.map();
+        let names = map.organisers.values().map(|entry| &entry.organiser);
+        names
+            .filter(|name| caller.can_access(name))
+            .cloned()
+            .collect()
+    }
+}
+
+pub(crate) fn unavailable(failure: FailureReason) -> Problem {
+    match failure {
+        FailureReason::NoLeader => Problem::new(
+            Reason::NoLeader,
+            "the organiser's group has no leader, so no changes were made. Try again shortly",
+        ),
+        FailureReason::SaleFrozen => Problem::new(
+            Reason::SaleFrozen,
+            "the organiser was frozen after an internal error. Ask an operator to run `onsale ctl organisers release`",
+        ),
+        other => Problem::failed(other, 0),
+    }
+}

@@ -1,0 +1,172 @@
+//! Reads and writes an organiser's *records*, its cash sessions and halls, wherever they are: in the cluster map until
+//! they have been migrated, and then in the organiser's actor. The same queries run on both.
+
+pub(crate) mod legacy;
+mod migration;
+
+use std::collections::BTreeSet;
+
+use cluster::author;
+use cluster::map::MapRejection;
+use cluster::node::MapFailure;
+use domain::Feature;
+use domain::command::Service;
+use domain::ids::IdempotencyKey;
+use domain::organiser::{IsMigrated, Organiser};
+use domain::rejection::Rejection;
+use futures::FutureExt as _;
+use futures::future::{BoxFuture, join_all};
+use onsale_api::operation::{Answer, Refusal};
+use onsale_api::problem::Problem;
+use onsale_engine::organisers::Freshness;
+use proto::log::v1::map_change::Change;
+use tokio::runtime::{Handle, RuntimeFlavor};
+
+use self::legacy::RecordQuery;
+use crate::Admin;
+use crate::organisers::unavailable;
+use crate::refusals::{internal, map_change_failed, rejected};
+
+/// The most organisers that one request reads at a time.
+const CONCURRENCY: usize = 64;
+
+impl Admin {
+    /// Returns `only`, or else every organiser that may have records.
+    pub(crate) fn record_owners(&self, only: Option<&str>) -> Vec<String> {
+        let map = self.map();
+        let all = || {
+            let mut names = map.owners_of_records();
+            names.extend(map.organisers.values().map(|it| it.organiser.as_str()));
+            names
+        };
+        let names = only.map_or_else(all, |name| BTreeSet::from([name]));
+        names.into_iter().map(str::to_owned).collect()
+    }
+
+    pub(crate) fn read_records<'a, Q: RecordQuery>(
+        &'a self,
+        owner: &'a str,
+        query: &'a Q,
+        freshness: Freshness,
+    ) -> BoxFuture<'a, Result<Q::Output, Problem>> {
+        Box::pin(async move {
+            let (client, map) = (self.organiser_client(), self.map());
+            if map.has_records_of(owner) {
+                let is_migrated = client.query(owner, &IsMigrated, freshness).await;
+                if !is_migrated.map_err(unavailable)? {
+                    let mut organiser = Organiser::new(owner);
+                    query.load(&map, &mut organiser);
+                    return Ok(query.run(&organiser));
+                }
+            }
+            drop(map);
+            client
+                .query(owner, query, freshness)
+                .await
+                .map_err(unavailable)
+        })
+    }
+
+    /// Runs a query for each owner, and returns the results with their names.
+    pub(crate) async fn read_each<Q: RecordQuery>(
+        &self,
+        owners: Vec<String>,
+        query: &Q,
+        freshness: Freshness,
+    ) -> Vec<(String, Result<Q::Output, Problem>)> {
+        let mut results = Vec::new();
+        for chunk in owners.chunks(CONCURRENCY) {
+            let mut reads = Vec::new();
+            for owner in chunk {
+                reads.push(self.read_records(owner, query, freshness));
+            }
+            results.extend(join_all(reads).await);
+        }
+        owners.into_iter().zip(results).collect()
+    }
+
+    /// Finds a record among those of `only`, or else of all organisers, starting with the `likely` one and the platform.
+    pub(crate) async fn find_record<T, Q>(
+        &self,
+        only: Option<&str>,
+        likely: &str,
+        query: &Q,
+    ) -> Result<Option<(String, T)>, Problem>
+    where
+        Q: RecordQuery<Output = Option<T>>,
+    {
+        let owners = self.record_owners(only).into_iter();
+        let (first, others) = owners.partition(|name| name == likely || name.is_empty());
+        let mut missing = Ok(None);
+        for owners in [first, others] {
+            for (owner, result) in self.read_each(owners, query, Freshness::PreferLatest).await {
+                match result {
+                    Ok(Some(record)) => return Ok(Some((owner, record))),
+                    Ok(None) => {}
+                    Err(problem) => missing = Err(problem),
+                }
+            }
+        }
+        missing
+    }
+
+    /// Returns another organiser that has the record. Callers choose the IDs, and the platform's staff see those of all
+    /// organisers. One that is unavailable is skipped, so that it cannot stop the others' work.
+    pub(crate) async fn other_owner<T, Q>(&self, owner: &str, query: &Q) -> Option<String>
+    where
+        Q: RecordQuery<Output = Option<T>>,
+    {
+        let mut others = self.record_owners(None);
+        others.retain(|name| name != owner);
+        let mut results = self
+            .read_each(others, query, Freshness::PreferLatest)
+            .await
+            .into_iter();
+        Some(results.find(|(_, it)| matches!(it, Ok(Some(_))))?.0)
+    }
+
+    /// Runs `command` on the organiser, or before the upgrade makes the equivalent `change` to the map. `errors` pairs
+    /// the rejections of the two, so that callers get the same error from either.
+    pub(crate) async fn write_record(
+        &self,
+        owner: &str,
+        command: Service,
+        change: Change,
+        errors: &[(Rejection, MapRejection)],
+    ) -> Answer<()> {
+        if !self.has_feature(Feature::Organisers) {
+            self.require_feature(Feature::Branding)?;
+            match author::with_organiser(owner, self.parts.cluster.change_map(change)).await {
+                // The migration has started in the meantime.
+                Err(MapFailure::Rejected(MapRejection::EpochMoved)) => {}
+                result => return result.map(drop).map_err(map_change_failed),
+            }
+        }
+        self.migrate(owner).boxed().await?;
+        let result = self
+            .run_for_organiser(owner, IdempotencyKey(0), command)
+            .await;
+        if let Err(Refusal::Problem(problem)) = &result
+            && let Some((_, error)) = errors
+                .iter()
+                .find(|it| Problem::rejected(it.0).reason == problem.reason)
+        {
+            return Err(rejected(*error).into());
+        }
+        result.map(drop)
+    }
+
+    /// Waits for a read on behalf of a function that was released as synchronous. A single-threaded runtime cannot be
+    /// blocked, so there it fails unless the result is at hand.
+    pub(crate) fn wait_for<T>(&self, read: impl Future<Output = T>) -> Result<T, Problem> {
+        let result = match Handle::try_current() {
+            Ok(runtime) if runtime.runtime_flavor() == RuntimeFlavor::MultiThread => {
+                Some(tokio::task::block_in_place(|| runtime.block_on(read)))
+            }
+            Ok(_) => read.now_or_never(),
+            Err(_) => self.runtime.as_ref().map(|runtime| runtime.block_on(read)),
+        };
+        let reason = "cannot read an organiser synchronously on a single-threaded runtime. Call the asynchronous function";
+        result.ok_or_else(|| internal(reason))
+    }
+}
